@@ -64,12 +64,10 @@ export async function listOffsets(
   return new Map(found.map((one) => [partitionName(one), one.offset]))
 }
 
-export interface FetchResult {
-  /** Empty only if compaction has left nothing from the offset to the end. */
-  readonly batches: readonly Buffer[]
-}
-
-/** Fetches from `offset`, which must be below `end`, a previously observed end offset. Throws OFFSET_OUT_OF_RANGE. */
+/**
+ * Fetches from `offset`, which must be below `end`, a previously observed end offset. Throws OFFSET_OUT_OF_RANGE.
+ * The result is empty only if compaction has removed everything up to the end.
+ */
 export async function fetchFrom(
   kafka: Kafka,
   at: TopicPartition,
@@ -79,7 +77,7 @@ export async function fetchFrom(
     readonly mayHaveHoles: boolean
     readonly maxBytes?: number | undefined
   },
-): Promise<FetchResult> {
+): Promise<Buffer[]> {
   const { offset, maxBytes = FETCH_BYTES } = range
   for (let tries = 0; tries < MAX_EMPTY_FETCHES; tries++) {
     const { bytes, end } = await fetchBatches(kafka.engine, at, offset, maxBytes).catch((cause: unknown) => {
@@ -90,7 +88,7 @@ export async function fetchFrom(
       )
     })
     const batches = verifyBatches(at, bytes).filter((batch) => batchNextOffset(batch, 0) > offset)
-    if (batches.length > 0 || (range.mayHaveHoles && end >= range.end)) return { batches }
+    if (batches.length > 0 || (range.mayHaveHoles && end >= range.end)) return batches
     // A new leader may not know its high watermark yet. Above the quota for tiered storage, the response is empty too.
     await sleep(kafka.engine.world.clock, EMPTY_FETCH_BACKOFF_MS)
   }

@@ -81,12 +81,14 @@ export class PartitionBackup {
         offset = batchNextOffset(batch, 0)
         if ((size += batch.length) < this.#attempt.chunkBytes) continue
         await this.#write(pending)
-        ;[pending, size] = [[], 0]
+        pending = []
+        size = 0
       }
       if (batches?.length === 0) offset = end
       if (batches === null) {
         await this.#write(pending)
-        ;[pending, size] = [[], 0]
+        pending = []
+        size = 0
         this.#skipTo((offset = await this.#startAbove(offset)))
       }
       advance(Math.min(offset, end) - from)
@@ -98,7 +100,9 @@ export class PartitionBackup {
   /** `start` and `cut` are the offsets of the log at the time of the run. */
   saved(start: number, cut: number): SavedPartition {
     const from = Math.max(start, this.start)
-    const [base, lastBatch, chunks] = [this.#base, this.#lastBatch, this.#chunks]
+    const base = this.#base
+    const lastBatch = this.#lastBatch
+    const chunks = this.#chunks
     return { base, start: from, cut: Math.max(from, cut), end: this.end, lastBatch, open: this.#open.list(), chunks }
   }
 
@@ -114,7 +118,7 @@ export class PartitionBackup {
   async #fetch(offset: number, end: number, maxBytes?: number): Promise<readonly Buffer[] | null> {
     try {
       const range = { offset, end, mayHaveHoles: this.#mayHaveHoles, maxBytes }
-      return (await fetchFrom(this.#attempt.kafka, this.at, range)).batches
+      return await fetchFrom(this.#attempt.kafka, this.at, range)
     } catch (error) {
       if (hasCode(error, 'OFFSET_OUT_OF_RANGE')) return null
       throw error
@@ -142,7 +146,8 @@ export class PartitionBackup {
     const last = batches.at(-1)
     if (last === undefined) return
     const { archive, prefix } = this.#attempt
-    const [from, to] = [this.end, batchNextOffset(last, 0)]
+    const from = this.end
+    const to = batchNextOffset(last, 0)
     const key = `${prefix}${topicFolder(this.at.topic)}/${this.at.partition}/${zeroPad(from, 20)}`
     const bytes = Buffer.concat(batches)
     await archive.put(key, bytes)

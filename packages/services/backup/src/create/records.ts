@@ -83,7 +83,8 @@ export class RecordsBackup {
       topic.partitions.flatMap((at) => (this.#copies.has(topic.id + partitionName(at)) ? [] : { topic, at })),
     )
     const partitions = added.map(({ at }) => at)
-    const [starts, ends] = [await listOffsets(kafka, partitions, 'start'), await listOffsets(kafka, partitions, 'end')]
+    const starts = await listOffsets(kafka, partitions, 'start')
+    const ends = await listOffsets(kafka, partitions, 'end')
     const known = new Map(this.#previous?.topics.map((topic) => [topic.id + topic.name, topic]))
     const ageMs = kafka.engine.world.clock.now() - (this.#previous?.atMs ?? 0)
     await forEachConcurrently(added, CONCURRENCY, async ({ topic, at }) => {

@@ -73,7 +73,8 @@ function add(replay: Replay, batch: Buffer): void {
     const record = key === null || key.readInt16BE(0) > 1 ? null : decodeGroupRecord(key, value)
     if (record?.type !== 'OffsetCommit' && record?.type !== 'LegacyOffsetCommit') return []
     const { group: groupId, topic, partition } = record.key
-    const [offset, metadata] = [Number(record.value?.offset ?? -1), record.value?.metadata ?? '']
+    const offset = Number(record.value?.offset ?? -1)
+    const metadata = record.value?.metadata ?? ''
     return [{ groupId, topic, partition, offset, metadata, isTransactional, position }]
   })
   if (isTransactional) replay.open.set(producerId, [...(replay.open.get(producerId) ?? []), ...commits])

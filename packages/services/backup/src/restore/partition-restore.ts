@@ -79,7 +79,8 @@ export class PartitionRestore {
       pending.push(batch)
       if ((size += batch.length) < REQUEST_BYTES) continue
       await this.#produce(pending)
-      ;[pending, size] = [[], 0]
+      pending = []
+      size = 0
     }
     if (pending.length > 0) await this.#produce(pending)
   }

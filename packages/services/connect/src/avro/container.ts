@@ -38,7 +38,8 @@ export async function writeContainer(
 export async function readContainer(file: Buffer): Promise<{ schema: string; records: unknown[] }> {
   if (!file.subarray(0, MAGIC.length).equals(MAGIC)) throw new RangeError('it is not an Avro file')
   const header = decodeAvro(file.subarray(MAGIC.length), HEADER) as Readonly<Record<string, Buffer>>
-  const [schema, codec] = [String(header['avro.schema']), String(header['avro.codec'] ?? 'null')]
+  const schema = String(header['avro.schema'])
+  const codec = String(header['avro.codec'] ?? 'null')
   const type = parseAvro(schema)
   const records: unknown[] = []
   // The header and every block end with the same sync marker.

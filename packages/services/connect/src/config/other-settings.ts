@@ -47,7 +47,8 @@ export interface SettingProblems {
  * are too many settings.
  */
 export function checkOtherSettings(def: ConfigDef, others: readonly OtherSettings[], props: Props): SettingProblems {
-  const [errors, warnings] = [new Map<string, string>(), new Map<string, string>()]
+  const errors = new Map<string, string>()
+  const warnings = new Map<string, string>()
   const all = others.flatMap((entry) => entry.names.map((name) => [name, entry] as const))
   const exact = new Map(all.toReversed())
   const patterns = all.filter(([name]) => name.includes('*'))

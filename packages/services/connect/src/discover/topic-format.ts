@@ -77,7 +77,8 @@ async function formatFromRecords(records: readonly ConsumerRecord[], registryUrl
       records.map(async (record) => await converter.fromBytes(topic, record[part], record.headers)),
     )
   }
-  const [keys, values] = [await read('key', key), await read('value', value)]
+  const keys = await read('key', key)
+  const values = await read('value', value)
   return { key, value, hasChanges: values.some(isEnvelope), ...keyFieldsOf(keys, values) }
 }
 
@@ -127,7 +128,8 @@ function keyFieldsOf(
   keys: readonly Data[],
   values: readonly Data[],
 ): Pick<TopicFormat, 'keyFields' | 'isKeyPrimitive'> {
-  const [key, value] = [keys[0]!.value, values[0]!.value]
+  const key = keys[0]!.value
+  const value = values[0]!.value
   if (isFields(key)) return { keyFields: Object.keys(key), isKeyPrimitive: false }
   const isKey = (name: string): boolean =>
     values.every(({ value: row }, at) => !isFields(row) || String(row[name]) === String(keys[at]!.value))

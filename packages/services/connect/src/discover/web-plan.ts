@@ -9,7 +9,8 @@ export async function planForWeb(address: string, options: PlanOptions): Promise
   const format = sharedFormat(options)
   if (!URL.canParse(address)) throw new ConfigError(`${address} is not a web address`)
   const url = new URL(address)
-  const [user, password] = [decodeURIComponent(url.username), decodeURIComponent(url.password)]
+  const user = decodeURIComponent(url.username)
+  const password = decodeURIComponent(url.password)
   url.username = ''
   url.password = ''
   if (topics.length === 0) throw new ConfigError(`say which topics should be sent to ${url.href}: --topics orders`)

@@ -30,12 +30,16 @@ export function chooseWriteStrategy(
     ...(deletes ? format!.key : { 'key.converter': TEXT }),
     ...(hasSchemas(format?.value) || keyFields === 'primary key' ? format!.value : PLAIN_JSON),
   }
+  return { summary: summarize(keys, deletes), settings }
+}
+
+function summarize(keys: readonly string[], deletes: boolean): string {
+  if (keys.length === 0) return 'a new row for each record. Deleted rows stay, because the table has no primary key'
   const names = keys.join(' and ')
-  if (keys.length === 0)
-    return { summary: 'a new row for each record. Deleted rows stay, because the table has no primary key', settings }
-  const noDeletes = `Deleted rows stay, because the keys of the records are not known to be ${names}`
-  const tombstones = deletes ? `A record without a value deletes the row whose ${names} is in its key` : noDeletes
-  return { summary: `a record replaces the row with the same ${names}. ${tombstones}`, settings }
+  const tombstones = deletes
+    ? `A record without a value deletes the row whose ${names} is in its key`
+    : `Deleted rows stay, because the keys of the records are not known to be ${names}`
+  return `a record replaces the row with the same ${names}. ${tombstones}`
 }
 
 function chainOf(steps: Readonly<Record<string, Props>>): Props {

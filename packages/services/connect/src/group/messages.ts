@@ -40,7 +40,8 @@ export function encodeState({ url, configOffset, units }: WorkerState): Buffer {
 export function decodeState(bytes: Buffer): WorkerState {
   const reader = new Reader(bytes)
   reader.int16()
-  const [url, configOffset] = [reader.string(), reader.int64()]
+  const url = reader.string()
+  const configOffset = reader.int64()
   const size = reader.isAtEnd ? -1 : reader.int32()
   const units = size < 0 ? [] : decodeAssignment(reader.bytes(size)).assigned
   return { url, configOffset, units }
@@ -58,7 +59,9 @@ export function decodeAssignment(bytes: Buffer): WorkerAssignment {
   const reader = new Reader(bytes)
   reader.int16()
   if (reader.int16() !== 0) throw new Error('the group leader has not caught up with the config topic')
-  const [leader, leaderUrl, configOffset] = [reader.string(), reader.string(), reader.int64()]
+  const leader = reader.string()
+  const leaderUrl = reader.string()
+  const configOffset = reader.int64()
   return { leader, leaderUrl, configOffset, assigned: readUnits(reader), revoked: readUnits(reader) }
 }
 

@@ -85,7 +85,8 @@ const connectorRoutes: readonly Route[] = [
     method: 'POST',
     path: '/connectors/:connector/restart',
     run: async (call) => {
-      const [includeTasks, onlyFailed] = [isSet(call, 'includeTasks'), isSet(call, 'onlyFailed')]
+      const includeTasks = isSet(call, 'includeTasks')
+      const onlyFailed = isSet(call, 'onlyFailed')
       // Read the status first, because failed instances may be running again after the restart.
       const planned = call.connectors.status(name(call), { includeTasks, onlyFailed })
       await call.connectors.restart(name(call), includeTasks, onlyFailed)

@@ -54,9 +54,11 @@ export async function backlogOf(flow: Flow, logger: Logger, signal: AbortSignal)
   if (!config['emit.offset-syncs.enabled']) throw new Error('the lag is unknown, because offset syncs are off')
   await using clusters = new Clusters({ config, props: flow.connectors, logger, signal })
   const { call } = clusters
-  const [source, admin] = [await clusters.kafka('source', 'consumer'), await clusters.admin('source')]
+  const source = await clusters.kafka('source', 'consumer')
+  const admin = await clusters.admin('source')
   const topics = (await admin.topics.list(call)).map(({ name }) => name).filter(copiedTopics(config))
-  const [side, syncsTopic] = [config['offset-syncs.topic.location'] as Side, offsetSyncsTopic(config)]
+  const side = config['offset-syncs.topic.location'] as Side
+  const syncsTopic = offsetSyncsTopic(config)
   const syncs = new OffsetSyncs()
   if ((await (await clusters.admin(side)).topics.list(call)).some(({ name }) => name === syncsTopic))
     await syncs.catchUp(await clusters.kafka(side, 'consumer'), syncsTopic, signal)
@@ -112,9 +114,12 @@ async function partitionsOf(
   const now = source.engine.world.clock.now()
   const at = async (position: 'start' | 'end' | number) =>
     new Map((await offsets.list(topics, position, call)).map((one) => [keyOf(one), one]))
-  const [starts, recent, ends] = [await at('start'), await at(Math.floor(now - RATE_WINDOW_MS)), await at('end')]
+  const starts = await at('start')
+  const recent = await at(Math.floor(now - RATE_WINDOW_MS))
+  const ends = await at('end')
   return Array.from(starts, ([key, { topic, partition, offset: start }]) => {
-    const [end, first] = [ends.get(key)!.offset, recent.get(key)]
+    const end = ends.get(key)!.offset
+    const first = recent.get(key)
     const count = first === undefined || first.timestamp === null ? 0 : end - first.offset
     // If the log starts inside the window, the rate is measured over a shorter period.
     const windowMs = first?.offset === start ? Math.max(now - (first.timestamp ?? 0), 60_000) : RATE_WINDOW_MS

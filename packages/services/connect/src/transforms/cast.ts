@@ -3,7 +3,7 @@ import { list } from '../config/key.ts'
 import type { ConfigDef } from '../config/read.ts'
 import { exactNumber, textOf } from '../converters/simple.ts'
 import { LogicalType, type Schema, type SchemaType } from '../data/schema.ts'
-import { type Fields, isFields, kindOf } from '../data/values.ts'
+import { type Fields, isFields, kindOf, MS_PER_DAY } from '../data/values.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
 import { keyValueTransformations, oncePerSchema, type TransformationType } from './transformation.ts'
@@ -24,7 +24,6 @@ const TYPES: Readonly<Record<string, SchemaType>> = {
   string: 'string',
 }
 const BITS: Readonly<Partial<Record<SchemaType, number>>> = { int8: 8, int16: 16, int32: 32, int64: 64 }
-const MS_PER_DAY = 86_400_000
 
 /** Changes the types of values. */
 export const cast: readonly TransformationType[] = keyValueTransformations(

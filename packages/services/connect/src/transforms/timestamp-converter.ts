@@ -10,7 +10,7 @@ import {
   timeSchema,
   timestampSchema,
 } from '../data/schema.ts'
-import { kindOf } from '../data/values.ts'
+import { kindOf, MS_PER_DAY } from '../data/values.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import { type DateFormat, dateFormat } from './date-format.ts'
 import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
@@ -27,7 +27,6 @@ const config = {
   ...useDefaults,
 } satisfies ConfigDef
 
-const MS_PER_DAY = 86_400_000
 const NANOS_PER_MS = 1_000_000n
 const NANOS: Readonly<Record<string, bigint>> = {
   nanoseconds: 1n,

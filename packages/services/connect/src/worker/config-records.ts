@@ -84,7 +84,8 @@ export function readConfig(key: string, text: string | null): ConfigRecord | nul
   if (key.startsWith('commit-'))
     return { type: 'commit', connector: connector('commit-'), tasks: Number(value['tasks']) }
   if (key.startsWith('restart-connector-')) {
-    const [includeTasks, onlyFailed] = [value['include-tasks'] === true, value['only-failed'] === true]
+    const includeTasks = value['include-tasks'] === true
+    const onlyFailed = value['only-failed'] === true
     return { type: 'restart', connector: connector('restart-connector-'), includeTasks, onlyFailed }
   }
   if (key.startsWith('logger-cluster-')) {

@@ -95,7 +95,8 @@ const DEAD_LETTERS = 'errors.deadletterqueue.topic.name'
 
 /** Validates the topic selection. A sink that consumed its own dead letter queue would loop forever. */
 export function validateSinkTopics(props: Props): Problem[] {
-  const [regex, dead] = [props['topics.regex']?.trim() ?? '', props[DEAD_LETTERS]?.trim() ?? '']
+  const regex = props['topics.regex']?.trim() ?? ''
+  const dead = props[DEAD_LETTERS]?.trim() ?? ''
   const topics = sinkConfig.topics.read(props['topics'] ?? '')
   const both = (message: string): Problem[] => [
     ['topics', message],

@@ -99,7 +99,8 @@ function saslOf(settings: Props, workerProps: Props): SaslOptions | null {
   const entry = settings['sasl.jaas.config']
   if (entry === undefined) return null
   const options = parseJaas(entry)
-  const [username, password] = [options?.get('username'), options?.get('password')]
+  const username = options?.get('username')
+  const password = options?.get('password')
   if (username === undefined || password === undefined) {
     throw new ConfigError('Write sasl.jaas.config as MODULE required username="NAME" password="PASSWORD";')
   }

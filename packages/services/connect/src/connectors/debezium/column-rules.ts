@@ -52,7 +52,8 @@ export class ColumnRules {
   constructor(context: CaptureContext, warn: Warn) {
     const rules = (form: RegExp, apply: (parts: string[], column: CapturedColumn) => CapturedColumn | null): Rule[] =>
       Object.entries(context.props).flatMap(([name, value]) => {
-        const [parts, patterns] = [form.exec(name), splitPatterns(value)]
+        const parts = form.exec(name)
+        const patterns = splitPatterns(value)
         return parts === null ? [] : { patterns, matches: anyOf(patterns), apply: (one) => apply(parts.slice(1), one) }
       })
     this.#warn = warn
@@ -111,7 +112,8 @@ function hashColumn([isV2, algorithm, salt]: string[], column: CapturedColumn): 
 
 function truncateColumn([limit]: string[], column: CapturedColumn): CapturedColumn | null {
   const { schema, declared } = column
-  const [max, parameters] = [Number(limit), { truncateLength: limit! }]
+  const max = Number(limit)
+  const parameters = { truncateLength: limit! }
   if (schema.type === 'bytes' && schema.name === undefined) {
     const hide = (value: unknown): unknown => (value as Buffer | null)?.subarray(0, max) ?? null
     return { ...column, schema: withParameters(schema, parameters), hide }

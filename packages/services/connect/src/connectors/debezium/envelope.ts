@@ -189,7 +189,8 @@ export class CapturedTable {
       if (!isSent('c')) return deleted
       return [...deleted, record('c', to, { after: this.#value.read(whole) }, { '__debezium.oldkey': from })]
     }
-    const [old, row] = [before === null ? null : this.#value.read(before), this.#value.read(whole)]
+    const old = before === null ? null : this.#value.read(before)
+    const row = this.#value.read(whole)
     if (config['skip.messages.without.change'] && isDeepStrictEqual(old, row)) return []
     return [record(op, to, { before: old, after: row })]
   }

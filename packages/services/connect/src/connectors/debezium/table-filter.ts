@@ -113,6 +113,7 @@ function plain(table: string): string {
 
 /** Builds a predicate from an include list and an exclude list. */
 function nameFilter(included: readonly string[], excluded: readonly string[]): NameFilter {
-  const [isWanted, isUnwanted] = [anyOf(included), anyOf(excluded)]
+  const isWanted = anyOf(included)
+  const isUnwanted = anyOf(excluded)
   return (name) => (included.length === 0 || isWanted(name)) && !isUnwanted(name)
 }

@@ -120,7 +120,8 @@ export class Catalog {
   }
 
   async #request(method: string, path: string, content?: Fields): Promise<Reply> {
-    const [url, body] = [this.#uri + path, content === undefined ? null : stringifyJson(content)]
+    const url = this.#uri + path
+    const body = content === undefined ? null : stringifyJson(content)
     const credential = this.#config['iceberg.catalog.credential']
     for (;;) {
       const isNew = credential !== null && this.#token === null

@@ -10,7 +10,8 @@ import { type Partitioner, partitionersOf } from './partitions.ts'
 import { decimalOf, primitiveOf, rangeOf, type Value } from './primitives.ts'
 import { inParallel, locationOf, type Storage } from './storage.ts'
 
-const [EXISTING, ADDED] = [0, 1]
+const EXISTING = 0
+const ADDED = 1
 
 const field = (id: number, name: string, type: unknown): Fields => ({ name, type, 'field-id': id })
 const optional = (id: number, name: string, type: unknown): Fields => ({
@@ -138,7 +139,8 @@ export class ManifestFormat {
   add(snapshot: NewSnapshot, files: readonly PartitionFile[]): Promise<Manifest> {
     const entries = files.map(({ file, partition: values }) => {
       const partition = this.partitioners.map(({ name, type }, at) => {
-        const [value, decimal] = [values[at] ?? null, decimalOf(type)]
+        const value = values[at] ?? null
+        const decimal = decimalOf(type)
         return [
           avroName(name),
           decimal === null || value === null ? value : new Decimal(value as bigint, decimal.scale),

@@ -18,7 +18,8 @@ export interface Primitive {
 }
 
 /** The years 1 to 9999. A number outside this range is probably not in milliseconds. */
-const [MIN_MS, MAX_MS] = [-62_135_596_800_000, 253_402_300_799_999]
+const MIN_MS = -62_135_596_800_000
+const MAX_MS = 253_402_300_799_999
 const MAX_NUMBER_LENGTH = 100
 const TIMESTAMP = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|[+-]\d\d(?::?\d\d)?)?)?$/
 
@@ -217,7 +218,8 @@ export interface Range {
 }
 
 export function rangeOf(values: readonly (Value | null)[]): Range {
-  let [nulls, nans] = [0, 0]
+  let nulls = 0
+  let nans = 0
   let lower: Value | null = null
   let upper: Value | null = null
   for (const value of values) {

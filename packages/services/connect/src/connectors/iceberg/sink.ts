@@ -212,6 +212,11 @@ function validateConfig(config: IcebergConfig, props: Props): Readonly<Record<st
       problems[name] = (error as Error).message
     }
   }
+  return { ...problems, ...validateAuthentication(config) }
+}
+
+function validateAuthentication(config: IcebergConfig): Readonly<Record<string, string>> {
+  const problems: Record<string, string> = {}
   const hasLogin = (config['iceberg.catalog.token'] ?? config['iceberg.catalog.credential']) !== null
   const type = config['iceberg.catalog.rest.auth.type']
   if (hasLogin ? usesSigV4(config) || type === 'none' : type === 'oauth2') {

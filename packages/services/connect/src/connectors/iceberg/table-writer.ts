@@ -157,7 +157,8 @@ export class TableWriter {
 
   #isNew(record: SinkRecord): boolean {
     const source = partitionKey(record)
-    const [waiting, stored] = [this.#bufferedPositions.get(source), this.#committedPositions.get(source)]
+    const waiting = this.#bufferedPositions.get(source)
+    const stored = this.#committedPositions.get(source)
     const position = waiting === undefined ? stored : furthest(stored, waiting)
     if (position === undefined || record.offset >= position.offset) return true
     if (record.timestamp <= position.timestamp) return false

@@ -43,8 +43,10 @@ function namedTable(name: string, tables: readonly ListedTable[], hasPatterns: b
 }
 
 function matchedTables(config: SourceConfig, tables: readonly ListedTable[]): readonly ListedTable[] {
-  const [included, excluded] = [config['table.include.list'], config['table.exclude.list']]
-  const [isIncluded, isExcluded] = [anyOf(included), anyOf(excluded)]
+  const included = config['table.include.list']
+  const excluded = config['table.exclude.list']
+  const isIncluded = anyOf(included)
+  const isExcluded = anyOf(excluded)
   const types = config['table.types'].map((type) => type.toUpperCase())
   const hasPatterns = included.length > 0 || config['schema.pattern'] + config['catalog.pattern'] !== ''
   const found = tables.filter(

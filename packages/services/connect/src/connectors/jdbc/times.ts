@@ -53,6 +53,7 @@ const INFINITY_THRESHOLD_US = 9_200_000_000_000_000_000n
 export function sqlTime(us: bigint, kind: 'date' | 'timestamp' = 'timestamp'): string {
   if (us > INFINITY_THRESHOLD_US || us < -INFINITY_THRESHOLD_US) return us > 0n ? 'infinity' : '-infinity'
   const [, year, rest] = /^([+-]?\d+)(.*)$/.exec(isoDate(us))!
-  const [number, clock] = [Number(year), kind === 'date' ? '' : ` ${isoClock(us, 6)}`]
+  const number = Number(year)
+  const clock = kind === 'date' ? '' : ` ${isoClock(us, 6)}`
   return `${String(number > 0 ? number : 1 - number).padStart(4, '0')}${rest}${clock}${number > 0 ? '' : ' BC'}`
 }

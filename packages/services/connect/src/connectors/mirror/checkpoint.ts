@@ -127,7 +127,8 @@ class GroupOffsetTranslator {
       for (const { offset: upstream, ...from } of await groups.committed(group, this.#clusters.call)) {
         if (!isChosen(from.topic) || this.#syncs.copiedTo(from) === null) continue
         const one = { ...from, group, topic: remoteName(config, from.topic), upstream }
-        const [downstream, old] = [this.#syncs.translate(from, upstream), last.get(keyOf(one))]
+        const downstream = this.#syncs.translate(from, upstream)
+        const old = last.get(keyOf(one))
         if (downstream === null) {
           if (old?.upstream !== upstream) this.#warn(group, 'source', 'an offset is older than all offset syncs')
           continue

@@ -7,7 +7,8 @@ import type { ConsumerRecord } from '@ottla/client'
 
 export const MAX_CHUNK_BYTES: number = 4 << 20
 const MIN_CHUNK_BYTES = 64 << 10
-const [FAST_MS, SLOW_MS] = [1000, 5000]
+const FAST_MS = 1000
+const SLOW_MS = 5000
 /** The memory of a record besides its key and value. */
 const RECORD_BYTES = 150
 
@@ -67,7 +68,8 @@ export async function* chunksOf(
 }
 
 function take(pending: PartitionBatch[], limit: number): PartitionBatch[] {
-  let [count, left] = [0, limit]
+  let count = 0
+  let left = limit
   while (count < pending.length && pending[count]!.bytes <= left) left -= pending[count++]!.bytes
   const chunk = pending.splice(0, count)
   const [next] = pending
@@ -80,7 +82,8 @@ function take(pending: PartitionBatch[], limit: number): PartitionBatch[] {
 
 /** Takes leading records until they reach `limit` bytes. */
 function sliceBatch(records: readonly ConsumerRecord[], limit: number): PartitionBatch {
-  let [count, bytes] = [0, 0]
+  let count = 0
+  let bytes = 0
   while (count < records.length && bytes < limit) {
     const { key, value } = records[count++]!
     bytes += RECORD_BYTES + (key?.length ?? 0) + (value?.length ?? 0)

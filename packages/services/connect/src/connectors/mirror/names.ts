@@ -28,7 +28,8 @@ export function offsetSyncsTopic(config: TopicsConfig): string {
 /** Excludes internal topics, and topics that originated in the target, even indirectly. */
 export function copiedTopics(config: CopyConfig): (topic: string) => boolean {
   const isChosen = filterOf(config.topics, config['topics.exclude'])
-  const [target, separator] = [config['target.cluster.alias'], config['replication.policy.separator']]
+  const target = config['target.cluster.alias']
+  const separator = config['replication.policy.separator']
   const dot = internalSeparator(config)
   return (topic) => {
     const path = keepsName(config, topic) ? [topic] : topic.split(separator)

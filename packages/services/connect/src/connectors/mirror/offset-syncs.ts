@@ -37,7 +37,8 @@ export class OffsetSyncWriter {
     let written = open?.written ?? 0
     const run = (): OffsetSync => ({ topic: from.topic, partition: from.partition, upstream, downstream, count })
     for (let at = 0; at < records.length; at++) {
-      const [source, target] = [records[at]!.offset, metadata[at]!.offset]
+      const source = records[at]!.offset
+      const target = metadata[at]!.offset
       if (target === null) continue
       const isFirst = count === 0
       if (source !== upstream + 1 || target !== downstream + 1) {
@@ -88,7 +89,8 @@ export class OffsetSyncs {
 
   add(sync: OffsetSync): void {
     const { upstream, downstream, count } = sync
-    const [first, firstCopy] = [upstream - count + 1, downstream - count + 1]
+    const first = upstream - count + 1
+    const firstCopy = downstream - count + 1
     let runs = this.#runs.get(keyOf(sync)) ?? []
     // A run has grown, or records were copied again after a restart. The latest copy wins.
     while (runs.length > 0 && runs.at(-1)!.upstream >= first) {

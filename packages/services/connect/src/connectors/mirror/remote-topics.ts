@@ -30,7 +30,8 @@ export class RemoteTopics {
   /** Creates what is missing. Resolves to the partitions of the source that can be copied. */
   async refresh(): Promise<string[]> {
     const { call } = this.#clusters
-    const [source, target] = [await this.#clusters.admin('source'), await this.#clusters.admin('target')]
+    const source = await this.#clusters.admin('source')
+    const target = await this.#clusters.admin('target')
     const desired = (await source.topics.list(call)).filter(({ name }) => this.#isCopied(name))
     const sizes = new Map((await target.topics.list(call)).map(({ name, partitions }) => [name, partitions.length]))
     const hasSyncs = await this.#prepareSyncs()
@@ -107,7 +108,8 @@ export class RemoteTopics {
   async #prepareSyncs(): Promise<boolean> {
     const config = this.#config
     if (!config['emit.offset-syncs.enabled'] || this.isComplete) return true
-    const [side, name] = [config['offset-syncs.topic.location'] as Side, offsetSyncsTopic(config)]
+    const side = config['offset-syncs.topic.location'] as Side
+    const name = offsetSyncsTopic(config)
     const preparing = this.#clusters.prepare(side, name, config['offset-syncs.topic.replication.factor'])
     return await this.#tryOrWarn('the offsets of groups cannot be translated', name, preparing)
   }

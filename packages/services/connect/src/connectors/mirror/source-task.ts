@@ -107,7 +107,8 @@ class MirrorSourceTask {
     const { autoOffsetReset = 'earliest' } = this.#clusters.fetchOptions('source')
     const [states, gaps]: [PartitionState[], Chunk[number][]] = [[], []]
     for (const { offset: start, ...from } of starts.succeeded) {
-      const [state, end] = [this.#states.get(keyOf(from))!, endOf.get(keyOf(from))]
+      const state = this.#states.get(keyOf(from))!
+      const end = endOf.get(keyOf(from))
       if (end === undefined) continue
       if (state.next === null && autoOffsetReset === 'none')
         throw new ConfigError(`${keyOf(from)} has no stored offset, and auto.offset.reset is none`)
@@ -127,7 +128,8 @@ class MirrorSourceTask {
   /** The report is committed with the offset after the gap, so exactly-once also applies to it. */
   #reportLoss({ topic, partition, source, next }: PartitionState, start: number): Chunk {
     const { config, logger, kafka } = this.#context
-    const [cluster, reports] = [config['source.cluster.alias'], config['ottla.lost.records.topic']]
+    const cluster = config['source.cluster.alias']
+    const reports = config['ottla.lost.records.topic']
     // Most topics predate their flow. Records deleted before then count as lost only if reports are enabled.
     if (next === null && reports === null) return []
     const lost = {
@@ -141,7 +143,8 @@ class MirrorSourceTask {
     logger.log('error', 'the source has deleted records before they were copied', lost)
     const progress = { source, offset: { offset: start - 1 } }
     if (reports === null) return [progress]
-    const [key, value] = [Buffer.from(cluster), Buffer.from(JSON.stringify(lost))]
+    const key = Buffer.from(cluster)
+    const value = Buffer.from(JSON.stringify(lost))
     const record = { key, value, headers: {}, partition: 0, offset: -1, timestamp: kafka.engine.world.clock.now() }
     return [{ ...progress, topic: reports, records: [record], bytes: value.length, isReport: true }]
   }

@@ -108,7 +108,8 @@ class Inbox {
   }
 
   take(): SourceRecord[] {
-    const [records, readOn] = [this.#records.splice(0), this.#resumeReading]
+    const records = this.#records.splice(0)
+    const readOn = this.#resumeReading
     this.#bytes = 0
     this.#resumeReading = null
     readOn?.()

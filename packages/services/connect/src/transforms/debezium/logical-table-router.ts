@@ -40,7 +40,8 @@ export const logicalTableRouters: readonly TransformationType[] = Object.entries
 
 function router(config: Config<ReturnType<typeof configOf>>): Transform {
   const { 'key.field.name': field, 'key.enforce.uniqueness': isUnique } = config
-  const [regex, replacement] = [config['key.field.regex'].trim(), config['key.field.replacement']]
+  const regex = config['key.field.regex'].trim()
+  const replacement = config['key.field.replacement']
   if (regex !== '' && replacement.trim() === '') throw new ConfigError('key.field.regex needs key.field.replacement')
   const topicOf = replacer(config['topic.regex'], config['topic.replacement'])
   const tableOf = regex === '' ? () => null : replacer(regex, replacement)

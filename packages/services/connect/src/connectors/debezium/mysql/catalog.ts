@@ -18,7 +18,8 @@ SELECT table_schema AS "database", table_name AS "table", table_type AS "type" F
 WHERE table_type <> 'VIEW' AND table_schema NOT IN ('${BUILT_IN.join("', '")}') ORDER BY 1, 2`
 const DATABASES =
   'SELECT schema_name AS "name", default_character_set_name AS "charset" FROM information_schema.schemata'
-const [NO_DATABASE, NO_TABLE] = [1049, 1146]
+const NO_DATABASE = 1049
+const NO_TABLE = 1146
 
 export interface CurrentTable {
   readonly name: TableId

@@ -47,14 +47,7 @@ function defaultOf(column: MySqlColumn, literal: Literal, { read, empty }: Colum
 
 /** Converts a literal to the form in which the log would carry the value. */
 function storedText({ type, length = 0, scale = 0 }: MySqlColumn, { kind, text }: Literal): string | null {
-  if (DATES.test(type)) {
-    // As in Debezium, CURRENT_TIMESTAMP maps to the epoch.
-    const given = kind === 'now' ? '1970-01-01' : text === '0' ? '0000-00-00' : text
-    const [, day, clock = '00:00:00', digits = ''] =
-      /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d:\d\d)(?:\.(\d+))?)?$/.exec(given) ?? []
-    if (day === undefined || type === 'date') return day ?? null
-    return `${day} ${clock}${kind === 'now' || length === 0 ? '' : `.${digits.padEnd(length, '0').slice(0, length)}`}`
-  }
+  if (DATES.test(type)) return storedDate(type, length, { kind, text })
   if (kind === 'now') return null
   if (type === 'time') return /^-?\d+:\d\d(?::[\d.]+)?$/.test(text) ? text : null
   if (type === 'bit' && kind === 'number')
@@ -67,6 +60,15 @@ function storedText({ type, length = 0, scale = 0 }: MySqlColumn, { kind, text }
   if (!NUMBERS.test(type)) return kind === 'bytes' ? text : Buffer.from(text).toString('latin1')
   const number = kind === 'bytes' ? String(BigInt(`0x0${Buffer.from(text, 'latin1').toString('hex')}`)) : text.trim()
   return type === 'float' || type === 'double' ? number : roundDecimal(number, type === 'decimal' ? scale : 0)
+}
+
+function storedDate(type: string, length: number, { kind, text }: Literal): string | null {
+  // As in Debezium, CURRENT_TIMESTAMP maps to the epoch.
+  const given = kind === 'now' ? '1970-01-01' : text === '0' ? '0000-00-00' : text
+  const [, day, clock = '00:00:00', digits = ''] =
+    /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d:\d\d)(?:\.(\d+))?)?$/.exec(given) ?? []
+  if (day === undefined || type === 'date') return day ?? null
+  return `${day} ${clock}${kind === 'now' || length === 0 ? '' : `.${digits.padEnd(length, '0').slice(0, length)}`}`
 }
 
 /** The servers round a half away from zero. */

@@ -72,7 +72,8 @@ class Capture {
 
   /** Reads until the worker stops, or the connection fails. */
   async *read(): AsyncIterable<Records> {
-    const [database, config] = [this.#database, this.#config]
+    const database = this.#database
+    const config = this.#config
     try {
       const server = await inspectServer(database)
       const isLost = await this.#checkPosition(server)

@@ -23,10 +23,8 @@ const HISTORY = 'ottla_schema_history'
 /** null if no snapshot was completed. */
 export function mySqlPositionOf(offset: Fields | null): MySqlPosition | null {
   if (offset === null || (offset['snapshot'] ?? null) !== null) return null
-  const [place, history] = [
-    `${String(offset['file'])}:${Number(offset['pos'])}:`,
-    (offset[HISTORY] as string | undefined) ?? '',
-  ]
+  const place = `${String(offset['file'])}:${Number(offset['pos'])}:`
+  const history = (offset[HISTORY] as string | undefined) ?? ''
   return {
     history: history.startsWith(place) ? history.slice(place.length) : '',
     file: String(offset['file']),

@@ -32,7 +32,8 @@ export async function* readMySqlSnapshot(
   await catalog.complete(tables.history, end, current)
   const [now] = await database.query('SELECT unix_timestamp() AS second')
   if (locking !== 'extended') await database.query('UNLOCK TABLES')
-  const [second, position] = [Number(now!['second']), { ...end, history: tables.history.text }]
+  const second = Number(now!['second'])
+  const position = { ...end, history: tables.history.text }
   const origin = { ...end, micros: BigInt(second) * 1_000_000n, server: 0, thread: null, gtid: null, query: null }
   const source = { server: config['topic.prefix'] }
   const during = { source, offset: { ...mySqlOffsetOf(end, second), snapshot: 'INITIAL' } }

@@ -61,7 +61,8 @@ export class MySqlTables {
   /** The record for the schema change topic, if enabled. */
   schemaChangeRecords(change: SchemaChange, ddl: string, origin: MySqlOrigin, checkpoint: Checkpoint): SourceRecord[] {
     if (!this.#config['include.schema.changes']) return []
-    const [table, source] = [this.history.get(change.name) ?? null, this.source(change.name, origin)]
+    const table = this.history.get(change.name) ?? null
+    const source = this.source(change.name, origin)
     const content = schemaChangeContent(this.#connector, change, table, ddl, source)
     return [{ topic: this.#config['topic.prefix'], partition: 0, ...content, ...checkpoint }]
   }

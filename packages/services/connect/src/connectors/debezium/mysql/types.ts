@@ -206,7 +206,8 @@ function geometry(isPoint: boolean): ColumnType {
     const bytes = bytesOf(text)
     // A NOT NULL column that was added later is empty in older rows.
     if (bytes.length === 0) return null
-    const [srid, wkb] = [bytes.readInt32LE() || null, bytes.subarray(4)]
+    const srid = bytes.readInt32LE() || null
+    const wkb = bytes.subarray(4)
     return isPoint ? { x: wkb.readDoubleLE(5), y: wkb.readDoubleLE(13), wkb, srid } : { wkb, srid, extensions: null }
   }
   const nothing = `\0\0\0\0\x01${isPoint ? '\x01'.padEnd(20, '\0') : '\x07'.padEnd(8, '\0')}`

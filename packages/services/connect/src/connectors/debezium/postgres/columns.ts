@@ -146,7 +146,8 @@ function declaredType({ type, typeName, default: expression }: PostgresColumn): 
 }
 
 function sizeOf({ name, modifier }: TypeName): readonly [length: number, scale: number] {
-  const [time, digits] = [TIME_LENGTHS.get(name), modifier < 0 ? 6 : modifier]
+  const time = TIME_LENGTHS.get(name)
+  const digits = modifier < 0 ? 6 : modifier
   if (time !== undefined) return [time + (digits === 0 ? 0 : digits + 1), digits]
   if (name === 'interval') return [49, modifier < 0 ? 6 : modifier & 0xffff]
   if (name === 'numeric')

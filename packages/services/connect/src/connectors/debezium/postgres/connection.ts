@@ -25,7 +25,8 @@ export class PostgresConnection {
 
   /** With `replication`, the connection also accepts replication commands. */
   static async open(config: PostgresConfig, replication: boolean = false): Promise<PostgresConnection> {
-    const [mode, tls] = [config['database.sslmode'], tlsOptions(config)]
+    const mode = config['database.sslmode']
+    const tls = tlsOptions(config)
     try {
       return await PostgresConnection.#open(config, replication, tls)
     } catch (error) {

@@ -18,7 +18,8 @@ export type MessageRecords = (message: EmittedMessage, source: Fields, checkpoin
 
 export function messageRecords(config: PostgresConfig): MessageRecords {
   const included = config['message.prefix.include.list']
-  const [isWanted, isUnwanted] = [anyOf(included), anyOf(config['message.prefix.exclude.list'])]
+  const isWanted = anyOf(included)
+  const isUnwanted = anyOf(config['message.prefix.exclude.list'])
   const { schema, read } = binaryType((text) => Buffer.from(text, 'latin1'), config)
   const valueSchema = named('MessageValue', {
     op: { type: 'string' },

@@ -90,7 +90,9 @@ export function readMessage(bytes: Buffer): LogMessage | null {
 }
 
 function relation(cursor: Cursor): Relation {
-  const [id, schema, table] = [cursor.uint32(), cursor.text(), cursor.text()]
+  const id = cursor.uint32()
+  const schema = cursor.text()
+  const table = cursor.text()
   const identity = cursor.letter()
   const columns = Array.from({ length: cursor.uint16() }, () => {
     const isIdentity = cursor.letter() === '\x01'

@@ -134,14 +134,13 @@ export class IncrementalSnapshots {
   async #readChunk({ table, filter, surrogateKey }: Job, database: SnapshotDatabase): Promise<void> {
     const { config } = this.#context
     const names = await database.names()
-    const [name, signals] = [
-      names.find((one) => one.join('.') === table),
-      names.find((one) => isSignalTable(config, one)),
-    ]
+    const name = names.find((one) => one.join('.') === table)
+    const signals = names.find((one) => isSignalTable(config, one))
     if (name === undefined || signals === undefined)
       throw new ConfigError('the table or the signal table no longer exists')
     const chunks = new ChunkReader(database, await database.table(name), filter, surrogateKey)
-    const [id, into] = [randomUUID(), signals.map(quoteIdentifier).join('.')]
+    const id = randomUUID()
+    const into = signals.map(quoteIdentifier).join('.')
     const writeWatermark = (edge: string): Promise<void> =>
       database.execute(`INSERT INTO ${into} VALUES ('${id}-${edge}', 'snapshot-window-${edge}', '{}')`)
     const last = this.#state.last ?? (await chunks.lastKey())

@@ -5,11 +5,10 @@ import { decimalPrecision } from '@ottla/schema/connect-schema'
 import type { SchemaElement } from 'hyparquet'
 import { decimalToInteger, scaleOf } from '../../../data/decimal.ts'
 import { LogicalType, type Schema } from '../../../data/schema.ts'
-import { fieldsOf, kindOf, valueOf } from '../../../data/values.ts'
+import { fieldsOf, kindOf, MS_PER_DAY, valueOf } from '../../../data/values.ts'
 import { DataError } from '../../../errors.ts'
 import type { FileContent } from '../format.ts'
 
-const MS_PER_DAY = 86_400_000
 /** The highest precision that most warehouses support. */
 const MAX_DIGITS = 38
 /** Enough for `MAX_DIGITS`. */

@@ -108,7 +108,8 @@ function loggedTable({ formats, metadata }: TableMap, server: Server): TableDefi
   while (!from.isAtEnd) fields.set(from.uint(1), from.bytes(from.length()))
   if (!fields.has(Field.names)) return null
   const listOf = <T>(field: number, read: (cursor: BinlogCursor) => T): T[] => {
-    const [cursor, all] = [new BinlogCursor(fields.get(field) ?? Buffer.alloc(0)), [] as T[]]
+    const cursor = new BinlogCursor(fields.get(field) ?? Buffer.alloc(0))
+    const all: T[] = []
     while (!cursor.isAtEnd) all.push(read(cursor))
     return all
   }
@@ -116,10 +117,8 @@ function loggedTable({ formats, metadata }: TableMap, server: Server): TableDefi
   const strings = (cursor: BinlogCursor): Buffer[] =>
     Array.from({ length: cursor.length() }, () => cursor.bytes(cursor.length()))
   // Each field has entries only for the columns of some types.
-  const [textCharset, labelCharset] = [
-    charsetReader(numbers(Field.defaultCharset), numbers(Field.charsets), server),
-    charsetReader(numbers(Field.defaultLabelCharset), numbers(Field.labelCharsets), server),
-  ]
+  const textCharset = charsetReader(numbers(Field.defaultCharset), numbers(Field.charsets), server)
+  const labelCharset = charsetReader(numbers(Field.defaultLabelCharset), numbers(Field.labelCharsets), server)
   const labels = { enum: listOf(Field.enums, strings), set: listOf(Field.sets, strings) }
   const shapes = numbers(Field.geometries)
   let numeric = 0

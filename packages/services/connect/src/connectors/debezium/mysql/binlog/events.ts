@@ -104,13 +104,11 @@ export class BinlogReader {
     // The format description always has a checksum. The preceding byte says whether the other events do.
     if (event[4] === FORMAT_DESCRIPTION) this.#hasChecksums = event.at(-CHECKSUM_SIZE - 1) !== 0
     const cursor = new BinlogCursor(event.subarray(0, event.length - (this.#hasChecksums ? CHECKSUM_SIZE : 0)))
-    const [second, type, server, size, next] = [
-      cursor.uint(4),
-      cursor.uint(1),
-      cursor.uint(4),
-      cursor.uint(4),
-      cursor.uint(4),
-    ]
+    const second = cursor.uint(4)
+    const type = cursor.uint(1)
+    const server = cursor.uint(4)
+    const size = cursor.uint(4)
+    const next = cursor.uint(4)
     cursor.skip(2)
     return { second, server, position: next - size, body: this.#body(type, server, cursor) }
   }
@@ -139,7 +137,8 @@ export class BinlogReader {
       case 19:
         return this.#table(cursor)
       case 162: {
-        const [sequence, domain] = [cursor.uint(8), cursor.uint(4)]
+        const sequence = cursor.uint(8)
+        const domain = cursor.uint(4)
         return { kind: 'begin', gtid: `${domain}-${server}-${sequence}` }
       }
       default:
@@ -150,7 +149,8 @@ export class BinlogReader {
   #table(cursor: BinlogCursor): TableMap {
     const id = cursor.uint(6)
     cursor.skip(2)
-    const [schema, table] = [cursor.name(), cursor.name()]
+    const schema = cursor.name()
+    const table = cursor.name()
     const types = cursor.bytes(cursor.length())
     const formats = readFormats(types, new BinlogCursor(cursor.bytes(cursor.length())))
     this.#formats.set(id, this.#isRead([schema, table]) ? formats : null)
@@ -180,7 +180,9 @@ export class BinlogReader {
 
 /** The sizes of the status variables that precede the collations. */
 const STATUS_SIZES: Readonly<Record<number, number>> = { 0: 4, 3: 4 }
-const [SQL_MODE, COLLATIONS, CATALOG] = [1, 4, 6]
+const SQL_MODE = 1
+const COLLATIONS = 4
+const CATALOG = 6
 
 function query(cursor: BinlogCursor, isCompressed: boolean): BinlogBody {
   const [thread, , nameSize, error] = [cursor.uint(4), cursor.uint(4), cursor.uint(1), cursor.uint(2)]

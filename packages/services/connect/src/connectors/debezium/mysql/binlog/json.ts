@@ -5,8 +5,20 @@ import { BinlogCursor } from './cursor.ts'
 /** Formats an opaque SQL value, such as a date. Returns null for raw bytes. */
 export type OpaqueFormatter = (type: number, bytes: Buffer) => string | null
 
-const [OBJECT, LARGE_OBJECT, ARRAY, LARGE_ARRAY, LITERAL, INT16, UINT16, INT32, UINT32] = [0, 1, 2, 3, 4, 5, 6, 7, 8]
-const [INT64, UINT64, DOUBLE, STRING, OPAQUE] = [9, 10, 11, 12, 15]
+const OBJECT = 0
+const LARGE_OBJECT = 1
+const ARRAY = 2
+const LARGE_ARRAY = 3
+const LITERAL = 4
+const INT16 = 5
+const UINT16 = 6
+const INT32 = 7
+const UINT32 = 8
+const INT64 = 9
+const UINT64 = 10
+const DOUBLE = 11
+const STRING = 12
+const OPAQUE = 15
 const LITERALS = ['null', 'true', 'false']
 
 export function binaryJsonText(bytes: Buffer, opaque: OpaqueFormatter): string {
@@ -54,11 +66,13 @@ function formatMembers(bytes: Buffer, size: number, hasKeys: boolean, opaque: Op
   from.skip(size)
   const keys = Array.from({ length: count }, () => {
     if (!hasKeys) return ''
-    const [start, length] = [from.uint(size), from.uint(2)]
+    const start = from.uint(size)
+    const length = from.uint(2)
     return `${JSON.stringify(bytes.toString('utf8', start, start + length))}:`
   })
   const texts = keys.map((key) => {
-    const [type, place] = [from.uint(1), from.bytes(size)]
+    const type = from.uint(1)
+    const place = from.bytes(size)
     const isSmall = type >= LITERAL && type <= (size === 2 ? UINT16 : UINT32)
     return key + textOf(type, isSmall ? place : bytes.subarray(place.readUIntLE(0, size)), opaque)
   })

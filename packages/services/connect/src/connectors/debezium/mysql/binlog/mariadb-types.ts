@@ -16,7 +16,8 @@ function uuid(bytes: Buffer): string {
 /** The longest run of zeros becomes `::`. Embedded IPv4 addresses keep their dotted form. */
 function inet6(bytes: Buffer): string {
   const words = Array.from({ length: 8 }, (_none, at) => bytes.readUInt16BE(at * 2))
-  let [start, length] = [0, 0]
+  let start = 0
+  let length = 0
   for (const from of words.keys()) {
     const end = words.findIndex((word, at) => at >= from && word !== 0)
     const zeros = (end < 0 ? words.length : end) - from

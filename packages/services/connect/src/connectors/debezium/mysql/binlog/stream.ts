@@ -10,7 +10,9 @@ import { type BinlogEvent, BinlogReader } from './events.ts'
 const BINLOG_DUMP = 0x12
 const BINLOG_DUMP_GTID = 0x1e
 /** Dump request flags. The second makes MariaDB send the statements behind row events. */
-const [UNTIL_END, SEND_ANNOTATE_ROWS, THROUGH_GTID] = [1, 2, 4]
+const UNTIL_END = 1
+const SEND_ANNOTATE_ROWS = 2
+const THROUGH_GTID = 4
 const END = 0xfe
 
 export interface BinlogPosition {

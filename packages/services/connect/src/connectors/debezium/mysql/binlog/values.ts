@@ -64,7 +64,8 @@ export function readFormats(types: Buffer, cursor: BinlogCursor): readonly Colum
     const size = META_SIZES[type] ?? 0
     if (type !== Type.string) return { type, meta: cursor.uint(size) }
     // ENUM, SET and CHAR share a type code. The first byte holds the real type and the high bits of the length.
-    const [first, length] = [cursor.uint(1), cursor.uint(1)]
+    const first = cursor.uint(1)
+    const length = cursor.uint(1)
     if ((first & 0x30) === 0x30) return { type: first, meta: length }
     return { type: first | 0x30, meta: length | (((first & 0x30) ^ 0x30) << 4) }
   })
@@ -131,7 +132,8 @@ function opaque(type: number, bytes: Buffer): string | null {
   if (type !== Type.date && type !== Type.time && type !== Type.dateTime && type !== Type.timestamp) return null
   const packed = bytes.readBigInt64LE()
   const size = packed < 0n ? -packed : packed
-  const [bits, micros] = [Number(size >> 24n), Number(size & 0xff_ffffn)]
+  const bits = Number(size >> 24n)
+  const micros = Number(size & 0xff_ffffn)
   const rest = micros === 0 ? '' : `.${pad(micros, 6).replace(/0+$/, '')}`
   if (type === Type.time) return `"${packed < 0n ? '-' : ''}${clock(bits)}${rest}"`
   return `"${type === Type.date ? dateTimeText(bits).slice(0, 10) : dateTimeText(bits) + rest}"`
@@ -152,7 +154,8 @@ function dateTime(digits: number, cursor: BinlogCursor): string {
 }
 
 function dateTimeText(bits: number): string {
-  const [days, seconds] = [Math.floor(bits / 2 ** 17), bits % 2 ** 17]
+  const days = Math.floor(bits / 2 ** 17)
+  const seconds = bits % 2 ** 17
   const months = days >> 5
   const date = dateText(Math.floor(months / 13), months % 13, days & 31)
   return `${date} ${clock(seconds)}`
@@ -162,7 +165,8 @@ function dateTimeText(bits: number): string {
 function time(digits: number, cursor: BinlogCursor): string {
   const size = Math.ceil(digits / 2)
   const bits = cursor.uintBE(3 + size) - 2 ** (23 + size * 8)
-  const [whole, rest] = [Math.floor(Math.abs(bits) / 2 ** (size * 8)), Math.abs(bits) % 2 ** (size * 8)]
+  const whole = Math.floor(Math.abs(bits) / 2 ** (size * 8))
+  const rest = Math.abs(bits) % 2 ** (size * 8)
   const shown = digits === 0 ? '' : `.${pad(rest, size * 2).slice(0, digits)}`
   return `${bits < 0 ? '-' : ''}${clock(whole)}${shown}`
 }

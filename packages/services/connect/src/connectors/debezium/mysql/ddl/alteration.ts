@@ -97,7 +97,8 @@ export class Alteration {
     let ifNotExists = tokens.take('IF NOT EXISTS')
     let name = isNamed ? tokens.name() : ''
     if (tokens.isAt(...IGNORED_CLAUSES)) return
-    const [isPrimary, isUnique] = [tokens.isAt('PRIMARY'), tokens.isAt('PRIMARY', 'UNIQUE')]
+    const isPrimary = tokens.isAt('PRIMARY')
+    const isUnique = tokens.isAt('PRIMARY', 'UNIQUE')
     tokens.take('PRIMARY', 'UNIQUE', 'FULLTEXT', 'SPATIAL', 'VECTOR')
     tokens.take('KEY', 'INDEX')
     ifNotExists = tokens.take('IF NOT EXISTS') || ifNotExists

@@ -68,10 +68,7 @@ export function parseColumnClause(tokens: Tokens, dialect: Dialect): ColumnClaus
 
 function parseType(tokens: Tokens, { isMariaDb, mode }: Dialect): Omit<MySqlColumn, 'name'> {
   const isNational = tokens.isAt(...NATIONAL, ...NATIONAL_VARYING)
-  const real = (mode & SqlMode.realAsFloat) === 0 ? 'double' : 'float'
-  const type = tokens.take('REAL')
-    ? real
-    : (SYNONYMS.find(([, all]) => tokens.take(...all))?.[0] ?? tokens.name().toLowerCase())
+  const type = parseTypeName(tokens, mode)
   const items = tokens.group() ?? []
   // The server strips trailing spaces.
   if (type === 'enum' || type === 'set') return { type, labels: items.map((one) => parseLabel(one).replace(/ +$/, '')) }
@@ -82,6 +79,11 @@ function parseType(tokens: Tokens, { isMariaDb, mode }: Dialect): Omit<MySqlColu
   if (type === 'json' && isMariaDb) return { type, charset: 'utf8mb4' }
   const isSized = type === 'char' || type === 'binary' || type === 'bit'
   return { type, length: length ?? (isSized ? 1 : undefined), scale, ...(isNational ? { charset: 'utf8mb3' } : {}) }
+}
+
+function parseTypeName(tokens: Tokens, mode: number): string {
+  if (tokens.take('REAL')) return (mode & SqlMode.realAsFloat) === 0 ? 'double' : 'float'
+  return SYNONYMS.find(([, phrases]) => tokens.take(...phrases))?.[0] ?? tokens.name().toLowerCase()
 }
 
 function parseLabel(tokens: Tokens): string {

@@ -53,7 +53,8 @@ function scanQuoted(sql: string, start: number, mode: number): TokenMatch {
   const quote = sql[start]
   const isName = quote === '`' || (quote === '"' && (mode & SqlMode.ansiQuotes) !== 0)
   const hasEscapes = !isName && (mode & SqlMode.noBackslashEscapes) === 0
-  let [text, at] = ['', start + 1]
+  let text = ''
+  let at = start + 1
   for (; at < sql.length && (sql[at] !== quote || sql[at + 1] === quote); at++) {
     if (sql[at] === quote || (sql[at] === '\\' && hasEscapes)) text += ESCAPES[sql[++at]!] ?? sql[at]
     else text += sql[at]
