@@ -25,7 +25,7 @@ const exempt: Readonly<Record<string, string>> = {
   [`${CONNECT}/connectors/redis/connection.ts`]: 'the code of a Redis error is the first word of its message',
   [`${CONNECT}/connectors/redis/source.ts`]: 'the code of a Redis error is the first word of its message',
   [`${CONNECT}/discover/failures.ts`]: 'the database drivers have no code for a missing password',
-  [`${CONNECT}/worker/accept.ts`]: "avoids printing a setting's name twice in a message from a plugin",
+  [`${CONNECT}/worker/check-config.ts`]: "avoids printing a setting's name twice in a message from a plugin",
   'packages/services/console/app/packed/message-pack.ts': 'the decoder reports the offset only in its message',
   'packages/services/console/app/packed/unpack.ts': "trims the CBOR decoder's prefix for display",
 }

@@ -120,12 +120,12 @@ async function createFor(address: string, settings: Settings, options: CreateOpt
   print(helpAsTyped(nextSteps(plans, options)))
 }
 
-function described({ name, config, summary }: Plan): string {
+function described({ name, config, says }: Plan): string {
   const width = Math.max(...Object.keys(config).map((key) => key.length))
   const lines = Object.entries(config).map(([key, value]) => {
     return `    ${key.padEnd(width)}  ${isSecretName(key) ? HIDDEN : hidePasswords(value)}\n`
   })
-  return `${summary.map((line) => `${line}\n`).join('')}\n  connector ${name}\n${lines.join('')}\n`
+  return `${says.map((line) => `${line}\n`).join('')}\n  connector ${name}\n${lines.join('')}\n`
 }
 
 function nextSteps(plans: readonly Plan[], options: WorkerOptions): string {
@@ -142,7 +142,7 @@ function nextSteps(plans: readonly Plan[], options: WorkerOptions): string {
     ],
   ]
   const width = Math.max(...lines.map(([command]) => command!.length))
-  const notes = plans.flatMap(({ cleanup }) => (cleanup === undefined ? [] : [`${cleanup}\n`]))
+  const notes = plans.flatMap(({ afterwards }) => (afterwards === undefined ? [] : [`${afterwards}\n`]))
   const started = `${plans.map((plan) => plan.name).join(', ')} ${isOne ? 'runs' : 'run'}`
   return `${started}\n${lines.map(([command, text]) => `  ${command!.padEnd(width)}  ${text}\n`).join('')}${notes.join('')}`
 }

@@ -42,7 +42,7 @@ async function planForFile(file: string, options: PlanOptions): Promise<Plan> {
     return {
       name: `${safeName(topics[0]!)}-to-${name}`,
       topics: [],
-      summary: topics.map((topic) => `topic ${topic} → ${file}   a line for each record`),
+      says: topics.map((topic) => `topic ${topic} → ${file}   a line for each record`),
       config: {
         'connector.class': 'org.apache.kafka.connect.file.FileStreamSinkConnector',
         topics: topics.join(','),
@@ -57,7 +57,7 @@ async function planForFile(file: string, options: PlanOptions): Promise<Plan> {
   return {
     name,
     topics: [name],
-    summary: [`${file} → topic ${name}   a record for each line, also for new ones`],
+    says: [`${file} → topic ${name}   a record for each line, also for new ones`],
     config: { 'connector.class': 'org.apache.kafka.connect.file.FileStreamSourceConnector', topic: name, ...common },
   }
 }

@@ -29,8 +29,8 @@ export async function planForIceberg(
     return {
       name: `${safeName(topic)}-to-iceberg`,
       topics: [],
-      summary: [`topic ${topic} → Iceberg table ${table}   a new row for each ${row}, exactly once`],
-      ...(doubt !== null && at === 0 && { cleanup: doubt }),
+      says: [`topic ${topic} → Iceberg table ${table}   a new row for each ${row}, exactly once`],
+      ...(doubt !== null && at === 0 && { afterwards: doubt }),
       config: {
         'connector.class': 'org.apache.iceberg.connect.IcebergSinkConnector',
         topics: topic,

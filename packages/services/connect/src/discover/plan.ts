@@ -1,4 +1,4 @@
-/** A proposed connector. */
+/** A proposed connector. `ottla connect create --dry-run` prints these fields as JSON. */
 import type { Props } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 
@@ -6,11 +6,11 @@ export interface Plan {
   readonly name: string
   readonly config: Props
   /** Describes the data flow to the user. */
-  readonly summary: readonly string[]
+  readonly says: readonly string[]
   /** The topics that the connector writes. */
   readonly topics: readonly string[]
   /** Cleanup advice for when the connector is deleted. */
-  readonly cleanup?: string
+  readonly afterwards?: string
 }
 
 export interface PlanOptions {
