@@ -18,10 +18,17 @@ const BY_HINT = new Map<unknown, string>(Object.entries(PRIMITIVES).map(([kind, 
 /** Keywords that can add properties which depend on the value. */
 const CONDITIONAL = ['if', 'dependentSchemas', 'patternProperties']
 
-/** JSON is readable without its type, so a schema that is too large has the type `any`. */
-export function fromJsonSchema(document: JsonDocument, maxTypes: number): DataType {
+/**
+ * JSON is readable without its type, so a schema that is too large has the type `any`. With `isConservative`, so does
+ * one whose type would have to be inferred from `allOf`, `const` or the siblings of a choice.
+ */
+export function fromJsonSchema(
+  document: JsonDocument,
+  maxTypes: number,
+  { isConservative = false }: { isConservative?: boolean } = {},
+): DataType {
   try {
-    return withBudget('mapping the types', () => new Mapper(document, maxTypes).typeOf([document.root]))
+    return withBudget('mapping the types', () => new Mapper(document, maxTypes, isConservative).typeOf([document.root]))
   } catch (error) {
     if (error instanceof RangeError || error instanceof SchemaError) return ANY
     throw error
@@ -31,9 +38,11 @@ export function fromJsonSchema(document: JsonDocument, maxTypes: number): DataTy
 class Mapper {
   readonly #document: JsonDocument
   readonly #expansion: Expansion
+  readonly #isConservative: boolean
   readonly #ids = new Map<JsonObject, number>()
 
-  constructor(document: JsonDocument, maxTypes: number) {
+  constructor(document: JsonDocument, maxTypes: number, isConservative: boolean) {
+    this.#isConservative = isConservative
     this.#document = document
     this.#expansion = new Expansion(maxTypes)
   }
@@ -75,6 +84,7 @@ class Mapper {
       spend(STEP)
       if (!isObject(schema) || seen.has(schema)) continue
       seen.add(schema)
+      if (this.#isConservative && 'allOf' in schema) return { parts: [], isNullable }
       const { $ref, allOf, oneOf = schema['anyOf'] } = schema
       if (typeof $ref === 'string') stack.push(this.#document.find($ref, schema).schema)
       if (isOnlyReference(schema, this.#document.placeOf(schema).resource.draft)) continue
@@ -82,14 +92,15 @@ class Mapper {
       if (choices.length > 1) return { parts: [], isNullable }
       isNullable ||= choices.length < listOf(oneOf).length || typeNames(schema).includes('null')
       for (const inner of [...listOf(allOf), ...choices].reverse()) stack.push(inner)
-      parts.push(schema)
+      if (!this.#isConservative || choices.length === 0 || Array.isArray(schema['type'])) parts.push(schema)
     }
     return { parts, isNullable }
   }
 
   #structureOf(parts: readonly JsonObject[]): DataType {
     const explicit = parts.filter((part) => 'type' in part)
-    const types = new Set((explicit.length > 0 ? explicit : parts).flatMap(typeNames))
+    const impliedTypes = this.#isConservative ? firstEnumType : typeNames
+    const types = new Set(explicit.length > 0 ? explicit.flatMap(typeNames) : parts.flatMap(impliedTypes))
     types.delete('null')
     if (types.size > 1) return ANY
     const [type] = types
@@ -143,6 +154,10 @@ function typeNames({ type, enum: values, const: constant }: JsonObject): readonl
     if (value === null) return 'null'
     return numberOf(value) === null ? typeof value : 'number'
   })
+}
+
+function firstEnumType({ enum: values }: JsonObject): readonly unknown[] {
+  return Array.isArray(values) ? [typeof values[0]] : []
 }
 
 function logicalOf(title: unknown, parameters: unknown): DataType['logical'] {

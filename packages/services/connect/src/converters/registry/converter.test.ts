@@ -148,6 +148,19 @@ it('delivers JSON without a schema if a field may have several types', async () 
   expect(await converter(JSON_SCHEMA, url).fromBytes('t', bytes)).toEqual({ schema: null, value: { id: 1 } })
 })
 
+it.each([
+  { allOf: [{ type: 'object', properties: { id: { type: 'string' } } }] },
+  { type: 'object', properties: { id: { allOf: [{ type: 'string' }] } } },
+  { type: 'object', properties: { id: { const: 'a' } } },
+  { type: 'object', properties: { id: { enum: [null, 'a'] } } },
+  { type: 'object', properties: { id: { type: 'string' } }, anyOf: [{ required: ['id'] }] },
+])('delivers undeclared properties, without a schema, for %j', async (schema) => {
+  const { url } = await startRegistry({ schemaType: 'JSON', schema: JSON.stringify(schema) })
+  const value = { id: 'a', undeclared: 1 }
+  const bytes = Buffer.from(`\0\0\0\0\x01${JSON.stringify(value)}`)
+  expect(await converter(JSON_SCHEMA, url).fromBytes('t', bytes)).toEqual({ schema: null, value })
+})
+
 it('AvroConverter omits the annotations of Connect, and names the members of a union in full', async () => {
   const event = (name: string): object => ({
     type: 'record',
