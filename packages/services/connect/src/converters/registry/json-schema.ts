@@ -58,7 +58,8 @@ function jsonFormat(options: JsonOptions): Format {
 /** null if Connect cannot describe the values, which then arrive without a schema. */
 function connectSchemaOf({ document }: JsonSchema): Schema | null {
   try {
-    // A struct drops undeclared properties and fixes a sink's column types, whereas a schemaless value keeps everything.
+    // A struct drops undeclared properties and fixes a sink's column types, whereas a schemaless value keeps
+    // everything.
     const type = fromJsonSchema(document, MAX_TYPES, { isConservative: true })
     return typedOf(type, ({ schema }) => ({ schema, read: (json) => fromJson(schema, json) })).schema
   } catch (error) {
