@@ -50,14 +50,19 @@ export async function readBody({ incoming, outgoing }: Exchange, limits: BodyLim
   }
   // An aborted body must not pass for an empty one, which can mean "delete all records".
   const onClose = (): void => reject(new HttpError(400, 'the body of the request is incomplete'))
+  const onEnd = (): void => {
+    // `close` follows before the `finally` below runs, and creating its error would be costly.
+    incoming.off('close', onClose)
+    resolve()
+  }
   const timer = timeout?.clock.schedule(timeout.ms, () => disconnect(new HttpError(408, 'the body arrives too slowly')))
   if (incoming.destroyed) onClose()
-  incoming.on('data', onData).on('end', resolve).on('close', onClose)
+  incoming.on('data', onData).on('end', onEnd).on('close', onClose)
   try {
     await ended
   } finally {
     timer?.cancel()
-    incoming.off('data', onData).off('end', resolve).off('close', onClose)
+    incoming.off('data', onData).off('end', onEnd).off('close', onClose)
   }
   if (size > maxBytes) throw bodyTooLarge(maxBytes)
   return limitJsonValues(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks))

@@ -32,7 +32,7 @@ export function limitRequests<U extends QuotaOwner>(quota: Quota): Middleware<U>
   return async (c, next) => {
     const { outgoing } = c.env
     const { principal, tokenId } = c.get('user')
-    const release = quota.acquire({ principal, tokenId })[Symbol.dispose]
+    const release = quota.acquire({ principal, tokenId })
     try {
       await next()
     } finally {

@@ -54,11 +54,11 @@ export class Quota {
     if (violation !== null) throw violation
   }
 
-  /** Throws like `check`. Either dispose of the result or call `release`. */
-  acquire(owner: QuotaOwner, amount = 1): Disposable {
+  /** Throws like `check`. Returns a function that calls `release`. */
+  acquire(owner: QuotaOwner, amount = 1): () => void {
     this.check(owner, amount)
     this.charge(owner, amount)
-    return { [Symbol.dispose]: () => this.release(owner, amount) }
+    return () => this.release(owner, amount)
   }
 
   /** Records usage without checking the limits. */

@@ -36,7 +36,7 @@ export class RequestMemory {
 
   /** A response outlives its handler, so this returns its own release function. */
   reserveResponse(bytes: number): () => void {
-    if (!this.mustRespond) this.#quota.check(this.#owner, bytes)
+    if (!this.mustRespond) return this.#quota.acquire(this.#owner, bytes)
     this.#quota.charge(this.#owner, bytes)
     return () => this.#quota.release(this.#owner, bytes)
   }

@@ -6,10 +6,23 @@ import { GatewayError } from '../errors.ts'
 import { type Grant, TOKEN_PREFIX, type Tokens } from '../tokens.ts'
 import { queryOf } from './parameters.ts'
 
-export interface Sender extends QuotaOwner, Disposable {
+export class Sender implements QuotaOwner {
   readonly caller: Caller
   /** null if the request has no gateway token. */
   readonly grant: Grant | null
+  readonly principal: string
+  readonly tokenId: string | undefined
+
+  constructor(caller: Caller, grant: Grant | null) {
+    this.caller = caller
+    this.grant = grant
+    this.principal = caller.principal
+    this.tokenId = grant?.id
+  }
+
+  [Symbol.dispose](): void {
+    this.caller.release()
+  }
 }
 
 /** Extends the shared authentication with the gateway's own tokens. */
@@ -26,13 +39,9 @@ export async function identifySender(
   const header = parseAuthorization(authorization)
   const isInHeader = header !== null && 'bearer' in header && header.bearer.startsWith(TOKEN_PREFIX)
   const token = queryOf(request).get('token') ?? (isInHeader ? header.bearer : null)
-  if (token === null) return senderOf(await authenticator.identify(request), null)
+  if (token === null) return new Sender(await authenticator.identify(request), null)
   const grant = await tokens.open(token, clock.now())
   // Sealed credentials are not a guess, so they need not queue behind the wrong passwords of an attacker.
   const pooled = clients.acquireExisting(grant.credentials)
-  return senderOf(pooled ?? (await authenticator.logIn(grant.credentials, authenticator.addressOf(request))), grant)
-}
-
-function senderOf(caller: Caller, grant: Grant | null): Sender {
-  return { caller, grant, principal: caller.principal, tokenId: grant?.id, [Symbol.dispose]: () => caller.release() }
+  return new Sender(pooled ?? (await authenticator.logIn(grant.credentials, authenticator.addressOf(request))), grant)
 }

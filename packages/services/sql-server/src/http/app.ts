@@ -130,7 +130,7 @@ async function visibleSources({ server: { log }, caller }: Call): Promise<object
 async function select(path: '/query' | '/query-stream', c: SqlContext, call: Call, requests: Quota): Promise<Response> {
   const { selects, options, limits } = call.server
   const read = async (): Promise<v.InferOutput<typeof Select>> => {
-    using _permit = requests.acquire(call.caller)
+    using _permit = { [Symbol.dispose]: requests.acquire(call.caller) }
     if (path === '/query-stream') return await bodyOf(c, call, Select)
     const { ksql, streamsProperties, sessionVariables } = await bodyOf(c, call, Statements)
     return { sql: ksql, properties: streamsProperties, sessionVariables }

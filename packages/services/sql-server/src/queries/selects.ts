@@ -51,7 +51,7 @@ export class Selects {
   }
 
   async run(statement: Select, given: Call, output: Output): Promise<void> {
-    using _permit = this.#quota.acquire(given.caller)
+    using _permit = { [Symbol.dispose]: this.#quota.acquire(given.caller) }
     const queryId = `transient_${randomUuid(given.caller.kafka.engine.world.random)}`
     const running: Running = { user: given.caller.id, stop: new AbortController(), bytes: 0 }
     const signal = AbortSignal.any([given.signal, running.stop.signal])
