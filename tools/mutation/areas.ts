@@ -34,12 +34,27 @@ export const AREAS: Readonly<Record<string, Area>> = {
     tests: ['packages/services/backup/src/**/*.test.ts'],
     minScore: 0,
   },
+  acls: {
+    modules: ['packages/core/protocol/src/acl-index.ts', 'packages/cluster/controller/src/acls/standard-authorizer.ts'],
+    tests: ['packages/cluster/controller/src/acls/*.test.ts'],
+    minScore: 0,
+  },
+  http: {
+    modules: [
+      'packages/core/http/src/auth/{authenticator,credentials,sender,session-store}.ts',
+      'packages/core/http/src/quota.ts',
+      'packages/clients/service-kit/src/peer-authenticator.ts',
+    ],
+    tests: [
+      'packages/core/http/src/auth/*.test.ts',
+      'packages/core/http/src/quota.test.ts',
+      'packages/clients/service-kit/src/peer-authenticator.test.ts',
+    ],
+    minScore: 0,
+  },
   sasl: {
     modules: ['packages/cluster/dispatch/src/sasl/{oauthbearer,plain,scram,session}.ts'],
-    tests: [
-      'packages/cluster/dispatch/src/sasl/*.test.ts',
-      'packages/cluster/server/src/security/{sasl,sasl-attacks,*token*}.test.ts',
-    ],
+    tests: ['packages/cluster/dispatch/src/sasl/*.test.ts'],
     minScore: 0,
   },
 }

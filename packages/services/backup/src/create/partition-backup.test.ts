@@ -1,0 +1,64 @@
+import { SimBucket } from '@ottla/io-sim'
+import { expect, it, vi } from 'vitest'
+import { Archive } from '../archive.ts'
+import { startSource } from '../source.test-support.ts'
+import { PartitionBackup } from './partition-backup.ts'
+
+const AT = { topic: 'orders', partition: 0 }
+
+/** The log has four batches of one record, and `previous` has copied the first two. */
+async function setUp() {
+  const kafka = await startSource([AT.topic])
+  const { clock } = kafka.engine.world
+  const producer = kafka.producer({ idempotent: false })
+  for (const value of 'abcd') await producer.send(AT.topic, { value })
+  const warn = vi.fn()
+  const archive = new Archive(new SimBucket().connect(clock), clock)
+  const begin = (start = 0, chunkBytes = 1000) =>
+    new PartitionBackup({ kafka, archive, prefix: '', chunkBytes, warn }, AT, start, false)
+  const first = begin()
+  await first.copyTo(2, () => {})
+  const deleteBelow = (offset: number) => kafka.admin().topics.deleteRecords({ ...AT, offset })
+  return { begin, warn, deleteBelow, previous: first.saved(0, 2) }
+}
+
+it('continues the previous run only if the log still matches it', async () => {
+  const { begin, warn, previous } = await setUp()
+  expect(previous.chunks).toMatchObject([{ from: 0, to: 2, hasHoles: false }])
+  const otherChecksum = Buffer.from(previous.lastBatch!, 'base64').fill(7, 17, 21).toString('base64')
+  for (const [saved, sourceEnd, mayLackTombstones, base] of [
+    [previous, 4, false, 'continued'],
+    [previous, 2, true, 'continued'],
+    [previous, 4, true, 'recopied'],
+    [{ ...previous, lastBatch: null }, 4, false, 'continued'],
+    [{ ...previous, end: 5 }, 4, false, 'new'],
+    [{ ...previous, lastBatch: otherChecksum }, 4, false, 'new'],
+  ] as const) {
+    const copy = begin()
+    await copy.continueAfter(saved, sourceEnd, mayLackTombstones)
+    expect(copy.saved(0, 0)).toMatchObject({ base, start: 0, end: base === 'continued' ? 2 : 0 })
+  }
+  expect(warn).toHaveBeenCalledTimes(2)
+})
+
+it.each([
+  ['before', 3],
+  ['during', 0],
+])('warns about records that were deleted %s the run', async (_, start) => {
+  const { begin, warn, deleteBelow, previous } = await setUp()
+  await deleteBelow(3)
+  const copy = begin(start)
+  await copy.continueAfter(previous, 4, false)
+  expect(copy.start).toBe(start)
+  await copy.copyTo(4, () => {})
+  expect(copy.saved(start, 4)).toMatchObject({ base: 'continued', start: 3, chunks: [{ from: 3, to: 4 }] })
+  expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('2 to 2'))
+})
+
+it('limits the size of chunks, and fails if the log is truncated during the run', async () => {
+  const { begin } = await setUp()
+  const copy = begin(0, 1)
+  await copy.copyTo(4, () => {})
+  expect(copy.saved(0, 4).chunks).toHaveLength(4)
+  await expect(begin(5).copyTo(6, () => {})).rejects.toThrow('lost records')
+})
