@@ -57,7 +57,7 @@ export async function uploadAll({ clock, log, partition, segments, store }: Tier
       size: local.size,
       maxTimestamp: await clock.drive(local.newestMs()),
       epochs: [{ epoch: EPOCH, startOffset: local.baseOffset }],
-      hasAborts: false,
+      hasAborts: true,
       brokerId: BROKER,
       startedMs: clock.now(),
       customMetadata: null,

@@ -1,4 +1,6 @@
 import { MetricRegistry, silentLogger } from '@ottla/base'
+import { batch, EPOCH } from '@ottla/broker/test-support'
+import type { PartitionLog } from '@ottla/log'
 import { ErrorCode } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import { SegmentState } from '../metadata/remote-segments.ts'
@@ -11,8 +13,10 @@ import { RemoteReplicaLog } from './remote-replica-log.ts'
 const LIMIT = 100_000
 
 /** All three segments are uploaded and past their local retention. */
-async function setUp() {
+async function setUp(append: (log: PartitionLog) => void = () => {}) {
   const fixture = await tieredPartition({ localRetentionMs: 1 })
+  append(fixture.log)
+  await fixture.clock.runFor(1000)
   await uploadAll(fixture)
   const { clock, log, partition, segments, settings } = fixture
   const broker = {
@@ -32,7 +36,7 @@ async function setUp() {
   )
   log.remote = remote
   const read = (offset: number) => clock.drive(remote.read(offset, 1024))
-  return { clock, log, topic, remote, read, segments: segments.of(partition) }
+  return { bucket: fixture.bucket, clock, log, topic, remote, read, segments: segments.of(partition) }
 }
 
 it('keeps local segments until the remote log metadata is loaded', async () => {
@@ -65,4 +69,54 @@ it.each([0, 1, 2])('fails a read instead of skipping missing remote segment %i',
   for (const offset of [0, 1, 2].filter((other) => other !== missing)) {
     expect(await read(offset)).toMatchObject({ baseOffset: offset, nextOffset: offset + 1 })
   }
+})
+
+it('reports exactly the aborted transactions of a read, wherever their markers are', async () => {
+  const { clock, log, remote } = await setUp((log) => {
+    // Producers 1, 2 and 3 write the offsets 3, 4 and 7. Their markers are at 6, 5 and 8, and the last one stays local.
+    for (const step of ['write 1', 'write 2', 'roll', 'abort 2', 'abort 1', 'write 3', 'roll', 'abort 3']) {
+      const producer = { producerId: Number(step.at(-1)), producerEpoch: 0, leaderEpoch: EPOCH }
+      if (step === 'roll') log.roll()
+      else if (step.startsWith('abort')) log.appendEndTxnMarker({ ...producer, committed: false, coordinatorEpoch: 0 })
+      else
+        log.append(batch(['x'], { ...producer, baseSequence: 0, transactional: true }), {
+          origin: 'client',
+          leaderEpoch: EPOCH,
+        })
+    }
+  })
+  await clock.drive(log.deleteOldSegments())
+  expect(log.localStartOffset).toBe(8)
+  const abortedAt = async (offset: number, readCommitted = true) => {
+    const request = {
+      offset,
+      limitOffset: offset + 1,
+      maxBytes: 1024,
+      minOneBatch: true,
+      readCommitted,
+      client: 'c',
+      isAlone: false,
+    }
+    for (let downloads = 0; downloads < 20 && remote.tryRead(request) === null; downloads++) await clock.runFor(100)
+    return remote.tryRead(request)?.aborted.map(({ producerId }) => producerId)
+  }
+  expect(await abortedAt(3)).toEqual([1])
+  expect(await abortedAt(4)).toEqual([1, 2])
+  expect(await abortedAt(7)).toEqual([3])
+  expect(await abortedAt(4, false)).toEqual([])
+})
+
+it('searches remote segments by timestamp, and tells followers the epoch at their ends', async () => {
+  const { clock, log, remote } = await setUp()
+  await clock.drive(log.deleteOldSegments())
+  expect(await clock.drive(remote.rangeOfTime(0, 0))).toEqual({ from: 0, to: 1 })
+  expect(await clock.drive(remote.rangeOfTime(clock.now(), 0))).toBeNull()
+  expect(remote.startsFrom(3)).toMatchObject([{ offset: 3, epoch: EPOCH }])
+})
+
+it('reports a lost object as corruption, so that clients do not retry forever', async () => {
+  const { bucket, clock, log, read } = await setUp()
+  await clock.drive(log.deleteOldSegments())
+  bucket.objects.clear()
+  await expect(read(0)).rejects.toMatchObject({ errorCode: ErrorCode.CORRUPT_MESSAGE })
 })

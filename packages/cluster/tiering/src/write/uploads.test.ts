@@ -1,4 +1,4 @@
-import { EPOCH, registration } from '@ottla/broker/test-support'
+import { batch, EPOCH, registration } from '@ottla/broker/test-support'
 import { expect, it, vi } from 'vitest'
 import { SegmentState } from '../metadata/remote-segments.ts'
 import { StoreQuota } from '../quota.ts'
@@ -117,4 +117,22 @@ it('uploads nothing from a damaged log', async () => {
   vi.spyOn(log, 'damage', 'get').mockReturnValue('wrong checksum')
   await expect(next()).rejects.toThrow('wrong checksum')
   expect(states()).toEqual([])
+})
+
+it('records the epochs of each segment, and whether it has aborted transactions', async () => {
+  const { clock, log, known, uploadDue } = await setUp()
+  const producer = { producerId: 1, producerEpoch: 0, leaderEpoch: EPOCH + 1 }
+  log.append(batch(['x'], { ...producer, baseSequence: 0, transactional: true }), {
+    origin: 'client',
+    leaderEpoch: EPOCH + 1,
+  })
+  log.appendEndTxnMarker({ ...producer, committed: false, coordinatorEpoch: 0 })
+  log.roll()
+  await clock.runFor(1000)
+  log.updateHighWatermark(5)
+  await uploadDue()
+  expect(known.all.slice(2)).toMatchObject([
+    { hasAborts: false, epochs: [{ epoch: EPOCH, startOffset: 2 }] },
+    { hasAborts: true, epochs: [{ epoch: EPOCH + 1, startOffset: 3 }] },
+  ])
 })
