@@ -27,13 +27,17 @@ const acl = (operation: Operation | 'ALL', more: Partial<StandardAcl> = {}): Sta
 const DENY = { permissionType: PermissionType.DENY }
 const prefix = (resourceName: string): Partial<StandardAcl> => ({ resourceName, patternType: PatternType.PREFIXED })
 
-function authorizer(acls: readonly StandardAcl[], more = {}): StandardAuthorizer {
+function imageWith(acls: readonly StandardAcl[], lastContainedOffset = 9): MetadataImage {
   const delta = new MetadataDelta(MetadataImage.EMPTY)
   for (const [at, one] of acls.entries()) {
     const id = Buffer.alloc(16, at + 1).toString('base64url')
     delta.replay(metadataRecord('AccessControlEntryRecord', 0, createAccessControlEntryRecord({ id, ...one })))
   }
-  const image = delta.apply({ ...MetadataImage.EMPTY.provenance, lastContainedOffset: 9 })
+  return delta.apply({ ...MetadataImage.EMPTY.provenance, lastContainedOffset })
+}
+
+function authorizer(acls: readonly StandardAcl[], more = {}): StandardAuthorizer {
+  const image = imageWith(acls)
   return new StandardAuthorizer({ image: () => image, superUsers: new Set(), allowsWithoutAcl: false, ...more })
 }
 
@@ -161,4 +165,31 @@ describe('StandardAuthorizer', () => {
   ])('any topic: %s', (_name, acls, expected) => {
     expect(authorizer(acls).authorizeAny(ALICE, 'WRITE', 'TOPIC')).toBe(expected)
   })
+})
+
+it('stops granting access as soon as an ACL is deleted', () => {
+  let image = imageWith([acl('READ')])
+  const rules = authorizer([], { image: () => image })
+  expect(rules.authorize(ALICE, 'READ', 'TOPIC', ['orders']).has('orders')).toBe(true)
+  image = imageWith([])
+  expect(rules.authorize(ALICE, 'READ', 'TOPIC', ['orders']).has('orders')).toBe(false)
+})
+
+it.each<[string, StandardAcl[], object, boolean]>([
+  ['another principal', [acl('WRITE', { principal: 'User:bob' })], {}, false],
+  ['another operation', [acl('READ')], {}, false],
+  ['a denial of another topic', [acl('WRITE'), acl('WRITE', { ...DENY, resourceName: 'other' })], {}, true],
+  ['ACLs that are still loading', [], { image: () => imageWith([acl('WRITE')], -1) }, false],
+  ['a super user during loading', [], { image: () => MetadataImage.EMPTY, superUsers: new Set(['User:alice']) }, true],
+])('authorizes writing to any topic correctly with %s', (_, acls, options, expected) => {
+  expect(authorizer(acls, options).authorizeAny(ALICE, 'WRITE', 'TOPIC')).toBe(expected)
+})
+
+it.each([
+  ['gateway', 'gateway', true],
+  ['gateway', '10.0.0.1', false],
+  ['10.0.0.0/24', 'gateway', false],
+  ['10.0.0.0/24', '10.0.0.0/8', false],
+])('matches the host %s against %s: %s', (host, clientHost, expected) => {
+  expect(authorizer([acl('READ', { host })]).authorizeAny({ ...ALICE, clientHost }, 'READ', 'TOPIC')).toBe(expected)
 })

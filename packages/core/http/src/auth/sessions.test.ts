@@ -1,0 +1,93 @@
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
+import { SimClock } from '@ottla/io-sim'
+import { expect, it } from 'vitest'
+import type { HttpError } from '../http-error.ts'
+import { Authenticator } from './authenticator.ts'
+import { type Credentials, parseAuthorization } from './credentials.ts'
+
+const ALICE = { name: 'alice', password: 'secret' }
+const MINUTE = 60_000
+const basic = (text: string): string => `Basic ${btoa(text)}`
+const get = (headers: IncomingHttpHeaders) =>
+  ({ method: 'GET', headers: { host: 'kafka', ...headers }, socket: {} }) as IncomingMessage
+
+function setUp(options: object = { sessions: {} }) {
+  const clock = new SimClock({ barrier: () => new Promise((resolve) => setImmediate(resolve)) })
+  const cluster = { password: 'secret', isDown: false }
+  const verify = async (given: Credentials) => {
+    if (cluster.isDown) throw new Error('no broker responds')
+    return 'name' in given && given.password === cluster.password ? { principal: given.name } : null
+  }
+  const authenticator = new Authenticator({ verify, clock, ...options })
+  /** Resolves to the principal or the error. */
+  const identify = (headers: IncomingHttpHeaders) =>
+    clock.drive(
+      authenticator.identify(get(headers)).then(
+        ({ principal }) => principal,
+        (error: HttpError) => error,
+      ),
+    )
+  const logIn = async (origin?: string) => (await clock.drive(authenticator.openSession(get({ origin }), ALICE))).cookie
+  return { clock, cluster, authenticator, identify, logIn }
+}
+
+it.each([`Digest ${btoa('a:b')}`, basic('alice'), basic(':secret'), basic('admin\0alice:secret')])(
+  'rejects the header %s',
+  (header) => {
+    expect(() => parseAuthorization(header)).toThrow(expect.objectContaining({ status: 401 }))
+  },
+)
+
+it.each([{}, { sessions: {} }])('accepts only the right credentials with the options %o', async (options) => {
+  const { authenticator, identify } = setUp(options)
+  expect(authenticator.isEnabled).toBe(true)
+  expect(await identify({ authorization: basic('alice:secret') })).toBe('alice')
+  expect(await identify({ authorization: basic('alice:wrong') })).toMatchObject({ code: 'WRONG_PASSWORD' })
+  expect(await identify({ authorization: 'Bearer token' })).toMatchObject({ code: 'LOGIN_REQUIRED' })
+  expect(await identify({})).toHaveProperty(['headers', 'www-authenticate'])
+  for (const script of [{ origin: 'http://kafka' }, { 'sec-fetch-mode': 'cors' }]) {
+    expect(await identify(script)).toHaveProperty('headers', {})
+  }
+})
+
+it('accepts a session cookie only from the same site, or for a navigation', async () => {
+  const { identify, logIn } = setUp()
+  const cookie = await logIn('https://kafka')
+  expect(cookie).toContain('; Secure')
+  expect(await logIn('http://kafka')).not.toContain('; Secure')
+  expect(await identify({ cookie, 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'navigate' })).toBe('alice')
+  for (const headers of [{ origin: 'https://evil' }, { 'sec-fetch-site': 'cross-site' }]) {
+    expect(await identify({ cookie, ...headers })).toMatchObject({ status: 403 })
+  }
+})
+
+it('ends an active session after twelve hours', async () => {
+  const { clock, identify, logIn } = setUp()
+  const cookie = await logIn()
+  for (let minutes = 0; minutes < 12 * 60; minutes += 20) {
+    expect(await identify({ cookie })).toBe('alice')
+    await clock.runFor(20 * MINUTE)
+  }
+  expect(await identify({ cookie })).toMatchObject({ status: 401 })
+})
+
+it.each([
+  [{}, 1001],
+  [{ isDeleted: () => false }, 6 * MINUTE],
+])('with %o, stops reads %i ms after a password change', async (sessions, ms) => {
+  const { clock, cluster, identify, logIn } = setUp({ sessions })
+  const cookie = await logIn()
+  cluster.password = 'new'
+  await clock.runFor(ms)
+  expect(await identify({ cookie })).toMatchObject({ status: 401 })
+})
+
+it('serves reads for at most half an hour while it cannot verify the session', async () => {
+  const { clock, cluster, identify, logIn } = setUp()
+  const cookie = await logIn()
+  cluster.isDown = true
+  await clock.runFor(20 * MINUTE)
+  expect(await identify({ cookie })).toBe('alice')
+  await clock.runFor(20 * MINUTE)
+  expect(await identify({ cookie })).toBeInstanceOf(Error)
+})
