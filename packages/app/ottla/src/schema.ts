@@ -8,6 +8,7 @@ export {
   protobuf,
   RuleError,
   SchemaError,
+  type SchemaErrorCode,
   type SchemaSerde,
   type SerdeOptions,
   type StandardSchemaOptions,

@@ -1,6 +1,22 @@
-/** Text that is not a valid schema, or a schema that a registry does not give. */
+/** Stable across versions, unlike messages. docs/schema-registry.md describes each code. */
+export type SchemaErrorCode =
+  | 'INVALID_SCHEMA'
+  | 'TOO_COMPLEX'
+  | 'INVALID_USAGE'
+  | 'WRONG_FORMAT'
+  | 'NO_REGISTRY'
+  | 'REGISTRY_FAILED'
+  | 'INVALID_RULE'
+  | 'RULE_FAILED'
+  | 'NO_KEY'
+  | 'ENCRYPTION_FAILED'
+  | 'DEAD_LETTER_FAILED'
+
+/** A schema is invalid or unavailable, or its data contract cannot be applied. */
 export class SchemaError extends Error {
   override readonly name = 'SchemaError'
+  readonly code: SchemaErrorCode
+
   /** The HTTP status, if a registry has refused. */
   readonly status: number | null
 
@@ -10,8 +26,15 @@ export class SchemaError extends Error {
   /** The words of the registry, if it has refused. Otherwise the message. */
   readonly reason: string
 
-  constructor(message: string, status: number | null = null, retriable = false, reason: string = message) {
+  constructor(
+    code: SchemaErrorCode,
+    message: string,
+    status: number | null = null,
+    retriable = false,
+    reason: string = message,
+  ) {
     super(message)
+    this.code = code
     this.reason = reason
     this.retriable = retriable
     this.status = status

@@ -13,7 +13,14 @@ export { type TaggedField, taggedFields } from './contract/tagged.ts'
 export { schemaForWriter, writerVersion } from './contract/writer-version.ts'
 export { lineDiff, readableSchema } from './diff.ts'
 export { PERSON_KEY_MS, personOf } from './encryption/person.ts'
-export { type NamedSchema, type Problem, type Schema, SchemaError, type SchemaFormat } from './format.ts'
+export {
+  type NamedSchema,
+  type Problem,
+  type Schema,
+  SchemaError,
+  type SchemaErrorCode,
+  type SchemaFormat,
+} from './format.ts'
 export { formats } from './formats.ts'
 export { isJson, type JsonSchema } from './json/json.ts'
 export { isObject, type JsonObject, sortedJson } from './json-text.ts'

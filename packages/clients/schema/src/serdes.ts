@@ -1,6 +1,6 @@
 export { Decimal } from '@ottla/base'
 export { RuleError } from './contract/rule-set.ts'
-export { SchemaError } from './format.ts'
+export { SchemaError, type SchemaErrorCode } from './format.ts'
 export { json, type StandardSchemaOptions } from './serde/json-serde.ts'
 export type { SchemaSerde, SerdeOptions } from './serde/serde.ts'
 export { avro, protobuf } from './serde/serdes.ts'

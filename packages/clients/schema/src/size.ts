@@ -14,7 +14,7 @@ export function checkSize(
 ): void {
   const texts = [text, ...references.map(({ schema }) => schema)]
   const refuse = (limit: string): never => {
-    throw new SchemaError(`the schema is too large: with its references, it has more than ${limit}`)
+    throw new SchemaError('TOO_COMPLEX', `the schema is too large: with its references, it has more than ${limit}`)
   }
   if (references.length > MAX_REFERENCES) refuse(`${MAX_REFERENCES} files`)
   if (texts.reduce((sum, one) => sum + one.length, 0) > MAX_LENGTH) refuse(`${MAX_LENGTH} characters`)

@@ -31,17 +31,18 @@ export class AvroParser {
     const checks = new DefaultChecks()
     for (const [field, record] of this.#checksDefaults ? this.#defaults : []) {
       const wrong = checks.problem(field.type, field.default)
-      if (wrong !== null) throw new SchemaError(`the default of the field "${field.name}" of "${record}" ${wrong}`)
+      if (wrong !== null)
+        throw new SchemaError('INVALID_SCHEMA', `the default of the field "${field.name}" of "${record}" ${wrong}`)
     }
     return type
   }
 
   #type(json: unknown, space: string | null): Avro {
-    if (++this.#depth > MAX_DEPTH) throw new SchemaError(`the schema has more than ${MAX_DEPTH} levels`)
+    if (++this.#depth > MAX_DEPTH) throw new SchemaError('TOO_COMPLEX', `the schema has more than ${MAX_DEPTH} levels`)
     try {
       if (typeof json === 'string') return this.#byName(json, space)
       if (Array.isArray(json)) return this.#union(json, space)
-      if (!isObject(json)) throw new SchemaError(`${JSON.stringify(json)} is not a type`)
+      if (!isObject(json)) throw new SchemaError('INVALID_SCHEMA', `${JSON.stringify(json)} is not a type`)
       return this.#complex(json, space)
     } finally {
       this.#depth--
@@ -52,7 +53,7 @@ export class AvroParser {
     const primitive = PRIMITIVES.find((one) => one === name)
     if (primitive !== undefined) return { kind: primitive, props: {} }
     const found = this.names.get(fullName(name, space)) ?? this.names.get(name)
-    if (found === undefined) throw new SchemaError(`the type "${name}" is not defined`)
+    if (found === undefined) throw new SchemaError('INVALID_SCHEMA', `the type "${name}" is not defined`)
     return found
   }
 
@@ -60,9 +61,9 @@ export class AvroParser {
     const branches = json.map((one) => this.#type(one, space))
     const seen = new Set<string>()
     for (const branch of branches) {
-      if (branch.kind === 'union') throw new SchemaError('a union must not contain another union')
+      if (branch.kind === 'union') throw new SchemaError('INVALID_SCHEMA', 'a union must not contain another union')
       const name = isNamed(branch) ? branch.name : branch.kind
-      if (seen.has(name)) throw new SchemaError(`a union has the type "${name}" twice`)
+      if (seen.has(name)) throw new SchemaError('INVALID_SCHEMA', `a union has the type "${name}" twice`)
       seen.add(name)
     }
     return { kind: 'union', branches, props: {} }
@@ -71,7 +72,8 @@ export class AvroParser {
   #complex(json: JsonObject, space: string | null): Avro {
     const { type } = json
     if (typeof type === 'object' && type !== null) return this.#type(type, space)
-    if (typeof type !== 'string') throw new SchemaError(`a type has no "type": ${JSON.stringify(json).slice(0, 200)}`)
+    if (typeof type !== 'string')
+      throw new SchemaError('INVALID_SCHEMA', `a type has no "type": ${JSON.stringify(json).slice(0, 200)}`)
     const props = others(json, type === 'enum' ? KNOWN_IN_ENUM : KNOWN)
     const primitive = PRIMITIVES.find((one) => one === type)
     if (primitive !== undefined) return { kind: primitive, props }
@@ -93,12 +95,13 @@ export class AvroParser {
   }
 
   #part(json: JsonObject, key: string, space: string | null): Avro {
-    if (json[key] === undefined) throw new SchemaError(`the type "${String(json['type'])}" has no "${key}"`)
+    if (json[key] === undefined)
+      throw new SchemaError('INVALID_SCHEMA', `the type "${String(json['type'])}" has no "${key}"`)
     return this.#type(json[key], space)
   }
 
   #define<T extends NamedType>(type: T): T {
-    if (this.names.has(type.name)) throw new SchemaError(`the type "${type.name}" is defined twice`)
+    if (this.names.has(type.name)) throw new SchemaError('INVALID_SCHEMA', `the type "${type.name}" is defined twice`)
     this.names.set(type.name, type)
     return type
   }
@@ -106,36 +109,39 @@ export class AvroParser {
   #fixed(json: JsonObject, common: Named): Avro {
     const size = numberOf(json['size'])
     if (size === null || !Number.isInteger(size) || size < 0) {
-      throw new SchemaError(`the size of "${common.name}" must be an integer`)
+      throw new SchemaError('INVALID_SCHEMA', `the size of "${common.name}" must be an integer`)
     }
     return this.#define({ ...common, kind: 'fixed', size })
   }
 
   #enum(json: JsonObject, common: Named): Avro {
     const { symbols, default: fallback = null } = json
-    if (!isTexts(symbols)) throw new SchemaError(`the symbols of "${common.name}" must be a list of strings`)
+    if (!isTexts(symbols))
+      throw new SchemaError('INVALID_SCHEMA', `the symbols of "${common.name}" must be a list of strings`)
     const seen = new Set<string>()
     for (const symbol of symbols) {
       checkName(symbol)
-      if (seen.has(symbol)) throw new SchemaError(`"${common.name}" has the symbol "${symbol}" twice`)
+      if (seen.has(symbol)) throw new SchemaError('INVALID_SCHEMA', `"${common.name}" has the symbol "${symbol}" twice`)
       seen.add(symbol)
     }
     if (fallback !== null && !symbols.includes(fallback as string)) {
-      throw new SchemaError(`the default of "${common.name}" is not one of its symbols`)
+      throw new SchemaError('INVALID_SCHEMA', `the default of "${common.name}" is not one of its symbols`)
     }
     return this.#define({ ...common, kind: 'enum', symbols, default: fallback as string | null })
   }
 
   #record(json: JsonObject, common: Named): Avro {
     const { fields } = json
-    if (!Array.isArray(fields)) throw new SchemaError(`the record "${common.name}" has no list of fields`)
+    if (!Array.isArray(fields))
+      throw new SchemaError('INVALID_SCHEMA', `the record "${common.name}" has no list of fields`)
     const isError = json['type'] === 'error'
     const record: RecordType = this.#define({ ...common, kind: 'record', isError, fields: [] as Field[] })
     const space = common.name.includes('.') ? common.name.slice(0, common.name.lastIndexOf('.')) : null
     const seen = new Set<string>()
     for (const field of fields as readonly unknown[]) {
       const parsed = this.#field(field, record.name, space)
-      if (seen.has(parsed.name)) throw new SchemaError(`"${record.name}" has the field "${parsed.name}" twice`)
+      if (seen.has(parsed.name))
+        throw new SchemaError('INVALID_SCHEMA', `"${record.name}" has the field "${parsed.name}" twice`)
       seen.add(parsed.name)
       record.fields.push(parsed)
     }
@@ -144,11 +150,11 @@ export class AvroParser {
 
   #field(json: unknown, record: string, space: string | null): Field {
     if (!isObject(json) || typeof json['name'] !== 'string') {
-      throw new SchemaError(`a field of "${record}" has no name`)
+      throw new SchemaError('INVALID_SCHEMA', `a field of "${record}" has no name`)
     }
     const { name, type } = json
     checkName(name)
-    if (type === undefined) throw new SchemaError(`the field "${name}" of "${record}" has no type`)
+    if (type === undefined) throw new SchemaError('INVALID_SCHEMA', `the field "${name}" of "${record}" has no type`)
     const field: Field = {
       name,
       doc: textOrNull(json['doc']),
@@ -165,7 +171,7 @@ export class AvroParser {
 
 function named(json: JsonObject, space: string | null, props: JsonObject): Named {
   const { name, namespace } = json
-  if (typeof name !== 'string') throw new SchemaError(`a type "${String(json['type'])}" has no name`)
+  if (typeof name !== 'string') throw new SchemaError('INVALID_SCHEMA', `a type "${String(json['type'])}" has no name`)
   const full = fullName(name, typeof namespace === 'string' ? namespace : space)
   for (const part of full.split('.')) checkName(part)
   const own = full.includes('.') ? full.slice(0, full.lastIndexOf('.')) : null
@@ -178,12 +184,15 @@ function fullName(name: string, space: string | null): string {
 
 function checkName(name: string): void {
   if (!NAME.test(name)) {
-    throw new SchemaError(`"${name}" is not a name: use letters, digits and _, and begin with a letter or _`)
+    throw new SchemaError(
+      'INVALID_SCHEMA',
+      `"${name}" is not a name: use letters, digits and _, and begin with a letter or _`,
+    )
   }
 }
 
 function aliasesOf({ aliases = [] }: JsonObject): readonly string[] {
-  if (!isTexts(aliases)) throw new SchemaError('aliases must be a list of strings')
+  if (!isTexts(aliases)) throw new SchemaError('INVALID_SCHEMA', 'aliases must be a list of strings')
   return aliases
 }
 

@@ -70,7 +70,7 @@ export class Actions {
     if (letter === undefined || sendDeadLetter === undefined) throw cause
     const failed = (error: unknown): never => {
       const reason = `${(cause as Error).message}. Its dead letter was not written to ${letter.topic}: ${(error as Error).message}`
-      throw new SchemaError(reason, null, true)
+      throw new SchemaError('DEAD_LETTER_FAILED', reason, null, true)
     }
     return sendDeadLetter(letter).then(() => {
       throw cause
@@ -82,10 +82,10 @@ export class Actions {
 export function ruleErrorOf(rule: Rule, failure: Error | null, known: KnownSchema): RuleError {
   if (failure instanceof RuleError) return failure
   if (failure === null)
-    return new RuleError(rule.name, `refuses the record, because its onSuccess is ${rule.onSuccess}`)
+    return new RuleError('RULE_FAILED', rule.name, `refuses the record, because its onSuccess is ${rule.onSuccess}`)
   if (!(failure instanceof SchemaError) && hasSecrets(known.ruleSet))
-    return new RuleError(rule.name, `has failed. ${HIDDEN}`)
-  const { status = null, code } = failure as { readonly status?: number | null; readonly code?: string }
-  const error = new RuleError(rule.name, `has failed: ${failure.message}`, status === 404 ? null : status)
-  return code === undefined ? error : Object.assign(error, { code })
+    return new RuleError('RULE_FAILED', rule.name, `has failed. ${HIDDEN}`)
+  const status = failure instanceof SchemaError && failure.status !== 404 ? failure.status : null
+  const code = failure instanceof SchemaError && failure.code === 'NO_KEY' ? 'NO_KEY' : 'RULE_FAILED'
+  return new RuleError(code, rule.name, `has failed: ${failure.message}`, status)
 }

@@ -34,7 +34,7 @@ function programOf(rule: Rule, text: string): Program {
     })
     run = plan(env, parsed)
   } catch (error) {
-    throw new RuleError(rule.name, `is not valid CEL: ${(error as Error).message}`)
+    throw new RuleError('INVALID_RULE', rule.name, `is not valid CEL: ${(error as Error).message}`)
   }
   return (variables) => {
     const result = run(variables)
@@ -47,12 +47,12 @@ function programOf(rule: Rule, text: string): Program {
 
 /** In `guard ; expression`, a false guard skips the rule. */
 function partsOf({ name, expr }: Rule): [guard: string, body: string] {
-  if (expr.length > MAX_LENGTH) throw new RuleError(name, `has more than ${MAX_LENGTH} characters`)
+  if (expr.length > MAX_LENGTH) throw new RuleError('INVALID_RULE', name, `has more than ${MAX_LENGTH} characters`)
   let [depth, split] = [0, -1]
   for (const { 0: token, index } of expr.matchAll(STRING_OR_SIGN)) {
     if (token === ';' && split === -1) split = index
     depth += '([{'.includes(token) ? 1 : ')]}'.includes(token) ? -1 : 0
-    if (depth > MAX_DEPTH) throw new RuleError(name, `has more than ${MAX_DEPTH} levels of brackets`)
+    if (depth > MAX_DEPTH) throw new RuleError('INVALID_RULE', name, `has more than ${MAX_DEPTH} levels of brackets`)
   }
   return [expr.slice(0, Math.max(split, 0)).trim(), expr.slice(split + 1)]
 }
@@ -74,7 +74,7 @@ export function compileCel(rule: Rule): (described: Described, value: unknown, s
     if (guard !== null && !truthOf(guard(variables))) return value
     if (rule.kind === 'TRANSFORM') return fromCel(body(variables))
     if (truthOf(body(variables))) return value
-    throw new RuleError(rule.name, `is broken${place}: ${bodyText.trim()}`)
+    throw new RuleError('RULE_FAILED', rule.name, `is broken${place}: ${bodyText.trim()}`)
   }
   if (rule.type === 'CEL') {
     return (described, value) =>

@@ -16,14 +16,20 @@ export function allFields(known: KnownSchema): Field[] {
 /** Throws RuleError if the rule cannot encrypt this field. */
 export function checkEncryptable(rule: Rule, field: Field): void {
   const { type, meaning, fullName } = field
-  if (type === 'RECORD') throw new RuleError(rule.name, `cannot encrypt the record in ${fullName}. Tag its fields`)
+  if (type === 'RECORD')
+    throw new RuleError('INVALID_RULE', rule.name, `cannot encrypt the record in ${fullName}. Tag its fields`)
   if ((type !== 'STRING' && type !== 'BYTES') || meaning !== undefined)
     throw new RuleError(
+      'INVALID_RULE',
       rule.name,
       `cannot encrypt ${fullName} (${meaning?.kind ?? type.toLowerCase()}), only strings and bytes`,
     )
   if (rule.type === 'ENCRYPT_PERSON' && !field.isNullable())
-    throw new RuleError(rule.name, `needs a field that can be null after an erasure. Allow null for ${fullName}`)
+    throw new RuleError(
+      'INVALID_RULE',
+      rule.name,
+      `needs a field that can be null after an erasure. Allow null for ${fullName}`,
+    )
 }
 
 /** Throws RuleError if a rule for encryption fits no field, or one that it cannot encrypt. */
@@ -34,6 +40,7 @@ export function checkEncryptedFields(known: KnownSchema): void {
     const own = fields.filter((field) => appliesTo(rule, field) && (rule.tags.length > 0 || field.type !== 'RECORD'))
     if (own.length === 0)
       throw new RuleError(
+        'INVALID_RULE',
         rule.name,
         `would encrypt nothing, because no field has the tag ${rule.tags.join(' or ')}. Tag a field, or disable the rule`,
       )
@@ -92,6 +99,7 @@ export async function checkContract(known: KnownSchema): Promise<void> {
     if (!allFields({ ...known, metadata: { tags: { [pattern]: ['\0'] } } }).some((one) => one.tags.includes('\0'))) {
       const example = allFields(known)[0]?.fullName ?? '**.email'
       throw new SchemaError(
+        'INVALID_RULE',
         `the tag ${tags.join(', ')} is for "${pattern}", which is no field. Write a full name such as ${example}`,
       )
     }

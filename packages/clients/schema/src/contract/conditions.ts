@@ -46,7 +46,11 @@ export function compileConditions(known: KnownSchema): Conditions {
           withBudget('it', () => run(stored, value), RULE_WORK + budgetForData(stored.data.length))
         } catch (error) {
           if (error instanceof SchemaError) return ruleErrorOf(rule, error, known)
-          return new RuleError(rule.name, 'has failed. The details are hidden, because they may show a value')
+          return new RuleError(
+            'RULE_FAILED',
+            rule.name,
+            'has failed. The details are hidden, because they may show a value',
+          )
         }
       }
       return null

@@ -50,6 +50,7 @@ export class Contracts {
     const { ruleSet, foreignRules = [] } = plain.known
     if (foreignRules.length > 0) {
       throw new SchemaError(
+        'INVALID_RULE',
         `the schema has rules in a place where Ottla does not execute them (${foreignRules.join(', ')}). Put them into the rule set of the subject ${subjectOf(context)}`,
       )
     }
@@ -113,7 +114,11 @@ export class Contracts {
           failureOf(() => value.apply(step, context)),
         )
         if (step.rule.type === 'ENCRYPT_PAYLOAD' && mode === 'READ' && value.data === given.data)
-          throw new RuleError(step.rule.name, 'has encrypted the whole value, and this program does not have the key')
+          throw new RuleError(
+            'RULE_FAILED',
+            step.rule.name,
+            'has encrypted the whole value, and this program does not have the key',
+          )
       }
       return value.data
     } catch (error) {

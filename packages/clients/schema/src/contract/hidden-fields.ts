@@ -48,7 +48,7 @@ function jsonCheck(own: Ruled, others: readonly Ruled[]): Check {
     }
     const covered = ruledIn(own)
     for (const [use, problem] of others.flatMap((one) => [...ruledIn(one)]))
-      if (!covered.has(use)) throw new SchemaError(problem)
+      if (!covered.has(use)) throw new SchemaError('RULE_FAILED', problem)
   }
 }
 
@@ -68,9 +68,13 @@ function protobufCheck({ known, rules }: Ruled): Check {
   return ({ message, data }) => {
     if (!parts.has(message!)) parts.set(message!, isPart(message!))
     if (parts.get(message!) === true)
-      throw new SchemaError(`its message ${message!.name} is only a part of another one, so the rules would not apply`)
+      throw new SchemaError(
+        'RULE_FAILED',
+        `its message ${message!.name} is only a part of another one, so the rules would not apply`,
+      )
     decodeProto(parsed, message!, data, undefined, ({ name }, number) => {
       throw new SchemaError(
+        'RULE_FAILED',
         `its message ${name} has no field with the number ${number}, so no rule can check that field. Write with a version that has it`,
       )
     })

@@ -34,13 +34,13 @@ class SafeRegExp {
 
 /** Throws RuleError. The result rejects with errors that may contain values. */
 export function compileJsonata({ name, expr }: Rule): (value: unknown) => Promise<unknown> {
-  if (expr.length > MAX_LENGTH) throw new RuleError(name, `has more than ${MAX_LENGTH} characters`)
+  if (expr.length > MAX_LENGTH) throw new RuleError('INVALID_RULE', name, `has more than ${MAX_LENGTH} characters`)
   const options = { stack: MAX_DEPTH, sequence: MAX_STEPS, RegexEngine: SafeRegExp as unknown as RegExpConstructor }
   let expression: jsonata.Expression
   try {
     expression = jsonata(expr, options)
   } catch (error) {
-    throw new RuleError(name, `is not valid JSONata: ${(error as Error).message}`)
+    throw new RuleError('INVALID_RULE', name, `is not valid JSONata: ${(error as Error).message}`)
   }
   // Several records can be in work at once. Each has its own base environment.
   const spent = new WeakMap<object, number>()

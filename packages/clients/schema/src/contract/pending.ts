@@ -23,7 +23,8 @@ export function whenReady<T>(work: () => T | Promise<T>, attempts = 1): T | Prom
   } catch (error) {
     if (!(error instanceof Pending)) throw error
     const again = (): T | Promise<T> => {
-      if (attempts >= MAX_ATTEMPTS) throw new SchemaError(`the record needs more than ${MAX_ATTEMPTS} keys`)
+      if (attempts >= MAX_ATTEMPTS)
+        throw new SchemaError('TOO_COMPLEX', `the record needs more than ${MAX_ATTEMPTS} keys`)
       return whenReady(work, attempts + 1)
     }
     return error.ready.then(again)

@@ -1,6 +1,6 @@
 /** The rules of a data contract, in the form of Confluent's registry. A rule that Ottla does not know is an error. */
 import * as v from 'valibot'
-import { SchemaError } from '../format.ts'
+import { SchemaError, type SchemaErrorCode } from '../format.ts'
 import type { Field } from './fields.ts'
 
 export interface Metadata {
@@ -38,8 +38,8 @@ export class RuleError extends SchemaError {
   /** The name of the rule. */
   readonly rule: string
 
-  constructor(rule: string, problem: string, status: number | null = null) {
-    super(`the rule "${rule}" ${problem}`, status)
+  constructor(code: SchemaErrorCode, rule: string, problem: string, status: number | null = null) {
+    super(code, `the rule "${rule}" ${problem}`, status)
     this.rule = rule
   }
 }
@@ -103,11 +103,15 @@ export function rulesFor(ruleSet: RuleSet | undefined, mode: RuleMode): Rule[] {
   const { enableAt } = ruleSet ?? {}
   for (const [at, rule] of rules.entries()) {
     if (!['ALL', 'CLIENT'].includes(enableAt ?? 'ALL'))
-      throw new RuleError(rule.name, `has enableAt ${enableAt}, but in Ottla only clients execute rules`)
+      throw new RuleError(
+        'INVALID_RULE',
+        rule.name,
+        `has enableAt ${enableAt}, but in Ottla only clients execute rules`,
+      )
     // Confluent's clients skip one of the two, and do not agree which.
     const twin = rules.slice(0, at).find((other) => areTwins(rule, other))
     if (twin !== undefined)
-      throw new RuleError(rule.name, `has the type and the tags of "${twin.name}". Remove one of them`)
+      throw new RuleError('INVALID_RULE', rule.name, `has the type and the tags of "${twin.name}". Remove one of them`)
   }
   return mode === 'READ' || mode === 'DOWNGRADE' ? rules.toReversed() : rules
 }
@@ -120,7 +124,7 @@ function areTwins(one: Rule, other: Rule): boolean {
 /** null if the rule is for another mode. */
 function checked(given: Readonly<Record<string, unknown>>, group: Group, mode: RuleMode): Rule | null {
   const refuse = (problem: string): never => {
-    throw new RuleError(String(given['name']), problem)
+    throw new RuleError('INVALID_RULE', String(given['name']), problem)
   }
   const { output, issues } = v.safeParse(Stored, given)
   if (issues !== undefined) refuse(`is not valid at "${v.getDotPath(issues[0])}": ${issues[0].message}`)
@@ -152,7 +156,10 @@ export function allRules(ruleSet: RuleSet): Rule[] {
     const isList =
       rules === null || (Array.isArray(rules) && rules.every((one) => typeof one === 'object' && one !== null))
     if (name !== 'enableAt' && !(isList && (GROUPS as readonly string[]).includes(name)))
-      throw new SchemaError(`"${name}" is not a list of rules. A rule set has the lists ${GROUPS.join(', ')}`)
+      throw new SchemaError(
+        'INVALID_RULE',
+        `"${name}" is not a list of rules. A rule set has the lists ${GROUPS.join(', ')}`,
+      )
   }
   return (['WRITE', 'READ', 'UPGRADE', 'DOWNGRADE'] as const).flatMap((mode) => rulesFor(ruleSet, mode))
 }

@@ -28,7 +28,7 @@ export function compileStoredCheck({ own, lastAlike, latest }: Versions): (store
   const conditions = compileConditions(own)
   const demanded = own === lastAlike ? [] : compileConditions(lastAlike).checked
   const evasion = evasionOf(own, latest) ?? lackedCondition(own, conditions.checked, lastAlike, demanded)
-  if (evasion !== null) throw new SchemaError(`it ${evasion}. Write with the latest version`)
+  if (evasion !== null) throw new SchemaError('RULE_FAILED', `it ${evasion}. Write with the latest version`)
   checkEncryptedFields(own)
   const plainIn = compilePlainCheck(own)
   const ofFields = (rules: readonly Rule[]): Rule[] => rules.filter(({ type }) => type === 'CEL_FIELD')
@@ -72,7 +72,7 @@ function compilePlainCheck(known: KnownSchema): (stored: Framed) => RuleError | 
   const errorOf = (rule: Rule | undefined, value: unknown, place: string): RuleError | null =>
     rule === undefined || !settings.has(rule) || value === null || mayBeCiphertext(value, settings.get(rule)!)
       ? null
-      : new RuleError(rule.name, `is broken: ${place} is not encrypted`)
+      : new RuleError('RULE_FAILED', rule.name, `is broken: ${place} is not encrypted`)
   const last = transforms.at(-1)!
   if (last.type === 'ENCRYPT_PAYLOAD') return ({ data }) => errorOf(last, data, 'the value')
   return (stored) => {

@@ -17,6 +17,7 @@ function refuseEvasion(subject: string, own: KnownSchema, latest: KnownSchema | 
   const evasion = latest === null ? null : evasionOf(own, latest)
   if (evasion === null) return
   throw new SchemaError(
+    'RULE_FAILED',
     `the record is not written, because its schema ${evasion} in the latest version of ${subject}. Write with that version`,
   )
 }

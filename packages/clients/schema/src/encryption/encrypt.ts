@@ -70,11 +70,13 @@ function checkPlace(
 ): void {
   if (part === 'key' && (algorithm !== 'AES256_SIV' || expiryDays > 0))
     throw new RuleError(
+      'INVALID_RULE',
       name,
       'would give equal keys of records different bytes. For keys, use ENCRYPT with AES256_SIV and no expiry',
     )
   if (isInternal === true && personField !== undefined)
     throw new RuleError(
+      'INVALID_RULE',
       name,
       'needs the registry for each person, but the state of Streams cannot wait. Use ENCRYPT for this subject',
     )
@@ -82,7 +84,11 @@ function checkPlace(
 
 /** The id is in the same record as the field, or in the nearest one around it. */
 function personIn({ parent, fullName, name: own }: VisitedField, name: string): string {
-  if (own === name) throw new SchemaError(`the field ${name} has the id of the person, so it must not have the tag`)
+  if (own === name)
+    throw new SchemaError(
+      'ENCRYPTION_FAILED',
+      `the field ${name} has the id of the person, so it must not have the tag`,
+    )
   for (let record: Visited | null = parent; record !== null; record = record.outer) {
     if (!Object.hasOwn(record.value as object, name)) continue
     const id = (record.value as Readonly<Record<string, unknown>>)[name]
@@ -90,7 +96,10 @@ function personIn({ parent, fullName, name: own }: VisitedField, name: string): 
       return personOf(String(id as string))
     break
   }
-  throw new SchemaError(`${fullName} needs the id of its person: a string or a whole number in the field ${name}`)
+  throw new SchemaError(
+    'ENCRYPTION_FAILED',
+    `${fullName} needs the id of its person: a string or a whole number in the field ${name}`,
+  )
 }
 
 function sealed(plain: Buffer, { settings, keys, subject }: Use, person: string | null): Buffer {
@@ -117,7 +126,7 @@ export function mayBeCiphertext(value: unknown, { algorithm, expiryDays, personF
 /** null if the key of the person is erased. */
 function opened(bytes: Buffer, { settings, keys, subject }: Use, place: string): Buffer | null {
   const wrong = (): never => {
-    throw new SchemaError(`${place} is not a ciphertext with a key of the subject ${subject}`)
+    throw new SchemaError('ENCRYPTION_FAILED', `${place} is not a ciphertext with a key of the subject ${subject}`)
   }
   if (settings.personField !== undefined) {
     if (bytes.length < KEY_ID_END || bytes[0] !== WITH_KEY_ID) wrong()

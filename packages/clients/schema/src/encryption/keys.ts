@@ -60,7 +60,8 @@ function unless<T>(status: number, call: Promise<T>): Promise<T | null> {
 
 /** With this code, a consumer stops, and does not move each record to its dead letter topic. */
 function ofApplication(error: unknown): never {
-  throw error instanceof SchemaError && !error.retriable ? Object.assign(error, { code: 'NO_KEY' }) : error
+  if (!(error instanceof SchemaError) || error.retriable) throw error
+  throw new SchemaError('NO_KEY', error.message, error.status, false, error.reason)
 }
 
 export class Keys {
@@ -103,6 +104,7 @@ export class Keys {
       const stored = await this.#stored(settings, subject, version, true).catch(ofApplication)
       if (stored !== null) return await this.#opened(stored, kms, settings).catch(ofApplication)
       throw new SchemaError(
+        'ENCRYPTION_FAILED',
         `the subject ${subject} has no data key with the version ${version} for the KEK ${settings.kekName}`,
       )
     }
@@ -152,7 +154,10 @@ export class Keys {
     )
     const stored = created ?? (await this.#stored(settings, subject, version, false))
     if (stored === null)
-      throw new SchemaError(`version ${version} of the data key of ${subject} is deleted. Undelete it in the registry`)
+      throw new SchemaError(
+        'ENCRYPTION_FAILED',
+        `version ${version} of the data key of ${subject} is deleted. Undelete it in the registry`,
+      )
     return await this.#opened(stored, kms, settings)
   }
 
@@ -191,10 +196,11 @@ export async function kekOf(
   }
   if (kek === null) {
     const advice = creates ? '. Give the rule encrypt.kms.type and encrypt.kms.key.id, or undelete the KEK' : ''
-    throw new SchemaError(`the registry has no KEK ${name}${advice}`)
+    throw new SchemaError('ENCRYPTION_FAILED', `the registry has no KEK ${name}${advice}`)
   }
   if (kek.kmsType !== (kmsType ?? kek.kmsType) || kek.kmsKeyId !== (kmsKeyId ?? kek.kmsKeyId))
     throw new SchemaError(
+      'ENCRYPTION_FAILED',
       `the KEK ${name} is ${kek.kmsKeyId} in ${kek.kmsType}, but the rule names another key. Give it another encrypt.kek.name`,
     )
   return kek
@@ -204,6 +210,7 @@ function personKeyOf({ keyId, encryptedKeyMaterial }: StoredPersonKey, dek: Dek)
   const key = decrypt(dek.key, Buffer.from(encryptedKeyMaterial, 'base64'))
   if (key?.length !== 32)
     throw new SchemaError(
+      'ENCRYPTION_FAILED',
       'the key of the person was not wrapped with the data key of this subject. Recover the original data key from a backup, or give up the old fields with: ottla erase ID --keys-only',
     )
   return { id: Buffer.from(keyId!, 'hex'), key }

@@ -20,12 +20,16 @@ export function kmsOf(type: string, keyId: string, env: Environment): Kms {
   if (type === 'local-kms') return local(env)
   if (type === 'hcvault') return vault(keyId.replace(/^hcvault:\/\//, ''), env)
   if (type === 'aws-kms') return aws(keyId.replace(/^aws-kms:\/\//, ''), env)
-  throw new SchemaError(`the key is in a KMS of the type ${type}. Ottla has ${KMS_TYPES.join(', ')}`)
+  throw new SchemaError(
+    'ENCRYPTION_FAILED',
+    `the key is in a KMS of the type ${type}. Ottla has ${KMS_TYPES.join(', ')}`,
+  )
 }
 
 function needed(env: Environment, name: string): string {
   const value = env[name]
-  if (value === undefined || value === '') throw new SchemaError(`the key needs the environment variable ${name}`)
+  if (value === undefined || value === '')
+    throw new SchemaError('ENCRYPTION_FAILED', `the key needs the environment variable ${name}`)
   return value
 }
 
@@ -36,7 +40,7 @@ function local(env: Environment): Kms {
     wrap: async (plain) => encrypt(key, plain),
     async unwrap(wrapped) {
       const plain = decrypt(key, wrapped)
-      if (plain === null) throw new SchemaError('the data key was made with another LOCAL_SECRET')
+      if (plain === null) throw new SchemaError('ENCRYPTION_FAILED', 'the data key was made with another LOCAL_SECRET')
       return plain
     },
   }
@@ -46,11 +50,15 @@ function local(env: Environment): Kms {
 function vault(keyId: string, env: Environment): Kms {
   const [, origin = '', mount, name] = /^(https?:\/\/[^/]+)\/((?:[\w-]+\/)+)keys\/(\w[\w.-]*)$/.exec(keyId) ?? []
   if (!URL.canParse(origin))
-    throw new SchemaError('the id of a key in Vault must look like https://HOST:8200/transit/keys/NAME')
+    throw new SchemaError(
+      'ENCRYPTION_FAILED',
+      'the id of a key in Vault must look like https://HOST:8200/transit/keys/NAME',
+    )
   const address = needed(env, 'VAULT_ADDR')
   const own = URL.canParse(address) ? new URL(address).origin : address
   if (new URL(origin).origin !== own)
     throw new SchemaError(
+      'ENCRYPTION_FAILED',
       `the key is in the Vault at ${new URL(origin).origin}, but the token is only sent to VAULT_ADDR, which is ${own}`,
     )
   const { VAULT_NAMESPACE: namespace } = env
@@ -75,7 +83,10 @@ const KEY_ARN = /^arn:(aws|aws-us-gov|aws-cn):kms:([a-z]{2}(?:-[a-z]+){1,2}-\d):
 function aws(arn: string, env: Environment): Kms {
   const [, partition, region] = KEY_ARN.exec(arn) ?? []
   if (region === undefined)
-    throw new SchemaError('the id of a key in AWS must look like arn:aws:kms:REGION:ACCOUNT:key/ID')
+    throw new SchemaError(
+      'ENCRYPTION_FAILED',
+      'the id of a key in AWS must look like arn:aws:kms:REGION:ACCOUNT:key/ID',
+    )
   const url =
     env['AWS_ENDPOINT_URL_KMS'] ||
     env['AWS_ENDPOINT_URL'] ||
@@ -98,7 +109,7 @@ function aws(arn: string, env: Environment): Kms {
     const signed = await awsSigner(login)({ method: 'POST', url, region, service: 'kms', headers }).catch(
       (error: unknown) => {
         const { message, retriable } = error as ObjectStoreError
-        throw new SchemaError(message, null, retriable)
+        throw new SchemaError('ENCRYPTION_FAILED', message, null, retriable)
       },
     )
     return Buffer.from(stringIn(await post('AWS KMS', url, signed, body), wanted), 'base64')
@@ -111,7 +122,7 @@ function aws(arn: string, env: Environment): Kms {
 
 function stringIn(body: unknown, name: string): string {
   const value = (body as Readonly<Record<string, unknown>> | null | undefined)?.[name]
-  if (typeof value !== 'string') throw new SchemaError(`the response of the KMS has no ${name}`)
+  if (typeof value !== 'string') throw new SchemaError('ENCRYPTION_FAILED', `the response of the KMS has no ${name}`)
   return value
 }
 
@@ -136,15 +147,20 @@ async function post(
   } catch (error) {
     // The message of a wrong header would quote the token.
     const { cause, name } = error as Error & { readonly cause?: { readonly code?: string } }
-    throw new SchemaError(`${where} does not respond (${cause?.code ?? name})`, null, true)
+    throw new SchemaError('ENCRYPTION_FAILED', `${where} does not respond (${cause?.code ?? name})`, null, true)
   }
   if (status !== 200) {
     const isBusy = status >= 500 || status === 429 || text.includes('ThrottlingException')
-    throw new SchemaError(`${where} refuses: ${text.trim().slice(0, 300)} (${status})`, null, isBusy)
+    throw new SchemaError(
+      'ENCRYPTION_FAILED',
+      `${where} refuses: ${text.trim().slice(0, 300)} (${status})`,
+      null,
+      isBusy,
+    )
   }
   try {
     return JSON.parse(text) as unknown
   } catch {
-    throw new SchemaError(`${where} does not respond with JSON`)
+    throw new SchemaError('ENCRYPTION_FAILED', `${where} does not respond with JSON`)
   }
 }

@@ -21,7 +21,7 @@ const COMMON = ['encrypt.kek.name', 'encrypt.kms.type', 'encrypt.kms.key.id']
 /** Throws RuleError. */
 export function settingsOf({ name, type, params }: Rule): Settings {
   const refuse = (problem: string): never => {
-    throw new RuleError(name, problem)
+    throw new RuleError('INVALID_RULE', name, problem)
   }
   const isPerson = type === 'ENCRYPT_PERSON'
   const names = [

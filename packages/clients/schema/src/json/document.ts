@@ -44,7 +44,7 @@ export class JsonDocument {
     try {
       this.root = parseJson(text)
     } catch (error) {
-      throw new SchemaError(`the schema is not JSON: ${(error as Error).message}`)
+      throw new SchemaError('INVALID_SCHEMA', `the schema is not JSON: ${(error as Error).message}`)
     }
     this.#index = index
     this.#collect(this.root, 0)
@@ -96,12 +96,13 @@ export class JsonDocument {
     if (isObject(written)) this.#add(written, outermost)
     if (written !== undefined) return { document: outermost.document, schema: written }
     throw new SchemaError(
+      'INVALID_SCHEMA',
       resource === undefined ? `there is no reference with the name "${address}"` : `the schema has no "${reference}"`,
     )
   }
 
   #collect(json: unknown, depth: number): void {
-    if (depth > MAX_DEPTH) throw new SchemaError(`the schema has more than ${MAX_DEPTH} levels`)
+    if (depth > MAX_DEPTH) throw new SchemaError('TOO_COMPLEX', `the schema has more than ${MAX_DEPTH} levels`)
     if (isObject(json)) {
       const { $id, $anchor } = json
       if (typeof $id === 'string' && /[^#]/.test($id)) this.#named.set($id.replace(/#$/, ''), json)

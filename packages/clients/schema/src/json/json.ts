@@ -34,7 +34,7 @@ export class JsonSchema implements Schema {
   /** Throws SchemaError if the schema has a keyword that cannot be checked. */
   refuseUnchecked(): void {
     const reason = withBudget('parsing', () => uncheckedKeyword(this.document))
-    if (reason !== null) throw new SchemaError(`the schema cannot be checked: ${reason}`)
+    if (reason !== null) throw new SchemaError('INVALID_SCHEMA', `the schema cannot be checked: ${reason}`)
   }
 
   /**

@@ -36,14 +36,14 @@ export function withLookahead(source: string): (text: string) => boolean {
 
 /** Takes the tokens up to the end of the group. */
 function alternatives(tokens: string[], depth: number): Part {
-  if (depth > MAX_DEPTH) throw new SchemaError('it has too many groups inside each other')
+  if (depth > MAX_DEPTH) throw new SchemaError('INVALID_SCHEMA', 'it has too many groups inside each other')
   const choices: Part[][] = [[]]
   let token = tokens.pop()
   for (; token !== undefined && token !== ')'; token = tokens.pop()) {
     if (token === '|') choices.push([])
     else choices.at(-1)!.push(repeated(tokens, token[0] === '(' ? group(token, tokens, depth) : single(token)))
   }
-  if ((token === ')') !== depth > 0) throw new SchemaError('its parentheses do not match')
+  if ((token === ')') !== depth > 0) throw new SchemaError('INVALID_SCHEMA', 'its parentheses do not match')
   return (characters, from) => {
     const ends = new Set<number>()
     for (const parts of choices) {
@@ -70,7 +70,7 @@ function single(token: string): Part {
     return moving(0, (all, at) => (isWord(all[at - 1]) !== isWord(all[at])) === (token === '\\b'))
   }
   if (/^\\[1-9k]/.test(token) || REPEAT.test(token))
-    throw new SchemaError(`it has ${token} at a place where that is not supported`)
+    throw new SchemaError('INVALID_SCHEMA', `it has ${token} at a place where that is not supported`)
   // The expression stands for one character, so it cannot backtrack.
   const needsUnicode = /\\[pPu]\{|[\u{10000}-\u{10ffff}]/u.test(token)
   if (needsUnicode) spend(200 * STEP * token.length)
@@ -93,7 +93,7 @@ function repeated(tokens: string[], part: Part): Part {
   tokens.pop()
   const low = from === undefined ? Number(sign === '+') : Number(from)
   const high = sign === '?' ? 1 : comma === '' ? low : Number(to || Number.POSITIVE_INFINITY)
-  if (low > MAX_REPEAT) throw new SchemaError('it repeats too much')
+  if (low > MAX_REPEAT) throw new SchemaError('INVALID_SCHEMA', 'it repeats too much')
   return (characters, start) => {
     let at = start
     for (let count = 0; count < low && at.size > 0; count++) at = part(characters, at)

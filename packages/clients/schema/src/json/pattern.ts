@@ -39,7 +39,10 @@ function compiled(source: string): Compiled {
       ? { instructions: source.length, isFoundIn: withLookahead(source) }
       : new Pattern(inRe2Syntax(source), { maxInstructions: MAX_INSTRUCTIONS })
   } catch (error) {
-    throw new SchemaError(`the pattern ${source.slice(0, 80)} is not supported: ${(error as Error).message}`)
+    throw new SchemaError(
+      'INVALID_SCHEMA',
+      `the pattern ${source.slice(0, 80)} is not supported: ${(error as Error).message}`,
+    )
   }
   known.set(source, pattern)
   spend(COMPILE_WORK * pattern.instructions)

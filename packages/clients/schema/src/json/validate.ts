@@ -55,7 +55,7 @@ class Check {
     spend(STEP)
     if (!isObject(schema)) return schema === false ? about(path, 'is not allowed') : null
     const { keywords, resource, problems } = this.#document.placeOf(schema)
-    if (problems.length > 0) throw new SchemaError(`the schema cannot be checked: ${problems[0]}`)
+    if (problems.length > 0) throw new SchemaError('INVALID_SCHEMA', `the schema cannot be checked: ${problems[0]}`)
     const broken = brokenAssertion(keywords, value)
     if (broken !== null) return about(path, broken)
     if (this.#scope.push(resource) > MAX_DEPTH) {

@@ -105,7 +105,8 @@ export class Views {
   of(document: JsonDocument, schema: unknown, references = 0): View {
     if (schema === true) return ANYTHING
     if (schema === false) return NOTHING
-    if (!isObject(schema)) throw new SchemaError(`${JSON.stringify(schema)} is not a schema: it must be an object`)
+    if (!isObject(schema))
+      throw new SchemaError('INVALID_SCHEMA', `${JSON.stringify(schema)} is not a schema: it must be an object`)
     const known = this.#known.get(schema)
     if (known !== undefined) return known
     // A schema that refers only to itself forbids nothing.
@@ -143,7 +144,8 @@ export class Views {
     for (const kind of ['allOf', 'anyOf', 'oneOf'] as const) {
       const parts = schema[kind]
       if (parts === undefined) continue
-      if (!Array.isArray(parts) || parts.length === 0) throw new SchemaError(`"${kind}" must be a list with schemas`)
+      if (!Array.isArray(parts) || parts.length === 0)
+        throw new SchemaError('INVALID_SCHEMA', `"${kind}" must be a list with schemas`)
       if (parts.length === 1) views.push(this.of(document, parts[0], references + 1))
       else add({ kind, parts: parts.map(part) }, kind)
     }
@@ -171,7 +173,7 @@ export class Views {
     const views = [...new Set<unknown>(names)].map((name): View => {
       const kind = TYPES.find((one) => one === name)
       if (kind === undefined)
-        throw new SchemaError(`${JSON.stringify(name)} is not one of the types ${TYPES.join(', ')}`)
+        throw new SchemaError('INVALID_SCHEMA', `${JSON.stringify(name)} is not one of the types ${TYPES.join(', ')}`)
       const own = document.partOf(schema, isOwn, type === undefined ? {} : { type: kind })
       return described({ kind, keywords: schema, inner }, document, own)
     })

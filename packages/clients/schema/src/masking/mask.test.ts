@@ -95,7 +95,7 @@ it('a registry that fails takes no mask away, and hides the topics whose tags ar
   let [now, isUp] = [0, false]
   const client = {
     call: async (_: string, path: string) => {
-      if (!isUp) throw new SchemaError('it is down')
+      if (!isUp) throw new SchemaError('REGISTRY_FAILED', 'it is down')
       return path.endsWith('/versions') ? [1] : { id: 1 }
     },
     byId: async () => known('AVRO', record('User', text('email', PII))),

@@ -111,7 +111,8 @@ export class Masks {
     follow(own)
     let at = 0
     for (const subject of names) {
-      if (at === MAX_SUBJECTS) throw new SchemaError(`more than ${MAX_SUBJECTS} subjects have the schema`)
+      if (at === MAX_SUBJECTS)
+        throw new SchemaError('TOO_COMPLEX', `more than ${MAX_SUBJECTS} subjects have the schema`)
       const versions = await this.#versionsOf(subject)
       ;(at++ < ownCount ? own : referred).push(...versions)
       follow(versions)
@@ -132,7 +133,8 @@ export class Masks {
     const numbers = await this.#list<number>(path)
     this.#hasResponded = true
     if (numbers.length === 0) return []
-    if (numbers.length > MAX_VERSIONS) throw new SchemaError(`${subject} has more than ${MAX_VERSIONS} versions`)
+    if (numbers.length > MAX_VERSIONS)
+      throw new SchemaError('TOO_COMPLEX', `${subject} has more than ${MAX_VERSIONS} versions`)
     const idOf = async (version: number): Promise<number> =>
       (await this.#client.call<StoredVersion>('GET', `${path}/${version}`)).id
     // After a permanent deletion, the same numbers can have other schemas.
@@ -151,7 +153,8 @@ export class Masks {
       if (error instanceof SchemaError && (error.status === 404 || error.status === accepted)) return []
       throw error
     })
-    if (!Array.isArray(list)) throw new SchemaError(`the schema registry has not responded to ${path} with a list`)
+    if (!Array.isArray(list))
+      throw new SchemaError('REGISTRY_FAILED', `the schema registry has not responded to ${path} with a list`)
     return list
   }
 }

@@ -47,7 +47,7 @@ export function parseProto(text: string, references: readonly NamedSchema[]): Pa
   } catch (error) {
     throw error instanceof SchemaError
       ? error
-      : new SchemaError(`the schema is not a valid .proto file: ${(error as Error).message}`)
+      : new SchemaError('INVALID_SCHEMA', `the schema is not a valid .proto file: ${(error as Error).message}`)
   }
 }
 
@@ -98,7 +98,7 @@ function addWellKnown(
     else if (Object.hasOwn(WELL_KNOWN, path)) {
       addWellKnown(root, protobuf.parse(WELL_KNOWN[path]!, root, { keepCase: true }).imports, references)
     } else if (known === null) {
-      throw new SchemaError(`there is no reference with the name "${path}", which the schema imports`)
+      throw new SchemaError('INVALID_SCHEMA', `there is no reference with the name "${path}", which the schema imports`)
     }
   }
 }

@@ -83,6 +83,7 @@ function parsed(schema: object | string): JsonSchema {
   const wrong = typeof schema === 'string' ? null : whyNoJsonSchema(schema)
   if (wrong !== null) {
     throw new SchemaError(
+      'INVALID_SCHEMA',
       `json() needs a Standard Schema, such as z.object({ ... }), or a JSON Schema, but ${wrong}. For JSON without a schema, use json() of ottla/client`,
     )
   }

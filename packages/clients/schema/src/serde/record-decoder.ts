@@ -122,7 +122,7 @@ export class RecordDecoder {
       await (async () => await this.#registry.contracts.prepare(known, 'READ'))().catch(() => {})
       return { result: known, expiresAt: Infinity }
     } catch (error) {
-      const result = error instanceof SchemaError ? error : new SchemaError((error as Error).message)
+      const result = error instanceof SchemaError ? error : new SchemaError('REGISTRY_FAILED', (error as Error).message)
       const now = this.#clock.monotonic()
       // After a timeout, the reader makes progress for as long as it has waited.
       const ttlMs = result.retriable ? Math.max(MIN_OUTAGE_TTL_MS, now - startedAt) : REFUSAL_TTL_MS

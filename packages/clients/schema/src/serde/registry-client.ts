@@ -125,6 +125,7 @@ export class RegistryClient {
     const { status, body: text } = await this.#connection.request(method, path, sent).catch((error: unknown) => {
       const { cause } = error as { readonly cause?: { readonly code?: string } }
       throw new SchemaError(
+        'REGISTRY_FAILED',
         `the schema registry at ${url} does not respond (${cause?.code ?? String(error)})`,
         null,
         true,
@@ -133,6 +134,7 @@ export class RegistryClient {
     if (status === 204) return undefined as T
     if (status >= 200 && status < 300) return JSON.parse(text) as T
     throw new SchemaError(
+      'REGISTRY_FAILED',
       `the schema registry at ${url} refuses: ${reasonOf(text)} (${status})`,
       status,
       status >= 500 || status === 408 || status === 429,
@@ -146,7 +148,8 @@ export class RegistryClient {
       const stored = await this.call<Stored>('GET', path)
       const { schema, schemaType = 'AVRO', references = [] } = stored
       const format = formats[schemaType]
-      if (format === undefined) throw new SchemaError(`schemas of the type ${schemaType} are not supported`)
+      if (format === undefined)
+        throw new SchemaError('INVALID_SCHEMA', `schemas of the type ${schemaType} are not supported`)
       const needed = new Map<string, Stored>()
       await this.#collect(references, needed)
       const own = writeRuleNames(stored)

@@ -135,10 +135,16 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
       const { part, headers } = context
       const named = namedSchema(bytes, headers?.[headerName(part)])
       if (named === null)
-        throw new SchemaError(`the ${part} names no schema, so another application has written it without one`)
+        throw new SchemaError(
+          'WRONG_FORMAT',
+          `the ${part} names no schema, so another application has written it without one`,
+        )
       return after(sourceFor(context).schema(named.frame.schema), (known) => {
         if (known.schemaType === format.schemaType) return read(framed(named, known), useOf(context)) as T
-        throw new SchemaError(`the record has a schema of the type ${known.schemaType}, not ${format.schemaType}`)
+        throw new SchemaError(
+          'WRONG_FORMAT',
+          `the record has a schema of the type ${known.schemaType}, not ${format.schemaType}`,
+        )
       })
     },
     prepare: (context) =>
@@ -159,7 +165,8 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
 function withId(data: Buffer, id: Registered, context: Context, options: SerdeOptions, { indexes }: Format): Buffer {
   const { isInternal, addHeader, part } = context
   if (options.schemaIdLocation !== 'header' || isInternal === true) return Buffer.concat([prefix(id, indexes), data])
-  if (addHeader === undefined) throw new SchemaError('records have no headers here: use `schemaIdLocation: "payload"`')
+  if (addHeader === undefined)
+    throw new SchemaError('INVALID_USAGE', 'records have no headers here: use `schemaIdLocation: "payload"`')
   addHeader(headerName(part), header(id, indexes))
   return data
 }
@@ -211,7 +218,11 @@ function prepareRules({ known }: WriterVersion, use: Use): Promise<void> | undef
   const { contracts } = use.source
   const [migration] = use.context.isInternal === true ? enabledRules(known.ruleSet, 'migrationRules') : []
   if (migration !== undefined)
-    throw new RuleError(String(migration['name']), 'is a migration, but the state of Streams cannot wait for one')
+    throw new RuleError(
+      'INVALID_RULE',
+      String(migration['name']),
+      'is a migration, but the state of Streams cannot wait for one',
+    )
   return after(contracts?.prepare(known, 'WRITE', ruleContext(use)), () => contracts?.prepare(known, 'READ')) as
     | Promise<void>
     | undefined
@@ -228,9 +239,8 @@ function orElse<T>(work: () => T | Promise<T>, failed: (error: unknown) => Promi
 }
 
 function noRegistry({ topic, part }: Context): never {
-  const error = new SchemaError(
+  throw new SchemaError(
+    'NO_REGISTRY',
     `the ${part}s of "${topic}" have a schema, but the client has no schema registry. Give it the address: new Kafka({ brokers, registry: 'http://localhost:8081' })`,
   )
-  // With this code, a consumer stops, and does not move each record to its dead letter topic.
-  throw Object.assign(error, { code: 'NO_REGISTRY' })
 }

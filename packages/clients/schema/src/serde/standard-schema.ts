@@ -58,6 +58,7 @@ export function jsonSchemaOf(schema: StandardSchema): object {
     input = converted(schema, 'input')
   } catch (error) {
     throw new SchemaError(
+      'INVALID_SCHEMA',
       `the ${schema['~standard'].vendor} schema cannot be converted to JSON Schema: ${(error as Error).message}. Use only types that JSON has, for example z.iso.datetime() for a time, or pass the JSON Schema too: json(schema, { jsonSchema })`,
     )
   }

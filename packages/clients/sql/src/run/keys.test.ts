@@ -66,7 +66,7 @@ it('reads the existing records of joined topics first, also in `create stream`',
 
 it('does not take a short record with a schema for a long while the registry fails', async () => {
   const failing = new RegistryClient('http://127.0.0.1:1')
-  vi.spyOn(failing, 'schema').mockRejectedValue(new SchemaError('the registry refuses', 500, true))
+  vi.spyOn(failing, 'schema').mockRejectedValue(new SchemaError('REGISTRY_FAILED', 'the registry refuses', 500, true))
   await expect(
     new RecordReader(new RecordDecoder(failing, { monotonic: () => 0 }), null, { masks: null }).value(
       't',
