@@ -36,6 +36,8 @@ export function violation(
 type Evaluated = Set<string | number> | null
 
 const about = (path: string, problem: string): string => `${path === '' ? 'the value' : path} ${problem}`
+const hasUnevaluated = (keywords: JsonObject): boolean =>
+  'unevaluatedProperties' in keywords || 'unevaluatedItems' in keywords
 const listOf = (schemas: unknown): readonly unknown[] => (Array.isArray(schemas) ? schemas : [])
 
 class Check {
@@ -61,14 +63,12 @@ class Check {
     if (this.#scope.push(resource) > MAX_DEPTH) {
       throw new RangeError(`the data has more than ${MAX_DEPTH} levels, or the schema refers to itself without an end`)
     }
-    const isAsked = outer !== null || 'unevaluatedProperties' in keywords || 'unevaluatedItems' in keywords
-    const own: Evaluated = isAsked ? new Set() : null
+    const own: Evaluated = outer !== null || hasUnevaluated(keywords) ? new Set() : null
     const found =
       this.#references(schema, keywords, value, path, own) ??
       this.#combinations(keywords, value, path, own) ??
       this.#condition(keywords, value, path, own) ??
-      (Array.isArray(value) ? this.#items(keywords, value, path, own) : null) ??
-      (Array.isArray(value) ? this.#contains(keywords, value, path, resource.draft === 2019 ? null : own) : null) ??
+      this.#array(keywords, value, path, own, resource) ??
       (isObject(value) ? this.#properties(keywords, value, path, own) : null) ??
       (own === null ? null : this.#unevaluated(keywords, value, path, own))
     this.#scope.pop()
@@ -76,6 +76,11 @@ class Check {
     spend(own!.size)
     for (const key of own!) outer.add(key)
     return null
+  }
+
+  #array(keywords: JsonObject, value: unknown, path: string, own: Evaluated, { draft }: Resource): string | null {
+    if (!Array.isArray(value)) return null
+    return this.#items(keywords, value, path, own) ?? this.#contains(keywords, value, path, draft === 2019 ? null : own)
   }
 
   #references(schema: JsonObject, keywords: JsonObject, value: unknown, path: string, own: Evaluated): string | null {

@@ -257,12 +257,7 @@ function readField(input: Input, message: ProtoMessage, values: Map<string, unkn
     values.set(field.name, entries.set(String(key), value))
     return
   }
-  const oneof = oneofOf(message, field)
-  if (oneof !== null) spend(message.field.length)
-  // The last member of a oneof counts.
-  for (const other of oneof === null ? [] : message.field) {
-    if (other !== field && oneofOf(message, other) === oneof) values.delete(other.name)
-  }
+  clearOneofSiblings(message, field, values)
   if (field.label !== LABEL.repeated && field.type !== MESSAGE) {
     values.set(field.name, one())
     return
@@ -274,6 +269,16 @@ function readField(input: Input, message: ProtoMessage, values: Map<string, unkn
     while (reader.pos < last) list.push(one())
     checkEnd(reader, last)
   } else list.push(isMerged(field) ? skipPart(reader) : one())
+}
+
+/** The last member of a oneof on the wire wins. */
+function clearOneofSiblings(message: ProtoMessage, field: ProtoField, values: Map<string, unknown>): void {
+  const oneof = oneofOf(message, field)
+  if (oneof === null) return
+  spend(message.field.length)
+  for (const other of message.field) {
+    if (other !== field && oneofOf(message, other) === oneof) values.delete(other.name)
+  }
 }
 
 function readInner(

@@ -65,6 +65,11 @@ export function fitted(
   if (wraps !== undefined && !(canUnwrap && ['true', 'false'].includes(wraps)))
     throw new SqlError('WRAP_SINGLE_VALUE is true or false, and is for one value column in JSON, JSON_SR or AVRO')
   if (format === 'AUTO') return encoding
+  checkStorable(format, part, columns)
+  return canUnwrap && (part === 'KEY' || wraps === 'false') ? { ...encoding, isUnwrapped: true } : encoding
+}
+
+function checkStorable(format: Encoding['format'], part: 'KEY' | 'VALUE', columns: readonly Column[]): void {
   const advice = `Choose another ${part}_FORMAT, for example JSON`
   if (columns.length > (format === 'NONE' ? 0 : format === 'KAFKA' ? 1 : Number.POSITIVE_INFINITY))
     throw new SqlError(`the format ${format} cannot store ${columns.map(({ name }) => name).join(' and ')}. ${advice}`)
@@ -77,7 +82,6 @@ export function fitted(
     if (format === 'KAFKA' ? !KAFKA_TYPES.includes(type.kind) : format === 'DELIMITED' && isNested)
       throw new SqlError(`the format ${format} cannot store ${name} ${typeText(type)}. ${advice}`)
   }
-  return canUnwrap && (part === 'KEY' || wraps === 'false') ? { ...encoding, isUnwrapped: true } : encoding
 }
 
 /** True if the type, or a part of it, is not exact. */

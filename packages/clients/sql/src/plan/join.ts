@@ -22,6 +22,11 @@ export interface Keyed {
 /** As in ksqlDB, records meet for a day, unless the join has a grace. */
 const DAY_MS = 86_400_000
 
+/** A right join is a left join with its sides swapped. */
+const JOIN_METHODS = { inner: 'join', left: 'leftJoin', right: 'leftJoin', full: 'outerJoin' } as const
+
+const isInnerOrLeft = ({ type }: Join): boolean => type === 'inner' || type === 'left'
+
 /** The key columns of the source number `at`. */
 export function keysOf(at: number, scope: Scope): KeyPart[] {
   const source = scope.sources[at]!
@@ -39,7 +44,8 @@ export function firstRelation({ scope, read }: Context, by: 'bytes' | 'values'):
 /** Adds the source number `at`. */
 export function joined({ relation, keys }: Keyed, join: Join, at: number, context: Context): Keyed {
   const { scope, read } = context
-  const [source, name] = [scope.sources[at]!, `join-${at}`]
+  const source = scope.sources[at]!
+  const name = `join-${at}`
   const refuse = (problem: string): never => {
     throw new SqlError(problem, join.source.name.at)
   }
@@ -49,23 +55,23 @@ export function joined({ relation, keys }: Keyed, join: Join, at: number, contex
   const theirKey = (row: Row): string => theirs.text([...nothing, row])
   const both = (rows: Rows | null, other: Row | null): Rows => [...(rows ?? nothing), other]
   const swapped = (other: Row, rows: Rows | null): Rows => both(rows, other)
+  const method = JOIN_METHODS[join.type]
   const theirKeys = keysOf(at, scope)
   const isOnKey = theirKeys.length === 1 && theirKeys[0]!.identities.includes(theirs.identity)
   if (join.within !== null && ('table' in relation || source.kind === 'table')) refuse('"within" is for two streams')
   if ('table' in relation) {
     if (source.kind !== 'table') refuse('a table cannot be joined with a stream. Put the stream after "from"')
     if (!isOnKey) refuse(`two tables are joined on the primary key of the second one: ${theirKeys[0]!.name}`)
-    const [left, right] = [relation.table, newestRows(read(at), theirKey, name)]
+    const left = relation.table
+    const right = newestRows(read(at), theirKey, name)
     if (key.isOld) {
-      const method = join.type === 'inner' ? 'join' : join.type === 'full' ? 'outerJoin' : 'leftJoin'
       const table =
         join.type === 'right'
           ? right.leftJoin(left, swapped, { name })
           : left[method as 'outerJoin'](right, both, { name })
       return { relation: { table }, keys: [key] }
     }
-    if (join.type === 'right' || join.type === 'full') refuse('a join on a foreign key is an inner or a left join')
-    const method = join.type === 'inner' ? 'join' : 'leftJoin'
+    if (!isInnerOrLeft(join)) refuse('a join on a foreign key is an inner or a left join')
     return {
       relation: { table: left[method as 'leftJoin'](right, (_key, rows) => mine.text(rows), both, { name }) },
       keys,
@@ -74,32 +80,31 @@ export function joined({ relation, keys }: Keyed, join: Join, at: number, contex
   const left = relation.stream.selectKey((_key, rows) => mine.text(rows), { name: `${name}-with` })
   if (join.within !== null) {
     const { beforeMs, afterMs, graceMs } = join.within
-    const windows = (beforeMs: number, afterMs: number): JoinWindows =>
-      Object.assign(
-        new JoinWindows({ beforeMs, afterMs, graceMs: graceMs ?? Math.max(0, DAY_MS - beforeMs - afterMs) }),
-        { isEager: graceMs === null },
-      )
     const right = read(at)
       .filter((_key, row) => row.value !== null, { name: `${name}-has-value` })
       .selectKey((_key, row) => theirKey(row), { name: `${name}-key` })
     const options = { name, store: name }
-    const method = join.type === 'inner' ? 'join' : join.type === 'full' ? 'outerJoin' : 'leftJoin'
     const stream =
       join.type === 'right'
-        ? right.leftJoin(left, swapped, windows(afterMs, beforeMs), options)
-        : left[method as 'outerJoin'](right, both, windows(beforeMs, afterMs), options)
+        ? right.leftJoin(left, swapped, joinWindows(afterMs, beforeMs, graceMs), options)
+        : left[method as 'outerJoin'](right, both, joinWindows(beforeMs, afterMs, graceMs), options)
     return { relation: { stream }, keys: [key] }
   }
   if (source.kind === 'stream' && isTyped(source))
     refuse(`two streams need a time in which their records meet, for example: join ${source.name} within 1 hour on ...`)
-  if (join.type === 'right' || join.type === 'full') refuse('a stream and a table have an inner or a left join')
+  if (!isInnerOrLeft(join)) refuse('a stream and a table have an inner or a left join')
   const table = (source.kind === 'table' && !isOnKey ? currentRows : newestRows)(read(at), theirKey, name)
   return {
     relation: {
-      stream: join.type === 'left' ? left.leftJoin(table, both, { name }) : left.join(table, both, { name }),
+      stream: left[method as 'leftJoin'](table, both, { name }),
     },
     keys: [key],
   }
+}
+
+function joinWindows(beforeMs: number, afterMs: number, graceMs: number | null): JoinWindows {
+  const windows = new JoinWindows({ beforeMs, afterMs, graceMs: graceMs ?? Math.max(0, DAY_MS - beforeMs - afterMs) })
+  return Object.assign(windows, { isEager: graceMs === null })
 }
 
 interface Side {
