@@ -21,7 +21,7 @@ export class ByteWriter {
 
   /** A zigzag number with seven bits in each byte. */
   long(value: number | bigint): void {
-    // This is several times faster than the way through a bigint.
+    // Several times faster than bigint arithmetic.
     if (typeof value === 'number' && Number.isInteger(value) && Math.abs(value) < 2 ** 48) {
       let small = value < 0 ? -2 * value - 1 : 2 * value
       for (; small > 0x7f; small = Math.floor(small / 0x80)) this.byte((small & 0x7f) | 0x80)
@@ -51,9 +51,7 @@ export class ByteWriter {
     this.#bytes.writeDoubleLE(value, at)
   }
 
-  /**
-   * Returns the place for so many bytes. Call it before you use `#bytes`, because it may replace them by larger ones.
-   */
+  /** Reserves `size` bytes and returns their offset. May reallocate `#bytes`, so call it first. */
   #reserve(size: number): number {
     const at = this.#size
     this.#size += size
@@ -95,7 +93,7 @@ export class ByteReader {
     return this.#bytes.toString('utf8', at, at + length)
   }
 
-  /** Returns a bigint if a number would lose digits. */
+  /** Returns a bigint if a number would lose precision. */
   long(): number | bigint {
     // Seven bytes fit into a number, which is several times faster than a bigint.
     const begin = this.position
@@ -116,7 +114,7 @@ export class ByteReader {
     throw new RangeError('a number has more than ten bytes')
   }
 
-  /** A length of bytes that follow. */
+  /** Reads a length prefix. */
   size(): number {
     const value = Number(this.long())
     if (value < 0 || value > this.left) throw new RangeError(`${value} is not a possible length`)

@@ -17,6 +17,6 @@ it('gives up the comparison of very long texts, and keeps all lines', () => {
   expect(short(`a b ${middle}c d`, `a x ${middle}y d`)).toBe(`a ${replaced} d`)
 })
 
-it('keeps all digits of a default', () => {
+it('preserves the precision of a default', () => {
   expect(readableSchema('AVRO', '{"default":9007199254740993}')).toBe('{\n  "default": 9007199254740993\n}')
 })

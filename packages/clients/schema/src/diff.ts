@@ -1,4 +1,4 @@
-/** Shows schemas to people, and compares their texts. */
+/** Pretty-prints and diffs schemas. */
 import { parseJson } from './json-text.ts'
 
 export interface DiffLine {
@@ -37,7 +37,7 @@ function marked(change: DiffLine['change'], lines: readonly string[]): DiffLine[
 
 function compared(old: readonly string[], now: readonly string[]): DiffLine[] {
   if (old.length * now.length > MAX_PAIRS) return [...marked('removed', old), ...marked('added', now)]
-  // common[i][j]: the number of lines that old from i on and now from j on have in common.
+  // common[i][j] is the length of the longest common subsequence of old[i..] and now[j..].
   const common = Array.from({ length: old.length + 1 }, () => new Uint32Array(now.length + 1))
   for (let i = old.length - 1; i >= 0; i--) {
     for (let j = now.length - 1; j >= 0; j--) {

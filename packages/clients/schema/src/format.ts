@@ -17,13 +17,13 @@ export class SchemaError extends Error {
   override readonly name = 'SchemaError'
   readonly code: SchemaErrorCode
 
-  /** The HTTP status, if a registry has refused. */
+  /** The HTTP status, if the registry rejected the request. */
   readonly status: number | null
 
-  /** True if a registry is away or busy, so that a later attempt may work. */
+  /** True if the failure is transient, such as a registry outage. */
   readonly retriable: boolean
 
-  /** The words of the registry, if it has refused. Otherwise the message. */
+  /** The registry's error text if it rejected the request, otherwise the message. */
   readonly reason: string
 
   constructor(
@@ -41,10 +41,7 @@ export class SchemaError extends Error {
   }
 }
 
-/**
- * A schema that another one uses. Avro calls it by the name of a type, Protobuf by the path of a file, JSON Schema by a
- * URI.
- */
+/** A referenced schema. Its name is a type name in Avro, a file path in Protobuf, and a URI in JSON Schema. */
 export interface NamedSchema {
   readonly name: string
   readonly schema: string
@@ -62,11 +59,11 @@ export interface Problem {
 export interface Schema {
   /** The text that a registry stores. */
   readonly text: string
-  /** The same text for schemas that differ only in their order or their spaces. */
+  /** Canonical text, independent of ordering and whitespace. */
   readonly normalized: string
   /** Registries store two schemas as one if this is equal. */
   readonly identity: string
-  /** The text in another form that some clients ask for. null if this kind of schema does not have it. */
+  /** The text in an alternative format that clients can request, or null if unsupported. */
   textAs(format: string): string | null
   /** Explains why this schema cannot read the data of `writer`. The list is empty if it can. */
   problemsReading(writer: Schema): readonly Problem[]
@@ -74,8 +71,8 @@ export interface Schema {
 
 export interface SchemaFormat {
   /**
-   * `references` has the schemas that this one uses, each after the schemas that it uses itself. A schema that is
-   * stored already may have small mistakes, because other registries accept them. Throws SchemaError.
+   * `references` must be in dependency order. With `isStored`, minor errors that other registries accept are tolerated.
+   * Throws SchemaError.
    */
   parse(text: string, references: readonly NamedSchema[], isStored?: boolean): Schema
 }

@@ -3,7 +3,7 @@ import type { SchemaFormat } from './format.ts'
 import { jsonFormat } from './json/json.ts'
 import { protobufFormat } from './protobuf/protobuf.ts'
 
-/** The kinds of schemas by the names that registries use. */
+/** Schema formats by the registry's `schemaType`. */
 export const formats: Readonly<Record<string, SchemaFormat>> = {
   AVRO: avroFormat,
   JSON: jsonFormat,

@@ -9,7 +9,7 @@ export function bytesOf(value: unknown): Uint8Array | null {
   return Buffer.from(value['base64'], 'base64')
 }
 
-/** The value for a float or a double. null if it is no number, too large, or a bigint that would lose digits. */
+/** The value for a float or a double. null if it is no number, too large, or a bigint that would lose precision. */
 export function floatOf(value: unknown, type: 'float' | 'double'): number | null {
   if (value === 'NaN' || value === 'Infinity' || value === '-Infinity') return Number(value)
   if (typeof value === 'number' && !Number.isFinite(value)) return value

@@ -37,7 +37,7 @@ export function wholeOf(value: unknown): number | bigint | null {
 
 const SORT_WORK = 10
 
-/** Returns the same JSON for objects whose keys have another order. */
+/** Serializes with sorted keys. */
 export function sortedJson(value: unknown): string {
   spend(SORT_WORK + (typeof value === 'string' ? value.length : 0))
   if (Array.isArray(value)) return `[${value.map(sortedJson).join(',')}]`

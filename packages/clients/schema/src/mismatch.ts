@@ -1,4 +1,4 @@
-/** A value does not fit its schema. The fields tell redaction which parts of the error contain no record data. */
+/** A value does not match its schema. The fields tell redaction which parts of the error contain no record data. */
 export class MismatchError extends TypeError {
   readonly code = 'SCHEMA_MISMATCH'
   /** The path of the value, or '' for the root. It ends at the first map, because map keys are record data. */

@@ -7,11 +7,11 @@ import { isJson } from './json/json.ts'
 import { isObject, type JsonObject } from './json-text.ts'
 import { withBudget } from './work.ts'
 
-/** The new references need none of these, and an id would give them another meaning. */
+/** Rewritten references need none of these, and an id would change their base URI. */
 const DROPPED = ['$id', 'id', '$anchor', 'definitions', '$defs']
 /** The values of these keywords are data. */
 const DATA = ['const', 'enum', 'default', 'examples']
-/** The keys of these keywords are names, and no keywords. */
+/** The keys under these keywords are property names, not keywords. */
 const MAPS = ['properties', 'patternProperties', 'dependentSchemas', 'dependencies']
 
 /**

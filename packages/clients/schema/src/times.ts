@@ -1,4 +1,4 @@
 export type TimeKind = 'timestamp' | 'date' | 'time'
 
-/** Makes the value for a time. `nanos` counts from 1970 in UTC, and for the kind `time` from midnight. */
+/** Constructs a temporal value. `nanos` is since the epoch, or since midnight for the kind `time`. */
 export type MakeTime = (kind: TimeKind, nanos: bigint) => unknown

@@ -1,4 +1,4 @@
-/** Writes a schema as types of TypeScript. */
+/** Generates TypeScript types from a schema. */
 
 import { isAvro } from './avro/avro.ts'
 import { decimalOf } from './avro/logical.ts'
@@ -87,7 +87,7 @@ function avroTypes(root: Avro, name: string): string {
 const JSON_TYPES: Readonly<Record<string, string>> = { integer: 'number', anything: 'unknown', nothing: 'never' }
 
 function jsonTypes(schema: JsonSchema, name: string): string {
-  /** A schema that contains itself is `unknown` at the second place, because it has no name. */
+  /** A recursive reference becomes `unknown`, because the type is anonymous. */
   const above = new Set<View>()
   const text = (view: View): string => {
     if (above.has(view)) return 'unknown'

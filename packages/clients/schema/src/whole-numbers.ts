@@ -7,7 +7,7 @@ export function isWhole(value: unknown, bits: number, isSigned = true): value is
   return (isSigned ? BigInt.asIntN(bits, exact) : BigInt.asUintN(bits, exact)) === exact
 }
 
-/** Says what `isWhole` accepts. */
+/** Describes what `isWhole` accepts. */
 export function wholeRule(bits: number, isSigned = true): string {
   const size = 2n ** BigInt(isSigned ? bits - 1 : bits)
   const range = `an integer from ${isSigned ? -size : 0} to ${size - 1n}`

@@ -20,7 +20,7 @@ function record(schemaType: string, text: unknown, data: Buffer): Framed {
   }
 }
 
-it('refuses to parse huge schemas', () => {
+it('rejects to parse huge schemas', () => {
   const symbols = many(200_000, (n) => `s${n}`)
   expect(() => parse('AVRO', { type: 'enum', name: 'A', symbols })).toThrow(/too large/)
   expect(() => parse('JSON', { enum: symbols })).toThrow(/too large/)
@@ -38,14 +38,14 @@ it('has one budget for all patterns of a comparison', () => {
   expect(() => parse('JSON', { type: 'object', patternProperties }).problemsReading(old)).toThrow(/takes too long/)
 })
 
-it('gives up the types of a schema whose parts each use the next one twice', () => {
+it('aborts type generation for a schema that expands exponentially', () => {
   const part = (n: number) => ({ $ref: `#/$defs/d${n}` })
   const $defs = Object.fromEntries(many(40, (n) => [`d${n}`, { allOf: [part(n + 1), part(n + 1)] }])) as object
   const schema = parse('JSON', { type: 'object', properties: { a: part(0) }, $defs: { ...$defs, d40: {} } })
   expect(() => typeScriptOf(schema, 'Deep')).toThrow(/takes too long/)
 })
 
-it('gives up a record whose bytes each stand for much work', () => {
+it('aborts a small record that is expensive to decode', () => {
   const empty = Buffer.alloc(200_000, Buffer.from([0x0a, 0]))
   expect(mismatch(record('PROTOBUF', proto(1000), empty))).toMatch(/takes too long/)
   const items = { anyOf: many(20_000, (n) => ({ const: 20_000 - n })) }

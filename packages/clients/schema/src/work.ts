@@ -25,7 +25,7 @@ export function budgetForData(bytes: number): number {
   return Math.min(5 * MAX_WORK, 1_000_000 + 200 * STEP * bytes)
 }
 
-/** Like `list.find`, with the cost of the search. */
+/** Like `list.find`, but charges the search to the budget. */
 export function found<T>(list: readonly T[], isWanted: (one: T) => boolean): T | undefined {
   const at = list.findIndex(isWanted)
   spend(at < 0 ? list.length : at + 1)

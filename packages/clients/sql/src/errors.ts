@@ -1,7 +1,7 @@
-/** A query is wrong, or a record does not fit it. The message says what to change. */
+/** A query is invalid, or cannot process a record. */
 export class SqlError extends Error {
   override readonly name = 'SqlError'
-  /** Where the problem is in the text of the query. */
+  /** The character offset in the query text. */
   readonly at: number | null
 
   constructor(message: string, at: number | null = null) {
@@ -15,7 +15,7 @@ export class UnterminatedQuoteError extends SqlError {
   readonly code = 'UNTERMINATED_QUOTE'
 }
 
-/** Adds the place in the query to the message of an error. */
+/** Adds the source location to error messages. */
 export function withSourceLocation<T>(query: string, work: () => T): T {
   try {
     return work()

@@ -25,7 +25,7 @@ interface Options {
   readonly now: () => number
 }
 
-/** No sample says which fields there are, so each name is right. Throws SqlError with the place in the text. */
+/** There is no sample, so any column name is accepted. Throws SqlError with the source location. */
 export function recordExpression(text: string, { isCondition, now }: Options): RecordExpression {
   return withSourceLocation(text, () => {
     const cursor = new Cursor(text)

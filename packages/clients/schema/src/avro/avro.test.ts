@@ -96,7 +96,7 @@ describe('Avro', () => {
     [JSON.stringify(record({ name: 'a', type: 'int', default: 2 ** 31 })), 'the default of the field "a" of "R"'],
     [JSON.stringify(record({ name: 'a', type: 'R', default: {} })), 'the default of the field "a" of "R"'],
     ['['.repeat(600) + ']'.repeat(600), 'levels'],
-  ])('refuses %.50s', (text, reason) => {
+  ])('rejects %.50s', (text, reason) => {
     expect(() => avroFormat.parse(text, [])).toThrow(reason)
   })
 })

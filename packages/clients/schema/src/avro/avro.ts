@@ -54,7 +54,7 @@ export const avroFormat: SchemaFormat = {
 
 const STRING_OR_COMMENT = /"[^"\\]*(?:\\.[^"\\]*)*(?:"|\\?$)|\/\/[^\n\r]*|\/\*.*?(?:\*\/|$)/gs
 
-/** The text `string` without quotes is a schema too. Java's parser also takes comments. */
+/** An unquoted `string` is a valid schema too. Java's parser also accepts comments. */
 function jsonOf(given: string): unknown {
   const isComment = (part: string): boolean => part.startsWith('//') || (part.startsWith('/*') && part.endsWith('*/'))
   const text = given.replace(STRING_OR_COMMENT, (part) => (isComment(part) ? ' ' : part))

@@ -84,7 +84,7 @@ it('limits the values without bytes of the whole data, and checks only one of ea
   expect(avroValidationError(blocks(1000), nulls)).toBeNull()
 })
 
-it('refuses a type that has very many values without bytes', () => {
+it('rejects a type that has very many values without bytes', () => {
   let type: unknown = 'null'
   for (let n = 0; n < 40; n++) {
     const inner = n === 0 ? 'null' : `R${n - 1}`
@@ -115,11 +115,11 @@ it.each([
   ['above 2^53 as a bigint', 'long', 2 ** 60],
   ['the value is 1e+300, but the schema wants float', 'float', 1e300],
   ['the value is a Map, but the schema wants map as an object', { type: 'map', values: 'int' }, new Map([['a', 1]])],
-])('refuses a value: %s', (reason, schema, value) => {
+])('rejects a value: %s', (reason, schema, value) => {
   expect(() => encodeAvro(typeOf(schema), value)).toThrow(reason)
 })
 
-it('keeps all digits of a default', () => {
+it('preserves the precision of a default', () => {
   const text = '{"type":"record","name":"R","fields":[{"name":"a","type":["null","long"],"default":9007199254740993}]}'
   const { type } = avroFormat.parse(text, []) as AvroSchema
   expect(decodeAvro(encodeAvro(type, {}), type)).toEqual({ a: 9007199254740993n })

@@ -1,10 +1,10 @@
-/** The rules of Avro for reading data with another schema than the one that wrote it. */
+/** Avro's schema resolution rules: whether a reader schema can read a writer's data. */
 
 import type { Problem } from '../format.ts'
 import { STEP, spend } from '../work.ts'
 import { type Avro, isNamed, type NamedType, type RecordType, shortName, type Union } from './types.ts'
 
-/** For each type of the writer the other types that can read it. */
+/** For each writer type, the reader types that it can be promoted to. */
 const PROMOTIONS: Readonly<Record<string, readonly string[]>> = {
   int: ['long', 'float', 'double'],
   long: ['float', 'double'],
@@ -19,10 +19,7 @@ export function avroProblems(reader: Avro, writer: Avro): Problem[] {
 }
 
 class Comparison {
-  /**
-   * The problems of each pair of named types. While a pair is compared, its list is empty: a recursive type meets
-   * itself again.
-   */
+  /** Memoized per pair of named types. A pair in progress maps to an empty list, which ends recursion. */
   readonly #known = new Map<NamedType, Map<NamedType, readonly Problem[]>>()
 
   compare(reader: Avro, writer: Avro, path: string): Problem[] {

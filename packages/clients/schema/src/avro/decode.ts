@@ -1,7 +1,4 @@
-/**
- * Reads values in Avro's binary format. The schema of the writer says what the bytes are, and the one of the reader
- * says what the application wants.
- */
+/** Decodes Avro's binary format, resolving the writer schema against the reader schema. */
 
 import { Decimal } from '@ottla/base'
 import { ByteReader, ByteWriter } from '../bytes.ts'
@@ -14,14 +11,11 @@ import { type ArrayType, type Avro, type Enum, type MapType, type RecordType } f
 import { inUnion } from './unions.ts'
 
 const MAX_DEPTH = 1000
-/**
- * Values without bytes, for example of the type null, need a limit of their own. It is for the whole data, because an
- * array may have many blocks.
- */
+/** Zero-byte values such as null need their own limit. It covers the whole datum, across array blocks. */
 const MAX_EMPTY_VALUES = 1_000_000
-/** A check reads only one item of an array without bytes, so it needs less. */
+/** Validation reads only one item per block of zero-byte values, so its limit is lower. */
 const MAX_EMPTY_CHECKED = 10_000
-/** A value with bytes may be inside some records that have no other field. */
+/** A single byte can be nested in several single-field records. */
 const MAX_VALUES_PER_BYTE = 100
 
 /**
@@ -33,7 +27,7 @@ export function decodeAvro(bytes: Buffer, writer: Avro, reader: Avro = writer, t
   return withBudget('decoding', decode, MAX_EMPTY_VALUES * STEP + budgetForData(bytes.length))
 }
 
-/** As `decodeAvro`, for a whole key or value. If it is only bytes, Confluent's clients leave out their length. */
+/** As `decodeAvro`, for a whole key or value. If it is only bytes, Confluent's clients omit their length. */
 export function decodeAvroRecord(bytes: Buffer, writer: Avro, reader: Avro = writer, time?: MakeTime): unknown {
   if (writer.kind !== 'bytes') return decodeAvro(bytes, writer, reader, time)
   const out = new ByteWriter()
@@ -58,7 +52,7 @@ export function avroValidationError(bytes: Buffer, type: Avro): string | null {
 }
 
 class Decoder {
-  /** The field that was begun last. */
+  /** The most recently entered field, for error messages. */
   field: string | null = null
   readonly #in: ByteReader
   readonly #isCheck: boolean
@@ -160,7 +154,7 @@ class Decoder {
       for (let n = 0; n < count; n++) {
         const begin = this.#in.position
         items.push(read())
-        // If one item has no bytes, all others are the same. A few bytes can stand for a million of them.
+        // If one item occupies no bytes, all are identical. A few bytes can encode a million of them.
         if (this.#isCheck && this.#in.position === begin) break
       }
     }
@@ -186,7 +180,7 @@ function setField(record: Record<string, unknown>, name: string, value: unknown)
   else Object.defineProperty(record, name, { value, enumerable: true, writable: true, configurable: true })
 }
 
-/** Avro's rules of compatibility do not look at logical types, so microseconds would pass as milliseconds. */
+/** Avro's compatibility rules ignore logical types, so microseconds would pass as milliseconds. */
 function checkUnits(writer: Avro, reader: Avro, field: string | null): void {
   if (haveSameUnit(writer, reader)) return
   throw new TypeError(`${field ?? 'the value'} was written as ${unitName(writer)}, but is read as ${unitName(reader)}`)

@@ -10,7 +10,7 @@ const SPECIAL_NUMBERS: readonly unknown[] = ['NaN', 'Infinity', '-Infinity']
 
 /** Checks the defaults of a schema whose types are complete. */
 export class DefaultChecks {
-  /** Nested defaults lead to the same pair again and again. Without this, the time doubles with each level. */
+  /** Memoized, because nested defaults would otherwise take exponential time. */
   readonly #known = new Map<RecordType, Map<unknown, boolean>>()
 
   /** Returns what is wrong with a default, or null. The default of a union must fit one of its types. */
@@ -67,7 +67,7 @@ function partOf(value: object, { name, default: fallback }: RecordType['fields']
   return Object.hasOwn(value, name) ? (value as Readonly<Record<string, unknown>>)[name] : fallback
 }
 
-/** Returns the default in the form of other values. */
+/** Converts a JSON default to its decoded representation. */
 export function fromDefault(type: Avro, value: unknown): unknown {
   if (value === undefined || value === null) return value
   switch (type.kind) {

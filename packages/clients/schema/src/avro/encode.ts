@@ -20,7 +20,7 @@ export function encodeAvro(type: Avro, value: unknown): Buffer {
   return out.finish()
 }
 
-/** As `encodeAvro`, for a whole key or value. If it is only bytes, Confluent's clients leave out their length. */
+/** As `encodeAvro`, for a whole key or value. If it is only bytes, Confluent's clients omit their length. */
 export function encodeAvroRecord(type: Avro, value: unknown): Buffer {
   return type.kind === 'bytes' && fits(type, value) ? Buffer.from(bytesFor(type, value, '')) : encodeAvro(type, value)
 }
@@ -124,9 +124,9 @@ function writeUnion(type: Union, value: unknown, out: ByteWriter, path: string):
 }
 
 /**
- * Returns the branch, and the value without the name of the branch. A plain value takes the first type that fits. But a
- * record must not add defaults if another one has exactly these fields, and a `float` must not take the digits of a
- * `double`. Throws TypeError if a plain value fits several records equally well.
+ * Returns the branch and the unwrapped value. A plain value selects the first matching branch, except that an exact
+ * record beats one that needs defaults, and `double` beats a lossy `float`. Throws TypeError if several records match
+ * equally well.
  */
 export function branchOf(type: Union, value: unknown, path = ''): readonly [branch: Avro, value: unknown] {
   const { branches } = type
@@ -169,7 +169,7 @@ function partsFit(type: Avro, value: unknown): boolean {
   })
 }
 
-/** Looks only at the names of a record's fields, because a union may have several records. */
+/** A shallow check. Records match by field names, because a union may contain several. */
 function fits(type: Avro, value: unknown): boolean {
   switch (type.kind) {
     case 'null':
@@ -207,7 +207,7 @@ function isNumber(value: unknown): boolean {
   return Number.isFinite(value) || typeof value === 'bigint' || value instanceof Decimal
 }
 
-/** Says which field is missing or unknown. */
+/** Describes which field is missing or unknown. */
 function wrongName(type: RecordType, value: object): { problem: string; quotesData: boolean } | null {
   let known = 0
   for (const { name, type: inner, default: fallback } of type.fields) {

@@ -59,7 +59,7 @@ function text(type: Avro, from: ByteReader): string {
   }
 }
 
-/** A long name can stand for a single byte. MAX_WORK allows 12 million characters of names. */
+/** One byte can expand to a long name. MAX_WORK allows 12 million characters of names. */
 function nameText(name: string): string {
   spend(4 * name.length)
   return JSON.stringify(name)
@@ -76,8 +76,8 @@ function blocks(from: ByteReader, item: () => string): string {
 }
 
 /**
- * Returns the value in the form that `parsedText` takes. What is in that form already, or does not fit, stays as it is.
- * Throws TypeError for a character that is no byte.
+ * Converts to the input format of `parsedText`, passing through converted or invalid values. Throws TypeError for a
+ * character outside the byte range.
  */
 export function fromAvroJson(schema: Schema, value: unknown): unknown {
   return isAvro(schema) ? converted(schema.type, value) : value

@@ -2,7 +2,7 @@
 import { type TimeKind } from '../times.ts'
 import type { Avro } from './types.ts'
 
-/** null if the type is no decimal. */
+/** null if the type is not a decimal. */
 export function decimalOf({ kind, props }: Avro): { readonly precision: number; readonly scale: number } | null {
   if (props['logicalType'] !== 'decimal' || (kind !== 'bytes' && kind !== 'fixed')) return null
   const { precision, scale = 0 } = props as { readonly precision: number; readonly scale?: number }
@@ -34,7 +34,7 @@ const TIMES: ReadonlyMap<unknown, TimeUnit> = new Map<unknown, TimeUnit>([
   ['io.debezium.time.NanoTimestamp', ['timestamp', 1n]],
 ])
 
-/** What an int or a long counts. null if it is no time. */
+/** The time unit of an int or long, or null if the type is not temporal. */
 export function timeUnitOf({ props }: Avro): TimeUnit | null {
   return TIMES.get(props['logicalType']) ?? TIMES.get(props['connect.name']) ?? null
 }

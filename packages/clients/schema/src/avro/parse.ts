@@ -4,7 +4,7 @@ import { DefaultChecks } from './defaults.ts'
 import { type Avro, type Field, isNamed, type Named, type NamedType, PRIMITIVES, type RecordType } from './types.ts'
 
 const NAME = /^[A-Za-z_]\w*$/
-/** Attributes with a meaning. All others are kept as they are. */
+/** Attributes that the specification defines. Others are preserved as custom properties. */
 const KNOWN: ReadonlySet<string> = new Set(
   'type name namespace doc aliases fields items values symbols size'.split(' '),
 )

@@ -1,4 +1,4 @@
-/** Schema resolution: which part of the reader gets each part of the writer. It is done once for each pair. */
+/** Schema resolution: maps writer fields, symbols and branches to the reader's, once per schema pair. */
 import { found, STEP, spend } from '../work.ts'
 import { avroProblems } from './compatibility.ts'
 import { type Avro, type Enum, isNamed, type RecordType } from './types.ts'
@@ -12,7 +12,7 @@ interface Fields {
   readonly missing: readonly Field[]
 }
 
-/** A result is forgotten with either of its schemas. */
+/** Memoizes weakly, so a result is collected with either schema. */
 function oncePerPair<W extends object, R extends object, T>(
   resolve: (writer: W, reader: R) => T,
 ): (writer: W, reader: R) => T {
@@ -44,7 +44,7 @@ export const symbolsFor: (writer: Enum, reader: Enum) => readonly string[] = onc
   return writer.symbols.map((symbol) => (known.has(symbol) ? symbol : (reader.default ?? symbol)))
 })
 
-/** The same type is better than one that can also hold the value. Throws TypeError if no branch fits. */
+/** Prefers an exact type match to a promotion. Throws TypeError if no branch matches. */
 export const branchFor: (writer: Avro, reader: Avro & { readonly kind: 'union' }) => Avro = oncePerPair(
   (writer, { branches }) => {
     const fitting = branches.filter((branch) => avroProblems(branch, writer).length === 0)

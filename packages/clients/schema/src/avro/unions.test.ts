@@ -32,13 +32,13 @@ it('does not guess between two records', () => {
   expect(() => encodeAvro(typeOf(events), { id: 1 })).toThrow('the value fits Opened and Closed. Name its type')
 })
 
-it('reads a decimal with the scale of its writer, and refuses one that does not fit', () => {
+it('reads a decimal with the scale of its writer, and rejects one that does not fit', () => {
   const bytes = encodeAvro(typeOf(price), 17.1)
   expect(String(decodeAvro(bytes, typeOf(price), typeOf({ ...price, scale: 3 })))).toBe('17.10')
   for (const wrong of [1.234, 100]) expect(() => encodeAvro(typeOf(price), wrong)).toThrow('at most 4 digits, 2 of')
 })
 
-it('has the same form in the types of TypeScript', () => {
+it('has the same form in the TypeScript types', () => {
   expectTypeOf<AvroValue<typeof events>>().toEqualTypeOf<
     null | { Opened: { id: number } } | { Closed: { id: number } }
   >()

@@ -44,7 +44,7 @@ const FORMS: Readonly<Record<string, string>> = {
   fixed: 'bytes',
 }
 
-/** What the values of a type look like. */
+/** The JavaScript representation of a type's values. */
 function formOf(type: Avro): string {
   if (decimalOf(type) !== null) return 'number'
   if (type.kind !== 'record') return FORMS[type.kind] ?? type.kind

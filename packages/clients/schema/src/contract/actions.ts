@@ -13,11 +13,11 @@ export interface RuleContext {
   readonly isInternal?: boolean | undefined
   /** Without it, the action DLQ only throws. */
   readonly sendDeadLetter?: RegistryConnection['sendDeadLetter']
-  /** If true, a reader asks for no key, and encrypted fields stay as they are. */
+  /** If true, the reader fetches no keys and leaves encrypted fields as ciphertext. */
   readonly keepsCiphertext?: boolean
 }
 
-/** For one record. Decryption sets it for the later rules, if it has replaced a field by null. */
+/** Per-record flag that informs later rules that decryption replaced an erased field with null. */
 export interface Erasure {
   isErased: boolean
 }
@@ -38,10 +38,10 @@ export class Actions {
     this.#content = content
   }
 
-  /** Throws RuleError if the record must not go on. */
+  /** Throws RuleError if the record is rejected. */
   after(rule: Rule, failure: Error | null): void {
     const action = failure === null ? rule.onSuccess : rule.onFailure
-    // Whatever the rule says: a value that was not encrypted is not sent.
+    // A value that failed to encrypt is never sent, regardless of `onFailure`.
     if (action === 'NONE' && !(failure !== null && isEncryption(rule) && rule.mode === 'WRITE')) return
     const error = ruleErrorOf(rule, failure, this.#known)
     if (action === 'DLQ') {
@@ -54,7 +54,7 @@ export class Actions {
         exception: error.message,
       }
       const headers = Object.fromEntries(Object.entries(about).map(([name, one]) => [`__rule.${name}`, one]))
-      // The consumer may use the memory of its records again.
+      // Copy, because the consumer may reuse its record buffers.
       const content = Buffer.from(this.#content())
       this.#letter = { topic: rule.params['dlq.topic']!, key: null, value: null, [part]: content, headers }
     }

@@ -1,6 +1,6 @@
 /**
- * CEL always ends, but loops inside loops take long, and a short expression can double a string many times. The library
- * has no limit. So calls that spend the budget are put into the parsed expression.
+ * CEL always terminates, but nested loops and repeated string doubling can be arbitrarily expensive. The library has no
+ * cost limit, so the AST is instrumented with calls that charge the work budget.
  */
 import { type CelFunc, CelScalar, type CelValue, celFunc, isCelList, isCelMap, type parse } from '@bufbuild/cel'
 import { STEP, spend } from '../work.ts'
@@ -10,7 +10,7 @@ type Expr = ReturnType<typeof parse>['expr']
 const { DYN, INT } = CelScalar
 /** One node of an expression takes about 200 ns. */
 const NODE_WORK = 20n
-/** These need the same time for operands of any size, or their result is counted. */
+/** Operators that take constant time, or whose result is charged instead. */
 const CHEAP = new Set(['_+_', '_[_]', '_&&_', '_||_', '_?_:_', '!_', '@not_strictly_false'])
 
 const sizeOf = (value: unknown): number =>
@@ -59,7 +59,7 @@ function wrap(expr: Expr, name: string, units = 1n): void {
   expr.exprKind = { case: 'callExpr', value: { function: name, args: [{ ...expr }, constant] } } as Expr['exprKind']
 }
 
-/** Changes the expression, and returns the number of its nodes. `onCall` gets the name of each function. */
+/** Instruments the AST in place and returns its node count. `onCall` receives each function name. */
 export function addBudget(expr: Expr | undefined, onCall: (name: string) => void): bigint {
   const all = (parts: readonly (Expr | undefined)[]): bigint =>
     parts.reduce((sum, one) => sum + addBudget(one, onCall), 1n)

@@ -10,7 +10,7 @@ import type { Field, Visited } from './fields.ts'
 
 const SECOND = 1_000_000_000n
 
-/** A value that has its type for CEL already. */
+/** A value that is already converted to CEL. */
 class Typed {
   readonly value: CelInput
 
@@ -19,7 +19,7 @@ class Typed {
   }
 }
 
-/** A timestamp that an expression only passes on keeps all its digits. */
+/** Preserves the full precision of timestamps that an expression passes through. */
 const originals = new WeakMap<object, unknown>()
 
 export function fieldToCel(value: unknown, { type, meaning }: Pick<Field, 'type' | 'meaning'>): CelInput {

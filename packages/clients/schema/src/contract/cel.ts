@@ -10,11 +10,11 @@ import { type Described, mapFields, type Visit, type Visited } from './fields.ts
 import { appliesTo, type Rule, RuleError } from './rule-set.ts'
 
 const MAX_LENGTH = 10_000
-/** The parser needs much time for deep brackets. */
+/** The parser is slow on deeply nested brackets. */
 const MAX_DEPTH = 32
 const STRING_OR_SIGN =
   /\b[bB]?[rR][bB]?(?:""".*?"""|'''.*?'''|"[^"]*"|'[^']*')|""".*?"""|'''.*?'''|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\/\/[^\n]*|[;()[\]{}]/gs
-/** The planner has these itself. */
+/** Operators built into the planner. */
 const OPERATORS = new Set(['_[_]', '_&&_', '_||_', '_?_:_', '@not_strictly_false'])
 
 const env = celEnv({
@@ -38,7 +38,7 @@ function programOf(rule: Rule, text: string): Program {
   }
   return (variables) => {
     const result = run(variables)
-    // `||` and `&&` can drop the error of a spent budget.
+    // `||` and `&&` can swallow the error of an exhausted budget.
     spend(text.length)
     if (isCelError(result)) throw new Error(result.message)
     return result

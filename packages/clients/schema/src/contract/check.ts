@@ -1,4 +1,4 @@
-/** Finds the contracts that would not protect what they promise, before a record is written with them. */
+/** Rejects ineffective data contracts before any record is written with them. */
 import { SchemaError } from '../format.ts'
 import { isProtobuf } from '../protobuf/protobuf.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
@@ -55,8 +55,8 @@ export function writeRuleNames({ ruleSet }: Pick<KnownSchema, 'ruleSet'>): strin
 }
 
 /**
- * Says why a writer with the version `own` would get around the rules of the subject's latest version, or returns
- * null. A version with migration rules expects older writers, so it demands only its encryption of them.
+ * Explains how writing with version `own` would bypass the latest version's rules, or returns null. A version with
+ * migration rules expects older writers, so only its encryption rules are required.
  */
 export function evasionOf(own: KnownSchema, latest: KnownSchema): string | null {
   const expectsOlder = enabledRules(latest.ruleSet, 'migrationRules').length > 0
@@ -73,7 +73,7 @@ export function evasionOf(own: KnownSchema, latest: KnownSchema): string | null 
   return null
 }
 
-/** A field of `own` to which `rule` applies in `latest`, but no equal one of `ownRules`. */
+/** Finds a field that `rule` covers in `latest`, but that no equivalent rule covers in `own`. */
 export function fieldWithout(
   rule: Rule,
   latest: KnownSchema,
@@ -83,7 +83,7 @@ export function fieldWithout(
   const ownFields = allFields(own)
   const equal = ownRules.filter(({ type, expr }) => type === rule.type && expr === rule.expr)
   for (const { name, fullName } of allFields(latest).filter((field) => appliesTo(rule, field))) {
-    // A record may have got another name.
+    // The record may have been renamed.
     const isKept = ownFields.some((one) => one.fullName === fullName)
     const found = ownFields
       .filter((one) => (isKept ? one.fullName === fullName : one.name === name))
@@ -93,7 +93,7 @@ export function fieldWithout(
   return undefined
 }
 
-/** Checks all rules of a schema as far as that needs no record and no key. Rejects with SchemaError. */
+/** Statically validates a schema's rules, without records or keys. Rejects with SchemaError. */
 export async function checkContract(known: KnownSchema): Promise<void> {
   for (const [pattern, tags] of Object.entries(known.metadata?.tags ?? {})) {
     if (!allFields({ ...known, metadata: { tags: { [pattern]: ['\0'] } } }).some((one) => one.tags.includes('\0'))) {

@@ -13,18 +13,18 @@ import { withoutValues } from './secrets.ts'
 export interface Conditions {
   /** The conditions that `check` executes. */
   readonly checked: readonly Rule[]
-  /** The names of those that it cannot, because a later rule may change or encrypt what they read. */
+  /** Conditions that cannot be checked, because a later rule may transform or encrypt their input. */
   readonly skipped: readonly string[]
   /**
    * Returns the first condition that the record breaks, or null. An expression that fails or uses up its budget (about
-   * 50 ms) is broken. Throws as `decoded` does if the data does not fit the schema. No RuleError shows a value.
+   * 50 ms) is broken. Throws as `decoded` does if the data does not match the schema. No RuleError shows a value.
    */
   check(stored: Framed): RuleError | null
 }
 
 /**
- * Compiles the conditions for writers, except those that go on after a failure. Throws RuleError if Ottla cannot
- * execute one of the rules, and SchemaError if the schema is too complex.
+ * Compiles the conditions for writers, except those whose failure is ignored. Throws RuleError if Ottla cannot execute
+ * one of the rules, and SchemaError if the schema is too complex.
  */
 export function compileConditions(known: KnownSchema): Conditions {
   const rules = rulesFor(known.ruleSet, 'WRITE')
@@ -66,7 +66,7 @@ function valueOf(stored: Framed): unknown {
   }
 }
 
-/** It looks only at the text of the condition, and says true if in doubt. */
+/** A conservative check based only on the condition's source text. */
 function mayChange(transform: Rule, condition: Rule, fields: readonly Field[]): boolean {
   if (transform.type === 'CEL' || transform.type === 'ENCRYPT_PAYLOAD') return true
   const changed = fields.filter((field) => appliesTo(transform, field))

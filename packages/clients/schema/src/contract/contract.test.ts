@@ -13,7 +13,7 @@ const knownOf = (schemaType: string, schema: unknown, references: { name: string
 const cel = (expr: string): Rule =>
   rulesFor({ domainRules: [{ name: 'r', kind: 'CONDITION', type: 'CEL', expr }] }, 'WRITE')[0]!
 
-describe('tagged fields', () => {
+describe('classified fields', () => {
   const cases = [
     {
       known: knownOf(

@@ -1,7 +1,4 @@
-/**
- * Executes the rules of a schema. It takes and returns encoded data, so every writer and reader can use it, whatever
- * form its values have.
- */
+/** Executes a schema's rules. Input and output are encoded, so callers can use any value representation. */
 import type { RegistryConnection } from '@ottla/base'
 import type { Keys } from '../encryption/keys.ts'
 import { SchemaError } from '../format.ts'
@@ -43,8 +40,9 @@ export class Contracts {
   }
 
   /**
-   * Returns the data that a writer sends. Fails with RuleError if a rule refuses it, and with a retriable SchemaError
-   * if the registry or the KMS is away. Returns a promise only if it must load something, or sends a dead letter.
+   * Returns the data that a writer sends. Fails with RuleError if a rule rejects it, and with a retriable SchemaError
+   * if the registry or the KMS is unavailable. Returns a promise only if it must load something, or sends a dead
+   * letter.
    */
   write(plain: Framed, context: RuleContext): Buffer | Promise<Buffer> {
     const { ruleSet, foreignRules = [] } = plain.known
@@ -57,7 +55,7 @@ export class Contracts {
     return ruleSet === undefined ? plain.data : whenReady(() => this.#execute('WRITE', plain, context))
   }
 
-  /** Returns the same value after the rules for readers of the schema that wrote it. Fails as `write` does. */
+  /** Applies the writer schema's read rules. Fails like `write`. */
   read(stored: Framed, context: RuleContext): Framed | Promise<Framed> {
     if (stored.known.ruleSet === undefined) return stored
     const data = whenReady(() => this.#execute('READ', stored, context))
@@ -96,7 +94,7 @@ export class Contracts {
   #execute(mode: Mode, given: Framed, context: RuleContext): Buffer | Promise<Buffer> {
     const { known } = given
     const steps = this.#stepsOf(known, mode)
-    // The state of Streams may get the registry's default rules, and have no tagged field.
+    // The state of Streams may get the registry's default rules, and have no classified field.
     if (mode === 'WRITE' && context.isInternal !== true && !this.#checked.has(known)) {
       checkEncryptedFields(known)
       this.#checked.add(known)
@@ -107,7 +105,7 @@ export class Contracts {
     )
     try {
       for (const step of steps) {
-        // An erasure must stop no consumer.
+        // An erasure must not stop consumers.
         if (value.erasure.isErased && step.rule.kind === 'CONDITION') continue
         actions.after(
           step.rule,
@@ -164,7 +162,7 @@ class Value {
   }
 }
 
-/** A registry or KMS that is away says nothing about the record, so no action runs for it. */
+/** A registry or KMS outage is not the record's fault, so it triggers no action. */
 function failureOf(work: () => void): Error | null {
   try {
     work()

@@ -25,7 +25,7 @@ export interface Field {
   /** `shop.Order.email` in Avro and Protobuf: the record's full name and the field. `$.buyer.email` in JSON. */
   readonly fullName: string
   readonly tags: readonly string[]
-  /** Of a single value: for a list of strings it is `STRING`. */
+  /** The element type: `STRING` for a list of strings. */
   readonly type: FieldType
   readonly meaning: Meaning | undefined
   readonly isNullable: () => boolean
@@ -35,7 +35,7 @@ export interface Field {
 export interface VisitedField extends Field {
   /** The record that has the field, before any change. */
   readonly parent: Visited
-  /** The tags of the fields around this one. Rules do not look at them, but a mask should. */
+  /** Tags of the enclosing fields. Rules ignore them, but masking should not. */
   readonly outerTags: readonly string[]
 }
 
@@ -50,7 +50,7 @@ export interface Visited {
 export type Visit = (value: unknown, field: VisitedField) => unknown
 
 export interface MapOptions {
-  /** Leaves out the objects that name the branch of a union. The result may not fit the schema any more. */
+  /** Omits union wrapper objects, so the result may no longer match the schema. */
   readonly hasPlainUnions?: boolean
 }
 
@@ -108,7 +108,7 @@ function fieldOf({ name, fullName, tags }: Named, shape: Shape): Field {
 export function fieldsOf(described: Described): Field[] {
   const fields: Field[] = []
   const open = new Set<unknown>()
-  // In JSON, each use of a type has other full names.
+  // In JSON Schema, full names are paths, so they differ for each use of a type.
   const repeatsTypes = described.known.schemaType === 'JSON'
   const walk = (shape: Shape, outer: Named | null): void => {
     spend(10 * STEP)
@@ -189,7 +189,7 @@ class Walk {
         const inner = { name, fullName, tags: tagsOf(this.#described, member), parent, outerTags }
         return [name, this.value(member.shape, value[name], inner)] as const
       })
-    // Unknown properties stay, so that the encoder refuses them.
+    // Unknown properties stay, so that the encoder rejects them.
     return { ...value, ...Object.fromEntries(changed) }
   }
 }

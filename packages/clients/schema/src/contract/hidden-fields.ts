@@ -1,5 +1,5 @@
 /**
- * Rules for fields see only the fields that the schema of the record names. But a consumer may read the same bytes with
+ * Field rules see only the fields that the schema of the record names. But a consumer may read the same bytes with
  * a newer schema, or with its own class. These checks find the values that the rules would miss.
  */
 import { SchemaError } from '../format.ts'
@@ -11,7 +11,7 @@ import type { KnownSchema } from '../serde/registry-client.ts'
 import { type Field, fieldsOf, mapFields } from './fields.ts'
 import { appliesTo, type Rule } from './rule-set.ts'
 
-/** A version with its rules for fields. */
+/** A schema version with its field rules. */
 export interface Ruled {
   readonly known: KnownSchema
   readonly rules: readonly Rule[]
@@ -56,7 +56,7 @@ function protobufCheck({ known, rules }: Ruled): Check {
   const { parsed } = known.schema as ProtobufSchema
   const { messageType } = parsed.file
   const isRuled = (field: Field): boolean => rules.some((rule) => appliesTo(rule, field))
-  // A file can have several kinds of events, and not each needs the rules. But a part of an event is not one of them.
+  // A file may define event types that need no rules, but a message embedded in an event is not such a type.
   const isPart = (message: ProtoMessage): boolean => {
     const fields = fieldsOf({ known, message })
     if (fields.some(isRuled)) return false

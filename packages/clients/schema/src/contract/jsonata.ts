@@ -6,7 +6,7 @@ import jsonata from 'jsonata'
 import { isPlainObject } from '../plain-object.ts'
 import { type Rule, RuleError } from './rule-set.ts'
 
-/** For one record. A step is one node of the expression, or so many characters or items of a result. */
+/** Per record. A step is one AST node, or SIZE_OF_STEP characters or items of a result. */
 const MAX_STEPS = 200_000
 const SIZE_OF_STEP = 50
 const MAX_DEPTH = 300
@@ -42,7 +42,7 @@ export function compileJsonata({ name, expr }: Rule): (value: unknown) => Promis
   } catch (error) {
     throw new RuleError('INVALID_RULE', name, `is not valid JSONata: ${(error as Error).message}`)
   }
-  // Several records can be in work at once. Each has its own base environment.
+  // Records can be migrated concurrently, each with its own base environment.
   const spent = new WeakMap<object, number>()
   const spend = (run: object, steps: number): void => {
     const all = (spent.get(run) ?? 0) + steps
@@ -69,7 +69,7 @@ export function compileJsonata({ name, expr }: Rule): (value: unknown) => Promis
   }
 }
 
-/** The library's own function makes a string of any size before the budget sees it. */
+/** The built-in `$pad` would allocate an unbounded string before the budget is charged. */
 function pad(text: string | undefined, width: number, filler = ' '): string | undefined {
   if (Math.abs(width) > MAX_LENGTH) throw new Error(TOO_LONG)
   if (text === undefined) return undefined

@@ -1,4 +1,4 @@
-/** Turns a record of one version of a subject into another version, with the migration rules of all between them. */
+/** Migrates a record between versions of a subject by applying each intermediate version's rules. */
 import { SchemaError } from '../format.ts'
 import { isJson } from '../json/json.ts'
 import { decoded, type Framed } from '../serde/decode.ts'
@@ -9,10 +9,10 @@ import type { Described } from './fields.ts'
 import { type Rule, RuleError, rulesFor } from './rule-set.ts'
 import { withoutValues } from './secrets.ts'
 
-/** `plain` is the record after the rules for readers. A dead letter gets the record as it is stored. */
+/** `plain` is the record after the read rules. A dead letter gets the record as it is stored. */
 export type Migration = (plain: Framed, reader: Described, context: RuleContext) => Promise<Framed>
 
-/** null if there is no rule between the two, or if one of them is no version of the subject. */
+/** null if no migration rule applies, or if either schema is not a version of the subject. */
 export async function migrationOf(
   client: RegistryClient,
   subject: string,

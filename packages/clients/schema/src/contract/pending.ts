@@ -1,6 +1,6 @@
 /**
- * Rules run synchronously, because the state stores of Streams cannot wait. A rule that lacks a key throws `Pending`,
- * and the rules run again when the key is there.
+ * Rules run synchronously, because Streams state stores cannot await. A rule that lacks a key throws `Pending`, and the
+ * rules are retried once the key has loaded.
  */
 import { SchemaError } from '../format.ts'
 

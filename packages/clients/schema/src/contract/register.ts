@@ -1,16 +1,16 @@
-/** Changes the tags and rules of a subject. A version cannot change, so each change makes a new one. */
+/** Changes a subject's tags and rules. Versions are immutable, so each change registers a new one. */
 import { SchemaError } from '../format.ts'
 import { sortedJson } from '../json-text.ts'
 import type { RegistryClient, StoredVersion } from '../serde/registry-client.ts'
 import { allRules, isEncryption, type Metadata, type RuleSet } from './rule-set.ts'
 
-/** What is undefined stays as it is in the latest version. */
+/** Undefined properties are inherited from the latest version. */
 export interface Contract {
   readonly tags?: Metadata['tags'] | undefined
   readonly ruleSet?: RuleSet | undefined
 }
 
-/** The names of the parts that a version has in another way: `tags` and `rules`. */
+/** Lists which of `tags` and `rules` differ from `version`. */
 export function contractChanges({ tags, ruleSet }: Contract, version: StoredVersion | null): string[] {
   const differs = (wanted: object | undefined, found: object | undefined): boolean =>
     wanted !== undefined && sortedJson(wanted) !== sortedJson(found ?? {})

@@ -4,7 +4,7 @@ import { SchemaError, type SchemaErrorCode } from '../format.ts'
 import type { Field } from './fields.ts'
 
 export interface Metadata {
-  /** By a pattern for the full names of fields. */
+  /** Keyed by a wildcard pattern over full field names. */
   readonly tags?: Readonly<Record<string, readonly string[]>>
   readonly properties?: Readonly<Record<string, string>>
 }
@@ -12,7 +12,7 @@ export interface Metadata {
 const GROUPS = ['domainRules', 'encodingRules', 'migrationRules'] as const
 type Group = (typeof GROUPS)[number]
 
-/** As a registry stores it. Nobody has checked the rules. */
+/** The unvalidated form that a registry stores. */
 export type RuleSet = { readonly [Name in Group]?: readonly Readonly<Record<string, unknown>>[] | null } & {
   readonly enableAt?: string | null
 }
@@ -35,7 +35,6 @@ export interface Rule {
 
 /** A record breaks a rule, or a rule cannot be executed. */
 export class RuleError extends SchemaError {
-  /** The name of the rule. */
   readonly rule: string
 
   constructor(code: SchemaErrorCode, rule: string, problem: string, status: number | null = null) {
@@ -44,7 +43,7 @@ export class RuleError extends SchemaError {
   }
 }
 
-/** Each rule may do so much work beyond that for the size of its record: about 50 ms. */
+/** Each rule's work budget (about 50 ms), in addition to the allowance for the record's size. */
 export const RULE_WORK = 5_000_000
 
 const TYPES: Readonly<Record<Group, readonly string[]>> = {
@@ -83,7 +82,7 @@ export function appliesTo({ tags }: Rule, field: Pick<Field, 'tags'>): boolean {
   return tags.length === 0 || tags.some((tag) => field.tags.includes(tag))
 }
 
-/** The rules that are not disabled, without a check. */
+/** The enabled rules, unvalidated. */
 export function enabledRules(ruleSet: RuleSet | undefined, ...groups: Group[]): Readonly<Record<string, unknown>>[] {
   if (ruleSet?.enableAt === 'NONE') return []
   return groups.flatMap((group) => ruleSet?.[group] ?? []).filter(({ disabled }) => disabled !== true)

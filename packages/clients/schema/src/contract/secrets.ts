@@ -21,7 +21,7 @@ export function withoutValues(error: unknown, { ruleSet }: Pick<Described['known
   return new TypeError(`${place} does not fit the schema. ${HIDDEN}`)
 }
 
-/** The value of a dead letter: JSON, with a mark in each field that would have been encrypted. */
+/** The dead letter's value: JSON in which fields that would have been encrypted are redacted. */
 export function redactedText(described: Described, value: unknown): string {
   const rules = rulesFor(described.known.ruleSet, 'WRITE').filter(isEncryption)
   if (rules.some(({ type }) => type === 'ENCRYPT_PAYLOAD')) return REDACTED

@@ -1,4 +1,4 @@
-/** What the walk over fields needs to know about a schema. Each format describes its types in this form. */
+/** A format-independent description of a schema's types, for traversing fields. */
 
 /** The names are those of Confluent's rules. `COMBINED` is a union. */
 export type FieldType =
@@ -17,7 +17,7 @@ export type FieldType =
   | 'BOOLEAN'
   | 'NULL'
 
-/** What a value means, where its type does not say enough. */
+/** The logical type of a value. */
 export type Meaning =
   | { readonly kind: 'decimal' | 'unsigned' }
   | { readonly kind: 'timestamp'; readonly nanosOf: (value: unknown) => bigint }
@@ -55,7 +55,7 @@ export interface Member {
   readonly fullName: string
   readonly tags: readonly string[]
   readonly shape: Shape
-  /** What finds the field in other versions: its aliases in Avro, and its number in Protobuf. */
+  /** Identifies the field across versions: Avro aliases or the Protobuf field number. */
   readonly aliases?: readonly string[]
 }
 

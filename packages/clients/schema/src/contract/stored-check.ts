@@ -1,4 +1,4 @@
-/** What a broker can check of a contract. It sees a record as it is stored, and has no key. This file loads CEL. */
+/** Broker-side contract validation, which sees stored records and has no keys. This module loads CEL. */
 import { mayBeCiphertext } from '../encryption/encrypt.ts'
 import { settingsOf } from '../encryption/settings.ts'
 import { SchemaError } from '../format.ts'
@@ -64,7 +64,7 @@ function lackedCondition(
   return null
 }
 
-/** Only the last transform of a value says how it looks. */
+/** The last transform determines a value's stored form. */
 function compilePlainCheck(known: KnownSchema): (stored: Framed) => RuleError | null {
   const transforms = rulesFor(known.ruleSet, 'WRITE').filter(({ kind }) => kind === 'TRANSFORM')
   const settings = new Map(transforms.filter(isEncryption).map((rule) => [rule, settingsOf(rule)]))

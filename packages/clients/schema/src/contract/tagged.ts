@@ -25,7 +25,7 @@ export function taggedFields(known: KnownSchema): TaggedField[] {
     ([field, branches]) => ({
       field,
       tags: [...new Set(branches.flatMap(({ tags }) => tags))],
-      // A rule for fields does not reach into a record that has the tag.
+      // Field rules do not descend into a record that carries the tag.
       isEncrypted:
         isWhole ||
         branches.every(

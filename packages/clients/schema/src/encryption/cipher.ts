@@ -1,4 +1,4 @@
-/** The ciphers, with the bytes of Google's Tink, which Confluent's clients use. */
+/** Ciphers that are wire-compatible with Google Tink, which Confluent's clients use. */
 import { aessiv } from '@noble/ciphers/aes.js'
 import { SchemaError } from '../format.ts'
 import { createCipheriv, createDecipheriv, randomBytes } from './environment.ts'
@@ -38,7 +38,7 @@ export function decrypt(key: Buffer, sealed: Buffer): Buffer | null {
   }
 }
 
-/** The beginning of Tink's message with a key. */
+/** The prefix of Tink's serialized key message. */
 const headOf = (algorithm: Algorithm): Buffer =>
   Buffer.of(algorithm === 'AES256_SIV' ? 0x12 : 0x1a, KEY_LENGTHS[algorithm])
 

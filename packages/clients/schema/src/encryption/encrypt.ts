@@ -56,7 +56,7 @@ export function compileEncryption(
   }
 }
 
-/** Loads the keys that a state store needs. Throws `Pending` until they are there. */
+/** Preloads a state store's keys. Throws `Pending` until they are cached. */
 export function prepareKey(rule: Rule, keys: Keys, context: RuleContext): void {
   const [settings, subject] = [settingsOf(rule), subjectOf(context)]
   checkPlace(rule, settings, context)
@@ -82,7 +82,7 @@ function checkPlace(
     )
 }
 
-/** The id is in the same record as the field, or in the nearest one around it. */
+/** Finds the person id in the field's own record or the nearest enclosing one. */
 function personIn({ parent, fullName, name: own }: VisitedField, name: string): string {
   if (own === name)
     throw new SchemaError(
@@ -114,7 +114,7 @@ function sealed(plain: Buffer, { settings, keys, subject }: Use, person: string 
   return Buffer.concat([head, encrypt(key, plain)])
 }
 
-/** False if no writer with these settings gives this value. Without the key, nobody can know more. */
+/** False if these settings cannot have produced the value. A stricter check would need the key. */
 export function mayBeCiphertext(value: unknown, { algorithm, expiryDays, personField }: Settings): boolean {
   const bytes = typeof value === 'string' ? Buffer.from(value, 'base64') : value
   if (!Buffer.isBuffer(bytes) || (typeof value === 'string' && bytes.toString('base64') !== value)) return false

@@ -1,4 +1,4 @@
-/** What encryption takes from the process. No broker runs it, so the simulator does not need to replace it. */
+/** Process globals for encryption. Brokers never encrypt, so the simulator need not replace them. */
 import type { Clock } from '@ottla/base'
 
 export { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes } from 'node:crypto'

@@ -2,7 +2,7 @@ import { Pending } from '../contract/pending.ts'
 import { SchemaError } from '../format.ts'
 import type { KeyClock } from './environment.ts'
 
-/** A reader without the key may go on with the ciphertext. It must not ask the KMS for each record. */
+/** Failures are cached, so that a reader without the key does not call the KMS for every record. */
 const FAILURE_MS = 5000
 const MAX_ENTRIES = 100_000
 
@@ -10,7 +10,7 @@ type Entry<T> =
   | { readonly ready: Promise<void> }
   | (({ readonly value: T } | { readonly error: unknown }) & { readonly end: number })
 
-/** Returns at once, or throws `Pending`. */
+/** Lookups return synchronously or throw `Pending`. */
 export class KeyCache<T> {
   readonly #entries = new Map<string, Entry<T>>()
   readonly #loading = new Set<Promise<void>>()
@@ -20,7 +20,7 @@ export class KeyCache<T> {
     this.#clock = clock
   }
 
-  /** `lifeMs` says how long a loaded value is used. */
+  /** `lifeMs` returns the TTL of a loaded value. */
   get(name: string, load: () => Promise<T>, lifeMs: (value: T) => number): T {
     const entry = this.#entries.get(name)
     if (entry !== undefined && 'ready' in entry) throw new Pending(entry.ready)

@@ -1,6 +1,6 @@
 /**
  * The keys of one registry. A KEK stays in a KMS and wraps the data key (DEK) of each subject. The DEK of a subject
- * wraps the key of each person. The registry stores only wrapped keys. Each function returns at once or throws
+ * wraps the key of each person. The registry stores only wrapped keys. Each function returns synchronously or throws
  * `Pending`.
  */
 import type { RegistryConnection } from '@ottla/base'
@@ -15,7 +15,7 @@ import { PERSON_KEY_MS } from './person.ts'
 import type { Settings } from './settings.ts'
 
 const DAY_MS = 86_400_000
-/** If the clocks of client and registry differ, a new key can look expired. It is still used so long. */
+/** The minimum lifetime of a DEK, because clock skew can make a new key appear expired. */
 const MIN_DEK_MS = 3_600_000
 
 interface StoredKek {
@@ -58,7 +58,7 @@ function unless<T>(status: number, call: Promise<T>): Promise<T | null> {
   })
 }
 
-/** With this code, a consumer stops, and does not move each record to its dead letter topic. */
+/** NO_KEY stops a consumer, which would otherwise dead-letter every record. */
 function ofApplication(error: unknown): never {
   if (!(error instanceof SchemaError) || error.retriable) throw error
   throw new SchemaError('NO_KEY', error.message, error.status, false, error.reason)
@@ -71,7 +71,7 @@ export class Keys {
   readonly #deks: KeyCache<Dek>
   readonly #persons: KeyCache<PersonKey | null>
 
-  /** `kms` replaces variables of the environment. */
+  /** `kms` overrides environment variables. */
   constructor(client: RegistryClient, { kms = {}, clock = machineClock }: RegistryConnection) {
     this.#client = client
     this.#given = kms
@@ -80,13 +80,13 @@ export class Keys {
     this.#persons = new KeyCache(clock)
   }
 
-  /** Resolves when the data keys are there that are being loaded now. */
+  /** Resolves when all in-flight DEK loads have finished. */
   loading(): Promise<void> | undefined {
     const { loading } = this.#deks
     return loading.length === 0 ? undefined : Promise.all(loading).then(() => {})
   }
 
-  /** Makes the first key of a subject, and the next one when it has expired. */
+  /** Creates the subject's first DEK, and rotates it on expiry. */
   forWriting(settings: Settings, subject: string): Dek {
     const { expiryDays } = settings
     const lifeMs = ({ ts }: Dek): number =>
@@ -111,7 +111,7 @@ export class Keys {
     return this.#deks.get(JSON.stringify([settings, subject, version]), load, () => Infinity)
   }
 
-  /** A new key is always random. So a writer that still has an erased key cannot bring it back. */
+  /** A new key is always random, so a writer that still has an erased key cannot bring it back. */
   ofPerson(settings: Settings, subject: string, person: string): PersonKey {
     const dek = this.forWriting(settings, subject)
     const path = `${personsPath(settings, subject)}/persons/${person}`
@@ -147,7 +147,7 @@ export class Keys {
     const version = (latest?.version ?? 0) + 1
     const encryptedKeyMaterial = (await kms.wrap(newKeyMaterial(algorithm))).toString('base64')
     const body = { subject, version, algorithm, encryptedKeyMaterial }
-    // Another writer may have been faster. Only the stored key counts.
+    // Another writer may win the race. The stored key is authoritative.
     const created = await unless(
       409,
       this.#client.call<StoredDek>('POST', `${kekPath(kekName)}/deks/${part(subject)}`, body),

@@ -1,6 +1,6 @@
 /**
- * Wraps and unwraps data keys. The author of a schema chooses the id of the key. So the id never chooses a host that
- * gets credentials: only the environment of the client does.
+ * Wraps and unwraps data keys. Schema authors control the key id, so only the client's environment may determine which
+ * host receives credentials.
  */
 import { type ObjectStoreError, responseText } from '@ottla/base'
 import { SchemaError } from '../format.ts'
@@ -33,7 +33,7 @@ function needed(env: Environment, name: string): string {
   return value
 }
 
-/** For tests. The id of the key plays no part. */
+/** For tests. Ignores the key id. */
 function local(env: Environment): Kms {
   const key = Buffer.from(hkdfSync('sha256', needed(env, 'LOCAL_SECRET'), '', '', 16))
   return {

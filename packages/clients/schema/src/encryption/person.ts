@@ -1,6 +1,6 @@
 import { createHash } from './environment.ts'
 
-/** After an erasure, a client uses the key of the person at most so long. */
+/** The longest time for which a client may keep using an erased person key. */
 export const PERSON_KEY_MS = 60_000
 
 /**

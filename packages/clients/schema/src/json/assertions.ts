@@ -1,4 +1,4 @@
-/** The keywords that look at a value without another schema. Numbers are compared with all their digits. */
+/** Assertion keywords, which have no subschemas. Numbers are compared exactly. */
 import { Decimal, jsonNumberText } from '@ottla/base'
 import { isObject, type JsonObject, numberOf } from '../json-text.ts'
 import { STEP, spend } from '../work.ts'

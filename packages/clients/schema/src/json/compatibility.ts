@@ -12,12 +12,12 @@ export function jsonProblems(reader: View, writer: View): readonly Problem[] {
   return new Comparison().compare(reader, writer, '#')
 }
 
-/** The values of all enums together may need so many conditions. Otherwise, one schema could block a registry. */
+/** Limits the validation work across all enum values, so that one schema cannot block a registry. */
 const MAX_CONDITIONS = 200_000
 
 class Comparison {
   readonly #work = { left: MAX_CONDITIONS }
-  /** The problems of each pair. While a pair is compared, its list is empty: a recursive schema meets itself again. */
+  /** Memoized per pair. A pair in progress maps to an empty list, which ends recursion. */
   readonly #known = new Map<View, Map<View, readonly Problem[]>>()
 
   readonly compare: Compare = (reader, writer, path) => {

@@ -5,7 +5,7 @@ import { spend } from '../work.ts'
 import { matches } from './pattern.ts'
 import { ANYTHING, NOTHING, type Typed, type View } from './view.ts'
 
-/** The items with a schema of their own, and the schema of all others. Newer drafts have other names for both. */
+/** Tuple items and the schema of the remaining items. Newer drafts renamed both keywords. */
 export function itemsOf({ keywords, inner }: Typed): { readonly first: readonly View[]; readonly rest: View } {
   const { items, prefixItems, additionalItems, unevaluatedItems } = keywords
   const hasList = Array.isArray(items)
@@ -21,7 +21,7 @@ export function itemsOf({ keywords, inner }: Typed): { readonly first: readonly 
 /** The properties that a schema does not name: allowed, forbidden, or with a schema. */
 export type Rest = 'open' | 'closed' | View
 
-/** What a schema says about a property that it does not name. */
+/** The constraint on an undeclared property. */
 export function restFor({ keywords, inner }: Typed, name: string | null): Rest {
   const { patternProperties, additionalProperties, unevaluatedProperties } = keywords
   if (isObject(patternProperties) && name !== null) {

@@ -17,7 +17,7 @@ export interface Resource {
   readonly anchors: Map<string, JsonObject>
 }
 
-/** What is known about a schema that is an object. */
+/** The keywords and enclosing resource of a subschema. */
 export interface Place extends Conditions {
   readonly resource: Resource
 }
@@ -27,7 +27,7 @@ export interface Found {
   readonly schema: unknown
 }
 
-/** What the documents of one schema share. */
+/** Shared by a schema and its references. */
 interface Index {
   /** By URI, and by the names that clients have given to references. */
   readonly resources: Map<string, Resource>
@@ -69,7 +69,7 @@ export class JsonDocument {
     return this.#index.places.get(schema) ?? this.#add(schema, this.#index.resources.get('')!)
   }
 
-  /** A new schema at the same place, with some keywords of `schema` and those of `others`. */
+  /** Derives a schema in the same resource from selected keywords of `schema` plus `others`. */
   partOf(schema: JsonObject, isWanted: (keyword: string) => boolean, others: JsonObject = {}): JsonObject {
     const { resource, keywords: all } = this.placeOf(schema)
     const keywords = { ...Object.fromEntries(Object.entries(all).filter(([name]) => isWanted(name))), ...others }

@@ -12,7 +12,7 @@ const DRAFTS: Readonly<Record<string, number>> = {
   'draft/2020-12': 2020,
 }
 
-/** null also if `$schema` names another meta-schema. */
+/** null even if `$schema` names another meta-schema. */
 export function draftOf(uri: string): Draft {
   const [, name = ''] = /^https?:\/\/json-schema\.org\/(draft[-/][\d-]+)\/schema#?$/.exec(uri) ?? []
   return DRAFTS[name] ?? null
@@ -99,7 +99,7 @@ export function conditionsOf(schema: JsonObject, draft: Draft): Conditions {
   return { keywords: Object.fromEntries(usable), problems }
 }
 
-/** Up to draft 7, the keywords beside `$ref` do not count. */
+/** Up to draft 7, siblings of `$ref` are ignored. */
 export function isOnlyReference(schema: JsonObject, draft: Draft): boolean {
   return typeof schema['$ref'] === 'string' && (draft ?? 7) <= 7
 }

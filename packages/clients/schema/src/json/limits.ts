@@ -1,4 +1,4 @@
-/** Parts of the comparison that all types need. */
+/** Compatibility checks shared by all types. */
 import type { Problem } from '../format.ts'
 import { numberOf, sortedJson } from '../json-text.ts'
 import type { Typed, View } from './view.ts'

@@ -22,7 +22,7 @@ export function hasLookahead(source: string): boolean {
 
 const tokensOf = (source: string): string[] => source.match(TOKEN) ?? []
 
-/** Returns the test whether a part of a string matches. Throws for backreferences, lookbehind and wrong syntax. */
+/** Compiles an unanchored matcher. Throws on backreferences, lookbehind and invalid syntax. */
 export function withLookahead(source: string): (text: string) => boolean {
   spend(20 * STEP * source.length)
   const tokens = tokensOf(source).toReversed()

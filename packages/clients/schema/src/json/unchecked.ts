@@ -4,7 +4,7 @@ import type { JsonDocument } from './document.ts'
 import { innerSchemas } from './keywords.ts'
 import { matches } from './pattern.ts'
 
-/** Says why a check would miss a condition of the schema. null if it would not. */
+/** Explains which constraint cannot be validated, or returns null. */
 export function uncheckedKeyword(document: JsonDocument): string | null {
   const reached = new Set([document.root].filter(isObject))
   try {

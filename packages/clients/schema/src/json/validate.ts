@@ -1,6 +1,6 @@
 /**
- * Checks values against a JSON Schema of the drafts 4 to 2020-12. It interprets the schema, because a registry may
- * contain schemas of anybody, and those must not become code.
+ * Validates values against JSON Schema drafts 4 to 2020-12. Schemas are untrusted, so they are interpreted rather than
+ * compiled to code.
  */
 import { SchemaError } from '../format.ts'
 import { isObject, type JsonObject, numberOf } from '../json-text.ts'
@@ -9,10 +9,7 @@ import { brokenAssertion } from './assertions.ts'
 import type { Found, JsonDocument, Resource } from './document.ts'
 import { matches } from './pattern.ts'
 
-/**
- * With `anyOf` inside `anyOf`, each level can double the time of a check. Brokers check the records of others, so they
- * limit the work.
- */
+/** Nested `anyOf` can take exponential time, so brokers bound the work spent on untrusted records. */
 interface Work {
   /** The number of schemas that may still be applied. */
   left: number
@@ -32,7 +29,7 @@ export function violation(
   return new Check(document, work).apply(schema, value, path, null)
 }
 
-/** The properties or positions of a value that a keyword has looked at. null if no `unevaluated…` keyword asks. */
+/** The properties or indexes evaluated so far. null if no `unevaluated…` keyword needs them. */
 type Evaluated = Set<string | number> | null
 
 const about = (path: string, problem: string): string => `${path === '' ? 'the value' : path} ${problem}`

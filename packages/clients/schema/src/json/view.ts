@@ -1,4 +1,6 @@
-/** A JSON Schema as a tree with one kind of condition in each node, for comparing schemas and making up values. */
+/**
+ * A JSON Schema as a tree with one kind of condition in each node, for comparing schemas and generating sample data.
+ */
 
 import { SchemaError } from '../format.ts'
 import { isObject, type JsonObject, sortedJson } from '../json-text.ts'
@@ -10,10 +12,10 @@ import { violation } from './validate.ts'
 const TYPES = ['null', 'boolean', 'string', 'number', 'integer', 'object', 'array'] as const
 type TypeName = (typeof TYPES)[number]
 
-/** Parts are made when they are needed, because a schema may contain itself. */
+/** Lazy, because schemas can be recursive. */
 export type Part = () => View
 
-/** A type with the keywords that are for this type. */
+/** A type with its applicable keywords. */
 export interface Typed {
   readonly kind: TypeName
   readonly keywords: JsonObject
@@ -35,7 +37,7 @@ export type View =
       readonly text: string
     }
 
-/** The type that a keyword is for. A schema may leave its type out. */
+/** The type that each keyword implies, since `type` is optional. */
 const KEYWORDS: Readonly<Record<string, TypeName>> = {
   maxLength: 'string',
   minLength: 'string',
@@ -73,7 +75,7 @@ export function isTyped(view: View): view is Typed {
 export const ANYTHING: View = { kind: 'anything' }
 export const NOTHING: View = { kind: 'nothing' }
 
-/** The schema that says the same as a view. */
+/** The schema equivalent to each view. */
 const schemas = new WeakMap<View, Found>()
 
 /** As `violation`, for a part of the tree. */
@@ -89,7 +91,7 @@ const MAX_REFERENCES = 100
 export class Views {
   readonly #known = new WeakMap<object, View>()
 
-  /** Also looks at all inner schemas, so that an error is found now. Throws SchemaError. */
+  /** Eagerly visits all subschemas to surface errors. Throws SchemaError. */
   whole(document: JsonDocument): View {
     const view = this.of(document, document.root)
     const seen = new Set<View>()

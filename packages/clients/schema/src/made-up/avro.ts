@@ -1,4 +1,4 @@
-/** Makes up values for Avro. */
+/** Generates sample values for Avro schemas. */
 import { jsonNumber } from '@ottla/base'
 import { type Avro, type Fixed, type Primitive, type RecordType, shortName, type Union } from '../avro/types.ts'
 import { inUnion } from '../avro/unions.ts'
@@ -110,7 +110,7 @@ function sizeOf(type: Avro, sizes: Sizes): number {
   return type.kind === 'enum' && type.symbols.length === 0 ? Number.POSITIVE_INFINITY : 1
 }
 
-/** Records may contain each other. So this repeats until no size gets smaller. */
+/** Iterates to a fixed point, because records can be mutually recursive. */
 function smallestSizes(top: Avro): Sizes {
   const types = new Set([top])
   for (const type of types) for (const inner of innerTypes(type)) types.add(inner)

@@ -1,5 +1,5 @@
 /**
- * Makes up texts and numbers within the limits of a JSON Schema. Several schemas can apply to one value, for example
+ * Generates strings and numbers within the limits of a JSON Schema. Several schemas can apply to one value, for example
  * with `allOf`.
  */
 import { matches } from '../json/pattern.ts'
@@ -49,7 +49,7 @@ export function sampleNumber(maker: Maker, views: readonly Typed[], place: Place
   const fine = high > low ? Math.min(0.01, 10 ** Math.floor(Math.log10((high - low) / 10))) : 0
   const step = steps.length > 0 ? steps.reduce((all, one) => all * one) : isWhole ? 1 : fine
   if (step === 0) return low
-  // From here on, all numbers count steps.
+  // The values below are in multiples of `step`.
   const first = isLowOpen ? Math.floor(rounded(low / step)) + 1 : Math.ceil(rounded(low / step))
   const last = isHighOpen ? Math.ceil(rounded(high / step)) - 1 : Math.floor(rounded(high / step))
   const isLong = isWhole && !valuesOf(views, 'format').includes('int32')

@@ -1,7 +1,4 @@
-/**
- * Makes up values for a JSON Schema. It cannot solve conditions such as `not` and `oneOf`. So it checks each part, and
- * tries again.
- */
+/** Generates sample values for a JSON Schema. Constraints such as `not` and `oneOf` use rejection sampling. */
 import { SchemaError } from '../format.ts'
 import { itemsOf, propertyView } from '../json/content.ts'
 import { isTyped, type Typed, type View, viewViolation } from '../json/view.ts'
@@ -12,15 +9,14 @@ import { textForPattern } from './pattern.ts'
 import { plausibleText } from './plausible.ts'
 
 const TRIES = 30
-/** One check may look at so many conditions. */
+/** The work limit of one validation. */
 const CONDITIONS = 200_000
 const KINDS = ['string', 'integer', 'number', 'boolean', 'null', 'object', 'array'] as const
 
-/** One try for one place. */
 interface Attempt {
   readonly maker: Maker
   readonly place: Place
-  /** 0 for the first try. Later tries have fewer optional parts, and are less plausible. */
+  /** Zero-based. Later attempts have fewer optional fields and less realistic values. */
   readonly number: number
   /** The conditions that apply, with one choice for each `anyOf`, `oneOf` and `if`. */
   readonly views: Set<View>
@@ -47,7 +43,7 @@ function madeUp(maker: Maker, views: readonly View[], place: Place): unknown {
       if (isBadSchema) throw new SampleDataError(place, `cannot be checked (${error.message})`)
       if (!(error instanceof SampleDataError)) throw error
       failure ??= error
-      // An inner part has had its tries. Only another choice at this place can help.
+      // A nested value has exhausted its attempts, so only a different branch here can succeed.
       const hasChoice = [...attempt.views].some(({ kind }) => kind === 'anyOf' || kind === 'oneOf' || kind === 'if')
       if (!hasChoice || maker.isExhausted) break
     }
@@ -162,7 +158,7 @@ function sampleObject({ maker, place, number, views }: Attempt, typed: readonly 
   const share = maker.isFull(inside) ? 0 : [1, 0, 0.5][number % 3]!
   for (const name of declared) {
     const isWanted = values.size < min || (values.size < max && maker.random() < share && !maker.skips())
-    // A field that brings a whole schema with it stays out, because the check does not know these schemas.
+    // Omit properties with a dependent schema, which the generator does not take into account.
     if (isWanted && !isObject(dependent.get(name))) add(name, optional)
   }
   const isMap = declared.length === 0 && values.size === 0

@@ -271,6 +271,6 @@ it.each<[string, Type, unknown]>([
   ['symbol', 'AVRO', repeating({ type: 'enum', name: 'B', symbols: [LONG] })],
   ['name', 'PROTOBUF', `${usingB} message B { required int32 ${LONG} = 1; }`],
   ['symbol', 'PROTOBUF', `${usingB} enum B { ${LONG} = 0; }`],
-])('refuses a value that repeats a long %s of its schema: %s', { tags: 'long' }, (_, type, schema) => {
+])('rejects a value that repeats a long %s of its schema: %s', { tags: 'long' }, (_, type, schema) => {
   expect(() => valuesOf(type, schema, [], 1)).toThrow(/makes the value too large$/)
 })

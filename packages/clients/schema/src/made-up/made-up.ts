@@ -1,4 +1,4 @@
-/** Makes up values that fit a schema, and that look real: a field `email` gets an email address. */
+/** Generates realistic sample values for a schema. For example, an `email` field gets an email address. */
 import { isAvro } from '../avro/avro.ts'
 import type { JsonSchema } from '../json/json.ts'
 import { isProtobuf } from '../protobuf/protobuf.ts'
@@ -9,7 +9,7 @@ import { jsonMaker } from './json.ts'
 import { Maker, SampleDataError, type SampleOptions, TOP } from './maker.ts'
 import { protobufMaker } from './protobuf.ts'
 
-/** A try can fail by chance, for example if a value fits two records of a union. */
+/** An attempt can fail by chance, for example if a value fits two records of a union. */
 const TRIES = 10
 
 export interface SampleValue {
@@ -20,7 +20,7 @@ export interface SampleValue {
 }
 
 /**
- * The returned function makes another value with each call. It throws SampleDataError, which names the field that it
+ * The returned function generates a new value on each call. It throws SampleDataError, which names the field that it
  * cannot fill.
  */
 export function valueMaker(id: number, known: KnownSchema): (options: SampleOptions) => SampleValue {

@@ -1,36 +1,34 @@
-/** The state while one value is made up: its random numbers, and its limits for depth and size. */
+/** Per-value generator state: the random source and the depth and size limits. */
 
 export interface SampleOptions {
   /** Returns a number from 0 to below 1. */
   readonly random: () => number
-  /** The time in ms since 1970. Made-up times are near it. */
+  /** Epoch ms. Generated timestamps are close to this time. */
   readonly now: number
-  /** True for an example that a person edits. It has the optional fields too. Otherwise some of them are missing. */
+  /** Includes every optional field, for an example that the user will edit. */
   readonly isComplete: boolean
 }
 
-/** The place of a part in the whole value. */
+/** A position within the generated value. */
 export interface Place {
   /** For messages: `items[0].price`. */
   readonly path: string
-  /** The name of the field in small words: `unit price`. */
+  /** The field name as lower-case words: `unit price`. */
   readonly words: string
-  /** The words of the field or the type around this field. */
+  /** The same for the enclosing field or type. */
   readonly owner: string
-  /**
-   * The fields of one object have the same number. It chooses the person and the town, so that a name fits its email.
-   */
+  /** Shared by an object's fields to select one person and town, so that a name matches its email. */
   readonly story: number
   readonly depth: number
-  /** The types of the objects around this place. */
+  /** The types of the enclosing objects. */
   readonly trail: readonly object[]
-  /** How many of these objects are inside an object of their own type. */
+  /** The number of recursive occurrences among them. */
   readonly repeats: number
 }
 
 export const TOP: Place = { path: '', words: '', owner: '', story: 0, depth: 0, trail: [], repeats: 0 }
 
-/** No value was found for a place. The message names the place. */
+/** No valid value could be generated. The message includes the field path. */
 export class SampleDataError extends Error {
   override readonly name = 'SampleDataError'
 
@@ -39,9 +37,9 @@ export class SampleDataError extends Error {
   }
 }
 
-/** Beyond these limits, a value gets only the parts that its schema demands. */
+/** Beyond these limits, only required fields are generated. */
 const ENOUGH = { parts: 500, depth: 10, repeats: 2 }
-/** A value that needs more is refused. */
+/** A value that needs more is rejected. */
 export const MAX_PARTS = 20_000
 const MAX_DEPTH = 60
 /** For the names, symbols and constants of the schema. A small schema can repeat a long one thousands of times. */
@@ -73,10 +71,7 @@ export class Maker {
     if (this.isExhausted) throw new SampleDataError(place, 'makes the value too large')
   }
 
-  /**
-   * Counts something that the value takes from the schema, and returns it. Throws SampleDataError if the value gets too
-   * large.
-   */
+  /** Charges for a constant copied from the schema. Throws SampleDataError if the value grows too large. */
   copy<T>(place: Place, part: T): T {
     this.#copied += JSON.stringify(part, null, 2).length
     if (this.isExhausted) throw new SampleDataError(place, 'makes the value too large')
@@ -88,7 +83,7 @@ export class Maker {
     return repeats >= ENOUGH.repeats || depth > ENOUGH.depth || (depth > 1 && this.#parts > ENOUGH.parts)
   }
 
-  /** Decides whether an optional part is left out. */
+  /** Decides whether an optional part is omitted. */
   skips(): boolean {
     return !this.#isComplete && this.random() < GAP_SHARE
   }
@@ -98,7 +93,7 @@ export class Maker {
     return this.isFull(place) ? 0 : this.between(1, this.#isComplete ? 2 : 3)
   }
 
-  /** An integer. Both limits are possible. */
+  /** A random integer. Both bounds are inclusive. */
   between(low: number, high: number): number {
     return low + Math.floor(this.random() * (high - low + 1))
   }
@@ -111,7 +106,7 @@ export class Maker {
     return Buffer.from(Array.from({ length }, () => this.between(0, 255)))
   }
 
-  /** The place for the fields of an object. `name` is the name of its type, if it has one. */
+  /** Descends into an object. `name` is its type name, if any. */
   enter(place: Place, types: readonly object[], name = ''): Place {
     return {
       ...place,

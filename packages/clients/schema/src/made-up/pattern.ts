@@ -1,5 +1,5 @@
 /**
- * Makes up a string for a regular expression. The caller must check the text, because this ignores conditions such as
+ * Generates a string for a regular expression. The caller must check the text, because this ignores conditions such as
  * `\b` and lookahead.
  */
 import { matches } from '../json/pattern.ts'
@@ -8,7 +8,7 @@ import type { Maker, Place } from './maker.ts'
 const TOKEN =
   /\[\^?(?:\[:\w+:\]|\\.|[^\]\\])*\]|\\[pP]\{\w+\}|\\x\w\w|\\.|\((?:\?P?<\w+>|\?[:=!])?|\{\d+,?\d*\}\??|[*+?]\??|./gsu
 const REPEAT = /^(?:[*+?]|\{(\d+)(,?)(\d*)\})/
-/** A class such as `[^,]` gets characters from the first of these groups in which it has some. */
+/** A class such as `[^,]` draws from the first alphabet that it overlaps. */
 const ALPHABETS = [
   'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789',
   ' !"#$%&\'()*+,-./:;<=>?@[\\]^_`{|}~',

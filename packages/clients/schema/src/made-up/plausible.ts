@@ -65,7 +65,7 @@ const FORMATS = {
       .replace(/(.{8})(.{4}).(.{3}).(.{3})/, '$1-$2-4$3-a$4-'),
 } satisfies Record<string, Text>
 
-/** The first rule that fits decides. */
+/** The first match wins. */
 const TEXTS: readonly (readonly [RegExp, Text])[] = [
   [/\be ?mail( address)?$/, FORMATS.email],
   [/^id$|\b(uuid|guid)$|\b(event|trace|request|session|correlation) id$/, FORMATS.uuid],
@@ -122,7 +122,7 @@ const NUMBERS: readonly (readonly [RegExp, low: number, high: number])[] = [
   [/\b(zip|zip ?code|post(al)? ?code)$/, 10_000, 99_999],
 ]
 
-/** The number fits into 32 bits. Others than integers have two decimal places. */
+/** Fits into 32 bits. Non-integers have two decimal places. */
 export function plausibleNumber(maker: Maker, place: Place, isWhole: boolean): number {
   if (isWhole && TIME.test(place.words)) return Math.floor(plausibleTime(maker, place) / 1000)
   const [, low = 1, high = 1000] = NUMBERS.find(([pattern]) => pattern.test(place.words)) ?? []
@@ -135,16 +135,14 @@ export function plausibleLong(maker: Maker, place: Place): number {
   return isTime ? plausibleTime(maker, place) : plausibleNumber(maker, place, true)
 }
 
-/**
- * In ms since 1970. Most times are in the last minute, so that applications with windows of time accept the records.
- */
+/** Epoch ms, mostly within the last minute so that windowed applications accept the records. */
 export function plausibleTime(maker: Maker, { words }: Place): number {
   if (BIRTH.test(words)) return maker.now - maker.between(18 * 365, 50 * 365) * DAY_MS
   const isLater = /\b(expires|expiry|expiration|due|until|end)\b/.test(words)
   return isLater ? maker.now + maker.between(1, 30) * DAY_MS : maker.now - maker.between(0, 60_000)
 }
 
-/** The digits of a decimal number, as a signed number in `size` bytes with the highest byte first. */
+/** The unscaled value as a big-endian two's complement integer of `size` bytes. */
 export function plausibleDecimal(maker: Maker, place: Place, precision: number, scale: number, size?: number): Buffer {
   const wanted = Math.round(Math.abs(plausibleNumber(maker, place, false)) * 10 ** Math.min(scale, 12))
   const digits = BigInt(wanted) * 10n ** BigInt(Math.min(Math.max(scale - 12, 0), 100))

@@ -1,4 +1,4 @@
-/** Makes up values for Protobuf. */
+/** Generates sample values for Protobuf schemas. */
 import {
   ENUM,
   LABEL,
@@ -13,7 +13,7 @@ import type { ParsedProto } from '../protobuf/parse.ts'
 import { bytesInJson, entryOf, fieldOf, type Maker, type Place, SampleDataError, TOP } from './maker.ts'
 import { plausibleDecimal, plausibleLong, plausibleNumber, plausibleText, plausibleTime } from './plausible.ts'
 
-/** These messages have rules that their fields do not show. */
+/** Well-known types with constraints beyond their field types. */
 const WELL_KNOWN: Readonly<Record<string, (maker: Maker, place: Place, field: ProtoField) => object>> = {
   '.google.protobuf.Timestamp': (maker, place) => {
     const ms = plausibleTime(maker, place)
@@ -29,7 +29,7 @@ const WELL_KNOWN: Readonly<Record<string, (maker: Maker, place: Place, field: Pr
   },
 }
 
-/** Makes up the first message of the file, as `parsedText` writes this one. */
+/** Generates the file's first message, which `parsedText` encodes by default. */
 export function protobufMaker(parsed: ParsedProto): (maker: Maker) => unknown {
   return (maker) => {
     const [first] = parsed.file.messageType

@@ -1,4 +1,4 @@
-/** Recognizes personal data by its form. Ids and timestamps are far more common, so a doubtful value does not count. */
+/** Detects personal data by format. Ids and timestamps are far more common, so ambiguous values do not match. */
 
 export type DataKind = 'e-mail address' | 'phone number' | 'card number' | 'account number'
 

@@ -91,7 +91,7 @@ it('without a schema, the name counts at each depth, and what has no fields or i
   expect(new Mask([plain, whole]).apply('a', { known: plain })).toBe(MASKED)
 })
 
-it('a registry that fails takes no mask away, and hides the topics whose tags are not known', async () => {
+it('a registry failure keeps existing masks and hides topics with unknown tags', async () => {
   let [now, isUp] = [0, false]
   const client = {
     call: async (_: string, path: string) => {

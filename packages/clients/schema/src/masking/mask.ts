@@ -1,4 +1,4 @@
-/** Replaces the tagged fields of a decoded key or value. */
+/** Replaces the classified fields of a decoded key or value. */
 import { allFields } from '../contract/check.ts'
 import { type Described, rootShape } from '../contract/fields.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
@@ -7,15 +7,15 @@ import type { KnownSchema } from '../serde/registry-client.ts'
 import { STEP, spend, withBudget } from '../work.ts'
 import { type Candidate, Place } from './place.ts'
 
-/** Stands in place of a tagged field, whatever its type is. */
+/** Stands in place of a classified field, whatever its type is. */
 export const MASKED = '<MASKED>'
 
 export class Mask {
-  /** The full names of the tagged fields. */
+  /** The full names of the classified fields. */
   readonly fields: readonly string[]
   /** False if there are no tags. Otherwise the caller must show neither the bytes, nor an error that quotes them. */
   readonly isNeeded: boolean
-  /** Why the tags are not known. Then the mask hides everything. */
+  /** Why the tags could not be loaded. If set, everything is masked. */
   readonly problem: string | null
   readonly #versions: readonly KnownSchema[]
   readonly #tags: Readonly<Record<string, readonly string[]>>
@@ -42,8 +42,8 @@ export class Mask {
   }
 
   /**
-   * Returns a copy with `MASKED` in each tagged field that is not null. A tagged record, list or map is replaced as a
-   * whole. `writer` is null for JSON without a schema. Its structure is unknown, so the name of a tagged field counts
+   * Returns a copy with `MASKED` in each classified field that is not null. A tagged record, list or map is replaced as a
+   * whole. `writer` is null for JSON without a schema. Its structure is unknown, so the name of a classified field counts
    * at each depth, and a value that has no fields is masked. So is a value that is too complex. Does not throw.
    */
   apply(value: unknown, writer: Described | null): unknown {
@@ -95,7 +95,7 @@ function referredTags(versions: readonly KnownSchema[], referred: readonly Known
   const exact = referred.length === 0 ? [] : [...new Set(versions.flatMap(taggedIn).map(([name]) => name))]
   return referred.flatMap((known) => {
     if (known.schemaType !== 'JSON') return [...patternsOf(known), ...taggedIn(known)]
-    // A tag in the very version that is referenced has its exact place already.
+    // Tags in the referenced version itself are already resolved to exact paths.
     const inline = taggedIn({ ...known, metadata: {} }).filter(
       ([name]) => !exact.some((one) => one.endsWith(name.slice(1))),
     )
@@ -108,7 +108,7 @@ function hasTagsInMetadata({ metadata }: KnownSchema): boolean {
   return Object.values(metadata?.tags ?? {}).some((tags) => tags.length > 0)
 }
 
-/** Of a Protobuf file, the message with the name of the writer's. Without one, each message may be meant. */
+/** For Protobuf, the message named like the writer's, or all messages if there is none. */
 function rootsOf(known: KnownSchema, written: ProtoMessage | null): Candidate[] {
   if (!isProtobuf(known.schema)) return [{ shape: rootShape({ known }), isWriter: false }]
   const { messageType } = known.schema.parsed.file

@@ -1,4 +1,4 @@
-/** Asks a registry which tags apply to a record. All parts that show records to people use this. */
+/** Looks up the tags that apply to a record. Used by every component that displays records. */
 
 import { LruCache } from '@ottla/base'
 import { SchemaError } from '../format.ts'
@@ -11,11 +11,11 @@ export interface MaskSource {
   /** The topic of the record, and for a dead letter also the original one. */
   readonly topics: readonly string[]
   readonly part: 'key' | 'value'
-  /** The schema that wrote it. null if it has none, or if the registry has not given it. */
+  /** The writer schema. null if there is none or the lookup failed. */
   readonly schema: SchemaName | null
   /**
-   * True if the cluster lacks the topic `_schemas`. Then a record without a schema is no reason for the first request,
-   * which would start the registry of `ottla dev`.
+   * True if `_schemas` does not exist. Schemaless records then skip the first request, which would start the lazy
+   * registry of `ottla dev`.
    */
   readonly hasNoSchemas?: boolean
 }
@@ -23,13 +23,13 @@ export interface MaskSource {
 interface Entry {
   mask: Mask | null
   until: number
-  /** True if the last question has failed slowly. Then nobody waits for the next. */
+  /** True if the last lookup failed slowly, in which case callers do not await the next one. */
   isSilent: boolean
   asking: Promise<Mask> | null
   versions: readonly KnownSchema[]
 }
 
-/** A new tag applies after this time in ms. */
+/** The delay before a new tag takes effect. */
 const FRESH_MS = 2000
 const SLOW_MS = 5000
 const MAX_ENTRIES = 1000
@@ -52,7 +52,7 @@ export class Masks {
     this.#now = now
   }
 
-  /** The result of `of`, if that needs no waiting. */
+  /** The result of `of`, if it is available synchronously. */
   cached(source: MaskSource): Mask | null {
     if (source.hasNoSchemas === true && source.schema === null && !this.#hasResponded) return NONE
     const entry = this.#entries.get(keyOf(source))
@@ -65,7 +65,7 @@ export class Masks {
   /**
    * The tags of all versions of the topics' subjects, and of the subjects that have the schema. Does not reject. If the
    * registry fails, the last result stays. Without one, the mask hides everything. The exception is a record without a
-   * schema, as long as each request has failed at once: the cluster may have no registry.
+   * schema, as long as each request has failed immediately: the cluster may have no registry.
    */
   async of(source: MaskSource): Promise<Mask> {
     const cached = this.cached(source)

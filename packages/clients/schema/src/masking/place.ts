@@ -1,6 +1,6 @@
 /**
- * A place in a value, as several versions of a schema describe it. The value need not fit any of them. In doubt, a
- * place counts as tagged: all branches of a union apply.
+ * A position in a value, as described by several schema versions that the value need not match. Fails closed: the tags
+ * of all union branches apply.
  */
 import { type Described, tagsOf } from '../contract/fields.ts'
 import type { Member, Shape } from '../contract/shape.ts'
@@ -12,7 +12,7 @@ export interface Candidate {
   readonly isWriter: boolean
 }
 
-/** The names in a value are foreign, so the cache needs a limit. */
+/** Property names are untrusted, so the cache is bounded. */
 const MAX_CACHED_PLACES = 5000
 
 interface Shared {
@@ -44,7 +44,7 @@ export class Place {
     this.isTagged = isTagged || all.some(({ shape }) => (shape.tags?.length ?? 0) > 0)
   }
 
-  /** The place of a property, or with null that of the items of a list. */
+  /** The node of a property, or of the array items if `name` is null. */
   child(name: string | null): Place {
     const known = this.#children.get(name)
     if (known !== undefined) return known

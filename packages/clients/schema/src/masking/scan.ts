@@ -1,4 +1,4 @@
-/** Counts for each field how many of its values look like personal data. The result has no value. */
+/** Counts the values per field that resemble personal data. Findings never contain the values. */
 import { allFields } from '../contract/check.ts'
 import { type Described, mapFields } from '../contract/fields.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
@@ -17,14 +17,14 @@ export interface Finding {
   readonly values: number
 }
 
-/** One of ten random numbers has the checksum of a card, so that kind needs a large share. */
+/** One in ten random numbers passes the Luhn check, so card numbers need a high match ratio. */
 const KINDS: Readonly<Record<DataKind, { readonly tag: string; readonly share: number }>> = {
   'e-mail address': { tag: 'PII', share: 0.1 },
   'phone number': { tag: 'PII', share: 0.3 },
   'card number': { tag: 'PCI', share: 0.6 },
   'account number': { tag: 'PII', share: 0.3 },
 }
-/** With fewer different card numbers, the name of the field must agree. */
+/** With fewer distinct card numbers, the field name must also suggest a card. */
 const MIN_CARDS = 5
 const CARD_NAME = /card|(?:^|[._])(?:pan|cc)(?:$|[._])/i
 const MAX_FIELDS = 10_000
@@ -42,7 +42,7 @@ export class Scan {
   readonly #declared = new WeakMap<KnownSchema, ReadonlySet<string>>()
   #isFull = false
 
-  /** True if the values have had too many different fields, so that some were left out. */
+  /** True if the values have had too many different fields, so that some were omitted. */
   get isFull(): boolean {
     return this.#isFull
   }

@@ -8,7 +8,7 @@ const text =
 const { parsed } = protobufFormat.parse(text, []) as ProtobufSchema
 const message = parsed.file.messageType[0]!
 
-it('keeps all digits of large numbers', () => {
+it('preserves the precision of large numbers', () => {
   const value = { names: { '-9007199254740993': 'a', '7': 'b' }, small: -(2 ** 31), large: 2n ** 64n - 1n, price: 0.5 }
   expect(decodeProto(parsed, message, encodeProto(parsed, message, value))).toEqual(value)
 })
@@ -70,7 +70,7 @@ it.each([
   ['price is 1e+300, but the schema wants float', { price: 1e300 }],
   ['names.key is a string, but the schema wants int64', { names: { one: 'a' } }],
   ['names must be an object', { names: new Map([[1, 'a']]) }],
-])('refuses a value: %s', (reason, value) => {
+])('rejects a value: %s', (reason, value) => {
   expect(() => encodeProto(parsed, message, value)).toThrow(reason)
 })
 

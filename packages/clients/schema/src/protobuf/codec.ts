@@ -83,7 +83,7 @@ function writeMessage(
   }
 }
 
-/** True if a reader gets this value also without the field. The entries of maps always have both fields. */
+/** True if the value is the implicit default and can be omitted. Map entries always include both fields. */
 function isImplicit(parsed: ParsedProto, message: ProtoMessage, field: ProtoField, value: unknown): boolean {
   const empty = message.options?.['mapEntry'] === true ? undefined : emptyOf(parsed, message, field)
   if (Buffer.isBuffer(empty)) return bytesOf(value)?.length === 0
@@ -195,7 +195,7 @@ export function decodeProto(
   return withBudget('decoding', () => readMessage(input, message, [[0, bytes.length]], 0), budgetForData(bytes.length))
 }
 
-/** A message that comes several times in its parent is one message with several parts. */
+/** Repeated occurrences of a singular message field are merged. */
 function readMessage(
   input: Input,
   message: ProtoMessage,
@@ -204,7 +204,7 @@ function readMessage(
 ): Record<string, unknown> {
   const { parsed, reader } = input
   if (depth > MAX_DEPTH) throw new RangeError(`the message has more than ${MAX_DEPTH} levels`)
-  // Two bytes can stand for a message with all its empty fields.
+  // Two bytes can expand to a message with defaults for all its fields.
   spend(STEP * (1 + message.field.length))
   const values = new Map<string, unknown>()
   for (const [start, end] of parts) {
@@ -298,7 +298,7 @@ function wireTypeOf({ type }: ProtoField): number {
 }
 
 /**
- * Writers leave out empty values. Only fields with `optional`, messages and members of a oneof can really be missing.
+ * Writers omit empty values. Only fields with `optional`, messages and members of a oneof can really be missing.
  */
 function emptyOf(parsed: ParsedProto, message: ProtoMessage, field: ProtoField): unknown {
   if (field.label === LABEL.repeated) return mapEntry(message, field) === null ? [] : {}
@@ -321,7 +321,7 @@ function readValue(input: Input, field: ProtoField, entry: ProtoMessage | null, 
   const value = simple[TYPES[field.type]!]!.call(reader)
   if (value instanceof Uint8Array) return Buffer.from(value)
   if (typeof value !== 'object' || value === null) return value
-  // 64 bits are an object of the package `long`.
+  // protobufjs returns 64-bit integers as `Long` objects.
   const exact = BigInt((value as { toString(): string }).toString())
   return Number.isSafeInteger(Number(exact)) ? Number(exact) : exact
 }

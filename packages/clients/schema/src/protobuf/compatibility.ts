@@ -1,4 +1,4 @@
-/** Compares two `.proto` files. Readers find a field by its number, so its name does not count. */
+/** Compares two `.proto` files. Fields are matched by number, not by name. */
 
 import type { Problem } from '../format.ts'
 import { found, STEP, spend } from '../work.ts'
@@ -14,7 +14,7 @@ import {
 } from './descriptor.ts'
 import type { ParsedProto } from './parse.ts'
 
-/** Types that can read each other's bytes. */
+/** Wire-compatible types. */
 const GROUPS: readonly (readonly string[])[] = [
   ['int32', 'int64', 'uint32', 'uint64', 'bool', 'enum'],
   ['sint32', 'sint64'],
@@ -36,7 +36,7 @@ export function protoProblems(reader: ParsedProto, writer: ParsedProto): Problem
 class Comparison {
   readonly #reader: ParsedProto
   readonly #writer: ParsedProto
-  /** Pairs of names that are compared already, because messages may contain themselves. */
+  /** Visited pairs of names, because messages can be recursive. */
   readonly #begun = new Set<string>()
 
   constructor(reader: ParsedProto, writer: ParsedProto) {
@@ -129,7 +129,7 @@ function requiredProblems(now: ProtoMessage, old: ProtoMessage, path: string): P
   ]
 }
 
-/** The name of a oneof is not in the data. So a oneof continues the old one that has its name, or one of its fields. */
+/** The name of a oneof is not in the data, so a oneof continues the old one that has its name, or one of its fields. */
 function oneofProblems(now: ProtoMessage, old: ProtoMessage, path: string): Problem[] {
   const oldOneofs = new Map(old.field.map((field) => [field.number, oneofOf(old, field)]))
   const numbers = new Set(now.field.map(({ number }) => number))

@@ -32,7 +32,7 @@ export interface ProtoField {
   readonly number: number
   readonly label: number
   readonly type: number
-  /** The full name of a message or enum, with a dot at the beginning. */
+  /** The full name of a message or enum, with a leading dot. */
   readonly typeName?: string
   readonly oneofIndex?: number
   readonly proto3Optional?: boolean

@@ -12,7 +12,7 @@ export function logicalValue(typeName: string, message: Readonly<Record<string, 
   const { value } = message
   if (typeName === '.google.protobuf.Timestamp') return time('timestamp', nanosOf(seconds, nanos))
   if (typeName === '.google.type.TimeOfDay') return time('time', nanosOf(hours * 3600 + minutes * 60 + seconds, nanos))
-  // A date may leave out its year or its day.
+  // A date may omit its year or its day.
   if (typeName === '.google.type.Date' && year > 0 && month > 0 && day > 0) {
     return time('date', nanosOf(new Date(0).setUTCFullYear(year, month - 1, day) / 1000, 0))
   }

@@ -8,7 +8,7 @@ import { WELL_KNOWN } from './well-known.ts'
 /** A file with all types that it uses. */
 export interface ParsedProto {
   readonly file: ProtoFile
-  /** Finds a message by its full name, with a dot at the beginning. */
+  /** Finds a message by its full name, with a leading dot. */
   readonly message: (name: string) => ProtoMessage | null
   /** True if a field of a result of `message` can be unset. Its file may have another syntax than this one. */
   readonly hasPresence: (field: ProtoField) => boolean

@@ -102,7 +102,7 @@ describe('Protobuf', () => {
     ['message A {', 'not a valid .proto file'],
     [order('Bill a = 1;'), 'no such Type or Enum'],
     [file('import "bill.proto";'), 'there is no reference with the name "bill.proto"'],
-  ])('refuses %.40j', (text, reason) => {
+  ])('rejects %.40j', (text, reason) => {
     expect(() => protobufFormat.parse(text, [])).toThrow(reason)
   })
 })

@@ -18,7 +18,7 @@ export class ProtobufSchema implements Schema {
     return writeProto(this.parsed.file)
   }
 
-  /** Comments and spaces do not count. */
+  /** Ignores comments and whitespace. */
   get identity(): string {
     return this.normalized
   }

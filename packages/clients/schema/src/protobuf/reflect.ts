@@ -1,7 +1,4 @@
-/**
- * Makes descriptors of what protobufjs has parsed. Its own descriptors have short names of types, which other libraries
- * do not accept.
- */
+/** Builds descriptors from protobufjs types. Its own use unqualified type names, which other libraries reject. */
 import protobuf from 'protobufjs'
 import {
   ENUM,
@@ -17,14 +14,14 @@ import {
 
 export function messageOf(type: protobuf.Type): ProtoMessage {
   const isSynthetic = (oneof: protobuf.OneOf): boolean => oneof.fieldsArray.some(isProto3Optional)
-  // Real ones come first in every descriptor.
+  // Descriptors list real oneofs before synthetic ones.
   const oneofs = type.oneofsArray.toSorted((a, b) => Number(isSynthetic(a)) - Number(isSynthetic(b)))
   const fields = type.fieldsArray
   const reserved = type.reserved ?? []
   return {
     name: type.name,
     field: fields.map((field) => fieldOf(type, field, oneofs)),
-    // Records name a message by its place. Some clients count the messages of maps, others do not, so these come last.
+    // Records refer to messages by index. Clients disagree on counting map entry messages, so those come last.
     nestedType: [
       ...type.nestedArray.filter((one) => one instanceof protobuf.Type).map(messageOf),
       ...fields.filter((field) => field instanceof protobuf.MapField).map(entryOf),

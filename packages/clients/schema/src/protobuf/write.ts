@@ -16,7 +16,7 @@ import {
 } from './descriptor.ts'
 import { OPTIMIZE_MODES } from './reflect.ts'
 
-/** Names of types that a short name would mean here. */
+/** The scope in which unqualified type names resolve. */
 interface Scope {
   readonly package: string
   readonly isProto3: boolean
@@ -118,7 +118,7 @@ function optionLines(options: Options): string[] {
 }
 
 /**
- * Sorted by name, so that their order does not make a new schema. Leaves out options that are messages: only the
+ * Sorted by name, so that their order does not make a new schema. Omits options that are messages: only the
  * application that defined them knows their meaning.
  */
 function optionPairs(options: Options): [string, string][] {

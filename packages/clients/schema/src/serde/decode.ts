@@ -25,8 +25,7 @@ export interface Framed {
 
 /** Throws RangeError if the schema does not fit the record. */
 export function framed({ frame, isInHeader, bytes }: Named, known: KnownSchema): Framed {
-  // The path to the message follows the name of the schema, so it must be read before the position of the data is
-  // known.
+  // The message indexes follow the schema id, so they must be read to find the start of the payload.
   const rest = frame.rest()
   const message = isProtobuf(known.schema) ? messageAt(known.schema, readIndexes(rest)) : null
   return { known, message, data: isInHeader ? bytes : bytes.subarray(rest.position), whole: bytes }
@@ -42,7 +41,7 @@ export function messageAt({ parsed }: ProtobufSchema, [first, ...others]: readon
 
 const EXACT_NUMBER_WORK = 8 * STEP
 
-/** Returns the value in the form that the writer gave it. `time` makes the values of the types for times. */
+/** Decodes with the writer schema. `time` constructs the values of temporal types. */
 export function decoded({ known: { schema }, data, message }: Framed, time?: MakeTime): unknown {
   if (isAvro(schema)) return decodeAvroRecord(data, schema.type, schema.type, time)
   if (isProtobuf(schema)) return decodeProto(schema.parsed, message!, data, time)
@@ -51,11 +50,11 @@ export function decoded({ known: { schema }, data, message }: Framed, time?: Mak
   return parseJson(text)
 }
 
-/** A check of JSON may look at so many conditions of its schema. */
+/** The work limit for validating a JSON value. */
 const MIN_CONDITIONS = 10_000
 const CONDITIONS_PER_BYTE = 100
 
-/** Returns the reason why the data do not fit their schema, or null. */
+/** Returns the reason why the data do not match their schema, or null. */
 export function mismatch(value: Framed): string | null {
   return withBudget('the check', () => misfit(value), Math.min(MAX_WORK, budgetForData(value.data.length)))
 }
@@ -71,7 +70,7 @@ function misfit(value: Framed): string | null {
   }
 }
 
-/** The decoded value for people. It is JSON with all digits, except for a single string. `parsedText` reads it. */
+/** Formats a value as lossless JSON, with a top-level string unquoted. The inverse of `parsedText`. */
 export function readableText(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(plain(value))
 }

@@ -12,7 +12,7 @@ import { type Framed, mismatch } from './decode.ts'
 import { prefix } from './frame.ts'
 import type { KnownSchema, RegistryClient } from './registry-client.ts'
 
-/** A value before its rules, with the bytes that name its schema. */
+/** An encoded value and its schema prefix, before the write rules have run. */
 export interface Unsent extends Framed {
   readonly prefix: Buffer
 }
@@ -44,7 +44,7 @@ export async function bytesToSend(client: RegistryClient, unsent: Unsent, contex
   return Buffer.concat([unsent.prefix, await client.contracts.write(unsent, context)])
 }
 
-/** The opposite of `decoded`. It does not check JSON. Throws TypeError or RangeError. */
+/** The inverse of `decoded`. It does not check JSON. Throws TypeError or RangeError. */
 export function encodedData({ known: { schema }, message }: Pick<Framed, 'known' | 'message'>, value: unknown): Buffer {
   if (isAvro(schema)) return encodeAvroRecord(schema.type, value)
   return isProtobuf(schema) ? encodeProto(schema.parsed, message!, value) : Buffer.from(stringifyJson(value))

@@ -13,7 +13,7 @@ const MAX_PLAUSIBLE_ID = 2 ** 24
 
 export const headerName = (part: 'key' | 'value'): string => `__${part}_schema_id`
 
-/** Both names of a schema in a registry. */
+/** The two identifiers of a registered schema. */
 export interface Registered {
   readonly id: number
   readonly guid: string
@@ -23,7 +23,7 @@ export type SchemaName = { readonly id: number } | { readonly guid: string }
 
 export interface Frame {
   readonly schema: SchemaName
-  /** Reads the bytes after the name of the schema. */
+  /** Reads the bytes after the schema id. */
   readonly rest: () => ByteReader
 }
 
@@ -45,7 +45,7 @@ export function header({ guid }: Registered, indexes: readonly number[] | null):
   return out.finish()
 }
 
-/** A key or value that names its schema. */
+/** A key or value that carries a schema id or GUID. */
 export interface Named {
   readonly frame: Frame
   readonly isInHeader: boolean

@@ -95,7 +95,7 @@ it('waits for an async validation', async () => {
   await expect(exchange(serde, 'x')).rejects.toThrow('is taken')
 })
 
-it('refuses types that JSON does not have', async () => {
+it('rejects types that JSON does not have', async () => {
   expect(() => json(z.object({ at: z.date() }))).toThrow(/Date cannot be represented.*z\.iso\.datetime\(\)/)
   await expect(exchange(json(v.object({ at: v.date() })), { at: new Date() })).rejects.toThrow('read as another value')
   await expect(exchange(json(z.object({ at: z.any() })), { at: new Date() })).rejects.toThrow('read as another value')
@@ -113,7 +113,7 @@ it('takes the result of z.toJSONSchema', async () => {
   await expect(exchange(serde, { host: '-' })).rejects.toThrow('host')
 })
 
-it('refuses other objects', () => {
+it('rejects other objects', () => {
   // @ts-expect-error An example of a value.
   expect(() => json({ id: 'string' })).toThrow('has no keyword')
   // @ts-expect-error The shape without `z.object`.

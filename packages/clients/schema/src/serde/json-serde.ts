@@ -35,7 +35,7 @@ export interface StandardSchemaOptions extends SerdeOptions {
  * - A Standard Schema, for example of zod, valibot or ArkType. TypeScript knows its types, and the registry gets its
  *   JSON Schema. `send` takes its input, and consumers get its output.
  * - A JSON Schema, as an object or a string. A number that JavaScript cannot hold is a bigint or a `Decimal`. A value
- *   that needs a keyword which cannot be checked is refused with SchemaError.
+ *   that needs a keyword which cannot be checked is rejected with SchemaError.
  *
  * Throws SchemaError for anything else, and if a Standard Schema has a type that JSON does not have.
  *

@@ -1,4 +1,4 @@
-/** Registers schemas and gets them, each only once. */
+/** A caching schema registry client. */
 
 import { connectRegistry, type RegistryConnection } from '@ottla/base'
 import { writeRuleNames } from '../contract/check.ts'
@@ -35,9 +35,7 @@ export interface KnownSchema {
   readonly references?: readonly Reference[] | undefined
   readonly metadata?: Metadata | undefined
   readonly ruleSet?: RuleSet | undefined
-  /**
-   * The names of rules for writers that nobody executes: those that only a reference has, or the text of the schema.
-   */
+  /** Write rules that would never run, because they are defined in a reference or inline in the schema. */
   readonly foreignRules?: readonly string[]
 }
 
@@ -80,7 +78,7 @@ export class RegistryClient {
     return await this.call<StoredVersion & Registered>('POST', path, body).catch(unlessStatus(403, 404))
   }
 
-  /** The response to a GET, as it was at the first call. */
+  /** A GET whose first response is cached. */
   cached<T>(path: string): Promise<T> {
     return this.#once(path, () => this.call<T>('GET', path))
   }
@@ -102,7 +100,7 @@ export class RegistryClient {
     })
   }
 
-  /** Each context counts its ids itself, so a `subject` with a context changes the result. */
+  /** Ids are scoped to a context, so a context-qualified `subject` changes the result. */
   async byId(id: number, subject = ''): Promise<KnownSchema> {
     const context = subject.startsWith(':.') ? `?subject=${encodeURIComponent(subject)}` : ''
     return await this.#schema(`/schemas/ids/${id}${context}`)
@@ -118,7 +116,7 @@ export class RegistryClient {
     return 'id' in name ? await this.byId(name.id) : await this.#schema(`/schemas/guids/${name.guid}`)
   }
 
-  /** Throws SchemaError if the registry does not answer or refuses. */
+  /** Throws SchemaError if the registry is unreachable or rejects the request. */
   async call<T>(method: string, path: string, body?: unknown): Promise<T> {
     const { url } = this.#connection
     const sent = body === undefined ? undefined : JSON.stringify(body)
@@ -143,7 +141,7 @@ export class RegistryClient {
   }
 
   async #schema(path: string): Promise<KnownSchema> {
-    // Other functions keep the response for the same path as it is.
+    // The prefix avoids a collision with the cached raw response.
     return await this.#once(`parsed ${path}`, async () => {
       const stored = await this.call<Stored>('GET', path)
       const { schema, schemaType = 'AVRO', references = [] } = stored
@@ -177,7 +175,7 @@ export class RegistryClient {
     }
   }
 
-  /** A failure is not kept, so the next call tries again. */
+  /** Failures are not cached. */
   #once<T>(key: string, ask: () => Promise<T>): Promise<T> {
     const known = this.#answers.get(key) as Promise<T> | undefined
     if (known !== undefined) return known

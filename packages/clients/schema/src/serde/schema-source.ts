@@ -1,4 +1,4 @@
-/** Where serdes get ids and schemas. What is cached is returned at once, because state stores cannot wait. */
+/** Supplies ids and schemas to serdes. Cache hits are synchronous, because state stores cannot await. */
 import type { RegistryConnection } from '@ottla/base'
 import type { Contracts } from '../contract/contracts.ts'
 import { type Migration, migrationOf } from '../contract/migration.ts'
@@ -25,7 +25,7 @@ type Ruled = Pick<KnownSchema, 'ruleSet'>
 
 const sources = new WeakMap<RegistryConnection, SchemaSource>()
 
-/** Ids mean something only in their registry. So each connection has its own cache, which all serdes share. */
+/** Ids are specific to a registry, so all serdes share one cache per connection. */
 export function sourceOf(connection: RegistryConnection): SchemaSource {
   let source = sources.get(connection)
   if (source === undefined) {

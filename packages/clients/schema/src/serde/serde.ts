@@ -1,4 +1,4 @@
-/** What the serdes of all formats share: the registry, subjects, and the id of the schema in a record. */
+/** Format-independent serde logic: registry access, subject naming and schema id framing. */
 
 import { connectRegistry, type OptionRules, option, type RegistryConnection } from '@ottla/base'
 import type { RuleContext } from '../contract/actions.ts'
@@ -23,7 +23,7 @@ export interface SerdeOptions {
    */
   readonly register?: boolean
   /**
-   * The place of the schema's name in a record. All clients understand `payload`, the default. Applications without a
+   * Where a record carries its schema id. All clients understand `payload`, the default. Applications without a
    * registry can read the data with `header`. The internal topics of Streams always use `payload`.
    */
   readonly schemaIdLocation?: 'payload' | 'header'
@@ -53,14 +53,14 @@ export interface Context {
 export interface SchemaSerde<T, Input = T> {
   /**
    * Encodes a value with the id of its schema. Fails with a TypeError or RangeError if the value does not fit the
-   * schema, with SchemaError if the registry refuses the schema or cannot be reached, and with RuleError if a rule of
-   * the subject refuses the value.
+   * schema, with SchemaError if the registry rejects the schema or cannot be reached, and with RuleError if a rule of
+   * the subject rejects the value.
    */
   serialize(value: T, context: Context): Buffer | Promise<Buffer>
   /**
    * Decodes a value with the schema that wrote it. Fails with a TypeError, RangeError or SyntaxError if the bytes do
    * not fit, and with SchemaError if they name no schema or the registry does not give it. Its `retriable` says
-   * whether a later attempt may work. It executes the rules for readers, and fails with RuleError if one refuses.
+   * whether a later attempt may work. It executes the read rules, and fails with RuleError if one rejects.
    */
   deserialize(bytes: Buffer, context: Context): T | Promise<T>
   /** Registers the schema, and caches all versions of its subject. */
@@ -69,7 +69,7 @@ export interface SchemaSerde<T, Input = T> {
   prepareFor(bytes: Buffer, context: Context): Promise<void> | undefined
   /** @internal For a project file that points to a typed topic. */
   readonly definition: SchemaDefinition
-  /** Only for the types. It has no value. */
+  /** A type-level marker with no runtime value. */
   readonly '~input'?: (value: Input) => void
 }
 
@@ -171,7 +171,7 @@ function withId(data: Buffer, id: Registered, context: Context, options: SerdeOp
   return data
 }
 
-/** A serde in one place. */
+/** A serde bound to a subject and context. */
 interface Use {
   readonly source: SchemaSource
   readonly subject: string
@@ -192,7 +192,7 @@ function withRules(data: Buffer, { known }: WriterVersion, use: Use): Buffer | P
   return source.contracts!.write({ known, message, data }, ruleContext(use))
 }
 
-/** Executes the rules for readers and the migrations, and decodes. */
+/** Executes the read rules and the migrations, and decodes. */
 function read(stored: Framed, use: Use): unknown {
   const { source, subject, format, context } = use
   const { known } = stored

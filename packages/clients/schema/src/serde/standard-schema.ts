@@ -70,7 +70,7 @@ export function jsonSchemaOf(schema: StandardSchema): object {
   }
 }
 
-/** Without what defaults and the removal of unknown properties change. */
+/** Ignores the differences caused by defaults and by stripping unknown properties. */
 function shapeOf(schema: object): string {
   return JSON.stringify(schema, (name, value: unknown) => {
     if ((name === 'required' && Array.isArray(value)) || (name === 'additionalProperties' && value === false)) return
@@ -78,7 +78,7 @@ function shapeOf(schema: object): string {
   })
 }
 
-/** `z.number()` refuses a bigint. So a large integer is a number if JavaScript writes that number in the same way. */
+/** `z.number()` rejects a bigint, so a large integer is a number if JavaScript writes that number in the same way. */
 export function parseForValidation(text: string): unknown {
   const value = parseJson(text)
   return mayLoseDigits(text) ? withNumbers(value) : value

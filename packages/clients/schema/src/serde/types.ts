@@ -1,4 +1,4 @@
-/** Types of TypeScript for Avro schemas. They need the schema as a literal: `avro({ type: 'record', ... })`. */
+/** TypeScript types for Avro schemas. They need the schema as a literal: `avro({ type: 'record', ... })`. */
 import type { Decimal } from '@ottla/base'
 
 interface Primitives {
@@ -43,7 +43,7 @@ type NameOf<S> = S extends { readonly name: infer Name extends string }
     ? Type
     : S & string
 
-/** What the values of a branch look like. See avro/unions.ts. */
+/** The JavaScript representation of a branch. See avro/unions.ts. */
 type FormOf<S> = S extends { readonly logicalType: 'decimal' } | 'int' | 'long' | 'float' | 'double'
   ? 'number'
   : S extends { readonly type: 'record'; readonly fields: infer F extends readonly FieldOf[] }

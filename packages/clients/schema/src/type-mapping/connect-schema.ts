@@ -18,7 +18,7 @@ export type SchemaType =
 /**
  * Describes a value. In Connect, a value of each type is:
  *
- * - `int64`: a number, or a bigint if a number would lose digits
+ * - `int64`: a number, or a bigint if a number would lose precision
  * - `bytes`: a Buffer
  * - `array`, `struct`: an array, an object
  * - `map`: an object if its keys are strings, otherwise a Map
@@ -63,7 +63,7 @@ export const ENUM = 'io.confluent.connect.avro.Enum'
 /** The parameter with the size of a `fixed` in a union. */
 export const FIXED_SIZE = 'connect.fixed.size'
 
-/** Maps with other keys than texts are lists of entries in Avro. */
+/** Avro represents maps with non-string keys as arrays of entries. */
 export function hasTextKeys({ keys }: Schema): boolean {
   return keys?.type === 'string' && keys.optional !== true
 }
@@ -75,7 +75,7 @@ export function decimalScale(schema: Schema): number {
   return new Decimal(0n, scale).scale
 }
 
-/** The largest number of digits. Connect has no place of its own for it, but some sources add a parameter. */
+/** Connect's Decimal has no standard precision, but some sources add it as a parameter. */
 export function decimalPrecision(schema: Schema, otherwise: number): number {
   const precision = Number(schema.parameters?.['connect.decimal.precision'])
   return Number.isInteger(precision) ? precision : otherwise

@@ -21,7 +21,7 @@ export const PRIMITIVES: Readonly<Partial<Record<SchemaType, readonly [string, s
   string: ['string'],
 }
 
-/** `JSON.stringify` leaves out the keywords that are undefined. */
+/** `JSON.stringify` omits the keywords that are undefined. */
 export function toJsonSchema(schema: Schema, options: JsonOptions): JsonObject {
   const own = {
     ...shapeOf(schema, options),

@@ -111,7 +111,7 @@ class ProtoFile {
     return schema.optional === true && this.#options.nulls === 'optional' ? `optional ${name}` : name
   }
 
-  /** What the type of Protobuf does not say. */
+  /** Type details that Protobuf cannot express. */
   #fieldMeta(schema: Schema): string {
     const mapValues = this.#options.hasNativeMaps === true ? schema.values : undefined
     const { type, name, parameters } = schema.items ?? mapValues ?? schema

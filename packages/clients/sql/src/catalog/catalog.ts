@@ -1,7 +1,7 @@
 import { declaredName, type Name, type Start } from '../language/syntax.ts'
 import type { Source } from './source.ts'
 
-/** A query that goes on and writes to a topic. It is plain JSON, and has all that its topology needs. */
+/** A continuous query that writes to a topic, as plain JSON from which its topology can be rebuilt. */
 export interface PersistentQuery {
   /** As in ksqlDB: `CSAS_LARGE_3`, `CTAS_SALES_4`, `INSERTQUERY_5`. */
   readonly id: string
@@ -16,14 +16,14 @@ export interface PersistentQuery {
   readonly applicationId: string
   /** Where it began to read its first source. */
   readonly start: Start
-  /** True if its author was allowed to copy tagged fields. */
+  /** True if its author was allowed to copy classified fields. */
   readonly unmask: boolean
   /** The settings at its start. Missing: the defaults. */
   readonly commitIntervalMs?: number | undefined
   readonly cacheBytes?: number | undefined
 }
 
-/** A change of the catalog. It is plain JSON, with all that came from a registry or from records. */
+/** A catalog change, as plain JSON that includes everything inferred from the registry or from records. */
 export type Command =
   | {
       readonly type: 'create'
@@ -35,7 +35,7 @@ export type Command =
   | { readonly type: 'drop'; readonly name: string; readonly deletesTopic: boolean }
   | { readonly type: 'terminate'; readonly ids: readonly string[] }
 
-/** The streams, tables and persistent queries after a list of commands. It never changes, and asks nobody. */
+/** The streams, tables and persistent queries that result from a command log. Immutable and free of I/O. */
 export class Catalog {
   static readonly EMPTY: Catalog = new Catalog(new Map(), new Map(), 0)
 
@@ -71,7 +71,7 @@ export class Catalog {
     }
   }
 
-  /** A command with a problem changes only the version. So of two servers that write at once, the first wins. */
+  /** An invalid command only increments the version, so the first of two conflicting writers wins. */
   with(command: Command): Catalog {
     const [sources, queries] = [new Map(this.sources), new Map(this.queries)]
     if (this.problemOf(command) === null) {
@@ -86,7 +86,7 @@ export class Catalog {
     return new Catalog(sources, queries, this.version + 1)
   }
 
-  /** Why this catalog cannot take the command, or null. */
+  /** Why the command cannot be applied, or null. */
   problemOf(command: Command): string | null {
     if (command.type === 'terminate') {
       const unknown = command.ids.find((id) => !this.queries.has(id))

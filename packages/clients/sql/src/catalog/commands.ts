@@ -1,4 +1,4 @@
-/** Makes the command of a statement. All that asks the cluster or the registry happens here, and only once. */
+/** Turns a statement into a command. All cluster and registry access happens here, not during replay. */
 import { crc32c } from '@ottla/base'
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { writerFor } from '../formats/writer.ts'
@@ -49,7 +49,7 @@ export async function commandOf(
   return command
 }
 
-/** The command without any change of the cluster. */
+/** Builds the command without side effects. */
 export async function draftOf(statement: Change, catalog: Catalog, environment: Environment): Promise<Command | null> {
   if (statement.type === 'drop') return dropOf(statement, catalog)
   if (statement.type === 'terminate') {
@@ -95,7 +95,7 @@ async function checked(
   catalog: Catalog,
   environment: Environment,
 ): Promise<{ readonly sources: Source[]; readonly plan: Planned }> {
-  if (select.limit !== null) throw new SqlError('"limit" is not possible here, because the query goes on')
+  if (select.limit !== null) throw new SqlError('"limit" is not possible in a persistent query')
   if (select.orderBy.length > 0)
     throw new SqlError('"order by" is not possible here, because a topic has the order of its changes')
   const inputs = await inputsOf(select, catalog, environment, (topics) => copyReader(select, topics, environment, true))
@@ -168,7 +168,7 @@ function queryOf(
   }
 }
 
-/** Spaces and comments do not matter. Quotes do: `'b'` is a text, and `b` is a column. */
+/** Ignores whitespace and comments, but not quotes: `'b'` is a string and `b` is a column. */
 export function checksum(text: string): string {
   const tokens = tokensOf(text).filter((token) => token.text !== ';')
   const sum = crc32c(Buffer.from(tokens.map(({ at, end }) => text.slice(at, end)).join(' ')))

@@ -1,4 +1,4 @@
-/** The source that a `create` makes. */
+/** Builds the source that a `create` statement declares. */
 import type { RegistryClient } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
 import { latestSchema, SCHEMA_TYPES } from '../formats/schemas.ts'
@@ -62,7 +62,7 @@ export function sinkOf(create: Create, statement: string, plan: Planned, first: 
   const name = isTyped(first) ? declaredName(create.name) : create.name.text
   if (isTyped({ key })) checkKey(plan)
   const keys = plan.keyNames.flatMap((one) => plan.columns.filter((column) => column.name === one))
-  // A windowed source brings its bounds, and they stay in the key.
+  // The window bounds of a windowed source remain in the key.
   const values = plan.columns.filter(
     ({ role, name }) => role === 'value' && !(first.window && /^WINDOW(?:START|END)$/.test(name)),
   )

@@ -129,7 +129,7 @@ async function draftedQuery(
   return command !== null && 'query' in command ? (command.query ?? undefined) : undefined
 }
 
-/** An answer as the rows of a table. Of a source or a plan, these are the columns. */
+/** Formats a result as table rows. A source or plan yields one row per column. */
 export function rowsOf(answer: InspectionResult): JsonObject[] {
   if (answer.type === 'topics') return [...answer.topics]
   if (answer.type === 'functions') return [...answer.functions]

@@ -1,4 +1,4 @@
-/** What `with (...)` says. A property that is not known is an error. */
+/** Parses the `with (...)` clause. Unknown properties are errors. */
 import { SqlError } from '../errors.ts'
 import { KAFKA_TYPES } from '../formats/plain.ts'
 import { SCHEMA_TYPES } from '../formats/schemas.ts'
@@ -29,7 +29,7 @@ export function integerIn(properties: Properties, name: string, least: number): 
   const text = properties[name]
   if (text === undefined || (/^-?\d{1,15}$/.test(text) && Number(text) >= least))
     return text === undefined ? text : Number(text)
-  throw new SqlError(`${name} must be an integer from ${least} on`)
+  throw new SqlError(`${name} must be an integer of at least ${least}`)
 }
 
 /** The format with its settings. Without properties, it is that of `inherited`. */
@@ -84,7 +84,7 @@ function checkStorable(format: Encoding['format'], part: 'KEY' | 'VALUE', column
   }
 }
 
-/** True if the type, or a part of it, is not exact. */
+/** True if the type contains ANY or a DECIMAL without precision. */
 export function isOpen(type: SqlType): boolean {
   if (type.kind === 'STRUCT') return type.fields.some((field) => isOpen(field.type))
   return 'item' in type

@@ -1,6 +1,6 @@
 import type { ColumnDefinition, SourceKind } from '../language/syntax.ts'
 
-/** `AUTO` is the format of undeclared topics: each record shows whether it is JSON, has a schema, or is plain. */
+/** `AUTO`, for undeclared topics, detects JSON, a schema id or plain data in each record. */
 export type Format = 'KAFKA' | 'JSON' | 'JSON_SR' | 'AVRO' | 'PROTOBUF' | 'DELIMITED' | 'NONE' | 'AUTO'
 
 export type Column = ColumnDefinition
@@ -40,7 +40,7 @@ export const isTyped = (source: Pick<Source, 'key'>): boolean => source.key.form
 export const keyColumns = ({ columns }: Pick<Source, 'columns'>): Column[] =>
   columns.filter(({ role }) => role === 'key')
 
-/** The columns in the value of a record. A key of the format `AUTO` has no types, so its columns are there, too. */
+/** The value columns. An `AUTO` key is untyped, so its columns are also stored in the value. */
 export const valueColumns = (source: Pick<Source, 'columns' | 'key'>): Column[] =>
   source.columns.filter(({ role }) => role === 'value' || (role === 'key' && !isTyped(source)))
 

@@ -1,6 +1,6 @@
-/** What a SQL server responds. The shapes are those of ksqlDB's REST API, except where a comment says "Ottla". */
+/** SQL server responses. They follow ksqlDB's REST API, except for extensions marked "Ottla". */
 
-/** Ottla: a server of another cluster refuses a request with this header, with the code 40900. */
+/** Ottla: a server of another cluster rejects a request with this header, with the code 40900. */
 export const CLUSTER_HEADER = 'ottla-cluster-id'
 /** Ottla: with this type in `Accept`, `/query-stream` sends a `QueryEvent` in each line. */
 export const EVENTS_TYPE = 'application/vnd.ottla.sql.events.v1'
@@ -18,7 +18,7 @@ export interface QueryInfo {
   readonly sinks: readonly string[]
   readonly sinkKafkaTopics: readonly string[]
   readonly queryType: 'PERSISTENT'
-  /** On the server that has answered. */
+  /** The state on the responding server. */
   readonly state: 'RUNNING' | 'ERROR'
   readonly statusCount: Readonly<Record<string, number>>
   /** Ottla: the group of the query, which has its lag. */
@@ -122,12 +122,12 @@ export type QueryEvent =
       readonly queryId: string
       /** With `*` over an undeclared topic, a row can have further fields. */
       readonly columns: readonly { readonly name: string; readonly type: string; readonly role: string }[]
-      /** False: the query goes on until it is stopped, or until its limit. */
+      /** If false, the query runs until it is stopped or reaches its limit. */
       readonly ends: boolean
     }
   /** Further rows of the result. */
   | { readonly type: 'rows'; readonly rows: readonly Row[] }
-  /** For a table that goes on changing: its first 1,000 rows in their order. They replace all earlier ones. */
+  /** A snapshot of a changing table's first 1,000 rows, which replaces the previous snapshot. */
   | { readonly type: 'table'; readonly rows: readonly Row[]; readonly total: number }
   /** The records that existed at the start are processed. */
   | { readonly type: 'caught up'; readonly topic: string; readonly records: number; readonly existing: number }

@@ -23,12 +23,12 @@ export interface SqlClientOptions {
   readonly url: string
   /** The header `Authorization`, if the URL has no login. */
   readonly authorization?: string | undefined
-  /** A server of another cluster then refuses each request, with the code 40900. */
+  /** A server of another cluster then rejects each request, with the code 40900. */
   readonly clusterId?: string | undefined
 }
 
 export interface CallOptions {
-  /** Settings, as after `set`. `'ottla.unmask': 'true'` shows tagged fields. */
+  /** Settings, as after `set`. `'ottla.unmask': 'true'` shows classified fields. */
   readonly properties?: Readonly<Record<string, string>>
   readonly signal?: AbortSignal
 }

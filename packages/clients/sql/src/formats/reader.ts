@@ -1,4 +1,4 @@
-/** Makes the rows of a source from its records. */
+/** Converts a source's records to rows. */
 import type { RecordHeaders } from '@ottla/client'
 import { MASKED } from '@ottla/schema'
 import { type Column, isTyped, keyColumns, type Source, valueColumns } from '../catalog/source.ts'
@@ -72,7 +72,7 @@ async function keyIn(
 ): Promise<Pick<Row, 'key' | 'window'>> {
   const [columns, size] = [keyColumns(source), windowSize(source)]
   if (size > (bytes?.length ?? 0)) throw new BadRecord('the key has no window')
-  // A declaration could call the end of any key a window.
+  // Otherwise, declaring a window would expose the last bytes of a masked key.
   if (size > 0 && (await reader.isMasked(source.topic, bytes, headers, 'key')))
     throw new SqlError('the key has tagged fields, and its window is a part of it. To read it, add --unmask')
   const inner = columns.length === 0 ? null : (bytes?.subarray(0, bytes.length - size) ?? null)
@@ -127,7 +127,7 @@ function timeIn(source: Source, { key, value }: Row): number {
   return rowTime(inKey < 0 ? ((value as JsonObject)[column] ?? null) : key[inKey]!, column, pattern)
 }
 
-/** The ms in the column of `timestamp`. Throws BadRecord. */
+/** Converts the timestamp column to epoch ms. Throws BadRecord. */
 export function rowTime(value: Value, column: string, pattern: string | null): number {
   let ms: number | undefined
   try {

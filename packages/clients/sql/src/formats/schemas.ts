@@ -25,7 +25,7 @@ export const SCHEMA_TYPES: Partial<Record<Format, string>> = { AVRO: 'AVRO', PRO
 
 type Described = Pick<Framed, 'known' | 'message'>
 
-/** Of a Protobuf file, the first message counts, unless the source names another one. */
+/** For Protobuf, selects the message that the source names, or else the first. */
 function described(known: KnownSchema, { schemaName }: Encoding): Described & { readonly path: number[] | null } {
   if (!isProtobuf(known.schema)) return { known, message: null, path: null }
   const messages = known.schema.parsed.file.messageType

@@ -20,7 +20,7 @@ function withoutNull(avro: Avro): Avro {
   return others.length === 1 ? others[0]! : avro
 }
 
-/** Gives a value the names and the units of time of a schema. */
+/** Converts a value to the schema's field names and time units. */
 export function avroValue(value: Value, given: Avro): unknown {
   const avro = withoutNull(given)
   const unit = timeUnitOf(avro)
@@ -51,7 +51,7 @@ export function jsonValue(value: Value, type: SqlType = ANY): Value {
   )
 }
 
-/** Gives a value the names and the well-known messages of a schema. */
+/** Converts a value to the schema's field names and well-known types. */
 export function protobufValue(value: Value, parsed: ParsedProto, message: ProtoMessage): unknown {
   if (value instanceof Decimal)
     return { value: Buffer.from(value.toBytes()), precision: value.precision, scale: value.scale }

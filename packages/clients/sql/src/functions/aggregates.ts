@@ -16,20 +16,17 @@ export interface Aggregate {
   readonly initial: () => Value
   /** May change `state`. */
   readonly add: (state: Value, value: Value) => Value
-  /** Takes a value out again. Groups over a table need it. */
+  /** Retracts a value. Required for table aggregations. */
   readonly remove?: (state: Value, value: Value) => Value
-  /** Combines two sessions that have become one. `state` is the older one. */
+  /** Merges two session windows. `state` is the older one. */
   readonly merge: (state: Value, other: Value) => Value
   readonly result: (state: Value) => Value
 }
 
-/** Gets the type of the values, and the constants after them. Throws SqlError. */
+/** Receives the input type and any constant arguments. Throws SqlError. */
 export type MakeAggregate = (type: SqlType, options: readonly Value[]) => Aggregate
 
-/**
- * The exact sum of integers and decimals, the sum of floating-point numbers with what its roundings have lost so far,
- * and the number of values.
- */
+/** The exact sum of integers and decimals, the floating-point sum with its compensation term, and the count. */
 type Sum = readonly [exact: Numeric, float: number | null, lost: number, count: number]
 
 function numberIn(value: Value): Numeric {
@@ -37,7 +34,7 @@ function numberIn(value: Value): Numeric {
   throw new SqlError(`${described(value)} cannot be added up. Write for example sum(total::number)`)
 }
 
-/** Doubles are added one after the other, so that the sum is that of ksqlDB. */
+/** Doubles are added sequentially, so that the sum is that of ksqlDB. */
 function summing({ kind }: SqlType): Omit<Aggregate, 'type' | 'result'> {
   const plus = (state: Value, other: Sum): Sum => {
     const sum = merged(state as Sum, other)
@@ -53,7 +50,7 @@ function summing({ kind }: SqlType): Omit<Aggregate, 'type' | 'result'> {
   }
 }
 
-/** The number of values, their mean, and the sum of the squares of their distances from it. */
+/** The count, mean and sum of squared deviations. */
 type Spread = readonly [count: number, mean: number, squares: number]
 
 function spread([count, mean, squares]: Spread, other: Spread): Spread {
@@ -71,11 +68,11 @@ const pick =
     return { type, initial: () => null, add: either, merge: either, result: same }
   }
 
-/** Keeps each different value. */
+/** Stores every distinct value. */
 const countDistinct: MakeAggregate = () => ({
   type: BIGINT,
   initial: () => [],
-  // A copy for each record would take longer and longer.
+  // Mutates in place, because a copy per record would take quadratic time.
   add: (state, value) => including(state as Value[], value),
   merge: (state, other) => (other as Value[]).reduce(including, state as Value[]),
   result: (state) => (state as Value[]).length,
@@ -121,7 +118,7 @@ const aggregates: ReadonlyMap<string, readonly [MakeAggregate, options: number]>
   ...Object.entries(listAggregates),
 ])
 
-/** Returns it with the largest number of constants after its value. */
+/** Returns the factory and its maximum number of constant arguments. */
 export function aggregateNamed(name: string): readonly [MakeAggregate, options: number] | undefined {
   return aggregates.get(name)
 }
@@ -138,7 +135,7 @@ function merged(one: Sum, other: Sum): Sum {
   return [exact, float, Number.isFinite(float) ? one[2] + other[2] + missing : 0, count]
 }
 
-/** Always exact, also if a sum has grown beyond 15 digits. */
+/** Always exact, even if a sum has grown beyond 15 digits. */
 function exactSum(left: Numeric, right: Numeric): Numeric {
   const near = Number(left) + Number(right)
   if (Number.isSafeInteger(left) && Number.isSafeInteger(right) && Number.isSafeInteger(near)) return near

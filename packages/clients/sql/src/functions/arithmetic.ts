@@ -1,4 +1,4 @@
-/** `+ - * / %`. As in ksqlDB, the types of the sides decide: integers drop the remainder, and doubles round. */
+/** `+ - * / %`. As in ksqlDB, operand types decide: integer division truncates, and doubles round. */
 import { Decimal } from '@ottla/base'
 import { BIGINT, DOUBLE, decimal, digitsOf, INTEGER, isInteger, NUMBER, type SqlType } from '../types/type.ts'
 import type { Numeric } from './define.ts'

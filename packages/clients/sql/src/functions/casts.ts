@@ -1,4 +1,4 @@
-/** Changes of the type. A value that does not have the form of the type becomes null. */
+/** Type casts. A value that cannot be converted becomes null. */
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { isObject } from '../plan/row.ts'
@@ -50,7 +50,7 @@ function booleanOf(value: Value): boolean | null {
   return ['true', 'yes', '1'].includes(text) ? true : ['false', 'no', '0'].includes(text) ? false : null
 }
 
-/** The texts of ksqlDB, which are those of Java. */
+/** Formats values as ksqlDB does, following Java's `toString`. */
 function textOf(value: Value, from: SqlType): string {
   if (value instanceof Time) return String(value).replace(/Z$/, '')
   if (from.kind === 'DOUBLE' && typeof value === 'number') return doubleText(value)

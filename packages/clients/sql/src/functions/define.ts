@@ -53,7 +53,7 @@ export function define<const P extends readonly Param[]>(
   return { params, returns, run: run as unknown as SqlFunction['run'], isOpen, takesNull }
 }
 
-/** For functions with any number of arguments. They get nulls, too. */
+/** Defines a variadic function, which also receives nulls. */
 export function defineOpen(returns: Returns, run: (...args: readonly Value[]) => Value): SqlFunction {
   return { params: ['any'], returns, run, isOpen: true, takesNull: true }
 }

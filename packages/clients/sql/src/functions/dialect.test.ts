@@ -140,6 +140,6 @@ it.each([
   ['n and true', 'but and needs a boolean'],
   ['transform(tags, 1)', 'transform needs other arguments'],
   ['sum(note)', 'but sum needs a number'],
-])('%s is refused before the first record', async (expression, message) => {
+])('%s is rejected before the first record', async (expression, message) => {
   await expect(askDeclared(SALES, `select ${expression} from sales`, [])).rejects.toThrow(message)
 })

@@ -21,7 +21,7 @@ const functions: ReadonlyMap<string, SqlFunction> = new Map(
   }),
 )
 
-/** Other names of ksqlDB, and those that people know from other databases. */
+/** Aliases from ksqlDB and other databases. */
 const ALIASES: ReadonlyMap<string, string> = new Map(
   Object.entries({
     upper: 'ucase',

@@ -25,7 +25,7 @@ function plain(value: unknown): unknown {
   return Buffer.isBuffer(value) ? { base64: value.toString('base64') } : value
 }
 
-/** Changes all values that are neither lists nor objects. */
+/** Transforms every leaf value. */
 function mapped(value: unknown, change: (value: unknown) => unknown): unknown {
   if (Array.isArray(value)) return value.map((one) => mapped(one, change))
   const isObject = typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
@@ -38,7 +38,7 @@ export function valueOf(text: string): Value {
   return parseJson(text) as Value
 }
 
-/** A string that begins with this has a type and a value. */
+/** Prefix of strings that encode a typed value. */
 const MARK = '\u0000'
 
 export function marked(value: unknown): unknown {

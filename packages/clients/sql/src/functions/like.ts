@@ -1,11 +1,11 @@
 import { spend, spendSearch } from './work.ts'
 
 /**
- * `%` is any string, `_` any character. After a mismatch, only the last `%` takes one more character. So the time is at
+ * `%` is any string, `_` any character. After a mismatch, only the last `%` takes one more character, so the time is at
  * most the product of both lengths, and never exponential as with a backtracking regular expression.
  */
 export function isLike(text: string, pattern: string, sign?: string): boolean {
-  // The usual patterns need no list of characters.
+  // Fast path for common patterns.
   const inner = pattern.replace(/^%|%$/g, '')
   if (sign === undefined && !/[%_]/.test(inner)) {
     spendSearch(text, inner)
@@ -33,7 +33,7 @@ export function isLike(text: string, pattern: string, sign?: string): boolean {
   return wanted.slice(next).every((one) => one === ANY_STRING)
 }
 
-/** They have several characters, so no character of a text equals them. */
+/** Multi-character sentinels, which cannot equal any input character. */
 const [ANY_STRING, ANY_CHARACTER] = ['any string', 'any character']
 
 /** After the escape sign, a character stands for itself. */

@@ -8,7 +8,7 @@ import { identityOf } from './json.ts'
 import { order } from './other.ts'
 import { asText } from './text.ts'
 
-/** ksqlDB's limit. Later values are left out. */
+/** ksqlDB's limit. Later values are omitted. */
 const MAX_ITEMS = 1000
 
 type Items = readonly Value[]
@@ -63,7 +63,7 @@ function counted(state: Value, changes: Counts): Counts {
   return [...counts].filter(([, count]) => count > 0)
 }
 
-/** With the largest number of constants after the value. */
+/** Each entry includes the maximum number of constant arguments. */
 export const listAggregates: Readonly<Record<string, readonly [MakeAggregate, options: number]>> = {
   earliest_by_offset: [byOffset(false), 2],
   latest_by_offset: [byOffset(true), 2],

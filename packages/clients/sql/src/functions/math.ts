@@ -46,7 +46,7 @@ function roundedType(isWhole: boolean): (types: readonly SqlType[]) => SqlType {
   }
 }
 
-/** As in ksqlDB, a half goes to the larger number: -2.5 becomes -2. */
+/** As in ksqlDB, ties round toward positive infinity: -2.5 becomes -2. */
 function round(number: Numeric, digits: number): Numeric {
   const away = rounded(number, digits, 'half up')
   if (!(Number(number) < 0 && Number.isFinite(Number(number)))) return away

@@ -6,12 +6,12 @@ import { Decimal, fitsNumber, type Rounding } from '@ottla/base'
 import { SqlError } from '../errors.ts'
 import type { Numeric } from './define.ts'
 
-/** A quotient has at least so many digits after the point, and so many significant ones. */
+/** The minimum scale and number of significant digits of a quotient. */
 const QUOTIENT_SCALE = 16
 
 type Operation = (left: Numeric, right: Numeric) => Numeric | null
 
-/** The operators for numbers whose type says no more than that they are numbers. */
+/** Operators for numbers without a declared precision. */
 export const EXACT: Readonly<Record<'+' | '-' | '*' | '/' | '%', Operation>> = {
   '+': plus,
   '-': (left, right) => plus(left, negative(right)),
@@ -33,7 +33,7 @@ export function isExact(number: Numeric): boolean {
   return size < 1e15 && size > 1e-15 && Number(number.toPrecision(15)) === number
 }
 
-/** A number or a bigint if that keeps all digits. */
+/** A number or a bigint if that preserves the precision. */
 export function simplest(decimal: Decimal): Numeric {
   if (!decimal.isInteger) return fitsNumber(String(decimal)) ? Number(decimal) : decimal.trimmed()
   const { unscaled } = decimal.withScale(0)

@@ -76,7 +76,7 @@ function looksLikeDate(value: Value): boolean {
   return typeof value === 'string' && value[4] === '-' && value[7] === '-'
 }
 
-/** null if one side is no time, or only one side is a time of day. A number counts as a timestamp in ms. */
+/** null if an operand is not temporal, or only one is a time of day. Numbers are epoch ms. */
 function compareTimes(left: Value, right: Value): number | null {
   const [one, other] = [timeOf(left), timeOf(right)]
   if (one === null || other === null) return null

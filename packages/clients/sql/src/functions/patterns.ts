@@ -24,7 +24,7 @@ export const patternFunctions: Functions = {
     matches(pattern, text).map(({ groups }) => groups[Number(group)] ?? null),
   ),
   regexp_replace: define(['text', 'text', 'text'], STRING, (text, pattern, by) => {
-    // All matches together are at most the text, and each `$` can copy them.
+    // The matches total at most the input length, and each `$` can copy them once.
     checkLength(text.length * by.split('$').length + matches(pattern, text).length * by.length)
     return explained(() => patternOf(pattern).replaceAll(text, by))
   }),
@@ -73,7 +73,7 @@ function search(pattern: Pattern, text: string): ReturnType<Pattern['find']> {
 
 function matches(source: string, text: string): NonNullable<ReturnType<Pattern['find']>>[] {
   const [pattern, all] = [patternOf(source), []] as [Pattern, ReturnType<typeof matches>]
-  // With a choice, the search for each match can look at the whole rest of the text.
+  // With alternation, each match can scan the entire remaining input.
   const looksFar = /\||\)[?*+{]/.test(source) && /[*+{]/.test(source)
   for (let found = search(pattern, text); found !== null; ) {
     spend(8 + found.groups.length + (looksFar ? ((text.length - found.index) * pattern.instructions) / 8 : 0))

@@ -6,7 +6,7 @@ import { isLike } from './like.ts'
 import { asText } from './text.ts'
 import { spend, spendSearch } from './work.ts'
 
-/** No function makes a longer string. */
+/** The maximum length of any function's result. */
 const MAX_LENGTH = 16 * 1024 * 1024
 
 export const stringFunctions: Functions = {
@@ -69,7 +69,7 @@ export function checkLength(length: number): void {
   if (length > MAX_LENGTH) throw new SqlError(`the string would have more than ${MAX_LENGTH} characters`)
 }
 
-/** Leaves out nulls. */
+/** Omits nulls. */
 export function joined(parts: readonly Value[], by = ''): string {
   let length = 0
   const texts = parts.flatMap((part) => {
@@ -107,7 +107,7 @@ function position(text: string, part: string, start: Numeric = 1, occurrence: Nu
   return at + 1
 }
 
-/** The signs are for upper case, lower case, digits and all else. null leaves such characters as they are. */
+/** The mask characters replace upper case, lower case, digits and the rest. null leaves a class unmasked. */
 function masked(
   text: string,
   [upper = 'X', lower = 'x', digit = 'n', other = '-']: readonly (string | null | undefined)[],
@@ -134,7 +134,7 @@ function maskPart(range: (length: number, count: number) => readonly [number, nu
   )
 }
 
-/** The lower case of a whole word depends on the place of a letter, and can have more characters. */
+/** Folds per character, because lower-casing a word is context-sensitive and can change its length. */
 function folded(text: string): string {
   if (Buffer.byteLength(text) === text.length) return text.toLowerCase()
   spend(text.length / 2)

@@ -1,4 +1,4 @@
-/** The types for times. They count nanoseconds, so no format loses digits. */
+/** Temporal values, in nanoseconds so that no format loses precision. */
 import { Decimal } from '@ottla/base'
 import type { TimeKind } from '@ottla/schema'
 import { SqlError } from '../errors.ts'

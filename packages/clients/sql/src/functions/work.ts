@@ -1,6 +1,6 @@
 /**
  * Limits the work of a statement, because it shares its process with others. A step is about an operation, an item of a
- * value, or eight characters. An evaluation never waits, so all queries can use the same counter.
+ * value, or eight characters. Evaluation is synchronous, so all queries can use the same counter.
  */
 import { Decimal, WorkBudget } from '@ottla/base'
 import { SqlError } from '../errors.ts'
@@ -29,7 +29,7 @@ export function spend(steps: number): void {
   budget.spend(steps)
 }
 
-/** Spends the size of a value, and returns it. A part that it has twice counts twice, as it does in JSON. */
+/** Charges the budget for a value's size. Shared references count each time, as they would in JSON. */
 export function chargeFor<T>(value: T, depth = 0): T {
   if (!budget.isActive) return value
   if (typeof value === 'string' || Buffer.isBuffer(value)) spend(1 + value.length / 8)
@@ -45,7 +45,7 @@ export function chargeFor<T>(value: T, depth = 0): T {
   return value
 }
 
-/** At worst, a search compares the part at each place of the text. */
+/** Charges for the worst case of a substring search. */
 export function spendSearch(text: string, part: string): void {
   spend((Math.max(0, text.length - part.length) * part.length) / 256)
 }

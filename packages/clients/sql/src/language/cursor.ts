@@ -4,7 +4,7 @@ import { type Token, tokensOf } from './tokens.ts'
 
 const MAX_NESTING = 100
 
-/** Reads the tokens of a query one after the other. Keywords can have any case. */
+/** A cursor over a query's tokens. Keywords are case-insensitive. */
 export class Cursor {
   readonly query: string
   readonly #tokens: readonly Token[]
@@ -20,7 +20,7 @@ export class Cursor {
     return this.#tokens[this.#next]!
   }
 
-  /** The end of the last token that was taken. */
+  /** The end offset of the last consumed token. */
   get end(): number {
     return this.#tokens[this.#next - 1]?.end ?? 0
   }
@@ -31,7 +31,7 @@ export class Cursor {
     return token
   }
 
-  /** Parses a part inside another one. Throws before the stack would overflow. */
+  /** Parses a nested construct, limiting the depth to protect the stack. */
   nested<T>(parse: () => T): T {
     if (++this.#depth > MAX_NESTING) throw new SqlError(`the query has more than ${MAX_NESTING} levels`, this.next.at)
     const parsed = parse()
@@ -39,13 +39,13 @@ export class Cursor {
     return parsed
   }
 
-  /** Is this keyword or symbol the next one, or a later one? */
+  /** Tests the token at the given lookahead without consuming it. */
   sees(word: string, ahead = 0): boolean {
     const token = this.#tokens[this.#next + ahead]
     return (token?.type === 'word' || token?.type === 'symbol') && token.text.toLowerCase() === word
   }
 
-  /** Takes these keywords or symbols if all of them come next. */
+  /** Consumes these keywords or symbols if they all come next. */
   accept(...words: readonly string[]): boolean {
     if (!words.every((word, ahead) => this.sees(word, ahead))) return false
     this.#next += words.length
@@ -56,12 +56,12 @@ export class Cursor {
     if (!this.accept(word)) this.fail(`"${word}"`, example)
   }
 
-  /** Takes a name. `what` says what is named. */
+  /** Consumes a name. `what` describes it in error messages. */
   name(what: string, example: string): string {
     return this.next.type === 'word' || this.next.type === 'name' ? this.take().text : this.fail(what, example)
   }
 
-  /** Takes a name, and tells whether it has quotes. */
+  /** Consumes a name and records whether it was quoted. */
   identifier(what: string, example: string): Name {
     const { at, type } = this.next
     return { text: this.name(what, example), isQuoted: type === 'name', at }
@@ -71,7 +71,7 @@ export class Cursor {
     return this.next.type === 'text' ? this.take().text : this.fail(what, example)
   }
 
-  /** Takes one or more parts with commas between them. */
+  /** Parses a non-empty, comma-separated list. */
   list<T>(read: (cursor: Cursor) => T): T[] {
     const all: T[] = []
     do all.push(read(this))

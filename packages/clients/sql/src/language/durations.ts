@@ -14,7 +14,7 @@ export function unitMs(word: string): number | undefined {
   return UNITS.get(word.toLowerCase().replace(/s$/, ''))
 }
 
-/** Takes a time span such as `5 minutes`, in ms. */
+/** Parses a time span such as `5 minutes`, in ms. */
 export function duration(cursor: Cursor, example: string): number {
   cursor.accept('interval')
   if (cursor.next.type === 'text') {

@@ -9,14 +9,14 @@ import type { CallExpression, ColumnExpression, Expression, Name, Value } from '
 import { sqlType } from './types.ts'
 
 const COMPARISONS = ['=', '<>', '!=', '<=', '>=', '<', '>']
-/** Operators with two sides. Later ones bind more tightly. */
+/** Binary operators in order of increasing precedence. */
 const LEVELS: readonly (readonly string[])[] = [['||'], ['+', '-'], ['*', '/', '%']]
 const CONSTANTS: ReadonlyMap<string, Value> = new Map([
   ['null', null],
   ['true', true],
   ['false', false],
 ])
-/** These words cannot be columns without quotes. Otherwise a forgotten expression would give strange messages. */
+/** Reserved words must be quoted as column names, so that a missing expression gets a clear error. */
 const RESERVED = new Set('and as by case else end from in is on or select then when where'.split(' '))
 
 const TIME_TYPES = new Set(['timestamp', 'date', 'time'])
@@ -254,12 +254,12 @@ function functionCall(cursor: Cursor): Expression {
   return limited({ type: 'call', name, args: list(cursor), isDistinct, at, text: cursor.query.slice(at, cursor.end) })
 }
 
-/** Takes the name of a type. */
+/** Parses the target type. */
 function cast(cursor: Cursor, at: number, inner: Expression): Expression {
   return special(cursor, at, { name: 'cast', args: [inner], to: sqlType(cursor) })
 }
 
-/** Takes the arguments up to the closing bracket. */
+/** Parses the arguments up to the closing bracket. */
 function list(cursor: Cursor, end = ')'): Expression[] {
   const items = cursor.sees(end) ? [] : cursor.list(argument)
   cursor.expect(end, end === ')' ? 'round(total, 2)' : 'array[1, 2]')

@@ -15,7 +15,7 @@ it.each([
   `${'- '.repeat(20_000)}s`,
   `1${' + 1'.repeat(20_000)}`,
   `${'('.repeat(40)}1${' between 0 and 2)'.repeat(40)}`,
-])('refuses an expression that is too deep or too large: %#', async (expression) => {
+])('rejects an expression that is too deep or too large: %#', async (expression) => {
   await expect(ask(`select ${expression} as x from notes`, { notes })).rejects.toThrow(SqlError)
 })
 

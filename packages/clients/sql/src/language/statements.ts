@@ -19,7 +19,7 @@ const CREATE = "create stream orders (id int key, total double) with (kafka_topi
 const INSERT = 'insert into orders (id, total) values (1, 12.5)'
 const SET = "set 'auto.offset.reset' = 'earliest'"
 const DETAILS = '`describe NAME` and `explain ID` have the details of one'
-/** The first words of ksqlDB's other statements, and what to do instead. */
+/** Unsupported ksqlDB statements by their leading keywords, with an alternative. */
 const MISSING: Readonly<Record<string, string | null>> = {
   alter: 'Use `create or replace`',
   assert: null,
@@ -198,7 +198,7 @@ function insert(cursor: Cursor): StatementBody {
   return { type: 'insert values', name, columns, values: inBrackets(cursor, INSERT, expression) }
 }
 
-/** Takes a list and its closing bracket. */
+/** Parses a list and its closing bracket. */
 function inBrackets<T>(cursor: Cursor, example: string, read: (cursor: Cursor) => T): T[] {
   const all = cursor.list(read)
   cursor.expect(')', example)

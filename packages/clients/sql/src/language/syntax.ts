@@ -1,9 +1,9 @@
-/** The parts of a parsed query. */
+/** The abstract syntax tree. */
 import type { Decimal } from '@ottla/base'
 import type { Time } from '../functions/time.ts'
 import type { SqlType } from '../types/type.ts'
 
-/** An integer beyond 2^53 is a bigint, because a number would lose digits. */
+/** An integer beyond 2^53 is a bigint, because a number would lose precision. */
 export type Value =
   | string
   | number
@@ -16,7 +16,7 @@ export type Value =
   | readonly Value[]
   | { readonly [name: string]: Value }
 
-/** A name that a statement gives or uses. */
+/** An identifier. */
 export interface Name {
   readonly text: string
   readonly isQuoted: boolean
@@ -31,7 +31,7 @@ export function declaredName({ text, isQuoted }: Pick<Name, 'text' | 'isQuoted'>
 interface SourceLocation {
   /** The position in the query. */
   readonly at: number
-  /** As the user has written it. */
+  /** The original source text. */
   readonly text: string
 }
 
@@ -85,20 +85,19 @@ export interface SourceName {
 
 export interface Join {
   readonly source: SourceName
-  /** Which sides keep their rows without a partner. */
+  /** Determines which sides keep unmatched rows. */
   readonly type: 'inner' | 'left' | 'right' | 'full'
   readonly on: Expression
-  /** How long before and after a record its partners of another stream may be. */
+  /** The window of a stream-stream join. */
   readonly within: { readonly beforeMs: number; readonly afterMs: number; readonly graceMs: number | null } | null
 }
 
 /** Where a query begins to read. */
 export type Start = 'beginning' | 'now' | { readonly agoMs: number }
 
-/** Divides groups by time. */
 export interface WindowClause {
   readonly type: 'tumbling' | 'hopping' | 'session'
-  /** For sessions: the time without a record after which a session has ended. */
+  /** For sessions, the inactivity gap. */
   readonly sizeMs: number
   readonly advanceMs: number
   readonly graceMs: number
@@ -195,7 +194,7 @@ export interface Drop {
   readonly deletesTopic: boolean
 }
 
-/** A statement that only asks. */
+/** A read-only statement about the catalog. */
 export type Question =
   | { readonly type: 'show'; readonly what: 'streams' | 'tables' | 'topics' | 'all topics' | 'queries' | 'functions' }
   | { readonly type: 'describe'; readonly name: Name }

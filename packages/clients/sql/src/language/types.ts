@@ -20,7 +20,6 @@ const SIMPLE: ReadonlyMap<string, SqlType> = new Map(
 const EXAMPLE = 'int, bigint, double, decimal(10, 2), string, timestamp, array<int>, map<string, int>, struct<id int>'
 const MAX_PRECISION = 1000
 
-/** Takes a type. */
 export function sqlType(cursor: Cursor): SqlType {
   return cursor.nested(() => {
     if (cursor.accept('array', '<')) return closed(cursor, arrayOf(sqlType(cursor)))

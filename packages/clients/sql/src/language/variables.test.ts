@@ -21,6 +21,6 @@ it.each([
   ["define t = 'a` join `b'; select * from `#{t}`", 'the value of t is no name and no number'],
   ['define t = 5', 'where a value in quotes should be'],
   [`define a = 'aa';${" define a = '#{a}#{a}';".repeat(40)}`, 'can add at most 1048576 characters'],
-])('refuses script %#', (script, message) => {
+])('rejects script %#', (script, message) => {
   expect(() => texts(script)).toThrow(message)
 })

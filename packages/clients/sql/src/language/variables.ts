@@ -4,9 +4,9 @@ import { Cursor } from './cursor.ts'
 import { type Token, tokensOf } from './tokens.ts'
 
 const DEFINE = "define region = 'EU'"
-/** All replacements in a script have at most so many characters. */
+/** The maximum total length of a script's substitutions. */
 const MAX_REPLACED = 1024 * 1024
-/** Outside of quotes, a value is a name, a number or a string. So it cannot add clauses or statements. */
+/** Outside of quotes, a value is a name, a number or a string, so it cannot add clauses or statements. */
 const PLAIN = /^(?:[\p{L}_][\p{L}\p{N}_]*|-?\d+(?:\.\d+)?|'[^']*'|`[^`]+`)$/u
 
 /** The variables of one script. As in ksqlDB, their names can have any case. */
@@ -14,7 +14,7 @@ export class Variables {
   readonly #values: Map<string, string>
   #replaced = 0
 
-  /** `values` has names in upper case, and gets the changes. */
+  /** `values` is keyed by upper-case name and is updated in place. */
   constructor(values: Map<string, string>) {
     this.#values = values
   }

@@ -1,4 +1,4 @@
-/** Checks the arguments of functions: at once if their types are declared, and otherwise for each record. */
+/** Checks function arguments: at plan time if their types are declared, otherwise per record. */
 
 import { SqlError } from '../errors.ts'
 import type { Kind, SqlFunction } from '../functions/define.ts'

@@ -14,18 +14,18 @@ import type { Scope } from './scope.ts'
 /** The store of a table's rows. Its keys are those of `keyOf`. */
 export const RESULTS_STORE = 'results'
 
-/** What all parts of a plan share. */
+/** State shared by all planning steps. */
 export interface Context {
   readonly builder: StreamsBuilder
   readonly scope: Scope
   readonly meaning: Meaning<Rows>
-  /** Reads the source number `at`. */
+  /** Reads the source at index `at`. */
   readonly read: (at: number) => KStream<string, Row>
   readonly onProblem: (message: string) => void
   readonly onSteps?: ((steps: number) => void) | undefined
 }
 
-/** A part of the key of a result. */
+/** One component of a result's key. */
 export interface KeyPart extends Typed<Rows> {
   /** The expressions that have its value. The first one that the query selects becomes the key column. */
   readonly identities: readonly string[]
@@ -43,7 +43,7 @@ export function guarded<Input>(
     try {
       return withStepLimit(() => chargeFor(evaluate(input)), MAX_STEPS, onSteps)
     } catch (error) {
-      // The owner of a budget decides what happens without it.
+      // If an outer budget is exhausted, its owner handles the error.
       if (!scope.isTyped || !(error instanceof SqlError) || (error instanceof WorkLimitError && hasBudget()))
         throw error
       onProblem(`\`${text}\` is null for a row: ${error.message}`)
@@ -72,7 +72,7 @@ export function isRowKey(expression: Expression): boolean {
   return expression.type === 'column' && expression.text.toUpperCase() === ROW_KEY
 }
 
-/** Two expressions with the same identity mean the same. */
+/** A canonical string that is equal for equivalent expressions. */
 export function identity(expression: Expression, scope: Scope): string {
   spend(1 + expression.text.length / 512)
   if (expression.type === 'value') return jsonText(expression.value)
@@ -81,7 +81,7 @@ export function identity(expression: Expression, scope: Scope): string {
     try {
       return scope.identity(expression)
     } catch {
-      // It may be the bound of a window, or a parameter. If not, its evaluation says what is wrong.
+      // Possibly a window bound or lambda parameter. Otherwise, compiling it reports the error.
       return expression.text.toUpperCase()
     }
   }
@@ -90,7 +90,7 @@ export function identity(expression: Expression, scope: Scope): string {
   return `${name}(${[...parts, ...args.map((arg) => identity(arg, scope))].join()})`
 }
 
-/** The opposite of `keyOf`, for deleted rows, of which only the key is left. */
+/** The inverse of `keyOf`, for deleted rows, of which only the key is left. */
 export function keyValues(key: string, types: readonly SqlType[], { isTyped }: Scope): Value[] {
   if (!isTyped || types.length === 0) return []
   const [data, type] = [keyData(key), types[0]!]

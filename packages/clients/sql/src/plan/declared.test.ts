@@ -229,7 +229,7 @@ it.each([
   await expect(ask(query)).rejects.toThrow(message)
 })
 
-it('refuses a retention that is shorter than the window and its grace', async () => {
+it('rejects a retention that is shorter than the window and its grace', async () => {
   const query = (more: string): string =>
     `select count(*) from orders window tumbling (size 1 minute, retention 1 hour${more})`
   await expect(ask(query(''))).rejects.toThrow('the retention must be at least')

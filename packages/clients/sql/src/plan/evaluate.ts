@@ -12,7 +12,7 @@ import { fieldOf, type Typed } from './fields.ts'
 import { LAMBDA_FUNCTIONS, withLambda } from './lambdas.ts'
 import { OPERATORS, operator } from './operators.ts'
 
-/** How the names and some calls of an expression get their values. */
+/** Resolves the column references and context-dependent calls of an expression. */
 export interface Meaning<Input> {
   readonly column: (column: ColumnExpression) => Typed<Input>
   /** Returns undefined for expressions without a special meaning. */
@@ -25,10 +25,10 @@ export interface Meaning<Input> {
 
 const SPECIAL = ['and', 'or', 'case', 'cast', '->', 'struct', 'lambda', 'explode']
 
-/** Each part becomes a function, which takes time and memory. */
+/** The cost of compiling one AST node to a closure. */
 const STEPS_OF_A_PART = 50
 
-/** Checks an expression, and makes a function that computes it. Both throw SqlError. */
+/** Type-checks an expression and compiles it to a closure. Both steps can throw SqlError. */
 export function compiled<Input>(expression: Expression, meaning: Meaning<Input>): Typed<Input> {
   spend(STEPS_OF_A_PART)
   const special = meaning.special?.(expression)
@@ -50,7 +50,7 @@ export function compiled<Input>(expression: Expression, meaning: Meaning<Input>)
     return compiled({ ...expression, name: 'add time', args: [first!, ms] }, meaning)
   }
   if (LAMBDA_FUNCTIONS.includes(name)) return withLambda(expression, meaning, compiled)
-  // An unknown aggregate would first fail for its arguments.
+  // Check the name first, or an unknown aggregate would be reported as an argument error.
   checkName(expression)
   const args = expression.args.map((arg) => compiled(arg, meaning))
   return { isSampled: args.some((arg) => arg.isSampled), ...combined(expression, args, meaning) }
@@ -88,7 +88,7 @@ function combined<Input>(
   }
 }
 
-/** Ends at the first side that decides. A null decides nothing, but the result is then null. */
+/** Three-valued logic with short-circuit evaluation. */
 function logic<Input>({ name, args }: CallExpression, left: Typed<Input>, right: Typed<Input>): Typed<Input> {
   for (const [at, side] of [left, right].entries()) checkKind('boolean', side, args[at]!, name)
   const decides = name === 'or'

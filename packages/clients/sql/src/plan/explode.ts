@@ -12,12 +12,12 @@ import type { Row, Rows } from './row.ts'
 const STEPS_OF_A_ROW = 30
 
 interface Explosion {
-  /** As in ksqlDB, several arrays go side by side, and the shorter ones end with nulls. */
+  /** As in ksqlDB, multiple arrays are zipped and padded with nulls. */
   readonly rows: (rows: Rows) => Rows[]
   readonly meaning: Meaning<Rows>
 }
 
-/** The items travel as the value of one more row after those of the sources. null if the query has no `explode`. */
+/** The items are carried in an extra row after the source rows. null if the query has no `explode`. */
 export function explosion({ items }: Select, context: Context): Explosion | null {
   const calls = items.flatMap((item) => (isStar(item) ? [] : callsIn(item.expression)))
   if (calls.length === 0) return null

@@ -9,7 +9,7 @@ import { compiled, type Meaning } from './evaluate.ts'
 import type { Typed } from './fields.ts'
 import type { Rows, Window } from './row.ts'
 
-/** What the store has for a group. */
+/** The stored state of a group. */
 export interface State {
   /** The values of `group by`. */
   readonly values: readonly Value[]
@@ -35,7 +35,7 @@ const BOUNDS: ReadonlyMap<string, Typed<Group>> = new Map<string, Typed<Group>>(
 
 const OF_NUMBERS = ['sum', 'avg', 'stddev_sample']
 
-/** The groups of a query. While its expressions are read, it collects the aggregates in them. */
+/** A query's grouping. Collects the aggregates while the expressions are compiled. */
 export class Grouping {
   readonly #context: Context
   readonly #by: readonly KeyPart[]
@@ -49,7 +49,7 @@ export class Grouping {
     this.#over = over
   }
 
-  /** The meaning of expressions that are computed for each group. */
+  /** The resolver for per-group expressions. */
   get meaning(): Meaning<Group> {
     return {
       ...this.#context.meaning,

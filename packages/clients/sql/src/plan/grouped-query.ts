@@ -22,7 +22,7 @@ import type { Result, Rows, Window } from './row.ts'
 
 export interface Output extends Omit<Projection<never>, 'row'> {
   readonly results: KStream<string, Result>
-  /** Makes the result of a value in the store. null if the query has no such store. */
+  /** Converts a stored value to a result. null if the query has no result store. */
   readonly stored: ((value: unknown, window?: Window) => Result) | null
 }
 

@@ -53,7 +53,7 @@ it('limits the windows of a record, and they share its steps', async () => {
   expect(await ask(query('1', '1 minute'), { notes })).toHaveLength(1440)
 })
 
-it('goes on after a row of a declared stream that needs too much', async () => {
+it('skips a row of a declared stream that exceeds the work limit', async () => {
   const { rows, problems } = await askDeclared(
     "create stream sizes (n int) with (kafka_topic = 'sizes', value_format = 'json')",
     "select explode(generate_series(1, n)) as at, lpad('', 1000, 'a') = '' as it from sizes",

@@ -1,4 +1,4 @@
-/** The table in which the rows of a stream find their partners. */
+/** The table side of a join. */
 import { type Serde, string } from '@ottla/client'
 import { type KStream, type KTable, keyValueStore, type Processor } from '@ottla/streams'
 import { typedJson } from '../functions/json.ts'
@@ -6,19 +6,19 @@ import type { Row } from './row.ts'
 
 type KeyOf = (row: Row) => string
 
-/** A record without a value has no columns. So it deletes a partner only if the join is on the key. */
+/** A tombstone has no columns, so it deletes a row only if the join is on the key. */
 export function newestRows(rows: KStream<string, Row>, keyOf: KeyOf, name: string): KTable<string, Row> {
   return rows
     .map((_key, row): [string, Row] => [keyOf(row), (row.value === null ? null : row) as Row], { name: `${name}-key` })
     .toTable({ name: `${name}-table`, store: `${name}-table` })
 }
 
-/** A row that has joined the rows with a value of `on`, or null if it has left them. */
+/** A row added to those with a given join key, or null if it was removed. */
 type Change = readonly [id: string, row: Row | null]
 
 /**
- * For `join table`: a row is a partner only until another record with its key replaces or deletes it. The rows pass
- * only one repartition topic, as those of the other side. After a second one, they would arrive a commit too late.
+ * For `join table`: a row matches until a record with its key replaces or deletes it. Both sides pass through exactly
+ * one repartition topic, because a second would delay the rows by a commit.
  */
 export function currentRows(rows: KStream<string, Row>, keyOf: KeyOf, name: string): KTable<string, Row> {
   const store = keyValueStore(`${name}-keys`, { key: string(), value: string() })
@@ -35,7 +35,7 @@ export function currentRows(rows: KStream<string, Row>, keyOf: KeyOf, name: stri
     }
   }
   const changed = (_key: string, change: Change, all: readonly Change[]): Change[] => {
-    // A row without a key never leaves, so the older ones cannot become the newest again.
+    // A keyless row is never removed, so older rows can be discarded.
     const others = change[1]?.id === null ? [] : all.filter(([id]) => id !== change[0])
     return change[1] === null ? others : [...others, change]
   }

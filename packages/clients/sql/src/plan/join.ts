@@ -1,4 +1,4 @@
-/** All joins. Both sides pass a repartition topic, so their topics need neither the same key nor as many partitions. */
+/** Plans joins. Both sides are repartitioned, so their topics need not be co-partitioned. */
 import { JoinWindows, type KStream, type KTable } from '@ottla/streams'
 import { isTyped, keyColumns } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
@@ -19,7 +19,7 @@ export interface Keyed {
   readonly keys: readonly KeyPart[]
 }
 
-/** As in ksqlDB, records meet for a day, unless the join has a grace. */
+/** As in ksqlDB, a join window without a grace period stays open for a day. */
 const DAY_MS = 86_400_000
 
 /** A right join is a left join with its sides swapped. */
@@ -27,7 +27,7 @@ const JOIN_METHODS = { inner: 'join', left: 'leftJoin', right: 'leftJoin', full:
 
 const isInnerOrLeft = ({ type }: Join): boolean => type === 'inner' || type === 'left'
 
-/** The key columns of the source number `at`. */
+/** The key columns of the source at index `at`. */
 export function keysOf(at: number, scope: Scope): KeyPart[] {
   const source = scope.sources[at]!
   const names = isTyped(source) ? keyColumns(source).map(({ name }) => name) : ['_KEY']
@@ -41,7 +41,7 @@ export function firstRelation({ scope, read }: Context, by: 'bytes' | 'values'):
   return { table: newestRows(read(0), key, 'from').mapValues((row): Rows => [row], { name: 'rows' }) }
 }
 
-/** Adds the source number `at`. */
+/** Joins the source at index `at` to the relation. */
 export function joined({ relation, keys }: Keyed, join: Join, at: number, context: Context): Keyed {
   const { scope, read } = context
   const source = scope.sources[at]!
@@ -109,16 +109,16 @@ function joinWindows(beforeMs: number, afterMs: number, graceMs: number | null):
 
 interface Side {
   readonly identity: string
-  /** null has no partner. */
+  /** The join key. null never matches. */
   readonly text: (rows: Rows) => string
 }
 
 interface Sides {
-  /** For the rows so far. */
+  /** The relation joined so far. */
   readonly mine: Side
-  /** For the new source. */
+  /** The source being added. */
   readonly theirs: Side
-  /** The key after the join. `isOld` is true if the rows so far have it already. */
+  /** The key after the join. `isOld` is true if the left side is already keyed by it. */
   readonly key: KeyPart & { readonly isOld: boolean }
 }
 
@@ -138,7 +138,7 @@ function sidesOf(join: Join, at: number, keys: readonly KeyPart[], context: Cont
     throw new SqlError(`"on" compares ${typeText(mine.type)} with ${typeText(theirs.type)}. Cast one side`, join.on.at)
   const old = keys.length === 1 && keys[0]!.identities.includes(mine.identity) ? keys[0]! : null
   const columns = [mine, theirs].filter(({ expression }) => expression.type === 'column')
-  // As in ksqlDB: if no column always has the key, it gets one of its own.
+  // As in ksqlDB, a synthetic key column is added if no column always holds the key.
   const isNew = join.type === 'full' || columns.length === 0
   const identities = isNew ? [ROW_KEY] : [...(old?.identities ?? []), ...columns.map((side) => side.identity)]
   const name = isNew ? ROW_KEY : ownName(columns[0]!.expression, context)!
@@ -152,7 +152,7 @@ export function meaningWith(keys: readonly KeyPart[], { meaning }: Context): Con
   return { ...meaning, special: (expression) => (key && isRowKey(expression) ? key : meaning.special?.(expression)) }
 }
 
-/** Returns the side of `=` for the rows so far, and that for the new source. */
+/** Splits the `on` equality into its left-side and right-side expressions. */
 function expressionsOf({ on }: Join, at: number, scope: Scope): [Expression, Expression] {
   if (on.type === 'call' && on.name === '=') {
     const [left, right] = on.args as [Expression, Expression]

@@ -79,7 +79,7 @@ function bound<Input>(
   compile: typeof compiled,
   isSampled: boolean | undefined,
 ): Lambda<Input> {
-  // An evaluation never waits, so all calls can share this.
+  // Evaluation is synchronous, so all calls can share this variable.
   let current: readonly Value[] = []
   const indexOf = (name: string): number => names!.findIndex(({ text }) => text.toUpperCase() === name.toUpperCase())
   const usesParameter = (expression: Expression): boolean => {

@@ -1,4 +1,4 @@
-/** The operators whose meaning depends on the types of their sides. */
+/** Operators that are overloaded by operand type. */
 
 import { SqlError } from '../errors.ts'
 import { type Operator, operation } from '../functions/arithmetic.ts'
@@ -34,7 +34,7 @@ export function operator<Input>(call: CallExpression, args: readonly Typed<Input
   return called(call, args, define(['number', 'number'], type, run))
 }
 
-/** As in ksqlDB, a comparison with null is false. `in` has several other sides. */
+/** As in ksqlDB, a comparison with null is false. `in` has several right operands. */
 function comparison<Input>(call: CallExpression, left: Typed<Input>, others: readonly Typed<Input>[]): Typed<Input> {
   const test = TESTS[call.name]!
   const sides = others.map((right) => ({ evaluate: right.evaluate, compare: comparer(call, left, right) }))

@@ -27,7 +27,7 @@ interface Selected<Input> extends Typed<Input> {
   readonly text: string
 }
 
-/** What `*` stands for. */
+/** The expansion of `*`. */
 export interface Expansion<Input> {
   readonly columns: readonly Selected<Input>[]
   /** Over undeclared topics, each row has the fields of its own record, and `columns` only those of the sample. */
@@ -186,7 +186,7 @@ export function allColumns({ source, at }: Star, { scope }: Context, keys: reado
   }
 }
 
-/** If two topics have the same field, the second one gets the name of its topic. */
+/** A duplicate field name is prefixed with its source. */
 function allFields(rows: Rows, numbers: readonly number[], sources: Context['scope']['sources']): JsonObject {
   const all = new Map<string, Value>()
   for (const at of numbers) {

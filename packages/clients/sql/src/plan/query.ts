@@ -31,18 +31,18 @@ export interface Planned extends Output {
 export interface PlanOptions {
   /** The source of `from`, and that of each join. */
   readonly sources: readonly Source[]
-  /** Reads the source number `at`. */
+  /** Reads the source at index `at`. */
   readonly read: (builder: StreamsBuilder, at: number) => KStream<string, Row>
   readonly now: () => number
-  /** Gets the failures that do not stop the query. */
+  /** Receives non-fatal errors. */
   readonly onProblem: (message: string) => void
-  /** Gets the steps of each evaluation. It can end the query with an error that is no SqlError. */
+  /** Receives the cost of each evaluation. Throwing anything but SqlError aborts the query. */
   readonly onSteps?: ((steps: number) => void) | undefined
   /** `ends`: the caller can sort the rows. `persistent`: each table has a store. */
   readonly life: 'ends' | 'goes on' | 'persistent'
 }
 
-/** Makes a topology that computes the query. Throws SqlError. */
+/** Builds a topology that computes the query. Throws SqlError. */
 export function planned(given: Select, options: PlanOptions): Planned {
   try {
     return withStepLimit(() => plan(given, options))
@@ -139,7 +139,7 @@ function keyed(result: Result): [string, Result] {
   return [(result.key.every((value) => value === null) ? null : keyOf(result.key)) as string, result]
 }
 
-/** Stores the rows of a table, and leaves out the deletions of rows that it does not have. */
+/** Materializes a table, suppressing tombstones for absent rows. */
 function kept(changes: KStream<string, Result>): Pick<Output, 'results' | 'stored'> {
   const store = keyValueStore(RESULTS_STORE, { key: string(), value: typedJson })
   const keep: Processor<string, Result, string, Result> = (context) => {

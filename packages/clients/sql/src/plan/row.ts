@@ -7,9 +7,9 @@ export interface Window {
 
 /** A record of a topic, as a query sees it. */
 export interface Row {
-  /** The bytes of the key, each as one character. */
+  /** The key bytes as a Latin-1 string. */
   readonly id: string | null
-  /** The values of the key columns. For an undeclared topic: the key as a string, or as bytes if it is none. */
+  /** The values of the key columns. For an undeclared topic: the key as a string, or as bytes if it is binary. */
   readonly key: readonly Value[]
   /** The other columns. For an undeclared topic: JSON, a string or bytes. null if the record has no value. */
   readonly value: Value
@@ -18,12 +18,12 @@ export interface Row {
   readonly partition: number
   readonly offset: number
   readonly window?: Window
-  /** The last value of each header, and the bytes of the value. A row has them only if the query names them. */
+  /** The last value of each header, and the value size. Set only if the query references them. */
   readonly headers?: JsonObject
   readonly size?: number
 }
 
-/** The rows that belong together: one for each source of the query. */
+/** A joined tuple, with one row per source. */
 export type Rows = readonly (Row | null)[]
 
 export type JsonObject = { readonly [name: string]: Value }
@@ -32,7 +32,7 @@ export function isObject(value: Value | undefined): value is JsonObject {
   return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
 }
 
-/** A row of the result, or the news that a row is gone. */
+/** A result row or a tombstone. */
 export interface Result {
   /** All columns, also those of the key. null deletes the key. */
   readonly row: JsonObject | null

@@ -6,14 +6,13 @@ import { ANY, BIGINT, INTEGER, named, type SqlType, TIMESTAMP } from '../types/t
 import { fieldOf, type Typed } from './fields.ts'
 import { isObject, type Row, type Rows } from './row.ts'
 
-/** A source with its part in a query. */
+/** A source with its alias in the query. */
 export interface Input extends Source {
   readonly alias: string
 }
 
 type About = readonly [SqlType, (row: Row) => Value]
 
-/** What each record has besides its columns. */
 const ABOUT: ReadonlyMap<string, About> = new Map<string, About>([
   ['_KEY', [ANY, ({ key }) => (key.length > 1 ? key : (key[0] ?? null))]],
   ['_VALUE', [ANY, (row) => row.value]],
@@ -38,7 +37,7 @@ interface Found {
   readonly inner: readonly string[]
 }
 
-/** Finds out what the names in a query mean. */
+/** Resolves the names in a query. */
 export class Scope {
   readonly sources: readonly Input[]
   /** True if the query is over a declared source. Then its names are upper case, and its types are checked. */
@@ -69,7 +68,7 @@ export class Scope {
     )
   }
 
-  /** `name` is exactly that of a column or a pseudocolumn of the source number `at`. */
+  /** `name` is exactly that of a column or a pseudocolumn of the source at index `at`. */
   columnOf(at: number, name: string): Typed<Rows> {
     const source = this.sources[at]!
     const column = source.columns.find((one) => one.name === name)
@@ -81,7 +80,7 @@ export class Scope {
     return { type, isSampled: !isTyped(source), evaluate: (rows) => (rows[at] ? read(rows[at]) : null) }
   }
 
-  /** Columns that mean the same have the same identity. */
+  /** Equal for all references to the same column. */
   identity(column: ColumnExpression): string {
     const { at, name, inner } = this.#find(column)
     return columnIdentity(at, [name, ...inner].join('.'))
@@ -106,7 +105,7 @@ export class Scope {
     )
   }
 
-  /** Which sources does this expression need? */
+  /** The indexes of the sources that an expression references. */
   sourcesOf(expression: Expression): ReadonlySet<number> {
     if (expression.type === 'column') return new Set([this.#find(expression).at])
     if (expression.type !== 'call') return new Set()
@@ -128,7 +127,7 @@ export class Scope {
     return { at, name: this.#named(at, first!)!, inner }
   }
 
-  /** Returns the name as the source has it: the user may have written it in another case. */
+  /** Returns the source's own spelling of a case-insensitive name. */
   #named(at: number, name: string): string | null {
     const source = this.sources[at]!
     const column = named(source.columns, name)

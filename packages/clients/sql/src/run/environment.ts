@@ -5,18 +5,18 @@ import { SqlError } from '../errors.ts'
 import type { Start, Statement } from '../language/syntax.ts'
 import { boundsOf, historyOf } from './history.ts'
 
-/** What a statement runs with. The permissions are those of the user of `kafka` and `registry`. */
+/** A statement's execution context. It runs with the permissions of the `kafka` and `registry` clients. */
 export interface Environment {
   readonly kafka: Kafka
   /** The account that runs persistent queries. Only it needs their groups. Default: `kafka`. */
   readonly runner?: Kafka
   /** For `insert into ... values`. Default: a new one for each statement. */
   readonly producer?: Producer
-  /** Only formats and records with a schema ask it. */
+  /** Contacted only for formats and records with a schema. */
   readonly registry: RegistryClient
   /** Where a query begins to read a stream, unless it says so itself. Default: `beginning`. */
   readonly start?: Start | undefined
-  /** Shows and copies tagged fields, if the user has the permission. */
+  /** Shows and copies classified fields, if the user has the permission. */
   readonly unmask?: boolean
   /** For new persistent queries: the time between commits, and the size of the record cache. */
   readonly commitIntervalMs?: number | undefined
@@ -50,7 +50,7 @@ const SETTINGS: Readonly<Record<string, (name: string, value: string | null) => 
   'cache.max.bytes.buffering': (name, value) => ({ cacheBytes: integerOf(name, value, MAX_CACHE_BYTES) }),
   'statestore.cache.max.bytes': (name, value) => ({ cacheBytes: integerOf(name, value, MAX_CACHE_BYTES) }),
   'ottla.unmask': (name, value) => ({ unmask: choiceOf(name, value, ['true', 'false']) === 'true' }),
-  // These two are always so.
+  // These two settings are fixed.
   'processing.guarantee': (name, value) => only(name, value, ['exactly_once_v2', 'exactly_once']),
   'ksql.query.pull.table.scan.enabled': (name, value) => only(name, value, ['true']),
 }
@@ -71,12 +71,12 @@ function integerOf(name: string, value: string | null, max: number): number | un
   throw new SqlError(`'${name}' is a number from 0 to ${max}`)
 }
 
-/** The console finds the lineage of a topic in this name. */
+/** The console derives topic lineage from this name. */
 export function applicationIdOf(topic: string, checksum: string): string {
   return `sql-${topic}-${checksum}`
 }
 
-/** From now on, the same statement continues. A table is always read as a whole. */
+/** Commits the start offsets, from which the same statement later resumes. Tables are always read in full. */
 export async function commitStart(
   { applicationId, sources, start }: PersistentQuery,
   { kafka, runner = kafka }: Environment,
@@ -95,7 +95,7 @@ export async function commitStart(
   )
 }
 
-/** Tables, and undeclared topics in which a join looks up, are read from their beginning. */
+/** Tables, and undeclared topics on the lookup side of a join, are read from the beginning. */
 export function startOf({ kind, key }: PersistentQuery['sink'], at: number, start: Start): Start {
   return kind === 'table' || (at > 0 && key.format === 'AUTO') ? 'beginning' : start
 }

@@ -11,7 +11,7 @@ import type { Environment } from './environment.ts'
 import { type Bounds, boundsOf } from './history.ts'
 import type { RecordReader } from './records.ts'
 
-/** So many records of each partition show which fields a topic has. */
+/** The number of records per partition from which columns are inferred. */
 const SAMPLE = 50
 
 /** The first source and the first bounds are those of `from`. */
@@ -32,7 +32,7 @@ export async function inputsOf(
   const inputs: Inputs = { sources: [], bounds: [], reader: await readerFor(known.map(({ topic }) => topic)) }
   for (const [at, source] of known.entries()) {
     const bounds = await boundsOf(kafka, source.topic)
-    // The sample of a declared source shows early that it has tagged fields.
+    // The sample of a declared source shows early that it has classified fields.
     const columns = await sampled(kafka, source, bounds, inputs.reader)
     const kind = names[at]!.isTable ? 'table' : source.kind
     inputs.sources.push({ ...source, kind, columns: source.columns.length > 0 ? source.columns : columns })

@@ -40,7 +40,7 @@ it('keeps binary keys apart and unchanged', async () => {
   expect(await keysOf('both', 'select a.n from numbers a left join numbers b on a._key = b._key')).toEqual(keys)
 }, 60_000)
 
-it('joins only the rows that a table has now', async () => {
+it('joins only the current rows of a table', async () => {
   const member = (key: string | null, id: number, name: string) => ({ key, value: JSON.stringify({ id, name }) })
   const changes = [
     [member('a', 1, 'deleted'), { key: 'a', value: null }],

@@ -2,7 +2,7 @@ import { type Serde, string, type Topic, topic } from '@ottla/client'
 import { type KStream, type StreamsBuilder, type Topology, TopologyRunner } from '@ottla/streams'
 import type { Row } from '../plan/row.ts'
 
-/** Rows stay in this process. So their bytes are only a number, and `deserialize` returns the same row. */
+/** Rows never leave the process, so they are serialized as numeric handles. */
 class RowTickets implements Serde<Row> {
   readonly #rows = new Map<string, Row>()
   #next = 0
@@ -32,7 +32,7 @@ export function localRows(builder: StreamsBuilder, at: number): KStream<string, 
 }
 
 /**
- * Runs a topology inside this process, with its state in memory. So a query creates no topics and no group, and leaves
+ * Runs a topology inside this process, with its state in memory, so a query creates no topics and no group, and leaves
  * nothing behind.
  */
 export class LocalTopology {

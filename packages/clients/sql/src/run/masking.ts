@@ -1,4 +1,4 @@
-/** Decides for a statement whether tagged fields are masked. */
+/** Decides for a statement whether classified fields are masked. */
 import { hasNoSchemas, unmaskRefusal } from '@ottla/client/internal'
 import { Masks, RecordDecoder } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
@@ -21,7 +21,7 @@ export async function queryReader(
 }
 
 /**
- * For a persistent query. It must write neither masks as values, nor tagged fields without the permission. Its results
+ * For a persistent query. It must write neither masks as values, nor classified fields without the permission. Its results
  * and its state have no rules, so they must not get the plain values of encrypted fields.
  */
 export async function copyReader(

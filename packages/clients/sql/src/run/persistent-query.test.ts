@@ -53,7 +53,7 @@ it('writes records that fit to a stream', async () => {
   expect(await valuesAfter(query, 'large')).toEqual({ 0: '{"total":10,"known":true}', 2: '{"total":7,"known":true}' })
 }, 60_000)
 
-it('keeps all digits of integers', async () => {
+it('preserves the precision of integers', async () => {
   const large = '9007199254740993'
   await kafka.producer().send('ids', { key: 'a', value: `{"id":${large}}` })
   const query = 'create table tops as select id, max(id) as top, sum(id) as sum from ids group by id'
@@ -78,7 +78,7 @@ it.each([
     'the result has one row for each key: write create table sales as ...',
   ],
   ['create table large as select * from orders', 'each record makes a new row: write create stream large as ...'],
-  ['create stream large as select * from orders limit 1', '"limit" is not possible here, because the query goes on'],
+  ['create stream large as select * from orders limit 1', '"limit" is not possible in a persistent query'],
 ])('explains what is wrong in: %s', async (query, message) => {
   await expect(valuesAfter(query, null)).rejects.toThrow(message)
 })

@@ -41,7 +41,7 @@ export class RunningQuery {
     this.query = query
     this.#kafka = kafka
     this.#parts = parts
-    // Each topic of a join arrives at its own speed, so the streams wait. But a topic cannot wait for itself.
+    // Streams wait for the join's lookup topics to load, except in a self-join.
     this.#waiting =
       lookups.length === 0 ? [] : sources.map(({ topic }) => topic).filter((topic) => !lookups.includes(topic))
     const waitingTopics = (): readonly string[] => this.#waiting
@@ -76,7 +76,7 @@ export class RunningQuery {
 
   /**
    * Resolves to true when the records that the sources have now are processed and committed. Resolves to false when the
-   * query has ended, or at the signal.
+   * query has ended, or on abort.
    */
   async caughtUp(signal?: AbortSignal): Promise<boolean> {
     const until = signal === undefined ? this.#ended.signal : AbortSignal.any([signal, this.#ended.signal])
@@ -136,7 +136,7 @@ export async function cleanUp(kafka: Kafka, applicationId: string): Promise<void
   if (own.length > 0) await topics.delete(own)
 }
 
-/** For `drop ... delete topic`. As in ksqlDB, it also deletes the subjects of the source, but not for ever. */
+/** For `drop ... delete topic`. As in ksqlDB, it also soft-deletes the source's subjects. */
 export async function deleteTopic(source: Source, { kafka, registry }: Environment): Promise<void> {
   await kafka.admin().topics.delete([source.topic])
   for (const part of ['key', 'value'] as const) {

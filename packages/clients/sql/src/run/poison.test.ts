@@ -16,7 +16,7 @@ it.each([
   ],
   ['a time without a date', '1', '{"n":1,"at":9000000000000000}', 'select id, at from t'],
   ['a value that is too deep', '1', `{"n":1,"s":${'['.repeat(100_000)}${']'.repeat(100_000)}}`, 'select id, s from t'],
-])('goes on after %s', async (_name, key, value, select) => {
+])('continues after %s', async (_name, key, value, select) => {
   await using server = await startKafka({ topics: [{ name: 't', partitions: 1 }] })
   await using kafka = new Kafka({ brokers: server.brokers })
   await using script = new Script({ kafka, registry: new RegistryClient('http://127.0.0.1:1') })

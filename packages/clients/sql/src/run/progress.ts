@@ -6,8 +6,8 @@ const POLL_MS = 50
 const MAX_POLL_MS = 500
 
 /**
- * Resolves when the application has processed the records that these topics have now, or at the signal. They may pass
- * several repartition topics, one after the other.
+ * Resolves when the application has processed the records that these topics have now, or on abort. They may pass
+ * several repartition topics, sequentially.
  */
 export async function untilProcessed(
   kafka: Kafka,
@@ -19,7 +19,7 @@ export async function untilProcessed(
   let waitMs = POLL_MS
   const until = async <T>(ask: () => Promise<T | null>): Promise<T | null> => {
     while (!signal.aborted) {
-      // The application itself reports a failure that lasts.
+      // The application itself reports persistent failures.
       const found = await ask().catch((error: unknown) =>
         error instanceof KafkaError ? null : Promise.reject(error as Error),
       )

@@ -16,15 +16,15 @@ import { ResultTable } from './result-table.ts'
 import { TimeSlice } from './time-slice.ts'
 
 const MAX_KEYS = 1000
-/** For more, `Query` has a budget of memory, and can be ended. */
+/** Larger results use `Query`, which has a memory budget and can be cancelled. */
 const MAX_BYTES = 4 * 1024 * 1024
-/** The store does not have these. */
+/** Pseudocolumns that the store lacks. */
 const OF_RECORDS = 'ROWTIME ROWPARTITION ROWOFFSET _TIME _PARTITION _OFFSET _KEY _HEADERS _SIZE'.split(' ')
 
 /**
- * `statement` selects from the table that `running` fills. Resolves to null unless its `where` gives each key column
- * with `=` or `in`. Then `Query` can read the topic instead. So it must for a table with
- * tagged fields, and for a large result. The caller checks the permission to read.
+ * Queries the table that `running` materializes. Resolves to null, so that the caller scans the topic with `Query`, if
+ * `where` does not fix every key column with `=` or `in`, if the table has classified fields, or if the result is
+ * large. The caller checks read permission.
  */
 export async function pull(
   { select, text }: Extract<Statement, { type: 'select' }>,

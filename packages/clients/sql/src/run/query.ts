@@ -19,7 +19,7 @@ import { sizeOf } from './size.ts'
 import { TimeOrder } from './time-order.ts'
 import { TimeSlice } from './time-slice.ts'
 
-/** A join can make many rows of one record, and other work waits until all are done. */
+/** A join can expand one record into many rows, blocking the event loop meanwhile. */
 const MAX_STEPS_OF_RECORD = 4 * MAX_STEPS
 const SMALL_FETCHES = { fetchMaxBytes: 1024 * 1024, bufferBytes: 2 * 1024 * 1024 }
 
@@ -36,7 +36,7 @@ export interface Progress {
   readonly records: number
   /** The number of records that the topic had at the start, also older ones. */
   readonly existing: number
-  /** The number of rows that were passed on. */
+  /** The number of rows emitted. */
   readonly rows: number
 }
 
@@ -56,8 +56,8 @@ export interface OpenOptions {
   /** A table with `emit changes` passes on each change, as ksqlDB does, and not only the last one of each key. */
   readonly allChanges?: boolean
   /**
-   * For a query that shares its process with others. It gets an estimate in bytes of what the query holds, and throws
-   * to end it. Such a query also fetches less at once, and lets other work run every few ms.
+   * Receives the estimated memory use in bytes, and may throw to abort the query. If set, the query also uses smaller
+   * fetches and yields every few ms.
    */
   readonly onMemory?: (bytes: number) => void
 }
@@ -79,13 +79,13 @@ export class Query {
   readonly #environment: Environment
   readonly #inputs: Inputs
   readonly #topology: LocalTopology
-  /** The rows of the result that the view has not got yet. */
+  /** Results not yet delivered to the view. */
   #results: (readonly [key: string, result: Result])[] = []
   #changes: JsonObject[] = []
   readonly #onMemory: OpenOptions['onMemory']
   readonly #work: Work
   #stateBytes = 0
-  /** Of the results and the changes. */
+  /** The size of the undelivered results and changes. */
   #waitingBytes = 0
   #order: TimeOrder | null = null
   #signal: AbortSignal | null = null
@@ -139,14 +139,14 @@ export class Query {
     this.#progress = { topic: inputs.sources[0]!.topic, records: 0, existing, rows: 0 }
   }
 
-  /** Ends at the limit of the query, or at the signal. Rejects with SqlError if a record does not fit the query. */
+  /** Ends at the limit of the query, or on abort. Rejects with SqlError if a record does not fit the query. */
   async run(view: View, signal: AbortSignal): Promise<void> {
     const { kafka } = this.#environment
     const { sources, bounds } = this.#inputs
     const reading: ReadOptions = { signal, isolationLevel: 'read_committed', ...(this.#onMemory && SMALL_FETCHES) }
     this.#signal = signal
     const all = sources.map((_, at) => at).toReversed()
-    // Otherwise old records would not find their partners.
+    // Load the table sides first, or existing records would find no match.
     const first = all.filter((at) => at > 0 && this.select.joins[at - 1]!.within === null)
     for (const at of first) {
       const ranges = await historyOf(kafka, bounds[at]!, 'beginning')
@@ -203,7 +203,7 @@ export class Query {
     this.#onMemory?.(this.#stateBytes + this.#waitingBytes + this.#rows.bytes + (this.#order?.bytes ?? 0))
   }
 
-  /** Gives the records to those of the sources with these numbers that have their topic. Not null at the limit. */
+  /** Feeds records to the given sources that read their topic. Returns non-null once the limit is reached. */
   async #process(
     records: readonly ConsumerRecord[],
     numbers: readonly number[],

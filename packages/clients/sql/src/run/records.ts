@@ -28,7 +28,7 @@ const DETAILS = 'It has tagged fields, so the details need --unmask'
 
 interface ReaderOptions {
   readonly keepsCiphertext?: boolean
-  /** null shows tagged fields. */
+  /** null shows classified fields. */
   readonly masks: Pick<Masks, 'of'> | null
   /** Called for each key or value that gets a mask. */
   readonly onMask?: ((topic: string, mask: Mask) => void) | undefined
@@ -99,7 +99,7 @@ export class RecordReader {
       if (!this.#types.has(schema)) this.#types.set(schema, typeOfSchema(whole))
       return this.#types.get(schema)!
     } catch {
-      // `value` has read it, so it only looks as if it had a schema, or that is too large for a type.
+      // `value` succeeded, so the bytes only resemble the wire format, or the schema is too large to map.
       return ANY
     }
   }

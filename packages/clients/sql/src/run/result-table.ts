@@ -3,7 +3,7 @@ import type { Order, Select } from '../language/syntax.ts'
 import type { JsonObject, Result } from '../plan/row.ts'
 import { sizeOf } from './size.ts'
 
-/** Old windows of a query that runs for weeks are forgotten. */
+/** Long-running queries evict their oldest windows beyond this limit. */
 const MOST_WINDOWS = 100_000
 
 /** The current results of all groups. */
@@ -35,7 +35,7 @@ export class ResultTable {
     return result.row
   }
 
-  /** Adds rows that belong to no group, and returns them. With a limit, it keeps only those that can be the first. */
+  /** Appends ungrouped rows and returns them. With a limit, only the top rows are retained. */
   append(results: readonly Result[]): JsonObject[] {
     for (const result of results) this.#set(String(this.#appended++), result)
     const { orderBy, limit } = this.#select

@@ -15,7 +15,7 @@ export type Outcome =
   /** The caller runs it. */
   | { readonly type: 'query'; readonly query: Query }
 
-/** Runs statements one after the other. Its catalog is in memory, and its persistent queries run in this process. */
+/** Runs statements sequentially. Its catalog is in memory, and its persistent queries run in this process. */
 export class Session {
   #catalog = Catalog.EMPTY
   #environment: Environment

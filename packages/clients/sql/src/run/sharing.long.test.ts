@@ -27,7 +27,7 @@ async function setUp(count: number, onProblem: () => void = () => {}) {
   return { script, environment }
 }
 
-it('limits the steps for all partners of a record', async () => {
+it('limits the total steps for all join matches of a record', async () => {
   const { script, environment } = await setUp(1)
   await script.run(`create stream b (n int) with (kafka_topic = 'b', partitions = 1, value_format = 'json');
     ${'insert into b (rowtime, n) values (unix_timestamp() - 60000, 1);'.repeat(20)}`)

@@ -1,7 +1,7 @@
 import type { ConsumerRecord } from '@ottla/client'
 import type { PartitionRange } from '@ottla/client/internal'
 
-/** If partitions are further apart, the order is not perfect, but the memory is limited. */
+/** Buffer limits. Beyond them, records may be emitted out of order. */
 const MOST_RECORDS = 200_000
 const MOST_BYTES = 64 * 1024 * 1024
 
@@ -10,19 +10,19 @@ const bytesOf = ({ key, value }: ConsumerRecord): number => (key?.length ?? 0) +
 interface Queue {
   readonly to: number
   records: readonly ConsumerRecord[]
-  /** The first record that is left. */
+  /** The index of the next record. */
   at: number
   isRead: boolean
 }
 
 /**
- * Puts existing records of several partitions into the order of their times. Otherwise a query would first see all
- * records of one partition, and drop the others, because their windows seem to be over.
+ * Merges the existing records of several partitions by timestamp. Otherwise the first partition would advance stream
+ * time, and the records of the others would be dropped as late.
  */
 export class TimeOrder {
   readonly #queues: ReadonlyMap<string, Queue>
   #count = 0
-  /** Of the keys and values of the records that wait. */
+  /** The size of the buffered keys and values. */
   bytes = 0
 
   constructor(ranges: readonly PartitionRange[]) {
@@ -35,7 +35,7 @@ export class TimeOrder {
     )
   }
 
-  /** Adds records of one partition, and returns those whose turn has come. */
+  /** Buffers one partition's records, and returns those that can now be emitted. */
   add(records: readonly ConsumerRecord[]): ConsumerRecord[] {
     const last = records.at(-1)!
     const queue = this.#queues.get(`${last.topic}/${last.partition}`)!
@@ -53,7 +53,7 @@ export class TimeOrder {
     return ready
   }
 
-  /** Returns the rest after the end. */
+  /** Drains the buffer. */
   rest(): ConsumerRecord[] {
     const ready: ConsumerRecord[] = []
     for (let next = this.#take(); next !== null; next = this.#take()) ready.push(next)

@@ -2,7 +2,7 @@ import { type Clock } from '@ottla/base'
 
 const TIME_SLICE_MS = 5
 
-/** Lets the other work of the process run every few ms. */
+/** Yields to the event loop every few ms. */
 export class TimeSlice {
   readonly #clock: Clock
   #endMs: number
@@ -22,7 +22,7 @@ export class TimeSlice {
     this.#endMs = this.#clock.monotonic() + TIME_SLICE_MS
   }
 
-  /** For results that arrive together. They are passed on in the order of the calls, with pauses. */
+  /** Delivers concurrent results in call order, yielding between time slices. */
   inOrder<T>(result: Promise<T>): Promise<T> {
     const settled = result.catch(() => {})
     this.#last = this.#last.then(async () => {

@@ -21,7 +21,7 @@ export interface QueryTopology extends Pick<Planned, 'stored'> {
   readonly topology: Topology
   /** True if the store has windows. */
   readonly hasWindows: boolean
-  /** The topics in which the records of a stream look for partners. Their existing records must be stored first. */
+  /** The table-side topics of joins, whose existing records must be loaded first. */
   readonly lookups: readonly string[]
 }
 
@@ -44,7 +44,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
   const topics = new Map<string, KStream<string, Buffer>>()
   const read = (builder: StreamsBuilder, at: number): KStream<string, Row> => {
     const source = sources[at]!
-    // A topic is read once, also if a query joins it with itself.
+    // A topic is read once, even if a query joins it with itself.
     if (!topics.has(source.topic))
       topics.set(source.topic, builder.stream(topic(source.topic, { key: keyBytes, value: bytes() })))
     const decode: Processor<string, Buffer, string, Row> =

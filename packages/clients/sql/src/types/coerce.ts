@@ -1,4 +1,4 @@
-/** Gives a value from a record or an expression the form of a type. */
+/** Coerces values to SQL types. */
 import { Decimal } from '@ottla/base'
 import { MASKED } from '@ottla/schema'
 import { BadRecord, SqlError } from '../errors.ts'
@@ -11,7 +11,7 @@ import type { Value } from '../language/syntax.ts'
 import { isObject, type JsonObject } from '../plan/row.ts'
 import { type Field, type SqlType, typeText } from './type.ts'
 
-/** Numbers in strings count, and JSON is a string. A mask fits each type. Throws BadRecord. */
+/** Accepts numeric strings as numbers, JSON as a string, and a mask as any type. Throws BadRecord. */
 export function coerced(value: Value, type: SqlType, path: string): Value {
   if (value === null || value === MASKED) return value
   try {
@@ -90,7 +90,7 @@ function integerOf(value: Value, bits: number): Value {
   if (whole === null || (typeof whole === 'number' && !Number.isFinite(whole))) return null
   const limit = 2 ** (bits - 1)
   if ((whole as number) < -limit || (whole as number) >= limit) return null
-  // Otherwise it would go on as a floating-point number.
+  // Otherwise it would be treated as floating-point.
   return typeof whole === 'number' && !Number.isSafeInteger(whole) ? BigInt(whole) : whole
 }
 

@@ -90,7 +90,7 @@ function widened(one: SqlType, other: SqlType): SqlType | null {
   return fields.length === one.fields.length ? structOf(fields) : null
 }
 
-/** The one with exactly this name, or else the only one whose name differs in case. */
+/** Finds an exact match, or else a unique case-insensitive one. */
 export function named<T extends { readonly name: string }>(all: readonly T[], name: string): T | undefined {
   const exact = all.find((one) => one.name === name)
   if (exact !== undefined) return exact
