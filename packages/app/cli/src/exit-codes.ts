@@ -1,10 +1,7 @@
 import { CliError } from '@ottla/host/process'
 import type { SchemaError } from '@ottla/schema'
 
-/**
- * Exit codes for Kafka's errors, so that scripts can tell them apart. The first pattern that matches the name of the
- * error counts. docs/commands.md lists the codes.
- */
+/** Exit codes by Kafka error name, as listed in docs/commands.md. The first match wins. */
 const EXIT_CODES: readonly [RegExp, number][] = [
   [/^UNKNOWN_TOPIC_OR_PARTITION$|_NOT_FOUND$/, 3],
   [/_AUTHORIZATION_FAILED$|_AUTHENTICATION_FAILED$/, 4],
@@ -13,10 +10,7 @@ const EXIT_CODES: readonly [RegExp, number][] = [
   [/^NETWORK_EXCEPTION$/, 7],
 ]
 
-/**
- * The same for answers of a registry or of Kafka Connect. A registry also answers 409 for a schema that does not fit,
- * so 409 has no code of its own.
- */
+/** Exit codes for registry and Connect responses. 409 has none, because it can also mean an incompatible schema. */
 export function exitCodeOfStatus(status: number): number {
   if (status === 404) return 3
   return status === 401 || status === 403 ? 4 : 1

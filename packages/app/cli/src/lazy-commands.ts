@@ -7,7 +7,7 @@ import { Command } from 'commander'
 interface LazyCommand {
   readonly name: string
   readonly description: string
-  /** true: the help does not list it. */
+  /** Omits the command from the help. */
   readonly hidden?: boolean
   /** Adds options, arguments and subcommands to an empty command. */
   readonly define: () => Promise<(command: Command) => void>

@@ -7,7 +7,7 @@ import * as nodeModule from 'node:module'
 import { errorText, watchOutput } from '@ottla/host/process'
 import { exitCodeOf } from './exit-codes.ts'
 
-/** After this time in ms, a node has started, and V8 has compiled all code of the start. */
+/** By this time, V8 has compiled all of a node's startup code. */
 const SAVE_CODE_AFTER_MS = 2000
 
 // Each flush and each large read occupies a thread of libuv's pool. Node reads this variable when it first uses the
@@ -15,8 +15,7 @@ const SAVE_CODE_AFTER_MS = 2000
 process.env['UV_THREADPOOL_SIZE'] ??= '16'
 
 watchOutput()
-// Node saves compiled code only when a process ends by itself. Save it now, because the node may be killed. Node 20
-// lacks this function.
+// Node writes its compile cache only on normal exit, but the process may be killed. Node 20 lacks this function.
 setTimeout(() => nodeModule.flushCompileCache?.(), SAVE_CODE_AFTER_MS).unref()
 
 try {

@@ -14,7 +14,7 @@ import { addLazyCommands } from './lazy-commands.ts'
 
 /** Exit code for wrong arguments. */
 const USAGE_ERROR = 2
-/** Each is a process, and `ottla dev` gives each a port in a row. */
+/** Each local broker needs a process and a consecutive port. */
 const MAX_LOCAL_BROKERS = 9
 
 export function program(): Command {

@@ -1,4 +1,4 @@
-/** KafkaJS without KafkaJS: `import { Kafka } from 'ottla/kafkajs'`. */
+/** A KafkaJS-compatible API: `import { Kafka } from 'ottla/kafkajs'`. */
 export {
   type Acl,
   type AclEntry,

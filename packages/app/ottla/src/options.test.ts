@@ -28,6 +28,6 @@ it.each<[keyof typeof CALLS, object, string]>([
   ['gateway', { token: Promise.resolve('a') }, 'string or function'],
   ['createToken', { key: ['ann'] }, 'Did you mean keys?'],
   ['send', { idempotenceKey: 'a' }, 'Did you mean idempotencyKey?'],
-])('%s refuses %o', async (call, options, message) => {
+])('%s rejects %o', async (call, options, message) => {
   await expect(Promise.resolve(options).then<unknown>(CALLS[call])).rejects.toThrow(message)
 })

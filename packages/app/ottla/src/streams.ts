@@ -1,4 +1,4 @@
-/** Live results from topics: `import { StreamsBuilder } from 'ottla/streams'`. */
+/** Stream processing: `import { StreamsBuilder } from 'ottla/streams'`. */
 export {
   type BatchMapper,
   type BatchOptions,

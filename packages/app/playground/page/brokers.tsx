@@ -1,4 +1,4 @@
-/** The brokers, the throughput, and what has happened. */
+/** Displays the brokers, the throughput and the event log. */
 import type { VNode } from 'preact'
 import type { BrokerView, Snapshot } from '../src/messages.ts'
 import { tell } from './worker.ts'

@@ -1,4 +1,4 @@
-/** The programs that the reader begins with. */
+/** The initial contents of the editors. */
 import type { ProgramName } from '../src/messages.ts'
 
 export const EXAMPLES: Readonly<Record<ProgramName, string>> = {

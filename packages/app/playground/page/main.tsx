@@ -9,7 +9,7 @@ const run = (program: ProgramName): void => tell({ type: 'run', program, code: c
 
 function begin(): void {
   reset()
-  // Changed code may be the reason for the reset.
+  // Do not run edited code automatically, because it may be why the user reset.
   for (const name of ['consumer', 'producer'] as const) if (codes[name] === EXAMPLES[name]) run(name)
 }
 

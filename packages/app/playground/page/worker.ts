@@ -5,7 +5,7 @@ import type { Snapshot, ToWorker } from '../src/messages.ts'
 const SILENT_AFTER_MS = 5000
 
 export const snapshot: Signal<Snapshot | null> = signal(null)
-/** Why the worker sends nothing. */
+/** The error to display if the worker has failed or is unresponsive. */
 export const trouble: Signal<string | null> = signal(null)
 
 let worker: Worker | undefined

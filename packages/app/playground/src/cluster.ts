@@ -44,7 +44,7 @@ const NO_RULES = {
 
 export class PlayBroker {
   readonly id: number
-  /** null while the broker is dead or starts. */
+  /** null while the broker is dead or starting. */
   node: KafkaNode | null = null
   readonly #cluster: Cluster
   readonly #disk = new MemoryDisk(new NodeClock())
@@ -93,7 +93,7 @@ export class PlayBroker {
     }
   }
 
-  /** As `kill -9` does: the connections break, and nothing of the broker runs any more. Its disk stays. */
+  /** Like `kill -9`: drops connections and halts the broker, but keeps its disk. */
   kill(): void {
     this.#process?.network.kill()
     this.#process?.clock.stop()

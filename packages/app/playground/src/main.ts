@@ -1,4 +1,4 @@
-/** The Web Worker. It starts the cluster, carries out what the page says, and sends snapshots. */
+/** The Web Worker, which runs the cluster, executes the page's commands and posts snapshots. */
 import { silentLogger } from '@ottla/base'
 import { BOOTSTRAP, Cluster } from './cluster.ts'
 import type { ProgramName, ProgramView, Snapshot, ToWorker } from './messages.ts'

@@ -1,4 +1,4 @@
-/** What the page and the worker tell each other. This file must not import anything, because both use it. */
+/** Messages between the page and the worker. Both bundles include this file, so it must have no imports. */
 
 export type ProgramName = 'producer' | 'consumer'
 
@@ -12,7 +12,7 @@ export interface ReplicaView {
   readonly partition: string
   /** As the controller sees it. A dead broker stays the leader until it is fenced. */
   readonly role: 'leader' | 'in sync' | 'out of sync'
-  /** The log end offset. Of a dead broker, the last one that it had. */
+  /** The log end offset, or the last known one for a dead broker. */
   readonly endOffset: number
 }
 
@@ -38,7 +38,7 @@ export interface ProgramView {
 export interface Snapshot {
   readonly brokers: readonly BrokerView[]
   readonly programs: Readonly<Record<ProgramName, ProgramView>>
-  /** What has happened to the cluster, the newest first. `atMs` counts from the start. */
+  /** Cluster events, newest first. `atMs` is relative to startup. */
   readonly events: readonly { readonly atMs: number; readonly text: string }[]
   /** The records that were committed in each of the last intervals of 250 ms, the newest last. */
   readonly committed: readonly number[]

@@ -1,4 +1,4 @@
-/** Looks into the brokers, and notes what has changed. */
+/** Polls the brokers' state and records changes as events. */
 import type { MetadataImage } from '@ottla/metadata'
 import type { Cluster, PlayBroker } from './cluster.ts'
 import type { BrokerView, ReplicaView, Snapshot } from './messages.ts'
@@ -6,7 +6,7 @@ import type { BrokerView, ReplicaView, Snapshot } from './messages.ts'
 export const POLL_INTERVAL_MS = 250
 const KEPT_EVENTS = 50
 const KEPT_INTERVALS = 120
-/** The reader's code can create many more. */
+/** User code can create many more. */
 const SHOWN_PARTITIONS = 12
 
 interface PartitionState {

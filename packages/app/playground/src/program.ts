@@ -1,4 +1,4 @@
-/** Runs the reader's code. The same code runs in Node, with the addresses of real brokers. */
+/** Runs user code, which also works unchanged in Node against real brokers. */
 import type { Logger, Network } from '@ottla/base'
 import * as client from '@ottla/client'
 import { NodeClock, NodeRandom, nodeCryptography } from '@ottla/io-node'
@@ -40,7 +40,7 @@ export class Program implements ProgramView {
     this.stop()
   }
 
-  /** Consumers commit and leave their groups, so the next run goes on at once. */
+  /** Consumers commit and leave their groups, so the next run resumes without delay. */
   stop(): void {
     this.#isStopped = true
     for (const timer of this.#timers) clearTimeout(timer)

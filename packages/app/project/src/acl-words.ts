@@ -1,4 +1,4 @@
-/** How users write ACLs. */
+/** The textual form of ACLs. */
 import type { Acl } from '@ottla/client'
 
 type Resource = 'topic' | 'group' | 'cluster' | 'transactional-id'

@@ -89,12 +89,12 @@ it('reports all impossible changes, and makes none', async () => {
 it.each([
   ['topcis:\n', ':1: unknown key "topcis". Did you mean topics'],
   ['topics:\n  a:\n    partitons: 1\n', ':3: unknown key "partitons". Did you mean partitions?'],
-  ['topics:\n  a:\n  a:\n', ':3: a is there twice'],
+  ['topics:\n  a:\n  a:\n', ':3: a is defined twice'],
   ['topics:\n  a: { configs: { retention.ms: 1GiB } }\n', ':2: retention.ms: "1GiB" is not a duration'],
   ['acls:\n  - { user: a, allow: [raed], topic: t }\n', ':2: allow cannot be "raed". Did you mean read?'],
   ['schemas:\n  s: { file: no.avsc }\n', ':2: no.avsc cannot be read'],
   ['connectors:\n  c:\n    password: ${env:NO_SUCH}\n', ':3: the environment variable NO_SUCH is not set'],
-])('refuses %j before it connects', async (text, message) => {
+])('rejects %j before it connects', async (text, message) => {
   expect((await apply(text, '-b', '127.0.0.1:1')).err).toContain(message)
 })
 

@@ -1,4 +1,4 @@
-/** The file is wrong, or a cluster cannot be changed to it. Each problem is one line, and begins with its place. */
+/** The project file is invalid or cannot be applied. Each problem is one line, prefixed with its location. */
 export class ProjectError extends Error {
   override name = 'ProjectError'
   readonly problems: readonly string[]

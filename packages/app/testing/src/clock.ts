@@ -9,21 +9,21 @@ export interface TestClock {
   /** In ms since 1970. Ottla's clients in this process use the same time for this cluster. */
   now(): number
   /**
-   * Lets time pass at once. Resolves when retention and compaction have run, and when the sessions of dead members,
-   * offsets, transactions and share locks have expired. Consumers get the records whose retry delay is over. Live
-   * members and healthy brokers keep their sessions. Rejects with RangeError if `duration` is not valid.
+   * Advances the clock without waiting. Resolves when retention and compaction have run, and when the sessions of dead
+   * members, offsets, transactions and share locks have expired. Consumers get the records whose retry delay is over.
+   * Live members and healthy brokers keep their sessions. Rejects with RangeError if `duration` is not valid.
    */
   advance(duration: Duration): Promise<void>
 }
 
-/** One expiry starts the next: a session ends, and then the retention of the offsets begins. So time moves in steps. */
+/** Time advances in steps, because expirations cascade: offset retention starts when a session expires. */
 const EARLY_STOPS_MS = [60_000, 900_000, 3_600_000]
 const EQUAL_STEPS = 8
-/** The clock also stops at the timers of clients. After so many stops, each step is at least twice as far. */
+/** The clock also stops at client timers. After this many stops, each step at least doubles. */
 const EXACT_ALARMS = 8
-/** Clients are at rest after so many turns of the event loop without a request. A busy client is not waited for. */
+/** Event loop turns without a request until clients count as idle, and the most turns to wait for that. */
 const TURNS = { quiet: 3, most: 50 }
-/** How long a step waits for the records of coordinators. They may never commit while the network is cut. */
+/** How long a step waits for coordinator writes, which may never commit during a network partition. */
 const COMMIT_LIMIT_MS = { whole: 10_000, cut: 50 }
 
 export class ClusterClock implements TestClock {
@@ -45,7 +45,7 @@ export class ClusterClock implements TestClock {
     await this.#mutex.runExclusive(() => this.#advance(ms))
   }
 
-  /** Resolves when no call of `advance` runs any more. */
+  /** Resolves when pending `advance` calls have finished. */
   async close(): Promise<void> {
     this.#isClosed = true
     await drained(this.#mutex)
@@ -88,7 +88,7 @@ export class ClusterClock implements TestClock {
     if (!cuts.hasCutNodes) await Promise.all(cluster.running.map(({ node }) => node.runTiering()))
   }
 
-  /** Lets requests that are under way arrive, so that they happen before the next step. */
+  /** Lets in-flight requests arrive before the next step. */
   async #clientsAtRest(): Promise<void> {
     const { gate, clock } = this.#cluster
     for (let turn = 0, quiet = 0; turn < TURNS.most && quiet < TURNS.quiet; turn++) {

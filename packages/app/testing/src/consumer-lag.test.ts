@@ -2,7 +2,7 @@ import { Kafka } from '@ottla/client'
 import { expect, it, vi } from 'vitest'
 import { startKafka } from './start-kafka.ts'
 
-it('each broker shows how far groups are behind in the partitions that it leads', async () => {
+it('each broker reports consumer lag for the partitions that it leads', async () => {
   await using cluster = await startKafka({ brokers: 3, topics: [{ name: 'orders', partitions: 3 }] })
   const brokers = [1, 2, 3].map((id) => cluster.broker(id))
   const kafka = new Kafka({ brokers: cluster.brokers })
@@ -29,7 +29,7 @@ it('each broker shows how far groups are behind in the partitions that it leads'
   await kafka.close()
 })
 
-it('a look at the oldest unread batch leaves the memory of this batch to the log', async () => {
+it('peeking at the oldest unread batch leaves its buffer with the log', async () => {
   await using cluster = await startKafka({ topics: ['orders'] })
   await using kafka = new Kafka({ brokers: cluster.brokers })
   const producer = kafka.producer()

@@ -3,10 +3,10 @@ import type { Timer } from '@ottla/base'
 import { NodeClock } from '@ottla/io-node'
 
 const CHECK_MS = 10
-/** An HTTP server must not see a fake at all, because it then waits for a fake timer. */
+/** Restore before each HTTP request, or the server would hang on a fake timer. */
 const HTTP_REQUEST = 'http.server.request.start'
 
-/** A function that @sinonjs/fake-timers has replaced calls the method of its clock, which also has the original. */
+/** A @sinonjs/fake-timers stub delegates to its clock, which also holds the original function. */
 interface Fake {
   readonly clock?: Record<string, unknown> & { runMicrotasks(): void }
 }
@@ -21,7 +21,7 @@ export function keepTicksReal(): Timer {
     clock.schedule(CHECK_MS, check)
     repair()
   }
-  // One function for each call, because each cluster ends only its own subscription.
+  // A distinct listener per call, so that each cluster unsubscribes only its own.
   const onRequest = (): void => repair()
   if ('__vitest_worker__' in globalThis) {
     subscribe(HTTP_REQUEST, onRequest)

@@ -54,7 +54,7 @@ it('dead letters that were redriven in the source are not redriven again', async
   expect(await b.admin().deadLetters.redrive('billing.dead')).toMatchObject({ redriven: 1 })
 })
 
-it('a share group goes on where it was', async () => {
+it('a share group resumes at its offsets', async () => {
   await using source = await startKafka({ topics: ['orders'] })
   await using target = await startKafka()
   await using a = new Kafka({ brokers: source.brokers })

@@ -1,21 +1,21 @@
-/** The server.properties of the nodes of a test. */
+/** Broker and controller configs for a test cluster. */
 import { configValueOf } from '@ottla/base'
 import { DEV_TIERING, devProperties } from '@ottla/server'
 
 export const CONTROLLER = { host: 'controller', port: 9093 }
-/** The listener in memory for other nodes and for the clients of this package. It needs no authentication. */
+/** The unauthenticated in-memory listener for other nodes and internal clients. */
 export const PEERS = 'PEERS'
 export const PEERS_PORT = 9092
-/** The super user of all connections in memory. */
+/** The super user principal of in-memory connections. */
 export const OWN_PRINCIPAL = 'User:ottla-testing'
 
 const MAX_REPLICAS = 3
-/** So long that no test reaches it, also with a debugger. */
+/** Never reached, even when a test is paused in a debugger. */
 const SESSION_MS = 86_400_000
 const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'].map((name) => `${name}:${name}`).join(',')
 
 export class ClusterProperties {
-  /** False for one broker that everybody may use. It is a node as in `ottla dev`. */
+  /** False for a single unsecured broker, which runs as a combined node like `ottla dev`. */
   readonly hasPeers: boolean
   readonly hasAuthorizer: boolean
   readonly #brokers: number
@@ -68,7 +68,7 @@ export class ClusterProperties {
       const protocols = (given['listener.security.protocol.map'] ?? PROTOCOLS).split(',')
       const others = protocols.filter((one) => !one.trim().startsWith('CONTROLLER:'))
       config['listener.security.protocol.map'] = [...others, `${PEERS}:PLAINTEXT`, 'CONTROLLER:PLAINTEXT'].join(',')
-      // The names of the nodes are not those of other machines: they exist only in this process.
+      // The node host names look remote, but exist only in this process.
       config['ottla.allow.remote.plaintext'] = 'true'
       const advertised = given['advertised.listeners']
       const peers = given['listeners']!.split(',').filter((one) => one.startsWith(`${PEERS}:`))
@@ -78,7 +78,7 @@ export class ClusterProperties {
   }
 }
 
-/** The name of a broker in the network in memory. */
+/** The name of a broker in the in-memory network. */
 export function hostOf(brokerId: number): string {
   return `broker-${brokerId}`
 }

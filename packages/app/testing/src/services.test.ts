@@ -53,7 +53,7 @@ it('works with fake timers', async () => {
   expect(await new Promise((resolve) => void consumer.run({ eachRecord: resolve }))).toMatchObject({ value: { id: 1 } })
 })
 
-it('says what a topic has if the records do not come', async () => {
+it('reports the contents of the topic on timeout', async () => {
   await using cluster = await startKafka({ topics: ['payments'] })
   await using kafka = new Kafka({ brokers: cluster.brokers })
   await kafka.producer().send('payments', { key: 'a', value: 'paid' })

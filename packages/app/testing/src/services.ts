@@ -1,4 +1,4 @@
-/** The services, and the clients of the helpers. This file is loaded only if a test uses one of them. */
+/** HTTP services and helper clients, loaded on first use. */
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import type { LazyService } from '@ottla/host/services'
 import { NodeClock, NodeNetwork, NodeRandom, nodeCryptography } from '@ottla/io-node'
@@ -6,7 +6,7 @@ import { OWN_CLIENTS, OWN_HOST } from './faults/gate.ts'
 import { hostOf, PEERS_PORT } from './properties.ts'
 import type { TestCluster } from './test-cluster.ts'
 
-/** Under fake timers, Node's `fetch` hangs when it uses a connection again. */
+/** Under fake timers, Node's `fetch` hangs when it reuses a connection. */
 const HTTP = { host: '127.0.0.1', port: 0, keepAlive: false }
 
 interface Wanted {
@@ -31,7 +31,7 @@ export class Services {
     this.#clock = new NodeClock({ time: cluster.time })
   }
 
-  /** Resolves when the services respond. Their topics exist then, so a test can kill a broker at once. */
+  /** Resolves when the services respond. Their topics exist then, so a test can kill a broker immediately. */
   async start(wanted: Wanted): Promise<void> {
     const {
       DEV_CONNECT_PROPS: props,
@@ -68,7 +68,7 @@ export class Services {
     }
   }
 
-  /** A client that needs no credentials and may do everything. The caller closes it. */
+  /** A super user client that needs no credentials. The caller closes it. */
   client(clientId: string = OWN_CLIENTS.helpers): Kafka {
     return new Kafka(this.#clientOptions(clientId))
   }

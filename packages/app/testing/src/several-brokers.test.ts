@@ -30,7 +30,7 @@ describe('startKafka with several brokers', () => {
     }
   })
 
-  it('each broker may be killed: clients go on with all records, and it comes back', async () => {
+  it('clients lose no records when any broker is killed and restarted', async () => {
     await using server = await startKafka({ brokers: 3, topics: ['orders'] })
     await using kafka = clientOf(server)
     const producer = kafka.producer()
@@ -75,7 +75,7 @@ describe('startKafka with several brokers', () => {
     expect(await valuesOf(kafka, 'orders', 1)).toEqual(['kept'])
   })
 
-  it('says what is wrong', async () => {
+  it('reports invalid usage', async () => {
     await expect(startKafka({ brokers: 0 })).rejects.toThrow('brokers: 0')
     await expect(startKafka({ brokers: 2, topics: ['no such name!'] })).rejects.toThrow('topic no such name!')
     await using server = await startKafka({ brokers: 2 })

@@ -107,7 +107,7 @@ describe('startKafka', () => {
     peer.close()
   })
 
-  it('refuses a topic that Kafka refuses, and stops', async () => {
+  it('rejects a topic that Kafka rejects, and stops', async () => {
     await expect(startKafka({ topics: ['no such name!'] })).rejects.toThrow('topic no such name!')
     await expect(startKafka({ config: { 'num.partitions': 'many' } })).rejects.toThrow('num.partitions')
   })
@@ -130,7 +130,7 @@ describe('startKafka', () => {
     expect(await leftBehind(before)).toEqual([0, 0, 0])
   })
 
-  it('starts 20 independent nodes at once', async () => {
+  it('starts 20 independent nodes concurrently', async () => {
     const before = handles()
     const nodes = await Promise.all(Array.from({ length: 20 }, (_, n) => startKafka({ topics: [`t${n}`] })))
     expect(new Set(nodes.map(({ bootstrapServers }) => bootstrapServers)).size).toBe(20)

@@ -26,7 +26,7 @@ import type { RunningBroker } from './test-broker.ts'
 import { TestCluster } from './test-cluster.ts'
 import type { WaitOptions } from './wait-for-records.ts'
 
-/** A topic to create. A typed topic is one, too. */
+/** A topic to create. Typed topics also satisfy this interface. */
 export interface TopicSpec {
   readonly name: string
   /** Default: `num.partitions`. */
@@ -44,21 +44,21 @@ export interface StartKafkaOptions {
    * Topics to create at the start. If only a name is given, the topic has `num.partitions` partitions. Default: none.
    */
   readonly topics?: readonly (string | TopicSpec)[]
-  /** More keys of server.properties. They replace the values for development. Durations and sizes take units. */
+  /** Broker configs that override the development defaults. Durations and sizes accept units. */
   readonly config?: Readonly<Record<string, string | number | boolean>>
   /** Starts a Schema Registry at `registryUrl`. */
   readonly registry?: boolean
-  /** Starts a gateway without a login at `gatewayUrl`. It uses the registry, if there is one. */
+  /** Starts an unauthenticated gateway at `gatewayUrl`, using the registry if there is one. */
   readonly gateway?: boolean | { readonly allowedOrigins?: readonly string[] }
   /** Starts a gateway that takes MQTT at `mqttUrl`. A route is `FILTER=TOPIC`. */
   readonly mqtt?: boolean | { readonly routes?: readonly string[] }
-  /** Starts a worker of Kafka Connect at `connectUrl`. */
+  /** Starts a Kafka Connect worker at `connectUrl`. */
   readonly connect?: boolean
-  /** Starts a SQL server without a login at `sqlUrl`, and a registry for it. */
+  /** Starts an unauthenticated SQL server at `sqlUrl`, and a registry for it. */
   readonly sql?: boolean
   /** The path of a project file, which is applied as by `ottla apply`. The services that it needs are started. */
   readonly project?: string | URL
-  /** Default 0: any free port. Further brokers have the next ports. */
+  /** The first of consecutive broker ports. Default 0: ephemeral ports. */
   readonly port?: number
   /** Gets the log lines of all brokers with the level `warn` and above. Default: they are dropped. */
   readonly log?: (line: string) => void
@@ -99,7 +99,7 @@ export interface RunningKafka extends AsyncDisposable {
     topic: string | Topic<K, V>,
     options?: WaitOptions<K, V>,
   ): Promise<ConsumerRecord<K, V>[]>
-  /** One broker, by its id: 1, 2, 3, ... To kill it and to start it again. */
+  /** Returns a broker by id (1, 2, 3, ...), for example to kill and restart it. */
   broker(id: number): RunningBroker
   /** Creates topics. Resolves when clients can see them. */
   createTopics(...topics: readonly (string | TopicSpec)[]): Promise<void>
@@ -144,7 +144,7 @@ export async function startKafka(options: StartKafkaOptions = {}): Promise<Runni
   if (typeof gateway === 'object')
     assertOptions('`gateway`', gateway, { allowedOrigins: option.arrayOf(option.string) })
   if (typeof mqtt === 'object') assertOptions('`mqtt`', mqtt, { routes: option.arrayOf(option.string) })
-  if (!Number.isInteger(brokers) || brokers < 1) throw new Error(`brokers: ${brokers}. Use an integer from 1 on`)
+  if (!Number.isInteger(brokers) || brokers < 1) throw new Error(`brokers: ${brokers}. Use a positive integer`)
   const loggerOf = (clock: NodeClock): Logger => (log === undefined ? silentLogger : lineLogger(clock, 'warn', log))
   const strings = Object.entries(config).filter((entry): entry is [string, string] => typeof entry[1] === 'string')
   const resolved = { ...config, ...Object.fromEntries(await resolveOwnReferences(new Map(strings))) }
@@ -216,7 +216,7 @@ class Run {
 
   async createTopics(topics: readonly (string | TopicSpec)[]): Promise<void> {
     const [running] = this.cluster.connected
-    if (running === undefined) throw new Error('no broker runs, so no topics can be created')
+    if (running === undefined) throw new Error('no broker is running, so no topics can be created')
     const specs = topics.map((topic) => {
       if (typeof topic !== 'string') assertOptions('a topic', topic, TOPIC_FIELDS)
       const { configs = {}, ...spec }: TopicSpec = typeof topic === 'string' ? { name: topic } : topic

@@ -1,4 +1,4 @@
-/** One broker of a test. It can be killed, and starts again with its data, because its disk is in memory. */
+/** A test broker whose in-memory disk survives kills and restarts. */
 import { type Logger, type MetricReader, MetricRegistry, type Network } from '@ottla/base'
 import { type TestTime } from '@ottla/io-node'
 import { MemoryDisk, ProcessNetwork, type SimBucket, type SimHost } from '@ottla/io-sim'
@@ -18,9 +18,9 @@ export interface RunningBroker {
   readonly node: KafkaNode
   /** The metrics of this run of the broker, under Kafka's names. Throws an error if the broker does not run. */
   readonly metrics: MetricReader
-  /** Ends the broker as `kill -9` does. Resolves when the other brokers have new leaders for its partitions. */
+  /** Kills the broker like `kill -9`. Resolves when its partitions have new leaders. */
   kill(): Promise<void>
-  /** Ends the broker as SIGTERM does: the other brokers take over first. */
+  /** Performs a controlled shutdown, like SIGTERM. */
   stop(): Promise<void>
   /** Starts the broker again, with the data that it had. Resolves when it serves clients. */
   start(): Promise<void>
@@ -33,7 +33,7 @@ export interface TestBrokerOptions {
   readonly properties: ClusterProperties
   readonly loggerOf: (clock: NodeClock) => Logger
   readonly clusterId: string
-  /** This broker's place in the network in memory. */
+  /** This broker's host in the in-memory network. */
   readonly host: SimHost
   readonly bucket: SimBucket
   readonly time: TestTime
@@ -43,7 +43,7 @@ export interface TestBrokerOptions {
   readonly onKilled: (brokerEpoch: number) => Promise<void>
 }
 
-/** One run of the broker. */
+/** The state of a broker from one start to its stop. */
 interface Run {
   readonly node: KafkaNode
   readonly metrics: MetricRegistry
@@ -137,7 +137,7 @@ export class TestBroker implements RunningBroker {
     for (const network of networks) network.kill()
     this.#options.host.kill()
     clock.stop()
-    // Writes that have begun reach the disk. Nothing else of the broker runs after that.
+    // Let in-flight writes reach the disk. No broker code runs after that.
     await new Promise<void>((resolve) => new NodeClock().defer(resolve))
     this.#disk.releaseLocks()
     await this.#options.onKilled(brokerEpoch)
@@ -149,11 +149,11 @@ export class TestBroker implements RunningBroker {
   }
 }
 
-/** Clients come over TCP. The nodes of a cluster reach each other in memory, by their names. */
+/** Clients connect over TCP, and nodes over the in-memory network. */
 function withPeers(clients: Network, host: SimHost): Network {
   return {
     listen: (address, accept) => (address.host === host.name ? host : clients).listen(address, accept),
-    // The source of a mirror is outside.
+    // Other hosts, such as a mirror's source, are reached over TCP.
     connect: (address) => (isNodeHost(address.host) ? host : clients).connect(address),
   }
 }

@@ -1,7 +1,7 @@
 /**
- * The nodes of a test. One broker is its own controller. Several brokers have one controller that lives as long as the
- * cluster, so a test can kill any brokers, also all of them. It learns of a kill at once: a test need not wait until a
- * session runs out, and a slow test does not lose a broker.
+ * The nodes of a test cluster. A single broker is its own controller. Multiple brokers share a dedicated controller, so
+ * a test can kill any or all of them. The controller is notified of kills directly, so tests neither wait for session
+ * timeouts nor lose brokers to them.
  */
 
 import { type Logger, MetricRegistry, randomUuid } from '@ottla/base'
@@ -21,7 +21,7 @@ import { TestBroker } from './test-broker.ts'
 export interface TestClusterOptions {
   readonly brokers: number
   readonly properties: ClusterProperties
-  /** Port of the first broker; the others have the next ones. 0: any free ports. */
+  /** The first of consecutive broker ports, or 0 for ephemeral ports. */
   readonly port: number
   readonly loggerOf: (clock: NodeClock) => Logger
 }
@@ -74,7 +74,7 @@ export class TestCluster {
     return this.running.filter(({ id }) => !this.cuts.isCut(id, 'controller'))
   }
 
-  /** Resolves when all brokers serve clients. Call `stop` also if it rejects. */
+  /** Resolves when all brokers serve clients. Call `stop` even if it rejects. */
   async start(): Promise<void> {
     if (this.brokers.length > 1) await this.#startController()
     const starts = await Promise.allSettled(this.brokers.map(async (broker) => await broker.start()))
@@ -121,11 +121,11 @@ export class TestCluster {
     const broker = this.running.find(({ id }) => id === brokerId)
     if (broker === undefined) return
     await this.#fence(brokerId, broker.node.broker.brokerEpoch, false)
-    // A real broker fences itself, too, unless no other one can take its place.
+    // A real broker also fences itself, unless no other broker can take over.
     if (this.connected.length > 0) this.gate.stepAside(brokerId)
   }
 
-  /** Tells the controller that a broker is gone. Resolves when the other brokers know the new leaders. */
+  /** Has the controller fence a broker. Resolves when the other brokers know the new leaders. */
   async #fence(brokerId: number, brokerEpoch: number, wantShutDown: boolean): Promise<void> {
     const request = createBrokerHeartbeatRequest({ brokerId, brokerEpoch, wantFence: true, wantShutDown })
     await this.#controller?.channel.request(BrokerHeartbeatRequestType, request)

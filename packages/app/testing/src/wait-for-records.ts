@@ -5,9 +5,9 @@ import { deserialize, readRanges } from '@ottla/client/internal'
 import { type Duration, msOf } from './duration.ts'
 
 export interface WaitOptions<K = Buffer, V = Buffer> {
-  /** The least number of records. With 0, the result has the records that exist now. Default 1. */
+  /** The minimum number of records. 0 returns those that currently exist. Default 1. */
   readonly count?: number
-  /** Only records for which it returns true count. */
+  /** Filters the records. */
   readonly where?: (record: ConsumerRecord<K, V>) => boolean
   /** In real time. The default of 4 s is below the time limit of a test in Vitest and Jest. */
   readonly timeout?: Duration

@@ -117,7 +117,7 @@ export class ByteReader {
   /** Reads a length prefix. */
   size(): number {
     const value = Number(this.long())
-    if (value < 0 || value > this.left) throw new RangeError(`${value} is not a possible length`)
+    if (value < 0 || value > this.left) throw new RangeError(`${value} is not a valid length`)
     return value
   }
 

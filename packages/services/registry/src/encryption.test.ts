@@ -35,7 +35,7 @@ it.each(['AES256_GCM', 'AES128_GCM', 'AES256_SIV'])('%s', async (algorithm) => {
   vi.stubEnv('LOCAL_SECRET', 'for tests')
   onTestFinished(() => void vi.unstubAllEnvs())
   const key = await Promise.resolve(asKey.serialize(ADA, { topic: algorithm, part: 'key' })).catch(String)
-  expect(key).toEqual(algorithm === 'AES256_SIV' ? one : expect.stringContaining('equal keys'))
+  expect(key).toEqual(algorithm === 'AES256_SIV' ? one : expect.stringContaining('equal record keys'))
 })
 
 it('finds tags in unions, lists, maps and nested records', async () => {

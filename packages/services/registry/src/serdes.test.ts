@@ -171,7 +171,7 @@ describe('typed topics with schemas', () => {
     await expect(exchange('json', {} as { id: string }, order, order)).rejects.toThrow('the value has no "id"')
     const number = avro({ type: 'record', name: 'N', fields: [{ name: 'n', type: 'int' }] }, { registry })
     const wrong = { n: 'one' } as unknown as { n: number }
-    await expect(exchange('number', wrong, number, number)).rejects.toThrow('n is "one", but the schema wants int')
+    await expect(exchange('number', wrong, number, number)).rejects.toThrow('n is "one", but the schema expects int')
   })
 
   it('read and write Protobuf', async () => {

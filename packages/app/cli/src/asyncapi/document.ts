@@ -71,7 +71,7 @@ function operationsOf({ info: { name }, readers }: Channel): [string, object][] 
       messages: [{ $ref: `#/channels/${name}/messages/record` }],
       bindings: { kafka: { groupId: { type: 'string', enum: [group] }, ...clientId, ...BINDING } },
     }
-    // Tools use the id in paths, where many characters have a meaning. Two operations never get the same id.
+    // Tools use the id in paths, so special characters are escaped. The escaping keeps ids unique.
     const id = group.replace(/[^\w.-]/gu, (character) => `+${character.codePointAt(0)!.toString(16)}+`)
     return [`${id} reads ${name}`, operation]
   })

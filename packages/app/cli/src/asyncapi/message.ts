@@ -1,4 +1,4 @@
-/** The schemas of a topic as a message of AsyncAPI. */
+/** Converts a topic's schemas to an AsyncAPI message. */
 import { isJson, type KnownSchema, type StoredVersion, standalone, taggedFields } from '@ottla/schema'
 
 export const BINDING = { bindingVersion: '0.5.0' } as const
@@ -53,7 +53,7 @@ function keyOf(key: Contract): object {
   return { type: 'string', format: 'binary', description: `Encoded with the schema ${key.subject}` }
 }
 
-/** The params of a rule are left out, because they can have the credentials for a KMS. */
+/** Rule params are omitted, because they can contain KMS credentials. */
 function detailsOf({ subject, version, id, known }: Contract): object {
   const { domainRules, encodingRules, migrationRules } = known.ruleSet ?? {}
   const rules = [domainRules, encodingRules, migrationRules].flatMap((all) => all ?? [])

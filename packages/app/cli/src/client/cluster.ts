@@ -1,4 +1,4 @@
-/** The options that name a cluster, and the client for that cluster. All commands that need a cluster use them. */
+/** Connection options and client setup shared by all commands that use a cluster. */
 import { Kafka, type KafkaError, type KafkaOptions } from '@ottla/client'
 import { anyBroker } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
@@ -49,14 +49,14 @@ export async function withKafka<T>(
   }
 }
 
-/** The options for a client of the cluster, and how many addresses the user has given. */
+/** Resolves to the client options and the number of bootstrap addresses. */
 export async function clusterOf(options: ClusterOptions): Promise<{ options: KafkaOptions; given: number }> {
   const { brokers, ...rest } = await kafkaOptionsOf(await unresolvedPropertiesOf(options))
   const given = brokers as readonly string[]
   return {
     options: {
       clientId: 'ottla-cli',
-      // The user waits for the response, so do not try for longer.
+      // A short timeout, because the user is waiting.
       callTimeoutMs: 15_000,
       missingTopicTimeoutMs: 0,
       logger: 'error',
@@ -67,10 +67,7 @@ export async function clusterOf(options: ClusterOptions): Promise<{ options: Kaf
   }
 }
 
-/**
- * Tries each address once. The client would repeat this for several seconds, because a broker may be starting. But the
- * user wants to see at once that an address is wrong.
- */
+/** Tries each address once, so that a wrong one fails fast. The client alone would retry for several seconds. */
 export async function reach({ engine }: Kafka, addresses: number): Promise<void> {
   const body = MetadataRequestType.create({ topics: [] })
   for (let left = addresses; ; left--) {
@@ -88,10 +85,7 @@ export async function propertiesOf(options: ClusterOptions): Promise<Map<string,
   return await resolveOwnReferences(await unresolvedPropertiesOf(options))
 }
 
-/**
- * Collects the client properties from the profile, the environment, the file, `-X` and `-b`. If several of these set
- * the same property, the last one in this order counts.
- */
+/** Merges client properties from the profile, the environment, the file, `-X` and `-b`. Later sources win. */
 export async function unresolvedPropertiesOf({
   brokers,
   config,
@@ -99,7 +93,7 @@ export async function unresolvedPropertiesOf({
   X,
 }: ClusterOptions): Promise<Map<string, string>> {
   const fromEnvironment = process.env['OTTLA_BROKERS']
-  // The user names another cluster than the one in the current profile. The settings of that profile do not fit it.
+  // The current profile does not apply to an explicitly specified cluster.
   const isNamed = brokers !== undefined || config !== undefined || fromEnvironment !== undefined
   const properties = new Map(profile === undefined && isNamed ? [] : Object.entries(await profileProperties(profile)))
   if (fromEnvironment !== undefined && profile === undefined) properties.set('bootstrap.servers', fromEnvironment)
@@ -119,10 +113,7 @@ async function profileProperties(name: string | undefined): Promise<Readonly<Rec
   return chosen === null ? {} : profileNamed(chosen, all)
 }
 
-/**
- * Adds advice if the user has named no cluster, and no local node runs. Other errors, for example of TLS, have their
- * own advice.
- */
+/** Adds a hint if no cluster was specified and no local node is running. Other errors carry their own hints. */
 function withoutNode(error: unknown): unknown {
   const { cause, name } = error as KafkaError
   if (name !== 'KafkaError' || (cause as NodeJS.ErrnoException | undefined)?.code !== 'ECONNREFUSED') return error

@@ -16,7 +16,7 @@ export function withWorker(command: Command): Command {
   )
 }
 
-/** A command for the same worker that the user can copy. It does not show a password. */
+/** A copyable command line for the same worker, without the password. */
 export function hint({ url }: WorkerOptions, words: string): string {
   return `ottla connect ${words}${url === undefined ? '' : ` -u ${url.replace(/\/\/.*@/, '//NAME:PASSWORD@')}`}`
 }
@@ -36,6 +36,6 @@ function cliErrorOf({ code, reason, url, status }: ConnectFailure): CliError {
     const advice = 'Start `ottla dev` or `ottla connect start`, or name yours with -u'
     return new CliError(`no worker responds at ${url}: ${reason}. ${advice}`, { exitCode: 7 })
   }
-  const login = `the worker wants a login: write its address as ${url.replace('//', '//NAME:PASSWORD@')}`
+  const login = `the worker requires authentication: write its address as ${url.replace('//', '//NAME:PASSWORD@')}`
   return new CliError(code === 'LOGIN_REQUIRED' ? login : reason, { exitCode: exitCodeOfStatus(status) })
 }

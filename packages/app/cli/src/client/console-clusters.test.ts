@@ -52,7 +52,7 @@ it('keeps topics, logins and registries apart, and works while a cluster is down
   expect((await get('/clusters/us/api/session', given.split(';')[0])).status).toBe(401)
 })
 
-it('gives each cluster only its own services, and refuses options that would apply to all', async () => {
+it('gives each cluster only its own services, and rejects options that would apply to all', async () => {
   useProfiles({ eu: { 'bootstrap.servers': 'eu:1', 'console.registry.url': 'http://eu' } })
   vi.stubEnv('OTTLA_REGISTRY', 'http://any')
   const choose = (choice: Partial<ClusterChoice>): Promise<unknown> => chosenClusters({ X: [], ...choice })

@@ -21,10 +21,7 @@ export interface ChosenCluster {
   readonly sql: string | null
 }
 
-/**
- * With several clusters, nothing applies to all of them. So no cluster gets the password or the schemas of another one.
- * Throws CliError.
- */
+/** With several clusters, no option is shared, so credentials and schemas cannot leak between them. Throws CliError. */
 export async function chosenClusters(choice: ClusterChoice): Promise<ChosenCluster[]> {
   const clusters = clustersOf(choice)
   const names = clusters.map(({ name }) => name)

@@ -16,7 +16,7 @@ describe('positions and times', () => {
     expect(timeOf(text, NOW).toISOString()).toBe(expected)
   })
 
-  it('refuses other texts', () => {
+  it('rejects other texts', () => {
     expect(() => positionOf('begin', NOW)).toThrow('"begin" is not a position. Write start, end')
     expect(() => timeOf('yesterday', NOW)).toThrow('"yesterday" is not a time')
     expect(() => durationOf('5')).toThrow('"5" is not a duration')

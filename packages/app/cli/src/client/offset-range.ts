@@ -1,7 +1,4 @@
-/**
- * Parses the part of a topic that a command reads. Users write it as in rpk: `start`, `-10`, `100:200`, `@-1h`,
- * `@2026-02-14:@2026-02-15`.
- */
+/** Parses an offset range in rpk's syntax: `start`, `-10`, `100:200`, `@-1h`, `@2026-02-14:@2026-02-15`. */
 import type { Admin, PartitionOffset, TopicPartition } from '@ottla/client'
 import type { PartitionRange } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'

@@ -33,10 +33,7 @@ export function print(text: string): void {
   process.stdout.write(text)
 }
 
-/**
- * Prints a hint on standard error, because programs may read standard output. Commands in backquotes appear as the user
- * can type them.
- */
+/** Prints to stderr, keeping stdout machine-readable. Commands in backquotes are adapted to how `ottla` was invoked. */
 export function note(text: string): void {
   process.stderr.write(`${asTyped(text)}\n`)
 }
@@ -63,7 +60,7 @@ export function table<T>(rows: readonly T[], columns: Columns<T>): string {
 
 function shown(cell: Cell): string {
   if (cell === null || cell === '') return '-'
-  // Any client can choose such names. Control characters in them could change the terminal.
+  // Names are untrusted, and control characters could manipulate the terminal.
   return escaped(typeof cell === 'object' ? cell.join(',') : String(cell))
 }
 

@@ -1,4 +1,4 @@
-/** Profiles are clusters with a name. They are stored in a file that only the user can read. */
+/** Profiles are named cluster configurations, stored in a file that only the user can read. */
 import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -7,7 +7,7 @@ import { CliError } from '@ottla/host/process'
 export interface Profiles {
   /** The profile that commands use if the user names no cluster. null if there is none. */
   readonly current: string | null
-  /** The client properties of each profile. The key is the name of the profile. */
+  /** Client properties by profile name. */
   readonly profiles: Readonly<Record<string, Readonly<Record<string, string>>>>
 }
 
@@ -35,6 +35,6 @@ export async function writeProfiles(profiles: Profiles): Promise<void> {
 export function profileNamed(name: string, { profiles }: Profiles): Readonly<Record<string, string>> {
   if (Object.hasOwn(profiles, name)) return profiles[name]!
   const known = Object.keys(profiles)
-  const advice = known.length === 0 ? '`ottla profile create` makes one.' : `Existing profiles: ${known.join(', ')}.`
+  const advice = known.length === 0 ? '`ottla profile create` creates one.' : `Existing profiles: ${known.join(', ')}.`
   throw new CliError(`there is no profile "${name}". ${advice}`, { exitCode: 3 })
 }

@@ -12,7 +12,7 @@ it('reads escaped and unquoted values in sasl.jaas.config', async () => {
   expect(sasl).toEqual({ mechanism: 'plain', username: 'alice', password: String.raw`a"b\c; username="bob"` })
 })
 
-it('refuses a malformed sasl.jaas.config, and does not show the password', async () => {
+it('rejects a malformed sasl.jaas.config, and does not show the password', async () => {
   const refused = optionsWith('username="alice" password="hunter2"')
   await expect(refused).rejects.toThrow('sasl.jaas.config is malformed')
   await expect(refused).rejects.not.toThrow('hunter2')

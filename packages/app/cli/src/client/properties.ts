@@ -14,8 +14,8 @@ export const CONSOLE_URLS = {
 } as const
 
 /**
- * Resolves references to config providers first, and throws ConfigProviderError if that fails.
- * Throws CliError for a property that the client does not support. Without it, a command could do something unexpected.
+ * Resolves config provider references, or throws ConfigProviderError. Throws CliError for an unsupported property
+ * rather than ignoring it.
  */
 export async function kafkaOptionsOf(properties: ReadonlyMap<string, string>): Promise<KafkaOptions> {
   const resolved = await resolveOwnReferences(properties)

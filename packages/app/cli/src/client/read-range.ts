@@ -3,10 +3,10 @@ import { once } from 'node:events'
 import type { ConsumerRecord, Kafka } from '@ottla/client'
 import type { ReadOptions } from '@ottla/client/internal'
 
-/** How often to check in ms whether all records were read. */
+/** How often to check whether the end has been reached. */
 const POLL_INTERVAL_MS = 50
 
-/** Resolves to null to get more records. To stop, it resolves to the last record that it has used. */
+/** Resolves to null to continue, or to the last processed record to stop. */
 type TakeRecords = (records: readonly ConsumerRecord[]) => Promise<ConsumerRecord | null>
 
 export interface GroupReadOptions extends ReadOptions {
@@ -41,7 +41,7 @@ export async function readAsGroup(
   }
 }
 
-/** Writes to standard output. Waits if the program behind the pipe is slower than the broker. */
+/** Writes to stdout, respecting backpressure. */
 export async function writeOut(bytes: Buffer): Promise<void> {
   if (!process.stdout.write(bytes)) await once(process.stdout, 'drain')
 }

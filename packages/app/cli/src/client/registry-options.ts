@@ -19,7 +19,7 @@ export function registryOf({ registry }: RegistryOption): RegistryClient {
   return new RegistryClient(registry ?? defaultRegistry())
 }
 
-/** Newcomers write the name of the topic, so the error for an unknown subject says how subjects are named. */
+/** Users often pass a topic name, so the error for an unknown subject explains subject naming. */
 export async function versionOf(registry: RegistryClient, subject: string, version = 'latest'): Promise<StoredVersion> {
   try {
     return await registry.call('GET', `/subjects/${encodeURIComponent(subject)}/versions/${version}`)

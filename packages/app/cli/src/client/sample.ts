@@ -21,7 +21,7 @@ type Part = 'key' | 'value'
 /** The limits for one topic. */
 const MAX_MS = 30_000
 const MAX_BYTES = 64 * 1024 * 1024
-/** A larger key or value is left out. */
+/** A larger key or value is omitted. */
 const MAX_PART_BYTES = 1024 * 1024
 
 export interface Sample {
@@ -67,7 +67,7 @@ export async function sampleOf(kafka: Kafka, registry: RegistryClient, topic: st
   return { records, findings, warnings, failure: failure ?? reader.failure }
 }
 
-/** Each partition gets the same share. What a small one cannot use goes to the others. */
+/** Splits the sample evenly across partitions, redistributing what small partitions cannot supply. */
 async function newest(kafka: Kafka, topic: string, wanted: number): Promise<PartitionRange[]> {
   const { offsets } = kafka.admin()
   const [starts, ends] = await Promise.all([offsets.list(topic, 'start'), offsets.list(topic, 'end')])
@@ -85,7 +85,7 @@ async function newest(kafka: Kafka, topic: string, wanted: number): Promise<Part
 class PartReader {
   readonly scans: Readonly<Record<Part, Scan>> = { key: new Scan(), value: new Scan() }
   undecoded = 0
-  /** The registry is not asked again after it has failed. */
+  /** After a failure, the registry is not called again. */
   failure: string | null = null
   readonly #decoder: RecordDecoder
 
@@ -96,7 +96,7 @@ class PartReader {
   async add(record: ConsumerRecord, part: Part): Promise<void> {
     const bytes = record[part]
     if (bytes === null) return
-    // The error may quote the bytes, so only its occurrence counts.
+    // The error may quote record data, so it is only counted.
     const isRead = bytes.length <= MAX_PART_BYTES && (await this.#read(record, part, bytes).catch(() => false))
     if (!isRead && part === 'value') this.undecoded++
   }

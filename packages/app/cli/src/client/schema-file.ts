@@ -4,7 +4,7 @@ import { extname } from 'node:path'
 import { CliError } from '@ottla/host/process'
 import type { StoredVersion } from '@ottla/schema'
 
-/** The type of a schema by the end of its file's name. */
+/** Schema types by file extension. */
 const TYPES: Readonly<Record<string, StoredVersion['schemaType']>> = {
   '.avsc': 'AVRO',
   '.json': 'JSON',

@@ -1,4 +1,4 @@
-/** Records with a schema, as text that people can read. */
+/** Decodes schema-encoded records for display. */
 
 import type { ConsumerRecord } from '@ottla/client'
 import type { DecodeFailure, RecordDecoder } from '@ottla/schema'
@@ -16,14 +16,12 @@ export class SchemaRecords {
     this.#options = options
   }
 
-  /**
-   * Returns the same record with JSON in place of Avro, Protobuf or JSON with a prefix. Other records stay as they are.
-   */
+  /** Converts schema-encoded keys and values to JSON. Other records are returned unchanged. */
   async readable(record: ConsumerRecord): Promise<ConsumerRecord> {
     const key = await this.#text(record, 'key')
     const value = await this.#text(record, 'value')
     if (key === record.key && value === record.value) return record
-    // The header would say that the JSON is still encoded.
+    // Drop the schema headers, which would mark the JSON as still encoded.
     const decoded = [key !== record.key && headerName('key'), value !== record.value && headerName('value')]
     const headers = Object.entries(record.headers).filter(([name]) => !decoded.includes(name))
     return { ...record, key, value, headers: Object.fromEntries(headers) }

@@ -1,4 +1,4 @@
-/** If a topic or group does not exist, the error names existing ones with similar names. */
+/** Adds "did you mean" suggestions to not-found errors. */
 
 import { didYouMean } from '@ottla/base/similar'
 import type { Kafka, KafkaError } from '@ottla/client'
@@ -24,7 +24,7 @@ export async function suggestingTopics<T>(kafka: Kafka, work: () => Promise<T>):
   }
 }
 
-/** Does the same for groups. */
+/** Like `suggestingTopics`, for groups. */
 export async function suggestingGroups<T>(kafka: Kafka, groupId: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work()
@@ -41,7 +41,7 @@ export async function suggestingGroups<T>(kafka: Kafka, groupId: string, work: (
   }
 }
 
-/** Does the same for transactional ids. */
+/** Like `suggestingTopics`, for transactional ids. */
 export async function suggestingTransactions<T>(kafka: Kafka, id: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work()

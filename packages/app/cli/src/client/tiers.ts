@@ -1,4 +1,4 @@
-/** Where the records of a tiered topic are, for `ottla topic describe`. */
+/** Local and remote storage usage of a tiered topic, for `ottla topic describe`. */
 import type { Kafka } from '@ottla/client'
 import { RemoteUsage } from '@ottla/platform'
 import { type Columns, duration, note } from './print.ts'
@@ -8,7 +8,7 @@ export interface Tiers {
   /** On the leader. */
   readonly localBytes: number | null
   readonly remoteBytes: number | null
-  /** Records that are not in the store. */
+  /** The number of records not yet in remote storage. */
   readonly uploadLag: number | null
   readonly uploadingSinceMs: number | null
 }
@@ -20,7 +20,7 @@ interface Place {
   readonly end: number | null
 }
 
-/** Resolves to a function that knows the tiers of each partition of these leaders. */
+/** Resolves to a per-partition lookup for the partitions on these leaders. */
 export async function readTiers(
   kafka: Kafka,
   leaders: readonly number[],

@@ -1,4 +1,4 @@
-/** What `ottla connect create` can find out about the topics of a new sink. */
+/** Detects the record formats of a new sink's topics, for `ottla connect create`. */
 import { Kafka } from '@ottla/client'
 import { formatOf, type TopicFormat } from '@ottla/connect'
 import { defaultRegistry } from '@ottla/host/addresses'
@@ -9,9 +9,9 @@ import type { RegistryOption } from './registry-options.ts'
 type Options = ClusterOptions & WorkerOptions & RegistryOption
 type Expanded = Readonly<Record<string, { readonly info: { readonly config: Readonly<Record<string, string>> } }>>
 
-/** A topic is missing in the result if nothing tells its format. The user gets a warning for it. */
+/** Topics whose format cannot be detected are omitted, with a warning. */
 export async function formatsOf(topics: readonly string[], options: Options): Promise<Map<string, TopicFormat>> {
-  // --dry-run needs no worker, and without it the next request reports the failure.
+  // Ignore failures: --dry-run needs no worker, and otherwise the next request reports them.
   const [about, all] = (await Promise.all(
     ['/', '/connectors?expand=info'].map((path) => ask(options, 'GET', path).catch(() => ({}))),
   )) as [{ readonly kafka_cluster_id?: string }, Expanded]

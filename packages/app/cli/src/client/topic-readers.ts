@@ -3,7 +3,7 @@ import { type Kafka, KafkaError, partial } from '@ottla/client'
 
 export interface Reader {
   readonly group: string
-  /** Of the members that have partitions of the topic. Empty if the group only has committed offsets. */
+  /** Client ids of the members assigned to the topic. Empty if the group only has committed offsets. */
   readonly clientIds: readonly string[]
 }
 
@@ -11,7 +11,7 @@ const GROUPS_AT_ONCE = 20
 /** Registries and workers of Kafka Connect have groups with other protocols. */
 const CONSUMERS: ReadonlySet<string> = new Set(['', 'consumer', 'streams', 'share'])
 
-/** By topic. It has the groups that the user may describe, sorted by id. Rejects with a KafkaError. */
+/** The groups that the user may describe, by topic and sorted by id. Rejects with KafkaError. */
 export async function readersOfTopics(kafka: Kafka): Promise<Map<string, Reader[]>> {
   const { groups } = kafka.admin()
   const usesOf = async (group: string): Promise<(Reader & { topic: string })[]> => {

@@ -31,7 +31,7 @@ type Part = 'key' | 'value'
 type Encode = (text: string) => Promise<Buffer>
 
 const PARTS = ['key', 'value'] as const
-/** Nobody has named the default registry, so nobody wants to wait for it. */
+/** A short timeout, because the user has not asked for the default registry. */
 const DEFAULT_TIMEOUT_MS = 2000
 const READ_MS = 2000
 const RAW = 'To send the bytes as they are, add --raw'
@@ -43,7 +43,7 @@ export interface TopicSchemas {
   encode(record: ProducerRecord): ProducerRecord | Promise<ProducerRecord>
 }
 
-/** With `json`, the input may have the bytes of records, with their schema ids. They stay as they are. */
+/** With `json`, input bytes that already carry a schema id are passed through. */
 export async function schemasOf(
   kafka: Kafka,
   topic: string,
@@ -77,7 +77,7 @@ export async function schemasOf(
   }
 }
 
-/** The ids of another cluster's registry would make the records unreadable. So the default must prove that it fits. */
+/** The default registry must belong to this cluster, because foreign ids would make records unreadable. */
 async function registryFor(kafka: Kafka, options: RegistryOption): Promise<RegistryClient | null> {
   const named = options.registry ?? process.env['OTTLA_REGISTRY']
   if (named !== undefined) return new RegistryClient(named)
@@ -152,7 +152,7 @@ function isQuoted(text: string): boolean {
   return text.trimStart().startsWith('"')
 }
 
-/** A Protobuf file may have several messages. Only the records say which one a topic has. */
+/** A Protobuf file can define several messages, so the topic's last record decides. */
 async function lastMessage(
   kafka: Kafka,
   registry: RegistryClient,
@@ -182,7 +182,7 @@ async function lastRecord(kafka: Kafka, topic: string): Promise<ConsumerRecord |
   try {
     const { offsets, topics } = kafka.admin()
     const call = { totalTimeoutMs: READ_MS }
-    // It fails at once for a missing topic, while `list` would wait for its creation.
+    // `describe` fails fast for a missing topic, whereas `list` would wait for its creation.
     await topics.describe(topic, call)
     const [starts, ends] = await Promise.all([offsets.list(topic, 'start', call), offsets.list(topic, 'end', call)])
     const at = ends.findIndex(({ offset }, index) => offset > starts[index]!.offset)

@@ -14,7 +14,7 @@ function chat(...responses: readonly number[]) {
   return { requests, texts: () => requests.splice(0).map(({ body }) => (JSON.parse(body) as { text: number }).text) }
 }
 
-it('gives up a message that the chat refuses, and sends all others again', async () => {
+it('drops a permanently rejected message and retries the others', async () => {
   const { texts } = chat(400, 429, 408, 503, 200)
   const webhook = new Webhook('https://chat.example/x')
   await webhook.send([{ text: 1 }, { text: 2 }, { text: 3 }])
@@ -35,7 +35,7 @@ it('keeps the newest 100 messages', async () => {
   expect(texts()).toEqual(Array.from({ length: 100 }, (_, at) => at + 50))
 })
 
-it('sends a login as a header', async () => {
+it('sends credentials in a header', async () => {
   const { requests } = chat(200)
   await new Webhook('https://bob:s%40cret@chat.example/x').send([{}])
   const authorization = `Basic ${Buffer.from('bob:s@cret').toString('base64')}`

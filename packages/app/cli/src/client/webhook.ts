@@ -1,4 +1,4 @@
-/** Sends messages to a chat, and keeps those that it has not taken yet. */
+/** Posts messages to a webhook, queueing undelivered ones for retry. */
 import { type WebAddress, webAddress } from '@ottla/base'
 import { note } from './print.ts'
 
@@ -13,21 +13,21 @@ export class Webhook {
     this.#address = webAddress(url)
   }
 
-  /** Sends the waiting messages first. It ends at the first failure that can pass. */
+  /** Sends queued messages first, and stops at the first retriable failure. */
   async send(news: readonly object[]): Promise<void> {
     const messages = [...this.#waiting, ...news]
     while (messages.length > 0) {
       // The address may contain a secret, so it is not printed.
       const failure = await this.#post(messages[0]!)
       if (failure !== null && !failure.isFinal) {
-        note(`the webhook did not take a message, and gets it again: ${failure.reason}`)
+        note(`webhook delivery failed and will be retried: ${failure.reason}`)
         break
       }
-      if (failure !== null) note(`the webhook refuses a message, so it is not sent again: ${failure.reason}`)
+      if (failure !== null) note(`the webhook rejected a message, which will not be retried: ${failure.reason}`)
       messages.shift()
     }
     const lost = messages.length - MOST_WAITING
-    if (lost > 0) note(`too many messages wait for the webhook. The oldest ones are not sent: ${lost}`)
+    if (lost > 0) note(`the webhook queue is full. Oldest messages dropped: ${lost}`)
     this.#waiting = messages.slice(-MOST_WAITING)
   }
 
@@ -40,7 +40,7 @@ export class Webhook {
         body: JSON.stringify(message),
         signal: AbortSignal.timeout(TIMEOUT_MS),
       })
-      // 408 and 429 ask for a new attempt.
+      // 408 and 429 are retriable.
       const isFinal = status >= 400 && status < 500 && status !== 408 && status !== 429
       return ok ? null : { reason: `HTTP ${status}`, isFinal }
     } catch (error) {

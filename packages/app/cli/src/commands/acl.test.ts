@@ -41,7 +41,7 @@ it.each([
   [['read'], 'Add --topic, --group, --transactional-id or --cluster.'],
   [['write', '--group', 'a'], '--group has no operation "write". It has read, delete, describe'],
   [['read', '--topic', 'a', '--deny', '--host', 'example.com'], '--host example.com would match no client.'],
-])('refuses %j', async (args, text) => {
+])('rejects %j', async (args, text) => {
   const { code, err } = await run('acl', 'add', '--user', 'carol', ...args)
   expect(code).toBe(2)
   expect(err).toContain(text)

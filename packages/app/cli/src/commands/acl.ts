@@ -1,4 +1,4 @@
-/** `ottla acl`: what users may do. */
+/** `ottla acl`: lists, adds and deletes ACLs. */
 
 import { parseIpNetwork } from '@ottla/base'
 import type { Acl } from '@ottla/client'
@@ -91,7 +91,7 @@ function forAcl(command: Command): Command {
     .option('--deny', 'an ACL that denies the operation. It wins over those that allow it')
 }
 
-/** Each operation for each of the resources. */
+/** One ACL per combination of operation and resource. */
 function aclsOf(operations: readonly string[], options: AclOptions): Acl[] {
   const names: Readonly<Record<Resource, string | undefined>> = {
     topic: options.topic,
@@ -116,7 +116,7 @@ function aclsOf(operations: readonly string[], options: AclOptions): Acl[] {
   )
 }
 
-/** Brokers store an ACL with a host name, but it matches no client. So it would deny nothing. */
+/** Brokers store an ACL with a host name, but it matches no client, so it would deny nothing. */
 function checkHost(host: string): void {
   if (host === '*' || parseIpNetwork(host) !== null) return
   const advice = 'Write an IP address, or a network such as 10.0.0.0/8.'

@@ -1,4 +1,4 @@
-/** `ottla asyncapi`: the topics of a cluster with their contracts, as a document of AsyncAPI. */
+/** `ottla asyncapi`: exports topics and their data contracts as an AsyncAPI document. */
 import { isManagedTopic } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { defaultRegistry } from '@ottla/host/addresses'

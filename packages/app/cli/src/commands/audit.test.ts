@@ -51,7 +51,7 @@ it('counts the records that a member of a share group gets', async () => {
   await expect.poll(events, { timeout: 60_000 }).toContain('"api":"ShareFetch"')
 })
 
-it('has the sums of a broker that has stopped before its interval was over', async () => {
+it('includes the totals of a broker that stopped mid-interval', async () => {
   await using cluster = await startKafka({ config: { 'ottla.audit.topic': 'audit' }, topics: ['payments'] })
   await using kafka = new Kafka({ brokers: cluster.brokers })
   await kafka.producer().send('payments', { value: 'x' })
@@ -60,7 +60,7 @@ it('has the sums of a broker that has stopped before its interval was over', asy
   expect(await output('audit', '-b', cluster.bootstrapServers, '--topic', 'payments')).toContain('produced')
 })
 
-it('says how to switch the audit topic on', async () => {
+it('explains how to enable the audit topic', async () => {
   await using cluster = await startKafka()
   expect((await run('audit', '-b', cluster.bootstrapServers)).err).toContain('Set ottla.audit.topic')
 })

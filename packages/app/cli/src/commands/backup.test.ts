@@ -9,7 +9,7 @@ import { output, run } from '../commands.test-support.ts'
 const LONG_TIMEOUT = { timeout: 60_000 }
 afterAll(removeScratch)
 
-it('restores records, schemas and connectors, and a connector goes on where it was', async () => {
+it('restores records, schemas and connectors, which resume at their offsets', async () => {
   const dir = scratchDir()
   const [url, file, schema] = [join(dir, 'backup'), join(dir, 'in.txt'), join(dir, 'order.avsc')]
   writeFileSync(file, 'a\nb\n')

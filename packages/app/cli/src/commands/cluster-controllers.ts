@@ -13,7 +13,7 @@ interface Options extends ClusterOptions, ConfirmOptions {
   readonly endpoint?: string
 }
 
-/** The time in ms for a controller to start and to catch up. */
+/** How long a new controller may take to start and catch up. */
 const START_MS = 30_000
 const POLL_MS = 500
 

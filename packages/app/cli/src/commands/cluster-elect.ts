@@ -21,7 +21,7 @@ export function addElectUnclean(command: Command): void {
 
 async function electUnclean(kafka: Kafka, options: ConfirmOptions): Promise<void> {
   const admin = kafka.admin()
-  // A dead broker counts as the leader of its partitions until it is fenced.
+  // A dead broker remains the leader of its partitions until it is fenced.
   const silent = (await checkHealth(kafka.engine, admin)).find(({ problem }) => problem === 'no response')
   if (silent !== undefined) {
     throw new CliError(`${silent.subject} does not respond, and is not fenced yet. Try again in a few seconds`)

@@ -65,7 +65,7 @@ describe('ottla cluster rebalance and drain', () => {
     expect((await run('cluster', 'rebalance', '--yes')).err).toBe('There is nothing to move.\n')
   })
 
-  it('empties a broker', async () => {
+  it('drains a broker', async () => {
     expect((await run('cluster', 'drain', '2', '--yes')).err).toContain('Done: 4 partitions.\n')
     expect((await load())[1]).toEqual([0, 0])
     expect(await run('cluster', 'drain', '7')).toMatchObject({
@@ -74,7 +74,7 @@ describe('ottla cluster rebalance and drain', () => {
     })
   })
 
-  it('empties a dead broker', async () => {
+  it('drains a dead broker', async () => {
     await server.broker(4).kill()
     expect((await run('cluster', 'drain', '4', '--yes')).err).toMatch(/Done: [1-9] partitions\.\n$/)
     expect((await load())[3]).toEqual([0, 0])

@@ -104,7 +104,7 @@ function summaryOf(moves: readonly Move[], bytes: number): string {
 async function run(kafka: Kafka, moves: readonly Move[], bytes: number, bytesPerSecond: number | null): Promise<void> {
   const interrupted = new AbortController()
   const stop = (): void => interrupted.abort()
-  // A second signal ends the command at once.
+  // A second signal ends the command immediately.
   for (const signal of SIGNALS) process.once(signal, stop)
   const progress = new Progress('moving', bytes)
   let arrived: number
@@ -122,16 +122,13 @@ async function run(kafka: Kafka, moves: readonly Move[], bytes: number, bytesPer
     for (const signal of SIGNALS) process.removeListener(signal, stop)
   }
   if (interrupted.signal.aborted) {
-    const rest = 'The others stay where they were. Run the command again to go on'
+    const rest = 'The others stay where they were. Run the command again to continue'
     throw new CliError(`stopped: ${arrived} of ${counted(moves.length, 'partition')} moved. ${rest}`)
   }
   note(`Done: ${counted(arrived, 'partition')}.`)
 }
 
-/**
- * The table for people shows the load of each broker before and after the moves. The output for programs lists the
- * moves.
- */
+/** The table shows each broker's load before and after. Machine-readable formats list the moves. */
 function showPlan(
   brokers: Brokers,
   before: readonly PlacedPartition[],

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { shortened } from './cluster.ts'
 
-it('shortens many partitions of a topic with the same problem, and keeps all other problems', () => {
+it('collapses partitions of a topic with the same problem, and keeps other problems', () => {
   const of = (subject: string, problem: string) => ({ kind: 'partition', subject, problem, details: '' }) as const
   const many = Array.from({ length: 50 }, (_, at) => of(`offsets-${at}`, at === 7 ? 'no leader' : 'under-replicated'))
   const rows = shortened([{ ...of('broker 3', 'fenced'), kind: 'broker' }, ...many, of('orders-0', 'under-replicated')])

@@ -1,4 +1,4 @@
-/** `ottla completion`: makes shells complete commands, options, topics and groups. */
+/** `ottla completion`: shell completion for commands, options, topics and groups. */
 import type { Kafka } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import type { Command, Option } from 'commander'

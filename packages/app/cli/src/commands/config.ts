@@ -74,7 +74,7 @@ async function change(
   const [before] = await configs.describe(resource)
   const values = new Map(before!.entries.map(({ name, value }) => [name, value]))
   const keys = [...set.keys(), ...reset]
-  // The defaults of all brokers list only the keys that somebody has set.
+  // The cluster-wide default lists only the keys that have been set.
   const isDefault = resource.type === 'broker' && resource.name === ''
   if (values.size > 0 && !isDefault) {
     for (const key of keys) if (!values.has(key)) throw unknownKey(key, resource, [...values.keys()])

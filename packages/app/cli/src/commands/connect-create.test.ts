@@ -37,7 +37,7 @@ async function start(): Promise<{ dir: string; service: LazyService; kafka: Kafk
   return { dir, service, kafka }
 }
 
-it('the address of a database is enough to bring its rows into a topic', async () => {
+it('a database URL is enough to stream its rows into a topic', async () => {
   const { dir, service } = await start()
   const file = join(dir, 'shop.db')
   const database = new DatabaseSync(file)
@@ -93,7 +93,7 @@ it('a sink gets the converter for the schema of its topic, and bytes without a s
   )
 })
 
-it('says what is wrong with the address of a catalog of Iceberg, and forgets the failure of the last one', async () => {
+it('reports an invalid Iceberg catalog URL, and ignores the previous failure', async () => {
   const { kafka } = await start()
   await kafka.producer().send('orders', { value: '{"id":1}' })
   const server = createServer((_, response) => response.end('<html></html>'))

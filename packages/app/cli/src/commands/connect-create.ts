@@ -1,7 +1,4 @@
-/**
- * `ottla connect create`: with the address of another system it finds the settings itself, otherwise the user writes
- * them.
- */
+/** `ottla connect create`: derives a connector config from an external system's URL, or takes explicit settings. */
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -26,7 +23,7 @@ interface CreateOptions extends WorkerOptions, ClusterOptions, RegistryOption {
 
 type Settings = Readonly<Record<string, string>>
 
-/** A worker of Ottla describes each unknown setting in the group `Warnings`. */
+/** Ottla workers report unknown settings in the `Warnings` group. */
 interface Validation {
   readonly configs: readonly {
     readonly definition: { readonly group: string; readonly documentation: string } | null
@@ -34,7 +31,7 @@ interface Validation {
 }
 
 const START_MS = 15_000
-/** So long, the status may still show the failure of the earlier settings. */
+/** How long the status may still show a failure of the previous config. */
 const RESTART_MS = 5000
 const POLL_INTERVAL_MS = 100
 
@@ -102,7 +99,7 @@ async function createFor(address: string, settings: Settings, options: CreateOpt
   const isChosen = options.topics.length === 0 || settings['value.converter'] !== undefined
   const formats = isChosen ? new Map() : await formatsOf(options.topics, options)
   const found = await plansFor(address, { ...options, changes: options.changes === true, formats })
-  // The settings of a converter go with it.
+  // Overriding a converter also discards its derived settings.
   const isKept = ([name]: [string, string]): boolean => settings[/^\w+\.converter/.exec(name)?.[0] ?? ''] === undefined
   const plans = found.map((plan, at) => ({
     ...plan,
@@ -151,14 +148,14 @@ type Part = ConnectorStatus['connector']
 
 const hasFailed = ({ state }: Part): boolean => state === 'FAILED'
 
-/** The connector and its tasks. None if the worker does not know it. */
+/** The statuses of the connector and its tasks. Empty if the connector does not exist. */
 async function partsOf(name: string, options: WorkerOptions): Promise<readonly Part[]> {
   const path = `/connectors/${encodeURIComponent(name)}/status`
   const status = (await ask(options, 'GET', path).catch(() => null)) as ConnectorStatus | null
   return status === null ? [] : [status.connector, ...status.tasks]
 }
 
-/** The worker may run on another machine, which cannot reach the other system. Then the task fails at once. */
+/** The worker may run on another machine, which cannot reach the other system. Then the task fails immediately. */
 async function untilStarted(name: string, earlier: Part | undefined, options: WorkerOptions): Promise<void> {
   for (const start = performance.now(); performance.now() - start < START_MS; ) {
     const parts = await partsOf(name, options)
@@ -189,7 +186,7 @@ async function put(name: string, given: object, options: WorkerOptions): Promise
   await ask(options, 'PUT', `/connectors/${encodeURIComponent(name)}/config`, config)
 }
 
-/** One connector is an object that `-f` and the HTTP interface take. */
+/** A single connector is printed as an object that `-f` and the REST API accept. */
 function json(plans: readonly { readonly name: string; readonly config: object }[]): string {
   const shown = plans.map(({ name, config }) => ({ name, config }))
   return `${JSON.stringify(shown.length === 1 ? shown[0] : shown, null, 2)}\n`

@@ -22,7 +22,7 @@ export interface ConnectStartOptions extends ClusterOptions, ServicePortOptions 
 }
 
 const HOST = '127.0.0.1'
-/** The properties of a worker that describe its client. All others are for Connect itself. */
+/** Worker properties that configure its Kafka client. The rest configure Connect. */
 const CLIENT_PROPERTY = /^(bootstrap\.servers|security\.protocol|sasl\..*|ssl\..*|client\.id|request\.timeout\.ms)$/
 
 export async function connectStart(options: ConnectStartOptions): Promise<void> {
@@ -41,7 +41,7 @@ export async function connectStart(options: ConnectStartOptions): Promise<void> 
   const login = await ServiceLogin.for({ ...cluster, logger: 'error' }, topic, options.users, options.trustedProxies)
   if (login === null && !isLoopback(host) && options.allowPlaintext !== true) {
     throw new CliError(
-      `everybody who reaches ${host} could run connectors: name the users with --users, or use --allow-plaintext`,
+      `anyone who can reach ${host} could run connectors: name the users with --users, or use --allow-plaintext`,
       { exitCode: 2 },
     )
   }
@@ -74,7 +74,7 @@ function portOf(text = ''): number | undefined {
   throw new CliError(`rest.advertised.port=${text}: write the number of a port`, { exitCode: 2 })
 }
 
-/** The first one of Kafka's `listeners`, such as `http://:8083`. Without a host, it is only for this machine. */
+/** Parses the first entry of `listeners`, such as `http://:8083`. An empty host means loopback. */
 function listenerOf(listeners = `http://:${CONNECT_PORT}`): { host: string; port: number; hasTls: boolean } {
   const [, scheme, host, port] = /^\s*(https?):\/\/(\[[^\]]*\]|[^:,]*):(\d+)\s*(?:,|$)/i.exec(listeners) ?? []
   if (port === undefined) throw new CliError(`listeners=${listeners}: write it as http://HOST:PORT`, { exitCode: 2 })

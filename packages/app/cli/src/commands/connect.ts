@@ -27,7 +27,7 @@ Examples:
   for (const action of ACTIONS) addAction(command, action)
 }
 
-/** Each has its name, its result in words, its description, and its request. */
+/** Command name, past tense, description, HTTP method and path. */
 const ACTIONS = [
   ['pause', 'paused', 'stops the tasks for now', 'PUT', '/pause'],
   ['resume', 'resumed', 'goes on after pause or stop', 'PUT', '/resume'],

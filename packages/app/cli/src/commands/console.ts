@@ -59,17 +59,14 @@ Examples:
     if (option.long === '--brokers' || option.long === '--profile') option.argParser(collect)
 }
 
-/**
- * The demo uses its topics at once. For a moment after their creation, Apache Kafka can still answer that they do not
- * exist.
- */
+/** The demo uses its topics right after creating them, when Apache Kafka may still report them as unknown. */
 const FOR_DEMO = { missingTopicTimeoutMs: 10_000 }
 
 async function show(options: ConsoleOptions): Promise<void> {
   const bytesPerSecond = searchLimitOf('--search-bytes-per-second', options.searchBytesPerSecond)
   const chosen = await chosenClusters(options)
   const isOne = chosen.length === 1
-  // A wrong address is an error now, and not only when the first page is opened.
+  // Fail fast on a wrong bootstrap address.
   if (isOne) await withKafka(chosen[0]!.options, async () => {})
   const clients = await Promise.all(chosen.map(async (one) => (await clusterOf(one.options)).options))
   const all = chosen.map((one, at) => open(one, clients[at]!, isOne ? '' : clusterPath(one.name), bytesPerSecond))
@@ -108,7 +105,7 @@ interface Opened {
   readonly app: ReturnType<ServiceLogin['protectConsole']>
 }
 
-/** It connects with the first request, so a cluster that is down does not delay the others. */
+/** Connects lazily, so that an unavailable cluster does not delay the others. */
 function open(
   { name, registry, worker, sql }: ChosenCluster,
   client: KafkaOptions,

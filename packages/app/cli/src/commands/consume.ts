@@ -37,7 +37,7 @@ export function consume(command: Command): void {
     .option('--grep <pattern>', 'only records whose key or value matches this regular expression')
     .option('--registry <url>', 'the schema registry (default: $OTTLA_REGISTRY, then http://127.0.0.1:8081)')
     .option('--uncommitted', 'also records of open and aborted transactions')
-    // People who know `kafka-console-consumer` write it. It is the default here.
+    // Accepted for `kafka-console-consumer` users. It is already the default.
     .addOption(new Option('--from-beginning').hideHelp())
     .addHelpText(
       'after',
@@ -56,11 +56,11 @@ async function run(topics: string[], options: ConsumeOptions): Promise<void> {
   const end = to ?? (options.exit === true ? ({ at: 'end', shift: 0 } as const) : null)
   const show = printerOf(options)
   const matches = matcherOf(options.grep)
-  // Programs that read a format of their own get the original bytes, unless the user names a registry.
+  // Custom formats receive the raw bytes, unless a registry is specified.
   const isForPeople = options.format === undefined && options.json !== true
   const schemas = isForPeople || options.registry !== undefined ? new SchemaRecords(options) : null
   let left = options.count === undefined ? Number.POSITIVE_INFINITY : Number(options.count)
-  if (!(left > 0)) throw new CliError(`--count ${options.count}: write a number from 1 on`, { exitCode: 2 })
+  if (!(left > 0)) throw new CliError(`--count ${options.count}: write a positive number`, { exitCode: 2 })
   const selection = topics.flatMap((topic): (string | TopicPartition)[] =>
     options.partition.length === 0
       ? [topic]
@@ -98,7 +98,7 @@ async function inOrder<T>(values: readonly T[], change: (value: T) => Promise<T>
   return changed
 }
 
-/** The start for a group without committed offsets. All other groups continue at their offsets. */
+/** The reset policy for a group without committed offsets. */
 function groupStart({ offset, partition }: ConsumeOptions): 'earliest' | 'latest' {
   if (partition.length > 0 || (offset !== 'start' && offset !== 'end')) {
     throw new CliError(

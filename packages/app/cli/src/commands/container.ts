@@ -1,4 +1,4 @@
-/** `ottla container`: the two steps of the container image. Its scripts call them, so the help does not list them. */
+/** `ottla container`: hidden subcommands that the container image's scripts call. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CliError } from '@ottla/host/process'
@@ -12,10 +12,7 @@ import { storageFormat } from './storage-format.ts'
 
 const MOUNTED = '/mnt/shared/config/server.properties'
 const CONFIG = '/opt/kafka/config/server.properties'
-/**
- * The cluster of all containers without CLUSTER_ID. Apache Kafka's image has the same one, so both can use the same
- * volume.
- */
+/** Used if CLUSTER_ID is unset. It matches Apache Kafka's image, so both can use the same volume. */
 const DEFAULT_CLUSTER_ID = '5L6g3nShT-eMCtK--X86sw'
 
 export function container(command: Command): void {

@@ -1,4 +1,4 @@
-/** `ottla dev --brokers N`: a cluster of N processes on this machine, to see how clients go on when a broker dies. */
+/** `ottla dev --brokers N`: a local multi-process cluster for trying out broker failures. */
 
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -21,7 +21,7 @@ import { LocalBroker, RESTART_MS } from '../dev/local-broker.ts'
 import { prepareLocalCluster } from '../dev/local-cluster.ts'
 import { devProject } from '../project/dev-project.ts'
 
-/** How long brokers need to hear of a new topic. */
+/** The wait for new topic metadata to propagate. */
 const NEWS_MS = 20
 
 export async function devCluster(options: DevOptions): Promise<void> {
@@ -58,7 +58,7 @@ export async function devCluster(options: DevOptions): Promise<void> {
   const clock = new NodeClock()
   const logger = lineLogger(clock, 'warn', (line) => process.stderr.write(line))
   const { registry, gateway, connect, sql } = await startDevServices(options, addresses, { clock, logger })
-  // The brokers inherit them, so their consoles find the schemas of the records, and the connectors.
+  // Broker processes inherit these variables, through which their consoles find the services.
   process.env['OTTLA_REGISTRY'] = registry.url
   process.env['OTTLA_CONNECT'] = connect.url
   process.env['OTTLA_SQL'] = sql.url
@@ -124,7 +124,7 @@ async function leaderOfFirst(
     const { succeeded } = await partial(admin.topics.describe(topics[0]!.name))
     const leader = brokers.find(({ id }) => id === succeeded[0]?.partitions[0]!.leader)
     if (leader !== undefined) return leader
-    // The broker that answered does not know the new topic yet.
+    // The new topic has not yet propagated to this broker.
     await sleep(NEWS_MS)
   }
 }
@@ -160,7 +160,7 @@ function banner(
   style: Style,
 ): string {
   const command = ottlaCommand()
-  // The user kills the leader, so its console ends, too.
+  // The banner suggests killing the leader, so link to another broker's console.
   const survivor = brokers.find(({ id }) => id !== leader.id) ?? leader
   return [
     `\n  ${style('bold', `ottla ${VERSION}`)}   ${brokers.length} brokers ready in ${readyMs} ms   ${style('dim', `data and logs in ${shortest(dir)}`)}\n`,

@@ -127,7 +127,7 @@ async function startServices(
 ): Promise<DevServices> {
   const services = await startDevServices(options, () => [addressOf(running)], world)
   running.useServices(services)
-  // The user hears of a wrong file now, and not when the first request comes.
+  // Load connector plugins now to fail fast.
   if (options.connector.length > 0) await services.connect.open()
   return services
 }
@@ -159,7 +159,7 @@ function startedOf(
   }
 }
 
-/** For tiered topics. */
+/** The object store for tiered topics. */
 async function storeIn(dataDir: string | null, clock: NodeClock): Promise<ObjectStore> {
   if (dataDir === null) return new (await import('@ottla/io-sim')).SimBucket('memory').connect(clock)
   return await (await import('@ottla/object-store')).openObjectStore(join(dataDir, 'remote'))

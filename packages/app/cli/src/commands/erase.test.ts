@@ -73,7 +73,7 @@ function watchFiles(names: readonly string[], backup: string): (text: string) =>
   }
 }
 
-it('after the time in the report, no file has the key or the values', { timeout: 120_000 }, async () => {
+it('no file contains the key or its values after the reported deadline', { timeout: 120_000 }, async () => {
   const backup = scratchDir()
   const placesOf = watchFiles(['source', 'mirror'], backup)
   await using source = await startKafka({
@@ -148,7 +148,7 @@ it('after the time in the report, no file has the key or the values', { timeout:
   await expect.poll(() => streetsIn(restored, 2), LONG_TIMEOUT).toEqual([null, 'ben street'])
 })
 
-it('promises no time where a tombstone may not help, and says what has failed', async () => {
+it('reports no deadline where a tombstone may not help, and lists failures', async () => {
   await using cluster = await startKafka({
     brokers: 3,
     registry: true,

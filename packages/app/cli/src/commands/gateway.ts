@@ -55,13 +55,13 @@ async function run(options: GatewayOptions): Promise<void> {
     throw new CliError('the options for MQTT need a port: add --mqtt-port 1883', { exitCode: 2 })
   }
   const { options: cluster } = await clusterOf(options)
-  // Without SASL, a certificate does not help, so the other error is the better advice.
+  // Without SASL a certificate would not help, so let the missing-SASL error surface instead.
   const tls = await serviceTls(cluster.sasl === undefined ? '127.0.0.1' : host, options)
   const server = await startGateway({
     host,
     port: options.port,
     tls,
-    // A device with MQTT 3.1.1 is not told why it is refused. Only a warning says it.
+    // MQTT 3.1.1 cannot tell a device why it was rejected, so the reason must be logged.
     cluster: mqttPort === undefined ? cluster : { ...cluster, logger: 'warn' },
     registry: options.registry ?? process.env['OTTLA_REGISTRY'],
     ownUrl: options.advertisedUrl,
@@ -71,7 +71,7 @@ async function run(options: GatewayOptions): Promise<void> {
   })
   const stop = new ShutdownSignal()
   try {
-    // A wrong address is an error now, and not only when the first caller comes.
+    // Fail fast on a wrong bootstrap address.
     await withKafka(options, async () => {})
     const opened = await server.open()
     const listen = (on: number): Promise<string> =>
@@ -89,8 +89,8 @@ async function run(options: GatewayOptions): Promise<void> {
 }
 
 /**
- * What waits for a listener's next event survives its first collections. Then V8 would grow its space for young objects
- * to 128 MB, and let the other one grow to three times its live size.
+ * Objects awaiting a subscriber's next event survive minor GCs. V8 would respond by growing the young generation to 128
+ * MB, and the old generation to three times its live size.
  */
 function keepHeapSmall(): void {
   setFlagsFromString('--semi-space-growth-factor=1')

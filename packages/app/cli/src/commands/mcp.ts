@@ -80,7 +80,7 @@ async function serve(options: Options): Promise<void> {
       exitCode: 2,
     })
   }
-  // The server also starts while the cluster is down. Then the agent gets the reason from each tool.
+  // The server starts even if the cluster is down. Each tool call then reports the failure.
   const clock = new NodeClock()
   await using kafka = new Kafka({ ...client, clientId: 'ottla-mcp' })
   const shown = new Console({

@@ -10,7 +10,7 @@ const dir = mkdtempSync(join(tmpdir(), 'ottla-mirror-'))
 afterAll(() => rmSync(dir, { recursive: true }))
 const LONG_TIMEOUT = { timeout: 25_000, interval: 100 }
 
-it('mirrors, verifies, fails over, and goes back', { timeout: 60_000 }, async () => {
+it('mirrors, verifies, fails over and fails back', { timeout: 60_000 }, async () => {
   await using old = await startKafka({ topics: ['orders'] })
   await using next = await startKafka()
   const [a, b] = [

@@ -36,7 +36,7 @@ describe('ottla cluster, copy, perf, profile and completion', () => {
     expect(await output('cluster', 'features', '-o', 'csv')).toMatch(/\nmetadata\.version,\d+,\d+,\d+\n/)
   })
 
-  it('sets, shows and removes limits', async () => {
+  it('sets, lists and removes quotas', async () => {
     expect(await output('quota', 'set', '--user', 'alice', 'produce=5MB', 'requests=12.5')).toBe(
       'user alice: produce = 5000000\nuser alice: requests = 12.5\n',
     )
@@ -58,7 +58,7 @@ describe('ottla cluster, copy, perf, profile and completion', () => {
     expect(await sorted('copy')).toEqual(await sorted('orders'))
   })
 
-  it('measures how fast the cluster is', async () => {
+  it('measures throughput', async () => {
     const [sent] = JSON.parse(await output('perf', 'produce', 'payments', '-n', '500', '-s', '10', '-o', 'json')) as [
       object,
     ]

@@ -1,4 +1,4 @@
-/** `ottla perf`: measures how many records per second a cluster can store and return. */
+/** `ottla perf`: measures produce and consume throughput. */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { CompressionName, Kafka } from '@ottla/client'
@@ -84,8 +84,8 @@ function addProduce(command: Command): void {
 }
 
 /**
- * The maximum number of unanswered records. It is high enough for full batches. If it were higher, the latencies would
- * mostly show how long records wait inside this client.
+ * The maximum number of unacknowledged records: enough to fill batches, without client-side queueing dominating the
+ * latencies.
  */
 const IN_FLIGHT = 10_000
 

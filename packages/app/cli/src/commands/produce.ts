@@ -72,10 +72,10 @@ Examples:
 
 const RAW: TopicSchemas = { subjects: [], encode: (record) => record }
 
-/** While Apache Kafka creates a missing topic, it answers that the topic does not exist. */
+/** Apache Kafka reports a topic as unknown while auto-creating it. */
 const CREATION_MS = 3000
 
-/** The maximum number of records that wait to be stored. Then the command stops reading its input for a while. */
+/** The number of unacknowledged records at which reading input pauses. */
 const WINDOW = 10_000
 
 async function send(

@@ -1,4 +1,4 @@
-/** `ottla quota`: limits of users, client ids and addresses. */
+/** `ottla quota`: manages quotas for users, client ids and IP addresses. */
 
 import { parseSize } from '@ottla/base'
 import { similar } from '@ottla/base/similar'
@@ -10,7 +10,7 @@ import { YES_IS_ACCEPTED } from '../client/confirm.ts'
 import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 import { keyValues } from '../input/key-values.ts'
 
-/** Short names for people, by the names in Kafka. */
+/** Short aliases for Kafka's quota keys. */
 const KEYS = {
   producer_byte_rate: 'produce',
   consumer_byte_rate: 'consume',

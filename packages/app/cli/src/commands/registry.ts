@@ -45,7 +45,7 @@ Examples:
 async function run(options: RegistryOptions): Promise<void> {
   const { host } = options
   const tls = await serviceTls(host, options)
-  // A wrong address is an error now, and not only when the first client comes.
+  // Fail fast on a wrong bootstrap address.
   await withKafka(options, async () => {})
   const cluster = await clusterOf(options)
   const [bootstrap] = cluster.options.brokers as readonly [string]

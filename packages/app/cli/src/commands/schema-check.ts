@@ -53,7 +53,7 @@ async function schemasOf(
   return [{ place: file, subject, schemaType, schema: formats[schemaType]!.parse(schema, []), references: [] }]
 }
 
-/** With the name of a topic in place of its subject, each schema would pass as a first version. */
+/** If a topic name were mistaken for a subject, any schema would pass as a first version. */
 async function refuseTopicName(name: string, options: RegistryOption): Promise<void> {
   const subjects = await registryOf(options).call<string[]>('GET', '/subjects')
   const meant = subjects.filter((one) => one === `${name}-value` || one === `${name}-key`)

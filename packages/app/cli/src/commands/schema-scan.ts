@@ -19,7 +19,7 @@ interface ScanOptions extends ClusterOptions, RegistryOption, OutputOptions {
 interface Row extends Finding {
   readonly topic: string
   readonly subject: string
-  /** `no schema` and `not in schema` mean that the subject has no place for the tag. */
+  /** `no schema` and `not in schema` mean that there is no field to tag. */
   readonly state: 'proposed' | 'applied' | 'tagged' | 'no schema' | 'not in schema' | 'not known'
 }
 
@@ -104,7 +104,7 @@ async function rowsOf(
   })
 }
 
-/** The rows are those of one subject. They become one new version. */
+/** Registers the proposed tags of one subject as a single new version. */
 async function applied(registry: RegistryClient, rows: readonly Row[]): Promise<readonly Row[]> {
   const proposed = rows.filter(({ state }) => state === 'proposed')
   if (proposed.length === 0) return rows

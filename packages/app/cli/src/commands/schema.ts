@@ -1,4 +1,4 @@
-/** `ottla schema`: the schemas in a registry, of Ottla or of Confluent. */
+/** `ottla schema`: manages schemas in an Ottla or Confluent registry. */
 
 import { CliError } from '@ottla/host/process'
 import {
@@ -21,7 +21,7 @@ import { addCheck } from './schema-check.ts'
 import { addContract, RULES_HELP, ruleSetIn } from './schema-contract.ts'
 import { addScan } from './schema-scan.ts'
 
-/** The effect of each value of the property that brokers read. */
+/** Describes each level of broker-side schema validation. */
 const ENFORCEMENT: Readonly<Record<string, string>> = {
   id: 'records that do not name one of its schemas are refused',
   value: 'records that do not fit one of its schemas, or that break one of its rules, are refused',

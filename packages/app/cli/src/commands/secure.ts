@@ -1,7 +1,4 @@
-/**
- * `ottla secure init`: makes the files of a new cluster whose clients need a password and see only encrypted
- * connections.
- */
+/** `ottla secure init`: generates the files for a new cluster with TLS and password authentication. */
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { parseProperties, randomUuid } from '@ottla/base'
@@ -85,7 +82,7 @@ async function makeNewDir(dir: string): Promise<void> {
   }
 }
 
-/** The directory of a node has all that it needs, so that it can be copied to another machine. */
+/** Each node directory is self-contained, so it can be copied to another machine. */
 function dirOf(dir: string, { id }: PlannedNode, nodes: readonly PlannedNode[]): string {
   return nodes.length === 1 ? dir : join(dir, `node-${id}`)
 }

@@ -31,7 +31,7 @@ export async function runSqlServer(options: SqlServerOptions): Promise<void> {
   const { host, port, registry, advertisedUrl: ownUrl, trustedProxies } = options
   const { sessionTimeoutMs, ...limits } = settingsOf(options.set)
   const { options: cluster } = await clusterOf(options)
-  // Without SASL, a certificate does not help, so the other error is the better advice.
+  // Without SASL a certificate would not help, so let the missing-SASL error surface instead.
   const tls = await serviceTls(cluster.sasl === undefined ? '127.0.0.1' : host, options)
   const server = await startSql({
     host,

@@ -33,7 +33,7 @@ it('prints the results of groups, and then their changes', async () => {
   const query = 'select region, sum(total) as sum from web-orders group by region'
   expect(await output('sql', '-e', `${query} order by sum desc limit 1`)).toBe('{"region":"US","sum":200}\n')
   expect(await output('sql', '-e', '-o', 'table', query)).toBe('region  sum\nEU      162\nUS      200\n')
-  expect((await run('sql', `${query} order by sum limit 1 emit changes`)).err).toContain('Add -e for the rows of now')
+  expect((await run('sql', `${query} order by sum limit 1 emit changes`)).err).toContain('Add -e for the current rows')
 })
 
 it('sorts the existing rows', async () => {

@@ -44,7 +44,7 @@ interface SqlOptions extends ClusterOptions, RegistryOption, ServerOption {
 
 const TIMEOUT_MS = 60_000
 
-/** After so many skipped records and failed expressions, only their number is shown. */
+/** Further skipped records and failed expressions are only counted. */
 const MAX_PROBLEMS = 20
 
 const EXAMPLES = `
@@ -104,7 +104,7 @@ async function run(given: string | undefined, options: SqlOptions): Promise<void
   using stop = new ShutdownSignal()
   const interrupted = new AbortController()
   void stop.wanted.then(() => interrupted.abort())
-  // A query runs for long, so it waits longer for a broker than other commands.
+  // Queries are long-running, so they use longer timeouts than other commands.
   const isLong = statements?.some(
     (one) => (one.type === 'create' && one.select !== null) || one.type === 'insert select',
   )
@@ -115,7 +115,7 @@ async function run(given: string | undefined, options: SqlOptions): Promise<void
   await withKafka(options, work, isLong === true ? { callTimeoutMs: TIMEOUT_MS } : {})
 }
 
-/** What the user must agree to, or null. */
+/** Describes the data loss that needs confirmation, or returns null. */
 function lossOf(statements: readonly Statement[]): string | null {
   const deleted = statements.flatMap((one) => (one.type === 'drop' && one.deletesTopic ? one.name.text : []))
   return deleted.length === 0 ? null : `this deletes the topic of ${deleted.join(' and ')} with all its records`
@@ -175,7 +175,7 @@ async function converse(kafka: Kafka, options: SqlOptions, signal: AbortSignal):
       if (loss !== null && !(await ask(loss))) return note('nothing was changed')
       problems = 0
       const running = suggestingTopics(kafka, () => runEach(session, statements, options, interrupted))
-      // A query ends at once, and draws its last picture. A wait for the persistent queries is left behind.
+      // On interrupt, a query stops and draws its last frame. A wait for persistent queries is abandoned.
       await Promise.race([
         running,
         once(interrupted, 'abort').then(() => settledWithin(kafka.engine.world.clock, 1000, running)),
@@ -208,7 +208,7 @@ async function execute(
   if (exit) await session.caughtUp()
   else if (topics.length > 0 && !signal.aborted) {
     const names = `${topics.join(' and ')} ${topics.length === 1 ? 'gets' : 'get'}`
-    note(`${names} new rows until Ctrl-C. Later, the same command goes on. To see them: \`ottla consume ${topics[0]}\``)
+    note(`${names} new rows until Ctrl-C. Later, the same command resumes. To see them: \`ottla consume ${topics[0]}\``)
     await once(signal, 'abort')
   }
   if (problems > MAX_PROBLEMS) note(`There were ${problems} such problems`)
@@ -281,7 +281,7 @@ async function show(query: Query, options: SqlOptions, signal: AbortSignal): Pro
   }
   if (query.table !== null && !exit && query.select.limit !== null) {
     throw new CliError(
-      'the first rows can change with each record, so lines cannot show them. Add -e for the rows of now',
+      'the top rows can change with each record, so they cannot be printed as lines. Add -e for the current rows',
       {
         exitCode: 2,
       },

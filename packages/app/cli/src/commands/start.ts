@@ -73,7 +73,7 @@ async function run(options: StartOptions, onReady: (nodeId: number) => void): Pr
   logger.log('info', 'stopped')
 }
 
-/** Node's debugger has no login. Every user of the machine could run code with it, and read all keys and passwords. */
+/** Node's inspector is unauthenticated, so any local user could run code and read secrets. */
 function refuseDebugger(): void {
   if (/(^|\s)--inspect(-brk|-wait)?(=|\s|$)/.test([...process.execArgv, process.env['NODE_OPTIONS'] ?? ''].join(' '))) {
     throw new CliError(
@@ -84,7 +84,7 @@ function refuseDebugger(): void {
   if (process.platform !== 'win32') process.on('SIGUSR1', () => {})
 }
 
-/** Names the keys of server.properties that have no effect, each kind in one line. */
+/** Logs the ignored keys of server.properties, one line per category. */
 function logKeys(config: BrokerConfig, logger: Logger): void {
   const { jvmOnlyKeys, unknownKeys } = config
   if (jvmOnlyKeys.length > 0) {

@@ -77,7 +77,7 @@ Go on only if the other controllers have a leader, and it knows your topics.\n`)
   })
 }
 
-/** Keeps the node from starting during `work`. Throws CliError if it runs, or if the directory is not its own. */
+/** Holds the directory lock during `work`. Throws CliError if the node is running or does not own the directory. */
 async function whileLocked(
   { metadataLogDir: dir, nodeId }: BrokerConfig,
   work: (disk: NodeDisk, directoryId: Uuid) => Promise<void>,

@@ -54,7 +54,7 @@ PARTITION  LEADER  REPLICAS  IN-SYNC  START  END  RECORDS
     expect(await output('topic', 'delete', 'payments', '--yes')).toBe('deleted payments\n')
   })
 
-  it('helps after mistakes, and has an exit code for each kind of error', async () => {
+  it('suggests corrections, and uses a distinct exit code for each kind of error', async () => {
     await output('topic', 'create', 'mistakes')
     const failures: Record<string, readonly [number, unknown]> = {
       'topic describe mistake': [3, 'ottla: there is no topic "mistake". Did you mean mistakes?\n'],

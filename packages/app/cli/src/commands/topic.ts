@@ -115,7 +115,7 @@ Examples:
     })
 }
 
-/** Call it after a broker has refused the configs. Other brokers may have more keys than Ottla knows. */
+/** Call only after the broker has rejected the configs, because it may support keys that Ottla does not. */
 async function refuseMisspelled(keys: readonly string[]): Promise<void> {
   const { topicConfigs } = await import('@ottla/metadata')
   for (const key of keys) {

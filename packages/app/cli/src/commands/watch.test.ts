@@ -15,7 +15,7 @@ interface Message {
   readonly isOver: boolean
 }
 
-it('ottla watch tells when a broker dies and comes back, and tries again if the webhook fails', async () => {
+it('ottla watch reports a broker failure and recovery, and retries the webhook', async () => {
   await using server = await startKafka({ brokers: 3 })
   const received: Message[] = []
   let requests = 0
@@ -39,13 +39,13 @@ it('ottla watch tells when a broker dies and comes back, and tries again if the 
   watching.child.kill('SIGINT')
   const { code, err } = await watching.ended
   if (process.platform !== 'win32') expect(code).toBe(0)
-  expect(err).toContain('the webhook did not take a message')
+  expect(err).toContain('webhook delivery failed')
   expect(err).not.toContain('secret')
   chat.close()
 })
 
 // On Windows, `kill` terminates a process instead of delivering SIGINT.
-it.skipIf(process.platform === 'win32')('ends at Ctrl-C, and does not wait for the next look', async () => {
+it.skipIf(process.platform === 'win32')('exits on Ctrl-C without waiting for the next poll', async () => {
   await using server = await startKafka()
   const watching = new Ottla(['watch', '-b', server.bootstrapServers, '--every', '1h'])
   await expect.poll(() => watching.err, { timeout: 50_000 }).toContain('Ctrl-C ends')
@@ -53,9 +53,9 @@ it.skipIf(process.platform === 'win32')('ends at Ctrl-C, and does not wait for t
   expect((await watching.ended).code).toBe(0)
 })
 
-it('refuses an address that is none', async () => {
+it('rejects an invalid webhook URL', async () => {
   expect(await run('watch', '--webhook', 'slack')).toMatchObject({
     code: 2,
-    err: 'ottla: "slack" is no address for --webhook. It begins with https://\n',
+    err: 'ottla: "slack" is not a valid URL for --webhook. It must begin with https://\n',
   })
 })

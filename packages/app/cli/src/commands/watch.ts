@@ -1,4 +1,4 @@
-/** `ottla watch`: prints problems of a cluster, and sends them to a chat. */
+/** `ottla watch`: prints cluster alerts and posts them to a webhook. */
 import { settledWithin } from '@ottla/base'
 import { type Alert, Alerts } from '@ottla/console'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
@@ -61,7 +61,7 @@ async function run(options: WatchOptions): Promise<void> {
 
 function webhookOf(text: string): Webhook {
   if (/^https?:$/.test(URL.parse(text)?.protocol ?? '')) return new Webhook(text)
-  throw new CliError(`"${text}" is no address for --webhook. It begins with https://`, { exitCode: 2 })
+  throw new CliError(`"${text}" is not a valid URL for --webhook. It must begin with https://`, { exitCode: 2 })
 }
 
 function messageOf({ text, isOver, since }: Alert): string {

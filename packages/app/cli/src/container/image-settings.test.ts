@@ -19,12 +19,12 @@ it('underscores become dots, underscores and hyphens', () => {
   expect(written.join()).not.toMatch(/Xmx|path|process\.roles/)
 })
 
-it('variables stand after the mounted file, so they replace its keys', () => {
+it('environment variables override the mounted file', () => {
   const written = lines({ KAFKA_NUM_PARTITIONS: '3' }, 'num.partitions=5')
   expect(written.indexOf('num.partitions=3')).toBeGreaterThan(written.indexOf('num.partitions=5'))
 })
 
-it('without settings the node is a whole cluster', () => {
+it('defaults to a single-node cluster', () => {
   expect(lines({ KAFKA_HEAP_OPTS: '-Xmx1g' }, ' \n')).toContain('process.roles=broker,controller')
 })
 

@@ -14,7 +14,7 @@ type ReadSecret = (name: string) => string
 
 export const SECRETS_DIR = '/etc/kafka/secrets'
 
-/** Variables for Java and for Apache Kafka's scripts. They are no keys of server.properties. */
+/** Variables for the JVM and Kafka's scripts, which are not broker configs. */
 const NOT_KEYS: ReadonlySet<string> = new Set([
   'KAFKA_VERSION',
   'KAFKA_HEAP_OPTS',

@@ -1,4 +1,4 @@
-/** Chooses how a container formats empty directories, so that a lost volume never begins a second cluster. */
+/** Chooses how a container formats empty directories, so that a lost volume never bootstraps a second cluster. */
 import { lookup } from 'node:dns/promises'
 import { hostname, networkInterfaces } from 'node:os'
 import { type Address, formatAddress, type Logger, randomUuid } from '@ottla/base'
@@ -23,8 +23,8 @@ type QuorumFormat = Pick<StorageFormatOptions, 'standalone' | 'initialController
 const JOIN: QuorumFormat = { initialControllers: false }
 
 /**
- * Only the first of `controller.quorum.bootstrap.servers` begins a cluster, and only if all others confirm that there
- * is none. Every other controller joins. Throws CliError.
+ * Only the first of `controller.quorum.bootstrap.servers` bootstraps a cluster, and only if all others confirm that
+ * there is none. Every other controller joins. Throws CliError.
  */
 export async function quorumFormatOf(config: BrokerConfig, clusterId: string, logger: Logger): Promise<QuorumFormat> {
   if (!config.isController || config.quorumVoters.length > 0) return {}
@@ -48,13 +48,13 @@ export async function quorumFormatOf(config: BrokerConfig, clusterId: string, lo
   return { initialControllers: `${config.nodeId}@${formatAddress(first!)}:${randomUuid(random)}` }
 }
 
-/** A container often does not know the name under which the others reach it. Then DNS decides. */
+/** A container often does not know its own external host name, so fall back to DNS. */
 async function isOwn(config: BrokerConfig, { host, port }: Address): Promise<boolean> {
   const endpoints = controllerEndpoints(config, hostname()).filter((own) => own.port === port)
   if (endpoints.some((own) => own.host === host)) return true
   if (endpoints.every((own) => own.host !== hostname())) return false
   const own = Object.values(networkInterfaces()).flatMap((list) => list?.map(({ address }) => address) ?? [])
-  // The name of another container is unknown until it runs.
+  // Another container's name does not resolve until it is running.
   const found = await lookup(host, { all: true }).catch(() => [])
   return found.some(({ address }) => own.includes(address))
 }

@@ -44,7 +44,7 @@ describe('ottla debug batches', () => {
 
   it.each(
     badVectors.map((line) => JSON.parse(line) as { name: string; failsAt: string | null; batchesFound?: number }),
-  )('answers to $name: $failsAt', (vector) => {
+  )('handles $name: $failsAt', (vector) => {
     const response = answerTo(JSON.stringify(vector))
     expect(response['name']).toBe(vector.name)
     if (vector.failsAt === null) expect(response['batches']).toHaveLength(vector.batchesFound ?? -1)
@@ -94,7 +94,7 @@ describe('ottla debug batches', () => {
     ])
   })
 
-  it('refuses a batch that would fill the memory when it is decompressed', () => {
+  it('rejects a batch that would fill the memory when it is decompressed', () => {
     const builder = new BatchBuilder({ codec: CompressionCodec.GZIP })
     builder.append(1, null, Buffer.alloc(1))
     const small = builder.build()

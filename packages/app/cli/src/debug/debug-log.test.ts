@@ -154,7 +154,7 @@ describe('ottla debug log', () => {
     }
   })
 
-  it('uses the decoder of the options, and can leave out the metadata of records', async () => {
+  it('uses the decoder of the options, and can omit the metadata of records', async () => {
     const builder = new BatchBuilder()
     builder.append(5, Buffer.from('k'), Buffer.from('v'), [{ key: 'h', value: null }])
     builder.append(5, null, Buffer.from('v'))

@@ -23,7 +23,7 @@ export interface DebugLogOptions {
   readonly decoder?: RecordDecoderName
   /** Prints only the key and payload of records. */
   readonly skipRecordMetadata?: boolean
-  /** Does only the check of an index that Kafka makes at a start. */
+  /** Runs only Kafka's startup sanity check on an index. */
   readonly indexSanityCheck?: boolean
   /** Compares an index with its segment without printing its entries. */
   readonly verifyIndexOnly?: boolean

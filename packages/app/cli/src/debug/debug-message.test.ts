@@ -51,7 +51,7 @@ describe('ottla debug message', () => {
     expect(response).not.toHaveProperty('json')
   })
 
-  it('skips blank lines and goes on after an error', async () => {
+  it('skips blank lines and continues after an error', async () => {
     const output: string[] = []
     await debugMessage(linesOf('\n  \nx\n{"type":"NoOpRecord","version":0,"hex":"00"}\n'), (line) => output.push(line))
     expect(output.length).toBe(2)

@@ -233,7 +233,7 @@ function object(entries: readonly (readonly [string, JsonValue])[]): JsonObject 
   return new Map(entries)
 }
 
-/** Writes records as text at once, because a batch may have millions and the objects would fill the memory. */
+/** Serializes records as they arrive, because millions of objects would exhaust memory. */
 class RecordList {
   private readonly parts: string[] = []
   private length = 0

@@ -21,7 +21,7 @@ type Write = (line: string) => void
 const OFFSET_ENTRY_SIZE = 8
 const TIME_ENTRY_SIZE = 12
 const HEADER_SIZE = 61
-/** Kafka's search first looks at this many bytes at the end of an index. */
+/** The size of the warm section at the end of an index, which Kafka searches first. */
 const WARM_BYTES = 8192
 
 export async function dumpOffsetIndex(path: string, write: Write, options: DumpIndexOptions): Promise<void> {

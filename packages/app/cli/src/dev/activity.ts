@@ -5,7 +5,7 @@ import type { BrokerEvents } from '@ottla/broker'
 import { escapeControls } from '@ottla/server'
 import { notServedLines } from '../node/not-served.ts'
 
-/** For each client, at most one line is printed in this time, in ms. */
+/** The minimum interval between lines about the same client. */
 const QUIET_MS = 60_000
 const MAX_CLIENTS = 1000
 

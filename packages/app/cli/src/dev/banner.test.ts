@@ -114,7 +114,7 @@ describe('activity lines', () => {
 })
 
 describe('a client that uses a missing feature', () => {
-  it('gets one line with advice, no matter how often it asks', () => {
+  it('gets a single hint, however many requests it sends', () => {
     const lines: string[] = []
     const tell = notServedLines((text) => lines.push(text))
     const client = { id: 'shop\n', software: 'apache-kafka-java', version: '4.3.0', host: '10.0.0.9' }

@@ -27,7 +27,7 @@ function dev(cwd: string, ...args: string[]): Ottla {
 }
 
 it.runIf(process.platform === 'linux')(
-  'S53: they start at their first use, and cannot stop the broker',
+  'S53: services start on first use and cannot stop the broker',
   async () => {
     const dir = scratchDir()
     writeFileSync(join(dir, 'endless.mjs'), ENDLESS)

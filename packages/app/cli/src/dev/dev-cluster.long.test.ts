@@ -31,7 +31,7 @@ async function stopDemoOfOther(starter: string, other: string): Promise<void> {
   await expect.poll(overview, { timeout: 50_000 }).toMatchObject({ isDemoRunning: false, topics: 1, groups: 0 })
 }
 
-it('three processes: one is killed, clients go on, and Ctrl-C ends all', async () => {
+it('three processes: one is killed, clients continue, and Ctrl-C ends all', async () => {
   // The first broker does not get the HTTP port of its settings.
   await using other = createServer()
   await once(other.listen(0, '127.0.0.1'), 'listening')
@@ -86,7 +86,7 @@ it('three processes: one is killed, clients go on, and Ctrl-C ends all', async (
   expect(brokers.filter(({ pid }) => isAlive(pid))).toEqual([])
 })
 
-it('refuses what makes no sense', async () => {
+it('rejects invalid options', async () => {
   expect(await failureOf(['dev', '--brokers', '0'])).toContain('A cluster on this machine has 1 to 9 brokers.')
   expect(await failureOf(['dev', '--brokers', '3', '--memory'])).toContain('--memory works with one broker only')
 })

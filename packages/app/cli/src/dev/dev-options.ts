@@ -1,4 +1,4 @@
-/** What `ottla dev` takes, with one broker and with several. */
+/** The options of `ottla dev`. */
 
 import { mkdir, stat, writeFile } from 'node:fs/promises'
 import { relative } from 'node:path'
@@ -14,9 +14,9 @@ export interface DevOptions {
   readonly gatewayPort?: number
   readonly sqlPort?: number
   readonly connectPort?: number
-  /** Websites whose pages may use the gateway. */
+  /** CORS origins allowed to use the gateway. */
   readonly allowOrigin?: readonly string[]
-  /** Files or packages with connectors of the user. */
+  /** Files or packages with custom connectors. */
   readonly connector: readonly string[]
   /** False after --no-connectors. */
   readonly connectors: boolean
@@ -41,7 +41,7 @@ export function configOf({ durability, audit }: DevOptions): Record<string, stri
 
 export const DEFAULT_DIR = '.ottla'
 
-/** A port that is probably free where `port` is not. */
+/** An alternative to suggest when `port` is in use. */
 export function otherPort(port: number): number {
   return port < 50_000 ? port + 10_000 : port - 10_000
 }

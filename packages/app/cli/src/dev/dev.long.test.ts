@@ -95,7 +95,7 @@ describe('ottla dev', () => {
     expect((await second.ended).code).toBe(0)
   })
 
-  it('runs connectors, also after a restart, when nobody asks for them', async () => {
+  it('resumes connectors after a restart without waiting for a request', async () => {
     const dir = scratchDir()
     const [from, to] = [join(dir, 'from.txt'), join(dir, 'to.txt')]
     writeFileSync(from, 'one\n')
@@ -201,7 +201,7 @@ describe('ottla dev', () => {
     expect((await running.ended).code).toBe(0)
   })
 
-  it('refuses options that make no sense', async () => {
+  it('rejects invalid options', async () => {
     for (const [args, text] of [
       [['dev', '--kafka-port', 'many'], 'A port is a number from 0 to 65535.'],
       [['dev', '--memory', '--data', 'x'], "option '--data <dir>' cannot be used with option '--memory'"],

@@ -1,4 +1,4 @@
-/** One broker of `ottla dev --brokers N`: a process that is started again when it dies. */
+/** A supervised broker process of `ottla dev --brokers N`. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,16 +6,16 @@ import { CliError } from '@ottla/host/process'
 import type { LocalNode } from './local-cluster.ts'
 
 export interface LocalBrokerEvents {
-  /** The broker has ended, and nobody asked for it. */
+  /** The process exited unexpectedly. */
   readonly died: (broker: LocalBroker, how: string) => void
-  /** It runs again. */
+  /** The broker has restarted. */
   readonly returned: (broker: LocalBroker) => void
 }
 
 /** Long enough to see that the cluster works without the broker. */
 export const RESTART_MS = 10_000
 
-/** A broker that needs longer to stop hangs. */
+/** The graceful shutdown timeout. */
 const STOP_MS = 20_000
 
 export class LocalBroker {
@@ -42,7 +42,7 @@ export class LocalBroker {
     return this.#child?.pid ?? 0
   }
 
-  /** Resolves when the broker serves clients. Throws CliError with its last words if it ends before. */
+  /** Resolves when the broker is ready. Throws CliError with its last log line if it exits first. */
   async start(): Promise<void> {
     const log = join(this.#node.dir, 'ottla.log')
     const errors = openSync(log, 'a')
@@ -92,7 +92,7 @@ export class LocalBroker {
       process.stderr.write(`broker ${this.id} has not stopped in ${STOP_MS / 1000} s, and is killed\n`)
       kill()
     }, STOP_MS)
-    // A second Ctrl-C ends this process at once. The broker must not stay behind.
+    // A second Ctrl-C exits immediately, and must not orphan the broker.
     process.once('exit', kill)
     await this.#ended
     clearTimeout(limit)

@@ -17,13 +17,13 @@ export interface LocalNode {
 
 export interface LocalClusterOptions {
   readonly brokers: number
-  /** The port of the first broker. The others have the next ones. 0: any free ports. */
+  /** The first of consecutive broker ports, or 0 for ephemeral ports. */
   readonly kafkaPort: number
   readonly httpPort: number
-  /** More keys of server.properties. */
+  /** Additional broker configs. */
   readonly config: Readonly<Record<string, string>>
   readonly dir: string
-  /** A command that works where these ports are busy. */
+  /** The command to suggest if these ports are in use. */
   readonly otherCommand: string
 }
 
@@ -39,9 +39,9 @@ export async function prepareLocalCluster(options: LocalClusterOptions): Promise
   const controllerPorts = await portsFrom(controllerPortFor(kafkaPort), brokers, otherCommand)
   // With port 0 in its settings, a broker would have another address after each restart.
   const httpPorts = httpPort === 0 ? await portsFrom(0, brokers, otherCommand) : httpPortsFrom(httpPort, brokers)
-  // An even number of controllers survives no more deaths than one less.
+  // Use an odd number, because one more controller would not tolerate more failures.
   const controllers = Math.min(MAX_CONTROLLERS, brokers - ((brokers + 1) % 2))
-  // The voters are in the settings and not in the log, so that the next start can use other ports.
+  // A static quorum, so that the ports can change between runs.
   const voters = ids.slice(0, controllers).map((id) => `${id}@${HOST}:${controllerPorts[id - 1]!}`)
   const nodes = ids.map((id) => ({
     id,
@@ -107,7 +107,7 @@ function propertiesOf(
   return properties
 }
 
-/** The services keep their usual ports. */
+/** Skips the default ports of the services. */
 function httpPortsFrom(first: number, count: number): number[] {
   const ports = [first]
   for (let port = first + 1; ports.length < count; port++) {
@@ -121,7 +121,7 @@ function controllerPortFor(kafkaPort: number): number {
   return kafkaPort < 50_000 ? kafkaPort + 10_000 : kafkaPort - 10_000
 }
 
-/** Ports that nobody uses at this moment. */
+/** Returns ports that are currently free. */
 async function portsFrom(first: number, count: number, otherCommand: string): Promise<number[]> {
   const network = new NodeNetwork()
   const wanted = Array.from({ length: count }, (_, at): Address => ({ host: HOST, port: first === 0 ? 0 : first + at }))

@@ -1,8 +1,8 @@
-/** When records have left the disks, by the configs of their topic. All times are in ms. null: there is no bound. */
+/** Derives from topic configs when records are physically deleted. Times are in ms, and null means unbounded. */
 
 export type Configs = ReadonlyMap<string, string | null>
 
-/** Kafka writes "no limit" as the largest 64-bit number. A date cannot be so far away. */
+/** Kafka encodes "unlimited" as the largest int64, which a Date cannot represent. */
 const NO_LIMIT = 1e15
 
 /** A config that is missing gives no bound. */
@@ -18,7 +18,7 @@ export const hasPolicy = (topic: Configs, policy: 'compact' | 'delete'): boolean
 
 export const isTiered = (topic: Configs): boolean => topic.get('remote.storage.enable') === 'true'
 
-/** Brokers look at their logs only from time to time, and keep the files of a removed segment for a moment. */
+/** Log cleanup runs periodically, and segment files are deleted after a further delay. */
 function delayOf(topic: Configs, brokers: readonly Configs[], ...tasks: string[]): number {
   const pauses = ['log.retention.check.interval.ms', ...tasks]
   const slowest = Math.max(...brokers.map((one) => pauses.reduce((sum, key) => sum + msOf(one, key), 0)))
@@ -34,7 +34,7 @@ export function compactedBy(topic: Configs, brokers: readonly Configs[], tombsto
 
 /** Retention removes a segment when its newest record is too old, which can be `segment.ms` after this one. */
 export function expiredBy(topic: Configs, brokers: readonly Configs[], recordMs: number): number | null {
-  // The cleaner joins segments, so that an old record can be in one with new records.
+  // The cleaner merges segments, so an old record can share one with new records.
   if (!hasPolicy(topic, 'delete') || hasPolicy(topic, 'compact')) return null
   const delay = delayOf(topic, brokers, ...(isTiered(topic) ? ['remote.log.manager.task.interval.ms'] : []))
   return bounded(recordMs + msOf(topic, 'segment.ms') + msOf(topic, 'retention.ms') + delay)

@@ -1,4 +1,4 @@
-/** The steps of an erasure, with what remains after each. Making the plan changes nothing. */
+/** Plans the steps of an erasure and the data that remains after each, without side effects. */
 
 import { erasePersonFromBackup } from '@ottla/backup'
 import type { Pattern } from '@ottla/base/pattern'
@@ -20,7 +20,7 @@ export interface Step {
   readonly action?: string
   readonly run?: () => Promise<unknown>
   readonly remains: string
-  /** The time at which it is gone, if the step ends at `nowMs`. null or missing: there is no bound. */
+  /** When the remaining data is deleted if the step finishes at `nowMs`. null or missing means unbounded. */
   readonly until?: (nowMs: number) => number | null
 }
 
@@ -39,7 +39,7 @@ interface Cluster {
 }
 
 interface PersonKeys {
-  /** Where the registry keeps them. Older registries do not report it. */
+  /** The topic that stores the keys. Older registries do not report it. */
   readonly topic?: string
   readonly keys: readonly { readonly subject: string }[]
 }
@@ -65,7 +65,7 @@ async function configsOf(kafka: Kafka, type: 'topic' | 'broker', name: string): 
   return new Map(described!.entries.map((one) => [one.name, one.value]))
 }
 
-/** A report without a time is no reason to keep the keys. */
+/** Being unable to compute a deadline must not prevent the erasure. */
 function withoutBound(error: unknown): Configs {
   const isHidden =
     error instanceof KafkaError && ['TOPIC_AUTHORIZATION_FAILED', 'UNKNOWN_TOPIC_OR_PARTITION'].includes(error.code)
@@ -92,11 +92,11 @@ async function keySteps(
   { keys }: PersonKeys,
   destroy: () => Promise<unknown>,
 ): Promise<Step[]> {
-  // A registry with another topic for its schemas has a suffix.
+  // The key topic has a suffix if the registry uses a custom schemas topic.
   const names = (await kafka.admin().topics.list())
     .map(({ name }) => name)
     .filter((name) => name.startsWith(PERSON_KEY_TOPIC))
-  // DESCRIBE_CONFIGS does not put a topic into the list.
+  // A topic is not listed for a user who has only DESCRIBE_CONFIGS on it.
   const topics = await Promise.all(
     (names.length === 0 ? [PERSON_KEY_TOPIC] : names).map((name) =>
       configsOf(kafka, 'topic', name).catch(withoutBound),

@@ -12,7 +12,7 @@ export interface Found {
   newestMs: number
 }
 
-/** Reads all partitions, because producers choose them in different ways. Aborted records are on the disk too. */
+/** Scans all partitions, because partitioners vary. Includes aborted records, which are also on disk. */
 export async function search(kafka: Kafka, topics: readonly string[], id: string): Promise<Map<string, Found>> {
   const { offsets } = kafka.admin()
   const ranges: PartitionRange[] = []

@@ -12,7 +12,7 @@ async function read(text: string, size: number, maxBytes?: number): Promise<stri
 }
 
 describe('linesOf', () => {
-  it('ends lines only at \\n and \\r\\n, also if the bytes arrive in small pieces', async () => {
+  it('ends lines only at \\n and \\r\\n, even if the bytes arrive in small pieces', async () => {
     const text = 'eins\nzwei\r\n\n"\u2028 \u2029 \u0085 \r ключ-🚀"\nlast'
     for (const size of [1, 2, 3, 5, 100]) {
       expect(await read(text, size)).toEqual(['eins', 'zwei', '', '"\u2028 \u2029 \u0085 \r ключ-🚀"', 'last'])

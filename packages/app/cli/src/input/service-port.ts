@@ -1,4 +1,4 @@
-/** The options with which the registry, the gateway and Connect open their port to other machines. */
+/** TLS options for services that listen on a non-loopback address. */
 import { readFile } from 'node:fs/promises'
 import { CliError } from '@ottla/host/process'
 import { isLoopback } from '@ottla/server'

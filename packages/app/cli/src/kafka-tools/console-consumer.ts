@@ -8,7 +8,7 @@ import { recordPrinter } from './record-printer.ts'
 import { CONNECTION, type Tool, withCluster, words } from './tool.ts'
 import { topicPattern } from './topic-pattern.ts'
 
-/** The other settings are about the connection. */
+/** All other settings configure the connection. */
 const CONSUMER_SETTINGS = ['group.id', 'group.protocol', 'isolation.level', 'auto.offset.reset', 'enable.auto.commit']
 
 export const consoleConsumer: Tool = {
@@ -38,7 +38,7 @@ async function consume(kafka: Kafka, options: ToolOptions, settings: ReadonlyMap
   await using consumer = kafka.consumer({
     ...(partition === undefined ? { topics } : {}),
     ...(groupId === undefined ? {} : { groupId }),
-    // Java's consumers use this protocol too if nobody chooses one.
+    // Java's consumer also defaults to the classic protocol.
     groupProtocol: settings.get('group.protocol')?.toLowerCase() === 'consumer' ? 'consumer' : 'classic',
     autoCommit: settings.get('enable.auto.commit') !== 'false',
     autoOffsetReset: options.has('from-beginning') || reset === 'earliest' ? 'earliest' : 'latest',

@@ -4,7 +4,7 @@ import { CliError } from '@ottla/host/process'
 import { linesOf } from '../input/lines.ts'
 import { CONNECTION, type Tool, withCluster, words } from './tool.ts'
 
-/** These options set buffers and times of Java's producer. They do not change which records arrive. */
+/** Tuning options of Java's producer, which do not affect which records are written. */
 const TUNING = words(`
   batch-size message-send-max-retries retry-backoff-ms timeout request-timeout-ms max-block-ms metadata-expiry-ms max-memory-bytes
   max-partition-memory-bytes socket-buffer-size`)

@@ -1,7 +1,4 @@
-/**
- * Reads the options of Apache Kafka's tools: `--topic orders`, `--topic=orders`, and the beginning of a name if it fits
- * only one option.
- */
+/** Parses options like Apache Kafka's tools: `--topic orders`, `--topic=orders`, or an unambiguous prefix. */
 import { CliError } from '@ottla/host/process'
 
 export interface OptionNames {

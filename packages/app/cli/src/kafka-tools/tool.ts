@@ -1,4 +1,4 @@
-/** What the tools of Apache Kafka have in common. */
+/** Helpers shared by the Kafka-compatible tools. */
 import { type Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
 import { withKafka } from '../client/cluster.ts'
 import type { OptionNames, ToolOptions } from './options.ts'
@@ -37,7 +37,7 @@ export function brokerMessage(error: unknown): string {
   return said === undefined ? text : `${said}.`
 }
 
-/** Makes the list of options from one text. */
+/** Splits a whitespace-separated list. */
 export function words(text: string): string[] {
   return text.trim().split(/\s+/)
 }

@@ -3,7 +3,7 @@ import type { Kafka, QuotaEntity } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { printLine } from './tool.ts'
 
-/** What `--entity-type` and `--entity-name` name. The name is '' for the default, and null for all. */
+/** An `--entity-type` and `--entity-name`. The name is '' for the default entity, and null for all. */
 export interface Entity {
   readonly type: string
   readonly name: string | null
@@ -39,7 +39,7 @@ export async function alterUser(
   if (values.size > 0) await quotas.set(quotaEntity(entities), Object.fromEntries(values))
 }
 
-/** The brackets of `[iterations=8192,password=secret]` are gone already. */
+/** Parses `iterations=8192,password=secret`, without the surrounding brackets. */
 function credential(key: string, text: string): { readonly password: string; readonly iterations: number } {
   const [, iterations, password] = /^(?:iterations=(\d+),)?password=(.*)$/s.exec(text) ?? []
   if (password === undefined)

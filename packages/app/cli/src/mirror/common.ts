@@ -1,4 +1,4 @@
-/** What the subcommands of `ottla mirror` share. */
+/** Helpers shared by the `ottla mirror` subcommands. */
 import { access } from 'node:fs/promises'
 import type { Kafka, MirrorStatus } from '@ottla/client'
 import type { Command } from 'commander'
@@ -16,7 +16,7 @@ export function named(parent: Command, name: string, description: string, exampl
   ).addHelpText('after', `\nExample:\n  ottla mirror ${name} dr${example}`)
 }
 
-/** For commands that talk to the source themselves. */
+/** For commands that connect to the source cluster directly. */
 export function withSource(command: Command): Command {
   return command
     .option('--source <host:port,...>', 'the source as this machine reaches it (default: --from of the mirror)')

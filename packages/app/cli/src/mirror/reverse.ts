@@ -87,11 +87,11 @@ async function beginAndSave(
   const extra = await begin()
   if (file === null && JSON.stringify(extra) !== JSON.stringify(plan.extra)) {
     const next = `Its topics are read-only now, and nothing was removed. Run \`ottla mirror reverse ${name}\` again`
-    throw new CliError(`the old source has got more records meanwhile. ${next}`)
+    throw new CliError(`the old source has received more records in the meantime. ${next}`)
   }
   if (file === null) return
   let count = 0
-  // An open transaction would hide all later records. So the file also has the records of aborted transactions.
+  // An open transaction would hide all later records, so the file also has the records of aborted transactions.
   await readRanges(
     old,
     extra,

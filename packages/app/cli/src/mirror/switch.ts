@@ -14,7 +14,7 @@ interface SwitchOptions extends ClusterOptions {
   readonly timeout?: string
 }
 
-/** A step that is shorter than this time in ms gets no line. */
+/** Shorter steps are not reported. */
 const NOTE_AFTER_MS = 700
 
 export function addSwitch(command: Command): void {
@@ -48,7 +48,7 @@ export function addSwitch(command: Command): void {
 
 async function promote(kafka: Kafka, name: string, signal: AbortSignal | undefined): Promise<void> {
   const { mirrors } = kafka.admin()
-  note(`The brokers go on if this command ends. \`ottla mirror resume ${name}\` cancels the promotion.`)
+  note(`The brokers continue if this command ends. \`ottla mirror resume ${name}\` cancels the promotion.`)
   try {
     printStop(await mirrors.promote(name, { onStatus: waitNotes(), ...(signal && { signal }) }))
   } catch (error) {
@@ -87,7 +87,7 @@ function printStop(status: MirrorStatus): void {
   note(`Point your clients to this cluster now. \`ottla mirror reverse ${name}\` makes the old source its mirror.`)
 }
 
-/** Prints what a switch waits for, each time that it changes. */
+/** Prints what the switchover is waiting for whenever that changes. */
 function waitNotes(): (status: MirrorStatus) => void {
   let last = { text: '', sinceMs: 0, isShown: true }
   return ({ waitingFor }) => {

@@ -43,7 +43,7 @@ async function rangesOf(source: Kafka, mirror: Kafka, { partitions }: MirrorStat
   const compacted = new Set(
     policies.filter(({ entries }) => entries[0]?.value?.includes('compact')).map(({ name }) => name),
   )
-  // The end of the source is asked last, so it is not below that of the mirror.
+  // Fetch the source's end offset last, so that it is not behind the mirror's.
   const [ends, starts] = [await list(mirror, 'end'), await list(mirror, 'start')]
   const [sourceEnds, sourceStarts] = [await list(source, 'end'), await list(source, 'start')]
   return partitions.map(({ topic, partition, state, end }, at) => {

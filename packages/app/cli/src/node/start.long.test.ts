@@ -98,7 +98,7 @@ describe('ottla storage', () => {
     })
   })
 
-  it('refuses wrong voters, releases and features', async () => {
+  it('rejects wrong voters, releases and features', async () => {
     const file = writeProperties(scratchDir())
     const base = ['storage', 'format', '-t', CLUSTER, '-c', file]
     for (const [args, text] of [
@@ -351,7 +351,7 @@ describe('ottla storage recover', () => {
     }
   }
 
-  it('refuses a running node', async () => {
+  it('rejects a running node', async () => {
     const node = await startNode()
     expect(await node.recover()).toMatchObject({
       code: 1,

@@ -1,4 +1,4 @@
-/** The project file of `ottla dev`. Without one, none of its code is loaded. */
+/** Loads the project file for `ottla dev`. The project package is imported only if the file exists. */
 import { existsSync } from 'node:fs'
 import type { DevServices } from '@ottla/host'
 import type { DevOptions } from '../dev/dev-options.ts'

@@ -1,4 +1,4 @@
-/** Makes certificates (RFC 5280): an authority, and the nodes that it vouches for. */
+/** Generates X.509 certificates (RFC 5280) for a CA and its nodes. */
 import { createHash, generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto'
 import { isIP } from 'node:net'
 import { bitString, der, integer, objectId, sequence, Tag, time } from './der.ts'
@@ -102,7 +102,7 @@ function generalName(host: string): Buffer {
 }
 
 function ipv6Bytes(host: string): Buffer {
-  // The URL writes an IPv4 address at the end as two groups.
+  // `URL` normalizes a trailing IPv4 address to two hex groups.
   const [before = '', after] = new URL(`http://[${host}]`).hostname.slice(1, -1).split('::')
   const groups = (text: string): string[] => text.split(':').filter((group) => group !== '')
   const [left, right] = [groups(before), groups(after ?? '')]

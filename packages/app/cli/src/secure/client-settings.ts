@@ -4,7 +4,7 @@ export interface Login {
   readonly brokers: string
   readonly user: string
   readonly password: string
-  /** The file with the certificate of the authority. */
+  /** The path of the CA certificate. */
   readonly ca: string
 }
 

@@ -27,14 +27,14 @@ export function sequence(...content: readonly Uint8Array[]): Buffer {
   return der(Tag.Sequence, ...content)
 }
 
-/** A number that is not negative. */
+/** A non-negative INTEGER. */
 export function integer(bytes: Uint8Array): Buffer {
   const start = bytes.findIndex((byte) => byte !== 0)
   const digits = start === -1 ? Buffer.of(0) : bytes.subarray(start)
   return der(Tag.Integer, digits[0]! >= 128 ? Buffer.of(0) : Buffer.alloc(0), digits)
 }
 
-/** `unused` is the number of bits at the end that do not count. */
+/** `unused` is the number of trailing padding bits. */
 export function bitString(bytes: Uint8Array, unused = 0): Buffer {
   return der(Tag.BitString, Buffer.of(unused), bytes)
 }

@@ -7,7 +7,7 @@ export interface PlannedNode {
   readonly id: number
   /** The name or IP address that clients and other nodes use. */
   readonly host: string
-  /** More names of the node. */
+  /** Additional host names and addresses. */
   readonly aliases: readonly string[]
   /** The port for clients. Controllers use the next one, and brokers the one after that. */
   readonly port: number
@@ -16,7 +16,7 @@ export interface PlannedNode {
 
 const DEFAULT_PORT = 9092
 const HTTP_PORT = 8080
-/** The next ports after 8080 are those of the registry and of Connect. */
+/** Avoids the ports right after 8080, which the registry and Connect use. */
 const HTTP_PORT_STEP = 100
 const MAX_CONTROLLERS = 3
 /** The common name in the certificates of all nodes. */
@@ -24,7 +24,7 @@ export const NODE_NAME = 'node'
 
 /** Parses arguments such as `kafka-1.example.com:9092,10.0.0.1`. Throws CliError. */
 export function planNodes(texts: readonly string[]): PlannedNode[] {
-  // Two controllers stop when either of them stops. One alone is better.
+  // A quorum of two fails if either voter does, so a single controller is more available.
   const controllers = texts.length < MAX_CONTROLLERS ? 1 : MAX_CONTROLLERS
   const nodes = texts.map((text, at): PlannedNode => {
     const [first = '', ...aliases] = text.split(',')
@@ -65,16 +65,16 @@ function httpPortOf(node: PlannedNode, nodes: readonly PlannedNode[]): number {
   return port
 }
 
-/** The server.properties of one node. Its paths begin in the directory of the file. */
+/** A node's server.properties, with paths relative to the file's directory. */
 export function serverProperties(node: PlannedNode, nodes: readonly PlannedNode[], admin: string): string {
   const copies = Math.min(3, nodes.length)
   const inSync = copies === 3 ? 2 : 1
-  // Only clients come from other machines if there is a single node.
+  // A single node needs to expose only its client listener.
   const isAlone = nodes.length === 1
   const innerAddress = (one: PlannedNode, more: number): string =>
     addressOf(isAlone ? { ...one, host: 'localhost' } : one, more)
   const controllers = nodes.filter(({ isController }) => isController)
-  // A node whose names all mean this machine listens only there.
+  // A node with only loopback names binds only to loopback.
   const isLocal = [node.host, ...node.aliases].every(isLoopback)
   const listener = (more: number): string => (isLocal ? addressOf(node, more) : `:${node.port + more}`)
   const innerListener = (more: number): string => (isAlone ? innerAddress(node, more) : listener(more))

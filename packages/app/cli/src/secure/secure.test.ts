@@ -83,7 +83,7 @@ it.each([
   [['a:65534'], 'is not a host name'],
   [['a', 'a:9094'], 'two nodes have the same ports'],
   [['--user', 'a;b'], 'use letters'],
-])('refuses %j', async (args, text) => {
+])('rejects %j', async (args, text) => {
   const { code, err } = await run('secure', 'init', '--dir', join(scratchDir(), 'new'), ...args)
   expect(code).toBe(2)
   expect(err).toContain(text)

@@ -1,4 +1,4 @@
-/** What Tab offers in the prompt of `ottla sql`. */
+/** Tab completion for the `ottla sql` prompt. */
 
 import { type Catalog, type Environment, type InspectionResult, inspectCatalog, parse } from '@ottla/sql'
 

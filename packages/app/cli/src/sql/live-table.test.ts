@@ -9,7 +9,7 @@ function tableOf(rows: readonly object[], window: object | null = null): LiveTab
   return new LiveTable(query as unknown as Query, { columns: 80, rows: 5 })
 }
 
-it('shows the rows that fit, and replaces them by the next picture', async () => {
+it('shows the rows that fit, and replaces them in the next frame', async () => {
   const rows = [{ n: 1 }, { n: 2 }, { n: 3 }]
   const view = tableOf(rows)
   const first = 'n\n1\n2\n2 of 3 rows. Ctrl-C ends the query.\n'

@@ -5,9 +5,8 @@ import { writeOut } from '../client/read-range.ts'
 import { RowPrinter } from './row-printer.ts'
 import { nothingFound } from './views.ts'
 
-/** The time between two pictures, in ms. */
 const PICTURE_MS = 100
-/** Besides rows, a picture has the names of the columns, the last line, and the line of the cursor. */
+/** Lines used by the header, the footer and the cursor. */
 const OTHER_LINES = 3
 
 interface Terminal {
@@ -39,7 +38,7 @@ export class LiveTable implements View {
     await this.#draw()
   }
 
-  /** Draws the last picture. It stays. */
+  /** Draws the final frame and leaves it on screen. */
   async end(): Promise<void> {
     if (this.#timer !== null) await this.#draw()
   }
@@ -48,7 +47,7 @@ export class LiveTable implements View {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = null
     const picture = this.picture()
-    // The cursor goes up to the last picture, and everything below it is cleared.
+    // Move the cursor to the top of the previous frame and clear everything below.
     const clear = this.#lines === 0 ? '' : `\x1b[${this.#lines}A\x1b[J`
     this.#lines = picture.split('\n').length - 1
     await writeOut(Buffer.from(clear + picture))
@@ -57,7 +56,7 @@ export class LiveTable implements View {
   picture(): string {
     const rows = this.#query.table!.rows()
     const text = rows.length === 0 ? `${this.#nothing}. Waiting for new ones, until Ctrl-C.\n` : this.#fitting(rows)
-    // A longer line would need two lines of the screen.
+    // Truncate lines that would wrap.
     return text
       .split('\n')
       .map((line) => line.slice(0, this.#terminal.columns - 1))

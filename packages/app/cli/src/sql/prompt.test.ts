@@ -39,7 +39,7 @@ function open(): { type: (keys: string) => void; screen: () => string; ran: stri
   return { type: (keys) => void input.write(keys), screen: () => screen, ran, ended }
 }
 
-it('runs a statement at its semicolon, goes on after an error or Ctrl-C, and keeps a history', async () => {
+it('runs a statement at its semicolon, continues after an error or Ctrl-C, and keeps a history', async () => {
   const state = scratchDir()
   vi.stubEnv('XDG_STATE_HOME', state)
   const { type, screen, ran, ended } = open()

@@ -54,7 +54,7 @@ export async function prompt(options: PromptOptions): Promise<void> {
     terminal.setPrompt(typed === '' ? 'sql> ' : '  -> ')
     if (isOpen) terminal.prompt(true)
   }
-  // The terminal stays in raw mode during a query. So Ctrl-C is no signal, and does not end a parent such as npx.
+  // Raw mode stays on during a query, so Ctrl-C raises no signal that would kill a parent such as npx.
   terminal.on('SIGINT', () => {
     if (running !== null) return running.abort()
     typed = ''
@@ -97,7 +97,7 @@ function wholeStatement(text: string): string | null {
     if (tokens.at(-1)?.type !== 'symbol' || tokens.at(-1)?.text !== ';') return null
     return tokens.map(({ at, end }, n) => (n > 0 && at > tokens[n - 1]!.end ? ' ' : '') + text.slice(at, end)).join('')
   } catch (error) {
-    // Inside a quote, a `;` ends nothing. Other mistakes are reported when the statement runs.
+    // A quoted `;` is not a terminator. Other errors are reported when the statement runs.
     return (error as { readonly code?: string }).code === 'UNTERMINATED_QUOTE' || !/;\s*$/.test(text)
       ? null
       : text.trim().replaceAll('\n', ' ')
@@ -116,7 +116,9 @@ class History {
     this.#load()
   }
 
-  /** Keeps what other prompts have added meanwhile. A string with a line break does not fit into one line. */
+  /**
+   * Merges with concurrent sessions' entries. The file has one statement per line, so multi-line strings are skipped.
+   */
   add(statement: string): void {
     if (statement.includes('\n')) return
     this.#load()

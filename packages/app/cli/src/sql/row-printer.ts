@@ -5,10 +5,10 @@ import { escaped } from '../client/print.ts'
 
 type Row = Readonly<Record<string, unknown>>
 
-/** Longer cells are cut. JSON has all of it. */
+/** Longer cells are truncated in tables, but not in JSON. */
 const WIDEST = 40
 
-/** A table that grows at its end. Columns become wider if later rows need it. */
+/** An append-only table whose columns widen as needed. */
 export class RowPrinter {
   #names: readonly string[] = []
   #widths: number[] = []
@@ -54,7 +54,7 @@ export class RowPrinter {
 function cellOf(value: unknown): { readonly text: string; readonly isNumber: boolean } {
   const isNumber = typeof value === 'number' || typeof value === 'bigint' || value instanceof Decimal
   if (value === null || value === undefined) return { text: '-', isNumber: true }
-  // Anybody may write to a topic. Control characters could change the terminal.
+  // Record data is untrusted, and control characters could manipulate the terminal.
   const text = escaped(typeof value === 'string' ? value : jsonText(value))
   return { text: text.length > WIDEST ? `${text.slice(0, WIDEST - 1)}…` : text, isNumber }
 }

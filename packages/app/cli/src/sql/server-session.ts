@@ -20,8 +20,8 @@ export interface ServerOption {
 }
 
 /**
- * Resolves to the server of the cluster, or to null. Without `changes`, only a server that has declarations counts, so
- * a plain query needs none. Rejects with CliError if the user has named a server that cannot be used.
+ * Resolves to the cluster's SQL server, or null. Without `changes`, a server is used only if it has declarations.
+ * Rejects with CliError if an explicitly specified server is unusable.
  */
 export async function serverFor(
   kafka: Kafka,
@@ -44,7 +44,7 @@ export async function serverFor(
   return null
 }
 
-/** It cannot tell permissions. */
+/** The fallback for brokers that cannot report authorized operations. */
 const OLD_BROKER = { isMissing: false, mayRead: false }
 
 async function problemOf(url: string, clusterId: string): Promise<string | null> {
@@ -57,7 +57,7 @@ async function problemOf(url: string, clusterId: string): Promise<string | null>
   }
 }
 
-/** The password for the brokers goes only to a server that the user has named, and not in the clear over a network. */
+/** Broker credentials are sent only to an explicitly specified server, and never in plaintext over a network. */
 async function loginFor(url: string, options: ClusterOptions): Promise<string | undefined> {
   const { protocol, hostname } = new URL(url)
   const { sasl } = (await clusterOf(options)).options

@@ -28,7 +28,7 @@ export function changes(write: Write, { table }: Query): Pick<View, 'add' | 'cau
   }
 }
 
-/** Says why a query has no rows. */
+/** Describes why a query has no rows. */
 export function nothingFound({ topic, records, existing }: Progress): string {
   if (existing === 0) return `${topic} has no records`
   return records === 0

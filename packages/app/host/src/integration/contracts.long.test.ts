@@ -76,7 +76,7 @@ it('`ottla schema` sets tags and rules, and `produce` and `consume` execute them
   const adult = { ...ADULT, onFailure: 'DLQ', params: { 'dlq.topic': 'refused' } }
   const rules = file('rules.json', { domainRules: [adult, HIDE] })
   expect((await run('schema', 'rules', 'typed-value', rules)).err).toContain('no field has the tag PII')
-  expect((await run('schema', 'tag', 'typed-value', 'email', 'PII')).err).toContain('is no field')
+  expect((await run('schema', 'tag', 'typed-value', 'email', 'PII')).err).toContain('matches no field')
   await output('schema', 'tag', 'typed-value', '**.email', 'PII')
   expect(await output('schema', 'tag', 'typed-value')).toMatch(/Person.email +string +PII/)
   expect(await output('schema', 'rules', 'typed-value', rules)).toContain('has version 3')

@@ -110,7 +110,7 @@ it('S54: a service that logs in with a certificate needs a file of users', async
   const worker = await startWorker(options, { login: await ServiceLogin.for(options, 'connect-configs', users) })
   onTestFinished(() => worker.close())
   const as = (user: string): { url: string } => ({ url: worker.url.replace('//', `//${user}@`) })
-  await expect(ask(worker, 'GET', '/connectors')).rejects.toThrow('wants a login')
+  await expect(ask(worker, 'GET', '/connectors')).rejects.toThrow('requires authentication')
   const log = vi.spyOn(process.stderr, 'write')
   onTestFinished(() => log.mockRestore())
   for (const wrong of ['alice:b', 'nobody:']) await expect(ask(as(wrong), 'GET', '/')).rejects.toThrow('is wrong')

@@ -1,4 +1,4 @@
-/** The functions of Node's modules that the clock and the random numbers need. */
+/** Browser shims for the Node APIs that NodeClock and NodeRandom use. */
 import { Buffer } from './buffer.ts'
 
 const channel = new MessageChannel()
@@ -10,7 +10,7 @@ export const shims: Readonly<Record<string, unknown>> = {
   performance,
   setTimeout: setTimeout.bind(globalThis),
   clearTimeout: clearTimeout.bind(globalThis),
-  // A timer of 0 ms would wait for 4 ms.
+  // Browsers clamp a nested `setTimeout(0)` to 4 ms.
   setImmediate: (run: () => void): void => {
     waiting.push(run)
     channel.port2.postMessage(null)
@@ -20,7 +20,7 @@ export const shims: Readonly<Record<string, unknown>> = {
   constants: {},
 }
 
-/** What each module of Node is in the bundle. A function without a shim throws when it is called. */
+/** Replaces a Node module in the bundle. Functions without a shim throw when called. */
 export function nodeModule(module: string): object {
   const missing = (name: string) =>
     function (): never {

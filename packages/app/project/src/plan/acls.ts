@@ -21,7 +21,7 @@ export async function planAcls(project: Project, draft: Draft): Promise<void> {
   const have = new Set(existing.map(keyOf))
   const wanted = new Map(project.acls.map(({ acl }) => [keyOf(acl), acl]))
   const missing = [...wanted.values()].filter((acl) => !have.has(keyOf(acl)))
-  // A denial may be for the caller, so it comes last.
+  // DENY entries come last, because they may lock out the caller.
   for (const acl of missing.sort((a, b) => Number(a.permission === 'deny') - Number(b.permission === 'deny'))) {
     draft.changes.push({
       action: 'create',
@@ -49,7 +49,7 @@ function planDeletions(existing: readonly Acl[], wanted: ReadonlyMap<string, Acl
       ({ resource, name, operation }) =>
         resource === 'topic' && isManagedTopic(name) && ['write', 'all'].includes(operation),
     ),
-    // Whoever deletes ACLs is a super user, or may alter the cluster. So an unknown caller is one of these.
+    // Whoever deletes ACLs is a super user, or may alter the cluster, so an unknown caller is one of these.
     ...(draft.principal === undefined ? onCluster(['alter']) : []),
   ]
   const protectedOnes = new Set([draft.principal, 'User:*', ...needed.map(({ principal }) => principal)])

@@ -3,7 +3,7 @@ import { type CatalogEntry, NO_ENTRY, readCatalog, writeCatalog } from '@ottla/p
 import type { DeclaredTopic } from '../read/project.ts'
 import type { Draft } from './types.ts'
 
-/** A part that the file does not have stays as it is, because people can also set it in the console. */
+/** Properties absent from the file are left unchanged, because they can also be set in the console. */
 export async function planCatalog(topics: readonly DeclaredTopic[], draft: Draft): Promise<void> {
   const described = topics.filter(({ catalog = {} }) => Object.keys(catalog).length > 0)
   if (described.length === 0) return

@@ -62,7 +62,7 @@ async function planConnector(connector: DeclaredConnector, exists: boolean, draf
   draft.changes.push({ action: exists ? 'update' : 'create', kind: 'connector', name, details, apply })
 }
 
-/** Ottla's workers hide secrets in their responses. Whoever may read their topic can compare the secrets there. */
+/** Ottla workers redact secrets in responses, so compare them through the config topic if it is readable. */
 async function differences(
   { name, configs }: DeclaredConnector,
   wanted: Props,
@@ -72,7 +72,7 @@ async function differences(
   const isHidden = (key: string): boolean => shown[key]?.includes(HIDDEN) === true
   const keys = [...new Set([...Object.keys(wanted), ...Object.keys(shown)])]
   const stored = keys.some(isHidden) ? await storedConfig(name, draft) : null
-  // The topic with this name may belong to other workers.
+  // The config topic may belong to a different Connect cluster.
   const isKnown = stored !== null && keys.every((key) => isHidden(key) || stored[key] === shown[key])
   return keys.flatMap((key) => {
     if (isHidden(key) && !isKnown && key in wanted) {

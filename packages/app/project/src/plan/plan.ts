@@ -20,7 +20,7 @@ export async function planProject(project: Project, target: Target, options: Pla
   await planConnectors(project, draft)
   const { changes, notes, problems } = draft
   if (problems.length > 0) throw new ProjectError(problems)
-  // Deletions come last, and connectors before their topics. So a failure leaves too much, and never too little.
+  // Deletions come last, connectors before topics, so a failed apply leaves extra resources, not missing ones.
   const isDeletion = ({ action }: Change): boolean => action === 'delete'
   return { changes: [...changes.filter((one) => !isDeletion(one)), ...changes.filter(isDeletion).reverse()], notes }
 }

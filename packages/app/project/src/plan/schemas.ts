@@ -117,7 +117,7 @@ export class Subjects {
     return (await orNull(this.registry.call<StoredVersion>('POST', path, body)))?.version ?? null
   }
 
-  /** The registry cannot judge by a level or a reference that it does not have yet. Then Ottla's own rules do. */
+  /** Checks compatibility locally if the registry does not have the new level or a reference yet. */
   async #problems(
     declared: DeclaredSchema,
     versions: number[],

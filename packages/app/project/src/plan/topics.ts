@@ -7,7 +7,7 @@ import type { DeclaredTopic, Project } from '../read/project.ts'
 import type { Draft } from './types.ts'
 
 const MIN_ISR = 'min.insync.replicas'
-/** Brokers of Apache Kafka learn of a change a moment after the response. */
+/** Apache Kafka propagates metadata asynchronously after the response. */
 const VISIBLE = { attempts: 100, pauseMs: 50 }
 
 /** Returns the names of the topics that exist after the plan. */

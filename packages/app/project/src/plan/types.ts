@@ -2,7 +2,7 @@ import type { Kafka } from '@ottla/client'
 
 export interface Target {
   readonly kafka: Kafka
-  /** The URLs may have a user name and a password. A service is asked only if the project has its section. */
+  /** URLs may include credentials. A service is contacted only if the project has its section. */
   readonly registryUrl: string
   readonly connectUrl: string
 }
@@ -22,19 +22,19 @@ export interface Change {
   readonly action: 'create' | 'update' | 'delete'
   readonly kind: 'topic' | 'config' | 'catalog' | 'schema' | 'acl' | 'connector'
   readonly name: string
-  /** Never a secret. */
+  /** Never contains secrets. */
   readonly details: readonly string[]
   readonly apply: () => Promise<unknown>
 }
 
 export interface Plan {
-  /** In the order in which they must be made. */
+  /** In execution order. */
   readonly changes: readonly Change[]
-  /** What the plan leaves out or adapts. */
+  /** What the plan omits or adapts. */
   readonly notes: readonly string[]
 }
 
-/** What the planners share. They add to its lists. */
+/** The plan under construction, to which each planner appends. */
 export interface Draft extends Target, PlanOptions {
   readonly changes: Change[]
   readonly notes: string[]

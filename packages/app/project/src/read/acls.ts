@@ -11,7 +11,7 @@ export interface DeclaredAcl {
 const RESOURCES = { topic: 'topic', group: 'group', transactionalId: 'transactional-id', cluster: 'cluster' } as const
 const RESOURCE_KEYS = Object.keys(RESOURCES) as (keyof typeof RESOURCES)[]
 
-/** One rule stands for each of its operations on each of its resources. */
+/** Expands a rule to one ACL per operation and resource. */
 export function aclsOf(rule: Entry): DeclaredAcl[] {
   const fields = rule.fields(['user', 'allow', 'deny', ...RESOURCE_KEYS, 'prefix', 'host'])
   const user = fields.user?.string() ?? rule.fail('an ACL needs a user')

@@ -11,7 +11,7 @@ interface Source {
   readonly env: Environment
 }
 
-/** `${env:NAME}` or `${env:NAME:-default}`. With one more `$` before it, it is no reference. */
+/** `${env:NAME}` or `${env:NAME:-default}`. A preceding `$` escapes it. */
 const VARIABLE = /\$(\$?)\{env:(\w+)(?::-([^}]*))?\}/g
 
 /** A value in the file, with its key and its line. Its methods throw ProjectError. */
@@ -67,9 +67,9 @@ export class Entry {
     if (!isMap(this.#node)) this.fail(`${this.key} must be a map, with lines such as "name: value"`)
     const seen = new Set<string>()
     return this.#node.items.map(({ key, value }) => {
-      if (!isScalar(key) || key.source === '<<') this.fail(`${this.key} has a key that is no name`)
+      if (!isScalar(key) || key.source === '<<') this.fail(`${this.key} has a key that is not a plain name`)
       const entry = new Entry(this.#source, key.source ?? String(key.value), value, key.range![0])
-      if (seen.has(entry.key)) entry.fail(`${entry.key} is there twice`)
+      if (seen.has(entry.key)) entry.fail(`${entry.key} is defined twice`)
       seen.add(entry.key)
       return entry
     })
@@ -93,7 +93,7 @@ export class Entry {
     return this.#node.items.map((item) => new Entry(this.#source, this.key, item, (item as Node).range![0]))
   }
 
-  /** A number keeps the digits that the file has. */
+  /** Numbers keep their source text. */
   string(): string {
     if (this.#isEmpty()) this.fail(`${this.key} has no value`)
     if (!isScalar(this.#node)) this.fail(`${this.key} must be a single value`)
@@ -115,10 +115,10 @@ export class Entry {
 
   count(): number {
     const text = this.string()
-    return /^[1-9]\d{0,8}$/.test(text) ? Number(text) : this.fail(`${this.key} must be a whole number from 1 on`)
+    return /^[1-9]\d{0,8}$/.test(text) ? Number(text) : this.fail(`${this.key} must be a positive integer`)
   }
 
-  /** Letter case does not count. */
+  /** Case-insensitive. */
   oneOf<const T extends string>(choices: readonly T[]): T {
     const text = this.string()
     const found = choices.find((one) => one.toLowerCase() === text.toLowerCase())

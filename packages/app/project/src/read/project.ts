@@ -27,7 +27,7 @@ export interface DeclaredTopic {
 export interface DeclaredConnector {
   readonly place: string
   readonly name: string
-  /** No output shows a secret. */
+  /** Secret values are never printed. */
   readonly configs: ReadonlyMap<string, Setting & { readonly isSecret: boolean }>
 }
 
@@ -35,16 +35,16 @@ type Section = 'topics' | 'schemas' | 'acls' | 'connectors'
 
 export interface Project {
   readonly topics: readonly DeclaredTopic[]
-  /** Each one comes after those that it refers to. */
+  /** In dependency order. */
   readonly schemas: readonly DeclaredSchema[]
   readonly acls: readonly DeclaredAcl[]
   readonly connectors: readonly DeclaredConnector[]
-  /** The sections that the file has, also empty ones. Only these are pruned. */
+  /** The sections present in the file, including empty ones. Only these are pruned. */
   readonly sections: ReadonlySet<Section>
   readonly needsRegistry: boolean
 }
 
-/** In a config of a connector, it stands for the URL of the registry. */
+/** A placeholder for the registry URL in connector configs. */
 export const REGISTRY_URL = '${ottla:registryUrl}'
 
 const SECTIONS = ['topics', 'schemas', 'acls', 'connectors'] as const
@@ -70,7 +70,7 @@ export async function readProject(file: string | URL, env: Environment): Promise
   }
 }
 
-/** Reads only the schemas. So it does not need the secrets of connectors. Rejects with ProjectError. */
+/** Reads only the schemas, so it does not need the secrets of connectors. Rejects with ProjectError. */
 export async function readSchemas(path: string, env: Environment): Promise<DeclaredSchema[]> {
   const root = await sectionsOf(path, env)
   const typed = await typedTopicsOf(root.topicsFrom?.items() ?? [], dirname(path))

@@ -108,7 +108,7 @@ async function sourceOf(
   return { source, schemaType, text }
 }
 
-/** Also the indirect references, each after those that it uses. */
+/** The transitive references, in dependency order. */
 function namedSchemas(references: DeclaredSchema['references']): NamedSchema[] {
   const all = references.flatMap(({ name, to }) => [...namedSchemas(to.references), { name, schema: to.schema.text }])
   return [...new Map(all.map((one) => [one.name, one])).values()]

@@ -1,4 +1,4 @@
-/** The typed topics that modules of the application export. So an event has one definition. */
+/** Imports the application's typed topics, so that each schema is defined only once. */
 import { createRequire } from 'node:module'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'

@@ -8,7 +8,7 @@ import { checkBroker } from './faults.ts'
 export type Endpoint = number | 'controller' | 'nodes' | 'clients' | { readonly clientId: string }
 
 export interface Cut {
-  /** The traffic that has waited arrives now. Idempotent. */
+  /** Ends the partition and delivers the buffered traffic. Idempotent. */
   heal(): void
 }
 
@@ -29,7 +29,7 @@ export interface CutsOptions {
   readonly brokers: number
   readonly network: SimNetwork
   readonly clock: Clock
-  /** Called when a broker has been without the controller for a whole session. */
+  /** Called when a broker has been cut off from the controller for a full session timeout. */
   readonly fence: (brokerId: number) => Promise<void>
 }
 

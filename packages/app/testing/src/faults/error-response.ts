@@ -1,6 +1,6 @@
 /**
- * Builds the error response to any request from the tables of its API. Clients look for the error at each topic,
- * partition or group that they have named, so the response repeats the arrays of the request.
+ * Builds an error response to any request from the API's schema. Clients expect an error per topic, partition or group,
+ * so the response mirrors the request's arrays.
  */
 import { ZERO_UUID } from '@ottla/base'
 import type { ConnectionContext } from '@ottla/dispatch'
@@ -41,7 +41,7 @@ const IDENTITIES: Readonly<Record<string, string | null>> = {
   entity: null,
   user: 'name',
 }
-/** In the responses to Fetch and Metadata, only these errors are about the whole request. */
+/** The only top-level errors of Fetch and Metadata responses. */
 const WHOLE_REQUEST: ReadonlySet<number> = new Set([
   ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
   ErrorCode.INVALID_FETCH_SESSION_EPOCH,
@@ -49,7 +49,7 @@ const WHOLE_REQUEST: ReadonlySet<number> = new Set([
   ErrorCode.REBOOTSTRAP_REQUIRED,
 ])
 
-/** The response as it is sent. null if the request has none. */
+/** The encoded response, or null if the request expects none. */
 export function errorFrame(
   frame: RequestFrame<ConnectionContext>,
   errorCode: number,

@@ -147,7 +147,7 @@ it('fences a broker that is cut off, and removes a follower that is cut off from
   expect(await cluster.waitForRecords(orders, { count: 3 })).toHaveLength(3)
 })
 
-it('reports a fault that was never hit, and refuses wrong names', async () => {
+it('reports a fault that was never hit, and rejects wrong names', async () => {
   const cluster = await startKafka()
   cluster.faults.fail('Produce', 'REQUEST_TIMED_OUT', { topic: 'odrers' })
   cluster.faults.loseResponse('EndTxn').cancel()

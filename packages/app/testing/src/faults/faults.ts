@@ -1,4 +1,4 @@
-/** The faults that a test has planned for the next requests. */
+/** Request-level fault injection. */
 
 import { assertOptions, type OptionRules, option } from '@ottla/base'
 import { ApiKey, apiInfo, ErrorCode } from '@ottla/protocol'
@@ -24,13 +24,13 @@ export interface FaultOptions {
 export interface Fault {
   /** The number of requests that it has hit. */
   readonly hits: number
-  /** It hits no more requests, and `stop` does not report it. */
+  /** Disables the fault, so `stop` does not report it as unused. */
   cancel(): void
 }
 
 /**
- * A request is hit by the first fault that matches. `stop` of the cluster rejects if a fault was neither hit nor
- * cancelled, because then the test has not tested it. The methods throw RangeError for an unknown name.
+ * The first matching fault applies to a request. The cluster's `stop` rejects if a fault was neither triggered nor
+ * cancelled. The methods throw RangeError for an unknown name.
  */
 export interface Faults {
   /** The request has no effect, and its response has this error. */
@@ -109,7 +109,7 @@ export class RequestFaults implements Faults {
       throw new RangeError(`brokers have no API "${api}". Use a name such as Produce, Fetch or OffsetCommit`)
     }
     assertOptions('a fault', options, OPTIONS)
-    if (!(times >= 1)) throw new RangeError(`times: ${times}. Use a number from 1 on`)
+    if (!(times >= 1)) throw new RangeError(`times: ${times}. Use a number of at least 1`)
     checkBroker(broker, this.#brokers)
     const topic = typeof options.topic === 'object' ? options.topic.name : options.topic
     const filters = Object.entries({ ...options, topic }).filter(([, value]) => value !== undefined)

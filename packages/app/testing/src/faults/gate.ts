@@ -1,7 +1,4 @@
-/**
- * Stands between the connections of clients and the handlers of the brokers. It applies faults and cuts, and knows
- * which members of groups are gone.
- */
+/** Intercepts client requests to apply faults and network partitions, and tracks which group members are dead. */
 import { type Clock, scheduleAt } from '@ottla/base'
 import type { SkippedTime } from '@ottla/broker'
 import type { ConnectionContext } from '@ottla/dispatch'
@@ -18,9 +15,9 @@ type Handler = ConnectionHandler<ConnectionContext>
 type Frame = RequestFrame<ConnectionContext>
 type Connection = ServerConnection<ConnectionContext>
 
-/** The machine of this package's own clients, in the network in memory. */
+/** The in-memory host of this package's internal clients. */
 export const OWN_HOST = 'test'
-/** Faults and cuts hit these clients only if they name them. */
+/** Faults and partitions affect these clients only if targeted by client id. */
 export const OWN_CLIENTS = {
   helpers: 'ottla-testing',
   registry: 'ottla-registry',
@@ -43,15 +40,15 @@ interface Link {
   readonly brokerId: number
   readonly clientId: string
   readonly isOwn: boolean
-  /** Requests and responses that wait for the end of a cut. */
+  /** Requests and responses buffered until the partition heals. */
   readonly held: (() => void)[]
   /** The number of requests that wait for a delay. */
   delayed: number
-  /** True if the cluster has ended the connection. That says nothing about the client. */
+  /** True if the cluster closed the connection, which does not imply that the client is dead. */
   isDropped: boolean
 }
 
-/** Their requests show that a member is alive. */
+/** APIs that prove that a group member is alive. */
 const MEMBER_APIS: ReadonlySet<number> = new Set([
   ApiKey.JoinGroup,
   ApiKey.SyncGroup,
@@ -60,7 +57,7 @@ const MEMBER_APIS: ReadonlySet<number> = new Set([
   ApiKey.ShareGroupHeartbeat,
   ApiKey.StreamsGroupHeartbeat,
 ])
-/** Their requests may wait for a long time on an idle cluster. */
+/** Long-polling APIs, which can be pending on an idle cluster. */
 const WAITING_APIS: ReadonlySet<number> = new Set([ApiKey.Fetch, ApiKey.ShareFetch, ApiKey.JoinGroup])
 
 export class Gate {
@@ -105,7 +102,7 @@ export class Gate {
     }
   }
 
-  /** Call it before a broker stops or is killed. A stop must not wait for requests that a fault holds. */
+  /** Call before stopping or killing a broker, so that shutdown does not wait for requests held by a fault. */
   brokerEnds(brokerId: number): void {
     for (const link of this.#links.values()) {
       if (link.brokerId !== brokerId) continue
@@ -121,7 +118,7 @@ export class Gate {
     for (const link of this.#links.values()) if (link.brokerId === brokerId) this.#drop(link)
   }
 
-  /** A member is gone if its client has closed the connection, or if that client is cut off. */
+  /** A member is dead if its client has disconnected or is partitioned. */
   goneMembers(): SkippedTime['goneMembers'] {
     const isGone = (link: Link | null): boolean => {
       if (link === null) return true
@@ -131,7 +128,7 @@ export class Gate {
     return [...this.#members.values()].filter(({ link }) => isGone(link))
   }
 
-  /** True if a request or response has passed since the last call, or if a broker works on a request. */
+  /** True if there was traffic since the last call, or a request is in progress. */
   wasBusy(): boolean {
     const isWorking = [...this.#open.values()].some((link) => !link.isDropped && link.held.length + link.delayed === 0)
     const wasBusy = this.#hadTraffic || isWorking
@@ -234,6 +231,6 @@ export class Gate {
 
   #drop(link: Link): void {
     link.isDropped = true
-    link.connection.close({ kind: 'refused', detail: 'a fault of the test' })
+    link.connection.close({ kind: 'refused', detail: 'injected fault' })
   }
 }

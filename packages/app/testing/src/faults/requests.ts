@@ -1,4 +1,4 @@
-/** Reads requests before their handlers do. A malformed request is left to the handler, which refuses it. */
+/** Reads requests before their handlers do. A malformed request is left to the handler, which rejects it. */
 import type { RequestFrame } from '@ottla/net'
 import { apiInfo, isVersionOf, ProtocolError, Reader, readRequestHeader } from '@ottla/protocol'
 

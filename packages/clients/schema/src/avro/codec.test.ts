@@ -110,11 +110,11 @@ it.each([
   ['the value has "c", but "B" has no such field', record('B', b), { b: 1, c: 1 }],
   ['the value has "c", but "B" has no such field', ['null', record('B', b)], { b: 1, c: 1 }],
   ['the value has no "b", which "B" needs', record('B', b), {}],
-  ['the value is 2147483648, but the schema wants int', 'int', 2 ** 31],
-  ['the value is 9223372036854775808, but the schema wants long', 'long', 2n ** 63n],
+  ['the value is 2147483648, but the schema expects int', 'int', 2 ** 31],
+  ['the value is 9223372036854775808, but the schema expects long', 'long', 2n ** 63n],
   ['above 2^53 as a bigint', 'long', 2 ** 60],
-  ['the value is 1e+300, but the schema wants float', 'float', 1e300],
-  ['the value is a Map, but the schema wants map as an object', { type: 'map', values: 'int' }, new Map([['a', 1]])],
+  ['the value is 1e+300, but the schema expects float', 'float', 1e300],
+  ['the value is a Map, but the schema expects map as an object', { type: 'map', values: 'int' }, new Map([['a', 1]])],
 ])('rejects a value: %s', (reason, schema, value) => {
   expect(() => encodeAvro(typeOf(schema), value)).toThrow(reason)
 })

@@ -87,7 +87,7 @@ function bytesFor(type: Avro, value: unknown, path: string): Uint8Array {
   if (stored.compare(exact) === 0 && stored.precision <= precision && bytes.length === (size ?? bytes.length))
     return bytes
   const wanted = `at most ${precision} digits, ${scale} of them after the point`
-  throw new MismatchError(path, `is ${String(exact)}, but the schema wants ${wanted}`)
+  throw new MismatchError(path, `is ${String(exact)}, but the schema expects ${wanted}`)
 }
 
 function writeMap(values: Avro, map: object, out: ByteWriter, path: string): void {
@@ -235,7 +235,7 @@ function mismatch(type: Avro, value: unknown, path: string): TypeError {
   const isWholeType = type.kind === 'int' || type.kind === 'long'
   const rule =
     isNumber(value) && isWholeType ? `, ${wholeRule(BITS[type.kind])}` : type.kind === 'map' ? ' as an object' : ''
-  return new MismatchError(path, `is ${shown(value)}, but the schema wants ${wanted}${rule}`)
+  return new MismatchError(path, `is ${shown(value)}, but the schema expects ${wanted}${rule}`)
 }
 
 function shown(value: unknown): string {

@@ -100,7 +100,7 @@ export async function checkContract(known: KnownSchema): Promise<void> {
       const example = allFields(known)[0]?.fullName ?? '**.email'
       throw new SchemaError(
         'INVALID_RULE',
-        `the tag ${tags.join(', ')} is for "${pattern}", which is no field. Write a full name such as ${example}`,
+        `the tag ${tags.join(', ')} is for "${pattern}", which matches no field. Write a full name such as ${example}`,
       )
     }
   }

@@ -27,7 +27,7 @@ it.each([
   expect(encode).toThrow(expect.objectContaining({ message }) as Error)
 })
 
-it.each(['secret is 1, but the schema wants 2', 'the value has no "secret", which "User" needs'])(
+it.each(['secret is 1, but the schema expects 2', 'the value has no "secret", which "User" needs'])(
   'redacts a foreign error with the wording of an encoder: %s',
   (message) => {
     expect(String(withoutValues(new TypeError(message), { ruleSet }))).not.toContain('secret')

@@ -50,5 +50,5 @@ export function newKeyMaterial(algorithm: Algorithm): Buffer {
 export function keyIn(material: Buffer, algorithm: Algorithm): Buffer {
   const key = material.subarray(2)
   if (key.length === KEY_LENGTHS[algorithm] && material.subarray(0, 2).equals(headOf(algorithm))) return key
-  throw new SchemaError('ENCRYPTION_FAILED', `the data key is not one for ${algorithm}`)
+  throw new SchemaError('ENCRYPTION_FAILED', `the data key is not valid for ${algorithm}`)
 }

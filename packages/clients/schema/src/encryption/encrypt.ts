@@ -72,13 +72,13 @@ function checkPlace(
     throw new RuleError(
       'INVALID_RULE',
       name,
-      'would give equal keys of records different bytes. For keys, use ENCRYPT with AES256_SIV and no expiry',
+      'would encrypt equal record keys differently. For keys, use ENCRYPT with AES256_SIV and no expiry',
     )
   if (isInternal === true && personField !== undefined)
     throw new RuleError(
       'INVALID_RULE',
       name,
-      'needs the registry for each person, but the state of Streams cannot wait. Use ENCRYPT for this subject',
+      'needs the registry for each person, but Streams state stores cannot wait. Use ENCRYPT for this subject',
     )
 }
 

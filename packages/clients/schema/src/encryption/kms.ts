@@ -20,10 +20,7 @@ export function kmsOf(type: string, keyId: string, env: Environment): Kms {
   if (type === 'local-kms') return local(env)
   if (type === 'hcvault') return vault(keyId.replace(/^hcvault:\/\//, ''), env)
   if (type === 'aws-kms') return aws(keyId.replace(/^aws-kms:\/\//, ''), env)
-  throw new SchemaError(
-    'ENCRYPTION_FAILED',
-    `the key is in a KMS of the type ${type}. Ottla has ${KMS_TYPES.join(', ')}`,
-  )
+  throw new SchemaError('ENCRYPTION_FAILED', `unsupported KMS type ${type}. Supported types: ${KMS_TYPES.join(', ')}`)
 }
 
 function needed(env: Environment, name: string): string {

@@ -36,7 +36,7 @@ export function withLookahead(source: string): (text: string) => boolean {
 
 /** Takes the tokens up to the end of the group. */
 function alternatives(tokens: string[], depth: number): Part {
-  if (depth > MAX_DEPTH) throw new SchemaError('INVALID_SCHEMA', 'it has too many groups inside each other')
+  if (depth > MAX_DEPTH) throw new SchemaError('INVALID_SCHEMA', 'its groups are nested too deeply')
   const choices: Part[][] = [[]]
   let token = tokens.pop()
   for (; token !== undefined && token !== ')'; token = tokens.pop()) {
@@ -70,7 +70,7 @@ function single(token: string): Part {
     return moving(0, (all, at) => (isWord(all[at - 1]) !== isWord(all[at])) === (token === '\\b'))
   }
   if (/^\\[1-9k]/.test(token) || REPEAT.test(token))
-    throw new SchemaError('INVALID_SCHEMA', `it has ${token} at a place where that is not supported`)
+    throw new SchemaError('INVALID_SCHEMA', `${token} is not supported at this position`)
   // The expression stands for one character, so it cannot backtrack.
   const needsUnicode = /\\[pPu]\{|[\u{10000}-\u{10ffff}]/u.test(token)
   if (needsUnicode) spend(200 * STEP * token.length)
@@ -93,7 +93,7 @@ function repeated(tokens: string[], part: Part): Part {
   tokens.pop()
   const low = from === undefined ? Number(sign === '+') : Number(from)
   const high = sign === '?' ? 1 : comma === '' ? low : Number(to || Number.POSITIVE_INFINITY)
-  if (low > MAX_REPEAT) throw new SchemaError('INVALID_SCHEMA', 'it repeats too much')
+  if (low > MAX_REPEAT) throw new SchemaError('INVALID_SCHEMA', 'a repetition count is too large')
   return (characters, start) => {
     let at = start
     for (let count = 0; count < low && at.size > 0; count++) at = part(characters, at)

@@ -86,7 +86,9 @@ function dependencyProblems(reader: Typed, writer: Typed, path: string): Problem
     const [all, known] = [isObject(now) ? now : {}, isObject(old) ? old : {}]
     return Object.keys(all)
       .filter((name) => !isNarrower(all[name], known[name]))
-      .map((name) => problem('DEPENDENCY_ADDED', `${path}/${keyword}/${name}`, `the reader wants more with "${name}"`))
+      .map((name) =>
+        problem('DEPENDENCY_ADDED', `${path}/${keyword}/${name}`, `the reader has a stricter dependency for "${name}"`),
+      )
   })
 }
 

@@ -123,7 +123,7 @@ class Check {
       if (fitting !== 1) return (fitting === 0 && found[0]) || about(path, `fits ${fitting} schemas of oneOf, not one`)
     }
     const isForbidden = not !== undefined && this.apply(not, value, path, null) === null
-    return isForbidden ? about(path, 'has a form that is forbidden') : null
+    return isForbidden ? about(path, 'matches the schema in "not"') : null
   }
 
   #condition(keywords: JsonObject, value: unknown, path: string, own: Evaluated): string | null {
@@ -152,7 +152,7 @@ class Check {
     const [least, most] = [numberOf(minContains) ?? 1, numberOf(maxContains) ?? values.length]
     if (fitting.length > most) return about(path, `breaks maxContains ${most}`)
     if (fitting.length >= least) return null
-    return about(path, least === 1 ? 'has no item that the schema wants' : `breaks minContains ${least}`)
+    return about(path, least === 1 ? 'has no item that matches "contains"' : `breaks minContains ${least}`)
   }
 
   #properties(keywords: JsonObject, value: JsonObject, path: string, own: Evaluated): string | null {

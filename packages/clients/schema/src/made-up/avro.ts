@@ -21,8 +21,7 @@ function madeUp(maker: Maker, sizes: Sizes, type: Avro, place: Place): unknown {
       madeUp(maker, sizes, inner, entryOf(place, at)),
     )
   if (type.kind === 'record') {
-    if (!sizes.has(type) && place.trail.includes(type))
-      throw new SampleDataError(place, 'contains itself without an end')
+    if (!sizes.has(type) && place.trail.includes(type)) throw new SampleDataError(place, 'is infinitely recursive')
     const inside = maker.enter(place, [type], shortName(type.name))
     return Object.fromEntries(
       type.fields.map((field) => [

@@ -37,7 +37,7 @@ function madeUp(maker: Maker, views: readonly View[], place: Place): unknown {
       const work = { left: CONDITIONS }
       const wrong = views.map((view) => viewViolation(view, value, place.path, work)).find((one) => one !== null)
       if (wrong === undefined) return value
-      failure ??= new SampleDataError(place, `has conditions that no try has met (${wrong})`)
+      failure ??= new SampleDataError(place, `has conditions that no generated value satisfied (${wrong})`)
     } catch (error) {
       const isBadSchema = error instanceof SchemaError || error instanceof RangeError
       if (isBadSchema) throw new SampleDataError(place, `cannot be checked (${error.message})`)

@@ -232,7 +232,7 @@ const doubled = (levels: number): object =>
   record(`R${levels}`, levels === 0 ? { n: 'int' } : { a: doubled(levels - 1), b: `R${levels - 1}` })
 
 it.each<[Type, unknown, RegExp]>([
-  ['AVRO', record('A', { next: 'A' }), /^the field next contains itself without an end$/],
+  ['AVRO', record('A', { next: 'A' }), /^the field next is infinitely recursive$/],
   [
     'AVRO',
     record('A', { blob: { type: 'fixed', name: 'F', size: 1e9 } }),

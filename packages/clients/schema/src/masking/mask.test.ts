@@ -34,7 +34,7 @@ it('masks inside unions, lists and maps, and a tagged map with its keys', () => 
   expect(new Mask([writer]).apply(order('Ada', { ada: 1 }), { known: writer })).toEqual(order(MASKED, MASKED))
 })
 
-it('the tag of another version applies, also after a field or its record has got another name', () => {
+it('the tag of another version applies, even after a field or its record is renamed', () => {
   const old = known('AVRO', record('User', text('mail'), text('id')))
   const later = known('AVRO', record('Customer', text('email', { aliases: ['mail'], ...PII }), text('id')))
   const without = known('AVRO', record('Customer', text('id')))

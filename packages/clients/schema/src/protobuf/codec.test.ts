@@ -59,16 +59,16 @@ it('does not take a string for a list of its characters', () => {
   const tags = (
     protobufFormat.parse('syntax = "proto3"; message T { repeated string tags = 1; }', []) as ProtobufSchema
   ).parsed
-  expect(() => encodeProto(tags, tags.file.messageType[0]!, { tags: 'new' })).toThrow('the schema wants a list')
+  expect(() => encodeProto(tags, tags.file.messageType[0]!, { tags: 'new' })).toThrow('the schema expects a list')
 })
 
 it.each([
-  ['small is 3000000000, but the schema wants int32', { small: 3_000_000_000 }],
-  ['small is 1.5, but the schema wants int32', { small: 1.5 }],
-  ['large is -1, but the schema wants uint64', { large: -1 }],
+  ['small is 3000000000, but the schema expects int32', { small: 3_000_000_000 }],
+  ['small is 1.5, but the schema expects int32', { small: 1.5 }],
+  ['large is -1, but the schema expects uint64', { large: -1 }],
   ['above 2^53 as a bigint', { large: 2 ** 60 }],
-  ['price is 1e+300, but the schema wants float', { price: 1e300 }],
-  ['names.key is a string, but the schema wants int64', { names: { one: 'a' } }],
+  ['price is 1e+300, but the schema expects float', { price: 1e300 }],
+  ['names.key is a string, but the schema expects int64', { names: { one: 'a' } }],
   ['names must be an object', { names: new Map([[1, 'a']]) }],
 ])('rejects a value: %s', (reason, value) => {
   expect(() => encodeProto(parsed, message, value)).toThrow(reason)

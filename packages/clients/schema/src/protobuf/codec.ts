@@ -77,7 +77,7 @@ function writeMessage(
         writeField(parsed, field, entry, { key: keyOf(entry, key), value: one }, writer, at)
       }
     } else if (field.label === LABEL.repeated) {
-      if (!Array.isArray(given)) throw new MismatchError(at, `is ${shown(given)}, but the schema wants a list`)
+      if (!Array.isArray(given)) throw new MismatchError(at, `is ${shown(given)}, but the schema expects a list`)
       writeList(parsed, field, given as readonly unknown[], writer, at)
     } else if (!isImplicit(parsed, message, field, given)) writeField(parsed, field, null, given, writer, at)
   }
@@ -148,7 +148,7 @@ function writeValue(
     const isFloat = type === 'float' || type === 'double'
     const plain = isFloat ? floatOf(value, type) : type === 'bytes' ? bytesOf(value) : value
     const wanted = plain === null ? type : problemOf(type, plain)
-    if (wanted !== null) throw new MismatchError(path, `is ${shown(value)}, but the schema wants ${wanted}`)
+    if (wanted !== null) throw new MismatchError(path, `is ${shown(value)}, but the schema expects ${wanted}`)
     const simple = writer as unknown as Simple
     // protobufjs takes large numbers as strings.
     const isLarge = typeof plain === 'bigint' && !Number.isSafeInteger(Number(plain))
@@ -248,7 +248,7 @@ function readField(input: Input, message: ProtoMessage, values: Map<string, unkn
   const entry = mapEntry(message, field)
   const isPacked = field.label === LABEL.repeated && (tag & 7) === LENGTH && wireTypeOf(field) !== LENGTH
   if (!isPacked && (tag & 7) !== wireTypeOf(field)) {
-    throw new RangeError(`the data of the field "${field.name}" has another type than the schema`)
+    throw new RangeError(`the wire type of the field "${field.name}" does not match the schema`)
   }
   const one = (): unknown => readValue(input, field, entry, depth)
   if (entry !== null) {

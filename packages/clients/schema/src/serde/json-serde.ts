@@ -92,7 +92,7 @@ function parsed(schema: object | string): JsonSchema {
 
 /** Every object is a valid JSON Schema, because unknown keywords are ignored. But it would check nothing. */
 function whyNoJsonSchema(schema: unknown): string | null {
-  if (!isPlainObject(schema)) return schema === undefined ? 'it has got none' : 'this is not a plain object'
+  if (!isPlainObject(schema)) return schema === undefined ? 'none was given' : 'this is not a plain object'
   if (!KEYWORDS.some((name) => name in schema)) return 'this object has no keyword such as "type" or "properties"'
   const { type = [] } = schema as { readonly type?: unknown }
   if (![type].flat().every((one) => TYPES.includes(one)))

@@ -221,7 +221,7 @@ function prepareRules({ known }: WriterVersion, use: Use): Promise<void> | undef
     throw new RuleError(
       'INVALID_RULE',
       String(migration['name']),
-      'is a migration, but the state of Streams cannot wait for one',
+      'is a migration, but Streams state stores cannot wait for one',
     )
   return after(contracts?.prepare(known, 'WRITE', ruleContext(use)), () => contracts?.prepare(known, 'READ')) as
     | Promise<void>

@@ -110,7 +110,7 @@ async function columnsIn(
   const value = await reader.value(source.topic, bytes, headers, part)
   if (value === null || value === MASKED) return value && masks()
   if (isUnwrapped === true) return all([value])
-  if (!isObject(value)) throw new BadRecord(`the ${part} is no object in the format ${format}`)
+  if (!isObject(value)) throw new BadRecord(`the ${part} is not an object in the format ${format}`)
   return coercedFields(value, columns)
 }
 
@@ -135,6 +135,7 @@ export function rowTime(value: Value, column: string, pattern: string | null): n
   } catch (error) {
     throw new BadRecord(`${column}: ${(error as Error).message}`)
   }
-  if (ms === undefined || ms < 0 || !Number.isSafeInteger(ms)) throw new BadRecord(`${column} has no time since 1970`)
+  if (ms === undefined || ms < 0 || !Number.isSafeInteger(ms))
+    throw new BadRecord(`${column} is not a valid epoch timestamp`)
   return ms
 }

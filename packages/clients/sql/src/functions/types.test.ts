@@ -62,7 +62,7 @@ it.each([
   ["_time > 'yesterday'", 'Write a time like'],
   ['sold > 19875', 'the date 1969-12-31 cannot be compared with the number 19875'],
   ['cast(id as decimal(10, 2))', 'is too large for decimal(10, 2)'],
-  ["timestamp 'noon'", "'noon' is no time"],
+  ["timestamp 'noon'", "'noon' is not a valid time"],
 ])('%s is an error', async (expression, message) => {
   await expect(valueOf(expression)).rejects.toThrow(message)
 })

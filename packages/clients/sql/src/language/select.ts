@@ -177,6 +177,6 @@ function startOf(cursor: Cursor): Start | null {
 function limit(cursor: Cursor): number {
   const { at } = cursor.next
   const count = cursor.number('a number', 'limit 10')
-  if (!Number.isInteger(count) || count < 1) throw new SqlError('`limit` needs an integer from 1 on', at)
+  if (!Number.isInteger(count) || count < 1) throw new SqlError('`limit` needs a positive integer', at)
   return count
 }

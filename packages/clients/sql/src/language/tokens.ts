@@ -41,7 +41,7 @@ function tokenAt(query: string, at: number): Token {
     if (whole !== undefined) return { type, text: withoutQuotes(type, whole), at, end: at + whole.length }
   }
   const quote = query[at]!
-  if (`'"\``.includes(quote)) throw new UnterminatedQuoteError(`the quote ${quote} has no end`, at)
+  if (`'"\``.includes(quote)) throw new UnterminatedQuoteError(`the quote ${quote} is not closed`, at)
   throw new SqlError(`"${quote}" has no meaning here`, at)
 }
 

@@ -57,5 +57,5 @@ function digits(cursor: Cursor): SqlType {
   cursor.expect(')', 'decimal(10, 2)')
   if ([precision, scale].every(Number.isInteger) && precision >= Math.max(1, scale) && precision <= MAX_PRECISION)
     return decimal(precision, scale)
-  throw new SqlError(`a decimal has 1 to ${MAX_PRECISION} digits, and at most so many after the point`, at)
+  throw new SqlError(`a decimal has 1 to ${MAX_PRECISION} digits, and at most that many after the point`, at)
 }

@@ -54,7 +54,7 @@ export class Variables {
       const quote = text[0]!
       if (type !== 'variable' && quote !== '`') return value.split(quote).join(quote + quote)
       if (type !== 'variable' ? value.includes('`') : !PLAIN.test(value))
-        throw new SqlError(`the value of ${name} is no name and no number. For a string, write '${whole}'`, at)
+        throw new SqlError(`the value of ${name} is neither a name nor a number. For a string, write '${whole}'`, at)
       // Two minus signs would begin a comment.
       return type === 'variable' && value.startsWith('-') ? ` ${value}` : value
     })

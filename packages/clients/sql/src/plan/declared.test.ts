@@ -220,7 +220,7 @@ it.each([
   ['select 1 from orders full join buyers on buyer = name', 'an inner or a left join'],
   ['select 1 from buyers join orders on buyer = name', 'a table cannot be joined with a stream'],
   ['select 1 from cities c join buyers b on c.city = b.city', 'primary key of the second one: NAME'],
-  ['select max(age) from buyers group by city', 'max cannot take back'],
+  ['select max(age) from buyers group by city', 'max cannot retract'],
   ['select * from buyers partition by city', '"partition by" is for streams'],
   ['select explode(items) from orders group by id', 'explode can only be'],
   ['select count(*) from orders window tumbling (size 0 hours)', 'must be more than 0'],

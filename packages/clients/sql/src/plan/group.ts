@@ -111,7 +111,7 @@ export class Grouping {
     const aggregate = make(typed.type, options)
     if (this.#over === 'table' && aggregate.remove === undefined) {
       const advice = 'Over a table, there are count, sum, avg, stddev_sample, collect_list and histogram'
-      throw new SqlError(`${name} cannot take back the old value of a row. ${advice}`, at)
+      throw new SqlError(`${name} cannot retract the old value of a row. ${advice}`, at)
     }
     const place = this.#aggregates.push({ aggregate, arg: guarded(this.#context, typed, arg?.text ?? '*') }) - 1
     return {

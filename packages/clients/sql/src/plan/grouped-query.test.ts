@@ -94,7 +94,7 @@ it.each([
   ['select sum(region) from orders', /the text 'EU' cannot be added up/],
   [
     'select total from orders order by total',
-    'there are new rows all the time, so "order by" needs "group by". Or leave out "emit changes" to sort the existing rows (character 35)',
+    'a stream is unbounded, so "order by" needs "group by". Or leave out "emit changes" to sort the existing rows (character 35)',
   ],
   ['select count(*) from orders emit final', '"emit final" needs a window, for example: window tumbling (1 minute)'],
   ['select count(*) from orders window tumbling (1 moon)', /^there is moon where a unit of time should be/],

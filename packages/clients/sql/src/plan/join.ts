@@ -91,7 +91,7 @@ export function joined({ relation, keys }: Keyed, join: Join, at: number, contex
     return { relation: { stream }, keys: [key] }
   }
   if (source.kind === 'stream' && isTyped(source))
-    refuse(`two streams need a time in which their records meet, for example: join ${source.name} within 1 hour on ...`)
+    refuse(`two streams need a join window, for example: join ${source.name} within 1 hour on ...`)
   if (!isInnerOrLeft(join)) refuse('a stream and a table have an inner or a left join')
   const table = (source.kind === 'table' && !isOnKey ? currentRows : newestRows)(read(at), theirKey, name)
   return {

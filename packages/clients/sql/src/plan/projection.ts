@@ -132,7 +132,7 @@ function checkNames(columns: readonly Selected<never>[]): void {
 function fieldsOf<Input>(struct: Expression, meaning: Meaning<Input>): Expansion<Input> {
   const { at, text } = struct
   const outer = compiled(struct, meaning)
-  if (outer.type.kind !== 'STRUCT') throw new SqlError(`\`${text}\` is no struct, so it has no fields`, at)
+  if (outer.type.kind !== 'STRUCT') throw new SqlError(`\`${text}\` is not a struct, so it has no fields`, at)
   return {
     columns: outer.type.fields.map(({ name }) => ({
       ...fieldOf(outer, { text: name, at }, text),

@@ -119,14 +119,14 @@ it.each([
     'select total,\n  from orders',
     'there is from where an expression should be. Write for example: select total * 2 from orders (line 2, character 3)',
   ],
-  ["select * from orders where region = 'EU", "the quote ' has no end (character 37)"],
+  ["select * from orders where region = 'EU", "the quote ' is not closed (character 37)"],
   [
     'select total, total from orders',
     'two columns are called total. Give this one another name: total as other (character 15)',
   ],
   ['select uper(region) from orders', /^there is no function uper\. Some are upper\. `show functions` lists all/],
   ['select round() from orders', 'round needs other arguments: round(number, [number]) (character 8)'],
-  ['select * from orders limit 0', '`limit` needs an integer from 1 on (character 28)'],
+  ['select * from orders limit 0', '`limit` needs a positive integer (character 28)'],
   ['select * from orders where total > 1 where total < 2', 'the query has "where" twice (character 38)'],
   [
     'select region * 2 from orders',

@@ -220,10 +220,7 @@ function checkClauses(select: Select, kind: SourceKind, life: PlanOptions['life'
     )
   if (kind === 'stream' && orderBy.length > 0 && life !== 'ends') {
     const advice = 'Or leave out "emit changes" to sort the existing rows'
-    throw new SqlError(
-      `there are new rows all the time, so "order by" needs "group by". ${advice}`,
-      orderBy[0]!.expression.at,
-    )
+    throw new SqlError(`a stream is unbounded, so "order by" needs "group by". ${advice}`, orderBy[0]!.expression.at)
   }
 }
 

@@ -92,8 +92,8 @@ it('reads headers, and skips records that do not fit', options, async () => {
   ])
   expect(await script.run("select _size from `mixed` where _headers['trace'] = 'a' limit 1")).toEqual([{ _size: 9 }])
   expect(script.problems).toEqual([
-    "skipped a record of mixed, partition 0, offset 0: N is the text 'x', which is no INTEGER",
-    'skipped a record of mixed, partition 0, offset 1: the value is no object in the format JSON',
+    "skipped a record of mixed, partition 0, offset 0: N is the text 'x', which is not a valid INTEGER",
+    'skipped a record of mixed, partition 0, offset 1: the value is not an object in the format JSON',
   ])
 })
 
@@ -224,7 +224,7 @@ it.each([
   ['create stream x as select n from base', 'the key of the result is ID, so the query must select that'],
   ["create stream x with (kafka_topic = 'base') as select * from base", 'because it reads that topic'],
   ['insert into base select id, n * 1.5 as n from base', 'but BASE has ID INTEGER KEY, N INTEGER'],
-  ["insert into base values (1, 'many')", 'which is no INTEGER'],
+  ["insert into base values (1, 'many')", 'which is not a valid INTEGER'],
   ['drop table base', 'BASE is a stream'],
   ['terminate nobody', 'there is no query NOBODY'],
   ["set 'linger.ms' = '1'", 'is not supported'],

@@ -21,7 +21,7 @@ export function coerced(value: Value, type: SqlType, path: string): Value {
     // For example, a number has too many digits.
     if (error instanceof BadRecord || !(error instanceof SqlError || error instanceof RangeError)) throw error
   }
-  throw new BadRecord(`${path} is ${described(value)}, which is no ${typeText(type)}`)
+  throw new BadRecord(`${path} is ${described(value)}, which is not a valid ${typeText(type)}`)
 }
 
 /** The fields of an object, whatever the case of their names is. Missing ones are null. */

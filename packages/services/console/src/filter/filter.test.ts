@@ -98,7 +98,7 @@ it('a value that is not JSON is a string', () => {
 })
 
 it.each([
-  ["status = 'failed", "The quote ' has no end"],
+  ["status = 'failed", "The quote ' is not closed"],
   ['status = "failed"', "single quotes, 'failed'"],
   ['status == "failed" && total > 5', 'A filter is a condition of SQL'],
   ['status >', 'where an expression should be'],
