@@ -2,7 +2,7 @@
 // Ottla.
 
 import { deepStrictEqual, match } from 'node:assert'
-import { bytesToSend, decoded, framed, namedSchema, parsedText, RegistryClient } from '@ottla/schema'
+import { bytesToSend, decodeValue, encodeJsonText, framed, namedSchema, RegistryClient } from '@ottla/schema'
 import { afterAll, test } from 'vitest'
 import { classes, jars } from '../harness/cache.ts'
 import { runCommand, until } from '../harness/process.ts'
@@ -74,7 +74,7 @@ async function apicurioWrites(): Promise<void> {
   ]
   const read = async (hex: string): Promise<string> => {
     const named = namedSchema(Buffer.from(hex, 'hex'), null)!
-    return JSON.stringify(decoded(framed(named, await registry.schema(named.frame.schema))))
+    return JSON.stringify(decodeValue(framed(named, await registry.schema(named.frame.schema))))
   }
   deepStrictEqual(
     await Promise.all((await textsOf(steps)).map(read)),
@@ -93,7 +93,7 @@ async function apicurioReads(): Promise<void> {
   for (const [at, { type, schema, value: text, references: used }] of cases.entries()) {
     const body = { schemaType: type, schema, references: used }
     const { id } = await registry.call<{ id: number }>('POST', `/subjects/read-${at}-value/versions`, body)
-    const unsent = parsedText(text, id, await registry.byId(id))
+    const unsent = encodeJsonText(text, id, await registry.byId(id))
     const hex = (await bytesToSend(registry, unsent, { topic: `read-${at}`, part: 'value' })).toString('hex')
     steps.push({ type, topic: `read-${at}`, hex, ...(type === 'PROTOBUF' ? INTO_CLASS : {}) })
   }

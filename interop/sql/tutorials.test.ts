@@ -7,7 +7,15 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type ConsumerRecord, Kafka } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
-import { bytesToSend, decoded, framed, headerName, namedSchema, parsedText, RegistryClient } from '@ottla/schema'
+import {
+  bytesToSend,
+  decodeValue,
+  encodeJsonText,
+  framed,
+  headerName,
+  namedSchema,
+  RegistryClient,
+} from '@ottla/schema'
 import { parseScript, Session, type Source } from '@ottla/sql'
 import { startKafka } from '@ottla/testing'
 import { expect, test } from 'vitest'
@@ -100,7 +108,7 @@ async function valueBytes(
   const id = await registry.latestId(`${topic}-value`)
   return await bytesToSend(
     registry,
-    parsedText(JSON.stringify(Object.fromEntries(known)), id, await registry.byId(id)),
+    encodeJsonText(JSON.stringify(Object.fromEntries(known)), id, await registry.byId(id)),
     { topic, part: 'value' },
   )
 }
@@ -132,7 +140,7 @@ async function shown(
     key:
       inner &&
       (kind === 'INTEGER' ? inner.readInt32BE() : kind === 'BIGINT' ? Number(inner.readBigInt64BE()) : text(inner)),
-    value: value && ((stored ? decoded(stored) : JSON.parse(value.toString())) as Given['value']),
+    value: value && ((stored ? decodeValue(stored) : JSON.parse(value.toString())) as Given['value']),
     timestamp,
     ...(window && { window: { start: timeAt(8), end: size === 16 ? timeAt(16) : timeAt(8) + window.sizeMs } }),
   }

@@ -183,7 +183,7 @@ export const lazyCommands: readonly LazyCommand[] = [
 ]
 
 /** Loads the complete command, for running it, for its help, and for the completion. */
-export async function wholeCommand({ name, define }: LazyCommand, parent: Command): Promise<Command> {
+export async function loadCommand({ name, define }: LazyCommand, parent: Command): Promise<Command> {
   const command = new Command(name).copyInheritedSettings(parent)
   command.parent = parent
   ;(await define())(command)
@@ -200,7 +200,7 @@ export function addLazyCommands(root: Command): void {
       .passThroughOptions()
       .helpOption(false)
       .action(async (args: string[]) => {
-        await (await wholeCommand(lazy, root)).parseAsync(args, { from: 'user' })
+        await (await loadCommand(lazy, root)).parseAsync(args, { from: 'user' })
       })
   }
 }

@@ -6,7 +6,7 @@ import { Kafka, string, topic } from '@ottla/client'
 import { converterOf } from '@ottla/connect'
 import { listenerOf } from '@ottla/http'
 import { SchemaRegistry } from '@ottla/registry'
-import { parsedText, RegistryClient } from '@ottla/schema'
+import { encodeJsonText, RegistryClient } from '@ottla/schema'
 import { avro, json, protobuf, type SchemaSerde } from '@ottla/schema/serdes'
 import { Catalog, jsonText, parse, Query } from '@ottla/sql'
 import { StreamsBuilder } from '@ottla/streams'
@@ -119,7 +119,7 @@ describe.each(FORMATS)('random values in $name', ({ name, converter, serde: make
   const typed = async (texts: readonly string[]): Promise<Buffer[]> => {
     const id = records[0]!.readInt32BE(1)
     const known = await new RegistryClient(registry).byId(id)
-    return texts.map((one) => parsedText(one, id, known)).map(({ prefix, data }) => Buffer.concat([prefix, data]))
+    return texts.map((one) => encodeJsonText(one, id, known)).map(({ prefix, data }) => Buffer.concat([prefix, data]))
   }
 
   it('pass through the client', async () => {

@@ -1,7 +1,7 @@
 /** Displays the brokers, the throughput and the event log. */
 import type { VNode } from 'preact'
 import type { BrokerView, Snapshot } from '../src/messages.ts'
-import { tell } from './worker.ts'
+import { postToWorker } from './worker.ts'
 
 export function Broker({ id, state, isActiveController, replicas }: BrokerView): VNode {
   const isDead = state === 'dead'
@@ -10,7 +10,7 @@ export function Broker({ id, state, isActiveController, replicas }: BrokerView):
       <header>
         <h2>Broker {id}</h2>
         <span class="state">{isActiveController ? 'active controller' : state}</span>
-        <button type="button" onClick={() => tell({ type: isDead ? 'restart' : 'kill', broker: id })}>
+        <button type="button" onClick={() => postToWorker({ type: isDead ? 'restart' : 'kill', broker: id })}>
           {isDead ? 'Restart' : 'Kill'}
         </button>
       </header>

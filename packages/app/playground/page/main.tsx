@@ -2,10 +2,10 @@ import { render, type VNode } from 'preact'
 import type { ProgramName } from '../src/messages.ts'
 import { Broker, History } from './brokers.tsx'
 import { EXAMPLES } from './examples.ts'
-import { reset, snapshot, tell, trouble } from './worker.ts'
+import { postToWorker, reset, snapshot, workerError } from './worker.ts'
 
 const codes = { ...EXAMPLES }
-const run = (program: ProgramName): void => tell({ type: 'run', program, code: codes[program] })
+const run = (program: ProgramName): void => postToWorker({ type: 'run', program, code: codes[program] })
 
 function begin(): void {
   reset()
@@ -20,7 +20,7 @@ function Program({ name, title }: { readonly name: ProgramName; readonly title: 
       <header>
         <h2>{title}</h2>
         <span class="state">{isRunning ? 'running' : 'stopped'}</span>
-        <button type="button" disabled={!isRunning} onClick={() => tell({ type: 'stop', program: name })}>
+        <button type="button" disabled={!isRunning} onClick={() => postToWorker({ type: 'stop', program: name })}>
           Stop
         </button>
         <button type="button" class="main" title="Ctrl+Enter" onClick={() => run(name)}>
@@ -67,9 +67,9 @@ function Page(): VNode {
         Three real brokers run in this tab. Kill a leader, and see another broker take over. No acknowledged record is
         lost.
       </p>
-      {trouble.value !== null && (
+      {workerError.value !== null && (
         <p class="warning" role="alert">
-          {trouble.value}
+          {workerError.value}
         </p>
       )}
       {now === null ? (

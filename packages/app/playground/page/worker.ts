@@ -2,11 +2,11 @@
 import { type Signal, signal } from '@preact/signals'
 import type { Snapshot, ToWorker } from '../src/messages.ts'
 
-const SILENT_AFTER_MS = 5000
+const WATCHDOG_TIMEOUT_MS = 5000
 
 export const snapshot: Signal<Snapshot | null> = signal(null)
 /** The error to display if the worker has failed or is unresponsive. */
-export const trouble: Signal<string | null> = signal(null)
+export const workerError: Signal<string | null> = signal(null)
 
 let worker: Worker | undefined
 let watchdog = 0
@@ -16,22 +16,22 @@ export function reset(): void {
   worker?.terminate()
   clearTimeout(watchdog)
   snapshot.value = null
-  trouble.value = null
+  workerError.value = null
   worker = new Worker('worker.js')
   worker.onerror = (event) => {
-    trouble.value = `The cluster has failed: ${event.message || 'worker.js cannot be loaded'}`
+    workerError.value = `The cluster has failed: ${event.message || 'worker.js cannot be loaded'}`
   }
   worker.onmessage = ({ data }: MessageEvent<Snapshot>) => {
     snapshot.value = data
-    trouble.value = null
+    workerError.value = null
     clearTimeout(watchdog)
     watchdog = setTimeout(() => {
-      trouble.value =
+      workerError.value =
         'The cluster does not respond. If your code has an endless loop without await, fix it and press Reset.'
-    }, SILENT_AFTER_MS)
+    }, WATCHDOG_TIMEOUT_MS)
   }
 }
 
-export function tell(message: ToWorker): void {
+export function postToWorker(message: ToWorker): void {
   worker!.postMessage(message)
 }

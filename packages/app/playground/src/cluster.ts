@@ -42,7 +42,7 @@ const NO_RULES = {
   open: () => Promise.reject(new Error('the playground has no schema registry')),
 }
 
-export class PlayBroker {
+export class PlaygroundBroker {
   readonly id: number
   /** null while the broker is dead or starting. */
   node: KafkaNode | null = null
@@ -105,5 +105,5 @@ export class PlayBroker {
 export class Cluster {
   readonly id: string = randomUuid(new NodeRandom())
   readonly network: SimNetwork = new SimNetwork({ clock: new NodeClock() })
-  readonly brokers: readonly PlayBroker[] = IDS.map((id) => new PlayBroker(id, this))
+  readonly brokers: readonly PlaygroundBroker[] = IDS.map((id) => new PlaygroundBroker(id, this))
 }

@@ -25,7 +25,7 @@ async function start(): Promise<void> {
   observer.note('The topic orders has 3 partitions, each with 3 replicas')
 }
 
-async function carryOut(message: ToWorker): Promise<void> {
+async function handleMessage(message: ToWorker): Promise<void> {
   await started
   if ('program' in message) {
     programs.get(message.program)?.stop()
@@ -44,8 +44,8 @@ function viewOf(name: ProgramName): ProgramView {
 }
 
 const started = start()
-self.onmessage = ({ data }) => void carryOut(data)
+self.onmessage = ({ data }) => void handleMessage(data)
 self.onunhandledrejection = ({ reason }) => observer.note(`Not handled: ${String(reason)}`)
 setInterval(() => {
-  self.postMessage({ ...observer.look(), programs: { producer: viewOf('producer'), consumer: viewOf('consumer') } })
+  self.postMessage({ ...observer.poll(), programs: { producer: viewOf('producer'), consumer: viewOf('consumer') } })
 }, POLL_INTERVAL_MS)

@@ -1,11 +1,11 @@
 /** Polls the brokers' state and records changes as events. */
 import type { MetadataImage } from '@ottla/metadata'
-import type { Cluster, PlayBroker } from './cluster.ts'
+import type { Cluster, PlaygroundBroker } from './cluster.ts'
 import type { BrokerView, ReplicaView, Snapshot } from './messages.ts'
 
 export const POLL_INTERVAL_MS = 250
-const KEPT_EVENTS = 50
-const KEPT_INTERVALS = 120
+const MAX_EVENTS = 50
+const MAX_INTERVALS = 120
 /** User code can create many more. */
 const SHOWN_PARTITIONS = 12
 
@@ -21,7 +21,7 @@ export class Observer {
   readonly #cluster: Cluster
   readonly #startedAt = performance.now()
   readonly #events: Snapshot['events'][number][] = []
-  readonly #committed: number[] = Array.from({ length: KEPT_INTERVALS }, () => 0)
+  readonly #committed: number[] = Array.from({ length: MAX_INTERVALS }, () => 0)
   readonly #highWatermarks = new Map<string, number>()
   readonly #endOffsets = new Map<string, number>()
   #partitions = new Map<string, PartitionState>()
@@ -34,11 +34,11 @@ export class Observer {
 
   note(text: string): void {
     this.#events.unshift({ atMs: performance.now() - this.#startedAt, text })
-    this.#events.splice(KEPT_EVENTS)
+    this.#events.splice(MAX_EVENTS)
   }
 
   /** Call it every POLL_INTERVAL_MS. */
-  look(): Omit<Snapshot, 'programs'> {
+  poll(): Omit<Snapshot, 'programs'> {
     const { brokers } = this.#cluster
     const controller = brokers.find(({ node }) => node?.isActiveController === true)?.id ?? null
     if (controller !== this.#controller)
@@ -73,7 +73,7 @@ export class Observer {
     for (const [id, names] of joined) this.note(`Broker ${id} is in sync again for ${names.join(', ')}`)
   }
 
-  #viewOf({ id, node, isDead }: PlayBroker): BrokerView {
+  #viewOf({ id, node, isDead }: PlaygroundBroker): BrokerView {
     const replicas: ReplicaView[] = []
     for (const [name, { topic, index, leader, isr, replicas: owners }] of this.#partitions) {
       if (!owners.includes(id)) continue
@@ -83,7 +83,7 @@ export class Observer {
         const more = local.highWatermark - (this.#highWatermarks.get(name) ?? 0)
         if (more > 0) {
           this.#highWatermarks.set(name, local.highWatermark)
-          this.#committed[KEPT_INTERVALS - 1]! += more
+          this.#committed[MAX_INTERVALS - 1]! += more
         }
       }
       const role = leader === id ? 'leader' : isr.includes(id) ? 'in sync' : 'out of sync'

@@ -4,7 +4,7 @@ import * as client from '@ottla/client'
 import { NodeClock, NodeRandom, nodeCryptography } from '@ottla/io-node'
 import type { Line, ProgramView } from './messages.ts'
 
-const KEPT_LINES = 100
+const MAX_LINES = 100
 const MAX_LINE_CHARS = 500
 const IMPORT = /^\s*import\s*\{([^}]*)\}\s*from\s*['"]([^'"]+)['"];?/gm
 
@@ -99,7 +99,7 @@ export class Program implements ProgramView {
   #print(isError: boolean, ...values: unknown[]): void {
     if (this.#isStopped) return
     this.lines.push({ text: values.map(textOf).join(' ').slice(0, MAX_LINE_CHARS), isError })
-    if (this.lines.length > KEPT_LINES) this.lines.shift()
+    if (this.lines.length > MAX_LINES) this.lines.shift()
   }
 }
 

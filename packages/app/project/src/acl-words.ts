@@ -14,7 +14,7 @@ export const ACL_OPERATIONS: Readonly<Record<Resource, readonly Acl['operation']
 }
 
 /** `allow carol read topic orders` */
-export function aclInWords({ permission, principal, operation, resource, pattern, name, host }: Acl): string {
+export function formatAcl({ permission, principal, operation, resource, pattern, name, host }: Acl): string {
   const what = resource === 'cluster' ? resource : `${resource} ${name}${pattern === 'prefixed' ? '...' : ''}`
   const from = host === '*' ? '' : ` from ${host}`
   return `${permission} ${principal.replace(/^User:/, '')} ${operation} ${what}${from}`

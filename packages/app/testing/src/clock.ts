@@ -22,7 +22,7 @@ const EQUAL_STEPS = 8
 /** The clock also stops at client timers. After this many stops, each step at least doubles. */
 const EXACT_ALARMS = 8
 /** Event loop turns without a request until clients count as idle, and the most turns to wait for that. */
-const TURNS = { quiet: 3, most: 50 }
+const IDLE_TICKS = { quiet: 3, maxWait: 50 }
 /** How long a step waits for coordinator writes, which may never commit during a network partition. */
 const COMMIT_LIMIT_MS = { whole: 10_000, cut: 50 }
 
@@ -55,7 +55,7 @@ export class ClusterClock implements TestClock {
     const { alarms } = this.#cluster.time
     const equal = Array.from({ length: EQUAL_STEPS }, (_, at) => Math.ceil((totalMs * (at + 1)) / EQUAL_STEPS))
     const stops = [...EARLY_STOPS_MS, ...(totalMs > EARLY_STOPS_MS[0]! ? equal : []), totalMs]
-    await this.#clientsAtRest()
+    await this.#waitForIdleClients()
     let [doneMs, rung] = [0, 0]
     do {
       const stopMs = Math.min(...stops.filter((ms) => ms > doneMs), totalMs)
@@ -70,30 +70,30 @@ export class ClusterClock implements TestClock {
 
   async #step(ms: number): Promise<void> {
     const cluster = this.#cluster
-    const { time, cuts, gate } = cluster
+    const { time, cuts, interceptor } = cluster
     time.offsetMs += ms
     const isRinging = Array.from(time.alarms).some(({ timeMs }) => timeMs <= this.now())
     for (const alarm of time.alarms) alarm.clockMoved()
-    if (isRinging) await this.#clientsAtRest()
+    if (isRinging) await this.#waitForIdleClients()
     await cuts.fenceOverdue()
-    const goneMembers = gate.goneMembers()
+    const goneMembers = interceptor.goneMembers()
     const commitLimitMs = cuts.hasCutNodes ? COMMIT_LIMIT_MS.cut : COMMIT_LIMIT_MS.whole
     const skips = cluster.running.map(async ({ id, node }) => {
       const goneFollowers = cluster.brokers.map((other) => other.id).filter((other) => cuts.isCut(id, other))
       await skipTime(node.broker, { ms, goneMembers, goneFollowers, commitLimitMs })
     })
     await Promise.all(skips)
-    if (cuts.hasCutNodes) await this.#clientsAtRest().then(() => cluster.caughtUp())
+    if (cuts.hasCutNodes) await this.#waitForIdleClients().then(() => cluster.caughtUp())
     await Promise.all(cluster.running.map(({ node }) => node.broker.replicas.logs.skipTime()))
     if (!cuts.hasCutNodes) await Promise.all(cluster.running.map(({ node }) => node.runTiering()))
   }
 
   /** Lets in-flight requests arrive before the next step. */
-  async #clientsAtRest(): Promise<void> {
-    const { gate, clock } = this.#cluster
-    for (let turn = 0, quiet = 0; turn < TURNS.most && quiet < TURNS.quiet; turn++) {
+  async #waitForIdleClients(): Promise<void> {
+    const { interceptor, clock } = this.#cluster
+    for (let turn = 0, quiet = 0; turn < IDLE_TICKS.maxWait && quiet < IDLE_TICKS.quiet; turn++) {
       await sleep(clock, 1)
-      quiet = gate.wasBusy() ? 0 : quiet + 1
+      quiet = interceptor.wasBusy() ? 0 : quiet + 1
     }
   }
 }

@@ -7,7 +7,7 @@ export const CONTROLLER = { host: 'controller', port: 9093 }
 export const PEERS = 'PEERS'
 export const PEERS_PORT = 9092
 /** The super user principal of in-memory connections. */
-export const OWN_PRINCIPAL = 'User:ottla-testing'
+export const INTERNAL_PRINCIPAL = 'User:ottla-testing'
 
 const MAX_REPLICAS = 3
 /** Never reached, even when a test is paused in a debugger. */
@@ -63,7 +63,7 @@ export class ClusterProperties {
     const copies = Math.min(this.#brokers, MAX_REPLICAS)
     if (copies > 1) config['controller.quorum.bootstrap.servers'] = `${CONTROLLER.host}:${CONTROLLER.port}`
     if (this.hasAuthorizer)
-      config['super.users'] = [OWN_PRINCIPAL, ...(given['super.users']?.split(';') ?? [])].join(';')
+      config['super.users'] = [INTERNAL_PRINCIPAL, ...(given['super.users']?.split(';') ?? [])].join(';')
     if (this.hasPeers) {
       const protocols = (given['listener.security.protocol.map'] ?? PROTOCOLS).split(',')
       const others = protocols.filter((one) => !one.trim().startsWith('CONTROLLER:'))

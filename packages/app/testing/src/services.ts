@@ -2,14 +2,14 @@
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import type { LazyService } from '@ottla/host/services'
 import { NodeClock, NodeNetwork, NodeRandom, nodeCryptography } from '@ottla/io-node'
-import { OWN_CLIENTS, OWN_HOST } from './faults/gate.ts'
+import { INTERNAL_CLIENTS, INTERNAL_HOST } from './faults/request-interceptor.ts'
 import { hostOf, PEERS_PORT } from './properties.ts'
 import type { TestCluster } from './test-cluster.ts'
 
 /** Under fake timers, Node's `fetch` hangs when it reuses a connection. */
 const HTTP = { host: '127.0.0.1', port: 0, keepAlive: false }
 
-interface Wanted {
+interface EnabledServices {
   readonly registry: boolean
   readonly connect: boolean
   readonly sql: boolean
@@ -32,7 +32,7 @@ export class Services {
   }
 
   /** Resolves when the services respond. Their topics exist then, so a test can kill a broker immediately. */
-  async start(wanted: Wanted): Promise<void> {
+  async start(enabled: EnabledServices): Promise<void> {
     const {
       DEV_CONNECT_PROPS: props,
       startConnect,
@@ -40,36 +40,36 @@ export class Services {
       startRegistry,
       startSql,
     } = await import('@ottla/host/services')
-    if (wanted.registry) {
-      this.registry = await startRegistry({ ...HTTP, connect: async () => this.client(OWN_CLIENTS.registry) })
+    if (enabled.registry) {
+      this.registry = await startRegistry({ ...HTTP, connect: async () => this.client(INTERNAL_CLIENTS.registry) })
       await this.registry.open()
     }
-    if (wanted.gateway !== false || wanted.mqtt !== false) {
-      const { allowedOrigins } = typeof wanted.gateway === 'boolean' ? {} : wanted.gateway
-      const cluster = this.#clientOptions(OWN_CLIENTS.gateway)
+    if (enabled.gateway !== false || enabled.mqtt !== false) {
+      const { allowedOrigins } = typeof enabled.gateway === 'boolean' ? {} : enabled.gateway
+      const cluster = this.#clientOptions(INTERNAL_CLIENTS.gateway)
       const gateway = await startGateway({ ...HTTP, cluster, registry: this.registry?.url, allowedOrigins })
       this.gateway = gateway
       const opened = await gateway.open()
-      const { routes } = typeof wanted.mqtt === 'boolean' ? {} : wanted.mqtt
-      if (wanted.mqtt !== false) this.mqtt = { url: await opened.listenMqtt({ host: HTTP.host, port: 0, routes }) }
+      const { routes } = typeof enabled.mqtt === 'boolean' ? {} : enabled.mqtt
+      if (enabled.mqtt !== false) this.mqtt = { url: await opened.listenMqtt({ host: HTTP.host, port: 0, routes }) }
     }
-    if (wanted.sql) {
+    if (enabled.sql) {
       this.sql = await startSql({
         ...HTTP,
-        cluster: this.#clientOptions(OWN_CLIENTS.sql),
+        cluster: this.#clientOptions(INTERNAL_CLIENTS.sql),
         registry: this.registry?.url,
       })
       await this.sql.open()
     }
-    if (wanted.connect) {
-      const connect = async (): Promise<Kafka> => this.client(OWN_CLIENTS.connect)
+    if (enabled.connect) {
+      const connect = async (): Promise<Kafka> => this.client(INTERNAL_CLIENTS.connect)
       this.connect = await startConnect({ ...HTTP, connect, connectors: [], props })
       await this.connect.open()
     }
   }
 
   /** A super user client that needs no credentials. The caller closes it. */
-  client(clientId: string = OWN_CLIENTS.helpers): Kafka {
+  client(clientId: string = INTERNAL_CLIENTS.helpers): Kafka {
     return new Kafka(this.#clientOptions(clientId))
   }
 
@@ -84,7 +84,7 @@ export class Services {
       world: {
         clock,
         random: new NodeRandom(),
-        network: hasPeers ? network.host(OWN_HOST) : new NodeNetwork(),
+        network: hasPeers ? network.host(INTERNAL_HOST) : new NodeNetwork(),
         cryptography: nodeCryptography,
         logger: options.loggerOf(clock),
       },

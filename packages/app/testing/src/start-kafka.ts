@@ -187,15 +187,15 @@ class Run {
     const project = await projects?.readProject(path!, process.env)
     await this.cluster.start()
     await this.createTopics(topics)
-    const wanted = {
+    const enabled = {
       gateway,
       mqtt,
       sql,
       registry: registry || sql || project?.needsRegistry === true,
       connect: connect || (project?.connectors.length ?? 0) > 0,
     }
-    if (wanted.registry || wanted.connect || gateway !== false || mqtt !== false)
-      await (await this.loadServices()).start(wanted)
+    if (enabled.registry || enabled.connect || gateway !== false || mqtt !== false)
+      await (await this.loadServices()).start(enabled)
     if (project !== undefined) await this.#apply(project)
   }
 

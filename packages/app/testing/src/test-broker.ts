@@ -5,7 +5,7 @@ import { MemoryDisk, ProcessNetwork, type SimBucket, type SimHost } from '@ottla
 import { BrokerConfig } from '@ottla/metadata'
 import { schemaRules } from '@ottla/registry/enforcement'
 import { KafkaNode, NodeClock, NodeNetwork, NodeRandom, nodeSecurity } from '@ottla/server'
-import type { Gate } from './faults/gate.ts'
+import type { RequestInterceptor } from './faults/request-interceptor.ts'
 import { type ClusterProperties, isNodeHost } from './properties.ts'
 
 export interface RunningBroker {
@@ -37,7 +37,7 @@ export interface TestBrokerOptions {
   readonly host: SimHost
   readonly bucket: SimBucket
   readonly time: TestTime
-  readonly gate: Gate
+  readonly interceptor: RequestInterceptor
   readonly onListening: (port: number) => void
   /** Called after a kill with the epoch that the broker had. */
   readonly onKilled: (brokerEpoch: number) => Promise<void>
@@ -87,7 +87,7 @@ export class TestBroker implements RunningBroker {
 
   async start(): Promise<void> {
     if (this.#run !== null) throw new Error(`broker ${this.id} runs already`)
-    const { clusterId, host, properties, loggerOf, time, gate } = this.#options
+    const { clusterId, host, properties, loggerOf, time, interceptor } = this.#options
     const config = new BrokerConfig(properties.ofBroker(this.id, this.#port))
     const clock = new NodeClock({ time })
     const logger = loggerOf(clock)
@@ -112,7 +112,7 @@ export class TestBroker implements RunningBroker {
       formatIfEmpty: true,
       clusterId,
       bindControllerListeners: false,
-      intercept: (handler) => gate.around(handler, this.id),
+      intercept: (handler) => interceptor.wrap(handler, this.id),
     })
     this.#port = node.addresses.get(config.listeners[0]!.name)!.port
     this.#run = { node, metrics, clock, networks }
@@ -123,7 +123,7 @@ export class TestBroker implements RunningBroker {
     const run = this.#run
     if (run === null) return
     this.#run = null
-    this.#options.gate.brokerEnds(this.id)
+    this.#options.interceptor.onBrokerStopping(this.id)
     await run.node.stop()
     // A real process would exit now. Work that still waits for another node must not keep the test alive.
     run.clock.stop()
@@ -133,7 +133,7 @@ export class TestBroker implements RunningBroker {
     const { node, clock, networks } = this.#running()
     const { brokerEpoch } = node.broker
     this.#run = null
-    this.#options.gate.brokerEnds(this.id)
+    this.#options.interceptor.onBrokerStopping(this.id)
     for (const network of networks) network.kill()
     this.#options.host.kill()
     clock.stop()

@@ -14,7 +14,7 @@ import { schemaRules } from '@ottla/registry/enforcement'
 import { KafkaNode, NodeClock, NodeRandom } from '@ottla/server'
 import { Cuts } from './faults/cuts.ts'
 import { RequestFaults } from './faults/faults.ts'
-import { Gate, OWN_HOST } from './faults/gate.ts'
+import { INTERNAL_HOST, RequestInterceptor } from './faults/request-interceptor.ts'
 import { type ClusterProperties, CONTROLLER, hostOf } from './properties.ts'
 import { TestBroker } from './test-broker.ts'
 
@@ -34,7 +34,7 @@ export class TestCluster {
   readonly brokers: readonly TestBroker[]
   readonly faults: RequestFaults
   readonly cuts: Cuts
-  readonly gate: Gate
+  readonly interceptor: RequestInterceptor
   readonly #id = randomUuid(new NodeRandom())
   readonly #unpublish: (() => void)[] = []
   #controller: { readonly node: KafkaNode; readonly channel: Channel } | null = null
@@ -45,7 +45,13 @@ export class TestCluster {
     this.options = options
     this.faults = new RequestFaults(brokers)
     this.cuts = new Cuts({ brokers, network, clock, fence: (id) => this.#fenceCutOff(id) })
-    this.gate = new Gate({ clock, faults: this.faults, cuts: this.cuts, properties, brokers: () => this.running })
+    this.interceptor = new RequestInterceptor({
+      clock,
+      faults: this.faults,
+      cuts: this.cuts,
+      properties,
+      brokers: () => this.running,
+    })
     const bucket = new SimBucket('memory')
     this.brokers = Array.from({ length: brokers }, (_, at) => {
       const id = at + 1
@@ -58,7 +64,7 @@ export class TestCluster {
         host: network.host(hostOf(id)),
         bucket,
         time,
-        gate: this.gate,
+        interceptor: this.interceptor,
         onListening: (bound) => this.#unpublish.push(publishTime(bound, time)),
         onKilled: (brokerEpoch) => this.#fence(id, brokerEpoch, true),
       })
@@ -110,10 +116,10 @@ export class TestCluster {
       metrics: new MetricRegistry(),
       formatIfEmpty: true,
       clusterId: this.#id,
-      intercept: (handler) => this.gate.around(handler, null),
+      intercept: (handler) => this.interceptor.wrap(handler, null),
     })
     const names = { clientId: 'test', softwareName: 'ottla', softwareVersion: '0' }
-    const channel = new Channel({ network: network.host(OWN_HOST), address: CONTROLLER, clock, random, ...names })
+    const channel = new Channel({ network: network.host(INTERNAL_HOST), address: CONTROLLER, clock, random, ...names })
     this.#controller = { node, channel }
   }
 
@@ -122,7 +128,7 @@ export class TestCluster {
     if (broker === undefined) return
     await this.#fence(brokerId, broker.node.broker.brokerEpoch, false)
     // A real broker also fences itself, unless no other broker can take over.
-    if (this.connected.length > 0) this.gate.stepAside(brokerId)
+    if (this.connected.length > 0) this.interceptor.selfFence(brokerId)
   }
 
   /** Has the controller fence a broker. Resolves when the other brokers know the new leaders. */

@@ -39,7 +39,7 @@ export async function waitForRecords<K, V>(
   try {
     while (!limit.signal.aborted) {
       const found = await readNew(kafka, name, positions, limit.signal)
-      if (typeof found !== 'string') read.push(...(await decoded(kafka, topic, found)))
+      if (typeof found !== 'string') read.push(...(await decodeRecords(kafka, topic, found)))
       if (!limit.signal.aborted) problem = typeof found === 'string' ? found : null
       const matching = read.filter(where)
       if (problem === null && matching.length >= count) return matching.sort((a, b) => a.timestamp - b.timestamp)
@@ -86,7 +86,7 @@ async function readNew(
   }
 }
 
-async function decoded<K, V>(
+async function decodeRecords<K, V>(
   { engine }: Kafka,
   topic: string | Topic<K, V>,
   raw: ConsumerRecord[],

@@ -1,8 +1,8 @@
 /** Writes the numbers of Avro and of Confluent's wire format. */
-const FIRST_SIZE = 64
+const INITIAL_CAPACITY = 64
 
 export class ByteWriter {
-  #bytes: Buffer = Buffer.allocUnsafe(FIRST_SIZE)
+  #bytes: Buffer = Buffer.allocUnsafe(INITIAL_CAPACITY)
   #size = 0
 
   finish(): Buffer {

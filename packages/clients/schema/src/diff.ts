@@ -25,18 +25,18 @@ export function lineDiff(before: string, after: string): DiffLine[] {
   while (start < shorter && old[start] === now[start]) start++
   while (start + end < shorter && old.at(-1 - end) === now.at(-1 - end)) end++
   return [
-    ...marked('same', old.slice(0, start)),
-    ...compared(old.slice(start, old.length - end), now.slice(start, now.length - end)),
-    ...marked('same', old.slice(old.length - end)),
+    ...markLines('same', old.slice(0, start)),
+    ...diffByLcs(old.slice(start, old.length - end), now.slice(start, now.length - end)),
+    ...markLines('same', old.slice(old.length - end)),
   ]
 }
 
-function marked(change: DiffLine['change'], lines: readonly string[]): DiffLine[] {
+function markLines(change: DiffLine['change'], lines: readonly string[]): DiffLine[] {
   return lines.map((text) => ({ change, text }))
 }
 
-function compared(old: readonly string[], now: readonly string[]): DiffLine[] {
-  if (old.length * now.length > MAX_PAIRS) return [...marked('removed', old), ...marked('added', now)]
+function diffByLcs(old: readonly string[], now: readonly string[]): DiffLine[] {
+  if (old.length * now.length > MAX_PAIRS) return [...markLines('removed', old), ...markLines('added', now)]
   // common[i][j] is the length of the longest common subsequence of old[i..] and now[j..].
   const common = Array.from({ length: old.length + 1 }, () => new Uint32Array(now.length + 1))
   for (let i = old.length - 1; i >= 0; i--) {

@@ -3,13 +3,13 @@ export { fromAvroJson, toAvroJson } from './avro/json-encoding.ts'
 export { timeUnitOf } from './avro/logical.ts'
 export type { Avro } from './avro/types.ts'
 export type { RuleContext } from './contract/actions.ts'
-export { allFields, checkContract, evasionOf } from './contract/check.ts'
+export { allFields, checkContract, findRuleBypass } from './contract/check.ts'
+export { type ClassifiedField, classifiedFields } from './contract/classified-fields.ts'
 export { type Field, fieldsOf, mapFields, recordNameOf } from './contract/fields.ts'
 export { type Migration, migrationOf } from './contract/migration.ts'
 export { type Contract, contractChanges, registerContract } from './contract/register.ts'
 export { enabledRules, hasSecrets, type Metadata, RuleError, type RuleSet, rulesFor } from './contract/rule-set.ts'
-export { withoutValues } from './contract/secrets.ts'
-export { type TaggedField, taggedFields } from './contract/tagged.ts'
+export { redactError } from './contract/secrets.ts'
 export { schemaForWriter, writerVersion } from './contract/writer-version.ts'
 export { lineDiff, readableSchema } from './diff.ts'
 export { PERSON_KEY_MS, personOf } from './encryption/person.ts'
@@ -24,7 +24,6 @@ export {
 export { formats } from './formats.ts'
 export { isJson, type JsonSchema } from './json/json.ts'
 export { isObject, type JsonObject, sortedJson } from './json-text.ts'
-export { valueMaker } from './made-up/made-up.ts'
 export { MASKED, type Mask } from './masking/mask.ts'
 export { type MaskSource, Masks } from './masking/masks.ts'
 export { type Finding, Scan } from './masking/scan.ts'
@@ -32,16 +31,17 @@ export { encodeProto } from './protobuf/codec.ts'
 export { mapEntry, type ProtoField, type ProtoMessage, TYPES } from './protobuf/descriptor.ts'
 export type { ParsedProto } from './protobuf/parse.ts'
 export { isProtobuf, type ProtobufSchema } from './protobuf/protobuf.ts'
+export { sampleGenerator } from './sample-data/generator.ts'
 export {
-  decoded,
+  decodeValue,
   type Framed,
   framed,
   messageAt,
   mismatch,
   readableText,
 } from './serde/decode.ts'
-export { bytesToSend, encodedData, parsedText, type Unsent } from './serde/encode.ts'
-export { detectSchema, headerName, type Named, namedSchema, prefix } from './serde/frame.ts'
+export { bytesToSend, encodeJsonText, encodeValue, type PendingWrite } from './serde/encode.ts'
+export { detectSchema, headerName, namedSchema, prefix, type SchemaPayload } from './serde/frame.ts'
 export { type DecodeFailure, type DecodeOptions, type DecodeResult, RecordDecoder } from './serde/record-decoder.ts'
 export { type KnownSchema, RegistryClient, type StoredVersion } from './serde/registry-client.ts'
 export type { SchemaDefinition } from './serde/serde.ts'

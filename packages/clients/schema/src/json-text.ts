@@ -27,7 +27,7 @@ export function numberOf(value: unknown): number | null {
 /**
  * Returns an integer with all its digits, as a bigint if a number would lose some. Returns null for everything else.
  */
-export function wholeOf(value: unknown): number | bigint | null {
+export function exactIntegerOf(value: unknown): number | bigint | null {
   const number = numberOf(value)
   if (number === null || !Number.isInteger(number)) return null
   if (Number.isSafeInteger(number)) return number

@@ -5,12 +5,12 @@ import { type NamedSchema, SchemaError } from './format.ts'
 const MAX_LENGTH = 4_000_000
 const MAX_REFERENCES = 1000
 
-/** `partsOf` counts the parts of one text. Throws SchemaError. */
+/** `countNodes` counts the parts of one text. Throws SchemaError. */
 export function checkSize(
   text: string,
   references: readonly NamedSchema[],
-  maxParts: number,
-  partsOf: (text: string) => number,
+  maxNodes: number,
+  countNodes: (text: string) => number,
 ): void {
   const texts = [text, ...references.map(({ schema }) => schema)]
   const refuse = (limit: string): never => {
@@ -18,7 +18,7 @@ export function checkSize(
   }
   if (references.length > MAX_REFERENCES) refuse(`${MAX_REFERENCES} files`)
   if (texts.reduce((sum, one) => sum + one.length, 0) > MAX_LENGTH) refuse(`${MAX_LENGTH} characters`)
-  if (texts.reduce((sum, one) => sum + partsOf(one), 0) > maxParts) refuse(`${maxParts} parts`)
+  if (texts.reduce((sum, one) => sum + countNodes(one), 0) > maxNodes) refuse(`${maxNodes} parts`)
 }
 
 const MAX_JSON_VALUES = 100_000

@@ -20,11 +20,11 @@ const MAPS = ['properties', 'patternProperties', 'dependentSchemas', 'dependenci
  */
 export function standalone(schema: Schema, pointer: string): unknown {
   if (isAvro(schema)) return JSON.parse(writeAvro(schema.type, [], false))
-  return isJson(schema) ? withBudget('the export', () => bundled(schema.document, pointer)) : schema.text
+  return isJson(schema) ? withBudget('the export', () => bundleReferences(schema.document, pointer)) : schema.text
 }
 
 /** Each schema that a `$ref` names becomes one of the `definitions`. */
-function bundled(main: JsonDocument, pointer: string): unknown {
+function bundleReferences(main: JsonDocument, pointer: string): unknown {
   const names = new Map<unknown, string>()
   const targets: [name: string, schema: unknown, document: JsonDocument][] = []
   const referenceTo = (reference: string, from: JsonObject, document: JsonDocument): string => {

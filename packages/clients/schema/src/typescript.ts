@@ -6,7 +6,7 @@ import { type Avro, isNamed, type NamedType, shortName, type Union } from './avr
 import { wrapperOf } from './avro/unions.ts'
 import type { Schema } from './format.ts'
 import { isJson, type JsonSchema } from './json/json.ts'
-import { isTyped, type Typed, type View } from './json/view.ts'
+import { isTyped, type TypedView, type View } from './json/view.ts'
 import { isObject, sortedJson } from './json-text.ts'
 import { LABEL, mapEntry, oneofOf, type ProtoField, type ProtoMessage, TYPES } from './protobuf/descriptor.ts'
 import { isProtobuf, type ProtobufSchema } from './protobuf/protobuf.ts'
@@ -117,7 +117,7 @@ function jsonTypes(schema: JsonSchema, name: string): string {
   return interfaceText(name, null, membersOf(view, text))
 }
 
-function membersOf({ keywords, inner }: Typed, text: (view: View) => string): string[] {
+function membersOf({ keywords, inner }: TypedView, text: (view: View) => string): string[] {
   const { properties, required, additionalProperties } = keywords
   const names = Array.isArray(required) ? (required as readonly string[]) : []
   const members = Object.entries(isObject(properties) ? properties : {}).map(

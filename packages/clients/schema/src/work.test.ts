@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { formats } from './formats.ts'
 import { isProtobuf } from './protobuf/protobuf.ts'
-import { decoded, type Framed, mismatch } from './serde/decode.ts'
+import { decodeValue, type Framed, mismatch } from './serde/decode.ts'
 import { typeScriptOf } from './typescript.ts'
 
 const many = <T>(length: number, make: (n: number) => T): T[] => Array.from({ length }, (_, n) => make(n))
@@ -52,5 +52,5 @@ it('aborts a small record that is expensive to decode', () => {
   const ones = Buffer.from(JSON.stringify(many(100_000, () => 1)))
   expect(mismatch(record('JSON', { type: 'array', items }, ones))).toMatch(/takes too long/)
   expect(mismatch(record('JSON', {}, Buffer.from(`[${'1e100,'.repeat(500_000)}1]`)))).toMatch(/takes too long/)
-  expect(() => decoded(record('JSON', {}, Buffer.from(`[${'0,'.repeat(1_000_001)}0]`)))).toThrow(/1000000 values/)
+  expect(() => decodeValue(record('JSON', {}, Buffer.from(`[${'0,'.repeat(1_000_001)}0]`)))).toThrow(/1000000 values/)
 })

@@ -26,8 +26,8 @@ export function budgetForData(bytes: number): number {
 }
 
 /** Like `list.find`, but charges the search to the budget. */
-export function found<T>(list: readonly T[], isWanted: (one: T) => boolean): T | undefined {
-  const at = list.findIndex(isWanted)
+export function meteredFind<T>(list: readonly T[], predicate: (one: T) => boolean): T | undefined {
+  const at = list.findIndex(predicate)
   spend(at < 0 ? list.length : at + 1)
   return list[at]
 }

@@ -1,15 +1,15 @@
 import type { RegistryClient } from '@ottla/schema'
-import { declared } from './catalog/declare.ts'
-import { type Column, keyColumns, type Source, undeclared } from './catalog/source.ts'
+import { declareSource } from './catalog/declare.ts'
+import { type Column, keyColumns, type Source, undeclaredSource } from './catalog/source.ts'
 import { withSourceLocation } from './errors.ts'
 import { parse, parseScript } from './language/statements.ts'
 import type { Create, Value } from './language/syntax.ts'
-import { planned } from './plan/query.ts'
+import { planQuery } from './plan/query.ts'
 import type { JsonObject, Row } from './plan/row.ts'
 import { columnsOf } from './run/inputs.ts'
 import { LocalTopology, localRows } from './run/local-topology.ts'
 import { ResultTable } from './run/result-table.ts'
-import { coercedFields } from './types/coerce.ts'
+import { coerceFields } from './types/coerce.ts'
 
 const START = Date.parse('2026-02-14T08:00:00Z')
 
@@ -37,10 +37,10 @@ async function run(
     sources: names.map(sourceOf),
     read: localRows,
     now: () => START + 600_000,
-    life: 'goes on',
+    lifetime: 'continuous',
   } as const
   const plan = withSourceLocation(query, () =>
-    planned(select, { ...options, onProblem: (problem) => void problems.push(problem) }),
+    planQuery(select, { ...options, onProblem: (problem) => void problems.push(problem) }),
   )
   const changes: JsonObject[] = []
   const table = new ResultTable(plan.select)
@@ -65,7 +65,7 @@ export async function ask(query: string, topics: Readonly<Record<string, readonl
       name,
       { id: `${offset}`, key: [`${offset}`], value, time: START + offset * 60_000, partition: 0, offset },
     ])
-  const sourceOf = (name: string): Source => undeclared(name, columnsOf(topics[name]!))
+  const sourceOf = (name: string): Source => undeclaredSource(name, columnsOf(topics[name]!))
   return (await run(query, sourceOf, (names) => names.toReversed().flatMap(rowsOf))).rows
 }
 
@@ -75,11 +75,11 @@ export type Given = readonly [source: string, columns: JsonObject, isTombstone?:
 /** Runs a query over the sources that `declarations` creates, with the records in this order. */
 export async function askDeclared(declarations: string, query: string, records: readonly Given[]): Promise<Asked> {
   const all = await Promise.all(
-    parseScript(declarations).map((one) => declared(one as Create, one.text, null as unknown as RegistryClient)),
+    parseScript(declarations).map((one) => declareSource(one as Create, one.text, null as unknown as RegistryClient)),
   )
   const sourceOf = (name: string): Source => all.find((one) => one.name === name.toUpperCase())!
   const rows = records.map(([name, columns, isTombstone], offset): Named => {
-    const value = coercedFields(columns, sourceOf(name).columns)
+    const value = coerceFields(columns, sourceOf(name).columns)
     const key = keyColumns(sourceOf(name)).map((column) => value[column.name]!)
     return [
       name,

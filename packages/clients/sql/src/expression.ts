@@ -1,12 +1,12 @@
 /** An expression of SQL over one record of an undeclared topic. The console uses it for filters and columns. */
 
-import { undeclared } from './catalog/source.ts'
+import { undeclaredSource } from './catalog/source.ts'
 import { SqlError, withSourceLocation } from './errors.ts'
 import { chargeFor, WorkLimitError, withStepLimit } from './functions/work.ts'
 import { Cursor } from './language/cursor.ts'
 import { expression } from './language/expressions.ts'
 import type { Expression, Value } from './language/syntax.ts'
-import { compiled, condition } from './plan/evaluate.ts'
+import { compileExpression, condition } from './plan/evaluate.ts'
 import type { Row } from './plan/row.ts'
 import { Scope } from './plan/scope.ts'
 
@@ -32,10 +32,10 @@ export function recordExpression(text: string, { isCondition, now }: Options): R
     const tree = expression(cursor)
     if (cursor.next.type !== 'end') cursor.fail('"and", "or" or the end', "status = 'failed' and total > 1000")
     const name = { text: '', isQuoted: true, at: 0 }
-    const scope = new Scope({ from: { name, alias: name, isTable: false }, joins: [] }, [undeclared('', [])])
+    const scope = new Scope({ from: { name, alias: name, isTable: false }, joins: [] }, [undeclaredSource('', [])])
     const column = scope.column.bind(scope)
     const { evaluate } = withStepLimit(() =>
-      (isCondition ? condition : compiled)(tree, { column, now, isTyped: false }),
+      (isCondition ? condition : compileExpression)(tree, { column, now, isTyped: false }),
     )
     return { tree, evaluate: (row) => withStepLimit(() => chargeFor(evaluate([row]))) }
   })

@@ -20,7 +20,7 @@ export class Script extends Session {
     let rows: JsonObject[] = []
     for (const statement of parseScript(text)) {
       const outcome = await this.execute(statement, { exit: true })
-      if (outcome.type === 'answer') rows = rowsOf(outcome.answer)
+      if (outcome.type === 'inspection') rows = rowsOf(outcome.inspection)
       if (outcome.type !== 'query') continue
       const added: JsonObject[] = []
       const view = { add: async (some: readonly JsonObject[]) => void added.push(...some), caughtUp: async () => {} }

@@ -5,7 +5,7 @@
 
 import { Mutex } from '@ottla/base'
 import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
-import { evasionOf, hasSecrets, isJson, type KnownSchema, SchemaError, sortedJson } from '@ottla/schema'
+import { findRuleBypass, hasSecrets, isJson, type KnownSchema, SchemaError, sortedJson } from '@ottla/schema'
 import { Catalog } from './catalog.ts'
 import { describeIncompatibility, type Incompatibility, incompatibilities } from './compatibility.ts'
 import { hasWriteRules } from './contract-checks/subject.ts'
@@ -238,7 +238,7 @@ export class Registry {
       ruleSet: one.ruleSet ?? undefined,
     })
     try {
-      return evasionOf(knownOf(content), knownOf(latest)) !== null
+      return findRuleBypass(knownOf(content), knownOf(latest)) !== null
     } catch (error) {
       if (error instanceof SchemaError) return true
       throw error

@@ -13,7 +13,7 @@ export interface Channel {
   readonly value: Contract | null
 }
 
-export interface Described {
+export interface DocumentOptions {
   readonly title: string
   readonly version: string
   /** `host:port` */
@@ -24,9 +24,9 @@ export interface Described {
   readonly channels: readonly Channel[]
 }
 
-const NUMBERS = ['retention.ms', 'retention.bytes', 'delete.retention.ms', 'max.message.bytes']
+const NUMERIC_CONFIGS = ['retention.ms', 'retention.bytes', 'delete.retention.ms', 'max.message.bytes']
 
-export function asyncApiOf({ title, version, broker, hasTls, registryUrl, channels }: Described): object {
+export function asyncApiOf({ title, version, broker, hasTls, registryUrl, channels }: DocumentOptions): object {
   const contracts = channels.flatMap(({ key, value }) => [key, value]).filter((one) => one !== null)
   const kafka = { ...(registryUrl !== null && { schemaRegistryUrl: registryUrl }), ...BINDING }
   return {
@@ -47,8 +47,8 @@ function channelOf({ info: { name, partitions }, entry, configs, key, value }: C
     .map((one) => one.trim())
     .filter(Boolean)
   // A larger number would be rounded.
-  const numbers = NUMBERS.map((one) => [one, Number(configs.get(one) ?? Number.NaN)] as const).filter(([, number]) =>
-    Number.isSafeInteger(number),
+  const numbers = NUMERIC_CONFIGS.map((one) => [one, Number(configs.get(one) ?? Number.NaN)] as const).filter(
+    ([, number]) => Number.isSafeInteger(number),
   )
   const topicConfiguration = { ...(policy && { 'cleanup.policy': policy }), ...Object.fromEntries(numbers) }
   const size = { partitions: partitions.length, replicas: partitions[0]?.replicas.length }

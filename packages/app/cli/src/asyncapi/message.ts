@@ -1,5 +1,5 @@
 /** Converts a topic's schemas to an AsyncAPI message. */
-import { isJson, type KnownSchema, type StoredVersion, standalone, taggedFields } from '@ottla/schema'
+import { classifiedFields, isJson, type KnownSchema, type StoredVersion, standalone } from '@ottla/schema'
 
 export const BINDING = { bindingVersion: '0.5.0' } as const
 
@@ -62,7 +62,7 @@ function detailsOf({ subject, version, id, known }: Contract): object {
     version,
     id,
     references: known.references,
-    taggedFields: taggedFields(known),
+    taggedFields: classifiedFields(known),
     rules: rules.map(({ params: _params, ...rule }) => rule),
   }
 }

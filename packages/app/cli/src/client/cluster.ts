@@ -37,20 +37,20 @@ export async function withKafka<T>(
   work: (kafka: Kafka) => Promise<T>,
   more: Partial<KafkaOptions> = {},
 ): Promise<T> {
-  const { given, ...found } = await clusterOf(options)
+  const { given, ...found } = await resolveCluster(options)
   const kafka = new Kafka({ ...found.options, ...more })
   try {
-    await reach(kafka, given)
+    await probeBrokers(kafka, given)
     return await work(kafka)
   } catch (error) {
-    throw given === 0 ? withoutNode(error) : error
+    throw given === 0 ? withNoBrokerHint(error) : error
   } finally {
     await kafka.close()
   }
 }
 
 /** Resolves to the client options and the number of bootstrap addresses. */
-export async function clusterOf(options: ClusterOptions): Promise<{ options: KafkaOptions; given: number }> {
+export async function resolveCluster(options: ClusterOptions): Promise<{ options: KafkaOptions; given: number }> {
   const { brokers, ...rest } = await kafkaOptionsOf(await unresolvedPropertiesOf(options))
   const given = brokers as readonly string[]
   return {
@@ -68,7 +68,7 @@ export async function clusterOf(options: ClusterOptions): Promise<{ options: Kaf
 }
 
 /** Tries each address once, so that a wrong one fails fast. The client alone would retry for several seconds. */
-export async function reach({ engine }: Kafka, addresses: number): Promise<void> {
+export async function probeBrokers({ engine }: Kafka, addresses: number): Promise<void> {
   const body = MetadataRequestType.create({ topics: [] })
   for (let left = addresses; ; left--) {
     try {
@@ -114,7 +114,7 @@ async function profileProperties(name: string | undefined): Promise<Readonly<Rec
 }
 
 /** Adds a hint if no cluster was specified and no local node is running. Other errors carry their own hints. */
-function withoutNode(error: unknown): unknown {
+function withNoBrokerHint(error: unknown): unknown {
   const { cause, name } = error as KafkaError
   if (name !== 'KafkaError' || (cause as NodeJS.ErrnoException | undefined)?.code !== 'ECONNREFUSED') return error
   const advice = 'Start a node with `ottla dev`, or name your cluster with -b host:port.'

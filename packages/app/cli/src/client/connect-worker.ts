@@ -21,7 +21,7 @@ export function hint({ url }: WorkerOptions, words: string): string {
   return `ottla connect ${words}${url === undefined ? '' : ` -u ${url.replace(/\/\/.*@/, '//NAME:PASSWORD@')}`}`
 }
 
-export async function ask(
+export async function callWorker(
   { url = defaultConnect() }: WorkerOptions,
   method: string,
   path: string,

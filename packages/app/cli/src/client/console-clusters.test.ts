@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { startKafka } from '@ottla/testing'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
 import { Ottla, removeScratch, scratchDir } from '../child.test-support.ts'
-import { type ClusterChoice, chosenClusters } from './console-clusters.ts'
+import { type ClusterChoice, selectClusters } from './console-clusters.ts'
 
 afterEach(() => {
   vi.unstubAllEnvs()
@@ -55,7 +55,7 @@ it('keeps topics, logins and registries apart, and works while a cluster is down
 it('gives each cluster only its own services, and rejects options that would apply to all', async () => {
   useProfiles({ eu: { 'bootstrap.servers': 'eu:1', 'console.registry.url': 'http://eu' } })
   vi.stubEnv('OTTLA_REGISTRY', 'http://any')
-  const choose = (choice: Partial<ClusterChoice>): Promise<unknown> => chosenClusters({ X: [], ...choice })
+  const choose = (choice: Partial<ClusterChoice>): Promise<unknown> => selectClusters({ X: [], ...choice })
   expect(await choose({ profile: ['eu'], brokers: ['a:1,b:1', 'us=c:1'], connect: ['us=http://c?d=e'] })).toMatchObject(
     [
       { name: 'eu', registry: 'http://eu', worker: null },

@@ -22,7 +22,7 @@ export interface ChosenCluster {
 }
 
 /** With several clusters, no option is shared, so credentials and schemas cannot leak between them. Throws CliError. */
-export async function chosenClusters(choice: ClusterChoice): Promise<ChosenCluster[]> {
+export async function selectClusters(choice: ClusterChoice): Promise<ChosenCluster[]> {
   const clusters = clustersOf(choice)
   const names = clusters.map(({ name }) => name)
   const isOne = clusters.length === 1
@@ -52,7 +52,7 @@ function clustersOf({
   config,
 }: ClusterChoice): Pick<ChosenCluster, 'name' | 'options'>[] {
   const shared = { X, ...(config === undefined ? {} : { config }) }
-  const addresses = brokers.map(named)
+  const addresses = brokers.map(parseNamedValue)
   // As in other commands, `-b` replaces the brokers of the profile.
   if (profile.length === 1 && addresses.length === 1 && addresses[0]!.name === undefined) {
     return [{ name: profile[0]!, options: { ...shared, profile: profile[0]!, brokers: brokers[0]! } }]
@@ -74,13 +74,13 @@ function clustersOf({
 
 function checkSeveral(names: readonly string[], { X, config }: ClusterChoice): void {
   if (X.length > 0 || config !== undefined) {
-    throw wrong(
+    throw usageError(
       '-X and --config work with one cluster only. Give each cluster its properties with `ottla profile create`',
     )
   }
   for (const [at, name] of names.entries()) {
-    if (!isClusterName(name)) throw wrong(`"${name}" cannot name a cluster. Use letters, digits, _, - and .`)
-    if (names.indexOf(name) < at) throw wrong(`two clusters have the name ${name}`)
+    if (!isClusterName(name)) throw usageError(`"${name}" cannot name a cluster. Use letters, digits, _, - and .`)
+    if (names.indexOf(name) < at) throw usageError(`two clusters have the name ${name}`)
   }
 }
 
@@ -90,22 +90,24 @@ function urlsOf(
   names: readonly string[],
 ): Map<string, string> {
   const urls = new Map<string, string>()
-  for (const { name = names.length === 1 ? names[0] : undefined, value } of (choice[option] ?? []).map(named)) {
+  for (const { name = names.length === 1 ? names[0] : undefined, value } of (choice[option] ?? []).map(
+    parseNamedValue,
+  )) {
     if (name === undefined || !names.includes(name)) {
-      throw wrong(`write --${option} NAME=URL with the name of a cluster: ${names.join(', ')}`)
+      throw usageError(`write --${option} NAME=URL with the name of a cluster: ${names.join(', ')}`)
     }
-    if (urls.has(name)) throw wrong(`--${option} is given twice for ${name}`)
+    if (urls.has(name)) throw usageError(`--${option} is given twice for ${name}`)
     urls.set(name, value)
   }
   return urls
 }
 
 /** `NAME=VALUE` or `VALUE`. A URL may have a `=` too, but only after its `:`. */
-function named(text: string): { readonly name: string | undefined; readonly value: string } {
+function parseNamedValue(text: string): { readonly name: string | undefined; readonly value: string } {
   const [, name, value = text] = /^([^:=]*)=(.*)$/.exec(text) ?? []
   return { name, value }
 }
 
-function wrong(message: string): CliError {
+function usageError(message: string): CliError {
   return new CliError(message, { exitCode: 2 })
 }

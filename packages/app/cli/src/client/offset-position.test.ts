@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { durationOf, positionOf, timeOf } from './offset-position.ts'
+import { durationOf, parsePosition, parseTime } from './offset-position.ts'
 
 const NOW = Date.UTC(2026, 1, 14, 12)
 
@@ -13,13 +13,13 @@ describe('positions and times', () => {
     ['1700000000', '2023-11-14T22:13:20.000Z'],
     ['1700000000123', '2023-11-14T22:13:20.123Z'],
   ])('%s is %s', (text, expected) => {
-    expect(timeOf(text, NOW).toISOString()).toBe(expected)
+    expect(parseTime(text, NOW).toISOString()).toBe(expected)
   })
 
   it('rejects other texts', () => {
-    expect(() => positionOf('begin', NOW)).toThrow('"begin" is not a position. Write start, end')
-    expect(() => timeOf('yesterday', NOW)).toThrow('"yesterday" is not a time')
+    expect(() => parsePosition('begin', NOW)).toThrow('"begin" is not a position. Write start, end')
+    expect(() => parseTime('yesterday', NOW)).toThrow('"yesterday" is not a time')
     expect(() => durationOf('5')).toThrow('"5" is not a duration')
-    expect(positionOf('42', NOW)).toEqual({ offset: 42 })
+    expect(parsePosition('42', NOW)).toEqual({ offset: 42 })
   })
 })

@@ -9,16 +9,19 @@ export const POSITION_HELP =
   'start, end, an offset, or a time: @-1h, @2026-02-14, @2026-02-14T08:00:00Z, @1700000000000'
 
 /** Throws CliError. `now` in ms. */
-export function positionOf(text: string, now: number): { readonly offset: number } | { readonly to: OffsetPosition } {
+export function parsePosition(
+  text: string,
+  now: number,
+): { readonly offset: number } | { readonly to: OffsetPosition } {
   if (text === 'start' || text === 'end') return { to: text }
-  if (text.startsWith('@')) return { to: timeOf(text.slice(1), now) }
+  if (text.startsWith('@')) return { to: parseTime(text.slice(1), now) }
   const offset = Number(text)
   if (/^\d+$/.test(text) && Number.isSafeInteger(offset)) return { offset }
   throw new CliError(`"${text}" is not a position. Write ${POSITION_HELP}`, { exitCode: 2 })
 }
 
 /** Dates without a time zone are in UTC. The text may also be a number of seconds or milliseconds since 1970. */
-export function timeOf(text: string, now: number): Date {
+export function parseTime(text: string, now: number): Date {
   const ago = /^-(.+)$/.exec(text)
   if (ago !== null) return new Date(now - durationOf(ago[1]!))
   if (/^\d{13}$/.test(text)) return new Date(Number(text))

@@ -2,7 +2,7 @@
 import type { Admin, PartitionOffset, TopicPartition } from '@ottla/client'
 import type { PartitionRange } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
-import { timeOf } from './offset-position.ts'
+import { parseTime } from './offset-position.ts'
 
 export const RANGE_HELP =
   'start, end, an offset (42), +N after the start, -N before the end, a time (@-1h, @2026-02-14); FROM:TO for a range, :end to stop at the current end'
@@ -19,14 +19,14 @@ export interface OffsetRange {
 }
 
 /** Throws CliError. `now` in ms. */
-export function rangeOf(text: string, now: number): OffsetRange {
-  const alone = boundOf(text, now)
+export function parseRange(text: string, now: number): OffsetRange {
+  const alone = parseBound(text, now)
   if (alone !== null) return { from: alone, to: null }
   // Times contain colons, too. So try each colon as the one between FROM and TO.
   for (let at = text.indexOf(':'); at >= 0; at = text.indexOf(':', at + 1)) {
-    const from = at === 0 ? START : boundOf(text.slice(0, at), now)
+    const from = at === 0 ? START : parseBound(text.slice(0, at), now)
     const after = text.slice(at + 1)
-    const to = boundOf(text.startsWith('@') && !after.startsWith('@') && after !== 'end' ? `@${after}` : after, now)
+    const to = parseBound(text.startsWith('@') && !after.startsWith('@') && after !== 'end' ? `@${after}` : after, now)
     if (from !== null && to !== null) return { from, to }
   }
   throw new CliError(`"${text}" is not an offset. Write ${RANGE_HELP}`, { exitCode: 2 })
@@ -34,7 +34,7 @@ export function rangeOf(text: string, now: number): OffsetRange {
 
 const START: Bound = { at: 'start', shift: 0 }
 
-function boundOf(text: string, now: number): Bound | null {
+function parseBound(text: string, now: number): Bound | null {
   if (text === 'start' || text === 'beginning' || text === 'earliest') return START
   if (text === 'end' || text === 'latest') return { at: 'end', shift: 0 }
   if (/^\+\d+$/.test(text)) return { at: 'start', shift: Number(text) }
@@ -42,7 +42,7 @@ function boundOf(text: string, now: number): Bound | null {
   if (/^\d+$/.test(text)) return { offset: Number(text) }
   if (!text.startsWith('@')) return null
   try {
-    return { time: timeOf(text.slice(1), now) }
+    return { time: parseTime(text.slice(1), now) }
   } catch {
     return null
   }

@@ -45,7 +45,7 @@ export function table<T>(rows: readonly T[], columns: Columns<T>): string {
   const isNumber = titles.map(
     (_, at) => cells.length > 0 && cells.every((row) => row[at] === null || typeof row[at] === 'number'),
   )
-  const lines = [titles, ...cells.map((row) => row.map(shown))]
+  const lines = [titles, ...cells.map((row) => row.map(formatCell))]
   const widths = titles.map((_, at) => Math.max(...lines.map((line) => line[at]!.length)))
   return lines
     .map((line) =>
@@ -58,13 +58,13 @@ export function table<T>(rows: readonly T[], columns: Columns<T>): string {
     .join('')
 }
 
-function shown(cell: Cell): string {
+function formatCell(cell: Cell): string {
   if (cell === null || cell === '') return '-'
   // Names are untrusted, and control characters could manipulate the terminal.
-  return escaped(typeof cell === 'object' ? cell.join(',') : String(cell))
+  return escapeControls(typeof cell === 'object' ? cell.join(',') : String(cell))
 }
 
-export function escaped(text: string): string {
+export function escapeControls(text: string): string {
   return text.replaceAll(/\p{Cc}/gu, (character) => JSON.stringify(character).slice(1, -1))
 }
 
@@ -79,7 +79,7 @@ function csvCell(cell: Cell): string {
 }
 
 /** `1 record`, `2 records`. */
-export function counted(count: number, what: string): string {
+export function pluralize(count: number, what: string): string {
   return `${count} ${what}${count === 1 ? '' : 's'}`
 }
 

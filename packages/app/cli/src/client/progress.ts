@@ -14,7 +14,7 @@ export class Progress {
   done = 0
   readonly #label: string
   readonly #total: number
-  readonly #begun = Date.now()
+  readonly #startedAt = Date.now()
   readonly #isTerminal = process.stderr.isTTY
   readonly #timer: NodeJS.Timeout
 
@@ -32,23 +32,23 @@ export class Progress {
   }
 
   #show(): void {
-    const text = progressText(this.#label, this.done, this.#total, Date.now() - this.#begun)
+    const text = progressText(this.#label, this.done, this.#total, Date.now() - this.#startedAt)
     process.stderr.write(this.#isTerminal ? `\r\u001b[K${text}` : `${text}\n`)
   }
 }
 
 export function progressText(label: string, done: number, total: number, elapsedMs: number): string {
   const rate = elapsedMs === 0 ? 0 : (done * 1000) / elapsedMs
-  if (!Number.isFinite(total)) return `${label}  ${short(done)}  ${short(rate)}/s`
+  if (!Number.isFinite(total)) return `${label}  ${formatCompact(done)}  ${formatCompact(rate)}/s`
   const share = total === 0 ? 1 : Math.min(done / total, 1)
   const full = Math.round(share * WIDTH)
   const left = rate === 0 ? '' : `  ${duration(((total - done) * 1000) / rate)} left`
   const bar = `${'█'.repeat(full)}${'░'.repeat(WIDTH - full)}`
-  return `${label}  ${bar}  ${Math.floor(share * 100)}%  ${short(done)} of ${short(total)}  ${short(rate)}/s${left}`
+  return `${label}  ${bar}  ${Math.floor(share * 100)}%  ${formatCompact(done)} of ${formatCompact(total)}  ${formatCompact(rate)}/s${left}`
 }
 
 /** Formats 1234567 as `1.23M`. */
-export function short(value: number): string {
+export function formatCompact(value: number): string {
   let unit = 0
   let left = value
   while (left >= 1000 && unit < UNITS.length - 1) {

@@ -7,7 +7,7 @@ import type { ReadOptions } from '@ottla/client/internal'
 const POLL_INTERVAL_MS = 50
 
 /** Resolves to null to continue, or to the last processed record to stop. */
-type TakeRecords = (records: readonly ConsumerRecord[]) => Promise<ConsumerRecord | null>
+type RecordHandler = (records: readonly ConsumerRecord[]) => Promise<ConsumerRecord | null>
 
 export interface GroupReadOptions extends ReadOptions {
   readonly groupId: string
@@ -19,7 +19,7 @@ export interface GroupReadOptions extends ReadOptions {
 export async function readAsGroup(
   kafka: Kafka,
   topics: readonly string[],
-  each: TakeRecords,
+  each: RecordHandler,
   { exit, ...options }: GroupReadOptions,
 ): Promise<void> {
   await using consumer = kafka.consumer({ ...options, topics })

@@ -11,16 +11,16 @@ Formats:
 
 export type RecordFormat = (record: ConsumerRecord) => Buffer
 
-type Piece = (record: ConsumerRecord) => Buffer | string
+type Segment = (record: ConsumerRecord) => Buffer | string
 
 /** Throws CliError for a format that is not valid. */
 export function recordFormat(format: string): RecordFormat {
-  const pieces = parse(format, VERBS)
-  return (record) => Buffer.concat(pieces.map((piece) => asBytes(piece(record))))
+  const segments = parse(format, VERBS)
+  return (record) => Buffer.concat(segments.map((segment) => asBytes(segment(record))))
 }
 
-function asBytes(piece: Buffer | string): Buffer {
-  return typeof piece === 'string' ? Buffer.from(piece) : piece
+function asBytes(segment: Buffer | string): Buffer {
+  return typeof segment === 'string' ? Buffer.from(segment) : segment
 }
 
 type Verbs<T> = Readonly<Record<string, (modifier: string) => (subject: T) => Buffer | string>>
@@ -40,9 +40,9 @@ const VERBS: Verbs<ConsumerRecord> = {
   e: (modifier) => number(modifier, ({ leaderEpoch }) => leaderEpoch),
   H: (modifier) => number(modifier, (record) => headersOf(record).length),
   h: (modifier) => {
-    const pieces = parse(modifier === '' ? '%k=%v ' : modifier, HEADER_VERBS)
+    const segments = parse(modifier === '' ? '%k=%v ' : modifier, HEADER_VERBS)
     return (record) =>
-      Buffer.concat(headersOf(record).flatMap((header) => pieces.map((piece) => asBytes(piece(header)))))
+      Buffer.concat(headersOf(record).flatMap((header) => segments.map((segment) => asBytes(segment(header)))))
   },
   d: (modifier) => {
     const pattern = /^strftime\[(.*)\]$/s.exec(modifier)?.[1]
@@ -76,7 +76,7 @@ export function headersOf({ headers }: Pick<ConsumerRecord, 'headers'>): Header[
 }
 
 function parse<T>(format: string, verbs: Verbs<T>): ((subject: T) => Buffer | string)[] {
-  const pieces: ((subject: T) => Buffer | string)[] = []
+  const segments: ((subject: T) => Buffer | string)[] = []
   let at = 0
   let text = ''
   while (at < format.length) {
@@ -100,19 +100,19 @@ function parse<T>(format: string, verbs: Verbs<T>): ((subject: T) => Buffer | st
         )
       }
       const modifier = modifierAt(format, at + 2)
-      if (text !== '') pieces.push(constant(text))
+      if (text !== '') segments.push(constant(text))
       text = ''
-      pieces.push(verb(modifier ?? ''))
+      segments.push(verb(modifier ?? ''))
       at += 2 + (modifier === null ? 0 : modifier.length + 2)
     }
   }
-  if (text !== '') pieces.push(constant(text))
-  return pieces
+  if (text !== '') segments.push(constant(text))
+  return segments
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', '0': '\0' }
 
-function constant(text: string): Piece & (() => string) {
+function constant(text: string): Segment & (() => string) {
   return () => text
 }
 
@@ -131,14 +131,14 @@ function modifierAt(format: string, start: number): string | null {
 
 function bytes<T>(modifier: string, get: (subject: T) => Buffer | null): (subject: T) => Buffer | string {
   if (modifier === '') return (subject) => get(subject) ?? ''
-  if (modifier !== 'hex' && modifier !== 'base64') throw noModifier(modifier, 'hex, base64')
+  if (modifier !== 'hex' && modifier !== 'base64') throw invalidModifier(modifier, 'hex, base64')
   return (subject) => get(subject)?.toString(modifier) ?? ''
 }
 
 function number<T>(modifier: string, get: (subject: T) => number): (subject: T) => Buffer | string {
   if (modifier === '' || modifier === 'ascii') return (subject) => String(get(subject))
   const binary = /^(big|little)(8|16|32|64)$/.exec(modifier)
-  if (binary === null) throw noModifier(modifier, 'ascii, big8, big16, big32, big64, little16, little32, little64')
+  if (binary === null) throw invalidModifier(modifier, 'ascii, big8, big16, big32, big64, little16, little32, little64')
   const size = Number(binary[2]) / 8
   return (subject) => {
     const buffer = Buffer.alloc(8)
@@ -148,7 +148,7 @@ function number<T>(modifier: string, get: (subject: T) => number): (subject: T) 
   }
 }
 
-function noModifier(modifier: string, known: string): CliError {
+function invalidModifier(modifier: string, known: string): CliError {
   return new CliError(`{${modifier}} is not possible there. Write one of ${known}`, { exitCode: 2 })
 }
 

@@ -5,7 +5,7 @@ import { parseJson } from '@ottla/base'
 import { type ConsumerRecord, type Kafka, KafkaError } from '@ottla/client'
 import { type PartitionRange, readRanges } from '@ottla/client/internal'
 import {
-  decoded,
+  decodeValue,
   detectSchema,
   type Finding,
   headerName,
@@ -14,9 +14,9 @@ import {
   Scan,
 } from '@ottla/schema'
 import { isLikelySchema } from '@ottla/schema/frame'
-import { counted } from './print.ts'
+import { pluralize } from './print.ts'
 
-type Part = 'key' | 'value'
+type KeyOrValue = 'key' | 'value'
 
 /** The limits for one topic. */
 const MAX_MS = 30_000
@@ -26,14 +26,19 @@ const MAX_PART_BYTES = 1024 * 1024
 
 export interface Sample {
   readonly records: number
-  readonly findings: Readonly<Record<Part, readonly Finding[]>>
+  readonly findings: Readonly<Record<KeyOrValue, readonly Finding[]>>
   readonly warnings: readonly string[]
   /** Why the topic or its schemas could not be read. */
   readonly failure: string | null
 }
 
-export async function sampleOf(kafka: Kafka, registry: RegistryClient, topic: string, wanted: number): Promise<Sample> {
-  const reader = new PartReader(registry)
+export async function sampleTopic(
+  kafka: Kafka,
+  registry: RegistryClient,
+  topic: string,
+  sampleSize: number,
+): Promise<Sample> {
+  const reader = new RecordScanner(registry)
   const signal = AbortSignal.timeout(MAX_MS)
   let [records, bytes] = [0, 0]
   let failure: string | null = null
@@ -48,7 +53,10 @@ export async function sampleOf(kafka: Kafka, registry: RegistryClient, topic: st
     return null
   }
   try {
-    await readRanges(kafka, await newest(kafka, topic, wanted), take, { signal, isolationLevel: 'read_uncommitted' })
+    await readRanges(kafka, await newestRanges(kafka, topic, sampleSize), take, {
+      signal,
+      isolationLevel: 'read_uncommitted',
+    })
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error
     failure = error.message
@@ -56,9 +64,9 @@ export async function sampleOf(kafka: Kafka, registry: RegistryClient, topic: st
   const { scans, undecoded } = reader
   const warnings = [
     ...(signal.aborted || bytes >= MAX_BYTES
-      ? [`the limit of 30 s or 64 MiB was reached after ${counted(records, 'record')}`]
+      ? [`the limit of 30 s or 64 MiB was reached after ${pluralize(records, 'record')}`]
       : []),
-    ...(undecoded > 0 ? [`left out ${counted(undecoded, 'value')} that cannot be decoded, or above 1 MiB`] : []),
+    ...(undecoded > 0 ? [`left out ${pluralize(undecoded, 'value')} that cannot be decoded, or above 1 MiB`] : []),
     ...(scans.key.isFull || scans.value.isFull
       ? ['the records have too many different fields. Some are left out']
       : []),
@@ -68,11 +76,11 @@ export async function sampleOf(kafka: Kafka, registry: RegistryClient, topic: st
 }
 
 /** Splits the sample evenly across partitions, redistributing what small partitions cannot supply. */
-async function newest(kafka: Kafka, topic: string, wanted: number): Promise<PartitionRange[]> {
+async function newestRanges(kafka: Kafka, topic: string, sampleSize: number): Promise<PartitionRange[]> {
   const { offsets } = kafka.admin()
   const [starts, ends] = await Promise.all([offsets.list(topic, 'start'), offsets.list(topic, 'end')])
   const all = ends.map(({ partition, offset }, at) => ({ partition, to: offset, size: offset - starts[at]!.offset }))
-  let left = wanted
+  let left = sampleSize
   return all
     .toSorted((a, b) => a.size - b.size)
     .map(({ partition, to, size }, at) => {
@@ -82,8 +90,8 @@ async function newest(kafka: Kafka, topic: string, wanted: number): Promise<Part
     })
 }
 
-class PartReader {
-  readonly scans: Readonly<Record<Part, Scan>> = { key: new Scan(), value: new Scan() }
+class RecordScanner {
+  readonly scans: Readonly<Record<KeyOrValue, Scan>> = { key: new Scan(), value: new Scan() }
   undecoded = 0
   /** After a failure, the registry is not called again. */
   failure: string | null = null
@@ -93,7 +101,7 @@ class PartReader {
     this.#decoder = new RecordDecoder(registry, { monotonic: () => performance.now() })
   }
 
-  async add(record: ConsumerRecord, part: Part): Promise<void> {
+  async add(record: ConsumerRecord, part: KeyOrValue): Promise<void> {
     const bytes = record[part]
     if (bytes === null) return
     // The error may quote record data, so it is only counted.
@@ -101,7 +109,7 @@ class PartReader {
     if (!isRead && part === 'value') this.undecoded++
   }
 
-  async #read({ topic, headers }: ConsumerRecord, part: Part, bytes: Buffer): Promise<boolean> {
+  async #read({ topic, headers }: ConsumerRecord, part: KeyOrValue, bytes: Buffer): Promise<boolean> {
     const named = detectSchema(bytes, headers[headerName(part)])
     if (named === null) {
       if (!isUtf8(bytes) || bytes[0] === 0) return false
@@ -110,7 +118,7 @@ class PartReader {
       return true
     }
     if (this.failure !== null) return false
-    const result = await this.#decoder.decode(named, { topic, part, keepsCiphertext: true, read: decoded })
+    const result = await this.#decoder.decode(named, { topic, part, keepsCiphertext: true, read: decodeValue })
     if (result.kind === 'decoded') this.scans[part].add(result.value, result.writer)
     if (result.kind === 'lookup-failed' && isLikelySchema(named)) {
       const { status, retriable, message } = result.error

@@ -12,7 +12,7 @@ const TYPES: Readonly<Record<string, StoredVersion['schemaType']>> = {
 }
 export const FILE_HELP = 'a file that ends with .avsc (Avro), .json (JSON Schema) or .proto'
 
-export async function schemaIn(file: string): Promise<Required<Pick<StoredVersion, 'schema' | 'schemaType'>>> {
+export async function readSchemaFile(file: string): Promise<Required<Pick<StoredVersion, 'schema' | 'schemaType'>>> {
   const schemaType = TYPES[extname(file)]
   if (schemaType === undefined) throw new CliError(`${file}: write ${FILE_HELP}`, { exitCode: 2 })
   const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {

@@ -31,7 +31,7 @@ export class SchemaRecords {
     const bytes = record[part]
     const named = bytes && detectSchema(bytes, record.headers[headerName(part)])
     if (named === null) return bytes
-    const { decoded, readableText, RecordDecoder: Decoder } = await import('@ottla/schema')
+    const { decodeValue, readableText, RecordDecoder: Decoder } = await import('@ottla/schema')
     this.#decoder ??= new Decoder((await import('./registry-options.ts')).registryOf(this.#options), {
       monotonic: () => performance.now(),
     })
@@ -41,7 +41,7 @@ export class SchemaRecords {
         topic: record.topic,
         part,
         keepsCiphertext,
-        read: (writer) => readableText(decoded(writer)),
+        read: (writer) => readableText(decodeValue(writer)),
       })
       if (result.kind === 'decoded') return Buffer.from(result.value)
       if (result.kind !== 'plain') this.#report(result)

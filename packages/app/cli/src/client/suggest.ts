@@ -14,7 +14,7 @@ export async function suggestingTopics<T>(kafka: Kafka, work: () => Promise<T>):
     if (code !== 'UNKNOWN_TOPIC_OR_PARTITION' || typeof topic !== 'string') throw error
     const topics = await kafka.admin().topics.list({ internal: true })
     if (topics.some(({ name }) => name === topic)) throw error
-    throw missing(
+    throw notFoundError(
       error,
       `there is no topic "${topic}"`,
       topic,
@@ -31,7 +31,7 @@ export async function suggestingGroups<T>(kafka: Kafka, groupId: string, work: (
   } catch (error) {
     if ((error as KafkaError).code !== 'GROUP_ID_NOT_FOUND') throw error
     const groups = await kafka.admin().groups.list()
-    throw missing(
+    throw notFoundError(
       error,
       `there is no group "${groupId}"`,
       groupId,
@@ -48,11 +48,11 @@ export async function suggestingTransactions<T>(kafka: Kafka, id: string, work: 
   } catch (error) {
     if ((error as KafkaError).code !== 'TRANSACTIONAL_ID_NOT_FOUND') throw error
     const ids = (await kafka.admin().transactions.list()).map((one) => one.transactionalId)
-    throw missing(error, `there is no transactional id "${id}"`, id, ids, 'txn ls')
+    throw notFoundError(error, `there is no transactional id "${id}"`, id, ids, 'txn ls')
   }
 }
 
-function missing(error: unknown, what: string, wrong: string, names: readonly string[], list: string): CliError {
+function notFoundError(error: unknown, what: string, wrong: string, names: readonly string[], list: string): CliError {
   const advice = didYouMean(wrong, names) ?? `\`ottla ${list}\` lists all of them.`
   return new CliError(`${what}. ${advice}`, { cause: errorText(error), exitCode: exitCodeOf(error) })
 }

@@ -13,7 +13,7 @@ export interface Tiers {
   readonly uploadingSinceMs: number | null
 }
 
-interface Place {
+interface PartitionBounds {
   readonly partition: number
   readonly leader: number
   readonly start: number | null
@@ -24,7 +24,7 @@ interface Place {
 export async function readTiers(
   kafka: Kafka,
   leaders: readonly number[],
-): Promise<(topic: { readonly name: string; readonly id: string }, place: Place) => Tiers> {
+): Promise<(topic: { readonly name: string; readonly id: string }, place: PartitionBounds) => Tiers> {
   const usage = new RemoteUsage(kafka)
   const brokers = [...new Set(leaders)].filter((id) => id >= 0)
   const [isAllowed, directories] = await Promise.all([

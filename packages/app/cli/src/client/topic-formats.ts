@@ -2,8 +2,8 @@
 import { Kafka } from '@ottla/client'
 import { formatOf, type TopicFormat } from '@ottla/connect'
 import { defaultRegistry } from '@ottla/host/addresses'
-import { type ClusterOptions, clusterOf, reach } from './cluster.ts'
-import { ask, type WorkerOptions } from './connect-worker.ts'
+import { type ClusterOptions, probeBrokers, resolveCluster } from './cluster.ts'
+import { callWorker, type WorkerOptions } from './connect-worker.ts'
 import type { RegistryOption } from './registry-options.ts'
 
 type Options = ClusterOptions & WorkerOptions & RegistryOption
@@ -13,11 +13,11 @@ type Expanded = Readonly<Record<string, { readonly info: { readonly config: Read
 export async function formatsOf(topics: readonly string[], options: Options): Promise<Map<string, TopicFormat>> {
   // Ignore failures: --dry-run needs no worker, and otherwise the next request reports them.
   const [about, all] = (await Promise.all(
-    ['/', '/connectors?expand=info'].map((path) => ask(options, 'GET', path).catch(() => ({}))),
+    ['/', '/connectors?expand=info'].map((path) => callWorker(options, 'GET', path).catch(() => ({}))),
   )) as [{ readonly kafka_cluster_id?: string }, Expanded]
-  const cluster = await clusterOf(options)
+  const cluster = await resolveCluster(options)
   await using kafka = new Kafka(cluster.options)
-  const id = await reach(kafka, cluster.given)
+  const id = await probeBrokers(kafka, cluster.given)
     .then(async () => (await kafka.admin().cluster.describe()).clusterId)
     .catch(() => null)
   // Another cluster can have a topic with the same name.

@@ -7,7 +7,7 @@ export interface Reader {
   readonly clientIds: readonly string[]
 }
 
-const GROUPS_AT_ONCE = 20
+const DESCRIBE_CONCURRENCY = 20
 /** Registries and workers of Kafka Connect have groups with other protocols. */
 const CONSUMERS: ReadonlySet<string> = new Set(['', 'consumer', 'streams', 'share'])
 
@@ -30,8 +30,8 @@ export async function readersOfTopics(kafka: Kafka): Promise<Map<string, Reader[
   }
   const ids = (await groups.list()).filter(({ protocolType }) => CONSUMERS.has(protocolType)).map((one) => one.groupId)
   const uses = []
-  for (let at = 0; at < ids.length; at += GROUPS_AT_ONCE)
-    uses.push(...(await Promise.all(ids.slice(at, at + GROUPS_AT_ONCE).map(usesOf))).flat())
+  for (let at = 0; at < ids.length; at += DESCRIBE_CONCURRENCY)
+    uses.push(...(await Promise.all(ids.slice(at, at + DESCRIBE_CONCURRENCY).map(usesOf))).flat())
   return Map.groupBy(uses, ({ topic }) => topic)
 }
 

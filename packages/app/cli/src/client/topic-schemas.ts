@@ -13,21 +13,21 @@ import { defaultRegistry } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import {
   bytesToSend,
+  encodeJsonText,
   framed,
   headerName,
   type KnownSchema,
   namedSchema,
-  parsedText,
+  type PendingWrite,
   RegistryClient,
   type RuleContext,
   RuleError,
   SchemaError,
-  type Unsent,
 } from '@ottla/schema'
 import { hasPlausibleId } from '@ottla/schema/frame'
 import type { RegistryOption } from './registry-options.ts'
 
-type Part = 'key' | 'value'
+type KeyOrValue = 'key' | 'value'
 type Encode = (text: string) => Promise<Buffer>
 
 const PARTS = ['key', 'value'] as const
@@ -50,7 +50,7 @@ export async function schemasOf(
   options: RegistryOption & { readonly json?: boolean; readonly message?: string },
 ): Promise<TopicSchemas> {
   const registry = await registryFor(kafka, options)
-  const encoders = new Map<Part, Encode>()
+  const encoders = new Map<KeyOrValue, Encode>()
   if (registry === null) {
     const last = await lastRecord(kafka, topic)
     if (last !== null && hasSchemaId(last)) encoders.set('value', () => withoutRegistry(topic))
@@ -60,7 +60,7 @@ export async function schemasOf(
       if (encode !== null) encoders.set(part, encode)
     }
   }
-  const encoded = (record: ProducerRecord, part: Part): Encoded | null | Promise<Encoded> => {
+  const encoded = (record: ProducerRecord, part: KeyOrValue): Encoded | null | Promise<Encoded> => {
     const [given, encode] = [record[part] ?? null, encoders.get(part)]
     if (given === null || encode === undefined) return given
     const bytes = Buffer.from(given)
@@ -96,7 +96,7 @@ async function encoderOf(
   kafka: Kafka,
   registry: RegistryClient,
   topic: string,
-  part: Part,
+  part: KeyOrValue,
   named: string | undefined,
 ): Promise<Encode | null> {
   const subject = `${topic}-${part}`
@@ -121,7 +121,7 @@ async function encoderOf(
   }
   return async (text) => {
     try {
-      return await bytesToSend(registry, encodedAsPrinted(text, id, known, message), { topic, part, sendDeadLetter })
+      return await bytesToSend(registry, encodePrintedText(text, id, known, message), { topic, part, sendDeadLetter })
     } catch (error) {
       if (error instanceof SchemaError)
         throw new CliError(`the ${part} is not sent: ${error.message}`, {
@@ -135,12 +135,12 @@ async function encoderOf(
 }
 
 /** `ottla consume` prints JSON, but a single string has no quotes. */
-function encodedAsPrinted(text: string, id: number, known: KnownSchema, message: string | undefined): Unsent {
+function encodePrintedText(text: string, id: number, known: KnownSchema, message: string | undefined): PendingWrite {
   const asString = JSON.stringify(text)
   let failure: unknown
   for (const json of isQuoted(text) ? [asString, text] : [text, asString]) {
     try {
-      return parsedText(json, id, known, message)
+      return encodeJsonText(json, id, known, message)
     } catch (error) {
       failure ??= error
     }
@@ -157,7 +157,7 @@ async function lastMessage(
   kafka: Kafka,
   registry: RegistryClient,
   topic: string,
-  part: Part,
+  part: KeyOrValue,
 ): Promise<string | undefined> {
   const last = await lastRecord(kafka, topic)
   const named = last?.[part] ? namedSchema(last[part], last.headers[headerName(part)]) : null

@@ -3,19 +3,19 @@ import { type WebAddress, webAddress } from '@ottla/base'
 import { note } from './print.ts'
 
 const TIMEOUT_MS = 10_000
-const MOST_WAITING = 100
+const MAX_QUEUED = 100
 
 export class Webhook {
   readonly #address: WebAddress
-  #waiting: readonly object[] = []
+  #queue: readonly object[] = []
 
   constructor(url: string) {
     this.#address = webAddress(url)
   }
 
   /** Sends queued messages first, and stops at the first retriable failure. */
-  async send(news: readonly object[]): Promise<void> {
-    const messages = [...this.#waiting, ...news]
+  async send(newMessages: readonly object[]): Promise<void> {
+    const messages = [...this.#queue, ...newMessages]
     while (messages.length > 0) {
       // The address may contain a secret, so it is not printed.
       const failure = await this.#post(messages[0]!)
@@ -26,9 +26,9 @@ export class Webhook {
       if (failure !== null) note(`the webhook rejected a message, which will not be retried: ${failure.reason}`)
       messages.shift()
     }
-    const lost = messages.length - MOST_WAITING
+    const lost = messages.length - MAX_QUEUED
     if (lost > 0) note(`the webhook queue is full. Oldest messages dropped: ${lost}`)
-    this.#waiting = messages.slice(-MOST_WAITING)
+    this.#queue = messages.slice(-MAX_QUEUED)
   }
 
   async #post(message: object): Promise<{ readonly reason: string; readonly isFinal: boolean } | null> {

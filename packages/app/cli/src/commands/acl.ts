@@ -3,7 +3,7 @@
 import { parseIpNetwork } from '@ottla/base'
 import type { Acl } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
-import { ACL_OPERATIONS, aclInWords } from '@ottla/project/acls'
+import { ACL_OPERATIONS, formatAcl } from '@ottla/project/acls'
 import { type Command, Option } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { YES_IS_ACCEPTED } from '../client/confirm.ts'
@@ -59,10 +59,10 @@ Examples:
   forAcl(command.command('add').description('allows operations, or denies them'))
     .argument('<operation...>', 'for example read')
     .action(async (operations: string[], options: AclOptions) => {
-      const wanted = aclsOf(operations, options)
+      const requested = aclsOf(operations, options)
       checkHost(options.host!)
-      const added = await withKafka(options, async (kafka) => await kafka.admin().acls.create(wanted))
-      for (const one of added) print(`added: ${aclInWords(one)}\n`)
+      const added = await withKafka(options, async (kafka) => await kafka.admin().acls.create(requested))
+      for (const one of added) print(`added: ${formatAcl(one)}\n`)
     })
   forAcl(command.command('delete').description('deletes ACLs'))
     .option(...YES_IS_ACCEPTED)
@@ -72,8 +72,8 @@ Examples:
       await withKafka(options, async (kafka) => {
         for (const one of unwanted) {
           const deleted = await kafka.admin().acls.delete(one)
-          if (deleted.length === 0) throw new CliError(`There is no ACL "${aclInWords(one)}".`, { exitCode: 3 })
-          print(`deleted: ${aclInWords(one)}\n`)
+          if (deleted.length === 0) throw new CliError(`There is no ACL "${formatAcl(one)}".`, { exitCode: 3 })
+          print(`deleted: ${formatAcl(one)}\n`)
         }
       })
     })

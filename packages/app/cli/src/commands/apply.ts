@@ -2,9 +2,9 @@
 import { defaultConnect, defaultRegistry } from '@ottla/host/addresses'
 import { applyPlan, type Change, type Plan, planProject, readProject } from '@ottla/project'
 import { type Command, Option } from 'commander'
-import { type ClusterOptions, clusterOf, withCluster, withKafka } from '../client/cluster.ts'
+import { type ClusterOptions, resolveCluster, withCluster, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
-import { counted, note, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import { note, type OutputOptions, pluralize, print, printRows, withOutput } from '../client/print.ts'
 import { type RegistryOption, withRegistry } from '../client/registry-options.ts'
 import { planText } from '../project/plan-text.ts'
 import { PROJECT_FILE } from '../project/project-file.ts'
@@ -39,7 +39,7 @@ async function run(options: ApplyOptions): Promise<void> {
     resendSecrets = false,
   } = options
   const project = await readProject(file, process.env)
-  const { sasl } = (await clusterOf(options)).options
+  const { sasl } = (await resolveCluster(options)).options
   const principal = sasl !== undefined && 'username' in sasl ? `User:${sasl.username}` : undefined
   await withKafka(options, async (kafka) => {
     const target = { kafka, registryUrl: registry, connectUrl: connect }
@@ -48,12 +48,12 @@ async function run(options: ApplyOptions): Promise<void> {
     const { changes } = plan
     if (changes.length === 0) return note(`No changes. The cluster matches ${file}.`)
     const deletions = changes.filter(({ action }) => action === 'delete').length
-    const what = `This makes ${counted(changes.length, 'change')}${deletions === 0 ? '' : `, with ${counted(deletions, 'deletion')}`}`
+    const what = `This makes ${pluralize(changes.length, 'change')}${deletions === 0 ? '' : `, with ${pluralize(deletions, 'deletion')}`}`
     // As with the other commands, a script needs --yes only to delete.
     const yes = options.yes === true || (deletions === 0 && !process.stdin.isTTY)
     if (!(await confirmChange(what, { ...options, yes }))) return
     await applyPlan(plan)
-    note(`Applied ${counted(changes.length, 'change')}.`)
+    note(`Applied ${pluralize(changes.length, 'change')}.`)
   })
 }
 

@@ -7,7 +7,7 @@ import { RegistryClient } from '@ottla/schema'
 import type { Command } from 'commander'
 import { asyncApiOf, type Channel } from '../asyncapi/document.ts'
 import type { Contract } from '../asyncapi/message.ts'
-import { type ClusterOptions, clusterOf, withCluster, withKafka } from '../client/cluster.ts'
+import { type ClusterOptions, resolveCluster, withCluster, withKafka } from '../client/cluster.ts'
 import { writeOut } from '../client/read-range.ts'
 import { type RegistryOption, withRegistry } from '../client/registry-options.ts'
 import { suggestingTopics } from '../client/suggest.ts'
@@ -30,7 +30,7 @@ export function asyncapi(command: Command): void {
     .action(async (names: string[], options: ExportOptions) => {
       const url = options.schemas ? (options.registry ?? defaultRegistry()) : null
       const registry = url === null ? null : new RegistryClient(url)
-      const { brokers, tls } = (await clusterOf(options)).options
+      const { brokers, tls } = (await resolveCluster(options)).options
       const document = asyncApiOf({
         title: options.title,
         version: options.apiVersion,

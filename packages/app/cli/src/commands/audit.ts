@@ -5,7 +5,7 @@ import { type AuditQuery, auditTopicOf, type OffsetRange, readAudit, readUses } 
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
-import { timeOf } from '../client/offset-position.ts'
+import { parseTime } from '../client/offset-position.ts'
 import { note, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 import { suggestingTopics } from '../client/suggest.ts'
 
@@ -80,13 +80,13 @@ function msOf(text: string): number {
   try {
     return Date.now() - parseDuration(/^\d+$/.test(text) ? '' : text)
   } catch {
-    return timeOf(text, Date.now()).getTime()
+    return parseTime(text, Date.now()).getTime()
   }
 }
 
-function offsetsText(ranges: readonly OffsetRange[], most: number): string {
-  const shown = ranges.slice(0, most).map(({ partition, from, to }) => `${partition}:${from}-${to - 1}`)
-  return shown.join(' ') + (ranges.length > most ? ` and ${ranges.length - most} more` : '')
+function offsetsText(ranges: readonly OffsetRange[], maxRanges: number): string {
+  const shown = ranges.slice(0, maxRanges).map(({ partition, from, to }) => `${partition}:${from}-${to - 1}`)
+  return shown.join(' ') + (ranges.length > maxRanges ? ` and ${ranges.length - maxRanges} more` : '')
 }
 
 const timeText = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`

@@ -19,9 +19,9 @@ import { personOf } from '@ottla/schema'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
-import { timeOf } from '../client/offset-position.ts'
-import { type Columns, counted, note, type OutputOptions, printRows, table, withOutput } from '../client/print.ts'
-import { Progress, short } from '../client/progress.ts'
+import { parseTime } from '../client/offset-position.ts'
+import { type Columns, note, type OutputOptions, pluralize, printRows, table, withOutput } from '../client/print.ts'
+import { formatCompact, Progress } from '../client/progress.ts'
 
 const URL_HELP = 's3://bucket/prefix, or a folder'
 const iso = (ms: number): string => new Date(ms).toISOString()
@@ -64,7 +64,9 @@ Examples:
       const { run, atMs, topics, bytes } = await withStore(url, true, (store, observer) =>
         withKafka(options, (kafka) => createBackup(kafka, store, { ...options, ...observer })),
       )
-      note(`Run ${run} has ${counted(topics, 'topic')} as of ${iso(atMs)}. It has added ${short(bytes)} bytes.`)
+      note(
+        `Run ${run} has ${pluralize(topics, 'topic')} as of ${iso(atMs)}. It has added ${formatCompact(bytes)} bytes.`,
+      )
     })
 
   withCluster(withUrl('restore', 'fills an empty cluster, or goes on with a restore that has stopped'))
@@ -73,11 +75,11 @@ Examples:
     .option('--no-acls', 'leaves out the ACLs')
     .option('--no-retention', 'gives all topics an unlimited retention, so that old records stay')
     .action(async (url: string, options: RestoreOptions) => {
-      const wanted = options.at === undefined ? undefined : timeOf(options.at, Date.now()).getTime()
+      const targetMs = options.at === undefined ? undefined : parseTime(options.at, Date.now()).getTime()
       const { atMs, topics, wasComplete } = await withStore(url, false, (store, observer) =>
-        withKafka(options, (kafka) => restoreBackup(kafka, store, { ...options, atMs: wanted, ...observer })),
+        withKafka(options, (kafka) => restoreBackup(kafka, store, { ...options, atMs: targetMs, ...observer })),
       )
-      const what = `${counted(topics, 'topic')} as of ${iso(atMs)}`
+      const what = `${pluralize(topics, 'topic')} as of ${iso(atMs)}`
       note(wasComplete ? `Nothing was changed: an earlier restore has restored ${what}.` : `Restored ${what}.`)
     })
 
@@ -87,8 +89,8 @@ Examples:
     )
     for (const problem of problems) note(problem)
     if (problems.length > 0)
-      throw new CliError(`the backup has ${counted(problems.length, 'damaged or missing object')}`)
-    note(`The backup is whole: ${counted(runs.length, 'run')}, up to ${iso(runs.at(-1)!.atMs)}.`)
+      throw new CliError(`the backup has ${pluralize(problems.length, 'damaged or missing object')}`)
+    note(`The backup is whole: ${pluralize(runs.length, 'run')}, up to ${iso(runs.at(-1)!.atMs)}.`)
   })
 
   withOutput(withUrl('list', 'shows the runs').alias('ls')).action(async (url: string, { output }: OutputOptions) => {
@@ -107,7 +109,7 @@ Examples:
   withCluster(command.command('cancel').description('deletes the topics of a restore that is not complete')).action(
     async (options: ClusterOptions) => {
       const names = await withKafka(options, cancelRestore).catch(asCliError)
-      note(names.length === 0 ? 'No restore is unfinished.' : `Deleted ${counted(names.length, 'topic')}.`)
+      note(names.length === 0 ? 'No restore is unfinished.' : `Deleted ${pluralize(names.length, 'topic')}.`)
     },
   )
 }
@@ -137,7 +139,7 @@ function addKeyCommands(withUrl: (name: string, description: string) => Command)
         if (!(await confirmChange('Without another copy of these keys, their records can never be decrypted', options)))
           return
         await eraseBackupKeys(store, world, fingerprints)
-        note(`Erased ${counted(keys.length, 'key')}.`)
+        note(`Erased ${pluralize(keys.length, 'key')}.`)
       }),
     )
 }

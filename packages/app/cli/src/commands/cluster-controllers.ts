@@ -7,7 +7,7 @@ import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
-import { counted, note, print } from '../client/print.ts'
+import { note, pluralize, print } from '../client/print.ts'
 
 interface Options extends ClusterOptions, ConfirmOptions {
   readonly endpoint?: string
@@ -37,7 +37,7 @@ export function addControllerCommands(command: Command): void {
 
 async function addController(kafka: Kafka, id: number, options: Options): Promise<void> {
   const { cluster } = kafka.admin()
-  const quorum = await quorumWith(kafka, id)
+  const quorum = await waitForController(kafka, id)
   const old = quorum.voters.find(({ nodeId }) => nodeId === id)
   if (old !== undefined && isCaughtUp(quorum, old)) {
     note(`Controller ${id} is a voter already.`)
@@ -91,12 +91,14 @@ function showVoters(quorum: Quorum, voters: readonly QuorumReplica[]): void {
     throw new CliError(`the quorum would lose its majority. The voters would be ${state}. Repair the others first`)
   }
   const risk =
-    spare === 0 ? 'If one more fails, the cluster has no controller' : `It tolerates ${counted(spare, 'more failure')}`
+    spare === 0
+      ? 'If one more fails, the cluster has no controller'
+      : `It tolerates ${pluralize(spare, 'more failure')}`
   print(`The voters will be ${state}. ${risk}. No metadata is lost.\n`)
 }
 
 /** Without an active controller, brokers hold the request until it times out. Then this throws CliError. */
-export async function quorumOf(kafka: Kafka): Promise<Quorum> {
+export async function describeQuorum(kafka: Kafka): Promise<Quorum> {
   try {
     return await kafka.admin().cluster.quorum()
   } catch (error) {
@@ -108,7 +110,7 @@ export async function quorumOf(kafka: Kafka): Promise<Quorum> {
 }
 
 /** Waits until node `id` has caught up, because the operator has usually just started it. */
-async function quorumWith(kafka: Kafka, id: number): Promise<Quorum> {
+async function waitForController(kafka: Kafka, id: number): Promise<Quorum> {
   const end = performance.now() + START_MS
   for (let isFirst = true; performance.now() < end; isFirst = false) {
     const quorum = await dynamicQuorum(kafka)
@@ -122,7 +124,7 @@ async function quorumWith(kafka: Kafka, id: number): Promise<Quorum> {
 }
 
 async function dynamicQuorum(kafka: Kafka): Promise<Quorum> {
-  const quorum = await quorumOf(kafka)
+  const quorum = await describeQuorum(kafka)
   if (quorum.voters.every(({ directoryId }) => directoryId !== ZERO_UUID)) return quorum
   throw new CliError(
     'the voters are fixed in controller.quorum.voters. Upgrade to a dynamic quorum first: `kafka-features.sh upgrade --feature kraft.version=1`',

@@ -5,7 +5,7 @@ import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
-import { counted, note, print } from '../client/print.ts'
+import { note, pluralize, print } from '../client/print.ts'
 
 export function addElectUnclean(command: Command): void {
   withCluster(
@@ -36,7 +36,7 @@ async function electUnclean(kafka: Kafka, options: ConfirmOptions): Promise<void
   for (const { topic, partition, replicas } of offline) print(`${topic}-${partition}  replicas ${replicas.join(',')}\n`)
   print(`The first running replica becomes the leader, and an empty one only if no other runs.
 Records that it lacks are lost, so first start all brokers that have their disks.\n`)
-  if (!(await confirmChange(`${counted(offline.length, 'partition')} will get a leader`, options))) return
+  if (!(await confirmChange(`${pluralize(offline.length, 'partition')} will get a leader`, options))) return
   await admin.replicas.electLeaders('unclean', offline)
   note('Every partition has a leader.')
 }

@@ -16,8 +16,8 @@ import { NodeClock } from '@ottla/server'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
-import { counted, note, type OutputOptions, printRows, withOutput } from '../client/print.ts'
-import { Progress, short } from '../client/progress.ts'
+import { note, type OutputOptions, pluralize, printRows, withOutput } from '../client/print.ts'
+import { formatCompact, Progress } from '../client/progress.ts'
 
 interface MoveOptions extends ClusterOptions, OutputOptions {
   readonly throttle: string
@@ -35,7 +35,7 @@ export function addRebalance(command: Command): void {
   withMoves(command.command('rebalance').description('moves partitions until all brokers have the same load'))
     .addHelpText('after', '\nExample:\n  ottla cluster rebalance --throttle 20')
     .action(async (options: MoveOptions) => {
-      await plannedMoves(options, (brokers, partitions) => planRebalance(alive(brokers), partitions))
+      await planAndMove(options, (brokers, partitions) => planRebalance(liveBrokers(brokers), partitions))
     })
 }
 
@@ -45,12 +45,12 @@ export function addDrain(command: Command): void {
     .addHelpText('after', '\nExample:\n  ottla cluster drain 3')
     .action(async (text: string, options: MoveOptions) => {
       const id = Number(text)
-      await plannedMoves(options, (brokers, partitions) => {
+      await planAndMove(options, (brokers, partitions) => {
         const isKnown =
           brokers.some((broker) => broker.id === id) || partitions.some((one) => one.replicas.includes(id))
         if (!isKnown)
           throw new CliError(`there is no broker ${text}. \`ottla cluster info\` shows all`, { exitCode: 3 })
-        return planDrain(alive(brokers), partitions, id)
+        return planDrain(liveBrokers(brokers), partitions, id)
       })
     })
 }
@@ -66,7 +66,7 @@ function withMoves(command: Command): Command {
     .option('-y, --yes', 'do not ask')
 }
 
-async function plannedMoves(options: MoveOptions, plan: Planner): Promise<void> {
+async function planAndMove(options: MoveOptions, plan: Planner): Promise<void> {
   const bytesPerSecond = throttleOf(options.throttle)
   await withKafka(options, async (kafka) => {
     const { brokers } = await kafka.admin().cluster.describe()
@@ -95,8 +95,8 @@ function summaryOf(moves: readonly Move[], bytes: number): string {
   const moving = moves.filter(({ target, replicas }) => target.some((id) => !replicas.includes(id))).length
   const others = moves.length - moving
   const parts = [
-    moving > 0 ? `${counted(moving, 'partition')} will move, and ${short(bytes)}B will be copied` : '',
-    others > 0 ? `${counted(others, 'partition')} will get another leader` : '',
+    moving > 0 ? `${pluralize(moving, 'partition')} will move, and ${formatCompact(bytes)}B will be copied` : '',
+    others > 0 ? `${pluralize(others, 'partition')} will get another leader` : '',
   ]
   return parts.filter((part) => part !== '').join('. ')
 }
@@ -123,9 +123,9 @@ async function run(kafka: Kafka, moves: readonly Move[], bytes: number, bytesPer
   }
   if (interrupted.signal.aborted) {
     const rest = 'The others stay where they were. Run the command again to continue'
-    throw new CliError(`stopped: ${arrived} of ${counted(moves.length, 'partition')} moved. ${rest}`)
+    throw new CliError(`stopped: ${arrived} of ${pluralize(moves.length, 'partition')} moved. ${rest}`)
   }
-  note(`Done: ${counted(arrived, 'partition')}.`)
+  note(`Done: ${pluralize(arrived, 'partition')}.`)
 }
 
 /** The table shows each broker's load before and after. Machine-readable formats list the moves. */
@@ -151,7 +151,7 @@ function showPlan(
     return replicas === undefined ? one : { ...one, replicas, leader: replicas[0]! }
   })
   const change = (valueOf: (one: PlacedPartition) => number): string => {
-    const [old, next] = [before, after].map((all) => short(all.reduce((sum, one) => sum + valueOf(one), 0)))
+    const [old, next] = [before, after].map((all) => formatCompact(all.reduce((sum, one) => sum + valueOf(one), 0)))
     return old === next ? old! : `${old} → ${next}`
   }
   printRows(brokers, output, {
@@ -164,7 +164,7 @@ function showPlan(
 }
 
 /** A broker that does not run cannot copy anything. */
-function alive(brokers: Brokers): Brokers {
+function liveBrokers(brokers: Brokers): Brokers {
   return brokers.filter(({ isFenced }) => !isFenced)
 }
 

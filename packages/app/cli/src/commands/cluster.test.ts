@@ -1,9 +1,13 @@
 import { expect, it } from 'vitest'
-import { shortened } from './cluster.ts'
+import { collapseProblems } from './cluster.ts'
 
 it('collapses partitions of a topic with the same problem, and keeps other problems', () => {
   const of = (subject: string, problem: string) => ({ kind: 'partition', subject, problem, details: '' }) as const
   const many = Array.from({ length: 50 }, (_, at) => of(`offsets-${at}`, at === 7 ? 'no leader' : 'under-replicated'))
-  const rows = shortened([{ ...of('broker 3', 'fenced'), kind: 'broker' }, ...many, of('orders-0', 'under-replicated')])
+  const rows = collapseProblems([
+    { ...of('broker 3', 'fenced'), kind: 'broker' },
+    ...many,
+    of('orders-0', 'under-replicated'),
+  ])
   expect(rows.map(({ subject }) => subject)).toEqual(['broker 3', 'offsets-0', 'and 48 more', 'offsets-7', 'orders-0'])
 })

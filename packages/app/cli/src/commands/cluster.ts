@@ -5,8 +5,8 @@ import { checkHealth, type HealthProblem } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
-import { counted, duration, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
-import { addControllerCommands, quorumOf } from './cluster-controllers.ts'
+import { duration, type OutputOptions, pluralize, print, printRows, withOutput } from '../client/print.ts'
+import { addControllerCommands, describeQuorum } from './cluster-controllers.ts'
 import { addElectUnclean } from './cluster-elect.ts'
 import { addDrain, addRebalance } from './cluster-moves.ts'
 
@@ -94,20 +94,20 @@ async function health(kafka: Kafka, { output }: Options): Promise<void> {
     print('healthy: every partition has a leader and all its replicas, and all brokers and controllers work\n')
     return
   }
-  printRows(output === 'table' ? shortened(problems) : problems, output, {
+  printRows(output === 'table' ? collapseProblems(problems) : problems, output, {
     SUBJECT: (row) => row.subject,
     PROBLEM: (row) => row.problem,
     DETAILS: (row) => row.details,
   })
   if (problems.length > 0) {
-    throw new CliError(`not healthy: ${counted(problems.length, 'problem')}`, { exitCode: UNHEALTHY })
+    throw new CliError(`not healthy: ${pluralize(problems.length, 'problem')}`, { exitCode: UNHEALTHY })
   }
 }
 
 const MAX_PARTITION_ROWS = 10
 
 /** Many partitions of one topic with the same problem must not push the cause off the screen. */
-export function shortened(problems: readonly HealthProblem[]): HealthProblem[] {
+export function collapseProblems(problems: readonly HealthProblem[]): HealthProblem[] {
   const groups = Map.groupBy(problems, (one) =>
     one.kind === 'partition' ? `${one.subject.replace(/\d+$/, '')} ${one.problem}` : one,
   )
@@ -128,7 +128,7 @@ async function features(kafka: Kafka, { output }: Options): Promise<void> {
 }
 
 async function quorum(kafka: Kafka, { output }: Options): Promise<void> {
-  const { leaderId, leaderEpoch, highWatermark, voters, observers } = await quorumOf(kafka)
+  const { leaderId, leaderEpoch, highWatermark, voters, observers } = await describeQuorum(kafka)
   const rows = [
     ...voters.map((one) => ({ ...one, role: one.nodeId === leaderId ? 'leader' : 'follower' })),
     ...observers.map((one) => ({ ...one, role: 'observer' })),

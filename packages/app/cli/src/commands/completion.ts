@@ -4,7 +4,7 @@ import { CliError } from '@ottla/host/process'
 import type { Command, Option } from 'commander'
 import { withKafka } from '../client/cluster.ts'
 import { print } from '../client/print.ts'
-import { lazyCommands, wholeCommand } from '../lazy-commands.ts'
+import { lazyCommands, loadCommand } from '../lazy-commands.ts'
 
 /**
  * A script for each shell. It calls `ottla completion words` with the words that the user has typed. The last word is
@@ -56,7 +56,7 @@ async function candidates(root: Command, words: readonly string[]): Promise<stri
   for (const [index, word] of words.slice(0, -1).entries()) {
     const lazy = command === root ? lazyCommands.find(({ name }) => name === word) : undefined
     const next = command.commands.find((one) => one.name() === word || one.aliases().includes(word))
-    if (lazy !== undefined) command = await wholeCommand(lazy, root)
+    if (lazy !== undefined) command = await loadCommand(lazy, root)
     else if (next !== undefined) command = next
     else if (word.startsWith('-')) options.push(word)
     else if (!takesValue(command, words[index - 1])) arguments_++

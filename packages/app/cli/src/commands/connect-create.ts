@@ -8,7 +8,7 @@ import type { Plan } from '@ottla/connect'
 import { asTyped, CliError, helpAsTyped } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster } from '../client/cluster.ts'
-import { ask, hint, type WorkerOptions, withWorker } from '../client/connect-worker.ts'
+import { callWorker, hint, type WorkerOptions, withWorker } from '../client/connect-worker.ts'
 import { print } from '../client/print.ts'
 import type { RegistryOption } from '../client/registry-options.ts'
 
@@ -78,7 +78,7 @@ function isAddress(target: string, settings: Settings, { file }: CreateOptions):
 }
 
 async function createNamed(name: string, settings: Settings, options: CreateOptions): Promise<void> {
-  const config = { ...(options.file === undefined ? {} : await settingsIn(options.file)), ...settings }
+  const config = { ...(options.file === undefined ? {} : await readSettingsFile(options.file)), ...settings }
   if (Object.keys(config).length === 0) {
     throw new CliError(
       `there is no file ${name}, and a connector with this name needs settings. \`ottla connect create --help\` has examples`,
@@ -110,14 +110,14 @@ async function createFor(address: string, settings: Settings, options: CreateOpt
     print(json(plans))
     return
   }
-  for (const plan of plans) print(described(plan))
-  const before = await Promise.all(plans.map(({ name }) => partsOf(name, options)))
+  for (const plan of plans) print(describePlan(plan))
+  const before = await Promise.all(plans.map(({ name }) => fetchStatuses(name, options)))
   for (const { name, config } of plans) await put(name, config, options)
   for (const [at, { name }] of plans.entries()) await untilStarted(name, before[at]!.find(hasFailed), options)
   print(helpAsTyped(nextSteps(plans, options)))
 }
 
-function described({ name, config, says }: Plan): string {
+function describePlan({ name, config, says }: Plan): string {
   const width = Math.max(...Object.keys(config).map((key) => key.length))
   const lines = Object.entries(config).map(([key, value]) => {
     return `    ${key.padEnd(width)}  ${isSecretName(key) ? HIDDEN : hidePasswords(value)}\n`
@@ -144,29 +144,29 @@ function nextSteps(plans: readonly Plan[], options: WorkerOptions): string {
   return `${started}\n${lines.map(([command, text]) => `  ${command!.padEnd(width)}  ${text}\n`).join('')}${notes.join('')}`
 }
 
-type Part = ConnectorStatus['connector']
+type InstanceStatus = ConnectorStatus['connector']
 
-const hasFailed = ({ state }: Part): boolean => state === 'FAILED'
+const hasFailed = ({ state }: InstanceStatus): boolean => state === 'FAILED'
 
 /** The statuses of the connector and its tasks. Empty if the connector does not exist. */
-async function partsOf(name: string, options: WorkerOptions): Promise<readonly Part[]> {
+async function fetchStatuses(name: string, options: WorkerOptions): Promise<readonly InstanceStatus[]> {
   const path = `/connectors/${encodeURIComponent(name)}/status`
-  const status = (await ask(options, 'GET', path).catch(() => null)) as ConnectorStatus | null
+  const status = (await callWorker(options, 'GET', path).catch(() => null)) as ConnectorStatus | null
   return status === null ? [] : [status.connector, ...status.tasks]
 }
 
 /** The worker may run on another machine, which cannot reach the other system. Then the task fails immediately. */
-async function untilStarted(name: string, earlier: Part | undefined, options: WorkerOptions): Promise<void> {
+async function untilStarted(name: string, earlier: InstanceStatus | undefined, options: WorkerOptions): Promise<void> {
   for (const start = performance.now(); performance.now() - start < START_MS; ) {
-    const parts = await partsOf(name, options)
-    const failed = parts.find(hasFailed)
+    const statuses = await fetchStatuses(name, options)
+    const failed = statuses.find(hasFailed)
     const mayBeOld = earlier !== undefined && failed?.trace === earlier.trace && performance.now() - start < RESTART_MS
     if (failed !== undefined && !mayBeOld) {
       throw new CliError(
         `${name} was created, but it has failed: ${failed.trace?.split('\n')[0] ?? 'no reason'}. Correct this, and run \`${hint(options, `restart ${name}`)}\``,
       )
     }
-    if (parts.length > 1 && parts.every(({ state }) => state === 'RUNNING')) return
+    if (statuses.length > 1 && statuses.every(({ state }) => state === 'RUNNING')) return
     await sleep(POLL_INTERVAL_MS)
   }
   throw new CliError(
@@ -179,11 +179,11 @@ async function put(name: string, given: object, options: WorkerOptions): Promise
   const config: Settings = { ...given, name }
   const path = `/connector-plugins/${encodeURIComponent(config['connector.class'] ?? '')}/config/validate`
   // The next request fails for the same reason, and reports it.
-  const checked = (await ask(options, 'PUT', path, config).catch(() => null)) as Validation | null
+  const checked = (await callWorker(options, 'PUT', path, config).catch(() => null)) as Validation | null
   for (const { definition } of checked?.configs ?? []) {
     if (definition?.group === 'Warnings') process.stderr.write(`warning: ${definition.documentation}\n`)
   }
-  await ask(options, 'PUT', `/connectors/${encodeURIComponent(name)}/config`, config)
+  await callWorker(options, 'PUT', `/connectors/${encodeURIComponent(name)}/config`, config)
 }
 
 /** A single connector is printed as an object that `-f` and the REST API accept. */
@@ -203,7 +203,7 @@ function setting(text: string): [string, string] {
 }
 
 /** The file has the settings, or an object with `name` and `config`. */
-async function settingsIn(file: string): Promise<object> {
+async function readSettingsFile(file: string): Promise<object> {
   try {
     const json = JSON.parse(await readFile(file, 'utf8')) as { config?: object }
     return json.config ?? json

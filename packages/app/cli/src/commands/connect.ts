@@ -4,7 +4,7 @@ import type { ConnectorStatus } from '@ottla/client/connect-rest'
 import type { Command } from 'commander'
 import { collect, withCluster } from '../client/cluster.ts'
 import { YES_IS_ACCEPTED } from '../client/confirm.ts'
-import { ask, type WorkerOptions, withWorker } from '../client/connect-worker.ts'
+import { callWorker, type WorkerOptions, withWorker } from '../client/connect-worker.ts'
 import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 import { addCreate } from './connect-create.ts'
 import type { ConnectStartOptions } from './connect-start.ts'
@@ -61,7 +61,7 @@ function addLs(parent: Command): void {
   withOutput(withWorker(parent.command('ls').alias('list').description('all connectors with their states')))
     .addHelpText('after', '\nExample:\n  ottla connect ls -o json')
     .action(async (options: WorkerOptions & OutputOptions) => {
-      const all = (await ask(options, 'GET', '/connectors?expand=status')) as Record<
+      const all = (await callWorker(options, 'GET', '/connectors?expand=status')) as Record<
         string,
         { status: ConnectorStatus }
       >
@@ -80,7 +80,11 @@ function addStatus(parent: Command): void {
     .argument('<name>')
     .addHelpText('after', '\nExample:\n  ottla connect status orders')
     .action(async (name: string, options: WorkerOptions & OutputOptions) => {
-      const status = (await ask(options, 'GET', `/connectors/${encodeURIComponent(name)}/status`)) as ConnectorStatus
+      const status = (await callWorker(
+        options,
+        'GET',
+        `/connectors/${encodeURIComponent(name)}/status`,
+      )) as ConnectorStatus
       const rows = [
         { part: 'connector', ...status.connector },
         ...status.tasks.map((task) => ({ part: `task ${task.id}`, ...task })),
@@ -101,7 +105,7 @@ function addAction(parent: Command, [name, done, description, method, path]: (ty
     .argument('<name>')
     .addHelpText('after', `\nExample:\n  ottla connect ${name} orders`)
     .action(async (connector: string, options: WorkerOptions) => {
-      await ask(options, method, `/connectors/${encodeURIComponent(connector)}${path}`)
+      await callWorker(options, method, `/connectors/${encodeURIComponent(connector)}${path}`)
       print(`${done} ${connector}\n`)
     })
 }

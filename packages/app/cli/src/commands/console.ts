@@ -7,8 +7,8 @@ import { hasCredentials, ServiceLogin } from '@ottla/host/login'
 import { ottlaCommand, ShutdownSignal } from '@ottla/host/process'
 import { lineLogger, NodeClock, searchLimitOf } from '@ottla/server'
 import type { Command } from 'commander'
-import { clusterOf, collect, withCluster, withKafka } from '../client/cluster.ts'
-import { type ChosenCluster, type ClusterChoice, chosenClusters } from '../client/console-clusters.ts'
+import { collect, resolveCluster, withCluster, withKafka } from '../client/cluster.ts'
+import { type ChosenCluster, type ClusterChoice, selectClusters } from '../client/console-clusters.ts'
 import { port } from '../input/port.ts'
 
 interface ConsoleOptions extends ClusterChoice {
@@ -64,11 +64,11 @@ const FOR_DEMO = { missingTopicTimeoutMs: 10_000 }
 
 async function show(options: ConsoleOptions): Promise<void> {
   const bytesPerSecond = searchLimitOf('--search-bytes-per-second', options.searchBytesPerSecond)
-  const chosen = await chosenClusters(options)
+  const chosen = await selectClusters(options)
   const isOne = chosen.length === 1
   // Fail fast on a wrong bootstrap address.
   if (isOne) await withKafka(chosen[0]!.options, async () => {})
-  const clients = await Promise.all(chosen.map(async (one) => (await clusterOf(one.options)).options))
+  const clients = await Promise.all(chosen.map(async (one) => (await resolveCluster(one.options)).options))
   const all = chosen.map((one, at) => open(one, clients[at]!, isOne ? '' : clusterPath(one.name), bytesPerSecond))
   const app = isOne ? all[0]!.app : clustersApp(new Map(all.map((one) => [one.name, one.app])))
   const http = await startHttp({
@@ -95,7 +95,7 @@ async function show(options: ConsoleOptions): Promise<void> {
   await http.close()
 }
 
-interface Opened {
+interface ClusterConsole {
   readonly name: string
   readonly title: string
   /** '' for the only cluster. */
@@ -111,7 +111,7 @@ function open(
   client: KafkaOptions,
   path: string,
   bytesPerSecond: number,
-): Opened {
+): ClusterConsole {
   const [bootstrap] = client.brokers as readonly [string]
   const clock = new NodeClock()
   const logger = lineLogger(clock, 'info', (line) => process.stderr.write(line))

@@ -5,7 +5,7 @@ import { readRanges } from '@ottla/client/internal'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
-import { RANGE_HELP, rangeOf, resolveRange } from '../client/offset-range.ts'
+import { parseRange, RANGE_HELP, resolveRange } from '../client/offset-range.ts'
 import { readAsGroup, writeOut } from '../client/read-range.ts'
 import { FORMAT_HELP, recordFormat } from '../client/record-format.ts'
 import { recordToJson } from '../client/record-json.ts'
@@ -52,13 +52,13 @@ Examples:
 }
 
 async function run(topics: string[], options: ConsumeOptions): Promise<void> {
-  const { to, ...range } = rangeOf(options.offset, Date.now())
+  const { to, ...range } = parseRange(options.offset, Date.now())
   const end = to ?? (options.exit === true ? ({ at: 'end', shift: 0 } as const) : null)
   const show = printerOf(options)
   const matches = matcherOf(options.grep)
   // Custom formats receive the raw bytes, unless a registry is specified.
-  const isForPeople = options.format === undefined && options.json !== true
-  const schemas = isForPeople || options.registry !== undefined ? new SchemaRecords(options) : null
+  const isHumanReadable = options.format === undefined && options.json !== true
+  const schemas = isHumanReadable || options.registry !== undefined ? new SchemaRecords(options) : null
   let left = options.count === undefined ? Number.POSITIVE_INFINITY : Number(options.count)
   if (!(left > 0)) throw new CliError(`--count ${options.count}: write a positive number`, { exitCode: 2 })
   const selection = topics.flatMap((topic): (string | TopicPartition)[] =>
@@ -71,11 +71,12 @@ async function run(topics: string[], options: ConsumeOptions): Promise<void> {
   void stop.wanted.then(() => interrupted.abort())
   await withKafka(options, async (kafka) => {
     const each = async (records: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
-      const readable = schemas === null ? records : await inOrder(records, async (one) => await schemas.readable(one))
-      const wanted = readable.filter(matches).slice(0, left)
-      left -= wanted.length
-      if (wanted.length > 0) await writeOut(Buffer.concat(wanted.map(show)))
-      return left > 0 ? null : wanted.at(-1)!
+      const readable =
+        schemas === null ? records : await mapSequentially(records, async (one) => await schemas.readable(one))
+      const selected = readable.filter(matches).slice(0, left)
+      left -= selected.length
+      if (selected.length > 0) await writeOut(Buffer.concat(selected.map(show)))
+      return left > 0 ? null : selected.at(-1)!
     }
     const isolationLevel = options.uncommitted === true ? 'read_uncommitted' : 'read_committed'
     const reading = { isolationLevel, signal: interrupted.signal } as const
@@ -86,13 +87,13 @@ async function run(topics: string[], options: ConsumeOptions): Promise<void> {
       await readAsGroup(kafka, topics, each, { ...reading, ...group })
       return
     }
-    const wanted = { ...range, to: end }
-    const ranges = await suggestingTopics(kafka, async () => resolveRange(kafka.admin(), selection, wanted))
+    const selected = { ...range, to: end }
+    const ranges = await suggestingTopics(kafka, async () => resolveRange(kafka.admin(), selection, selected))
     await readRanges(kafka, ranges, each, reading)
   })
 }
 
-async function inOrder<T>(values: readonly T[], change: (value: T) => Promise<T>): Promise<T[]> {
+async function mapSequentially<T>(values: readonly T[], change: (value: T) => Promise<T>): Promise<T[]> {
   const changed: T[] = []
   for (const value of values) changed.push(await change(value))
   return changed

@@ -3,8 +3,8 @@ import type { Kafka } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
-import { RANGE_HELP, rangeOf, resolveRange } from '../client/offset-range.ts'
-import { counted, print } from '../client/print.ts'
+import { parseRange, RANGE_HELP, resolveRange } from '../client/offset-range.ts'
+import { pluralize, print } from '../client/print.ts'
 import { Progress } from '../client/progress.ts'
 import { suggestingTopics } from '../client/suggest.ts'
 
@@ -44,12 +44,12 @@ Examples:
 }
 
 async function run(source: Kafka, target: Kafka, from: string, to: string, options: CopyOptions): Promise<void> {
-  const range = rangeOf(options.offset, Date.now())
+  const range = parseRange(options.offset, Date.now())
   const ranges = await suggestingTopics(source, async () => resolveRange(source.admin(), [from], range))
   const { topics } = target.admin()
   if (!(await topics.list({ internal: true })).some(({ name }) => name === to)) {
     await topics.create({ name: to, partitions: ranges.length })
-    print(`created ${to} with ${counted(ranges.length, 'partition')}\n`)
+    print(`created ${to} with ${pluralize(ranges.length, 'partition')}\n`)
   }
   const total = ranges.reduce((sum, one) => sum + (one.to === null ? Number.POSITIVE_INFINITY : one.to - one.from), 0)
   const progress = new Progress(`${from} -> ${to}`, total)
@@ -77,5 +77,5 @@ async function run(source: Kafka, target: Kafka, from: string, to: string, optio
   } finally {
     progress.end()
   }
-  print(`copied ${counted(progress.done, 'record')} from ${from} to ${to}\n`)
+  print(`copied ${pluralize(progress.done, 'record')} from ${from} to ${to}\n`)
 }

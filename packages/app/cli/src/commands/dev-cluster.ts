@@ -12,23 +12,23 @@ import {
   configOf,
   DEFAULT_DIR,
   type DevOptions,
+  displayPath,
   ignoreByGit,
   otherPort,
-  shortest,
-  topicOf,
+  parseTopicSpec,
 } from '../dev/dev-options.ts'
 import { LocalBroker, RESTART_MS } from '../dev/local-broker.ts'
 import { prepareLocalCluster } from '../dev/local-cluster.ts'
 import { devProject } from '../project/dev-project.ts'
 
 /** The wait for new topic metadata to propagate. */
-const NEWS_MS = 20
+const METADATA_RETRY_MS = 20
 
 export async function devCluster(options: DevOptions): Promise<void> {
   const { brokers: count, kafkaPort, httpPort } = options
   if (options.memory === true)
     throw new CliError('--memory works with one broker only. Leave out --memory or --brokers')
-  const topics = options.topic.length === 0 ? [{ name: 'hello' }] : options.topic.map(topicOf)
+  const topics = options.topic.length === 0 ? [{ name: 'hello' }] : options.topic.map(parseTopicSpec)
   const applyProject = await devProject(options)
   const data = resolve(options.data ?? DEFAULT_DIR)
   const dir = join(data, `${count}-brokers`)
@@ -125,7 +125,7 @@ async function leaderOfFirst(
     const leader = brokers.find(({ id }) => id === succeeded[0]?.partitions[0]!.leader)
     if (leader !== undefined) return leader
     // The new topic has not yet propagated to this broker.
-    await sleep(NEWS_MS)
+    await sleep(METADATA_RETRY_MS)
   }
 }
 
@@ -163,7 +163,7 @@ function banner(
   // The banner suggests killing the leader, so link to another broker's console.
   const survivor = brokers.find(({ id }) => id !== leader.id) ?? leader
   return [
-    `\n  ${style('bold', `ottla ${VERSION}`)}   ${brokers.length} brokers ready in ${readyMs} ms   ${style('dim', `data and logs in ${shortest(dir)}`)}\n`,
+    `\n  ${style('bold', `ottla ${VERSION}`)}   ${brokers.length} brokers ready in ${readyMs} ms   ${style('dim', `data and logs in ${displayPath(dir)}`)}\n`,
     ...brokers.map(
       ({ id, kafka, http, pid }) =>
         `  ${style('cyan', '➜')} broker ${id}  ${style('bold', kafka)}   ${style('dim', `process ${pid}, ${http}/metrics`)}\n`,

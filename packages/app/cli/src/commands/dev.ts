@@ -19,22 +19,22 @@ import {
   type TopicSpec,
 } from '@ottla/server'
 import { activityLines } from '../dev/activity.ts'
-import { banner, bannerJson, type Started, styleFor } from '../dev/banner.ts'
+import { type BannerInfo, banner, bannerJson, styleFor } from '../dev/banner.ts'
 import {
   configOf,
   DEFAULT_DIR,
   type DevOptions,
+  displayPath,
   ignoreByGit,
   otherPort,
-  shortest,
-  topicOf,
+  parseTopicSpec,
 } from '../dev/dev-options.ts'
 import { devProject } from '../project/dev-project.ts'
 
 const HOST = '127.0.0.1'
 
 export async function dev(options: DevOptions): Promise<void> {
-  const topics = options.topic.map(topicOf)
+  const topics = options.topic.map(parseTopicSpec)
   const applyProject = await devProject(options)
   const dataDir = options.memory === true ? null : resolve(options.data ?? DEFAULT_DIR)
   const clock = new NodeClock()
@@ -53,7 +53,7 @@ export async function dev(options: DevOptions): Promise<void> {
     ),
     clock,
     disk: dataDir === null ? await memoryDisk(clock) : new NodeDisk(),
-    objectStore: () => storeIn(dataDir, clock),
+    objectStore: () => openObjectStore(dataDir, clock),
     logger,
     consoleLogger: lineLogger(clock, 'info', (line) => process.stderr.write(line)),
     metrics: new MetricRegistry(),
@@ -84,7 +84,7 @@ export async function dev(options: DevOptions): Promise<void> {
     await running.close()
     throw error
   }
-  const started = startedOf(running, services, dataDir, topics)
+  const started = bannerInfo(running, services, dataDir, topics)
   if (applied !== undefined) process[isQuiet ? 'stderr' : 'stdout'].write(applied)
   process.stdout.write(isQuiet ? bannerJson(started) : banner(started, styleFor(process.stdout, process.env)))
   const hasConnectors = running.node.broker.metadata.image.topics.topic(CONNECT_CONFIG_TOPIC) !== undefined
@@ -99,7 +99,7 @@ async function explain(error: Error, options: DevOptions, dataDir: string | null
   const isPortBusy = error.cause instanceof ListenError && error.cause.code === 'EADDRINUSE'
   if (!isPortBusy || dataDir === null || !(await isInUse(dataDir))) throw error
   throw new CliError(
-    `Ottla already runs here: port ${options.kafkaPort} and the data in ${shortest(dataDir)} are in use. Use it, stop it, or start a second node: ${secondNode(options, otherPort(options.kafkaPort))}`,
+    `Ottla already runs here: port ${options.kafkaPort} and the data in ${displayPath(dataDir)} are in use. Use it, stop it, or start a second node: ${secondNode(options, otherPort(options.kafkaPort))}`,
   )
 }
 
@@ -136,12 +136,12 @@ function addressOf(running: RunningNode): string {
   return formatAddress(running.node.addresses.get('PLAINTEXT')!)
 }
 
-function startedOf(
+function bannerInfo(
   running: RunningNode,
   { registry, gateway, connect, sql }: DevServices,
   dataDir: string | null,
   topics: readonly TopicSpec[],
-): Started {
+): BannerInfo {
   return {
     kafka: addressOf(running),
     http: `http://${formatAddress(running.http!)}`,
@@ -150,7 +150,7 @@ function startedOf(
     connect: connect.url,
     sql: sql.url,
     data: dataDir,
-    shownData: dataDir === null ? null : shortest(dataDir),
+    shownData: dataDir === null ? null : displayPath(dataDir),
     clusterId: running.node.clusterId,
     readyMs: Math.round(performance.now()),
     topic: topics[0]?.name ?? 'hello',
@@ -160,7 +160,7 @@ function startedOf(
 }
 
 /** The object store for tiered topics. */
-async function storeIn(dataDir: string | null, clock: NodeClock): Promise<ObjectStore> {
+async function openObjectStore(dataDir: string | null, clock: NodeClock): Promise<ObjectStore> {
   if (dataDir === null) return new (await import('@ottla/io-sim')).SimBucket('memory').connect(clock)
   return await (await import('@ottla/object-store')).openObjectStore(join(dataDir, 'remote'))
 }

@@ -4,7 +4,16 @@ import { CliError } from '@ottla/host/process'
 import { type Command, InvalidArgumentError } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
-import { counted, duration, escaped, note, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import {
+  duration,
+  escapeControls,
+  note,
+  type OutputOptions,
+  pluralize,
+  print,
+  printRows,
+  withOutput,
+} from '../client/print.ts'
 import { type RegistryOption, withRegistry } from '../client/registry-options.ts'
 import { SchemaRecords } from '../client/schema-records.ts'
 import { suggestingTopics } from '../client/suggest.ts'
@@ -86,7 +95,7 @@ async function show(kafka: Kafka, topic: string, options: ShowOptions): Promise<
     if (letter.isRedriven && options.all !== true) continue
     if (options.group !== undefined && letter.group !== options.group) continue
     if (rows.length === options.max) {
-      note(`There are more than ${counted(options.max, 'record')}. --max shows more.`)
+      note(`There are more than ${pluralize(options.max, 'record')}. --max shows more.`)
       break
     }
     const { partition, offset, timestamp, group, origin, reason, isRedriven } = letter
@@ -173,29 +182,29 @@ async function redrive(kafka: Kafka, topic: string, options: RedriveCommandOptio
   if (result.redriven > 0) {
     if (toOriginal !== undefined) {
       const groups = await deadLetters.groupsOf(toOriginal)
-      const names = groups.length === 0 ? 'this user sees none' : escaped(groups.join(', '))
+      const names = groups.length === 0 ? 'this user sees none' : escapeControls(groups.join(', '))
       print(`All groups of ${toOriginal} get the records again: ${names}\n`)
     }
-    const plan = `This redrives ${inWords(result)}`
+    const plan = `This redrives ${describeRedrive(result)}`
     if (options.dryRun === true) print(`${plan}\n`)
     if (await confirmChange(plan, options)) {
       result = await deadLetters.redrive(topic, choice)
-      print(`redrove ${inWords(result)}\n`)
+      print(`redrove ${describeRedrive(result)}\n`)
     }
   } else if (result.skipped.length === 0) print(`redrove 0 records: nothing waits in ${topic}\n`)
   if (result.skipped.length === 0) return
   const lines = result.skipped.map(
-    ({ reason, records }) => `${counted(records, 'record')} cannot be redriven. ${escaped(reason)}.`,
+    ({ reason, records }) => `${pluralize(records, 'record')} cannot be redriven. ${escapeControls(reason)}.`,
   )
   const hint =
     toOriginal === undefined ? [`\`ottla dlq redrive ${topic} --to-original TOPIC\` writes to an original topic.`] : []
   throw new CliError([...lines, ...hint].join('\n'))
 }
 
-function inWords({ targets }: RedriveResult): string {
+function describeRedrive({ targets }: RedriveResult): string {
   const parts = targets.map(
     ({ topic, group, records }) =>
-      `${counted(records, 'record')} to ${group === null ? `the topic ${topic}` : `the group ${group}`}`,
+      `${pluralize(records, 'record')} to ${group === null ? `the topic ${topic}` : `the group ${group}`}`,
   )
   return parts.join(', ') || '0 records'
 }

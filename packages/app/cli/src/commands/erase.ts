@@ -4,7 +4,7 @@ import { CliError } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
-import { type Columns, counted, note, type OutputOptions, printRows, table, withOutput } from '../client/print.ts'
+import { type Columns, note, type OutputOptions, pluralize, printRows, table, withOutput } from '../client/print.ts'
 import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
 import { planErasure, type Step } from '../erase/plan.ts'
 
@@ -75,7 +75,7 @@ async function run(id: string, options: Options): Promise<void> {
     }
     printRows(rows, options.output, COLUMNS)
     const failed = rows.filter(({ state }) => state === 'failed').length
-    if (failed > 0) throw new CliError(`${counted(failed, 'step')} failed. Remove the cause, and run it again`)
+    if (failed > 0) throw new CliError(`${pluralize(failed, 'step')} failed. Remove the cause, and run it again`)
     note("A backup keeps the person's keys until you name it with --backup.")
     note('Plain values in records with other keys, and copies outside Kafka, were not searched.')
   })

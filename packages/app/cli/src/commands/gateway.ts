@@ -4,7 +4,7 @@ import { startGateway } from '@ottla/host'
 import { GATEWAY_PORT } from '@ottla/host/addresses'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { type ClusterOptions, clusterOf, collect, withCluster, withKafka } from '../client/cluster.ts'
+import { type ClusterOptions, collect, resolveCluster, withCluster, withKafka } from '../client/cluster.ts'
 import { port } from '../input/port.ts'
 import { type ServicePortOptions, serviceTls } from '../input/service-port.ts'
 
@@ -54,7 +54,7 @@ async function run(options: GatewayOptions): Promise<void> {
   if (mqttPort === undefined && (routes.length > 0 || maxPacketBytes !== undefined)) {
     throw new CliError('the options for MQTT need a port: add --mqtt-port 1883', { exitCode: 2 })
   }
-  const { options: cluster } = await clusterOf(options)
+  const { options: cluster } = await resolveCluster(options)
   // Without SASL a certificate would not help, so let the missing-SASL error surface instead.
   const tls = await serviceTls(cluster.sasl === undefined ? '127.0.0.1' : host, options)
   const server = await startGateway({

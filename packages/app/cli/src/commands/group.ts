@@ -4,7 +4,7 @@ import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
-import { durationOf, POSITION_HELP, positionOf } from '../client/offset-position.ts'
+import { durationOf, POSITION_HELP, parsePosition } from '../client/offset-position.ts'
 import { duration, note, type OutputOptions, print, printRows, table, withOutput } from '../client/print.ts'
 import { suggestingGroups, suggestingTopics } from '../client/suggest.ts'
 
@@ -149,9 +149,10 @@ export function addLag(command: Command): void {
     })
 }
 
-async function lagOfGroups(kafka: Kafka, wanted: readonly string[]): Promise<GroupLag[]> {
+async function lagOfGroups(kafka: Kafka, requested: readonly string[]): Promise<GroupLag[]> {
   const { groups } = kafka.admin()
-  const listed = wanted.length > 0 ? wanted : (await groups.list()).filter(isConsumers).map(({ groupId }) => groupId)
+  const listed =
+    requested.length > 0 ? requested : (await groups.list()).filter(isConsumerGroup).map(({ groupId }) => groupId)
   return await Promise.all(
     listed.map(async (groupId) =>
       suggestingGroups(kafka, groupId, async () => {
@@ -173,7 +174,7 @@ async function lagOfGroups(kafka: Kafka, wanted: readonly string[]): Promise<Gro
 }
 
 /** Groups that only store offsets have no protocol type. Workers of Kafka Connect commit no offsets. */
-function isConsumers({ protocolType }: { readonly protocolType: string }): boolean {
+function isConsumerGroup({ protocolType }: { readonly protocolType: string }): boolean {
   return ['consumer', 'streams', 'share', ''].includes(protocolType)
 }
 
@@ -201,7 +202,7 @@ function addReset(command: Command): void {
     )
     .action(async (groupId: string, options: ResetOptions) => {
       const shift = /^[+-]\d+$/.test(options.to) ? { shift: Number(options.to) } : null
-      const target = shift ?? positionOf(options.to, Date.now())
+      const target = shift ?? parsePosition(options.to, Date.now())
       await withKafka(options, async (kafka) => await reset(kafka, groupId, target, options))
     })
 }

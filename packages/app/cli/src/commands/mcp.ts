@@ -11,8 +11,8 @@ import { type McpOptions, mcpOverHttp, mcpOverStdio } from '@ottla/mcp'
 import { Masks, RegistryClient } from '@ottla/schema'
 import { lineLogger, NodeClock, searchLimitOf } from '@ottla/server'
 import type { Command } from 'commander'
-import { type ClusterOptions, clusterOf, withCluster } from '../client/cluster.ts'
-import { chosenClusters } from '../client/console-clusters.ts'
+import { type ClusterOptions, resolveCluster, withCluster } from '../client/cluster.ts'
+import { selectClusters } from '../client/console-clusters.ts'
 import { durationOf } from '../client/offset-position.ts'
 import { note } from '../client/print.ts'
 import { withRegistry } from '../client/registry-options.ts'
@@ -64,7 +64,7 @@ async function serve(options: Options): Promise<void> {
     throw new CliError('--max-result-bytes must be a number from 1000 to 10000000', { exitCode: 2 })
   if (timeoutMs < 1 || timeoutMs > 3_600_000) throw new CliError('--timeout must be from 1ms to 1h', { exitCode: 2 })
   const list = (one: string | undefined): string[] => (one === undefined ? [] : [one])
-  const [chosen] = await chosenClusters({
+  const [chosen] = await selectClusters({
     ...options,
     brokers: list(options.brokers),
     profile: list(options.profile),
@@ -72,7 +72,7 @@ async function serve(options: Options): Promise<void> {
     connect: list(options.connect),
   })
   const { registry, worker } = chosen!
-  const client = (await clusterOf(chosen!.options)).options
+  const client = (await resolveCluster(chosen!.options)).options
   const token = process.env['OTTLA_MCP_TOKEN'] || null
   if (options.port !== undefined && token === null && hasCredentials(client)) {
     const problem = 'With --port, every user of this machine could use your login for Kafka'
@@ -110,23 +110,23 @@ async function serve(options: Options): Promise<void> {
   }
   using stop = new ShutdownSignal()
   try {
-    await (options.port === undefined ? overStdio(server, stop) : overHttp(server, stop, options.port, token))
+    await (options.port === undefined ? serveStdio(server, stop) : serveHttp(server, stop, options.port, token))
   } finally {
     await shown.close()
   }
 }
 
-async function overStdio(options: McpOptions, stop: ShutdownSignal): Promise<void> {
+async function serveStdio(options: McpOptions, stop: ShutdownSignal): Promise<void> {
   if (process.stdin.isTTY) note('Waiting for an MCP client on standard input. An agent starts this command: see --help')
   const server = mcpOverStdio(options)
   await Promise.race([stop.wanted, new Promise((resolve) => process.stdin.once('end', resolve))])
   await server.close()
 }
 
-async function overHttp(
+async function serveHttp(
   options: McpOptions,
   stop: ShutdownSignal,
-  wanted: number,
+  requestedPort: number,
   token: string | null,
 ): Promise<void> {
   const handler = mcpOverHttp(options)
@@ -141,7 +141,7 @@ async function overHttp(
   const metrics = new MetricRegistry()
   const http = await startHttp({
     host: HOST,
-    port: wanted,
+    port: requestedPort,
     metrics,
     notReady: options.console.notReady,
     others: () => ({ fetch }),

@@ -3,7 +3,7 @@ import type { CompressionName, Kafka, ProducerRecord } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
-import { counted, note } from '../client/print.ts'
+import { note, pluralize } from '../client/print.ts'
 import { recordFromJson } from '../client/record-json.ts'
 import { suggestingTopics } from '../client/suggest.ts'
 import type { TopicSchemas } from '../client/topic-schemas.ts'
@@ -54,7 +54,7 @@ Examples:
   ottla consume orders -J -e | ottla produce orders-copy -J`,
     )
     .action(async (topic: string, options: ProduceOptions) => {
-      const makeRecord = recordMaker(options)
+      const makeRecord = lineParser(options)
       if (process.stdin.isTTY && options.quiet !== true) note('Each line becomes a record. Ctrl-D ends.')
       const work = async (kafka: Kafka): Promise<void> => {
         const schemas =
@@ -64,7 +64,7 @@ Examples:
         const encode = (line: string): ProducerRecord | Promise<ProducerRecord> => schemas.encode(makeRecord(line))
         const sent = await suggestingTopics(kafka, async () => await send(kafka, topic, encode, options))
         const how = schemas.subjects.length === 0 ? '' : `, with the schema of ${schemas.subjects.join(' and ')}`
-        if (options.quiet !== true) note(`sent ${counted(sent, 'record')} to ${topic}${how}`)
+        if (options.quiet !== true) note(`sent ${pluralize(sent, 'record')} to ${topic}${how}`)
       }
       await withKafka(options, work, { missingTopicTimeoutMs: CREATION_MS })
     })
@@ -76,7 +76,7 @@ const RAW: TopicSchemas = { subjects: [], encode: (record) => record }
 const CREATION_MS = 3000
 
 /** The number of unacknowledged records at which reading input pauses. */
-const WINDOW = 10_000
+const MAX_IN_FLIGHT = 10_000
 
 async function send(
   kafka: Kafka,
@@ -96,13 +96,13 @@ async function send(
     } catch (error) {
       await Promise.all(window)
       if (sent > 0 && failures.length === 0)
-        note(`sent ${counted(sent, 'record')} to ${topic}, and stopped at the next line`)
+        note(`sent ${pluralize(sent, 'record')} to ${topic}, and stopped at the next line`)
       throw error
     }
     window.push(producer.send(topic, record).catch((error: unknown) => failures.push(error)))
     sent++
     if (failures.length > 0) break
-    if (window.length < WINDOW) continue
+    if (window.length < MAX_IN_FLIGHT) continue
     await Promise.all(window)
     window = []
   }
@@ -111,7 +111,7 @@ async function send(
   return sent
 }
 
-function recordMaker(options: ProduceOptions): (line: string) => ProducerRecord {
+function lineParser(options: ProduceOptions): (line: string) => ProducerRecord {
   const { key = null, keyDelimiter, json, tombstone, partition } = options
   const headers = Object.fromEntries(keyValues('-H', options.header))
   const place = partition === undefined ? {} : { partition: Number(partition) }

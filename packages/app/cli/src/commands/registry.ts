@@ -6,7 +6,7 @@ import { REGISTRY_PORT } from '@ottla/host/addresses'
 import { ServiceLogin } from '@ottla/host/login'
 import { ShutdownSignal } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { type ClusterOptions, clusterOf, withCluster, withKafka } from '../client/cluster.ts'
+import { type ClusterOptions, resolveCluster, withCluster, withKafka } from '../client/cluster.ts'
 import { port } from '../input/port.ts'
 import { type ServicePortOptions, serviceTls } from '../input/service-port.ts'
 
@@ -47,7 +47,7 @@ async function run(options: RegistryOptions): Promise<void> {
   const tls = await serviceTls(host, options)
   // Fail fast on a wrong bootstrap address.
   await withKafka(options, async () => {})
-  const cluster = await clusterOf(options)
+  const cluster = await resolveCluster(options)
   const [bootstrap] = cluster.options.brokers as readonly [string]
   const ca = typeof cluster.options.tls === 'object' ? (cluster.options.tls.ca as string | undefined) : undefined
   const server = await startRegistry({

@@ -4,9 +4,9 @@ import { checkSchemas, type DeclaredSchema, readSchemas, type SchemaCheck } from
 import { formats } from '@ottla/schema'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
-import { counted, escaped, print } from '../client/print.ts'
+import { escapeControls, pluralize, print } from '../client/print.ts'
 import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
-import { FILE_HELP, schemaIn } from '../client/schema-file.ts'
+import { FILE_HELP, readSchemaFile } from '../client/schema-file.ts'
 import { type Reader, readersOfTopics } from '../client/topic-readers.ts'
 import { PROJECT_FILE } from '../project/project-file.ts'
 
@@ -31,9 +31,9 @@ export function addCheck(command: Command): void {
       if (subject !== undefined && checks[0]!.latest === null) await refuseTopicName(subject, options)
       const readers = checks.some(canBreak) ? await withKafka(options, readersOfTopics).catch(errorText) : new Map()
       const fails = (one: SchemaCheck): boolean => (options.strict === true ? canBreak(one) : one.refusal !== null)
-      for (const line of checks.flatMap((one) => linesOf(one, readers))) print(`${escaped(line)}\n`)
+      for (const line of checks.flatMap((one) => linesOf(one, readers))) print(`${escapeControls(line)}\n`)
       const failed = checks.filter(fails).map(({ declared }) => declared.subject)
-      if (failed.length > 0) throw new CliError(`${counted(failed.length, 'breaking change')}: ${failed.join(', ')}`)
+      if (failed.length > 0) throw new CliError(`${pluralize(failed.length, 'breaking change')}: ${failed.join(', ')}`)
     })
 }
 
@@ -49,8 +49,8 @@ async function schemasOf(
   }
   if (file === undefined || project !== undefined)
     throw new CliError('write a subject and the file of its schema, or only -f with a project file', { exitCode: 2 })
-  const { schemaType, schema } = await schemaIn(file)
-  return [{ place: file, subject, schemaType, schema: formats[schemaType]!.parse(schema, []), references: [] }]
+  const { schemaType, schema } = await readSchemaFile(file)
+  return [{ location: file, subject, schemaType, schema: formats[schemaType]!.parse(schema, []), references: [] }]
 }
 
 /** If a topic name were mistaken for a subject, any schema would pass as a first version. */
@@ -67,18 +67,18 @@ function canBreak({ refusal, oldReaders, newReaders }: SchemaCheck): boolean {
 
 function linesOf(check: SchemaCheck, readers: Readers): string[] {
   const { declared, latest, sameAs, refusal, oldReaders, newReaders } = check
-  const { place, subject } = declared
-  if (latest === null) return [`${place} would be the first version of ${subject}`]
-  if (sameAs !== null) return [`${place} is version ${sameAs} of ${subject}`]
-  if (!canBreak(check)) return [`${place} is compatible with ${subject}`]
+  const { location, subject } = declared
+  if (latest === null) return [`${location} would be the first version of ${subject}`]
+  if (sameAs !== null) return [`${location} is version ${sameAs} of ${subject}`]
+  if (!canBreak(check)) return [`${location} is compatible with ${subject}`]
   const effect = (words: string, reasons: readonly string[]): string[] =>
     reasons.length === 0
       ? []
       : [`  ${words}`, ...reasons.filter((one) => !refusal?.includes(one)).map((one) => `    ${one}`)]
   return [
     refusal === null
-      ? `${place} is compatible with ${subject} by its level, but can break consumers`
-      : `${place} is not compatible with ${subject} ${refusal}`,
+      ? `${location} is compatible with ${subject} by its level, but can break consumers`
+      : `${location} is not compatible with ${subject} ${refusal}`,
     ...effect(`Consumers with version ${latest} break at the first new record. Update them first.`, oldReaders),
     ...effect(`Consumers with the new schema break at records of version ${latest}.`, newReaders),
     ...consumersOf(subject, readers).map((line) => `  ${line}`),

@@ -22,7 +22,7 @@ export function addContract(command: Command): void {
     .action(async (subject: string, file: string | undefined, options: RegistryOption) => {
       const registry = registryOf(options)
       if (file === undefined) print(`${JSON.stringify((await versionOf(registry, subject)).ruleSet ?? {}, null, 2)}\n`)
-      else await change(registry, subject, { ruleSet: await ruleSetIn(file) })
+      else await change(registry, subject, { ruleSet: await readRuleSet(file) })
     })
   withOutput(
     withRegistry(command.command('tag').description('lists the fields with their tags, or sets the tags of one')),
@@ -63,7 +63,7 @@ export function addContract(command: Command): void {
     )
 }
 
-export async function ruleSetIn(file: string): Promise<RuleSet> {
+export async function readRuleSet(file: string): Promise<RuleSet> {
   try {
     const found: unknown = JSON.parse(await readFile(file, 'utf8'))
     if (isObject(found)) return found

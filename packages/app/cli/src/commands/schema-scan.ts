@@ -5,10 +5,10 @@ import { CliError } from '@ottla/host/process'
 import { allFields, checkContract, type Finding, type RegistryClient, registerContract } from '@ottla/schema'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
-import { counted, escaped, note, type OutputOptions, printRows, withOutput } from '../client/print.ts'
+import { escapeControls, note, type OutputOptions, pluralize, printRows, withOutput } from '../client/print.ts'
 import { Progress } from '../client/progress.ts'
 import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
-import { type Sample, sampleOf } from '../client/sample.ts'
+import { type Sample, sampleTopic } from '../client/sample.ts'
 import { suggestingTopics } from '../client/suggest.ts'
 
 interface ScanOptions extends ClusterOptions, RegistryOption, OutputOptions {
@@ -48,7 +48,7 @@ async function run(kafka: Kafka, named: readonly string[], records: number, opti
   const samples = new Map<string, Sample>()
   try {
     for (const topic of topics) {
-      samples.set(topic, await sampleOf(kafka, registry, topic, records))
+      samples.set(topic, await sampleTopic(kafka, registry, topic, records))
       progress.done++
     }
   } finally {
@@ -68,7 +68,7 @@ async function run(kafka: Kafka, named: readonly string[], records: number, opti
         return sample.findings[part].map((one) => ({ topic, subject: `${topic}-${part}`, ...one, state: 'not known' }))
       })
       if (options.apply !== true) rows.push(...found)
-      else rows.push(...((await applied(registry, found).catch(fail)) ?? found))
+      else rows.push(...((await applyTags(registry, found).catch(fail)) ?? found))
     }
   }
   if (rows.length > 0 || options.output !== 'table')
@@ -82,9 +82,10 @@ async function run(kafka: Kafka, named: readonly string[], records: number, opti
     })
   const read = [...samples.values()].reduce((sum, one) => sum + one.records, 0)
   const fields = new Set(rows.map(({ subject, field }) => `${subject} ${field}`)).size
-  note(`Found ${counted(fields, 'field')} in ${counted(read, 'record')} of ${counted(topics.length, 'topic')}.`)
+  note(`Found ${pluralize(fields, 'field')} in ${pluralize(read, 'record')} of ${pluralize(topics.length, 'topic')}.`)
   advise(rows)
-  if (failures.length > 0) throw new CliError(`the scan is not complete:\n  ${failures.map(escaped).join('\n  ')}`)
+  if (failures.length > 0)
+    throw new CliError(`the scan is not complete:\n  ${failures.map(escapeControls).join('\n  ')}`)
 }
 
 async function rowsOf(
@@ -105,7 +106,7 @@ async function rowsOf(
 }
 
 /** Registers the proposed tags of one subject as a single new version. */
-async function applied(registry: RegistryClient, rows: readonly Row[]): Promise<readonly Row[]> {
+async function applyTags(registry: RegistryClient, rows: readonly Row[]): Promise<readonly Row[]> {
   const proposed = rows.filter(({ state }) => state === 'proposed')
   if (proposed.length === 0) return rows
   const { subject } = proposed[0]!

@@ -14,11 +14,11 @@ import {
 } from '@ottla/schema'
 import { Argument, type Command } from 'commander'
 import { confirm } from '../client/confirm.ts'
-import { counted, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import { type OutputOptions, pluralize, print, printRows, withOutput } from '../client/print.ts'
 import { type RegistryOption, registryOf, versionOf, withRegistry } from '../client/registry-options.ts'
-import { FILE_HELP, schemaIn } from '../client/schema-file.ts'
+import { FILE_HELP, readSchemaFile } from '../client/schema-file.ts'
 import { addCheck } from './schema-check.ts'
-import { addContract, RULES_HELP, ruleSetIn } from './schema-contract.ts'
+import { addContract, RULES_HELP, readRuleSet } from './schema-contract.ts'
 import { addScan } from './schema-scan.ts'
 
 /** Describes each level of broker-side schema validation. */
@@ -94,9 +94,9 @@ function addWriting(command: Command): void {
     .argument('<file>', FILE_HELP)
     .option('--rules <file>', `${RULES_HELP} (default: the rules of the latest version)`)
     .action(async (subject: string, file: string, options: RegistryOption & { rules?: string }) => {
-      const [registry, body] = [registryOf(options), await schemaIn(file)]
+      const [registry, body] = [registryOf(options), await readSchemaFile(file)]
       if (options.rules !== undefined) {
-        const ruleSet = await ruleSetIn(options.rules)
+        const ruleSet = await readRuleSet(options.rules)
         const { metadata } = (await registry.latestVersion(subject)) ?? {}
         await checkContract({ ...body, schema: formats[body.schemaType]!.parse(body.schema, []), metadata, ruleSet })
         await registerContract(registry, subject, body, { ruleSet })
@@ -140,7 +140,7 @@ function addWriting(command: Command): void {
         'DELETE',
         `${path}${options.permanent === true ? '?permanent=true' : ''}`,
       )
-      print(`deleted ${counted(versions.length, 'version')} of ${subject}\n`)
+      print(`deleted ${pluralize(versions.length, 'version')} of ${subject}\n`)
     })
 }
 

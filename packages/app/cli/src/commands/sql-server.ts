@@ -1,7 +1,7 @@
 /** `ottla sql server`: runs persistent queries for any Kafka cluster. */
 import { startSql } from '@ottla/host'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
-import { type ClusterOptions, clusterOf, withKafka } from '../client/cluster.ts'
+import { type ClusterOptions, resolveCluster, withKafka } from '../client/cluster.ts'
 import type { RegistryOption } from '../client/registry-options.ts'
 import { keyValues } from '../input/key-values.ts'
 import { type ServicePortOptions, serviceTls } from '../input/service-port.ts'
@@ -30,7 +30,7 @@ const LIMITS = {
 export async function runSqlServer(options: SqlServerOptions): Promise<void> {
   const { host, port, registry, advertisedUrl: ownUrl, trustedProxies } = options
   const { sessionTimeoutMs, ...limits } = settingsOf(options.set)
-  const { options: cluster } = await clusterOf(options)
+  const { options: cluster } = await resolveCluster(options)
   // Without SASL a certificate would not help, so let the missing-SASL error surface instead.
   const tls = await serviceTls(cluster.sasl === undefined ? '127.0.0.1' : host, options)
   const server = await startSql({

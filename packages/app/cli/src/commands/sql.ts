@@ -22,7 +22,7 @@ import type { Entity } from '@ottla/sql/client'
 import { type Command, Option } from 'commander'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
-import { escaped, note } from '../client/print.ts'
+import { escapeControls, note } from '../client/print.ts'
 import { writeOut } from '../client/read-range.ts'
 import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
 import { suggestingTopics } from '../client/suggest.ts'
@@ -99,7 +99,7 @@ async function run(given: string | undefined, options: SqlOptions): Promise<void
   const isPrompt = given === undefined && options.file === undefined && process.stdin.isTTY && process.stdout.isTTY
   const statements = isPrompt ? null : parseScript(await scriptOf(given, options))
   if (statements?.length === 0) throw new CliError('there is no statement', { exitCode: 2 })
-  const loss = lossOf(statements ?? [])
+  const loss = describeDataLoss(statements ?? [])
   if (loss !== null) await confirm(loss, options.yes)
   using stop = new ShutdownSignal()
   const interrupted = new AbortController()
@@ -110,13 +110,13 @@ async function run(given: string | undefined, options: SqlOptions): Promise<void
   )
   const work = (kafka: Kafka): Promise<void> =>
     statements === null
-      ? converse(kafka, options, interrupted.signal)
+      ? runRepl(kafka, options, interrupted.signal)
       : suggestingTopics(kafka, () => execute(kafka, statements, options, interrupted.signal))
   await withKafka(options, work, isLong === true ? { callTimeoutMs: TIMEOUT_MS } : {})
 }
 
 /** Describes the data loss that needs confirmation, or returns null. */
-function lossOf(statements: readonly Statement[]): string | null {
+function describeDataLoss(statements: readonly Statement[]): string | null {
   const deleted = statements.flatMap((one) => (one.type === 'drop' && one.deletesTopic ? one.name.text : []))
   return deleted.length === 0 ? null : `this deletes the topic of ${deleted.join(' and ')} with all its records`
 }
@@ -155,9 +155,9 @@ async function runEach(
   }
 }
 
-async function converse(kafka: Kafka, options: SqlOptions, signal: AbortSignal): Promise<void> {
+async function runRepl(kafka: Kafka, options: SqlOptions, signal: AbortSignal): Promise<void> {
   let problems = 0
-  const onProblem = (message: string): void => void (++problems <= MAX_PROBLEMS && note(escaped(message)))
+  const onProblem = (message: string): void => void (++problems <= MAX_PROBLEMS && note(escapeControls(message)))
   await using session = await openSession(kafka, options, true, onProblem)
   note(
     session instanceof Session
@@ -171,7 +171,7 @@ async function converse(kafka: Kafka, options: SqlOptions, signal: AbortSignal):
     names: namesIn(catalog, { kafka, registry: registryOf(options), onProblem: () => {} }),
     run: async (script, interrupted, ask) => {
       const statements = parseScript(script, variables)
-      const loss = options.yes === true ? null : lossOf(statements)
+      const loss = options.yes === true ? null : describeDataLoss(statements)
       if (loss !== null && !(await ask(loss))) return note('nothing was changed')
       problems = 0
       const running = suggestingTopics(kafka, () => runEach(session, statements, options, interrupted))
@@ -192,7 +192,7 @@ async function execute(
 ): Promise<void> {
   const exit = options.exit === true
   let problems = 0
-  const onProblem = (message: string): void => void (++problems <= MAX_PROBLEMS && note(escaped(message)))
+  const onProblem = (message: string): void => void (++problems <= MAX_PROBLEMS && note(escapeControls(message)))
   const hasChanges = statements.some(({ type }) => /^(?:create|insert|drop|terminate)/.test(type))
   await using session = await openSession(kafka, options, hasChanges, onProblem)
   const signal = AbortSignal.any([interrupted, session.failed])
@@ -223,33 +223,35 @@ async function print(
 ): Promise<void> {
   if (outcome.type === 'query') await show(outcome.query, options, signal)
   else if (outcome.type === 'entities') for (const entity of outcome.entities) await printEntity(entity, options)
-  else if (outcome.type === 'answer') {
-    const { answer } = outcome
-    const rows = rowsOf(answer)
-    const isDeclared = answer.type === 'streams' || answer.type === 'tables'
-    if (rows.length === 0 && answer.type !== 'plan' && answer.type !== 'source')
-      note(`there are no ${answer.type}${isDeclared ? '. A query can also read each topic of `show topics`' : ''}`)
-    await rowWriter(isForPeople(options))(rows)
-    if (answer.type === 'plan') await printTopology(answer.topology, options)
+  else if (outcome.type === 'inspection') {
+    const { inspection } = outcome
+    const rows = rowsOf(inspection)
+    const isDeclared = inspection.type === 'streams' || inspection.type === 'tables'
+    if (rows.length === 0 && inspection.type !== 'plan' && inspection.type !== 'source')
+      note(`there are no ${inspection.type}${isDeclared ? '. A query can also read each topic of `show topics`' : ''}`)
+    await rowWriter(isHumanReadable(options))(rows)
+    if (inspection.type === 'plan') await printTopology(inspection.topology, options)
   } else if (statement.type === 'drop') note(`dropped ${statement.name.text}`)
 }
 
 async function printEntity(entity: Entity, options: SqlOptions): Promise<void> {
-  if (entity['@type'] === 'warning_entity') return note(escaped(entity.message))
+  if (entity['@type'] === 'warning_entity') return note(escapeControls(entity.message))
   if (entity['@type'] === 'currentStatus') {
     const { message, queryId } = entity.commandStatus
     return note(
-      escaped(queryId === null ? message : `${queryId} runs on the SQL server. \`terminate ${queryId}\` ends it`),
+      escapeControls(
+        queryId === null ? message : `${queryId} runs on the SQL server. \`terminate ${queryId}\` ends it`,
+      ),
     )
   }
   const { rows = [] } = entity
   if (rows.length === 0 && !entity['@type'].endsWith('Description')) note('there are none')
-  await rowWriter(isForPeople(options))(rows as JsonObject[])
+  await rowWriter(isHumanReadable(options))(rows as JsonObject[])
   if (entity['@type'] === 'queryDescription') await printTopology(entity.queryDescription.topology, options)
 }
 
 async function printTopology(topology: string, options: SqlOptions): Promise<void> {
-  await (isForPeople(options) ? writeOut(Buffer.from(`\n${topology}`)) : rowWriter(false)([{ topology }]))
+  await (isHumanReadable(options) ? writeOut(Buffer.from(`\n${topology}`)) : rowWriter(false)([{ topology }]))
 }
 
 /** One note for each topic. */
@@ -258,18 +260,18 @@ function maskNotes(): (topic: string, mask: Mask) => void {
   return (topic, { fields }) => {
     if (noted.has(topic)) return
     noted.add(topic)
-    const names = fields.length === 0 ? '' : ` (${escaped(fields.join(', '))})`
+    const names = fields.length === 0 ? '' : ` (${escapeControls(fields.join(', '))})`
     note(`The query sees only masks in the tagged fields of ${topic}${names}. For their values, add --unmask`)
   }
 }
 
-function isForPeople({ output }: SqlOptions): boolean {
+function isHumanReadable({ output }: SqlOptions): boolean {
   return (output ?? (process.stdout.isTTY ? 'table' : 'jsonl')) === 'table'
 }
 
 async function show(query: Query, options: SqlOptions, signal: AbortSignal): Promise<void> {
   const exit = query.ends
-  const isTable = isForPeople(options)
+  const isTable = isHumanReadable(options)
   if (query.table !== null && isTable && process.stdout.isTTY && !exit) {
     const view = new LiveTable(query)
     try {

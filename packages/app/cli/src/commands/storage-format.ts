@@ -44,7 +44,7 @@ export async function storageFormat(options: StorageFormatOptions): Promise<void
   if (features === null) throw new CliError(`unknown release version ${release}`)
   const users = await Promise.all(options.addScram.map(scramUser))
   const disk = new NodeDisk()
-  const before = await formattedOf(disk, config, options)
+  const before = await findFormattedDirs(disk, config, options)
   if (before.size === directoriesOf(config).length) {
     process.stdout.write('All of the log directories are already formatted.\n')
     return
@@ -152,8 +152,8 @@ function featuresOf(options: StorageFormatOptions): { release: string; levels: M
 function releaseOf(options: StorageFormatOptions, levels: Map<string, number>): string {
   const { releaseVersion, standalone, initialControllers } = options
   const isDynamic = standalone === true || (initialControllers !== undefined && initialControllers !== true)
-  const asked = levels.get(METADATA_VERSION_FEATURE)
-  if (asked !== undefined && releaseVersion !== undefined) {
+  const requested = levels.get(METADATA_VERSION_FEATURE)
+  if (requested !== undefined && releaseVersion !== undefined) {
     throw new CliError('--release-version and --feature metadata.version=... cannot be used together')
   }
   levels.delete(METADATA_VERSION_FEATURE)
@@ -164,13 +164,13 @@ function releaseOf(options: StorageFormatOptions, levels: Map<string, number>): 
     )
   }
   const version =
-    asked === undefined ? metadataVersionNamed(releaseVersion ?? DEFAULT_RELEASE) : metadataVersionOf(asked)
-  if (version === null) throw new CliError(`Unknown metadata.version ${releaseVersion ?? asked}`)
+    requested === undefined ? metadataVersionNamed(releaseVersion ?? DEFAULT_RELEASE) : metadataVersionOf(requested)
+  if (version === null) throw new CliError(`Unknown metadata.version ${releaseVersion ?? requested}`)
   return version.name
 }
 
 /** Returns the directories that are formatted already. Throws CliError if that is not allowed. */
-async function formattedOf(
+async function findFormattedDirs(
   disk: NodeDisk,
   config: BrokerConfig,
   { clusterId, ignoreFormatted }: StorageFormatOptions,

@@ -3,7 +3,7 @@ import { DiskError, MetricRegistry, silentLogger } from '@ottla/base'
 import { CliError } from '@ottla/host/process'
 import { findCorruptFiles, isNoSpace, type LogDir, type LogWorld, recoverWal } from '@ottla/log'
 import { NodeClock, NodeDisk, NodeRandom, openStorage } from '@ottla/server'
-import { counted, note, print } from '../client/print.ts'
+import { note, pluralize, print } from '../client/print.ts'
 import { readConfig } from '../node/config-file.ts'
 
 export interface StorageRecoverOptions {
@@ -45,7 +45,7 @@ async function recoverDirectory(world: LogWorld, dir: LogDir): Promise<string[]>
     const summary =
       result === null
         ? 'nothing to replay'
-        : `replayed ${counted(result.replayedBytes, 'byte')} into ${counted(result.partitions.length, 'partition')}`
+        : `replayed ${pluralize(result.replayedBytes, 'byte')} into ${pluralize(result.partitions.length, 'partition')}`
     print(`${dir.path}: ${summary}\n`)
     // Apache Kafka ignores these files, including those that an earlier attempt has set aside.
     const corrupt = await findCorruptFiles(world.disk, dir.path)

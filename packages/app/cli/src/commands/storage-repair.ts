@@ -8,7 +8,7 @@ import { metadataVersionNamed } from '@ottla/protocol'
 import { KRAFT_VERSIONS, METADATA_LOG_DIR, recoverQuorum, StoredLog, setAside } from '@ottla/raft'
 import { controllerEndpoints, hasOtherControllers, NodeClock, NodeDisk, NodeRandom } from '@ottla/server'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
-import { counted, note, print } from '../client/print.ts'
+import { note, pluralize, print } from '../client/print.ts'
 import { readConfig } from '../node/config-file.ts'
 
 export interface StorageRepairOptions extends ConfirmOptions {
@@ -109,6 +109,6 @@ function summaryOf({ quorumVoters }: BrokerConfig, log: StoredLog, { topics, pro
   const voters = log.voters.voters?.voters.map(({ voterId }) => voterId) ?? quorumVoters.map(({ id }) => id)
   return `voters       ${voters.join(', ')}
 last record  epoch ${log.lastEpoch}, offset ${log.endOffset - 1}, ${new Date(provenance.lastContainedLogTimeMs).toISOString()}
-metadata     ${counted([...topics.names()].length, 'topic')}
+metadata     ${pluralize([...topics.names()].length, 'topic')}
 `
 }

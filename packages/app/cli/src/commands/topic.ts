@@ -7,13 +7,13 @@ import { type BackupReport, readBackups } from '@ottla/platform'
 import type { Command } from 'commander'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
-import { POSITION_HELP, positionOf } from '../client/offset-position.ts'
+import { POSITION_HELP, parsePosition } from '../client/offset-position.ts'
 import {
-  counted,
   duration,
-  escaped,
+  escapeControls,
   note,
   type OutputOptions,
+  pluralize,
   print,
   printRows,
   table,
@@ -103,7 +103,7 @@ Examples:
       await withKafka(options, async (kafka) => {
         const { succeeded, failed } = await partial(kafka.admin().topics.create(topics, { validateOnly }))
         for (const { name, partitions } of succeeded) {
-          const count = partitions < 0 ? '' : ` with ${counted(partitions, 'partition')}`
+          const count = partitions < 0 ? '' : ` with ${pluralize(partitions, 'partition')}`
           print(validateOnly ? `${name} can be created${count}\n` : `created ${name}${count}\n`)
         }
         for (const [name, error] of failed) {
@@ -230,7 +230,7 @@ function describedText({ name, id, partitions, configs, backups }: DescribedTopi
     ...(isTiered({ configs }) && TIER_COLUMNS),
   })
   const ages = backups.map(
-    ({ url, atMs }) => `last backup ${duration(Math.max(0, Date.now() - atMs))!} ago, to ${escaped(url)}\n`,
+    ({ url, atMs }) => `last backup ${duration(Math.max(0, Date.now() - atMs))!} ago, to ${escapeControls(url)}\n`,
   )
   return `${name}  ${id}\n${own.length === 0 ? '' : `${own.join(' ')}\n`}${ages.join('')}\n${rows}`
 }
@@ -293,15 +293,15 @@ function addTrim(command: Command): void {
 
 async function trim(kafka: Kafka, name: string, { before, partition, yes, dryRun }: TrimOptions): Promise<void> {
   const { topics, offsets } = kafka.admin()
-  const position = positionOf(before, Date.now())
+  const position = parsePosition(before, Date.now())
   const selection = partition === undefined ? name : { topic: name, partition: Number(partition) }
   const [starts, ends] = await suggestingTopics(kafka, async () =>
     Promise.all([offsets.list(selection, 'start'), offsets.list(selection, 'end')]),
   )
   const targets = 'to' in position ? await offsets.list(selection, position.to) : null
   const plan = starts.map((one, index) => {
-    const wanted = 'offset' in position ? position.offset : targets![index]!.offset
-    const offset = Math.min(Math.max(wanted, one.offset), ends[index]!.offset)
+    const requested = 'offset' in position ? position.offset : targets![index]!.offset
+    const offset = Math.min(Math.max(requested, one.offset), ends[index]!.offset)
     return { topic: one.topic, partition: one.partition, start: one.offset, offset, records: offset - one.offset }
   })
   print(
@@ -315,7 +315,7 @@ async function trim(kafka: Kafka, name: string, { before, partition, yes, dryRun
   const deleted = plan.filter(({ records }) => records > 0)
   if (dryRun === true || deleted.length === 0) return
   await confirm(
-    `This deletes ${counted(
+    `This deletes ${pluralize(
       deleted.reduce((sum, row) => sum + row.records, 0),
       'record',
     )} of ${name}`,

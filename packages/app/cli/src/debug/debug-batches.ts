@@ -25,7 +25,7 @@ const MAX_BESIDE_HEX = 16 * 1024 * 1024
 /**
  * The maximum number of characters in an output line, without the copied keys. Together they must fit into a string.
  */
-const MAX_ANSWER = 400 * 1024 * 1024
+const MAX_OUTPUT = 400 * 1024 * 1024
 /** The maximum decompressed size of all batches in a line. */
 const MAX_DECOMPRESSED = 64 * 1024 * 1024
 /** Keys that the output itself uses. */
@@ -95,7 +95,7 @@ function explain(bytes: Buffer): string {
     if (batch.error !== null) return fail(batch.error)
     room -= batch.decompressedBytes
     length += batch.json.length + 2 * batch.bytes.length
-    if (length > MAX_ANSWER) fail('too much to print')
+    if (length > MAX_OUTPUT) fail('too much to print')
     batches.push(batch.json)
     written.push(batch.bytes)
     position += size

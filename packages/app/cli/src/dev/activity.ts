@@ -25,17 +25,18 @@ export function activityLines(write: (line: string) => void, now: () => number):
     },
     requestNotServed: notServedLines(print),
     topicCreated: ({ name, partitions, automatic }) => {
-      const count = partitions > 0 ? ` (${counted(partitions, 'partition')})` : ''
+      const count = partitions > 0 ? ` (${pluralize(partitions, 'partition')})` : ''
       print(`topic ${name} ${automatic ? 'auto-created' : 'created'}${count}`)
     },
     topicDeleted: (name) => print(`topic ${name} deleted`),
     groupStable: (groupId, generation, members) => {
-      if (members > 0) print(`group ${quoted(groupId)} formed: ${counted(members, 'member')}, generation ${generation}`)
+      if (members > 0)
+        print(`group ${quoted(groupId)} formed: ${pluralize(members, 'member')}, generation ${generation}`)
     },
   }
 }
 
-function counted(count: number, what: string): string {
+function pluralize(count: number, what: string): string {
   return `${count} ${what}${count === 1 ? '' : 's'}`
 }
 

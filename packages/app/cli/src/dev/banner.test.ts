@@ -5,9 +5,9 @@ import { describe, expect, it, vi } from 'vitest'
 import { keyValues } from '../input/key-values.ts'
 import { notServedLines } from '../node/not-served.ts'
 import { activityLines } from './activity.ts'
-import { banner, bannerJson, type Started, styleFor } from './banner.ts'
+import { type BannerInfo, banner, bannerJson, styleFor } from './banner.ts'
 
-const STARTED: Started = {
+const STARTED: BannerInfo = {
   kafka: '127.0.0.1:9092',
   http: 'http://127.0.0.1:8080',
   registry: 'http://127.0.0.1:8081',

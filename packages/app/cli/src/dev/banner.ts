@@ -3,7 +3,7 @@
 import { VERSION } from '@ottla/host/process'
 import { DEFAULT_CLUSTER } from '../client/default-cluster.ts'
 
-export interface Started {
+export interface BannerInfo {
   /** `host:port` */
   readonly kafka: string
   /** `http://host:port` */
@@ -55,11 +55,11 @@ export function bannerJson({
   data,
   clusterId,
   readyMs,
-}: Started): string {
+}: BannerInfo): string {
   return `${JSON.stringify({ kafka, http, registry, gateway, connect, sql, data, clusterId, readyMs })}\n`
 }
 
-export function banner(started: Started, style: Style): string {
+export function banner(started: BannerInfo, style: Style): string {
   const { kafka, http, registry, gateway, connect, sql, shownData, readyMs, topic, command, memoryCommand } = started
   const cluster = kafka === DEFAULT_CLUSTER ? '' : ` -b ${kafka}`
   const where =

@@ -47,13 +47,13 @@ export function otherPort(port: number): number {
 }
 
 /** A path as a user would write it. */
-export function shortest(path: string): string {
+export function displayPath(path: string): string {
   const short = relative(process.cwd(), path)
   return short === '' ? '.' : short.startsWith('..') ? path : short
 }
 
 /** `name` or `name:partitions`. */
-export function topicOf(text: string): TopicSpec {
+export function parseTopicSpec(text: string): TopicSpec {
   const match = /^([^:]+)(?::(\d{1,9}))?$/.exec(text)
   if (match === null) throw new CliError(`--topic ${text}: write it as name:partitions, for example orders:6`)
   return { name: match[1]!, ...(match[2] === undefined ? {} : { partitions: Number(match[2]) }) }

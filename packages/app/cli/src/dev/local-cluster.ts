@@ -28,7 +28,7 @@ export interface LocalClusterOptions {
 }
 
 const HOST = '127.0.0.1'
-const MAX_COPIES = 3
+const MAX_REPLICATION_FACTOR = 3
 const MAX_CONTROLLERS = 5
 
 /** Writes the settings, and formats the directories that are new. Throws CliError if a port is in use. */
@@ -91,7 +91,7 @@ function propertiesOf(
   const properties = devProperties({
     logDir,
     kafkaPort: kafkaPorts[id - 1]!,
-    copies: Math.min(MAX_COPIES, brokers),
+    copies: Math.min(MAX_REPLICATION_FACTOR, brokers),
     config: {
       'process.roles': isController ? 'broker,controller' : 'broker',
       'node.id': String(id),
@@ -124,8 +124,11 @@ function controllerPortFor(kafkaPort: number): number {
 /** Returns ports that are currently free. */
 async function portsFrom(first: number, count: number, otherCommand: string): Promise<number[]> {
   const network = new NodeNetwork()
-  const wanted = Array.from({ length: count }, (_, at): Address => ({ host: HOST, port: first === 0 ? 0 : first + at }))
-  const listeners = await Promise.allSettled(wanted.map(async (address) => await network.listen(address, () => {})))
+  const candidates = Array.from(
+    { length: count },
+    (_, at): Address => ({ host: HOST, port: first === 0 ? 0 : first + at }),
+  )
+  const listeners = await Promise.allSettled(candidates.map(async (address) => await network.listen(address, () => {})))
   const ports: number[] = []
   for (const [at, result] of listeners.entries()) {
     if (result.status === 'fulfilled') {
@@ -133,7 +136,7 @@ async function portsFrom(first: number, count: number, otherCommand: string): Pr
       await result.value.close()
     } else if (!(result.reason instanceof NetworkError)) throw result.reason
     else if (ports.length === at) {
-      const { port } = wanted[at]!
+      const { port } = candidates[at]!
       throw new CliError(
         `port ${port} on ${HOST} is in use by another process. Stop that process, or use: ${otherCommand}`,
       )

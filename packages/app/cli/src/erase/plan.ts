@@ -8,10 +8,10 @@ import { rightsOfTopics } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import { readBackups } from '@ottla/platform'
 import { PERSON_KEY_MS, personOf, type RegistryClient } from '@ottla/schema'
-import { counted } from '../client/print.ts'
+import { pluralize } from '../client/print.ts'
 import { withStore } from '../commands/backup.ts'
 import { type Configs, compactedBy, expiredBy, hasPolicy, isTiered } from './deadlines.ts'
-import { type Found, search } from './search.ts'
+import { type KeyMatches, search } from './search.ts'
 
 export interface Step {
   readonly kind: 'keys' | 'clients' | 'topic' | 'mirrors' | 'backup'
@@ -107,7 +107,7 @@ async function keySteps(
     {
       kind: 'keys',
       place: PERSON_KEY_TOPIC,
-      action: keys.length === 0 ? 'no key to destroy' : `destroy ${counted(keys.length, 'key')}: ${subjects}`,
+      action: keys.length === 0 ? 'no key to destroy' : `destroy ${pluralize(keys.length, 'key')}: ${subjects}`,
       run: destroy,
       remains: 'destroyed keys, in old segments',
       until(nowMs) {
@@ -135,10 +135,10 @@ async function topicSteps(cluster: Cluster, { id, topics }: Erasure): Promise<St
   return steps
 }
 
-function stepsOfTopic(cluster: Cluster, place: string, topic: Configs, found: Found, id: string): Step[] {
+function stepsOfTopic(cluster: Cluster, place: string, topic: Configs, found: KeyMatches, id: string): Step[] {
   const { kafka, brokers, sources } = cluster
   const step = { kind: 'topic', place } as const
-  const records = `${counted(found.records, 'record')} with this key`
+  const records = `${pluralize(found.records, 'record')} with this key`
   if (!hasPolicy(topic, 'compact')) {
     const remains = `${found.records === 0 ? 'the id, in a tombstone' : records}${isTiered(topic) ? ', also in tiered storage' : ''}`
     return [{ ...step, remains, until: () => expiredBy(topic, brokers, found.newestMs) }]
@@ -154,7 +154,7 @@ function stepsOfTopic(cluster: Cluster, place: string, topic: Configs, found: Fo
     for (const partition of found.partitions) await producer.send(place, { key: id, value: null, partition })
   }
   const hint = compactedBy(topic, brokers, 0) === null ? '. For a bound, set max.compaction.lag.ms' : ''
-  const action = `write ${counted(found.partitions.size, 'tombstone')}`
+  const action = `write ${pluralize(found.partitions.size, 'tombstone')}`
   return [
     { ...step, action, run, remains: `${records}${hint}`, until: (nowMs) => compactedBy(topic, brokers, nowMs) },
     tombstone,

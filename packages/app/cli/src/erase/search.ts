@@ -3,7 +3,7 @@ import type { Kafka } from '@ottla/client'
 import { type PartitionRange, readRanges } from '@ottla/client/internal'
 import { Progress } from '../client/progress.ts'
 
-export interface Found {
+export interface KeyMatches {
   /** Without tombstones. */
   records: number
   /** The partitions of these records. */
@@ -13,7 +13,7 @@ export interface Found {
 }
 
 /** Scans all partitions, because partitioners vary. Includes aborted records, which are also on disk. */
-export async function search(kafka: Kafka, topics: readonly string[], id: string): Promise<Map<string, Found>> {
+export async function search(kafka: Kafka, topics: readonly string[], id: string): Promise<Map<string, KeyMatches>> {
   const { offsets } = kafka.admin()
   const ranges: PartitionRange[] = []
   for (const topic of topics) {
@@ -21,8 +21,8 @@ export async function search(kafka: Kafka, topics: readonly string[], id: string
     const startOf = new Map(starts.map(({ partition, offset }) => [partition, offset]))
     for (const { partition, offset: to } of ends) ranges.push({ topic, partition, from: startOf.get(partition)!, to })
   }
-  const wanted = Buffer.from(id)
-  const found = new Map<string, Found>()
+  const idBytes = Buffer.from(id)
+  const found = new Map<string, KeyMatches>()
   const progress = new Progress(
     'searching',
     ranges.reduce((sum, { from, to }) => sum + to! - from, 0),
@@ -30,7 +30,7 @@ export async function search(kafka: Kafka, topics: readonly string[], id: string
   const take: Parameters<typeof readRanges>[2] = (records) => {
     progress.done += records.length
     for (const { topic, partition, key, value, timestamp } of records) {
-      if (key === null || !wanted.equals(key)) continue
+      if (key === null || !idBytes.equals(key)) continue
       const entry = found.get(topic) ?? { records: 0, partitions: new Set(), newestMs: 0 }
       found.set(topic, entry)
       entry.newestMs = Math.max(entry.newestMs, timestamp < 0 ? kafka.engine.world.clock.now() : timestamp)

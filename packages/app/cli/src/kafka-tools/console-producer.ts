@@ -9,7 +9,7 @@ const TUNING = words(`
   batch-size message-send-max-retries retry-backoff-ms timeout request-timeout-ms max-block-ms metadata-expiry-ms max-memory-bytes
   max-partition-memory-bytes socket-buffer-size`)
 /** How many records may wait for their acknowledgement. */
-const WINDOW = 10_000
+const MAX_IN_FLIGHT = 10_000
 const CREATION_MS = 3000
 
 export const consoleProducer: Tool = {
@@ -36,7 +36,7 @@ export const consoleProducer: Tool = {
       options,
       async (kafka) => {
         const producer = kafka.producer({ acks, compression })
-        const window = options.has('sync') ? 1 : WINDOW
+        const window = options.has('sync') ? 1 : MAX_IN_FLIGHT
         let sent: Promise<unknown>[] = []
         let number = 0
         if (process.stdin.isTTY) process.stdout.write('>')

@@ -10,7 +10,7 @@ import {
 } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import type { ToolOptions } from './options.ts'
-import { aligned, brokerMessage, CONNECTION, printLine, type Tool, withCluster, words } from './tool.ts'
+import { alignColumns, brokerMessage, CONNECTION, printLine, type Tool, withCluster, words } from './tool.ts'
 
 const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'] as const
 
@@ -53,8 +53,8 @@ async function list(kafka: Kafka, withState: boolean): Promise<void> {
     return
   }
   const widths = [Math.max(15, ...groups.map(({ groupId }) => groupId.length)) + 10, 20]
-  printLine(aligned(['GROUP', 'STATE'], widths))
-  for (const { groupId, state } of groups) printLine(aligned([groupId, state], widths))
+  printLine(alignColumns(['GROUP', 'STATE'], widths))
+  for (const { groupId, state } of groups) printLine(alignColumns([groupId, state], widths))
 }
 
 async function describe(kafka: Kafka, groupId: string, options: ToolOptions): Promise<void> {
@@ -80,8 +80,8 @@ async function printState(kafka: Kafka, { groupId, assignor, state, members }: G
   const coordinator = `${host}:${port}  (${id})`
   const widths = [Math.max(15, groupId.length), Math.max(25, coordinator.length), 20, 20]
   const titles = ['GROUP', 'COORDINATOR (ID)', 'ASSIGNMENT-STRATEGY', 'STATE', '#MEMBERS']
-  printLine(`\n${aligned(titles, widths)}`)
-  printLine(aligned([groupId, coordinator, assignor || '-', state, members.length], widths))
+  printLine(`\n${alignColumns(titles, widths)}`)
+  printLine(alignColumns([groupId, coordinator, assignor || '-', state, members.length], widths))
 }
 
 function printMembers({ groupId, members }: GroupDescription): void {
@@ -105,7 +105,7 @@ function printMembers({ groupId, members }: GroupDescription): void {
   const widths = titles.map((title, at) =>
     Math.max(title === 'GROUP-INSTANCE-ID' ? 17 : 15, ...rows.map((row) => row[at]!.length)),
   )
-  for (const [at, row] of [titles, ...rows].entries()) printLine(`${at === 0 ? '\n' : ''}${aligned(row, widths)} `)
+  for (const [at, row] of [titles, ...rows].entries()) printLine(`${at === 0 ? '\n' : ''}${alignColumns(row, widths)} `)
 }
 
 async function printOffsets(kafka: Kafka, { groupId, members }: GroupDescription): Promise<void> {
@@ -137,7 +137,7 @@ async function printOffsets(kafka: Kafka, { groupId, members }: GroupDescription
   const widths = [widest(0), widest(1), 10, 15, 15, 15, widest(6), widest(7)]
   const titles = 'GROUP TOPIC PARTITION CURRENT-OFFSET LOG-END-OFFSET LAG CONSUMER-ID HOST CLIENT-ID'.split(' ')
   printLine('')
-  for (const row of [titles, ...rows]) printLine(aligned(row, widths))
+  for (const row of [titles, ...rows]) printLine(alignColumns(row, widths))
 }
 
 async function remove(kafka: Kafka, ids: readonly string[]): Promise<void> {
@@ -185,7 +185,7 @@ async function deleteOffsets(kafka: Kafka, groupId: string, options: ToolOptions
   ]
   const widths = [Math.max(15, ...rows.map(([topic]) => String(topic).length)), 10, 15]
   printLine('')
-  for (const row of [['TOPIC', 'PARTITION', 'STATUS'], ...rows]) printLine(aligned(row, widths))
+  for (const row of [['TOPIC', 'PARTITION', 'STATUS'], ...rows]) printLine(alignColumns(row, widths))
 }
 
 async function resetOffsets(kafka: Kafka, ids: readonly string[], options: ToolOptions): Promise<void> {
@@ -211,7 +211,7 @@ async function resetOffsets(kafka: Kafka, ids: readonly string[], options: ToolO
   const widest = (at: number): number => Math.max(15, ...rows.map((row) => String(row[at]).length))
   const widths = [widest(0), widest(1), 10]
   printLine('')
-  for (const row of [['GROUP', 'TOPIC', 'PARTITION', 'NEW-OFFSET'], ...rows]) printLine(aligned(row, widths))
+  for (const row of [['GROUP', 'TOPIC', 'PARTITION', 'NEW-OFFSET'], ...rows]) printLine(alignColumns(row, widths))
 }
 
 function targetOf(options: ToolOptions): ResetTarget {

@@ -47,6 +47,6 @@ export function printLine(text: string): void {
 }
 
 /** Aligns the columns as Java's `%-15s` does. The last column is not padded. */
-export function aligned(cells: readonly (string | number)[], widths: readonly number[]): string {
+export function alignColumns(cells: readonly (string | number)[], widths: readonly number[]): string {
   return cells.map((cell, at) => String(cell).padEnd(widths[at] ?? 0)).join(' ')
 }

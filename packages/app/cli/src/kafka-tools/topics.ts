@@ -55,11 +55,11 @@ export const topics: Tool = {
 }
 
 async function list(kafka: Kafka, options: ToolOptions): Promise<void> {
-  printLine((await selected(kafka, options)).map(({ name }) => name).join('\n'))
+  printLine((await selectTopics(kafka, options)).map(({ name }) => name).join('\n'))
 }
 
 /** The topics that --topic, --topic-id and --exclude-internal choose. Throws CliError if --topic fits none. */
-async function selected(kafka: Kafka, options: ToolOptions, mustExist = false): Promise<TopicInfo[]> {
+async function selectTopics(kafka: Kafka, options: ToolOptions, mustExist = false): Promise<TopicInfo[]> {
   const all = await kafka.admin().topics.list({ internal: !options.has('exclude-internal') })
   const id = options.value('topic-id')
   const pattern = options.value('topic')
@@ -109,16 +109,16 @@ function newTopic(name: string, options: ToolOptions): NewTopic {
 
 async function alter(kafka: Kafka, options: ToolOptions): Promise<void> {
   const total = Number(options.required('partitions'))
-  for (const { name } of await selected(kafka, options, true)) await kafka.admin().topics.addPartitions(name, total)
+  for (const { name } of await selectTopics(kafka, options, true)) await kafka.admin().topics.addPartitions(name, total)
 }
 
 async function remove(kafka: Kafka, options: ToolOptions): Promise<void> {
-  const found = await selected(kafka, options, true)
+  const found = await selectTopics(kafka, options, true)
   if (found.length > 0) await kafka.admin().topics.delete(found.map(({ name }) => name))
 }
 
 async function describe(kafka: Kafka, options: ToolOptions): Promise<void> {
-  const found = await selected(kafka, options, true)
+  const found = await selectTopics(kafka, options, true)
   if (found.length === 0) return
   const names = found.map(({ name }) => name)
   const { configs, replicas } = kafka.admin()

@@ -10,7 +10,7 @@ export interface SourceOptions extends ClusterOptions {
 }
 
 /** A subcommand whose argument is the name of a mirror. */
-export function named(parent: Command, name: string, description: string, example = ''): Command {
+export function mirrorSubcommand(parent: Command, name: string, description: string, example = ''): Command {
   return withCluster(
     parent.command(name).description(description).argument('<name>', 'the name of the mirror'),
   ).addHelpText('after', `\nExample:\n  ottla mirror ${name} dr${example}`)

@@ -6,11 +6,11 @@ import type { Kafka } from '@ottla/client'
 import { beginReverse, planReverse, type ReversePlan, readRanges } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { clusterOf, withKafka } from '../client/cluster.ts'
+import { resolveCluster, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
-import { counted, escaped, note, print, printRows } from '../client/print.ts'
+import { escapeControls, note, pluralize, print, printRows } from '../client/print.ts'
 import { recordToJson } from '../client/record-json.ts'
-import { named, type SourceOptions, withSource, withSourceKafka } from './common.ts'
+import { mirrorSubcommand, type SourceOptions, withSource, withSourceKafka } from './common.ts'
 import { changesOf, withConnection } from './settings.ts'
 
 interface ReverseOptions extends SourceOptions, ConfirmOptions {
@@ -18,13 +18,13 @@ interface ReverseOptions extends SourceOptions, ConfirmOptions {
   readonly save?: string
 }
 
-type Extra = ReversePlan['extra']
+type DivergentRanges = ReversePlan['extra']
 
 const SHOWN_RECORDS = 10
 const SHOWN_CHARACTERS = 200
 
 export function addReverse(command: Command): void {
-  const reverse = named(
+  const reverse = mirrorSubcommand(
     command,
     'reverse',
     'after a switch: makes the old source a mirror of this cluster',
@@ -35,7 +35,7 @@ export function addReverse(command: Command): void {
     .option('--dry-run', 'only shows these records')
     .option('-y, --yes', 'do not ask')
     .action(async (name: string, options: ReverseOptions) => {
-      const from = ((await clusterOf(options)).options.brokers as readonly string[]).join(',')
+      const from = ((await resolveCluster(options)).options.brokers as readonly string[]).join(',')
       const connection = Object.entries(changesOf(options)).filter(([, value]) => value !== null)
       await withKafka(options, async (current) => {
         await withSourceKafka(await current.admin().mirrors.describe(name), options, async (old) => {
@@ -45,7 +45,7 @@ export function addReverse(command: Command): void {
           const loss = plan.extra.length === 0 ? '' : ', and removes the records above from it'
           if (
             !(await confirmChange(
-              `This makes ${counted(plan.marks.size, 'topic')} of the old source read-only${loss}`,
+              `This makes ${pluralize(plan.marks.size, 'topic')} of the old source read-only${loss}`,
               options,
             ))
           )
@@ -61,7 +61,7 @@ export function addReverse(command: Command): void {
 }
 
 /** Topics are mirrored independently, so records that were copied may depend on a key that was not. */
-function checkNoKeys(extra: Extra): void {
+function checkNoKeys(extra: DivergentRanges): void {
   const keys = extra.find(({ topic }) => isKeyTopic(topic))
   if (keys === undefined) return
   throw new CliError(
@@ -74,7 +74,7 @@ async function beginAndSave(
   old: Kafka,
   name: string,
   plan: ReversePlan,
-  begin: () => Promise<Extra>,
+  begin: () => Promise<DivergentRanges>,
   path: string | undefined,
 ): Promise<void> {
   // An earlier file may be the only copy of earlier records.
@@ -103,10 +103,10 @@ async function beginAndSave(
     { isolationLevel: 'read_uncommitted' },
   )
   await file.sync()
-  print(`saved ${counted(count, 'record')} to ${path}\n`)
+  print(`saved ${pluralize(count, 'record')} to ${path}\n`)
 }
 
-async function show(old: Kafka, extra: Extra): Promise<void> {
+async function show(old: Kafka, extra: DivergentRanges): Promise<void> {
   if (extra.length === 0) return print('The old source has no records that this cluster lacks.\n')
   print('Only the old source has these offsets:\n\n')
   printRows(extra, 'table', {
@@ -128,5 +128,5 @@ async function show(old: Kafka, extra: Extra): Promise<void> {
     },
     { isolationLevel: 'read_uncommitted' },
   )
-  if (lines.length > 0) print(`\nThe first records:\n${lines.slice(0, SHOWN_RECORDS).map(escaped).join('\n')}\n`)
+  if (lines.length > 0) print(`\nThe first records:\n${lines.slice(0, SHOWN_RECORDS).map(escapeControls).join('\n')}\n`)
 }

@@ -9,8 +9,8 @@ import type { Kafka, MirrorSettings, MirrorStatus } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, withKafka } from '../client/cluster.ts'
-import { counted, escaped, note, print } from '../client/print.ts'
-import { named } from './common.ts'
+import { escapeControls, note, pluralize, print } from '../client/print.ts'
+import { mirrorSubcommand } from './common.ts'
 import { noteProblems } from './status.ts'
 
 interface SettingsOptions extends ClusterOptions {
@@ -26,14 +26,14 @@ interface SettingsOptions extends ClusterOptions {
 
 type Changes = { -readonly [Key in keyof MirrorSettings]?: MirrorSettings[Key] | null }
 
-const FIRST_ROUND_MS = 60_000
+const FIRST_SYNC_TIMEOUT_MS = 60_000
 const METADATA_LAG_MS = 2000
 const POLL_MS = 200
 const NONE = 'none'
 
 export function addSettings(command: Command): void {
   const example = " --from kafka-1:9092 --topics 'orders|payments' --groups '.*'"
-  withSettings(named(command, 'create', 'mirrors the topics of another cluster', example)).action(
+  withSettings(mirrorSubcommand(command, 'create', 'mirrors the topics of another cluster', example)).action(
     async (name: string, options: SettingsOptions) => {
       const missing = (['from', 'topics'] as const).find((option) => options[option] === undefined)
       if (missing !== undefined) throw new CliError(`add --${missing}, for example:${example}`, { exitCode: 2 })
@@ -43,7 +43,7 @@ export function addSettings(command: Command): void {
       )
     },
   )
-  withSettings(named(command, 'update', 'changes the settings of a mirror', ' --throttle 50MB')).action(
+  withSettings(mirrorSubcommand(command, 'update', 'changes the settings of a mirror', ' --throttle 50MB')).action(
     async (name: string, options: SettingsOptions) => {
       const changes = changesOf(options)
       if (Object.keys(changes).length === 0) throw new CliError('name a setting to change', { exitCode: 2 })
@@ -51,13 +51,13 @@ export function addSettings(command: Command): void {
       print(`changed the mirror ${name}\n`)
     },
   )
-  named(command, 'pause', 'stops copying; the topics stay read-only').action(
+  mirrorSubcommand(command, 'pause', 'stops copying; the topics stay read-only').action(
     async (name: string, options: ClusterOptions) => {
       await withKafka(options, (kafka) => kafka.admin().mirrors.pause(name))
       print(`paused the mirror ${name}\n`)
     },
   )
-  named(command, 'resume', 'ends a pause, or cancels a promotion').action(
+  mirrorSubcommand(command, 'resume', 'ends a pause, or cancels a promotion').action(
     async (name: string, options: ClusterOptions) => {
       await withKafka(options, (kafka) => kafka.admin().mirrors.resume(name))
       print(`resumed the mirror ${name}\n`)
@@ -133,15 +133,15 @@ async function create(kafka: Kafka, name: string, settings: MirrorSettings): Pro
       await sleep(POLL_MS)
     }
   }
-  await pollUntil(isReported, FIRST_ROUND_MS)
+  await pollUntil(isReported, FIRST_SYNC_TIMEOUT_MS)
   // A status combines several responses, so the first report can arrive before the topics that preceded it.
   const status = await pollUntil((one) => one.lastContactMs === null || one.partitions.length > 0, METADATA_LAG_MS)
   if (status.lastContactMs === null && status.partitions.length === 0 && status.problems.length > 0) {
     await mirrors.delete(name)
-    throw new CliError(`the mirror was not created. ${escaped(status.problems[0]!)}`)
+    throw new CliError(`the mirror was not created. ${escapeControls(status.problems[0]!)}`)
   }
   const topics = new Set(status.partitions.map(({ topic }) => topic)).size
-  print(`created the mirror ${name}: ${counted(topics, 'topic')} from ${settings.from}\n`)
+  print(`created the mirror ${name}: ${pluralize(topics, 'topic')} from ${settings.from}\n`)
   noteProblems(status)
   if (settings.groups === undefined) note("The offsets of groups are not copied. For that, add --groups '.*'.")
   note(`\`ottla mirror status ${name}\` shows the lag.`)

@@ -2,7 +2,7 @@
 import type { MirrorPartitionStatus, MirrorStatus } from '@ottla/client'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
-import { duration, escaped, note, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import { duration, escapeControls, note, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 
 const MAX_REASONS = 10
 
@@ -73,5 +73,5 @@ export function noteProblems({ name, problems, warnings, waitingFor, partitions 
   )
   const waits = waitingFor === null ? [] : [`waiting for ${waitingFor}`]
   const lines = [...problems, ...ofPartitions.slice(0, MAX_REASONS), ...warnings, ...waits]
-  for (const line of lines) note(`${name}: ${escaped(line)}`)
+  for (const line of lines) note(`${name}: ${escapeControls(line)}`)
 }

@@ -5,8 +5,8 @@ import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
-import { counted, escaped, note, print } from '../client/print.ts'
-import { named } from './common.ts'
+import { escapeControls, note, pluralize, print } from '../client/print.ts'
+import { mirrorSubcommand } from './common.ts'
 import { ago } from './status.ts'
 
 interface SwitchOptions extends ClusterOptions {
@@ -18,14 +18,14 @@ interface SwitchOptions extends ClusterOptions {
 const NOTE_AFTER_MS = 700
 
 export function addSwitch(command: Command): void {
-  named(command, 'promote', 'the planned switch: makes the topics writable when nothing is missing')
+  mirrorSubcommand(command, 'promote', 'the planned switch: makes the topics writable when nothing is missing')
     .option('--timeout <duration>', 'cancels the promotion after this time, such as 5m (default: no limit)')
     .option('-y, --yes', 'has no effect, because this command does not ask')
     .action(async (name: string, options: SwitchOptions) => {
       const signal = options.timeout === undefined ? undefined : AbortSignal.timeout(parseDuration(options.timeout))
       await withKafka(options, (kafka) => promote(kafka, name, signal))
     })
-  named(command, 'failover', 'makes the topics writable now, also if the source is gone', ' --yes')
+  mirrorSubcommand(command, 'failover', 'makes the topics writable now, also if the source is gone', ' --yes')
     .option('-y, --yes', 'do not ask')
     .action(async (name: string, options: SwitchOptions) => {
       await withKafka(options, async (kafka) => {
@@ -34,7 +34,7 @@ export function addSwitch(command: Command): void {
         printStop(await mirrors.failover(name, { onStatus: waitNotes() }))
       })
     })
-  named(command, 'delete', 'removes a mirror; its topics stay, and accept writes', ' --yes')
+  mirrorSubcommand(command, 'delete', 'removes a mirror; its topics stay, and accept writes', ' --yes')
     .option('-y, --yes', 'do not ask')
     .action(async (name: string, options: SwitchOptions) => {
       await withKafka(options, async (kafka) => {
@@ -56,7 +56,7 @@ async function promote(kafka: Kafka, name: string, signal: AbortSignal | undefin
     const { state, waitingFor } = await mirrors.describe(name)
     if (state !== 'promoting') return printStop(await mirrors.promote(name, { onStatus: waitNotes() }))
     await mirrors.resume(name)
-    throw new CliError(`the promotion is cancelled. It waited for ${escaped(waitingFor ?? 'the brokers')}`, {
+    throw new CliError(`the promotion is cancelled. It waited for ${escapeControls(waitingFor ?? 'the brokers')}`, {
       exitCode: 6,
     })
   }
@@ -73,17 +73,17 @@ async function confirmStop(status: MirrorStatus, { yes }: SwitchOptions): Promis
 function lagText({ lag, lastContactMs }: MirrorStatus): string {
   const contact =
     lastContactMs === null ? 'The source has never responded' : `The last contact was ${ago(lastContactMs)}`
-  return `${contact}. The last known lag is ${lag === null ? 'unknown for some partitions' : counted(lag, 'record')}`
+  return `${contact}. The last known lag is ${lag === null ? 'unknown for some partitions' : pluralize(lag, 'record')}`
 }
 
 function printStop(status: MirrorStatus): void {
   const { name, partitions, abortedTransactions } = status
-  const topics = counted(new Set(partitions.map(({ topic }) => topic)).size, 'topic')
+  const topics = pluralize(new Set(partitions.map(({ topic }) => topic)).size, 'topic')
   print(`the mirror ${name} has stopped, and this cluster accepts writes to ${topics}\n${lagText(status)}.\n`)
   for (const { topic, partition, lag } of partitions)
     if (lag !== 0) print(`  ${topic}-${partition}: lag ${lag ?? 'unknown'}\n`)
   if (abortedTransactions > 0)
-    print(`Aborted: ${counted(abortedTransactions, 'open transaction')}, counted in each partition.\n`)
+    print(`Aborted: ${pluralize(abortedTransactions, 'open transaction')}, counted in each partition.\n`)
   note(`Point your clients to this cluster now. \`ottla mirror reverse ${name}\` makes the old source its mirror.`)
 }
 
@@ -95,6 +95,6 @@ function waitNotes(): (status: MirrorStatus) => void {
       last = { text: waitingFor ?? '', sinceMs: Date.now(), isShown: waitingFor === null }
     if (last.isShown || Date.now() < last.sinceMs + NOTE_AFTER_MS) return
     last.isShown = true
-    note(`waiting for ${escaped(last.text)}`)
+    note(`waiting for ${escapeControls(last.text)}`)
   }
 }

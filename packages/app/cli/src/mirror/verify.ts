@@ -4,34 +4,34 @@ import { type Comparison, comparePartition } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { withKafka } from '../client/cluster.ts'
-import { counted, note, type OutputOptions, printRows, withOutput } from '../client/print.ts'
+import { note, type OutputOptions, pluralize, printRows, withOutput } from '../client/print.ts'
 import { Progress } from '../client/progress.ts'
-import { named, type SourceOptions, withSource, withSourceKafka } from './common.ts'
+import { mirrorSubcommand, type SourceOptions, withSource, withSourceKafka } from './common.ts'
 
-const PARTITIONS_AT_ONCE = 8
+const PARTITION_CONCURRENCY = 8
 
 export function addVerify(command: Command): void {
-  withOutput(withSource(named(command, 'verify', 'compares the checksums of all batches on both sides'))).action(
-    async (name: string, options: SourceOptions & OutputOptions) => {
-      const rows = await withKafka(options, async (kafka) => {
-        const status = await kafka.admin().mirrors.describe(name)
-        return await withSourceKafka(status, options, (source) => compare(source, kafka, status))
-      })
-      printRows(rows, options.output, {
-        TOPIC: (row) => row.topic,
-        PARTITION: (row) => row.partition,
-        FROM: (row) => row.from,
-        TO: (row) => row.to,
-        'EQUAL BATCHES': (row) => row.equal,
-        COMPACTED: (row) => row.compacted,
-        'NOT COPIED': (row) => row.notCopied,
-        RESULT: ({ difference }) => (difference === null ? 'ok' : `offset ${difference.offset}: ${difference.reason}`),
-      })
-      const different = rows.filter(({ difference }) => difference !== null).length
-      if (different > 0) throw new CliError(`the mirror differs from its source in ${counted(different, 'partition')}`)
-      note(`The mirror is a prefix of its source in ${counted(rows.length, 'partition')}.`)
-    },
-  )
+  withOutput(
+    withSource(mirrorSubcommand(command, 'verify', 'compares the checksums of all batches on both sides')),
+  ).action(async (name: string, options: SourceOptions & OutputOptions) => {
+    const rows = await withKafka(options, async (kafka) => {
+      const status = await kafka.admin().mirrors.describe(name)
+      return await withSourceKafka(status, options, (source) => compare(source, kafka, status))
+    })
+    printRows(rows, options.output, {
+      TOPIC: (row) => row.topic,
+      PARTITION: (row) => row.partition,
+      FROM: (row) => row.from,
+      TO: (row) => row.to,
+      'EQUAL BATCHES': (row) => row.equal,
+      COMPACTED: (row) => row.compacted,
+      'NOT COPIED': (row) => row.notCopied,
+      RESULT: ({ difference }) => (difference === null ? 'ok' : `offset ${difference.offset}: ${difference.reason}`),
+    })
+    const different = rows.filter(({ difference }) => difference !== null).length
+    if (different > 0) throw new CliError(`the mirror differs from its source in ${pluralize(different, 'partition')}`)
+    note(`The mirror is a prefix of its source in ${pluralize(rows.length, 'partition')}.`)
+  })
 }
 
 /** The offsets that both sides should have. After a switch, they end where the mirror has stopped. */
@@ -79,6 +79,6 @@ async function compare(source: Kafka, mirror: Kafka, status: MirrorStatus) {
       progress.done += range.to - range.from
     }
   }
-  await Promise.all(Array.from({ length: PARTITIONS_AT_ONCE }, work)).finally(() => progress.end())
+  await Promise.all(Array.from({ length: PARTITION_CONCURRENCY }, work)).finally(() => progress.end())
   return ranges.map((range, at) => ({ ...range, ...results[at]! }))
 }

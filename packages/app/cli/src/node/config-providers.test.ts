@@ -8,7 +8,7 @@ import { ServiceLogin } from '@ottla/host/login'
 import { startKafka } from '@ottla/testing'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { removeScratch, scratchDir } from '../child.test-support.ts'
-import { clusterOf, propertiesOf } from '../client/cluster.ts'
+import { propertiesOf, resolveCluster } from '../client/cluster.ts'
 import { scramUser } from '../commands/scram-users.ts'
 import { output, run } from '../commands.test-support.ts'
 import { serverProperties } from '../container/image-settings.ts'
@@ -57,7 +57,7 @@ it('stores the reference in a profile, and resolves it for clients and workers',
   await output('profile', 'create', 'prod', '--config', fileWith(CLIENT))
   expect(readFileSync(join(home, 'ottla', 'profiles.json'), 'utf8')).not.toContain('canary')
   const options = { profile: 'prod', X: [] }
-  expect((await clusterOf(options)).options.sasl).toMatchObject({ password: 'canary' })
+  expect((await resolveCluster(options)).options.sasl).toMatchObject({ password: 'canary' })
   expect((await propertiesOf(options)).get('sasl.jaas.config')).toContain('canary')
 })
 

@@ -4,16 +4,16 @@ import { LruCache } from '@ottla/base'
 import type { BrokerEvents } from '@ottla/broker'
 import { escapeControls } from '@ottla/server'
 
-const MAX_REMEMBERED = 1000
+const MAX_REPORTED = 1000
 
 /** `write` gets each text once, without a line end. */
 export function notServedLines(write: (text: string) => void): NonNullable<BrokerEvents['requestNotServed']> {
-  const told = new LruCache<string, true>({ maxSize: MAX_REMEMBERED })
+  const reported = new LruCache<string, true>({ maxSize: MAX_REPORTED })
   return ({ id, software, version, host, wanted, advice }) => {
     const name = id === '' ? 'a client' : `client ${JSON.stringify(id)}`
     const text = `${name}${software === 'unknown' ? '' : ` (${software} ${version})`} at ${host} wants ${wanted}. ${advice}`
-    if (told.has(text)) return
-    told.set(text, true)
+    if (reported.has(text)) return
+    reported.set(text, true)
     write(escapeControls(text))
   }
 }

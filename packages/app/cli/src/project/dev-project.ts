@@ -17,13 +17,13 @@ export async function devProject({ project: given }: DevOptions): Promise<ApplyP
   const { applyPlan, planProject, ProjectError, readProject } = await import('@ottla/project')
   const project = await readProject(path, process.env)
   return async (brokers, { registry, connect }) => {
-    const [{ Kafka }, { counted }] = await Promise.all([import('@ottla/client'), import('../client/print.ts')])
+    const [{ Kafka }, { pluralize }] = await Promise.all([import('@ottla/client'), import('../client/print.ts')])
     await using kafka = new Kafka({ brokers, clientId: 'ottla-cli', logger: 'error' })
     try {
       const target = { kafka, registryUrl: registry.url, connectUrl: connect.url }
       const plan = await planProject(project, target, { isLocal: true })
       await applyPlan(plan)
-      const lines = [`applied ${path}: ${counted(plan.changes.length, 'change')}`, ...plan.notes]
+      const lines = [`applied ${path}: ${pluralize(plan.changes.length, 'change')}`, ...plan.notes]
       return lines.map((line) => `  ${line}\n`).join('')
     } catch (error) {
       if (!(error instanceof ProjectError)) throw error

@@ -1,5 +1,5 @@
 import type { Plan } from '@ottla/project'
-import { escaped } from '../client/print.ts'
+import { escapeControls } from '../client/print.ts'
 
 const SIGNS = { create: '+', update: '~', delete: '-' }
 
@@ -9,5 +9,5 @@ export function planText({ changes }: Plan): string {
     `${SIGNS[action]} ${action} ${kind} ${name}`,
     ...details.map((detail) => `    ${detail}`),
   ])
-  return lines.map((line) => `${escaped(line)}\n`).join('')
+  return lines.map((line) => `${escapeControls(line)}\n`).join('')
 }

@@ -67,8 +67,8 @@ function httpPortOf(node: PlannedNode, nodes: readonly PlannedNode[]): number {
 
 /** A node's server.properties, with paths relative to the file's directory. */
 export function serverProperties(node: PlannedNode, nodes: readonly PlannedNode[], admin: string): string {
-  const copies = Math.min(3, nodes.length)
-  const inSync = copies === 3 ? 2 : 1
+  const replicationFactor = Math.min(3, nodes.length)
+  const inSync = replicationFactor === 3 ? 2 : 1
   // A single node needs to expose only its client listener.
   const isAlone = nodes.length === 1
   const innerAddress = (one: PlannedNode, more: number): string =>
@@ -104,12 +104,12 @@ super.users=User:${admin};User:CN=${NODE_NAME}
 # The console, /metrics, /healthz and /readyz, for this machine only.
 ottla.http.address=127.0.0.1:${httpPortOf(node, nodes)}
 
-default.replication.factor=${copies}
+default.replication.factor=${replicationFactor}
 min.insync.replicas=${inSync}
-offsets.topic.replication.factor=${copies}
-transaction.state.log.replication.factor=${copies}
+offsets.topic.replication.factor=${replicationFactor}
+transaction.state.log.replication.factor=${replicationFactor}
 transaction.state.log.min.isr=${inSync}
-share.coordinator.state.topic.replication.factor=${copies}
+share.coordinator.state.topic.replication.factor=${replicationFactor}
 share.coordinator.state.topic.min.isr=${inSync}
 `
 }

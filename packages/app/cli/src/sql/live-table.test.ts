@@ -31,5 +31,5 @@ it('shows the rows that fit, and replaces them in the next frame', async () => {
 })
 
 it('shows the last windows', () => {
-  expect(tableOf([{ n: 1 }, { n: 2 }, { n: 3 }], {}).picture()).toContain('n\n2\n3\n')
+  expect(tableOf([{ n: 1 }, { n: 2 }, { n: 3 }], {}).frame()).toContain('n\n2\n3\n')
 })

@@ -1,11 +1,11 @@
 /** A table in the terminal whose rows change in place. */
 import type { JsonObject, Progress, Query, View } from '@ottla/sql'
-import { counted } from '../client/print.ts'
+import { pluralize } from '../client/print.ts'
 import { writeOut } from '../client/read-range.ts'
 import { RowPrinter } from './row-printer.ts'
 import { nothingFound } from './views.ts'
 
-const PICTURE_MS = 100
+const FRAME_INTERVAL_MS = 100
 /** Lines used by the header, the footer and the cursor. */
 const OTHER_LINES = 3
 
@@ -19,7 +19,7 @@ export class LiveTable implements View {
   readonly #terminal: Terminal
   readonly #printer = new RowPrinter()
   /** Why there are no rows. */
-  #nothing = ''
+  #emptyMessage = ''
   #lines = 0
   #timer: NodeJS.Timeout | null = null
 
@@ -29,12 +29,12 @@ export class LiveTable implements View {
   }
 
   add(): Promise<void> {
-    this.#timer ??= setTimeout(() => void this.#draw(), PICTURE_MS)
+    this.#timer ??= setTimeout(() => void this.#draw(), FRAME_INTERVAL_MS)
     return Promise.resolve()
   }
 
   async caughtUp(progress: Progress): Promise<void> {
-    this.#nothing = nothingFound(progress)
+    this.#emptyMessage = nothingFound(progress)
     await this.#draw()
   }
 
@@ -46,16 +46,17 @@ export class LiveTable implements View {
   async #draw(): Promise<void> {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = null
-    const picture = this.picture()
+    const frame = this.frame()
     // Move the cursor to the top of the previous frame and clear everything below.
     const clear = this.#lines === 0 ? '' : `\x1b[${this.#lines}A\x1b[J`
-    this.#lines = picture.split('\n').length - 1
-    await writeOut(Buffer.from(clear + picture))
+    this.#lines = frame.split('\n').length - 1
+    await writeOut(Buffer.from(clear + frame))
   }
 
-  picture(): string {
+  frame(): string {
     const rows = this.#query.table!.rows()
-    const text = rows.length === 0 ? `${this.#nothing}. Waiting for new ones, until Ctrl-C.\n` : this.#fitting(rows)
+    const text =
+      rows.length === 0 ? `${this.#emptyMessage}. Waiting for new ones, until Ctrl-C.\n` : this.#renderRows(rows)
     // Truncate lines that would wrap.
     return text
       .split('\n')
@@ -64,11 +65,11 @@ export class LiveTable implements View {
   }
 
   /** The rows that fit on the screen. If the rows are windows, these are the last ones. */
-  #fitting(rows: readonly JsonObject[]): string {
-    const most = Math.max(1, this.#terminal.rows - OTHER_LINES)
+  #renderRows(rows: readonly JsonObject[]): string {
+    const maxRows = Math.max(1, this.#terminal.rows - OTHER_LINES)
     const isByTime = this.#query.select.window !== null && this.#query.select.orderBy.length === 1
-    const shown = isByTime ? rows.slice(-most) : rows.slice(0, most)
+    const shown = isByTime ? rows.slice(-maxRows) : rows.slice(0, maxRows)
     const more = rows.length > shown.length ? `${shown.length} of ` : ''
-    return `${this.#printer.lines(shown, true)}${more}${counted(rows.length, 'row')}. Ctrl-C ends the query.\n`
+    return `${this.#printer.lines(shown, true)}${more}${pluralize(rows.length, 'row')}. Ctrl-C ends the query.\n`
   }
 }

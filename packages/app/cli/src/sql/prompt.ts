@@ -4,8 +4,8 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { createInterface, type Interface } from 'node:readline/promises'
-import { tokensOf } from '@ottla/sql'
-import { escaped } from '../client/print.ts'
+import { tokenize } from '@ottla/sql'
+import { escapeControls } from '../client/print.ts'
 import { completionsOf, type Names } from './completions.ts'
 
 const HISTORY_SIZE = 500
@@ -80,7 +80,8 @@ export async function prompt(options: PromptOptions): Promise<void> {
       const ask = async (question: string): Promise<boolean> =>
         /^y(es)?$/i.test((await terminal.question(`${question}. Go on? [y/N] `, { signal: interrupted })).trim())
       await run(script, interrupted, ask).catch((error: unknown) => {
-        if (!interrupted.aborted) output.write(`${(error as Error).message.split('\n').map(escaped).join('\n')}\n`)
+        if (!interrupted.aborted)
+          output.write(`${(error as Error).message.split('\n').map(escapeControls).join('\n')}\n`)
       })
       running = null
     }
@@ -93,7 +94,7 @@ export async function prompt(options: PromptOptions): Promise<void> {
 /** The text in one line without its comments, if it ends with `;`. Otherwise null. */
 function wholeStatement(text: string): string | null {
   try {
-    const tokens = tokensOf(text).slice(0, -1)
+    const tokens = tokenize(text).slice(0, -1)
     if (tokens.at(-1)?.type !== 'symbol' || tokens.at(-1)?.text !== ';') return null
     return tokens.map(({ at, end }, n) => (n > 0 && at > tokens[n - 1]!.end ? ' ' : '') + text.slice(at, end)).join('')
   } catch (error) {

@@ -1,12 +1,12 @@
 /** Prints the rows of a query as they come. */
 import { Decimal } from '@ottla/base'
 import { jsonText } from '@ottla/sql'
-import { escaped } from '../client/print.ts'
+import { escapeControls } from '../client/print.ts'
 
 type Row = Readonly<Record<string, unknown>>
 
 /** Longer cells are truncated in tables, but not in JSON. */
-const WIDEST = 40
+const MAX_CELL_WIDTH = 40
 
 /** An append-only table whose columns widen as needed. */
 export class RowPrinter {
@@ -55,6 +55,6 @@ function cellOf(value: unknown): { readonly text: string; readonly isNumber: boo
   const isNumber = typeof value === 'number' || typeof value === 'bigint' || value instanceof Decimal
   if (value === null || value === undefined) return { text: '-', isNumber: true }
   // Record data is untrusted, and control characters could manipulate the terminal.
-  const text = escaped(typeof value === 'string' ? value : jsonText(value))
-  return { text: text.length > WIDEST ? `${text.slice(0, WIDEST - 1)}…` : text, isNumber }
+  const text = escapeControls(typeof value === 'string' ? value : jsonText(value))
+  return { text: text.length > MAX_CELL_WIDTH ? `${text.slice(0, MAX_CELL_WIDTH - 1)}…` : text, isNumber }
 }

@@ -7,7 +7,7 @@ import { CliError } from '@ottla/host/process'
 import { Catalog, type Environment, type Outcome, Query, SqlError, type Statement, withSetting } from '@ottla/sql'
 import { type Entity, SqlClient, SqlServerError } from '@ottla/sql/client'
 
-import { type ClusterOptions, clusterOf, propertiesOf } from '../client/cluster.ts'
+import { type ClusterOptions, propertiesOf, resolveCluster } from '../client/cluster.ts'
 import { note } from '../client/print.ts'
 import { CONSOLE_URLS } from '../client/properties.ts'
 
@@ -60,7 +60,7 @@ async function problemOf(url: string, clusterId: string): Promise<string | null>
 /** Broker credentials are sent only to an explicitly specified server, and never in plaintext over a network. */
 async function loginFor(url: string, options: ClusterOptions): Promise<string | undefined> {
   const { protocol, hostname } = new URL(url)
-  const { sasl } = (await clusterOf(options)).options
+  const { sasl } = (await resolveCluster(options)).options
   if (sasl === undefined || (protocol !== 'https:' && !/^(?:127(?:\.\d+){3}|localhost|\[::1\])$/.test(hostname)))
     return undefined
   if ('password' in sasl) return `Basic ${Buffer.from(`${sasl.username}:${sasl.password}`).toString('base64')}`
@@ -69,7 +69,7 @@ async function loginFor(url: string, options: ClusterOptions): Promise<string | 
 
 /** The streams and tables, without the queries. */
 export async function catalogOf(client: SqlClient, signal: AbortSignal): Promise<Catalog> {
-  const sources = await client.sources(signal).catch(explained)
+  const sources = await client.sources(signal).catch(rethrowWithHint)
   return Catalog.of(sources.map((source) => ({ type: 'create', source, query: null, replaces: false })))
 }
 
@@ -106,7 +106,7 @@ export class ServerSession {
       else this.#properties[statement.name] = statement.value
       return { type: 'done', command: null }
     }
-    const entities = await this.client.execute(statement.text, { properties: this.#properties }).catch(explained)
+    const entities = await this.client.execute(statement.text, { properties: this.#properties }).catch(rethrowWithHint)
     this.#hasWritten ||= statement.type.startsWith('insert') || statement.type === 'create'
     return { type: 'entities', entities }
   }
@@ -115,7 +115,7 @@ export class ServerSession {
   async caughtUp(): Promise<void> {
     const { signal } = this.#closed
     if (this.#hasWritten)
-      await this.client.caughtUp(signal).catch((error: unknown) => signal.aborted || explained(error))
+      await this.client.caughtUp(signal).catch((error: unknown) => signal.aborted || rethrowWithHint(error))
     this.#hasWritten = false
   }
 
@@ -128,7 +128,7 @@ export class ServerSession {
   }
 }
 
-function explained(error: unknown): never {
+function rethrowWithHint(error: unknown): never {
   if (!(error instanceof SqlServerError)) throw error
   if (error.code === 40_001) throw new SqlError(error.message)
   const advice = '. To send your credentials, name the server with --server. On another machine, it needs https'

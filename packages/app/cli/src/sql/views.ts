@@ -1,6 +1,6 @@
 /** Ways to show the result of a query. */
 import { type JsonObject, jsonText, type Progress, type Query, type View } from '@ottla/sql'
-import { counted } from '../client/print.ts'
+import { pluralize } from '../client/print.ts'
 import { writeOut } from '../client/read-range.ts'
 import { RowPrinter } from './row-printer.ts'
 
@@ -33,5 +33,5 @@ export function nothingFound({ topic, records, existing }: Progress): string {
   if (existing === 0) return `${topic} has no records`
   return records === 0
     ? `${topic} has no records since then`
-    : `none of ${counted(records, 'record')} of ${topic} matches`
+    : `none of ${pluralize(records, 'record')} of ${topic} matches`
 }

@@ -3,7 +3,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { ask as askWorker, output, removeScratch, scratchDir } from '@ottla/cli/test-support'
+import { callWorker, output, removeScratch, scratchDir } from '@ottla/cli/test-support'
 import { resolveUntrustedReferences } from '@ottla/io-node/config-providers'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -36,7 +36,7 @@ async function start(props: Record<string, string> = {}) {
   })
   return {
     url: `http://127.0.0.1:${(web.address() as AddressInfo).port}`,
-    ask: (method: string, path: string, body?: object) => askWorker(worker, method, path, body),
+    ask: (method: string, path: string, body?: object) => callWorker(worker, method, path, body),
     untilAsked: (request: string) => vi.waitFor(() => expect(requests).toContain(request), { timeout: 30_000 }),
     stored: () => output('consume', 'connect-configs', '-e', '-b', broker.bootstrapServers),
   }

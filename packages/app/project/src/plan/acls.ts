@@ -1,7 +1,7 @@
 import { isManagedTopic } from '@ottla/base/system-topics'
 import { type Acl, KafkaError } from '@ottla/client'
 import { mayAlterCluster } from '@ottla/client/internal'
-import { aclInWords } from '../acl-words.ts'
+import { formatAcl } from '../acl-words.ts'
 import type { Project } from '../read/project.ts'
 import type { Draft } from './types.ts'
 
@@ -19,26 +19,26 @@ export async function planAcls(project: Project, draft: Draft): Promise<void> {
     return
   }
   const have = new Set(existing.map(keyOf))
-  const wanted = new Map(project.acls.map(({ acl }) => [keyOf(acl), acl]))
-  const missing = [...wanted.values()].filter((acl) => !have.has(keyOf(acl)))
+  const desired = new Map(project.acls.map(({ acl }) => [keyOf(acl), acl]))
+  const missing = [...desired.values()].filter((acl) => !have.has(keyOf(acl)))
   // DENY entries come last, because they may lock out the caller.
   for (const acl of missing.sort((a, b) => Number(a.permission === 'deny') - Number(b.permission === 'deny'))) {
     draft.changes.push({
       action: 'create',
       kind: 'acl',
-      name: aclInWords(acl),
+      name: formatAcl(acl),
       details: [],
       apply: () => acls.create(acl),
     })
   }
-  if (isPruned) planDeletions(existing, wanted, draft)
+  if (isPruned) planDeletions(existing, desired, draft)
   if (!draft.changes.some(({ kind }) => kind === 'acl')) return
   // CreateAcls and DeleteAcls have no validate-only mode.
   if ((await mayAlterCluster(draft.kafka.engine)) === false)
     throw new KafkaError('CLUSTER_AUTHORIZATION_FAILED', 'changing ACLs needs the permission ALTER for the cluster')
 }
 
-function planDeletions(existing: readonly Acl[], wanted: ReadonlyMap<string, Acl>, draft: Draft): void {
+function planDeletions(existing: readonly Acl[], desired: ReadonlyMap<string, Acl>, draft: Draft): void {
   const allowed = existing.filter(({ permission }) => permission === 'allow')
   const onCluster = (operations: readonly Acl['operation'][]): Acl[] =>
     allowed.filter(({ resource, operation }) => resource === 'cluster' && operations.includes(operation))
@@ -53,8 +53,8 @@ function planDeletions(existing: readonly Acl[], wanted: ReadonlyMap<string, Acl
     ...(draft.principal === undefined ? onCluster(['alter']) : []),
   ]
   const protectedOnes = new Set([draft.principal, 'User:*', ...needed.map(({ principal }) => principal)])
-  for (const acl of existing.filter((one) => !wanted.has(keyOf(one)))) {
-    const name = aclInWords(acl)
+  for (const acl of existing.filter((one) => !desired.has(keyOf(one)))) {
+    const name = formatAcl(acl)
     if (acl.permission === 'allow' && protectedOnes.has(acl.principal)) {
       draft.notes.push(
         `the ACL "${name}" stays, because you, a node or a service may need it. \`ottla acl delete\` deletes it`,

@@ -12,7 +12,7 @@ export async function planCatalog(topics: readonly DeclaredTopic[], draft: Draft
     entries = await readCatalog(draft.kafka)
   } catch (error) {
     if (!(error instanceof KafkaError) || error.retriable) throw error
-    return void draft.problems.push(`${described[0]!.place}: ${error.message}`)
+    return void draft.problems.push(`${described[0]!.location}: ${error.message}`)
   }
   for (const { name, catalog } of described) {
     const old = entries.get(name)

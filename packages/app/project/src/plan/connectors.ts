@@ -16,47 +16,47 @@ interface Validation {
 export async function planConnectors({ connectors, sections }: Project, draft: Draft): Promise<void> {
   const isPruned = draft.prune === true && sections.has('connectors')
   if (connectors.length === 0 && !isPruned) return
-  const existing = await ask<string[]>(draft, 'GET', '/connectors')
+  const existing = await callWorker<string[]>(draft, 'GET', '/connectors')
   for (const connector of connectors) await planConnector(connector, existing.includes(connector.name), draft)
   for (const name of isPruned ? existing : []) {
     if (connectors.some((one) => one.name === name)) continue
-    const apply = (): Promise<unknown> => ask(draft, 'DELETE', `/connectors/${encodeURIComponent(name)}`)
+    const apply = (): Promise<unknown> => callWorker(draft, 'DELETE', `/connectors/${encodeURIComponent(name)}`)
     draft.changes.push({ action: 'delete', kind: 'connector', name, details: [], apply })
   }
 }
 
 async function planConnector(connector: DeclaredConnector, exists: boolean, draft: Draft): Promise<void> {
-  const { name, place, configs } = connector
+  const { name, location, configs } = connector
   const path = `/connectors/${encodeURIComponent(name)}/config`
   const values = Array.from(
     configs,
     ([key, { value }]) => [key, value.replaceAll(REGISTRY_URL, () => draft.registryUrl)] as const,
   )
-  const wanted: Props = { ...Object.fromEntries(values), name }
+  const desired: Props = { ...Object.fromEntries(values), name }
   const secrets = [...configs.values()].filter(({ isSecret, value }) => isSecret && value !== '')
   const withoutSecrets = (text: string): string =>
     secrets.reduce((all, { value }) => all.replaceAll(value, HIDDEN), text)
-  const type = wanted['connector.class']!
+  const type = desired['connector.class']!
   const details = exists
-    ? await differences(connector, wanted, await ask<Props>(draft, 'GET', path), draft)
+    ? await differences(connector, desired, await callWorker<Props>(draft, 'GET', path), draft)
     : [`connector.class: ${type}`]
   if (details.length === 0) return
   try {
-    const checked = await ask<Validation>(
+    const checked = await callWorker<Validation>(
       draft,
       'PUT',
       `/connector-plugins/${encodeURIComponent(type)}/config/validate`,
-      wanted,
+      desired,
     )
     for (const { name: key, errors } of checked.configs.flatMap(({ value }) => value ?? [])) {
       for (const error of errors)
-        draft.problems.push(`${configs.get(key)?.place ?? place}: connector ${name}: ${withoutSecrets(error)}`)
+        draft.problems.push(`${configs.get(key)?.location ?? location}: connector ${name}: ${withoutSecrets(error)}`)
     }
   } catch (error) {
-    draft.problems.push(`${place}: connector ${name}: ${withoutSecrets(messageOf(error))}`)
+    draft.problems.push(`${location}: connector ${name}: ${withoutSecrets(messageOf(error))}`)
   }
   const apply = (): Promise<unknown> =>
-    ask(draft, 'PUT', path, wanted).catch((error: unknown) => {
+    callWorker(draft, 'PUT', path, desired).catch((error: unknown) => {
       throw new ProjectError([withoutSecrets(messageOf(error))])
     })
   draft.changes.push({ action: exists ? 'update' : 'create', kind: 'connector', name, details, apply })
@@ -65,22 +65,22 @@ async function planConnector(connector: DeclaredConnector, exists: boolean, draf
 /** Ottla workers redact secrets in responses, so compare them through the config topic if it is readable. */
 async function differences(
   { name, configs }: DeclaredConnector,
-  wanted: Props,
+  desired: Props,
   shown: Props,
   draft: Draft,
 ): Promise<string[]> {
   const isHidden = (key: string): boolean => shown[key]?.includes(HIDDEN) === true
-  const keys = [...new Set([...Object.keys(wanted), ...Object.keys(shown)])]
+  const keys = [...new Set([...Object.keys(desired), ...Object.keys(shown)])]
   const stored = keys.some(isHidden) ? await storedConfig(name, draft) : null
   // The config topic may belong to a different Connect cluster.
   const isKnown = stored !== null && keys.every((key) => isHidden(key) || stored[key] === shown[key])
   return keys.flatMap((key) => {
-    if (isHidden(key) && !isKnown && key in wanted) {
+    if (isHidden(key) && !isKnown && key in desired) {
       if (draft.resendSecrets === true) return `${key}: sent again`
       draft.notes.push(`connector ${name}: the worker hides ${key}. If you have changed it, add --resend-secrets`)
       return []
     }
-    const [before, after] = [(isKnown ? stored : shown)[key], wanted[key]]
+    const [before, after] = [(isKnown ? stored : shown)[key], desired[key]]
     if (before === after) return []
     if (after === undefined) return `${key}: removed`
     const isSecret = isHidden(key) || configs.get(key)?.isSecret === true || after.includes('@')
@@ -95,7 +95,7 @@ async function storedConfig(name: string, { kafka }: Draft): Promise<Props | nul
   return (await store.read()).get(name) ?? null
 }
 
-async function ask<T>({ connectUrl }: Draft, method: string, path: string, body?: object): Promise<T> {
+async function callWorker<T>({ connectUrl }: Draft, method: string, path: string, body?: object): Promise<T> {
   return await connectRequest(connectUrl, { method, path, body }, errorOf)
 }
 

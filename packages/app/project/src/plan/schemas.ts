@@ -33,7 +33,7 @@ export async function planSchemas(project: Project, draft: Draft, keptTopics: Re
 
 async function planSubject(declared: DeclaredSchema, subjects: Subjects, draft: Draft): Promise<void> {
   const { registry } = subjects
-  const { subject, place, compatibility, schemaType, contract } = declared
+  const { subject, location, compatibility, schemaType, contract } = declared
   const config = `/config/${encodeURIComponent(subject)}`
   const versions = await subjects.versions(subject)
   const ownLevel = await subjects.ownLevel(subject)
@@ -45,7 +45,7 @@ async function planSubject(declared: DeclaredSchema, subjects: Subjects, draft: 
   }
   if (found === null && latest !== undefined) {
     const refusal = await subjects.refusal(declared, versions, ownLevel)
-    if (refusal !== null) draft.problems.push(`${place}: the schema of ${subject} is not compatible ${refusal}`)
+    if (refusal !== null) draft.problems.push(`${location}: the schema of ${subject} is not compatible ${refusal}`)
   }
   const changed = contract === undefined ? [] : contractChanges(contract, await registry.latestVersion(subject))
   const details = [

@@ -8,7 +8,7 @@ import type { Draft } from './types.ts'
 
 const MIN_ISR = 'min.insync.replicas'
 /** Apache Kafka propagates metadata asynchronously after the response. */
-const VISIBLE = { attempts: 100, pauseMs: 50 }
+const METADATA_WAIT = { attempts: 100, pauseMs: 50 }
 
 /** Returns the names of the topics that exist after the plan. */
 export async function planTopics({ topics, sections }: Project, draft: Draft): Promise<ReadonlySet<string>> {
@@ -16,7 +16,7 @@ export async function planTopics({ topics, sections }: Project, draft: Draft): P
   const existing = new Map((await admin.topics.list({ internal: true })).map((topic) => [topic.name, topic]))
   const { brokers } = await admin.cluster.describe()
   // In production, a missing broker must not lower the replication factor.
-  const mostReplicas = draft.isLocal === true || brokers.length === 1 ? brokers.length : Infinity
+  const maxReplicas = draft.isLocal === true || brokers.length === 1 ? brokers.length : Infinity
   const mirrored = existing.has(MIRROR_STATUS_TOPIC) ? await mirrorTopics(draft) : new Map<string, string>()
   for (const topic of topics) {
     const found = existing.get(topic.name)
@@ -28,9 +28,7 @@ export async function planTopics({ topics, sections }: Project, draft: Draft): P
       continue
     }
     try {
-      await (found === undefined
-        ? planNew(topic, mostReplicas, draft)
-        : planExisting(topic, found, mostReplicas, draft))
+      await (found === undefined ? planNew(topic, maxReplicas, draft) : planExisting(topic, found, maxReplicas, draft))
     } catch (error) {
       const refusal = error instanceof PartialError ? [...error.failed.values()][0] : error
       if (!(refusal instanceof KafkaError) || refusal.retriable) throw error
@@ -64,30 +62,34 @@ async function mirrorTopics({ kafka, notes }: Draft): Promise<Map<string, string
   }
 }
 
-async function planNew(topic: DeclaredTopic, mostReplicas: number, draft: Draft): Promise<void> {
+async function planNew(topic: DeclaredTopic, maxReplicas: number, draft: Draft): Promise<void> {
   const { topics } = draft.kafka.admin()
   const { name, partitions } = topic
-  const replicationFactor = topic.replicationFactor && Math.min(topic.replicationFactor, mostReplicas)
-  const configs = configsOf(topic, mostReplicas)
-  const wanted = { name, configs, ...(partitions && { partitions }), ...(replicationFactor && { replicationFactor }) }
-  const [checked] = await topics.create(wanted, { validateOnly: true })
+  const replicationFactor = topic.replicationFactor && Math.min(topic.replicationFactor, maxReplicas)
+  const configs = configsOf(topic, maxReplicas)
+  const desired = { name, configs, ...(partitions && { partitions }), ...(replicationFactor && { replicationFactor }) }
+  const [checked] = await topics.create(desired, { validateOnly: true })
   if (replicationFactor !== topic.replicationFactor || configs[MIN_ISR] !== topic.configs.get(MIN_ISR)?.value) {
     draft.notes.push(`topic ${name} gets fewer replicas than the file says, because the cluster has fewer brokers`)
   }
   const shown = { partitions: checked!.partitions, replicationFactor: checked!.replicationFactor, ...configs }
   const details = Object.entries(shown).flatMap(([key, value]) => (value === -1 ? [] : `${key}: ${value}`))
   const apply = async (): Promise<void> => {
-    await topics.create(wanted)
-    for (let left = VISIBLE.attempts; left > 0 && (await partial(topics.describe(name))).failed.size > 0; left--) {
-      await sleep(draft.kafka.engine.world.clock, VISIBLE.pauseMs)
+    await topics.create(desired)
+    for (
+      let left = METADATA_WAIT.attempts;
+      left > 0 && (await partial(topics.describe(name))).failed.size > 0;
+      left--
+    ) {
+      await sleep(draft.kafka.engine.world.clock, METADATA_WAIT.pauseMs)
     }
   }
   draft.changes.push({ action: 'create', kind: 'topic', name, details, apply })
 }
 
-async function planExisting(topic: DeclaredTopic, found: TopicInfo, mostReplicas: number, draft: Draft): Promise<void> {
+async function planExisting(topic: DeclaredTopic, found: TopicInfo, maxReplicas: number, draft: Draft): Promise<void> {
   const admin = draft.kafka.admin()
-  const { name, place } = topic
+  const { name, location } = topic
   const count = found.partitions.length
   // During a reassignment, a partition has more replicas than its replication factor.
   const replicas = found.partitions.reduce((least, one) => Math.min(least, one.replicas.length), Infinity)
@@ -95,21 +97,21 @@ async function planExisting(topic: DeclaredTopic, found: TopicInfo, mostReplicas
   if (partitions < count) {
     const advice = `Write "partitions: ${count}", or delete the topic`
     draft.problems.push(
-      `${place}: topic ${name} has ${count} partitions, and Kafka cannot reduce them to ${partitions}. ${advice}`,
+      `${location}: topic ${name} has ${count} partitions, and Kafka cannot reduce them to ${partitions}. ${advice}`,
     )
   }
-  if (replicas !== replicationFactor && replicas !== Math.min(replicationFactor, mostReplicas)) {
+  if (replicas !== replicationFactor && replicas !== Math.min(replicationFactor, maxReplicas)) {
     const advice = `Changing it to ${replicationFactor} moves data, so apply does not do it. Reassign its partitions with admin.replicas.reassign or kafka-reassign-partitions`
-    draft.problems.push(`${place}: topic ${name} has the replication factor ${replicas}. ${advice}`)
+    draft.problems.push(`${location}: topic ${name} has the replication factor ${replicas}. ${advice}`)
   }
   const resource = { type: 'topic', name } as const
   const [described] = await admin.configs.describe(resource)
   const own = new Map(described!.entries.filter(({ source }) => source === 'topic').map((one) => [one.name, one.value]))
-  const wanted = configsOf(topic, Math.max(replicas, mostReplicas))
-  const set = Object.fromEntries(Object.entries(wanted).filter(([key, value]) => !isSame(own.get(key), value)))
+  const desired = configsOf(topic, Math.max(replicas, maxReplicas))
+  const set = Object.fromEntries(Object.entries(desired).filter(([key, value]) => !isSame(own.get(key), value)))
   // A running reassignment needs its throttle.
   const reset = [...own.keys()].filter(
-    (key) => draft.prune === true && !(key in wanted) && !key.includes('.throttled.'),
+    (key) => draft.prune === true && !(key in desired) && !key.includes('.throttled.'),
   )
   const change = async (part: object, validateOnly = false): Promise<void> =>
     await admin.configs.change(resource, part, { validateOnly })
@@ -129,26 +131,26 @@ async function planExisting(topic: DeclaredTopic, found: TopicInfo, mostReplicas
   draft.changes.push({ action: 'delete', kind: 'config', name, details: resets, apply: () => change({ reset }) })
 }
 
-function configsOf({ configs }: DeclaredTopic, mostReplicas: number): Record<string, string> {
+function configsOf({ configs }: DeclaredTopic, maxReplicas: number): Record<string, string> {
   const values = Object.fromEntries(Array.from(configs, ([key, { value }]) => [key, value]))
-  return Number(values[MIN_ISR]) > mostReplicas ? { ...values, [MIN_ISR]: String(mostReplicas) } : values
+  return Number(values[MIN_ISR]) > maxReplicas ? { ...values, [MIN_ISR]: String(maxReplicas) } : values
 }
 
 /** Brokers return values in a normal form: `0.5` for `0.50`, and lists without spaces. */
-function isSame(stored: string | null | undefined, wanted: string): boolean {
+function isSame(stored: string | null | undefined, desired: string): boolean {
   if (stored == null) return false
-  if (`${stored}${wanted}`.includes('.') && Number(stored) === Number(wanted)) return true
-  return stored.replaceAll(' ', '').toLowerCase() === wanted.replaceAll(' ', '').toLowerCase()
+  if (`${stored}${desired}`.includes('.') && Number(stored) === Number(desired)) return true
+  return stored.replaceAll(' ', '').toLowerCase() === desired.replaceAll(' ', '').toLowerCase()
 }
 
 /** The broker decides which configs exist, because it may have more than Ottla knows. */
-function problemOf({ name, place, configs }: DeclaredTopic, { code, message }: KafkaError): string {
+function problemOf({ name, location, configs }: DeclaredTopic, { code, message }: KafkaError): string {
   for (const [key, setting] of code === 'INVALID_CONFIG' ? configs : []) {
     if (!message.includes(` ${key}`)) continue
     const advice = topicConfigs.has(key) ? null : didYouMean(key, [...topicConfigs.keys()])
-    return `${setting.place}: ${advice === null ? `topic ${name}: ${message}` : `a topic has no config "${key}". ${advice}`}`
+    return `${setting.location}: ${advice === null ? `topic ${name}: ${message}` : `a topic has no config "${key}". ${advice}`}`
   }
-  return `${place}: topic ${name}: ${message}`
+  return `${location}: topic ${name}: ${message}`
 }
 
 async function auditTopic({ kafka }: Draft, brokerId: number): Promise<string | null> {

@@ -4,7 +4,7 @@ import { ACL_OPERATIONS } from '../acl-words.ts'
 import type { Entry } from './entry.ts'
 
 export interface DeclaredAcl {
-  readonly place: string
+  readonly location: string
   readonly acl: Acl
 }
 
@@ -12,7 +12,7 @@ const RESOURCES = { topic: 'topic', group: 'group', transactionalId: 'transactio
 const RESOURCE_KEYS = Object.keys(RESOURCES) as (keyof typeof RESOURCES)[]
 
 /** Expands a rule to one ACL per operation and resource. */
-export function aclsOf(rule: Entry): DeclaredAcl[] {
+export function parseAcls(rule: Entry): DeclaredAcl[] {
   const fields = rule.fields(['user', 'allow', 'deny', ...RESOURCE_KEYS, 'prefix', 'host'])
   const user = fields.user?.string() ?? rule.fail('an ACL needs a user')
   const host = fields.host?.string() ?? '*'
@@ -39,7 +39,7 @@ export function aclsOf(rule: Entry): DeclaredAcl[] {
   } as const
   return resources.flatMap(({ resource, name }) =>
     operations.map(({ permission, item }) => ({
-      place: rule.place,
+      location: rule.location,
       acl: { ...common, resource, name, permission, operation: item.oneOf(ACL_OPERATIONS[resource]) },
     })),
   )

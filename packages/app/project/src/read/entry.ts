@@ -18,13 +18,13 @@ const VARIABLE = /\$(\$?)\{env:(\w+)(?::-([^}]*))?\}/g
 export class Entry {
   readonly key: string
   /** `ottla.yaml:12` */
-  readonly place: string
+  readonly location: string
   readonly #source: Source
   readonly #node: unknown
 
   private constructor(source: Source, key: string, node: unknown, offset: number) {
     this.key = key
-    this.place = `${source.path}:${Math.max(1, source.lines.linePos(offset).line)}`
+    this.location = `${source.path}:${Math.max(1, source.lines.linePos(offset).line)}`
     this.#source = source
     this.#node = isAlias(node) ? node.resolve(source.document) : node
     if (this.#node === undefined) this.fail(`there is no anchor for this alias. Write '*' in quotes if it is a name`)
@@ -48,7 +48,7 @@ export class Entry {
   }
 
   fail(message: string): never {
-    throw new ProjectError([`${this.place}: ${message}`])
+    throw new ProjectError([`${this.location}: ${message}`])
   }
 
   /** Runs a parser, and reports its error at this line. */

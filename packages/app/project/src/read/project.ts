@@ -5,18 +5,18 @@ import { fileURLToPath } from 'node:url'
 import { configValueOf, hidePasswords, isSecretName } from '@ottla/base'
 import { type CatalogEntry, checkedEntry } from '@ottla/platform'
 import { messageOf, ProjectError } from '../error.ts'
-import { aclsOf, type DeclaredAcl } from './acls.ts'
+import { type DeclaredAcl, parseAcls } from './acls.ts'
 import { Entry, type Environment } from './entry.ts'
 import { type DeclaredSchema, schemasOf } from './schemas.ts'
 import { typedTopicsOf } from './typed-topics.ts'
 
 export interface Setting {
-  readonly place: string
+  readonly location: string
   readonly value: string
 }
 
 export interface DeclaredTopic {
-  readonly place: string
+  readonly location: string
   readonly name: string
   readonly partitions?: number | undefined
   readonly replicationFactor?: number | undefined
@@ -25,7 +25,7 @@ export interface DeclaredTopic {
 }
 
 export interface DeclaredConnector {
-  readonly place: string
+  readonly location: string
   readonly name: string
   /** Secret values are never printed. */
   readonly configs: ReadonlyMap<string, Setting & { readonly isSecret: boolean }>
@@ -52,10 +52,10 @@ const SECTIONS = ['topics', 'schemas', 'acls', 'connectors'] as const
 /** Imports the modules that the file names. Rejects with ProjectError. */
 export async function readProject(file: string | URL, env: Environment): Promise<Project> {
   const path = typeof file === 'string' ? file : fileURLToPath(file)
-  const root = await sectionsOf(path, env)
-  const listed = (root.topics?.entries() ?? []).map(topicOf)
-  const acls = (root.acls?.items() ?? []).flatMap(aclsOf)
-  const connectors = (root.connectors?.entries() ?? []).map(connectorOf)
+  const root = await readSections(path, env)
+  const listed = (root.topics?.entries() ?? []).map(parseTopic)
+  const acls = (root.acls?.items() ?? []).flatMap(parseAcls)
+  const connectors = (root.connectors?.entries() ?? []).map(parseConnector)
   const typed = await typedTopicsOf(root.topicsFrom?.items() ?? [], dirname(path))
   const schemas = await schemasOf(root.schemas?.entries() ?? [], typed.schemas, dirname(path))
   const others = typed.topics.filter(({ name }) => !listed.some((one) => one.name === name))
@@ -72,12 +72,12 @@ export async function readProject(file: string | URL, env: Environment): Promise
 
 /** Reads only the schemas, so it does not need the secrets of connectors. Rejects with ProjectError. */
 export async function readSchemas(path: string, env: Environment): Promise<DeclaredSchema[]> {
-  const root = await sectionsOf(path, env)
+  const root = await readSections(path, env)
   const typed = await typedTopicsOf(root.topicsFrom?.items() ?? [], dirname(path))
   return await schemasOf(root.schemas?.entries() ?? [], typed.schemas, dirname(path))
 }
 
-async function sectionsOf(path: string, env: Environment): Promise<Partial<Record<Section | 'topicsFrom', Entry>>> {
+async function readSections(path: string, env: Environment): Promise<Partial<Record<Section | 'topicsFrom', Entry>>> {
   const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
     const why =
       error.code === 'ENOENT' ? 'does not exist. `ottla init` writes one' : `cannot be read: ${messageOf(error)}`
@@ -86,15 +86,15 @@ async function sectionsOf(path: string, env: Environment): Promise<Partial<Recor
   return Entry.parse(path, text, env).fields([...SECTIONS, 'topicsFrom'])
 }
 
-function topicOf(entry: Entry): DeclaredTopic {
+function parseTopic(entry: Entry): DeclaredTopic {
   const keys = ['partitions', 'replicationFactor', 'configs', 'owner', 'description', 'tags'] as const
   const { partitions, replicationFactor, configs, owner, description, tags } = entry.fields(keys)
   const settings = (configs?.entries() ?? []).map((one): [string, Setting] => [
     one.key,
-    { place: one.place, value: one.attempt(() => configValueOf(one.key, one.setting())) },
+    { location: one.location, value: one.attempt(() => configValueOf(one.key, one.setting())) },
   ])
   return {
-    place: entry.place,
+    location: entry.location,
     name: entry.key,
     partitions: partitions?.count(),
     replicationFactor: replicationFactor?.count(),
@@ -109,16 +109,16 @@ function topicOf(entry: Entry): DeclaredTopic {
   }
 }
 
-function connectorOf(entry: Entry): DeclaredConnector {
+function parseConnector(entry: Entry): DeclaredConnector {
   const settings = entry.entries().map((one) => {
     const given = one.setting()
     // The error for a wrong unit would show a secret.
     const value = isSecretName(one.key) ? given : one.attempt(() => configValueOf(one.key, given))
     const isSecret = one.hasVariable || isSecretName(one.key) || hidePasswords(value) !== value
     if (one.key === 'name' && value !== entry.key) one.fail(`the name of this connector is its key, "${entry.key}"`)
-    return [one.key, { place: one.place, value, isSecret }] as const
+    return [one.key, { location: one.location, value, isSecret }] as const
   })
   const configs = new Map(settings)
   if (!configs.has('connector.class')) entry.fail(`connector ${entry.key} needs a connector.class`)
-  return { place: entry.place, name: entry.key, configs }
+  return { location: entry.location, name: entry.key, configs }
 }

@@ -19,7 +19,7 @@ const TYPE_OF_FILE: Readonly<Record<string, string>> = { '.avsc': 'AVRO', '.json
 export type Level = (typeof LEVELS)[number]
 
 export interface DeclaredSchema {
-  readonly place: string
+  readonly location: string
   readonly subject: string
   readonly schemaType: string
   readonly schema: Schema
@@ -40,12 +40,12 @@ export async function schemasOf(
   const all = new Map(typed.map((one) => [one.subject, one]))
   for (const entry of entries) {
     const fields = entry.fields(['file', 'schema', 'type', 'compatibility', 'references', 'tags', 'rules'])
-    const { key: subject, place } = entry
+    const { key: subject, location } = entry
     const compatibility = fields.compatibility?.oneOf(LEVELS)
     const known = all.get(subject)
     if (known !== undefined) {
       const other = fields.file ?? fields.schema ?? fields.type ?? fields.references
-      other?.fail(`${subject} has its schema from a typed topic (${known.place}). Remove ${other.key}`)
+      other?.fail(`${subject} has its schema from a typed topic (${known.location}). Remove ${other.key}`)
       all.set(subject, { ...known, compatibility, contract: await contractOf(known, fields) })
       continue
     }
@@ -56,7 +56,7 @@ export async function schemasOf(
     }))
     const schema = source.attempt(() => formats[schemaType]!.parse(text, namedSchemas(references)))
     all.set(subject, {
-      place,
+      location,
       subject,
       schemaType,
       schema,
@@ -72,17 +72,18 @@ async function contractOf(
   { schemaType, schema }: Pick<DeclaredSchema, 'schemaType' | 'schema'>,
   fields: Partial<Record<'tags' | 'rules', Entry>>,
 ): Promise<Contract | undefined> {
-  const place = fields.rules ?? fields.tags
-  if (place === undefined) return undefined
+  const location = fields.rules ?? fields.tags
+  if (location === undefined) return undefined
   const tagsOf = (field: Entry): string[] => {
     const all: unknown[] = [field.json()].flat()
     return all.every((one) => typeof one === 'string') ? all : field.fail(`${field.key} needs a tag or a list of tags`)
   }
   const tags = fields.tags && Object.fromEntries(fields.tags.entries().map((one) => [one.key, tagsOf(one)]))
   const given = fields.rules?.json()
-  const ruleSet = given === undefined || isObject(given) ? given : place.fail('rules needs lists such as domainRules')
+  const ruleSet =
+    given === undefined || isObject(given) ? given : location.fail('rules needs lists such as domainRules')
   await checkContract({ schemaType, schema, metadata: { tags: tags ?? {} }, ruleSet }).catch((error: unknown) =>
-    place.fail(messageOf(error)),
+    location.fail(messageOf(error)),
   )
   return { tags, ruleSet }
 }

@@ -21,25 +21,25 @@ interface TypedTopic {
 export async function typedTopicsOf(
   modules: readonly Entry[],
   dir: string,
-): Promise<{ topics: { place: string; name: string }[]; schemas: DeclaredSchema[] }> {
-  const topics = new Map<string, { place: string; name: string }>()
+): Promise<{ topics: { location: string; name: string }[]; schemas: DeclaredSchema[] }> {
+  const topics = new Map<string, { location: string; name: string }>()
   const schemas = new Map<string, DeclaredSchema>()
   for (const entry of modules) {
-    const { place } = entry
+    const { location } = entry
     const exported = await load(resolve(dir, entry.string())).catch((error: unknown) =>
       entry.fail(`${entry.string()} cannot be imported: ${messageOf(error).split('\n')[0]}`),
     )
     const found = Object.values(exported).filter(isTopic)
     if (found.length === 0) entry.fail(`${entry.string()} exports no typed topic. Export the result of topic(...)`)
     for (const topic of found) {
-      topics.set(topic.name, { place, name: topic.name })
+      topics.set(topic.name, { location, name: topic.name })
       for (const part of ['key', 'value'] as const) {
         if (topic[part].definition === undefined) continue
         const { schemaType, text, subject = `${topic.name}-${part}` } = topic[part].definition
         const schema = entry.attempt(() => formats[schemaType]!.parse(text, []))
         const other = schemas.get(subject)?.schema ?? schema
         if (other.identity !== schema.identity) entry.fail(`two typed topics have different schemas for ${subject}`)
-        schemas.set(subject, { place, subject, schemaType, schema, references: [] })
+        schemas.set(subject, { location, subject, schemaType, schema, references: [] })
       }
     }
   }

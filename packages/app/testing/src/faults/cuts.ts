@@ -23,7 +23,7 @@ export interface TestNetwork {
 }
 
 /** One side of a connection. The clients of this package are not among `'clients'`. */
-type Party = number | 'controller' | { readonly clientId: string; readonly isOwn: boolean }
+type Party = number | 'controller' | { readonly clientId: string; readonly isInternal: boolean }
 
 export interface CutsOptions {
   readonly brokers: number
@@ -138,5 +138,5 @@ export class Cuts implements TestNetwork {
 
 function covers(end: Endpoint, party: Party): boolean {
   if (typeof party !== 'object') return end === party || end === 'nodes'
-  return typeof end === 'object' ? end.clientId === party.clientId : end === 'clients' && !party.isOwn
+  return typeof end === 'object' ? end.clientId === party.clientId : end === 'clients' && !party.isInternal
 }

@@ -42,7 +42,7 @@ const IDENTITIES: Readonly<Record<string, string | null>> = {
   user: 'name',
 }
 /** The only top-level errors of Fetch and Metadata responses. */
-const WHOLE_REQUEST: ReadonlySet<number> = new Set([
+const TOP_LEVEL_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
   ErrorCode.INVALID_FETCH_SESSION_EPOCH,
   ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR,
@@ -74,17 +74,17 @@ export function errorFrame(
 }
 
 export function errorResponse(apiKey: number, version: number, request: Message, errorCode: number): Message {
-  const mirror = (struct: Struct, asked: unknown): Message => {
+  const mirror = (struct: Struct, requested: unknown): Message => {
     const fields = struct.fields.filter((field) => contains(field.versions, version))
     const message = defaultsOf(struct)
     for (const { jsonName: name, type, bigint } of fields) {
       if (ERROR_CODE.test(name)) message[name] = errorCode
       else if (name === 'errorMessage') message[name] = errorInfo(errorCode).text
       else if (/^(baseOffset|highWatermark|committedOffset|nodeId)$/.test(name)) message[name] = bigint ? -1n : -1
-      else if (name in IDENTITIES) message[name] = identityOf(name, asked, message[name])
+      else if (name in IDENTITIES) message[name] = identityOf(name, requested, message[name])
       else if (type.kind === 'array' && type.element.kind === 'struct' && hasErrorCode(type.element.struct)) {
         const element = type.element.struct
-        message[name] = elementsOf(asked).map((one) => mirror(element, one))
+        message[name] = elementsOf(requested).map((one) => mirror(element, one))
       }
     }
     return message
@@ -93,19 +93,19 @@ export function errorResponse(apiKey: number, version: number, request: Message,
   const response = mirror(root, request)
   if (apiKey !== ApiKey.Fetch && apiKey !== ApiKey.Metadata) return response
   const list = apiKey === ApiKey.Fetch ? 'responses' : 'topics'
-  return { ...response, ...(WHOLE_REQUEST.has(errorCode) ? { [list]: [] } : { errorCode: ErrorCode.NONE }) }
+  return { ...response, ...(TOP_LEVEL_ERRORS.has(errorCode) ? { [list]: [] } : { errorCode: ErrorCode.NONE }) }
 }
 
-/** `asked` is an element of the request. If it is a name or a number, it is the identity itself. */
-function identityOf(name: string, asked: unknown, otherwise: unknown): unknown {
-  if (typeof asked !== 'object') return name === 'topicId' ? otherwise : asked
-  const fields = asked as Message
+/** `requested` is an element of the request. If it is a name or a number, it is the identity itself. */
+function identityOf(name: string, requested: unknown, otherwise: unknown): unknown {
+  if (typeof requested !== 'object') return name === 'topicId' ? otherwise : requested
+  const fields = requested as Message
   return fields[name] ?? fields[IDENTITIES[name] ?? name] ?? otherwise
 }
 
-function elementsOf(asked: unknown): unknown[] {
-  if (typeof asked !== 'object' || asked === null) return []
-  return Object.entries(asked).flatMap(([name, value]) =>
+function elementsOf(requested: unknown): unknown[] {
+  if (typeof requested !== 'object' || requested === null) return []
+  return Object.entries(requested).flatMap(([name, value]) =>
     Array.isArray(value) && !/^(forgotten|unknownTags)/.test(name) ? (value as unknown[]) : [],
   )
 }

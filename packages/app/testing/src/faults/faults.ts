@@ -47,7 +47,7 @@ export interface Faults {
 
 export type Effect = { readonly errorCode: number } | { readonly delayMs: number } | 'lose response'
 
-export interface Planned extends Fault {
+export interface PlannedFault extends Fault {
   readonly apiKey: number
   readonly effect: Effect
   readonly description: string
@@ -65,7 +65,7 @@ const OPTIONS: OptionRules<FaultOptions> = {
 
 export class RequestFaults implements Faults {
   readonly #brokers: number
-  readonly #planned = new Set<Planned>()
+  readonly #planned = new Set<PlannedFault>()
 
   constructor(brokers: number) {
     this.#brokers = brokers
@@ -95,11 +95,11 @@ export class RequestFaults implements Faults {
   }
 
   /** The faults for this API and broker, in the order in which the test has planned them. */
-  plannedFor(apiKey: number, brokerId: number): Planned[] {
+  plannedFor(apiKey: number, brokerId: number): PlannedFault[] {
     return [...this.#planned].filter((one) => one.apiKey === apiKey && (one.options.broker ?? brokerId) === brokerId)
   }
 
-  hit(fault: Planned): void {
+  hit(fault: PlannedFault): void {
     if (++fault.hits >= (fault.options.times ?? 1)) fault.cancel()
   }
 
@@ -115,7 +115,7 @@ export class RequestFaults implements Faults {
     const filters = Object.entries({ ...options, topic }).filter(([, value]) => value !== undefined)
     const description = [what, ...filters.map(([key, value]) => `${key} ${value}`)].join(', ')
     const cancel = (): void => void this.#planned.delete(fault)
-    const fault: Planned = { apiKey: ApiKey[api], effect, description, options, topic, hits: 0, cancel }
+    const fault: PlannedFault = { apiKey: ApiKey[api], effect, description, options, topic, hits: 0, cancel }
     this.#planned.add(fault)
     return fault
   }

@@ -20,7 +20,7 @@ export function avroProblems(reader: Avro, writer: Avro): Problem[] {
 
 class Comparison {
   /** Memoized per pair of named types. A pair in progress maps to an empty list, which ends recursion. */
-  readonly #known = new Map<NamedType, Map<NamedType, readonly Problem[]>>()
+  readonly #memo = new Map<NamedType, Map<NamedType, readonly Problem[]>>()
 
   compare(reader: Avro, writer: Avro, path: string): Problem[] {
     spend(STEP)
@@ -51,11 +51,11 @@ class Comparison {
   }
 
   #named(reader: NamedType, writer: NamedType, path: string): Problem[] {
-    const pairs = this.#known.get(reader) ?? new Map<NamedType, readonly Problem[]>()
+    const pairs = this.#memo.get(reader) ?? new Map<NamedType, readonly Problem[]>()
     // One problem is enough the second time. All of them would make the list grow exponentially with nested types.
     const known = pairs.get(writer)?.slice(0, 1)
     if (known !== undefined) return known
-    this.#known.set(reader, pairs.set(writer, []))
+    this.#memo.set(reader, pairs.set(writer, []))
     const found = this.#definitions(reader, writer, path)
     pairs.set(writer, found)
     return found

@@ -6,9 +6,9 @@ import type { MakeTime } from '../times.ts'
 import { budgetForData, STEP, spend, withBudget } from '../work.ts'
 import { fromDefault } from './defaults.ts'
 import { decimalOf, haveSameUnit, timeUnitOf, unitName } from './logical.ts'
-import { branchFor, fieldsFor, symbolsFor } from './resolve.ts'
+import { resolveBranch, resolveFields, resolveSymbols } from './resolve.ts'
 import { type ArrayType, type Avro, type Enum, type MapType, type RecordType } from './types.ts'
-import { inUnion } from './unions.ts'
+import { wrapUnion } from './unions.ts'
 
 const MAX_DEPTH = 1000
 /** Zero-byte values such as null need their own limit. It covers the whole datum, across array blocks. */
@@ -83,11 +83,11 @@ class Decoder {
     if (writer.kind === 'union') {
       const branch = writer.branches[Number(this.#in.long())]
       if (branch === undefined) throw new RangeError('the data has a type that its union does not have')
-      return reader === writer ? inUnion(writer, branch, this.read(branch, branch)) : this.read(branch, reader)
+      return reader === writer ? wrapUnion(writer, branch, this.read(branch, branch)) : this.read(branch, reader)
     }
     if (reader.kind === 'union') {
-      const branch = branchFor(writer, reader)
-      return inUnion(reader, branch, this.read(writer, branch))
+      const branch = resolveBranch(writer, reader)
+      return wrapUnion(reader, branch, this.read(writer, branch))
     }
     switch (writer.kind) {
       case 'null':
@@ -131,12 +131,14 @@ class Decoder {
 
   /** The scale of a decimal is that of its writer. */
   #bytes(bytes: Buffer, writer: Avro, reader: Avro): Buffer | Decimal {
-    const wanted = this.#isCheck ? null : decimalOf(reader)
-    return wanted === null ? Buffer.from(bytes) : Decimal.fromBytes(bytes, (decimalOf(writer) ?? wanted).scale)
+    const readerField = this.#isCheck ? null : decimalOf(reader)
+    return readerField === null
+      ? Buffer.from(bytes)
+      : Decimal.fromBytes(bytes, (decimalOf(writer) ?? readerField).scale)
   }
 
   #symbol(writer: Enum, reader: Enum): string {
-    const symbol = (reader === writer ? writer.symbols : symbolsFor(writer, reader))[Number(this.#in.long())]
+    const symbol = (reader === writer ? writer.symbols : resolveSymbols(writer, reader))[Number(this.#in.long())]
     if (symbol === undefined) throw new RangeError(`the data has a symbol that "${writer.name}" does not have`)
     return symbol
   }
@@ -161,12 +163,12 @@ class Decoder {
   }
 
   #record(writer: RecordType, reader: RecordType): object {
-    const { written, missing } = fieldsFor(writer, reader)
+    const { written, missing } = resolveFields(writer, reader)
     const record: Record<string, unknown> = {}
-    for (const { field, wanted } of written) {
+    for (const { field, readerField } of written) {
       this.field = field.name
-      const value = this.read(field.type, (wanted ?? field).type)
-      if (wanted !== undefined) setField(record, wanted.name, value)
+      const value = this.read(field.type, (readerField ?? field).type)
+      if (readerField !== undefined) setField(record, readerField.name, value)
     }
     spend(STEP * missing.length)
     // Each record gets its own defaults, because the application may change them.

@@ -1,15 +1,15 @@
 /** The defaults of fields. They are JSON, so bytes are strings there. */
 import { Decimal } from '@ottla/base'
-import { isObject, numberOf, wholeOf } from '../json-text.ts'
-import { isWhole } from '../whole-numbers.ts'
+import { fitsInteger } from '../integers.ts'
+import { exactIntegerOf, isObject, numberOf } from '../json-text.ts'
 import { decimalOf } from './logical.ts'
 import type { Avro, RecordType } from './types.ts'
-import { inUnion } from './unions.ts'
+import { wrapUnion } from './unions.ts'
 
 const SPECIAL_NUMBERS: readonly unknown[] = ['NaN', 'Infinity', '-Infinity']
 
 /** Checks the defaults of a schema whose types are complete. */
-export class DefaultChecks {
+export class DefaultValidator {
   /** Memoized, because nested defaults would otherwise take exponential time. */
   readonly #known = new Map<RecordType, Map<unknown, boolean>>()
 
@@ -27,7 +27,7 @@ export class DefaultChecks {
         return typeof value === 'boolean'
       case 'int':
       case 'long':
-        return isWhole(wholeOf(value), type.kind === 'int' ? 32 : 64)
+        return fitsInteger(exactIntegerOf(value), type.kind === 'int' ? 32 : 64)
       case 'float':
       case 'double':
         return numberOf(value) !== null || SPECIAL_NUMBERS.includes(value)
@@ -55,7 +55,7 @@ export class DefaultChecks {
     // A default that contains itself would never end, so it does not fit.
     this.#known.set(type, results.set(value, false))
     const fits = type.fields.every((field) => {
-      const given = partOf(value, field)
+      const given = fieldOrDefault(value, field)
       return given !== undefined && this.fits(field.type, given)
     })
     results.set(value, fits)
@@ -63,7 +63,7 @@ export class DefaultChecks {
   }
 }
 
-function partOf(value: object, { name, default: fallback }: RecordType['fields'][number]): unknown {
+function fieldOrDefault(value: object, { name, default: fallback }: RecordType['fields'][number]): unknown {
   return Object.hasOwn(value, name) ? (value as Readonly<Record<string, unknown>>)[name] : fallback
 }
 
@@ -73,7 +73,7 @@ export function fromDefault(type: Avro, value: unknown): unknown {
   switch (type.kind) {
     case 'int':
     case 'long':
-      return wholeOf(value) ?? value
+      return exactIntegerOf(value) ?? value
     case 'float':
     case 'double':
       return SPECIAL_NUMBERS.includes(value) ? Number(value) : (numberOf(value) ?? value)
@@ -87,12 +87,14 @@ export function fromDefault(type: Avro, value: unknown): unknown {
     case 'map':
       return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, fromDefault(type.values, one)]))
     case 'union': {
-      const checks = new DefaultChecks()
+      const checks = new DefaultValidator()
       const branch = type.branches.find((one) => checks.fits(one, value))
-      return branch === undefined ? value : inUnion(type, branch, fromDefault(branch, value))
+      return branch === undefined ? value : wrapUnion(type, branch, fromDefault(branch, value))
     }
     case 'record':
-      return Object.fromEntries(type.fields.map((field) => [field.name, fromDefault(field.type, partOf(value, field))]))
+      return Object.fromEntries(
+        type.fields.map((field) => [field.name, fromDefault(field.type, fieldOrDefault(value, field))]),
+      )
     case 'null':
     case 'boolean':
     case 'string':

@@ -2,14 +2,14 @@
 
 import { Decimal } from '@ottla/base'
 import { ByteWriter } from '../bytes.ts'
+import { describeIntegerRange, fitsInteger } from '../integers.ts'
 import { bytesOf, floatOf } from '../json-forms.ts'
 import { isMismatch, MismatchError } from '../mismatch.ts'
 import { isPlainObject } from '../plain-object.ts'
-import { isWhole, wholeRule } from '../whole-numbers.ts'
 import { fromDefault } from './defaults.ts'
 import { decimalOf, storedTime } from './logical.ts'
 import type { Avro, RecordType, Union } from './types.ts'
-import { unwrapped, wrapperOf } from './unions.ts'
+import { unwrapUnion, wrapperOf } from './unions.ts'
 
 const BITS = { int: 32, long: 64 } as const
 
@@ -86,8 +86,8 @@ function bytesFor(type: Avro, value: unknown, path: string): Uint8Array {
   const bytes = stored.toBytes(size)
   if (stored.compare(exact) === 0 && stored.precision <= precision && bytes.length === (size ?? bytes.length))
     return bytes
-  const wanted = `at most ${precision} digits, ${scale} of them after the point`
-  throw new MismatchError(path, `is ${String(exact)}, but the schema expects ${wanted}`)
+  const expected = `at most ${precision} digits, ${scale} of them after the point`
+  throw new MismatchError(path, `is ${String(exact)}, but the schema expects ${expected}`)
 }
 
 function writeMap(values: Avro, map: object, out: ByteWriter, path: string): void {
@@ -107,7 +107,7 @@ function writeMap(values: Avro, map: object, out: ByteWriter, path: string): voi
 
 function writeRecord(type: RecordType, value: object, out: ByteWriter, path: string): void {
   for (const { name, type: inner, default: fallback } of type.fields) {
-    const given = partOf(value, name)
+    const given = ownProperty(value, name)
     write(
       inner,
       given === undefined ? fromDefault(inner, fallback) : given,
@@ -118,7 +118,7 @@ function writeRecord(type: RecordType, value: object, out: ByteWriter, path: str
 }
 
 function writeUnion(type: Union, value: unknown, out: ByteWriter, path: string): void {
-  const [branch, inner] = branchOf(type, value, path)
+  const [branch, inner] = selectBranch(type, value, path)
   out.long(type.branches.indexOf(branch))
   write(branch, inner, out, path)
 }
@@ -128,9 +128,9 @@ function writeUnion(type: Union, value: unknown, out: ByteWriter, path: string):
  * record beats one that needs defaults, and `double` beats a lossy `float`. Throws TypeError if several records match
  * equally well.
  */
-export function branchOf(type: Union, value: unknown, path = ''): readonly [branch: Avro, value: unknown] {
+export function selectBranch(type: Union, value: unknown, path = ''): readonly [branch: Avro, value: unknown] {
   const { branches } = type
-  const named = unwrapped(type, value)
+  const named = unwrapUnion(type, value)
   if (named !== null && wrapperOf(type, named[0]) !== null) return named
   const fitting = branches.filter((branch) => fits(branch, value))
   if (fitting.length === 1) return [fitting[0]!, value]
@@ -139,7 +139,7 @@ export function branchOf(type: Union, value: unknown, path = ''): readonly [bran
     const records = isPlainObject(value) ? branches.filter(({ kind }) => kind === 'record') : []
     throw mismatch(records.length === 1 ? records[0]! : type, value, path)
   }
-  const close = fitting.filter((branch) => partsFit(branch, value))
+  const close = fitting.filter((branch) => childrenFit(branch, value))
   const exact = close.filter((branch) => isExact(branch, value))
   const names = exact.flatMap((branch) => (branch.kind === 'record' ? (wrapperOf(type, branch) ?? []) : []))
   if (names.length > 1) {
@@ -160,11 +160,11 @@ function isExact(type: Avro, value: unknown): boolean {
 }
 
 /** Looks one level deeper than `fits`. */
-function partsFit(type: Avro, value: unknown): boolean {
+function childrenFit(type: Avro, value: unknown): boolean {
   if (type.kind === 'map') return Object.values(value as object).every((one) => fits(type.values, one))
   if (type.kind !== 'record') return true
   return type.fields.every((field) => {
-    const part = partOf(value as object, field.name)
+    const part = ownProperty(value as object, field.name)
     return part === undefined || fits(field.type, part)
   })
 }
@@ -178,7 +178,7 @@ function fits(type: Avro, value: unknown): boolean {
       return typeof value === 'boolean'
     case 'int':
     case 'long':
-      return isWhole(value instanceof Date ? storedTime(type, value) : value, BITS[type.kind])
+      return fitsInteger(value instanceof Date ? storedTime(type, value) : value, BITS[type.kind])
     case 'float':
     case 'double':
       return floatOf(value, type.kind) !== null
@@ -197,9 +197,9 @@ function fits(type: Avro, value: unknown): boolean {
     case 'map':
       return isPlainObject(value)
     case 'record':
-      return isPlainObject(value) && wrongName(type, value) === null
+      return isPlainObject(value) && findFieldMismatch(type, value) === null
     case 'union':
-      return type.branches.some((branch) => fits(branch, value)) || unwrapped(type, value) !== null
+      return type.branches.some((branch) => fits(branch, value)) || unwrapUnion(type, value) !== null
   }
 }
 
@@ -208,7 +208,7 @@ function isNumber(value: unknown): boolean {
 }
 
 /** Describes which field is missing or unknown. */
-function wrongName(type: RecordType, value: object): { problem: string; quotesData: boolean } | null {
+function findFieldMismatch(type: RecordType, value: object): { problem: string; quotesData: boolean } | null {
   let known = 0
   for (const { name, type: inner, default: fallback } of type.fields) {
     if (Object.hasOwn(value, name)) known++
@@ -223,29 +223,33 @@ function wrongName(type: RecordType, value: object): { problem: string; quotesDa
 }
 
 /** Properties that the value inherits, for example `constructor`, are not fields. */
-function partOf(value: object, name: string): unknown {
+function ownProperty(value: object, name: string): unknown {
   return Object.hasOwn(value, name) ? (value as Readonly<Record<string, unknown>>)[name] : undefined
 }
 
 function mismatch(type: Avro, value: unknown, path: string): TypeError {
-  const wrong = type.kind === 'record' && isPlainObject(value) ? wrongName(type, value) : null
+  const wrong = type.kind === 'record' && isPlainObject(value) ? findFieldMismatch(type, value) : null
   // A nested path may contain a map key.
   if (wrong !== null) return new MismatchError(path, wrong.problem, wrong.quotesData || path !== '')
-  const wanted = type.kind === 'union' ? type.branches.map(({ kind }) => kind).join(' or ') : type.kind
+  const expected = type.kind === 'union' ? type.branches.map(({ kind }) => kind).join(' or ') : type.kind
   const isWholeType = type.kind === 'int' || type.kind === 'long'
   const rule =
-    isNumber(value) && isWholeType ? `, ${wholeRule(BITS[type.kind])}` : type.kind === 'map' ? ' as an object' : ''
-  return new MismatchError(path, `is ${shown(value)}, but the schema expects ${wanted}${rule}`)
+    isNumber(value) && isWholeType
+      ? `, ${describeIntegerRange(BITS[type.kind])}`
+      : type.kind === 'map'
+        ? ' as an object'
+        : ''
+  return new MismatchError(path, `is ${describeValue(value)}, but the schema expects ${expected}${rule}`)
 }
 
-function shown(value: unknown): string {
+function describeValue(value: unknown): string {
   if (value === undefined) return 'missing'
   if (typeof value === 'number' || isNumber(value)) return String(value as number)
   if (value instanceof Map) return 'a Map'
   if (value instanceof Date) return Number.isNaN(value.getTime()) ? 'an invalid Date' : 'a Date'
-  return (JSON.stringify(value, plain) ?? typeof value).slice(0, 100)
+  return (JSON.stringify(value, jsonReplacer) ?? typeof value).slice(0, 100)
 }
 
-function plain(_key: string, value: unknown): unknown {
+function jsonReplacer(_key: string, value: unknown): unknown {
   return typeof value === 'bigint' ? String(value) : value
 }

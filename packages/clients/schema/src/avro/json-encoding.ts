@@ -9,7 +9,7 @@ import { spend } from '../work.ts'
 import { isAvro } from './avro.ts'
 import { decodeAvroRecord } from './decode.ts'
 import { type Avro, isNamed, type Union } from './types.ts'
-import { inUnion, unwrapped } from './unions.ts'
+import { unwrapUnion, wrapUnion } from './unions.ts'
 
 /** Returns the JSON text of encoded data, or null for another kind of schema. Throws RangeError. */
 export function toAvroJson(schema: Schema, data: Buffer): string | null {
@@ -76,34 +76,34 @@ function blocks(from: ByteReader, item: () => string): string {
 }
 
 /**
- * Converts to the input format of `parsedText`, passing through converted or invalid values. Throws TypeError for a
+ * Converts to the input format of `encodeJsonText`, passing through converted or invalid values. Throws TypeError for a
  * character outside the byte range.
  */
 export function fromAvroJson(schema: Schema, value: unknown): unknown {
-  return isAvro(schema) ? converted(schema.type, value) : value
+  return isAvro(schema) ? convertValue(schema.type, value) : value
 }
 
-function converted(type: Avro, value: unknown): unknown {
-  if (type.kind === 'union') return ofUnion(type, value)
+function convertValue(type: Avro, value: unknown): unknown {
+  if (type.kind === 'union') return convertUnion(type, value)
   if ((type.kind === 'bytes' || type.kind === 'fixed') && typeof value === 'string') {
     const bytes = Buffer.from(value, 'latin1')
     if (bytes.toString('latin1') !== value) throw new TypeError('bytes have only characters from \\u0000 to \\u00ff')
     return { base64: bytes.toString('base64') }
   }
-  if (type.kind === 'array' && Array.isArray(value)) return value.map((item) => converted(type.items, item))
+  if (type.kind === 'array' && Array.isArray(value)) return value.map((item) => convertValue(type.items, item))
   if ((type.kind !== 'map' && type.kind !== 'record') || !isPlainObject(value)) return value
   const fields = type.kind === 'record' ? new Map(type.fields.map((field) => [field.name, field.type])) : null
   return Object.fromEntries(
     Object.entries(value).map(([name, one]) => {
       const inner = type.kind === 'map' ? type.values : fields!.get(name)
-      return [name, inner === undefined ? one : converted(inner, one)]
+      return [name, inner === undefined ? one : convertValue(inner, one)]
     }),
   )
 }
 
-function ofUnion(union: Union, value: unknown): unknown {
-  const named = unwrapped(union, value)
-  if (named !== null) return inUnion(union, named[0], converted(named[0], named[1]))
+function convertUnion(union: Union, value: unknown): unknown {
+  const named = unwrapUnion(union, value)
+  if (named !== null) return wrapUnion(union, named[0], convertValue(named[0], named[1]))
   const others = union.branches.filter(({ kind }) => kind !== 'null')
-  return others.length === 1 ? converted(others[0]!, value) : value
+  return others.length === 1 ? convertValue(others[0]!, value) : value
 }

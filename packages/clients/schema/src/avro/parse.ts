@@ -1,15 +1,15 @@
 import { SchemaError } from '../format.ts'
 import { isObject, type JsonObject, numberOf } from '../json-text.ts'
-import { DefaultChecks } from './defaults.ts'
+import { DefaultValidator } from './defaults.ts'
 import { type Avro, type Field, isNamed, type Named, type NamedType, PRIMITIVES, type RecordType } from './types.ts'
 
 const NAME = /^[A-Za-z_]\w*$/
 /** Attributes that the specification defines. Others are preserved as custom properties. */
-const KNOWN: ReadonlySet<string> = new Set(
+const RESERVED: ReadonlySet<string> = new Set(
   'type name namespace doc aliases fields items values symbols size'.split(' '),
 )
-const KNOWN_IN_ENUM: ReadonlySet<string> = new Set([...KNOWN, 'default'])
-const KNOWN_IN_FIELD: ReadonlySet<string> = new Set(['name', 'type', 'doc', 'default', 'order', 'aliases'])
+const ENUM_RESERVED: ReadonlySet<string> = new Set([...RESERVED, 'default'])
+const FIELD_RESERVED: ReadonlySet<string> = new Set(['name', 'type', 'doc', 'default', 'order', 'aliases'])
 const MAX_DEPTH = 500
 
 export class AvroParser {
@@ -28,7 +28,7 @@ export class AvroParser {
   /** Throws SchemaError. */
   parse(json: unknown): Avro {
     const type = this.#type(json, null)
-    const checks = new DefaultChecks()
+    const checks = new DefaultValidator()
     for (const [field, record] of this.#checksDefaults ? this.#defaults : []) {
       const wrong = checks.problem(field.type, field.default)
       if (wrong !== null)
@@ -37,28 +37,28 @@ export class AvroParser {
     return type
   }
 
-  #type(json: unknown, space: string | null): Avro {
+  #type(json: unknown, enclosingNamespace: string | null): Avro {
     if (++this.#depth > MAX_DEPTH) throw new SchemaError('TOO_COMPLEX', `the schema has more than ${MAX_DEPTH} levels`)
     try {
-      if (typeof json === 'string') return this.#byName(json, space)
-      if (Array.isArray(json)) return this.#union(json, space)
+      if (typeof json === 'string') return this.#byName(json, enclosingNamespace)
+      if (Array.isArray(json)) return this.#union(json, enclosingNamespace)
       if (!isObject(json)) throw new SchemaError('INVALID_SCHEMA', `${JSON.stringify(json)} is not a type`)
-      return this.#complex(json, space)
+      return this.#complex(json, enclosingNamespace)
     } finally {
       this.#depth--
     }
   }
 
-  #byName(name: string, space: string | null): Avro {
+  #byName(name: string, enclosingNamespace: string | null): Avro {
     const primitive = PRIMITIVES.find((one) => one === name)
     if (primitive !== undefined) return { kind: primitive, props: {} }
-    const found = this.names.get(fullName(name, space)) ?? this.names.get(name)
+    const found = this.names.get(fullName(name, enclosingNamespace)) ?? this.names.get(name)
     if (found === undefined) throw new SchemaError('INVALID_SCHEMA', `the type "${name}" is not defined`)
     return found
   }
 
-  #union(json: readonly unknown[], space: string | null): Avro {
-    const branches = json.map((one) => this.#type(one, space))
+  #union(json: readonly unknown[], enclosingNamespace: string | null): Avro {
+    const branches = json.map((one) => this.#type(one, enclosingNamespace))
     const seen = new Set<string>()
     for (const branch of branches) {
       if (branch.kind === 'union') throw new SchemaError('INVALID_SCHEMA', 'a union must not contain another union')
@@ -69,35 +69,35 @@ export class AvroParser {
     return { kind: 'union', branches, props: {} }
   }
 
-  #complex(json: JsonObject, space: string | null): Avro {
+  #complex(json: JsonObject, enclosingNamespace: string | null): Avro {
     const { type } = json
-    if (typeof type === 'object' && type !== null) return this.#type(type, space)
+    if (typeof type === 'object' && type !== null) return this.#type(type, enclosingNamespace)
     if (typeof type !== 'string')
       throw new SchemaError('INVALID_SCHEMA', `a type has no "type": ${JSON.stringify(json).slice(0, 200)}`)
-    const props = others(json, type === 'enum' ? KNOWN_IN_ENUM : KNOWN)
+    const props = customProps(json, type === 'enum' ? ENUM_RESERVED : RESERVED)
     const primitive = PRIMITIVES.find((one) => one === type)
     if (primitive !== undefined) return { kind: primitive, props }
     switch (type) {
       case 'array':
-        return { kind: 'array', items: this.#part(json, 'items', space), props }
+        return { kind: 'array', items: this.#childType(json, 'items', enclosingNamespace), props }
       case 'map':
-        return { kind: 'map', values: this.#part(json, 'values', space), props }
+        return { kind: 'map', values: this.#childType(json, 'values', enclosingNamespace), props }
       case 'fixed':
-        return this.#fixed(json, named(json, space, props))
+        return this.#fixed(json, parseNamed(json, enclosingNamespace, props))
       case 'enum':
-        return this.#enum(json, named(json, space, props))
+        return this.#enum(json, parseNamed(json, enclosingNamespace, props))
       case 'record':
       case 'error':
-        return this.#record(json, named(json, space, props))
+        return this.#record(json, parseNamed(json, enclosingNamespace, props))
       default:
-        return this.#byName(type, space)
+        return this.#byName(type, enclosingNamespace)
     }
   }
 
-  #part(json: JsonObject, key: string, space: string | null): Avro {
+  #childType(json: JsonObject, key: string, enclosingNamespace: string | null): Avro {
     if (json[key] === undefined)
       throw new SchemaError('INVALID_SCHEMA', `the type "${String(json['type'])}" has no "${key}"`)
-    return this.#type(json[key], space)
+    return this.#type(json[key], enclosingNamespace)
   }
 
   #define<T extends NamedType>(type: T): T {
@@ -116,7 +116,7 @@ export class AvroParser {
 
   #enum(json: JsonObject, common: Named): Avro {
     const { symbols, default: fallback = null } = json
-    if (!isTexts(symbols))
+    if (!isStringArray(symbols))
       throw new SchemaError('INVALID_SCHEMA', `the symbols of "${common.name}" must be a list of strings`)
     const seen = new Set<string>()
     for (const symbol of symbols) {
@@ -136,10 +136,10 @@ export class AvroParser {
       throw new SchemaError('INVALID_SCHEMA', `the record "${common.name}" has no list of fields`)
     const isError = json['type'] === 'error'
     const record: RecordType = this.#define({ ...common, kind: 'record', isError, fields: [] as Field[] })
-    const space = common.name.includes('.') ? common.name.slice(0, common.name.lastIndexOf('.')) : null
+    const enclosingNamespace = common.name.includes('.') ? common.name.slice(0, common.name.lastIndexOf('.')) : null
     const seen = new Set<string>()
     for (const field of fields as readonly unknown[]) {
-      const parsed = this.#field(field, record.name, space)
+      const parsed = this.#field(field, record.name, enclosingNamespace)
       if (seen.has(parsed.name))
         throw new SchemaError('INVALID_SCHEMA', `"${record.name}" has the field "${parsed.name}" twice`)
       seen.add(parsed.name)
@@ -148,7 +148,7 @@ export class AvroParser {
     return record
   }
 
-  #field(json: unknown, record: string, space: string | null): Field {
+  #field(json: unknown, record: string, enclosingNamespace: string | null): Field {
     if (!isObject(json) || typeof json['name'] !== 'string') {
       throw new SchemaError('INVALID_SCHEMA', `a field of "${record}" has no name`)
     }
@@ -159,27 +159,29 @@ export class AvroParser {
       name,
       doc: textOrNull(json['doc']),
       aliases: aliasesOf(json),
-      type: this.#type(type, space),
+      type: this.#type(type, enclosingNamespace),
       default: json['default'],
       order: textOrNull(json['order']) ?? 'ascending',
-      props: others(json, KNOWN_IN_FIELD),
+      props: customProps(json, FIELD_RESERVED),
     }
     if (field.default !== undefined) this.#defaults.push([field, record])
     return field
   }
 }
 
-function named(json: JsonObject, space: string | null, props: JsonObject): Named {
+function parseNamed(json: JsonObject, enclosingNamespace: string | null, props: JsonObject): Named {
   const { name, namespace } = json
   if (typeof name !== 'string') throw new SchemaError('INVALID_SCHEMA', `a type "${String(json['type'])}" has no name`)
-  const full = fullName(name, typeof namespace === 'string' ? namespace : space)
+  const full = fullName(name, typeof namespace === 'string' ? namespace : enclosingNamespace)
   for (const part of full.split('.')) checkName(part)
   const own = full.includes('.') ? full.slice(0, full.lastIndexOf('.')) : null
   return { name: full, doc: textOrNull(json['doc']), aliases: aliasesOf(json).map((one) => fullName(one, own)), props }
 }
 
-function fullName(name: string, space: string | null): string {
-  return name.includes('.') || space === null || space === '' ? name.replace(/^\./, '') : `${space}.${name}`
+function fullName(name: string, enclosingNamespace: string | null): string {
+  return name.includes('.') || enclosingNamespace === null || enclosingNamespace === ''
+    ? name.replace(/^\./, '')
+    : `${enclosingNamespace}.${name}`
 }
 
 function checkName(name: string): void {
@@ -192,11 +194,11 @@ function checkName(name: string): void {
 }
 
 function aliasesOf({ aliases = [] }: JsonObject): readonly string[] {
-  if (!isTexts(aliases)) throw new SchemaError('INVALID_SCHEMA', 'aliases must be a list of strings')
+  if (!isStringArray(aliases)) throw new SchemaError('INVALID_SCHEMA', 'aliases must be a list of strings')
   return aliases
 }
 
-function isTexts(value: unknown): value is readonly string[] {
+function isStringArray(value: unknown): value is readonly string[] {
   return Array.isArray(value) && value.every((one) => typeof one === 'string')
 }
 
@@ -204,6 +206,6 @@ function textOrNull(value: unknown): string | null {
   return typeof value === 'string' ? value : null
 }
 
-function others(json: JsonObject, known: ReadonlySet<string>): JsonObject {
+function customProps(json: JsonObject, known: ReadonlySet<string>): JsonObject {
   return Object.fromEntries(Object.entries(json).filter(([key]) => !known.has(key)))
 }

@@ -1,19 +1,19 @@
 /** Schema resolution: maps writer fields, symbols and branches to the reader's, once per schema pair. */
-import { found, STEP, spend } from '../work.ts'
+import { meteredFind, STEP, spend } from '../work.ts'
 import { avroProblems } from './compatibility.ts'
 import { type Avro, type Enum, isNamed, type RecordType } from './types.ts'
 
 type Field = RecordType['fields'][number]
 
 interface Fields {
-  /** In the order of the bytes. Without `wanted`, the reader skips the field. */
-  readonly written: readonly { readonly field: Field; readonly wanted: Field | undefined }[]
+  /** In the order of the bytes. Without `readerField`, the reader skips the field. */
+  readonly written: readonly { readonly field: Field; readonly readerField: Field | undefined }[]
   /** The fields that only the reader has. */
   readonly missing: readonly Field[]
 }
 
 /** Memoizes weakly, so a result is collected with either schema. */
-function oncePerPair<W extends object, R extends object, T>(
+function memoizePair<W extends object, R extends object, T>(
   resolve: (writer: W, reader: R) => T,
 ): (writer: W, reader: R) => T {
   const byReader = new WeakMap<R, WeakMap<W, T>>()
@@ -26,26 +26,26 @@ function oncePerPair<W extends object, R extends object, T>(
   }
 }
 
-export const fieldsFor: (writer: RecordType, reader: RecordType) => Fields = oncePerPair((writer, reader) => {
-  if (reader === writer) return { written: writer.fields.map((field) => ({ field, wanted: field })), missing: [] }
+export const resolveFields: (writer: RecordType, reader: RecordType) => Fields = memoizePair((writer, reader) => {
+  if (reader === writer) return { written: writer.fields.map((field) => ({ field, readerField: field })), missing: [] }
   const written = writer.fields.map((field) => ({
     field,
-    wanted: found(reader.fields, ({ name, aliases }) => name === field.name || aliases.includes(field.name)),
+    readerField: meteredFind(reader.fields, ({ name, aliases }) => name === field.name || aliases.includes(field.name)),
   }))
   spend(STEP * reader.fields.length)
-  const known = new Set(written.map(({ wanted }) => wanted))
+  const known = new Set(written.map(({ readerField }) => readerField))
   return { written, missing: reader.fields.filter((field) => !known.has(field)) }
 })
 
 /** Returns the reader's symbol for each one of the writer. */
-export const symbolsFor: (writer: Enum, reader: Enum) => readonly string[] = oncePerPair((writer, reader) => {
+export const resolveSymbols: (writer: Enum, reader: Enum) => readonly string[] = memoizePair((writer, reader) => {
   spend(writer.symbols.length + reader.symbols.length)
   const known = new Set(reader.symbols)
   return writer.symbols.map((symbol) => (known.has(symbol) ? symbol : (reader.default ?? symbol)))
 })
 
 /** Prefers an exact type match to a promotion. Throws TypeError if no branch matches. */
-export const branchFor: (writer: Avro, reader: Avro & { readonly kind: 'union' }) => Avro = oncePerPair(
+export const resolveBranch: (writer: Avro, reader: Avro & { readonly kind: 'union' }) => Avro = memoizePair(
   (writer, { branches }) => {
     const fitting = branches.filter((branch) => avroProblems(branch, writer).length === 0)
     const sameKind = fitting.filter(({ kind }) => kind === writer.kind)

@@ -74,7 +74,7 @@ export function shortName(name: string): string {
 }
 
 /** The namespace of a full name, or null. */
-export function spaceOf(name: string): string | null {
+export function namespaceOf(name: string): string | null {
   const dot = name.lastIndexOf('.')
   return dot === -1 ? null : name.slice(0, dot)
 }

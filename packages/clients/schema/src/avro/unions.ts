@@ -13,13 +13,13 @@ interface Branches {
   readonly byName: ReadonlyMap<string, Avro>
 }
 
-const known = new WeakMap<Union, Branches>()
+const cache = new WeakMap<Union, Branches>()
 
 function branchesOf(union: Union): Branches {
-  const found = known.get(union)
+  const found = cache.get(union)
   if (found !== undefined) return found
   const { branches } = union
-  const forms = new Set(branches.map(formOf))
+  const forms = new Set(branches.map(representationOf))
   const hasRecord = branches.some(({ kind }) => kind === 'record')
   const fullNames = branches.map((branch) => (isNamed(branch) ? branch.name : branch.kind))
   const shortNames = fullNames.map(shortName)
@@ -31,11 +31,11 @@ function branchesOf(union: Union): Branches {
       branches.flatMap((branch, at) => [[names[at]!, branch] as const, [fullNames[at]!, branch] as const]),
     ),
   }
-  known.set(union, result)
+  cache.set(union, result)
   return result
 }
 
-const FORMS: Readonly<Record<string, string>> = {
+const REPRESENTATIONS: Readonly<Record<string, string>> = {
   int: 'number',
   long: 'number',
   float: 'number',
@@ -45,9 +45,9 @@ const FORMS: Readonly<Record<string, string>> = {
 }
 
 /** The JavaScript representation of a type's values. */
-function formOf(type: Avro): string {
+function representationOf(type: Avro): string {
   if (decimalOf(type) !== null) return 'number'
-  if (type.kind !== 'record') return FORMS[type.kind] ?? type.kind
+  if (type.kind !== 'record') return REPRESENTATIONS[type.kind] ?? type.kind
   return `{${type.fields
     .map(({ name }) => name)
     .sort()
@@ -60,13 +60,13 @@ export function wrapperOf(union: Union, branch: Avro): string | null {
   return isAmbiguous && branch.kind !== 'null' ? names.get(branch)! : null
 }
 
-export function inUnion(union: Union, branch: Avro, value: unknown): unknown {
+export function wrapUnion(union: Union, branch: Avro, value: unknown): unknown {
   const name = wrapperOf(union, branch)
   return name === null ? value : { [name]: value }
 }
 
 /** The branch that the only property of `value` names, and the value in it. */
-export function unwrapped(union: Union, value: unknown): readonly [branch: Avro, value: unknown] | null {
+export function unwrapUnion(union: Union, value: unknown): readonly [branch: Avro, value: unknown] | null {
   const entries = isPlainObject(value) ? Object.entries(value) : []
   const branch = entries.length === 1 ? branchesOf(union).byName.get(entries[0]![0]) : undefined
   return branch === undefined ? null : [branch, entries[0]![1]]

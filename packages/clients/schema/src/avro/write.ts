@@ -1,5 +1,14 @@
 /** Writes an Avro schema like Java's library, so that every registry stores the same text for it. */
-import { type Avro, type Field, isNamed, type Named, type NamedType, PRIMITIVES, shortName, spaceOf } from './types.ts'
+import {
+  type Avro,
+  type Field,
+  isNamed,
+  type Named,
+  type NamedType,
+  namespaceOf,
+  PRIMITIVES,
+  shortName,
+} from './types.ts'
 
 /** `sortsProps` gives schemas the same text if only the order of their own attributes differs. */
 export function writeAvro(type: Avro, known: Iterable<NamedType>, sortsProps: boolean): string {
@@ -17,7 +26,7 @@ export function writeAvro(type: Avro, known: Iterable<NamedType>, sortsProps: bo
 
   const definition = (one: NamedType, space: string | null): unknown => {
     written.add(one)
-    const own = spaceOf(one.name)
+    const own = namespaceOf(one.name)
     const tail = { ...propsOf(one.props), ...aliases(one, own) }
     if (one.kind === 'fixed') return { type: 'fixed', ...heading(one, space), size: one.size, ...tail }
     if (one.kind === 'enum') {
@@ -42,7 +51,7 @@ export function writeAvro(type: Avro, known: Iterable<NamedType>, sortsProps: bo
 }
 
 function heading({ name, doc }: Named, space: string | null): object {
-  const own = spaceOf(name)
+  const own = namespaceOf(name)
   return {
     name: shortName(name),
     ...(own === space ? {} : { namespace: own ?? '' }),
@@ -56,5 +65,5 @@ function aliases({ aliases: all }: Named, own: string | null): object {
 
 function relativeName(name: string, space: string | null): string {
   const short = shortName(name)
-  return spaceOf(name) === space && !PRIMITIVES.some((one) => one === short) ? short : name
+  return namespaceOf(name) === space && !PRIMITIVES.some((one) => one === short) ? short : name
 }

@@ -29,7 +29,7 @@ export class Actions {
   readonly #known: KnownSchema
   readonly #context: RuleContext
   readonly #content: () => Buffer
-  #letter: RuleDeadLetter | undefined
+  #deadLetter: RuleDeadLetter | undefined
 
   /** `content` returns the key or value for a dead letter. */
   constructor(known: KnownSchema, context: RuleContext, content: () => Buffer) {
@@ -56,7 +56,7 @@ export class Actions {
       const headers = Object.fromEntries(Object.entries(about).map(([name, one]) => [`__rule.${name}`, one]))
       // Copy, because the consumer may reuse its record buffers.
       const content = Buffer.from(this.#content())
-      this.#letter = { topic: rule.params['dlq.topic']!, key: null, value: null, [part]: content, headers }
+      this.#deadLetter = { topic: rule.params['dlq.topic']!, key: null, value: null, [part]: content, headers }
     }
     throw error
   }
@@ -66,7 +66,7 @@ export class Actions {
    * lost.
    */
   fail(cause: unknown): Promise<never> {
-    const [letter, { sendDeadLetter }] = [this.#letter, this.#context]
+    const [letter, { sendDeadLetter }] = [this.#deadLetter, this.#context]
     if (letter === undefined || sendDeadLetter === undefined) throw cause
     const failed = (error: unknown): never => {
       const reason = `${(cause as Error).message}. Its dead letter was not written to ${letter.topic}: ${(error as Error).message}`

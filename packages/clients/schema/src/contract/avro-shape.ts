@@ -1,14 +1,14 @@
-import { branchOf } from '../avro/encode.ts'
+import { selectBranch } from '../avro/encode.ts'
 import { decimalOf, timeUnitOf } from '../avro/logical.ts'
 import type { Avro } from '../avro/types.ts'
 import { wrapperOf } from '../avro/unions.ts'
-import { type FieldType, INLINE_TAGS, type Meaning, type Member, type Shape, tagsIn } from './shape.ts'
+import { type FieldType, INLINE_TAGS, type LogicalType, type Member, type Shape, tagsIn } from './shape.ts'
 
-const known = new WeakMap<Avro, Shape>()
+const cache = new WeakMap<Avro, Shape>()
 
 export function avroShape(type: Avro): Shape {
-  if (!known.has(type)) known.set(type, shapeOf(type))
-  return known.get(type)!
+  if (!cache.has(type)) cache.set(type, shapeOf(type))
+  return cache.get(type)!
 }
 
 function shapeOf(type: Avro): Shape {
@@ -29,7 +29,7 @@ function shapeOf(type: Avro): Shape {
   if (type.kind !== 'union')
     return {
       type: type.kind.toUpperCase() as FieldType,
-      meaning: meaningOf(type),
+      logicalType: logicalTypeOf(type),
       tags: tagsIn(type.props[INLINE_TAGS]),
     }
   const isNullable = type.branches.some(({ kind }) => kind === 'null')
@@ -39,13 +39,13 @@ function shapeOf(type: Avro): Shape {
     inner: () => [...shapes.values()],
     wrappers: type.branches.flatMap((branch) => wrapperOf(type, branch) ?? []),
     choose(given) {
-      const [branch, value] = branchOf(type, given)
+      const [branch, value] = selectBranch(type, given)
       return { shape: shapes.get(branch)!, value, wrapper: wrapperOf(type, branch) }
     },
   }
 }
 
-function meaningOf(type: Avro): Meaning | undefined {
+function logicalTypeOf(type: Avro): LogicalType | undefined {
   if (decimalOf(type) !== null) return { kind: 'decimal' }
   const isTimestamp = type.kind === 'long' && String(type.props['logicalType']).startsWith('timestamp-')
   const unit = isTimestamp ? timeUnitOf(type) : null

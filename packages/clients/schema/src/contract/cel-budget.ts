@@ -25,18 +25,18 @@ function spendDeeply(value: CelValue): void {
   if (isCelList(value) || isCelMap(value)) for (const one of value.values()) spendDeeply(one)
 }
 
-const passing = (charge: (value: CelValue, units: bigint) => void) => (value: CelValue, units: bigint) => {
+const passThrough = (charge: (value: CelValue, units: bigint) => void) => (value: CelValue, units: bigint) => {
   charge(value, units)
   return value
 }
 
 export const BUDGET_FUNCTIONS: readonly CelFunc[] = [
-  celFunc('@deep', [DYN, INT], DYN, passing(spendDeeply)),
+  celFunc('@deep', [DYN, INT], DYN, passThrough(spendDeeply)),
   celFunc(
     '@size',
     [DYN, INT],
     DYN,
-    passing((value, units) => spend(Number(units) * (1 + sizeOf(value)))),
+    passThrough((value, units) => spend(Number(units) * (1 + sizeOf(value)))),
   ),
 ]
 

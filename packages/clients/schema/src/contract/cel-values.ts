@@ -6,7 +6,7 @@ import { type Timestamp, TimestampSchema, timestampDate, timestampFromDate } fro
 import { Decimal } from '@ottla/base'
 import { isPlainObject } from '../plain-object.ts'
 import { STEP, spend } from '../work.ts'
-import type { Field, Visited } from './fields.ts'
+import type { Field, VisitedRecord } from './fields.ts'
 
 const SECOND = 1_000_000_000n
 
@@ -22,12 +22,12 @@ class Typed {
 /** Preserves the full precision of timestamps that an expression passes through. */
 const originals = new WeakMap<object, unknown>()
 
-export function fieldToCel(value: unknown, { type, meaning }: Pick<Field, 'type' | 'meaning'>): CelInput {
+export function fieldToCel(value: unknown, { type, logicalType }: Pick<Field, 'type' | 'logicalType'>): CelInput {
   if (value === null || value instanceof Decimal) return toCel(value)
-  if (meaning?.kind === 'enum') return BigInt(meaning.numberOf(value))
-  if (meaning?.kind === 'unsigned') return celUint(BigInt(value as number))
-  if (meaning?.kind === 'timestamp') {
-    const all = meaning.nanosOf(value instanceof Date ? 0 : value)
+  if (logicalType?.kind === 'enum') return BigInt(logicalType.numberOf(value))
+  if (logicalType?.kind === 'unsigned') return celUint(BigInt(value as number))
+  if (logicalType?.kind === 'timestamp') {
+    const all = logicalType.nanosOf(value instanceof Date ? 0 : value)
     const nanos = ((all % SECOND) + SECOND) % SECOND
     const exact =
       value instanceof Date
@@ -36,12 +36,12 @@ export function fieldToCel(value: unknown, { type, meaning }: Pick<Field, 'type'
     originals.set(exact, value)
     return exact
   }
-  return typeof value === 'number' && (type === 'FLOAT' || type === 'DOUBLE' || meaning?.kind === 'decimal')
+  return typeof value === 'number' && (type === 'FLOAT' || type === 'DOUBLE' || logicalType?.kind === 'decimal')
     ? value
     : toCel(value)
 }
 
-export function recordToCel({ map }: Pick<Visited, 'map'>): CelInput {
+export function recordToCel({ map }: Pick<VisitedRecord, 'map'>): CelInput {
   return toCel(map((value, field) => new Typed(fieldToCel(value, field)), { hasPlainUnions: true }))
 }
 

@@ -6,7 +6,7 @@ import { spend } from '../work.ts'
 import { addBudget, BUDGET_FUNCTIONS, withProductCost } from './cel-budget.ts'
 import { FORMAT_FUNCTIONS } from './cel-formats.ts'
 import { fieldToCel, fromCel, recordToCel } from './cel-values.ts'
-import { type Described, mapFields, type Visit, type Visited } from './fields.ts'
+import { mapFields, type SchemaRoot, type Visit, type VisitedRecord } from './fields.ts'
 import { appliesTo, type Rule, RuleError } from './rule-set.ts'
 
 const MAX_LENGTH = 10_000
@@ -25,7 +25,7 @@ const env = celEnv({
 type Variables = Readonly<Record<string, CelInput>>
 type Program = (variables: Variables) => CelValue
 
-function programOf(rule: Rule, text: string): Program {
+function compileProgram(rule: Rule, text: string): Program {
   let run: ReturnType<typeof plan>
   try {
     const parsed = parse(text)
@@ -46,7 +46,7 @@ function programOf(rule: Rule, text: string): Program {
 }
 
 /** In `guard ; expression`, a false guard skips the rule. */
-function partsOf({ name, expr }: Rule): [guard: string, body: string] {
+function splitGuard({ name, expr }: Rule): [guard: string, body: string] {
   if (expr.length > MAX_LENGTH) throw new RuleError('INVALID_RULE', name, `has more than ${MAX_LENGTH} characters`)
   let [depth, split] = [0, -1]
   for (const { 0: token, index } of expr.matchAll(STRING_OR_SIGN)) {
@@ -57,7 +57,7 @@ function partsOf({ name, expr }: Rule): [guard: string, body: string] {
   return [expr.slice(0, Math.max(split, 0)).trim(), expr.slice(split + 1)]
 }
 
-function truthOf(result: CelValue): boolean {
+function requireBoolean(result: CelValue): boolean {
   if (typeof result !== 'boolean') throw new TypeError('its result is not true or false')
   return result
 }
@@ -67,30 +67,30 @@ function truthOf(result: CelValue): boolean {
  * new value of a transform, or the same one. It is synchronous and spends the budget of `withBudget`. It throws
  * RuleError if a condition is false. Other errors mean that the expression has failed, and may contain values.
  */
-export function compileCel(rule: Rule): (described: Described, value: unknown, skipsNull?: boolean) => unknown {
-  const [guardText, bodyText] = partsOf(rule)
-  const [guard, body] = [guardText === '' ? null : programOf(rule, guardText), programOf(rule, bodyText)]
+export function compileCel(rule: Rule): (schemaRoot: SchemaRoot, value: unknown, skipsNull?: boolean) => unknown {
+  const [guardText, bodyText] = splitGuard(rule)
+  const [guard, body] = [guardText === '' ? null : compileProgram(rule, guardText), compileProgram(rule, bodyText)]
   const apply = (variables: Variables, value: unknown, place: string): unknown => {
-    if (guard !== null && !truthOf(guard(variables))) return value
+    if (guard !== null && !requireBoolean(guard(variables))) return value
     if (rule.kind === 'TRANSFORM') return fromCel(body(variables))
-    if (truthOf(body(variables))) return value
+    if (requireBoolean(body(variables))) return value
     throw new RuleError('RULE_FAILED', rule.name, `is broken${place}: ${bodyText.trim()}`)
   }
   if (rule.type === 'CEL') {
-    return (described, value) =>
+    return (schemaRoot, value) =>
       apply(
-        { message: recordToCel({ map: (visit, options) => mapFields(described, value, visit, options) }) },
+        { message: recordToCel({ map: (visit, options) => mapFields(schemaRoot, value, visit, options) }) },
         value,
         '',
       )
   }
   const needsMessage = rule.expr.includes('message')
-  return (described, whole, skipsNull = false) => {
-    const messages = new Map<Visited, CelInput>()
+  return (schemaRoot, whole, skipsNull = false) => {
+    const messages = new Map<VisitedRecord, CelInput>()
     const visit: Visit = (value, field) => {
       const { name, fullName, type, tags, parent } = field
       if (!appliesTo(rule, field) || type === 'ENUM' || type === 'FIXED') return value
-      if (value === null && (skipsNull || described.known.schemaType !== 'AVRO')) return value
+      if (value === null && (skipsNull || schemaRoot.known.schemaType !== 'AVRO')) return value
       if (needsMessage && !messages.has(parent)) messages.set(parent, recordToCel(parent))
       const message = messages.get(parent) ?? null
       return apply(
@@ -99,6 +99,6 @@ export function compileCel(rule: Rule): (described: Described, value: unknown, s
         ` by ${fullName}`,
       )
     }
-    return mapFields(described, whole, visit)
+    return mapFields(schemaRoot, whole, visit)
   }
 }

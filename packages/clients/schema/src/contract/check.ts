@@ -15,14 +15,14 @@ export function allFields(known: KnownSchema): Field[] {
 
 /** Throws RuleError if the rule cannot encrypt this field. */
 export function checkEncryptable(rule: Rule, field: Field): void {
-  const { type, meaning, fullName } = field
+  const { type, logicalType, fullName } = field
   if (type === 'RECORD')
     throw new RuleError('INVALID_RULE', rule.name, `cannot encrypt the record in ${fullName}. Tag its fields`)
-  if ((type !== 'STRING' && type !== 'BYTES') || meaning !== undefined)
+  if ((type !== 'STRING' && type !== 'BYTES') || logicalType !== undefined)
     throw new RuleError(
       'INVALID_RULE',
       rule.name,
-      `cannot encrypt ${fullName} (${meaning?.kind ?? type.toLowerCase()}), only strings and bytes`,
+      `cannot encrypt ${fullName} (${logicalType?.kind ?? type.toLowerCase()}), only strings and bytes`,
     )
   if (rule.type === 'ENCRYPT_PERSON' && !field.isNullable())
     throw new RuleError(
@@ -58,7 +58,7 @@ export function writeRuleNames({ ruleSet }: Pick<KnownSchema, 'ruleSet'>): strin
  * Explains how writing with version `own` would bypass the latest version's rules, or returns null. A version with
  * migration rules expects older writers, so only its encryption rules are required.
  */
-export function evasionOf(own: KnownSchema, latest: KnownSchema): string | null {
+export function findRuleBypass(own: KnownSchema, latest: KnownSchema): string | null {
   const expectsOlder = enabledRules(latest.ruleSet, 'migrationRules').length > 0
   const demanded = rulesFor(latest.ruleSet, 'WRITE').filter((rule) => !expectsOlder || isEncryption(rule))
   const ownRules = rulesFor(own.ruleSet, 'WRITE')
@@ -66,7 +66,7 @@ export function evasionOf(own: KnownSchema, latest: KnownSchema): string | null 
   const missing = demanded.find((rule) => !ownRules.some((one) => textOf(one) === textOf(rule)))
   if (missing !== undefined) return `lacks the rule "${missing.name}"`
   for (const rule of demanded.filter(encryptsFields)) {
-    const plain = fieldWithout(rule, latest, own, ownRules)
+    const plain = findUncoveredField(rule, latest, own, ownRules)
     if (plain !== undefined)
       return `lacks the tag ${rule.tags.join(' or ')} on ${plain.fullName}, which "${rule.name}" encrypts`
   }
@@ -74,7 +74,7 @@ export function evasionOf(own: KnownSchema, latest: KnownSchema): string | null 
 }
 
 /** Finds a field that `rule` covers in `latest`, but that no equivalent rule covers in `own`. */
-export function fieldWithout(
+export function findUncoveredField(
   rule: Rule,
   latest: KnownSchema,
   own: KnownSchema,
@@ -105,7 +105,7 @@ export async function checkContract(known: KnownSchema): Promise<void> {
     }
   }
   for (const rule of allRules(known.ruleSet ?? {})) {
-    if (isEncryption(rule)) (await import('../encryption/settings.ts')).settingsOf(rule)
+    if (isEncryption(rule)) (await import('../encryption/settings.ts')).parseSettings(rule)
     else if (rule.type === 'JSONATA') (await import('./jsonata.ts')).compileJsonata(rule)
     else (await import('./cel.ts')).compileCel(rule)
   }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { formats } from '../formats.ts'
-import { encodedData } from '../serde/encode.ts'
+import { encodeValue } from '../serde/encode.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { compileConditions } from './conditions.ts'
 
@@ -32,9 +32,9 @@ const knownOf = (...domainRules: Record<string, unknown>[]): KnownSchema => ({
 })
 
 function check(known: KnownSchema, age: number): string | undefined {
-  const described = { known, message: null }
-  const data = encodedData(described, { age, home: { street: 'secret', zip: 1 } })
-  return compileConditions(known).check({ ...described, data })?.message
+  const schemaRoot = { known, message: null }
+  const data = encodeValue(schemaRoot, { age, home: { street: 'secret', zip: 1 } })
+  return compileConditions(known).check({ ...schemaRoot, data })?.message
 }
 
 it('names the rule that a record breaks', () => {

@@ -1,6 +1,6 @@
 /** Checks the conditions of a contract on a record as it is stored. It needs no key and no registry, and loads CEL. */
 import { SchemaError } from '../format.ts'
-import { decoded, type Framed } from '../serde/decode.ts'
+import { decodeValue, type Framed } from '../serde/decode.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { budgetForData, withBudget } from '../work.ts'
 import { ruleErrorOf } from './actions.ts'
@@ -8,7 +8,7 @@ import { compileCel } from './cel.ts'
 import { allFields } from './check.ts'
 import type { Field } from './fields.ts'
 import { appliesTo, RULE_WORK, type Rule, RuleError, rulesFor } from './rule-set.ts'
-import { withoutValues } from './secrets.ts'
+import { redactError } from './secrets.ts'
 
 export interface Conditions {
   /** The conditions that `check` executes. */
@@ -17,7 +17,7 @@ export interface Conditions {
   readonly skipped: readonly string[]
   /**
    * Returns the first condition that the record breaks, or null. An expression that fails or uses up its budget (about
-   * 50 ms) is broken. Throws as `decoded` does if the data does not match the schema. No RuleError shows a value.
+   * 50 ms) is broken. Throws as `decodeValue` does if the data does not match the schema. No RuleError shows a value.
    */
   check(stored: Framed): RuleError | null
 }
@@ -60,9 +60,9 @@ export function compileConditions(known: KnownSchema): Conditions {
 
 function valueOf(stored: Framed): unknown {
   try {
-    return decoded(stored)
+    return decodeValue(stored)
   } catch (error) {
-    throw withoutValues(error, stored.known)
+    throw redactError(error, stored.known)
   }
 }
 

@@ -2,21 +2,21 @@
 import type { RegistryConnection } from '@ottla/base'
 import type { Keys } from '../encryption/keys.ts'
 import { SchemaError } from '../format.ts'
-import { decoded, type Framed } from '../serde/decode.ts'
-import { encodedData } from '../serde/encode.ts'
+import { decodeValue, type Framed } from '../serde/decode.ts'
+import { encodeValue } from '../serde/encode.ts'
 import type { KnownSchema, RegistryClient } from '../serde/registry-client.ts'
 import { budgetForData, withBudget } from '../work.ts'
 import { Actions, type Erasure, type RuleContext, subjectOf } from './actions.ts'
 import { checkEncryptedFields } from './check.ts'
-import type { Described } from './fields.ts'
+import type { SchemaRoot } from './fields.ts'
 import { lazily, Pending, whenReady } from './pending.ts'
 import { isEncryption, RULE_WORK, type Rule, RuleError, rulesFor } from './rule-set.ts'
-import { redactedText, withoutValues } from './secrets.ts'
+import { redactError, redactedText } from './secrets.ts'
 
 /** A rule with its compiled expression. The value of ENCRYPT_PAYLOAD is the encoded data. */
 interface Step {
   readonly rule: Rule
-  readonly run: (described: Described, value: unknown, context: RuleContext, erasure: Erasure) => unknown
+  readonly run: (schemaRoot: SchemaRoot, value: unknown, context: RuleContext, erasure: Erasure) => unknown
 }
 
 type Mode = 'WRITE' | 'READ'
@@ -82,7 +82,7 @@ export class Contracts {
     const steps = rulesFor(known.ruleSet, mode).map((rule): Step => {
       if (!isEncryption(rule)) {
         const run = cel().compileCel(rule)
-        return { rule, run: (described, value, _context, { isErased }) => run(described, value, isErased) }
+        return { rule, run: (schemaRoot, value, _context, { isErased }) => run(schemaRoot, value, isErased) }
       }
       this.#keys ??= new (encryption().Keys)(this.#client, this.#connection)
       return { rule, run: encryption().compileEncryption(rule, this.#keys) }
@@ -101,7 +101,7 @@ export class Contracts {
     }
     const value = new Value(given)
     const actions = new Actions(known, context, () =>
-      mode === 'READ' ? (given.whole ?? given.data) : Buffer.from(redactedText(given, decoded(given))),
+      mode === 'READ' ? (given.whole ?? given.data) : Buffer.from(redactedText(given, decodeValue(given))),
     )
     try {
       for (const step of steps) {
@@ -121,7 +121,7 @@ export class Contracts {
       return value.data
     } catch (error) {
       if (error instanceof Pending) throw error
-      return actions.fail(withoutValues(error, known))
+      return actions.fail(redactError(error, known))
     }
   }
 }
@@ -139,7 +139,7 @@ class Value {
   }
 
   get data(): Buffer {
-    this.#data ??= encodedData(this.#given, this.#decoded!.value)
+    this.#data ??= encodeValue(this.#given, this.#decoded!.value)
     return this.#data
   }
 
@@ -149,7 +149,7 @@ class Value {
       this.#decoded = null
       return
     }
-    this.#decoded ??= { value: decoded({ ...this.#given, data: this.data }) }
+    this.#decoded ??= { value: decodeValue({ ...this.#given, data: this.data }) }
     const { value: before } = this.#decoded
     const value = withBudget(
       'it',

@@ -15,10 +15,10 @@ import { STEP, spend, withBudget } from '../work.ts'
 import { avroShape } from './avro-shape.ts'
 import { jsonShape } from './json-shape.ts'
 import { protobufShape } from './protobuf-shape.ts'
-import type { FieldType, Meaning, Member, Shape } from './shape.ts'
+import type { FieldType, LogicalType, Member, Shape } from './shape.ts'
 
 /** A schema with its metadata. For Protobuf, `message` is by default the first of the file. */
-export type Described = Pick<Framed, 'known'> & Partial<Pick<Framed, 'message'>>
+export type SchemaRoot = Pick<Framed, 'known'> & Partial<Pick<Framed, 'message'>>
 
 export interface Field {
   readonly name: string
@@ -27,22 +27,22 @@ export interface Field {
   readonly tags: readonly string[]
   /** The element type: `STRING` for a list of strings. */
   readonly type: FieldType
-  readonly meaning: Meaning | undefined
+  readonly logicalType: LogicalType | undefined
   readonly isNullable: () => boolean
 }
 
 /** A field of a value. */
 export interface VisitedField extends Field {
   /** The record that has the field, before any change. */
-  readonly parent: Visited
+  readonly parent: VisitedRecord
   /** Tags of the enclosing fields. Rules ignore them, but masking should not. */
   readonly outerTags: readonly string[]
 }
 
 /** A record inside a value. */
-export interface Visited {
+export interface VisitedRecord {
   readonly value: unknown
-  readonly outer: Visited | null
+  readonly outer: VisitedRecord | null
   /** Walks over this record again. */
   readonly map: (visit: Visit, options?: MapOptions) => unknown
 }
@@ -54,7 +54,7 @@ export interface MapOptions {
   readonly hasPlainUnions?: boolean
 }
 
-export function rootShape({ known: { schema }, message }: Described): Shape {
+export function rootShape({ known: { schema }, message }: SchemaRoot): Shape {
   if (isAvro(schema)) return avroShape(schema.type)
   if (!isProtobuf(schema)) return jsonShape((schema as JsonSchema).document)
   const first = message ?? schema.parsed.file.messageType[0]
@@ -62,10 +62,10 @@ export function rootShape({ known: { schema }, message }: Described): Shape {
 }
 
 /** The name for subjects that are named after their record: its full name, or the title of a JSON Schema. */
-export function recordNameOf(described: Described): string | undefined {
-  const { schema } = described.known
+export function recordNameOf(schemaRoot: SchemaRoot): string | undefined {
+  const { schema } = schemaRoot.known
   if (isJson(schema)) return (schema.document.root as { readonly title?: string } | null)?.title
-  const [first] = rootShape(described).members?.() ?? []
+  const [first] = rootShape(schemaRoot).members?.() ?? []
   return first?.fullName.slice(0, -first.name.length - 1)
 }
 
@@ -79,7 +79,7 @@ const NONE: readonly string[] = []
 const MAX_CACHED_NAMES = 10_000
 const byMetadata = new WeakMap<object, LruCache<string, readonly string[]>>()
 
-export function tagsOf({ known: { metadata } }: Described, { fullName, tags }: Member): readonly string[] {
+export function tagsOf({ known: { metadata } }: SchemaRoot, { fullName, tags }: Member): readonly string[] {
   const given = metadata?.tags
   if (given === undefined) return tags
   const cache = byMetadata.get(given) ?? new LruCache<string, readonly string[]>({ maxSize: MAX_CACHED_NAMES })
@@ -87,46 +87,46 @@ export function tagsOf({ known: { metadata } }: Described, { fullName, tags }: M
   const found = cache.getOrCompute(fullName, () =>
     Object.entries(given).flatMap(([name, all]) => (matches(patternOf(name), fullName) ? all : [])),
   )
-  return joined(tags, found)
+  return mergeTags(tags, found)
 }
 
-function joined(one: readonly string[], other: readonly string[] = NONE): readonly string[] {
+function mergeTags(one: readonly string[], other: readonly string[] = NONE): readonly string[] {
   return other.length === 0 ? one : [...new Set([...one, ...other])]
 }
 
-type Named = Pick<Field, 'name' | 'fullName' | 'tags'>
+type FieldIdentity = Pick<Field, 'name' | 'fullName' | 'tags'>
 
-function fieldOf({ name, fullName, tags }: Named, shape: Shape): Field {
-  const { type, meaning } = shape
-  return { name, fullName, tags, type, meaning, isNullable: () => shape.isNullable === true }
+function fieldOf({ name, fullName, tags }: FieldIdentity, shape: Shape): Field {
+  const { type, logicalType } = shape
+  return { name, fullName, tags, type, logicalType, isNullable: () => shape.isNullable === true }
 }
 
 /**
  * All fields of a schema, also those that hold records. A union has one entry for each branch except null. Throws
  * SchemaError if the schema is too complex.
  */
-export function fieldsOf(described: Described): Field[] {
+export function fieldsOf(schemaRoot: SchemaRoot): Field[] {
   const fields: Field[] = []
   const open = new Set<unknown>()
   // In JSON Schema, full names are paths, so they differ for each use of a type.
-  const repeatsTypes = described.known.schemaType === 'JSON'
-  const walk = (shape: Shape, outer: Named | null): void => {
+  const repeatsTypes = schemaRoot.known.schemaType === 'JSON'
+  const walk = (shape: Shape, outer: FieldIdentity | null): void => {
     spend(10 * STEP)
-    const named = outer && { ...outer, tags: joined(outer.tags, shape.tags) }
+    const named = outer && { ...outer, tags: mergeTags(outer.tags, shape.tags) }
     if (named !== null && shape.inner === undefined && shape.type !== 'NULL') fields.push(fieldOf(named, shape))
     const { identity } = shape
     if (identity !== undefined && open.has(identity)) return
     open.add(identity)
     for (const inner of shape.inner?.() ?? []) walk(inner, named)
-    for (const member of shape.members?.() ?? []) walk(member.shape, { ...member, tags: tagsOf(described, member) })
+    for (const member of shape.members?.() ?? []) walk(member.shape, { ...member, tags: tagsOf(schemaRoot, member) })
     if (repeatsTypes) open.delete(identity)
   }
-  withBudget('listing the fields', () => walk(rootShape(described), null))
+  withBudget('listing the fields', () => walk(rootShape(schemaRoot), null))
   return fields
 }
 
-interface Place extends Named {
-  readonly parent: Visited
+interface FieldContext extends FieldIdentity {
+  readonly parent: VisitedRecord
   readonly outerTags: readonly string[]
 }
 
@@ -134,25 +134,25 @@ interface Place extends Named {
  * Returns a copy of a decoded value, in which `visit` has replaced each single value of a field: also null, and each
  * item of a list or map. The value must fit the schema.
  */
-export function mapFields(described: Described, whole: unknown, visit: Visit, options: MapOptions = {}): unknown {
-  return new Walk(described, visit, options).value(rootShape(described), whole, null)
+export function mapFields(schemaRoot: SchemaRoot, whole: unknown, visit: Visit, options: MapOptions = {}): unknown {
+  return new FieldWalker(schemaRoot, visit, options).value(rootShape(schemaRoot), whole, null)
 }
 
-class Walk {
-  readonly #described: Described
+class FieldWalker {
+  readonly #schemaRoot: SchemaRoot
   readonly #visit: Visit
   readonly #options: MapOptions
 
-  constructor(described: Described, visit: Visit, options: MapOptions) {
-    this.#described = described
+  constructor(schemaRoot: SchemaRoot, visit: Visit, options: MapOptions) {
+    this.#schemaRoot = schemaRoot
     this.#visit = visit
     this.#options = options
   }
 
-  value(shape: Shape, value: unknown, outer: Place | null): unknown {
+  value(shape: Shape, value: unknown, outer: FieldContext | null): unknown {
     spend(STEP)
     const place =
-      outer !== null && (shape.tags?.length ?? 0) > 0 ? { ...outer, tags: joined(outer.tags, shape.tags) } : outer
+      outer !== null && (shape.tags?.length ?? 0) > 0 ? { ...outer, tags: mergeTags(outer.tags, shape.tags) } : outer
     if (shape.choose !== undefined) {
       const chosen = shape.choose(value)
       const result = this.value(chosen.shape, chosen.value, place)
@@ -175,18 +175,18 @@ class Walk {
     return shape.type === 'ARRAY' ? entries.map(([, one]) => one) : Object.fromEntries(entries)
   }
 
-  #record(shape: Shape, value: Readonly<Record<string, unknown>>, place: Place | null): unknown {
-    const parent: Visited = {
+  #record(shape: Shape, value: Readonly<Record<string, unknown>>, place: FieldContext | null): unknown {
+    const parent: VisitedRecord = {
       value,
       outer: place?.parent ?? null,
-      map: (visit, options = {}) => new Walk(this.#described, visit, options).value(shape, value, place),
+      map: (visit, options = {}) => new FieldWalker(this.#schemaRoot, visit, options).value(shape, value, place),
     }
-    const outerTags = place === null ? NONE : joined(place.outerTags, place.tags)
+    const outerTags = place === null ? NONE : mergeTags(place.outerTags, place.tags)
     const changed = shape.members!(value)
       .filter(({ name }) => Object.hasOwn(value, name))
       .map((member) => {
         const { name, fullName } = member
-        const inner = { name, fullName, tags: tagsOf(this.#described, member), parent, outerTags }
+        const inner = { name, fullName, tags: tagsOf(this.#schemaRoot, member), parent, outerTags }
         return [name, this.value(member.shape, value[name], inner)] as const
       })
     // Unknown properties stay, so that the encoder rejects them.

@@ -6,13 +6,13 @@ import { SchemaError } from '../format.ts'
 import { decodeProto } from '../protobuf/codec.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
 import type { ProtobufSchema } from '../protobuf/protobuf.ts'
-import { decoded, type Framed } from '../serde/decode.ts'
+import { decodeValue, type Framed } from '../serde/decode.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { type Field, fieldsOf, mapFields } from './fields.ts'
 import { appliesTo, type Rule } from './rule-set.ts'
 
 /** A schema version with its field rules. */
-export interface Ruled {
+export interface VersionRules {
   readonly known: KnownSchema
   readonly rules: readonly Rule[]
 }
@@ -21,7 +21,7 @@ export interface Ruled {
 type Check = (stored: Framed) => void
 
 /** `newer` are the versions whose rules the records of `own` must obey too. */
-export function compileHiddenFields(own: Ruled, newer: readonly Ruled[]): Check {
+export function compileHiddenFields(own: VersionRules, newer: readonly VersionRules[]): Check {
   if (own.known.schemaType === 'PROTOBUF' && own.rules.length > 0) return protobufCheck(own)
   const others = newer.filter(
     ({ known, rules }) => known !== own.known && known.schemaType === 'JSON' && rules.length > 0,
@@ -30,10 +30,10 @@ export function compileHiddenFields(own: Ruled, newer: readonly Ruled[]): Check 
 }
 
 /** A value can have properties that its schema does not name. */
-function jsonCheck(own: Ruled, others: readonly Ruled[]): Check {
+function jsonCheck(own: VersionRules, others: readonly VersionRules[]): Check {
   return (stored) => {
-    const value = decoded(stored)
-    const ruledIn = ({ known, rules }: Ruled): Map<string, string> => {
+    const value = decodeValue(stored)
+    const ruledIn = ({ known, rules }: VersionRules): Map<string, string> => {
       const found = new Map<string, string>()
       mapFields({ known }, value, (one, field) => {
         for (const rule of rules)
@@ -52,12 +52,12 @@ function jsonCheck(own: Ruled, others: readonly Ruled[]): Check {
   }
 }
 
-function protobufCheck({ known, rules }: Ruled): Check {
+function protobufCheck({ known, rules }: VersionRules): Check {
   const { parsed } = known.schema as ProtobufSchema
   const { messageType } = parsed.file
   const isRuled = (field: Field): boolean => rules.some((rule) => appliesTo(rule, field))
   // A file may define event types that need no rules, but a message embedded in an event is not such a type.
-  const isPart = (message: ProtoMessage): boolean => {
+  const isEmbedded = (message: ProtoMessage): boolean => {
     const fields = fieldsOf({ known, message })
     if (fields.some(isRuled)) return false
     return messageType
@@ -66,7 +66,7 @@ function protobufCheck({ known, rules }: Ruled): Check {
   }
   const parts = new Map<ProtoMessage, boolean>()
   return ({ message, data }) => {
-    if (!parts.has(message!)) parts.set(message!, isPart(message!))
+    if (!parts.has(message!)) parts.set(message!, isEmbedded(message!))
     if (parts.get(message!) === true)
       throw new SchemaError(
         'RULE_FAILED',

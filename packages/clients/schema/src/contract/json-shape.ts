@@ -27,11 +27,11 @@ export function jsonShape(document: JsonDocument, schemas: readonly unknown[] = 
     type: 'COMBINED',
     choose(value) {
       // A ciphertext may fit no alternative, for example because of a pattern.
-      const chosen = (branches: readonly unknown[]): readonly unknown[] => {
+      const chooseBranches = (branches: readonly unknown[]): readonly unknown[] => {
         const fitting = branches.filter((one) => fits(one, value))
         return fitting.length === 0 ? branches : fitting
       }
-      const all = expanded(document, schemas, chosen)
+      const all = expandSchemas(document, schemas, chooseBranches)
       const shape = {
         ...shapeOf(document, all, path, typeOf(value, all)),
         get isNullable(): boolean {
@@ -41,11 +41,11 @@ export function jsonShape(document: JsonDocument, schemas: readonly unknown[] = 
       return { shape, value, wrapper: null }
     },
     possible() {
-      const all = expanded(document, schemas, (branches) => branches)
+      const all = expandSchemas(document, schemas, (branches) => branches)
       return [shapeOf(document, all, path, 'RECORD'), shapeOf(document, all, path, 'ARRAY')]
     },
     inner() {
-      const all = expanded(document, schemas, (branches) => branches)
+      const all = expandSchemas(document, schemas, (branches) => branches)
       const named = new Set(all.flatMap(({ type }) => tagsIn(type)))
       const has = (...keywords: string[]): boolean => all.some((one) => keywords.some((name) => name in one))
       const types: FieldType[] = [...named].flatMap((name) => LEAVES[name] ?? [])
@@ -69,10 +69,10 @@ function typeOf(value: unknown, all: readonly JsonObject[]): FieldType {
   return isWhole && !all.some(({ type }) => tagsIn(type).includes('number')) ? 'INT' : 'DOUBLE'
 }
 
-function expanded(
+function expandSchemas(
   document: JsonDocument,
   schemas: readonly unknown[],
-  chosen: (branches: readonly unknown[]) => readonly unknown[],
+  chooseBranches: (branches: readonly unknown[]) => readonly unknown[],
 ): JsonObject[] {
   const all = new Set(schemas.filter(isObject))
   for (const schema of all) {
@@ -80,7 +80,13 @@ function expanded(
     const { $ref, $dynamicRef, allOf, anyOf, oneOf, dependentSchemas } = schema
     const referred = tagsIn([$ref, $dynamicRef]).map((one) => document.find(one, schema).schema)
     const conditional = [schema['then'], schema['else'], ...Object.values(objectOf(dependentSchemas))]
-    const inner = [...referred, ...listOf(allOf), ...chosen(listOf(anyOf)), ...chosen(listOf(oneOf)), ...conditional]
+    const inner = [
+      ...referred,
+      ...listOf(allOf),
+      ...chooseBranches(listOf(anyOf)),
+      ...chooseBranches(listOf(oneOf)),
+      ...conditional,
+    ]
     for (const one of inner) if (isObject(one)) all.add(one)
   }
   return [...all]

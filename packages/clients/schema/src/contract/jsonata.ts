@@ -56,7 +56,7 @@ export function compileJsonata({ name, expr }: Rule): (value: unknown) => Promis
   hook('exit', (node, _input, { base }, result) => {
     // An object can contain another one twice, and so double in each step.
     if ((node as { readonly type: string }).type === 'unary')
-      copied(result, (steps) => spend(base, steps / SIZE_OF_STEP))
+      toPlainValue(result, (steps) => spend(base, steps / SIZE_OF_STEP))
     else if (typeof result === 'string' || Array.isArray(result)) spend(base, result.length / SIZE_OF_STEP)
   })
   expression.registerFunction('pad', pad, '<s-ns?:s>')
@@ -65,7 +65,7 @@ export function compileJsonata({ name, expr }: Rule): (value: unknown) => Promis
     const result: unknown = await expression.evaluate(value).catch((error: unknown) => {
       throw new Error((error as Error).message)
     })
-    return copied(result, (steps) => spend(run, steps / SIZE_OF_STEP))
+    return toPlainValue(result, (steps) => spend(run, steps / SIZE_OF_STEP))
   }
 }
 
@@ -78,9 +78,9 @@ function pad(text: string | undefined, width: number, filler = ' '): string | un
 }
 
 /** The library's objects have no prototype, and its lists have more properties. */
-function copied(value: unknown, spend: (size: number) => void): unknown {
+function toPlainValue(value: unknown, spend: (size: number) => void): unknown {
   spend(typeof value === 'string' ? 5 + value.length : 5)
-  if (Array.isArray(value)) return Array.from(value, (one) => copied(one, spend))
+  if (Array.isArray(value)) return Array.from(value, (one) => toPlainValue(one, spend))
   if (!isPlainObject(value) || '_jsonata_lambda' in value || '_jsonata_function' in value) return value
-  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, copied(one, spend)]))
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, toPlainValue(one, spend)]))
 }

@@ -1,16 +1,16 @@
 /** Migrates a record between versions of a subject by applying each intermediate version's rules. */
 import { SchemaError } from '../format.ts'
 import { isJson } from '../json/json.ts'
-import { decoded, type Framed } from '../serde/decode.ts'
-import { encodedData } from '../serde/encode.ts'
+import { decodeValue, type Framed } from '../serde/decode.ts'
+import { encodeValue } from '../serde/encode.ts'
 import type { KnownSchema, RegistryClient } from '../serde/registry-client.ts'
 import { Actions, type RuleContext } from './actions.ts'
-import type { Described } from './fields.ts'
+import type { SchemaRoot } from './fields.ts'
 import { type Rule, RuleError, rulesFor } from './rule-set.ts'
-import { withoutValues } from './secrets.ts'
+import { redactError } from './secrets.ts'
 
 /** `plain` is the record after the read rules. A dead letter gets the record as it is stored. */
-export type Migration = (plain: Framed, reader: Described, context: RuleContext) => Promise<Framed>
+export type Migration = (plain: Framed, reader: SchemaRoot, context: RuleContext) => Promise<Framed>
 
 /** null if no migration rule applies, or if either schema is not a version of the subject. */
 export async function migrationOf(
@@ -35,7 +35,7 @@ export async function migrationOf(
   return async (plain, { known, message = null }, context) => {
     const actions = new Actions(plain.known, context, () => plain.whole!)
     try {
-      let value = decoded(plain)
+      let value = decodeValue(plain)
       for (const { rule, run } of steps) {
         const apply = async (): Promise<null> => {
           const result = await run(value)
@@ -49,9 +49,9 @@ export async function migrationOf(
       }
       const wrong = isJson(known.schema) ? known.schema.violation(value) : null
       if (wrong !== null) throw new TypeError(`after the migration, ${wrong}`)
-      return { known, message, data: encodedData({ known, message }, value) }
+      return { known, message, data: encodeValue({ known, message }, value) }
     } catch (error) {
-      return await actions.fail(withoutValues(error, plain.known))
+      return await actions.fail(redactError(error, plain.known))
     }
   }
 }

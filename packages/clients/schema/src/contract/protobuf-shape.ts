@@ -11,19 +11,19 @@ import {
 import type { ParsedProto } from '../protobuf/parse.ts'
 import type { FieldType, Member, Shape } from './shape.ts'
 
-const known = new WeakMap<ProtoMessage, Shape>()
+const cache = new WeakMap<ProtoMessage, Shape>()
 
 /** `message` is one of the schema's own file. */
 export function protobufShape(parsed: ParsedProto, message: ProtoMessage): Shape {
   const { package: own, messageType } = parsed.file
-  const all = known.has(message)
+  const all = cache.has(message)
     ? []
     : messageType.map((one) => ({ one, name: own === '' ? one.name : `${own}.${one.name}` }))
   for (const { one, name } of all) {
-    if (one === message) known.set(message, messageShape(parsed, name))
+    if (one === message) cache.set(message, messageShape(parsed, name))
     else for (const nested of one.nestedType) all.push({ one: nested, name: `${name}.${nested.name}` })
   }
-  return known.get(message)!
+  return cache.get(message)!
 }
 
 function messageShape(parsed: ParsedProto, fullName: string): Shape {
@@ -37,8 +37,8 @@ function messageShape(parsed: ParsedProto, fullName: string): Shape {
       tags: tagsOf(field),
       shape: fieldShape(parsed, message, field),
     }))
-  if (!known.has(message)) known.set(message, { type: 'RECORD', identity: message, members: () => (members ??= all()) })
-  return known.get(message)!
+  if (!cache.has(message)) cache.set(message, { type: 'RECORD', identity: message, members: () => (members ??= all()) })
+  return cache.get(message)!
 }
 
 function fieldShape(parsed: ParsedProto, message: ProtoMessage, field: ProtoField): Shape {
@@ -48,7 +48,7 @@ function fieldShape(parsed: ParsedProto, message: ProtoMessage, field: ProtoFiel
   return { type: entry === null ? 'ARRAY' : 'MAP', inner: () => [one], dropsNull: true }
 }
 
-const SIMPLE: Readonly<Record<string, FieldType>> = {
+const SCALARS: Readonly<Record<string, FieldType>> = {
   double: 'DOUBLE',
   float: 'FLOAT',
   bool: 'BOOLEAN',
@@ -62,14 +62,14 @@ function valueShape(parsed: ParsedProto, { type, typeName = '' }: ProtoField): S
       const { seconds = 0, nanos = 0 } = value as Readonly<Record<string, number | undefined>>
       return BigInt(seconds) * 1_000_000_000n + BigInt(nanos)
     }
-    return { type: 'LONG', meaning: { kind: 'timestamp', nanosOf } }
+    return { type: 'LONG', logicalType: { kind: 'timestamp', nanosOf } }
   }
   if (type === MESSAGE) return messageShape(parsed, typeName.slice(1))
   if (type === ENUM) {
     const numbers = new Map<unknown, number>(parsed.enumeration(typeName)!.value.map((one) => [one.name, one.number]))
-    return { type: 'ENUM', meaning: { kind: 'enum', numberOf: (value) => numbers.get(value) ?? Number(value) } }
+    return { type: 'ENUM', logicalType: { kind: 'enum', numberOf: (value) => numbers.get(value) ?? Number(value) } }
   }
   const name = TYPES[type]!
-  const meaning = /^(?:uint|fixed)/.test(name) ? ({ kind: 'unsigned' } as const) : undefined
-  return { type: SIMPLE[name] ?? (name.endsWith('32') ? 'INT' : 'LONG'), meaning }
+  const logicalType = /^(?:uint|fixed)/.test(name) ? ({ kind: 'unsigned' } as const) : undefined
+  return { type: SCALARS[name] ?? (name.endsWith('32') ? 'INT' : 'LONG'), logicalType }
 }

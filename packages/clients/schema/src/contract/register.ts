@@ -38,11 +38,11 @@ export async function registerContract(
   const latest = await client.latestVersion(subject)
   const { tags, ruleSet } = contract
   for (const rule of allRules(ruleSet ?? {}).filter(isEncryption)) {
-    const [{ kekOf }, { settingsOf }] = await Promise.all([
+    const [{ resolveKek }, { parseSettings }] = await Promise.all([
       import('../encryption/keys.ts'),
       import('../encryption/settings.ts'),
     ])
-    await kekOf(client, settingsOf(rule), true)
+    await resolveKek(client, parseSettings(rule), true)
   }
   const body = { schema, schemaType, references, ruleSet, metadata: tags && { ...latest?.metadata, tags } }
   const same = await client.call<StoredVersion>('POST', path, body).catch(orNull)

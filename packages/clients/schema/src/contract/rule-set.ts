@@ -97,7 +97,7 @@ export function hasSecrets(ruleSet: RuleSet | undefined): boolean {
 export function rulesFor(ruleSet: RuleSet | undefined, mode: RuleMode): Rule[] {
   const groups: Group[] = mode === 'WRITE' || mode === 'READ' ? ['domainRules', 'encodingRules'] : ['migrationRules']
   const rules = groups.flatMap((group) =>
-    enabledRules(ruleSet, group).flatMap((one) => checked(one, group, mode) ?? []),
+    enabledRules(ruleSet, group).flatMap((one) => parseRule(one, group, mode) ?? []),
   )
   const { enableAt } = ruleSet ?? {}
   for (const [at, rule] of rules.entries()) {
@@ -108,20 +108,24 @@ export function rulesFor(ruleSet: RuleSet | undefined, mode: RuleMode): Rule[] {
         `has enableAt ${enableAt}, but in Ottla only clients execute rules`,
       )
     // Confluent's clients skip one of the two, and do not agree which.
-    const twin = rules.slice(0, at).find((other) => areTwins(rule, other))
-    if (twin !== undefined)
-      throw new RuleError('INVALID_RULE', rule.name, `has the type and the tags of "${twin.name}". Remove one of them`)
+    const duplicate = rules.slice(0, at).find((other) => areDuplicates(rule, other))
+    if (duplicate !== undefined)
+      throw new RuleError(
+        'INVALID_RULE',
+        rule.name,
+        `has the type and the tags of "${duplicate.name}". Remove one of them`,
+      )
   }
   return mode === 'READ' || mode === 'DOWNGRADE' ? rules.toReversed() : rules
 }
 
-function areTwins(one: Rule, other: Rule): boolean {
+function areDuplicates(one: Rule, other: Rule): boolean {
   const keyOf = ({ type, kind, tags }: Rule): string => JSON.stringify([type, kind, tags.toSorted()])
   return one.kind === 'TRANSFORM' && one.tags.length > 0 && keyOf(one) === keyOf(other)
 }
 
 /** null if the rule is for another mode. */
-function checked(given: Readonly<Record<string, unknown>>, group: Group, mode: RuleMode): Rule | null {
+function parseRule(given: Readonly<Record<string, unknown>>, group: Group, mode: RuleMode): Rule | null {
   const refuse = (problem: string): never => {
     throw new RuleError('INVALID_RULE', String(given['name']), problem)
   }

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import type { AvroSchema } from '../avro/avro.ts'
 import { encodeAvro } from '../avro/encode.ts'
 import { formats } from '../index.ts'
-import { HIDDEN, withoutValues } from './secrets.ts'
+import { HIDDEN, redactError } from './secrets.ts'
 
 const ruleSet = { encodingRules: [{ name: 'all', type: 'ENCRYPT_PAYLOAD' }] }
 const fields = [
@@ -21,7 +21,7 @@ it.each([
     try {
       return encodeAvro(schema.type, value)
     } catch (error) {
-      throw withoutValues(error, { ruleSet })
+      throw redactError(error, { ruleSet })
     }
   }
   expect(encode).toThrow(expect.objectContaining({ message }) as Error)
@@ -30,6 +30,6 @@ it.each([
 it.each(['secret is 1, but the schema expects 2', 'the value has no "secret", which "User" needs'])(
   'redacts a foreign error with the wording of an encoder: %s',
   (message) => {
-    expect(String(withoutValues(new TypeError(message), { ruleSet }))).not.toContain('secret')
+    expect(String(redactError(new TypeError(message), { ruleSet }))).not.toContain('secret')
   },
 )

@@ -3,7 +3,7 @@
 import { SchemaError } from '../format.ts'
 import { isMismatch } from '../mismatch.ts'
 import { readableText } from '../serde/decode.ts'
-import { type Described, mapFields } from './fields.ts'
+import { mapFields, type SchemaRoot } from './fields.ts'
 import { appliesTo, hasSecrets, isEncryption, rulesFor } from './rule-set.ts'
 
 const REDACTED = '<REDACTED>'
@@ -13,7 +13,7 @@ export const HIDDEN = 'The details are hidden, because the schema has encrypted 
  * An error of an encoder, a decoder or a validation may quote a value. If the schema has encrypted data, the result
  * names only the field, and has no cause.
  */
-export function withoutValues(error: unknown, { ruleSet }: Pick<Described['known'], 'ruleSet'>): unknown {
+export function redactError(error: unknown, { ruleSet }: Pick<SchemaRoot['known'], 'ruleSet'>): unknown {
   if (error instanceof SchemaError || !hasSecrets(ruleSet)) return error
   if (error instanceof SyntaxError) return new SyntaxError(`the value is not JSON. ${HIDDEN}`)
   if (isMismatch(error) && !error.quotesData) return error
@@ -22,10 +22,10 @@ export function withoutValues(error: unknown, { ruleSet }: Pick<Described['known
 }
 
 /** The dead letter's value: JSON in which fields that would have been encrypted are redacted. */
-export function redactedText(described: Described, value: unknown): string {
-  const rules = rulesFor(described.known.ruleSet, 'WRITE').filter(isEncryption)
+export function redactedText(schemaRoot: SchemaRoot, value: unknown): string {
+  const rules = rulesFor(schemaRoot.known.ruleSet, 'WRITE').filter(isEncryption)
   if (rules.some(({ type }) => type === 'ENCRYPT_PAYLOAD')) return REDACTED
-  const redacted = mapFields(described, value, (one, { tags, outerTags }) =>
+  const redacted = mapFields(schemaRoot, value, (one, { tags, outerTags }) =>
     one !== null && rules.some((rule) => appliesTo(rule, { tags: [...tags, ...outerTags] })) ? REDACTED : one,
   )
   return readableText(redacted)

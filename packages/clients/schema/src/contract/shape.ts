@@ -18,14 +18,14 @@ export type FieldType =
   | 'NULL'
 
 /** The logical type of a value. */
-export type Meaning =
+export type LogicalType =
   | { readonly kind: 'decimal' | 'unsigned' }
   | { readonly kind: 'timestamp'; readonly nanosOf: (value: unknown) => bigint }
   | { readonly kind: 'enum'; readonly numberOf: (value: unknown) => number }
 
 export interface Shape {
   readonly type: FieldType
-  readonly meaning?: Meaning | undefined
+  readonly logicalType?: LogicalType | undefined
   /** Tags that the type adds to those of its field. */
   readonly tags?: readonly string[]
   /** True if a value can be replaced by null. */

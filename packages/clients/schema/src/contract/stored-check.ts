@@ -1,11 +1,11 @@
 /** Broker-side contract validation, which sees stored records and has no keys. This module loads CEL. */
 import { mayBeCiphertext } from '../encryption/encrypt.ts'
-import { settingsOf } from '../encryption/settings.ts'
+import { parseSettings } from '../encryption/settings.ts'
 import { SchemaError } from '../format.ts'
-import { decoded, type Framed } from '../serde/decode.ts'
+import { decodeValue, type Framed } from '../serde/decode.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { withBudget } from '../work.ts'
-import { checkEncryptedFields, encryptsFields, evasionOf, fieldWithout } from './check.ts'
+import { checkEncryptedFields, encryptsFields, findRuleBypass, findUncoveredField } from './check.ts'
 import { compileConditions } from './conditions.ts'
 import { mapFields } from './fields.ts'
 import { compileHiddenFields } from './hidden-fields.ts'
@@ -26,9 +26,9 @@ export interface Versions {
  */
 export function compileStoredCheck({ own, lastAlike, latest }: Versions): (stored: Framed) => RuleError | null {
   const conditions = compileConditions(own)
-  const demanded = own === lastAlike ? [] : compileConditions(lastAlike).checked
-  const evasion = evasionOf(own, latest) ?? lackedCondition(own, conditions.checked, lastAlike, demanded)
-  if (evasion !== null) throw new SchemaError('RULE_FAILED', `it ${evasion}. Write with the latest version`)
+  const required = own === lastAlike ? [] : compileConditions(lastAlike).checked
+  const bypass = findRuleBypass(own, latest) ?? findMissingCondition(own, conditions.checked, lastAlike, required)
+  if (bypass !== null) throw new SchemaError('RULE_FAILED', `it ${bypass}. Write with the latest version`)
   checkEncryptedFields(own)
   const plainIn = compilePlainCheck(own)
   const ofFields = (rules: readonly Rule[]): Rule[] => rules.filter(({ type }) => type === 'CEL_FIELD')
@@ -37,7 +37,7 @@ export function compileStoredCheck({ own, lastAlike, latest }: Versions): (store
   const refuseHidden = compileHiddenFields(
     { known: own, rules: [...ofFields(conditions.checked), ...encrypting(own)] },
     [
-      { known: lastAlike, rules: ofFields(demanded) },
+      { known: lastAlike, rules: ofFields(required) },
       { known: latest, rules: encrypting(latest) },
     ],
   )
@@ -49,16 +49,16 @@ export function compileStoredCheck({ own, lastAlike, latest }: Versions): (store
     })
 }
 
-function lackedCondition(
+function findMissingCondition(
   own: KnownSchema,
   checked: readonly Rule[],
   newer: KnownSchema,
-  demanded: readonly Rule[],
+  required: readonly Rule[],
 ): string | null {
-  for (const rule of demanded) {
+  for (const rule of required) {
     if (!checked.some(({ type, expr }) => type === rule.type && expr === rule.expr))
       return `lacks the rule "${rule.name}"`
-    const field = rule.type === 'CEL_FIELD' ? fieldWithout(rule, newer, own, checked) : undefined
+    const field = rule.type === 'CEL_FIELD' ? findUncoveredField(rule, newer, own, checked) : undefined
     if (field !== undefined) return `lacks the tag on ${field.fullName} that the rule "${rule.name}" needs`
   }
   return null
@@ -67,7 +67,7 @@ function lackedCondition(
 /** The last transform determines a value's stored form. */
 function compilePlainCheck(known: KnownSchema): (stored: Framed) => RuleError | null {
   const transforms = rulesFor(known.ruleSet, 'WRITE').filter(({ kind }) => kind === 'TRANSFORM')
-  const settings = new Map(transforms.filter(isEncryption).map((rule) => [rule, settingsOf(rule)]))
+  const settings = new Map(transforms.filter(isEncryption).map((rule) => [rule, parseSettings(rule)]))
   if (settings.size === 0) return () => null
   const errorOf = (rule: Rule | undefined, value: unknown, place: string): RuleError | null =>
     rule === undefined || !settings.has(rule) || value === null || mayBeCiphertext(value, settings.get(rule)!)
@@ -77,7 +77,7 @@ function compilePlainCheck(known: KnownSchema): (stored: Framed) => RuleError | 
   if (last.type === 'ENCRYPT_PAYLOAD') return ({ data }) => errorOf(last, data, 'the value')
   return (stored) => {
     let error: RuleError | null = null
-    mapFields(stored, decoded(stored), (value, field) => {
+    mapFields(stored, decodeValue(stored), (value, field) => {
       const rule = transforms.findLast((one) => one.type === 'CEL' || appliesTo(one, field))
       error ??= errorOf(rule, value, field.fullName)
       return value

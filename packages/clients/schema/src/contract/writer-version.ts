@@ -6,26 +6,26 @@
 import { SchemaError } from '../format.ts'
 import type { Registered } from '../serde/frame.ts'
 import type { KnownSchema, RegistryClient } from '../serde/registry-client.ts'
-import { evasionOf } from './check.ts'
+import { findRuleBypass } from './check.ts'
 
 export interface WriterVersion extends Registered {
   /** With the tags and rules that the registry has for the id. */
   readonly known: KnownSchema
 }
 
-function refuseEvasion(subject: string, own: KnownSchema, latest: KnownSchema | null): void {
-  const evasion = latest === null ? null : evasionOf(own, latest)
-  if (evasion === null) return
+function rejectRuleBypass(subject: string, own: KnownSchema, latest: KnownSchema | null): void {
+  const bypass = latest === null ? null : findRuleBypass(own, latest)
+  if (bypass === null) return
   throw new SchemaError(
     'RULE_FAILED',
-    `the record is not written, because its schema ${evasion} in the latest version of ${subject}. Write with that version`,
+    `the record is not written, because its schema ${bypass} in the latest version of ${subject}. Write with that version`,
   )
 }
 
 /** The schema of an id, for a writer. Rejects with SchemaError if it lacks rules of the subject. */
 export async function schemaForWriter(client: RegistryClient, subject: string, id: number): Promise<KnownSchema> {
   const known = await client.byId(id, subject)
-  refuseEvasion(subject, known, await client.latestContract(subject))
+  rejectRuleBypass(subject, known, await client.latestContract(subject))
   return known
 }
 
@@ -42,10 +42,10 @@ export async function writerVersion(
     const found = await client.find(subject, own)
     if (found !== null) {
       const known = await client.byId(found.id, subject)
-      if (evasionOf(known, latest) === null) return { id: found.id, guid: found.guid, known }
+      if (findRuleBypass(known, latest) === null) return { id: found.id, guid: found.guid, known }
     }
     // Once it is registered, it would be the latest version itself.
-    refuseEvasion(subject, { ...latest, schemaType: own.schemaType, schema: own.schema }, latest)
+    rejectRuleBypass(subject, { ...latest, schemaType: own.schemaType, schema: own.schema }, latest)
   }
   const { id, guid } = await client.register(subject, own.schemaType, own.schema.text, registers)
   return { id, guid, known: await schemaForWriter(client, subject, id) }

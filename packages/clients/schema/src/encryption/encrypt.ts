@@ -1,13 +1,13 @@
 /** The rules ENCRYPT, ENCRYPT_PAYLOAD and ENCRYPT_PERSON. This file is loaded only when it is needed. */
 import { type Erasure, type RuleContext, subjectOf } from '../contract/actions.ts'
 import { checkEncryptable } from '../contract/check.ts'
-import { type Described, mapFields, type Visited, type VisitedField } from '../contract/fields.ts'
+import { mapFields, type SchemaRoot, type VisitedField, type VisitedRecord } from '../contract/fields.ts'
 import { appliesTo, type Rule, RuleError } from '../contract/rule-set.ts'
 import { SchemaError } from '../format.ts'
 import { decrypt, encrypt, overheadOf } from './cipher.ts'
 import type { Keys } from './keys.ts'
 import { personOf } from './person.ts'
-import { type Settings, settingsOf } from './settings.ts'
+import { parseSettings, type Settings } from './settings.ts'
 
 export { Keys } from './keys.ts'
 
@@ -17,7 +17,7 @@ const WITH_KEY_ID = 1
 const VERSION_END = 5
 const KEY_ID_END = 17
 
-interface Use {
+interface EncryptionContext {
   readonly settings: Settings
   readonly keys: Keys
   readonly subject: string
@@ -27,29 +27,29 @@ interface Use {
 export function compileEncryption(
   rule: Rule,
   keys: Keys,
-): (described: Described, value: unknown, context: RuleContext, erasure: Erasure) => unknown {
-  const settings = settingsOf(rule)
+): (schemaRoot: SchemaRoot, value: unknown, context: RuleContext, erasure: Erasure) => unknown {
+  const settings = parseSettings(rule)
   const isWriter = rule.mode === 'WRITE'
-  return (described, whole, context, erasure) => {
-    if (isWriter) checkPlace(rule, settings, context)
+  return (schemaRoot, whole, context, erasure) => {
+    if (isWriter) checkUsage(rule, settings, context)
     else if (context.keepsCiphertext === true) return whole
     const use = { settings, keys, subject: subjectOf(context) }
     if (rule.type === 'ENCRYPT_PAYLOAD')
-      return isWriter ? sealed(whole as Buffer, use, null) : opened(whole as Buffer, use, 'the value')
-    return mapFields(described, whole, (value, field) => {
+      return isWriter ? seal(whole as Buffer, use, null) : unseal(whole as Buffer, use, 'the value')
+    return mapFields(schemaRoot, whole, (value, field) => {
       if (value === null || !appliesTo(rule, field)) return value
       const isText = typeof value === 'string'
       if (isWriter) {
         checkEncryptable(rule, field)
-        const person = settings.personField === undefined ? null : personIn(field, settings.personField)
-        const bytes = sealed(Buffer.from(value as string), use, person)
+        const person = settings.personField === undefined ? null : findPersonId(field, settings.personField)
+        const bytes = seal(Buffer.from(value as string), use, person)
         return isText ? bytes.toString('base64') : bytes
       }
-      if ((field.type !== 'STRING' && field.type !== 'BYTES') || field.meaning !== undefined) {
-        if (field.meaning?.kind === 'decimal') checkEncryptable(rule, field)
+      if ((field.type !== 'STRING' && field.type !== 'BYTES') || field.logicalType !== undefined) {
+        if (field.logicalType?.kind === 'decimal') checkEncryptable(rule, field)
         return value
       }
-      const bytes = opened(isText ? Buffer.from(value, 'base64') : (value as Buffer), use, field.fullName)
+      const bytes = unseal(isText ? Buffer.from(value, 'base64') : (value as Buffer), use, field.fullName)
       if (bytes === null) erasure.isErased = true
       return isText && bytes !== null ? bytes.toString() : bytes
     })
@@ -58,12 +58,12 @@ export function compileEncryption(
 
 /** Preloads a state store's keys. Throws `Pending` until they are cached. */
 export function prepareKey(rule: Rule, keys: Keys, context: RuleContext): void {
-  const [settings, subject] = [settingsOf(rule), subjectOf(context)]
-  checkPlace(rule, settings, context)
+  const [settings, subject] = [parseSettings(rule), subjectOf(context)]
+  checkUsage(rule, settings, context)
   keys.forReading(settings, subject, keys.forWriting(settings, subject).version)
 }
 
-function checkPlace(
+function checkUsage(
   { name }: Rule,
   { algorithm, expiryDays, personField }: Settings,
   { part, isInternal }: RuleContext,
@@ -83,13 +83,13 @@ function checkPlace(
 }
 
 /** Finds the person id in the field's own record or the nearest enclosing one. */
-function personIn({ parent, fullName, name: own }: VisitedField, name: string): string {
+function findPersonId({ parent, fullName, name: own }: VisitedField, name: string): string {
   if (own === name)
     throw new SchemaError(
       'ENCRYPTION_FAILED',
       `the field ${name} has the id of the person, so it must not have the tag`,
     )
-  for (let record: Visited | null = parent; record !== null; record = record.outer) {
+  for (let record: VisitedRecord | null = parent; record !== null; record = record.outer) {
     if (!Object.hasOwn(record.value as object, name)) continue
     const id = (record.value as Readonly<Record<string, unknown>>)[name]
     if ((typeof id === 'string' && id !== '') || typeof id === 'bigint' || Number.isSafeInteger(id))
@@ -102,7 +102,7 @@ function personIn({ parent, fullName, name: own }: VisitedField, name: string): 
   )
 }
 
-function sealed(plain: Buffer, { settings, keys, subject }: Use, person: string | null): Buffer {
+function seal(plain: Buffer, { settings, keys, subject }: EncryptionContext, person: string | null): Buffer {
   if (person !== null) {
     const { id, key } = keys.ofPerson(settings, subject, person)
     return Buffer.concat([Buffer.of(WITH_KEY_ID), id, encrypt(key, plain)])
@@ -124,7 +124,7 @@ export function mayBeCiphertext(value: unknown, { algorithm, expiryDays, personF
 }
 
 /** null if the key of the person is erased. */
-function opened(bytes: Buffer, { settings, keys, subject }: Use, place: string): Buffer | null {
+function unseal(bytes: Buffer, { settings, keys, subject }: EncryptionContext, place: string): Buffer | null {
   const wrong = (): never => {
     throw new SchemaError('ENCRYPTION_FAILED', `${place} is not a ciphertext with a key of the subject ${subject}`)
   }

@@ -3,7 +3,7 @@ import { SchemaError } from '../format.ts'
 import type { KeyClock } from './environment.ts'
 
 /** Failures are cached, so that a reader without the key does not call the KMS for every record. */
-const FAILURE_MS = 5000
+const FAILURE_TTL_MS = 5000
 const MAX_ENTRIES = 100_000
 
 type Entry<T> =
@@ -20,8 +20,8 @@ export class KeyCache<T> {
     this.#clock = clock
   }
 
-  /** `lifeMs` returns the TTL of a loaded value. */
-  get(name: string, load: () => Promise<T>, lifeMs: (value: T) => number): T {
+  /** `ttlMs` returns the TTL of a loaded value. */
+  get(name: string, load: () => Promise<T>, ttlMs: (value: T) => number): T {
     const entry = this.#entries.get(name)
     if (entry !== undefined && 'ready' in entry) throw new Pending(entry.ready)
     if (entry !== undefined && this.#clock.monotonic() < entry.end) {
@@ -30,7 +30,7 @@ export class KeyCache<T> {
     }
     this.#entries.delete(name)
     this.#evict()
-    const ready = this.#load(name, load, lifeMs).finally(() => this.#loading.delete(ready))
+    const ready = this.#load(name, load, ttlMs).finally(() => this.#loading.delete(ready))
     ready.catch(() => {})
     this.#loading.add(ready)
     this.#entries.set(name, { ready })
@@ -41,13 +41,13 @@ export class KeyCache<T> {
     return [...this.#loading]
   }
 
-  async #load(name: string, load: () => Promise<T>, lifeMs: (value: T) => number): Promise<void> {
+  async #load(name: string, load: () => Promise<T>, ttlMs: (value: T) => number): Promise<void> {
     try {
       const value = await load()
-      this.#entries.set(name, { value, end: this.#clock.monotonic() + lifeMs(value) })
+      this.#entries.set(name, { value, end: this.#clock.monotonic() + ttlMs(value) })
     } catch (error) {
       if (error instanceof SchemaError && !error.retriable)
-        this.#entries.set(name, { error, end: this.#clock.monotonic() + FAILURE_MS })
+        this.#entries.set(name, { error, end: this.#clock.monotonic() + FAILURE_TTL_MS })
       else {
         this.#entries.delete(name)
         throw error

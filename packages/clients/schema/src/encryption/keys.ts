@@ -7,10 +7,10 @@ import type { RegistryConnection } from '@ottla/base'
 import { whenReady } from '../contract/pending.ts'
 import { SchemaError } from '../format.ts'
 import type { RegistryClient } from '../serde/registry-client.ts'
-import { decrypt, encrypt, keyIn, newKeyMaterial } from './cipher.ts'
+import { decrypt, encrypt, extractKey, newKeyMaterial } from './cipher.ts'
 import { type Environment, environment, type KeyClock, machineClock, randomBytes } from './environment.ts'
 import { KeyCache } from './key-cache.ts'
-import { type Kms, kmsOf } from './kms.ts'
+import { createKms, type Kms } from './kms.ts'
 import { PERSON_KEY_MS } from './person.ts'
 import type { Settings } from './settings.ts'
 
@@ -46,12 +46,12 @@ export interface PersonKey {
   readonly key: Buffer
 }
 
-const part = encodeURIComponent
-const kekPath = (name: string): string => `/dek-registry/v1/keks/${part(name)}`
+const encodeSegment = encodeURIComponent
+const kekPath = (name: string): string => `/dek-registry/v1/keks/${encodeSegment(name)}`
 const personsPath = ({ kekName }: Settings, subject: string): string =>
-  `/person-keys/v1/keks/${part(kekName)}/subjects/${part(subject)}`
+  `/person-keys/v1/keks/${encodeSegment(kekName)}/subjects/${encodeSegment(subject)}`
 
-function unless<T>(status: number, call: Promise<T>): Promise<T | null> {
+function nullOnStatus<T>(status: number, call: Promise<T>): Promise<T | null> {
   return call.catch((error: unknown) => {
     if (error instanceof SchemaError && error.status === status) return null
     throw error
@@ -59,14 +59,14 @@ function unless<T>(status: number, call: Promise<T>): Promise<T | null> {
 }
 
 /** NO_KEY stops a consumer, which would otherwise dead-letter every record. */
-function ofApplication(error: unknown): never {
+function rethrowAsNoKey(error: unknown): never {
   if (!(error instanceof SchemaError) || error.retriable) throw error
   throw new SchemaError('NO_KEY', error.message, error.status, false, error.reason)
 }
 
 export class Keys {
   readonly #client: RegistryClient
-  readonly #given: Environment
+  readonly #envOverrides: Environment
   readonly #clock: KeyClock
   readonly #deks: KeyCache<Dek>
   readonly #persons: KeyCache<PersonKey | null>
@@ -74,7 +74,7 @@ export class Keys {
   /** `kms` overrides environment variables. */
   constructor(client: RegistryClient, { kms = {}, clock = machineClock }: RegistryConnection) {
     this.#client = client
-    this.#given = kms
+    this.#envOverrides = kms
     this.#clock = clock
     this.#deks = new KeyCache(clock)
     this.#persons = new KeyCache(clock)
@@ -93,16 +93,16 @@ export class Keys {
       expiryDays === 0 ? Infinity : Math.max(MIN_DEK_MS, ts + expiryDays * DAY_MS - this.#clock.now())
     return this.#deks.get(
       JSON.stringify([settings, subject]),
-      () => this.#current(settings, subject).catch(ofApplication),
+      () => this.#current(settings, subject).catch(rethrowAsNoKey),
       lifeMs,
     )
   }
 
   forReading(settings: Settings, subject: string, version: number): Dek {
     const load = async (): Promise<Dek> => {
-      const kms = await this.#kms(settings, false).catch(ofApplication)
-      const stored = await this.#stored(settings, subject, version, true).catch(ofApplication)
-      if (stored !== null) return await this.#opened(stored, kms, settings).catch(ofApplication)
+      const kms = await this.#kms(settings, false).catch(rethrowAsNoKey)
+      const stored = await this.#fetchDek(settings, subject, version, true).catch(rethrowAsNoKey)
+      if (stored !== null) return await this.#unwrapDek(stored, kms, settings).catch(rethrowAsNoKey)
       throw new SchemaError(
         'ENCRYPTION_FAILED',
         `the subject ${subject} has no data key with the version ${version} for the KEK ${settings.kekName}`,
@@ -121,7 +121,7 @@ export class Keys {
         const encryptedKeyMaterial = encrypt(dek.key, randomBytes(32)).toString('base64')
         stored = await this.#client.call<StoredPersonKey>('POST', path, { encryptedKeyMaterial })
       }
-      return personKeyOf(stored, dek)
+      return unwrapPersonKey(stored, dek)
     }
     return this.#persons.get(path, load, () => PERSON_KEY_MS)!
   }
@@ -133,7 +133,7 @@ export class Keys {
       const stored = await this.#client.call<StoredPersonKey>('GET', path)
       return stored.keyId === undefined
         ? null
-        : personKeyOf(stored, await whenReady(() => this.forReading(settings, subject, 1)))
+        : unwrapPersonKey(stored, await whenReady(() => this.forReading(settings, subject, 1)))
     }
     return this.#persons.get(path, load, () => PERSON_KEY_MS)
   }
@@ -141,58 +141,58 @@ export class Keys {
   async #current(settings: Settings, subject: string): Promise<Dek> {
     const { kekName, algorithm, expiryDays } = settings
     const kms = await this.#kms(settings, true)
-    const latest = await this.#stored(settings, subject, expiryDays === 0 ? 1 : -1, false)
+    const latest = await this.#fetchDek(settings, subject, expiryDays === 0 ? 1 : -1, false)
     if (latest !== null && (expiryDays === 0 || this.#clock.now() - latest.ts <= expiryDays * DAY_MS))
-      return await this.#opened(latest, kms, settings)
+      return await this.#unwrapDek(latest, kms, settings)
     const version = (latest?.version ?? 0) + 1
     const encryptedKeyMaterial = (await kms.wrap(newKeyMaterial(algorithm))).toString('base64')
     const body = { subject, version, algorithm, encryptedKeyMaterial }
     // Another writer may win the race. The stored key is authoritative.
-    const created = await unless(
+    const created = await nullOnStatus(
       409,
-      this.#client.call<StoredDek>('POST', `${kekPath(kekName)}/deks/${part(subject)}`, body),
+      this.#client.call<StoredDek>('POST', `${kekPath(kekName)}/deks/${encodeSegment(subject)}`, body),
     )
-    const stored = created ?? (await this.#stored(settings, subject, version, false))
+    const stored = created ?? (await this.#fetchDek(settings, subject, version, false))
     if (stored === null)
       throw new SchemaError(
         'ENCRYPTION_FAILED',
         `version ${version} of the data key of ${subject} is deleted. Undelete it in the registry`,
       )
-    return await this.#opened(stored, kms, settings)
+    return await this.#unwrapDek(stored, kms, settings)
   }
 
-  #stored(
+  #fetchDek(
     { kekName, algorithm }: Settings,
     subject: string,
     version: number,
     deleted: boolean,
   ): Promise<StoredDek | null> {
-    const path = `${kekPath(kekName)}/deks/${part(subject)}/versions/${version}?algorithm=${algorithm}&deleted=${deleted}`
-    return unless(404, this.#client.call<StoredDek>('GET', path))
+    const path = `${kekPath(kekName)}/deks/${encodeSegment(subject)}/versions/${version}?algorithm=${algorithm}&deleted=${deleted}`
+    return nullOnStatus(404, this.#client.call<StoredDek>('GET', path))
   }
 
-  async #opened({ version, encryptedKeyMaterial, ts }: StoredDek, kms: Kms, { algorithm }: Settings): Promise<Dek> {
-    return { version, ts, key: keyIn(await kms.unwrap(Buffer.from(encryptedKeyMaterial, 'base64')), algorithm) }
+  async #unwrapDek({ version, encryptedKeyMaterial, ts }: StoredDek, kms: Kms, { algorithm }: Settings): Promise<Dek> {
+    return { version, ts, key: extractKey(await kms.unwrap(Buffer.from(encryptedKeyMaterial, 'base64')), algorithm) }
   }
 
   async #kms(settings: Settings, isWriter: boolean): Promise<Kms> {
-    const { kmsType, kmsKeyId } = await kekOf(this.#client, settings, isWriter)
-    return kmsOf(kmsType, kmsKeyId, { ...environment(), ...this.#given })
+    const { kmsType, kmsKeyId } = await resolveKek(this.#client, settings, isWriter)
+    return createKms(kmsType, kmsKeyId, { ...environment(), ...this.#envOverrides })
   }
 }
 
 /** Finds the KEK of a rule. With `creates`, a missing one is registered. Rejects with SchemaError. */
-export async function kekOf(
+export async function resolveKek(
   client: RegistryClient,
   { kekName: name, kmsType, kmsKeyId }: Settings,
   creates: boolean,
 ): Promise<StoredKek> {
   const find = (): Promise<StoredKek | null> =>
-    unless(404, client.call<StoredKek>('GET', `${kekPath(name)}?deleted=${!creates}`))
+    nullOnStatus(404, client.call<StoredKek>('GET', `${kekPath(name)}?deleted=${!creates}`))
   let kek = await find()
   if (kek === null && creates && kmsType !== undefined && kmsKeyId !== undefined) {
     const body = { name, kmsType, kmsKeyId, shared: false }
-    kek = (await unless(409, client.call<StoredKek>('POST', '/dek-registry/v1/keks', body))) ?? (await find())
+    kek = (await nullOnStatus(409, client.call<StoredKek>('POST', '/dek-registry/v1/keks', body))) ?? (await find())
   }
   if (kek === null) {
     const advice = creates ? '. Give the rule encrypt.kms.type and encrypt.kms.key.id, or undelete the KEK' : ''
@@ -206,7 +206,7 @@ export async function kekOf(
   return kek
 }
 
-function personKeyOf({ keyId, encryptedKeyMaterial }: StoredPersonKey, dek: Dek): PersonKey {
+function unwrapPersonKey({ keyId, encryptedKeyMaterial }: StoredPersonKey, dek: Dek): PersonKey {
   const key = decrypt(dek.key, Buffer.from(encryptedKeyMaterial, 'base64'))
   if (key?.length !== 32)
     throw new SchemaError(

@@ -16,14 +16,14 @@ export interface Kms {
 const TIMEOUT_MS = 10_000
 
 /** Throws SchemaError if the environment does not allow this key. */
-export function kmsOf(type: string, keyId: string, env: Environment): Kms {
+export function createKms(type: string, keyId: string, env: Environment): Kms {
   if (type === 'local-kms') return local(env)
   if (type === 'hcvault') return vault(keyId.replace(/^hcvault:\/\//, ''), env)
   if (type === 'aws-kms') return aws(keyId.replace(/^aws-kms:\/\//, ''), env)
   throw new SchemaError('ENCRYPTION_FAILED', `unsupported KMS type ${type}. Supported types: ${KMS_TYPES.join(', ')}`)
 }
 
-function needed(env: Environment, name: string): string {
+function requireEnv(env: Environment, name: string): string {
   const value = env[name]
   if (value === undefined || value === '')
     throw new SchemaError('ENCRYPTION_FAILED', `the key needs the environment variable ${name}`)
@@ -32,7 +32,7 @@ function needed(env: Environment, name: string): string {
 
 /** For tests. Ignores the key id. */
 function local(env: Environment): Kms {
-  const key = Buffer.from(hkdfSync('sha256', needed(env, 'LOCAL_SECRET'), '', '', 16))
+  const key = Buffer.from(hkdfSync('sha256', requireEnv(env, 'LOCAL_SECRET'), '', '', 16))
   return {
     wrap: async (plain) => encrypt(key, plain),
     async unwrap(wrapped) {
@@ -51,7 +51,7 @@ function vault(keyId: string, env: Environment): Kms {
       'ENCRYPTION_FAILED',
       'the id of a key in Vault must look like https://HOST:8200/transit/keys/NAME',
     )
-  const address = needed(env, 'VAULT_ADDR')
+  const address = requireEnv(env, 'VAULT_ADDR')
   const own = URL.canParse(address) ? new URL(address).origin : address
   if (new URL(origin).origin !== own)
     throw new SchemaError(
@@ -60,12 +60,12 @@ function vault(keyId: string, env: Environment): Kms {
     )
   const { VAULT_NAMESPACE: namespace } = env
   const headers = {
-    'x-vault-token': needed(env, 'VAULT_TOKEN'),
+    'x-vault-token': requireEnv(env, 'VAULT_TOKEN'),
     ...(namespace ? { 'x-vault-namespace': namespace } : {}),
   }
   const call = async (action: string, body: object, wanted: string): Promise<string> => {
     const found = await post('Vault', `${own}/v1/${mount}${action}/${name}`, headers, JSON.stringify(body))
-    return stringIn((found as { readonly data?: unknown } | null)?.data, wanted)
+    return requireString((found as { readonly data?: unknown } | null)?.data, wanted)
   }
   return {
     wrap: async (plain) => Buffer.from(await call('encrypt', { plaintext: plain.toString('base64') }, 'ciphertext')),
@@ -109,7 +109,7 @@ function aws(arn: string, env: Environment): Kms {
         throw new SchemaError('ENCRYPTION_FAILED', message, null, retriable)
       },
     )
-    return Buffer.from(stringIn(await post('AWS KMS', url, signed, body), wanted), 'base64')
+    return Buffer.from(requireString(await post('AWS KMS', url, signed, body), wanted), 'base64')
   }
   return {
     wrap: (plain) => call('Encrypt', 'Plaintext', plain, 'CiphertextBlob'),
@@ -117,7 +117,7 @@ function aws(arn: string, env: Environment): Kms {
   }
 }
 
-function stringIn(body: unknown, name: string): string {
+function requireString(body: unknown, name: string): string {
   const value = (body as Readonly<Record<string, unknown>> | null | undefined)?.[name]
   if (typeof value !== 'string') throw new SchemaError('ENCRYPTION_FAILED', `the response of the KMS has no ${name}`)
   return value

@@ -19,7 +19,7 @@ export interface Settings {
 const COMMON = ['encrypt.kek.name', 'encrypt.kms.type', 'encrypt.kms.key.id']
 
 /** Throws RuleError. */
-export function settingsOf({ name, type, params }: Rule): Settings {
+export function parseSettings({ name, type, params }: Rule): Settings {
   const refuse = (problem: string): never => {
     throw new RuleError('INVALID_RULE', name, problem)
   }
@@ -30,7 +30,7 @@ export function settingsOf({ name, type, params }: Rule): Settings {
   ]
   const unknown = Object.keys(params).find((one) => !names.includes(one) && !one.startsWith('dlq.'))
   if (unknown !== undefined) refuse(`has the unknown param ${unknown}. The params of ${type} are ${names.join(', ')}`)
-  const needed = (param: string): string => params[param] || refuse(`needs the param ${param}`)
+  const requireParam = (param: string): string => params[param] || refuse(`needs the param ${param}`)
   const {
     'encrypt.dek.algorithm': given = 'AES256_GCM',
     'encrypt.dek.expiry.days': days = '0',
@@ -40,13 +40,13 @@ export function settingsOf({ name, type, params }: Rule): Settings {
   if (kmsType !== undefined && !KMS_TYPES.some((one) => one === kmsType))
     refuse(`has the KMS ${kmsType}. Ottla has ${KMS_TYPES.join(', ')}`)
   return {
-    kekName: needed('encrypt.kek.name'),
+    kekName: requireParam('encrypt.kek.name'),
     kmsType,
     kmsKeyId: params['encrypt.kms.key.id'],
     algorithm:
       ALGORITHMS.find((one) => one === given) ??
       refuse(`has the algorithm ${given}. Ottla has ${ALGORITHMS.join(', ')}`),
     expiryDays: Number(days),
-    personField: isPerson ? needed('encrypt.person.field') : undefined,
+    personField: isPerson ? requireParam('encrypt.person.field') : undefined,
   }
 }

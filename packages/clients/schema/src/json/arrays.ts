@@ -1,9 +1,9 @@
 import type { Problem } from '../format.ts'
 import { itemsOf } from './content.ts'
-import { type Compare, limits, same } from './limits.ts'
-import type { Typed } from './view.ts'
+import { type Compare, limits, requireUnchanged } from './limits.ts'
+import type { TypedView } from './view.ts'
 
-export function arrayProblems(reader: Typed, writer: Typed, path: string, compare: Compare): Problem[] {
+export function arrayProblems(reader: TypedView, writer: TypedView, path: string, compare: Compare): Problem[] {
   const [now, old] = [itemsOf(reader), itemsOf(writer)]
   const length = Math.max(now.first.length, old.first.length)
   const found = Array.from({ length }, (_, at) =>
@@ -13,8 +13,8 @@ export function arrayProblems(reader: Typed, writer: Typed, path: string, compar
     ...found.flat(),
     ...compare(now.rest, old.rest, `${path}/items`),
     ...limits(reader, writer, path, 'Items'),
-    ...same(reader, writer, path, 'uniqueItems'),
-    ...same(reader, writer, path, 'contains'),
+    ...requireUnchanged(reader, writer, path, 'uniqueItems'),
+    ...requireUnchanged(reader, writer, path, 'contains'),
     ...limits(reader, writer, path, 'Contains'),
   ]
 }

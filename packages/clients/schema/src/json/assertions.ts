@@ -5,7 +5,7 @@ import { STEP, spend } from '../work.ts'
 import { matches } from './pattern.ts'
 
 /** Returns what is wrong, as the end of a sentence about the value, or null. */
-export function brokenAssertion(keywords: JsonObject, value: unknown): string | null {
+export function failedAssertion(keywords: JsonObject, value: unknown): string | null {
   for (const name in keywords) {
     const broken = ASSERTIONS.get(name)?.(value, keywords[name] as never, keywords) ?? null
     if (broken !== null) return broken
@@ -13,7 +13,7 @@ export function brokenAssertion(keywords: JsonObject, value: unknown): string | 
   return null
 }
 
-type Assertion = (value: unknown, wanted: never, keywords: JsonObject) => string | null
+type Assertion = (value: unknown, expected: never, keywords: JsonObject) => string | null
 
 const isNumber = (value: unknown): boolean =>
   typeof value === 'bigint' || value instanceof Decimal || numberOf(value) !== null
@@ -24,7 +24,7 @@ function exact(value: unknown): Decimal {
   return decimal
 }
 
-function compared(value: unknown, limit: unknown): number {
+function compareNumbers(value: unknown, limit: unknown): number {
   return typeof value === 'number' && typeof limit === 'number' ? value - limit : exact(value).compare(exact(limit))
 }
 
@@ -62,7 +62,7 @@ function oneOf(value: unknown, allowed: readonly unknown[]): string | null {
 function bound(name: string, sign: number, exclusive: string | null): [string, Assertion] {
   const check = (value: unknown, limit: unknown, keywords: JsonObject): string | null => {
     if (!isNumber(value) || typeof limit === 'boolean') return null
-    const beyond = sign * compared(value, limit)
+    const beyond = sign * compareNumbers(value, limit)
     const isBroken = beyond > 0 || (beyond === 0 && (exclusive === null || keywords[exclusive] === true))
     return isBroken ? `breaks ${name} ${identity(limit)}` : null
   }
@@ -73,10 +73,10 @@ function sizes(what: string, sizeOf: (value: unknown) => number | null): [string
   return (['max', 'min'] as const).map((side) => [
     side + what,
     (value, limit) => {
-      const [size, wanted] = [sizeOf(value), numberOf(limit)!]
+      const [size, expected] = [sizeOf(value), numberOf(limit)!]
       spend(size ?? 0)
-      return size !== null && (side === 'max' ? size > wanted : size < wanted)
-        ? `breaks ${side}${what} ${wanted}`
+      return size !== null && (side === 'max' ? size > expected : size < expected)
+        ? `breaks ${side}${what} ${expected}`
         : null
     },
   ])

@@ -4,9 +4,9 @@ import type { Problem } from '../format.ts'
 import { numberOf, sortedJson } from '../json-text.ts'
 import { STEP, spend } from '../work.ts'
 import { arrayProblems } from './arrays.ts'
-import { type Compare, limit, limits, problem, same } from './limits.ts'
+import { type Compare, limit, limits, problem, requireUnchanged } from './limits.ts'
 import { objectProblems } from './objects.ts'
-import { isTyped, type Part, type Typed, type View, viewViolation } from './view.ts'
+import { isTyped, type LazyView, type TypedView, type View, viewViolation } from './view.ts'
 
 export function jsonProblems(reader: View, writer: View): readonly Problem[] {
   return new Comparison().compare(reader, writer, '#')
@@ -18,16 +18,16 @@ const MAX_CONDITIONS = 200_000
 class Comparison {
   readonly #work = { left: MAX_CONDITIONS }
   /** Memoized per pair. A pair in progress maps to an empty list, which ends recursion. */
-  readonly #known = new Map<View, Map<View, readonly Problem[]>>()
+  readonly #memo = new Map<View, Map<View, readonly Problem[]>>()
 
   readonly compare: Compare = (reader, writer, path) => {
     spend(2 * STEP)
     if (reader === writer || reader.kind === 'anything' || writer.kind === 'nothing') return []
-    const pairs = this.#known.get(reader) ?? new Map<View, readonly Problem[]>()
+    const pairs = this.#memo.get(reader) ?? new Map<View, readonly Problem[]>()
     // One problem is enough the second time. All of them would make the list grow exponentially with nested schemas.
     const known = pairs.get(writer)?.slice(0, 1)
     if (known !== undefined) return known
-    this.#known.set(reader, pairs.set(writer, []))
+    this.#memo.set(reader, pairs.set(writer, []))
     const found = this.#views(reader, writer, path)
     pairs.set(writer, found)
     return found
@@ -59,7 +59,7 @@ class Comparison {
   }
 
   /** Returns no problems if one part has none, and otherwise those of the first part. */
-  #some(parts: readonly Part[], compare: (part: View) => readonly Problem[]): readonly Problem[] {
+  #some(parts: readonly LazyView[], compare: (part: View) => readonly Problem[]): readonly Problem[] {
     let first: readonly Problem[] | null = null
     for (const part of parts) {
       const found = compare(part())
@@ -81,20 +81,20 @@ class Comparison {
     }
   }
 
-  #typed(reader: Typed, writer: Typed, path: string): readonly Problem[] {
+  #typed(reader: TypedView, writer: TypedView, path: string): readonly Problem[] {
     if (reader.kind !== writer.kind && !(reader.kind === 'number' && writer.kind === 'integer')) {
       return [problem('TYPE_CHANGED', path, `the reader wants ${reader.kind}, the writer has ${writer.kind}`)]
     }
     if (reader.kind === 'object') return objectProblems(reader, writer, path, this.compare)
     if (reader.kind === 'array') return arrayProblems(reader, writer, path, this.compare)
     if (reader.kind === 'string')
-      return [...limits(reader, writer, path, 'Length'), ...same(reader, writer, path, 'pattern')]
+      return [...limits(reader, writer, path, 'Length'), ...requireUnchanged(reader, writer, path, 'pattern')]
     if (reader.kind === 'number' || reader.kind === 'integer') return numberProblems(reader, writer, path)
     return []
   }
 }
 
-function numberProblems(reader: Typed, writer: Typed, path: string): Problem[] {
+function numberProblems(reader: TypedView, writer: TypedView, path: string): Problem[] {
   const found = (['maximum', 'exclusiveMaximum', 'minimum', 'exclusiveMinimum'] as const).flatMap((keyword) =>
     limit(reader, writer, path, keyword),
   )

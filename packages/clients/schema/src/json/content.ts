@@ -3,10 +3,10 @@
 import { isObject } from '../json-text.ts'
 import { spend } from '../work.ts'
 import { matches } from './pattern.ts'
-import { ANYTHING, NOTHING, type Typed, type View } from './view.ts'
+import { ANYTHING, NOTHING, type TypedView, type View } from './view.ts'
 
 /** Tuple items and the schema of the remaining items. Newer drafts renamed both keywords. */
-export function itemsOf({ keywords, inner }: Typed): { readonly first: readonly View[]; readonly rest: View } {
+export function itemsOf({ keywords, inner }: TypedView): { readonly first: readonly View[]; readonly rest: View } {
   const { items, prefixItems, additionalItems, unevaluatedItems } = keywords
   const hasList = Array.isArray(items)
   const first = hasList
@@ -19,10 +19,10 @@ export function itemsOf({ keywords, inner }: Typed): { readonly first: readonly 
 }
 
 /** The properties that a schema does not name: allowed, forbidden, or with a schema. */
-export type Rest = 'open' | 'closed' | View
+export type ContentModel = 'open' | 'closed' | View
 
 /** The constraint on an undeclared property. */
-export function restFor({ keywords, inner }: Typed, name: string | null): Rest {
+export function contentModelFor({ keywords, inner }: TypedView, name: string | null): ContentModel {
   const { patternProperties, additionalProperties, unevaluatedProperties } = keywords
   if (isObject(patternProperties) && name !== null) {
     const patterns = Object.keys(patternProperties)
@@ -36,9 +36,9 @@ export function restFor({ keywords, inner }: Typed, name: string | null): Rest {
   return view.kind === 'anything' ? 'open' : view
 }
 
-export function propertyView(view: Typed, name: string): View {
+export function propertyView(view: TypedView, name: string): View {
   const { properties } = view.keywords
   if (isObject(properties) && Object.hasOwn(properties, name)) return view.inner(properties[name])
-  const rest = restFor(view, name)
+  const rest = contentModelFor(view, name)
   return rest === 'open' ? ANYTHING : rest === 'closed' ? NOTHING : rest
 }

@@ -18,11 +18,11 @@ export interface Resource {
 }
 
 /** The keywords and enclosing resource of a subschema. */
-export interface Place extends Conditions {
+export interface SchemaInfo extends Conditions {
   readonly resource: Resource
 }
 
-export interface Found {
+export interface ResolvedSchema {
   readonly document: JsonDocument
   readonly schema: unknown
 }
@@ -31,7 +31,7 @@ export interface Found {
 interface Index {
   /** By URI, and by the names that clients have given to references. */
   readonly resources: Map<string, Resource>
-  readonly places: Map<JsonObject, Place>
+  readonly schemaInfos: Map<JsonObject, SchemaInfo>
 }
 
 export class JsonDocument {
@@ -48,7 +48,7 @@ export class JsonDocument {
     }
     this.#index = index
     this.#collect(this.root, 0)
-    const uri = resolved(name, NO_BASE)
+    const uri = resolveUri(name, NO_BASE)
     const outer: Resource = { document: this, uri, root: this.root, draft, anchors: new Map() }
     const resource = isObject(this.root) ? this.#add(this.root, outer).resource : outer
     for (const key of [name, uri]) index.resources.set(key, resource)
@@ -56,7 +56,7 @@ export class JsonDocument {
 
   /** A reference without `$schema` has the draft of the main schema. Throws SchemaError. */
   static withReferences(text: string, references: readonly NamedSchema[]): JsonDocument {
-    const index: Index = { resources: new Map(), places: new Map() }
+    const index: Index = { resources: new Map(), schemaInfos: new Map() }
     const main = new JsonDocument(text, '', index, null)
     const own = new Map(index.resources)
     for (const { name, schema } of references) void new JsonDocument(schema, name, index, own.get('')!.draft)
@@ -65,34 +65,34 @@ export class JsonDocument {
   }
 
   /** `schema` is a part of this document or of its references. */
-  placeOf(schema: JsonObject): Place {
-    return this.#index.places.get(schema) ?? this.#add(schema, this.#index.resources.get('')!)
+  infoOf(schema: JsonObject): SchemaInfo {
+    return this.#index.schemaInfos.get(schema) ?? this.#add(schema, this.#index.resources.get('')!)
   }
 
   /** Derives a schema in the same resource from selected keywords of `schema` plus `others`. */
-  partOf(schema: JsonObject, isWanted: (keyword: string) => boolean, others: JsonObject = {}): JsonObject {
-    const { resource, keywords: all } = this.placeOf(schema)
-    const keywords = { ...Object.fromEntries(Object.entries(all).filter(([name]) => isWanted(name))), ...others }
-    this.#index.places.set(keywords, { resource, keywords, problems: [] })
+  deriveSchema(schema: JsonObject, shouldKeep: (keyword: string) => boolean, others: JsonObject = {}): JsonObject {
+    const { resource, keywords: all } = this.infoOf(schema)
+    const keywords = { ...Object.fromEntries(Object.entries(all).filter(([name]) => shouldKeep(name))), ...others }
+    this.#index.schemaInfos.set(keywords, { resource, keywords, problems: [] })
     return keywords
   }
 
   /** Finds the schema that a reference in the schema `from` names. Throws SchemaError. */
-  find(reference: string, from: JsonObject): Found {
+  find(reference: string, from: JsonObject): ResolvedSchema {
     spend(STEP + reference.length)
     const [address = '', fragment = ''] = reference.split('#')
-    const { resource: own } = this.placeOf(from)
+    const { resource: own } = this.infoOf(from)
     const resource = address === '' ? own : this.#resource(address, own)
-    const name = decoded(fragment)
+    const name = decodeFragment(fragment)
     const isPointer = name === '' || name.startsWith('/')
-    const schema = resource && (isPointer ? this.#pointed(resource, name) : resource.anchors.get(name))
+    const schema = resource && (isPointer ? this.#resolvePointer(resource, name) : resource.anchors.get(name))
     // Generators often give each part an `$id`, and still point from the root of the document.
-    const found = schema ?? (address === '' && isPointer ? this.#pointed(this.#outermost(own), name) : undefined)
+    const found = schema ?? (address === '' && isPointer ? this.#resolvePointer(this.#outermost(own), name) : undefined)
     if (found !== undefined) return { document: resource!.document, schema: found }
     const outermost = this.#outermost(resource ?? own)
     const named = outermost.document.#named
     const start = named.get(isPointer ? address : `#${name}`)
-    const written = named.get(reference) ?? (isPointer && start ? this.#pointed(outermost, name, start) : start)
+    const written = named.get(reference) ?? (isPointer && start ? this.#resolvePointer(outermost, name, start) : start)
     if (isObject(written)) this.#add(written, outermost)
     if (written !== undefined) return { document: outermost.document, schema: written }
     throw new SchemaError(
@@ -113,7 +113,7 @@ export class JsonDocument {
 
   #outermost(resource: Resource): Resource {
     const { root } = resource.document
-    return isObject(root) ? this.placeOf(root).resource : resource
+    return isObject(root) ? this.infoOf(root).resource : resource
   }
 
   /** References have the names that clients have given them: a URI, or only its last part. */
@@ -121,24 +121,24 @@ export class JsonDocument {
     const { resources } = this.#index
     spend(4 * STEP + uri.length)
     const last = address.slice(address.lastIndexOf('/') + 1)
-    return resources.get(resolved(address, uri)) ?? resources.get(address) ?? resources.get(last || address)
+    return resources.get(resolveUri(address, uri)) ?? resources.get(address) ?? resources.get(last || address)
   }
 
   /** A pointer may also lead into a keyword that JSON Schema does not have, such as `components`. */
-  #pointed(start: Resource, pointer: string, root: unknown = start.root): unknown {
+  #resolvePointer(start: Resource, pointer: string, root: unknown = start.root): unknown {
     let [found, resource] = [root, start]
     for (const part of pointer.split('/').slice(1)) {
       const key = part.replaceAll('~1', '/').replaceAll('~0', '~')
       if (typeof found !== 'object' || found === null || !Object.hasOwn(found, key)) return undefined
       found = (found as JsonObject)[key]
-      resource = this.#index.places.get(found as JsonObject)?.resource ?? resource
+      resource = this.#index.schemaInfos.get(found as JsonObject)?.resource ?? resource
     }
     if (isObject(found)) this.#add(found, resource)
     return found
   }
 
-  #add(schema: JsonObject, outer: Resource): Place {
-    const known = this.#index.places.get(schema)
+  #add(schema: JsonObject, outer: Resource): SchemaInfo {
+    const known = this.#index.schemaInfos.get(schema)
     if (known !== undefined) return known
     spend(STEP)
     const { $schema, $anchor, $dynamicAnchor, $defs, definitions } = schema
@@ -147,26 +147,26 @@ export class JsonDocument {
     const [address = '', anchor] = typeof id === 'string' ? id.split('#') : []
     let resource = outer
     if (address !== '' || schema === outer.root) {
-      resource = { ...outer, uri: resolved(address, outer.uri), root: schema, draft, anchors: new Map() }
+      resource = { ...outer, uri: resolveUri(address, outer.uri), root: schema, draft, anchors: new Map() }
       spend(resource.uri.length)
       this.#index.resources.set(resource.uri, resource)
     }
     for (const name of [anchor, $anchor, $dynamicAnchor])
       if (typeof name === 'string') resource.anchors.set(name, schema)
     const place = { resource, ...conditionsOf(schema, resource.draft) }
-    this.#index.places.set(schema, place)
+    this.#index.schemaInfos.set(schema, place)
     const defined = [$defs, definitions].filter(isObject).flatMap((all) => Object.values(all).filter(isObject))
     for (const inner of [...innerSchemas(schema), ...defined]) this.#add(inner, resource)
     return place
   }
 }
 
-function resolved(address: string, base: string): string {
+function resolveUri(address: string, base: string): string {
   if (address === '') return base
   return URL.canParse(address, base) ? new URL(address, base).href : address
 }
 
-function decoded(fragment: string): string {
+function decodeFragment(fragment: string): string {
   try {
     return decodeURIComponent(fragment)
   } catch {

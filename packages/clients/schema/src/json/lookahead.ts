@@ -7,7 +7,7 @@ import { SchemaError } from '../format.ts'
 import { STEP, spend } from '../work.ts'
 
 type Positions = ReadonlySet<number>
-type Part = (characters: readonly string[], from: Positions) => Positions
+type Matcher = (characters: readonly string[], from: Positions) => Positions
 
 const MAX_LENGTH = 2000
 const MAX_DEPTH = 20
@@ -23,7 +23,7 @@ export function hasLookahead(source: string): boolean {
 const tokensOf = (source: string): string[] => source.match(TOKEN) ?? []
 
 /** Compiles an unanchored matcher. Throws on backreferences, lookbehind and invalid syntax. */
-export function withLookahead(source: string): (text: string) => boolean {
+export function compileLookahead(source: string): (text: string) => boolean {
   spend(20 * STEP * source.length)
   const tokens = tokensOf(source).toReversed()
   const whole = alternatives(tokens, 0)
@@ -35,13 +35,14 @@ export function withLookahead(source: string): (text: string) => boolean {
 }
 
 /** Takes the tokens up to the end of the group. */
-function alternatives(tokens: string[], depth: number): Part {
+function alternatives(tokens: string[], depth: number): Matcher {
   if (depth > MAX_DEPTH) throw new SchemaError('INVALID_SCHEMA', 'its groups are nested too deeply')
-  const choices: Part[][] = [[]]
+  const choices: Matcher[][] = [[]]
   let token = tokens.pop()
   for (; token !== undefined && token !== ')'; token = tokens.pop()) {
     if (token === '|') choices.push([])
-    else choices.at(-1)!.push(repeated(tokens, token[0] === '(' ? group(token, tokens, depth) : single(token)))
+    else
+      choices.at(-1)!.push(parseQuantifier(tokens, token[0] === '(' ? group(token, tokens, depth) : parseAtom(token)))
   }
   if ((token === ')') !== depth > 0) throw new SchemaError('INVALID_SCHEMA', 'its parentheses do not match')
   return (characters, from) => {
@@ -49,25 +50,25 @@ function alternatives(tokens: string[], depth: number): Part {
     for (const parts of choices) {
       spend(STEP * (1 + from.size))
       let at = from
-      for (const part of parts) if (at.size > 0) at = part(characters, at)
+      for (const matcher of parts) if (at.size > 0) at = matcher(characters, at)
       for (const end of at) ends.add(end)
     }
     return ends
   }
 }
 
-function group(start: string, tokens: string[], depth: number): Part {
+function group(start: string, tokens: string[], depth: number): Matcher {
   const inner = alternatives(tokens, depth + 1)
   if (start !== '(?=' && start !== '(?!') return inner
-  return moving(0, (characters, at) => inner(characters, new Set([at])).size > 0 === (start === '(?='))
+  return advanceIf(0, (characters, at) => inner(characters, new Set([at])).size > 0 === (start === '(?='))
 }
 
-function single(token: string): Part {
-  if (token === '^') return moving(0, (_, at) => at === 0)
-  if (token === '$') return moving(0, (characters, at) => at === characters.length)
+function parseAtom(token: string): Matcher {
+  if (token === '^') return advanceIf(0, (_, at) => at === 0)
+  if (token === '$') return advanceIf(0, (characters, at) => at === characters.length)
   if (token === '\\b' || token === '\\B') {
     const isWord = (character = ''): boolean => /\w/.test(character)
-    return moving(0, (all, at) => (isWord(all[at - 1]) !== isWord(all[at])) === (token === '\\b'))
+    return advanceIf(0, (all, at) => (isWord(all[at - 1]) !== isWord(all[at])) === (token === '\\b'))
   }
   if (/^\\[1-9k]/.test(token) || REPEAT.test(token))
     throw new SchemaError('INVALID_SCHEMA', `${token} is not supported at this position`)
@@ -75,10 +76,10 @@ function single(token: string): Part {
   const needsUnicode = /\\[pPu]\{|[\u{10000}-\u{10ffff}]/u.test(token)
   if (needsUnicode) spend(200 * STEP * token.length)
   const character = new RegExp(token, needsUnicode ? 'u' : '')
-  return moving(1, (characters, at) => at < characters.length && character.test(characters[at]!))
+  return advanceIf(1, (characters, at) => at < characters.length && character.test(characters[at]!))
 }
 
-function moving(distance: number, fits: (characters: readonly string[], at: number) => boolean): Part {
+function advanceIf(distance: number, fits: (characters: readonly string[], at: number) => boolean): Matcher {
   return (characters, from) => {
     spend(STEP * (1 + from.size))
     const ends = new Set<number>()
@@ -87,19 +88,19 @@ function moving(distance: number, fits: (characters: readonly string[], at: numb
   }
 }
 
-function repeated(tokens: string[], part: Part): Part {
+function parseQuantifier(tokens: string[], matcher: Matcher): Matcher {
   const [sign, from, comma, to] = REPEAT.exec(tokens.at(-1) ?? '') ?? []
-  if (sign === undefined) return part
+  if (sign === undefined) return matcher
   tokens.pop()
   const low = from === undefined ? Number(sign === '+') : Number(from)
   const high = sign === '?' ? 1 : comma === '' ? low : Number(to || Number.POSITIVE_INFINITY)
   if (low > MAX_REPEAT) throw new SchemaError('INVALID_SCHEMA', 'a repetition count is too large')
   return (characters, start) => {
     let at = start
-    for (let count = 0; count < low && at.size > 0; count++) at = part(characters, at)
+    for (let count = 0; count < low && at.size > 0; count++) at = matcher(characters, at)
     const ends = new Set(at)
     for (let count = low; count < high && at.size > 0; count++) {
-      at = new Set([...part(characters, at)].filter((end) => !ends.has(end)))
+      at = new Set([...matcher(characters, at)].filter((end) => !ends.has(end)))
       for (const end of at) ends.add(end)
     }
     return ends

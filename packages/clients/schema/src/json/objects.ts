@@ -3,19 +3,19 @@
 import type { Problem } from '../format.ts'
 import { isObject, type JsonObject, sortedJson } from '../json-text.ts'
 import { STEP, spend } from '../work.ts'
-import { restFor } from './content.ts'
+import { contentModelFor } from './content.ts'
 import { type Compare, limits, problem } from './limits.ts'
-import type { Typed, View } from './view.ts'
+import type { TypedView, View } from './view.ts'
 
-export function objectProblems(reader: Typed, writer: Typed, path: string, compare: Compare): Problem[] {
+export function objectProblems(reader: TypedView, writer: TypedView, path: string, compare: Compare): Problem[] {
   const [now, old] = [propertiesOf(reader), propertiesOf(writer)]
   const names = new Set([...Object.keys(old), ...Object.keys(now)])
   spend(STEP * names.size)
   return [
     ...[...names].flatMap((name): readonly Problem[] => {
       const at = `${path}/properties/${name}`
-      if (now[name] === undefined) return removed(name, writer.inner(old[name]), reader, at, compare)
-      if (old[name] === undefined) return added(name, reader, writer, at, compare)
+      if (now[name] === undefined) return removedPropertyProblems(name, writer.inner(old[name]), reader, at, compare)
+      if (old[name] === undefined) return addedPropertyProblems(name, reader, writer, at, compare)
       return compare(reader.inner(now[name]), writer.inner(old[name]), at)
     }),
     ...requiredProblems(reader, writer, path, now),
@@ -25,16 +25,22 @@ export function objectProblems(reader: Typed, writer: Typed, path: string, compa
   ]
 }
 
-function propertiesOf({ keywords: { properties } }: Typed): JsonObject {
+function propertiesOf({ keywords: { properties } }: TypedView): JsonObject {
   return isObject(properties) ? properties : {}
 }
 
-function requiredOf({ keywords: { required } }: Typed): readonly unknown[] {
+function requiredOf({ keywords: { required } }: TypedView): readonly unknown[] {
   return Array.isArray(required) ? required : []
 }
 
-function removed(name: string, old: View, reader: Typed, path: string, compare: Compare): readonly Problem[] {
-  const rest = restFor(reader, name)
+function removedPropertyProblems(
+  name: string,
+  old: View,
+  reader: TypedView,
+  path: string,
+  compare: Compare,
+): readonly Problem[] {
+  const rest = contentModelFor(reader, name)
   if (rest === 'open' || old.kind === 'nothing') return []
   if (rest === 'closed') {
     return [problem('PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL', path, `the reader does not allow "${name}" any more`)]
@@ -42,9 +48,15 @@ function removed(name: string, old: View, reader: Typed, path: string, compare: 
   return compare(rest, old, path)
 }
 
-function added(name: string, reader: Typed, writer: Typed, path: string, compare: Compare): readonly Problem[] {
+function addedPropertyProblems(
+  name: string,
+  reader: TypedView,
+  writer: TypedView,
+  path: string,
+  compare: Compare,
+): readonly Problem[] {
   const view = reader.inner(propertiesOf(reader)[name])
-  const rest = restFor(writer, name)
+  const rest = contentModelFor(writer, name)
   if (rest === 'closed' || view.kind === 'anything') return []
   if (rest === 'open') {
     const message = `"${name}" is new, but old data may already have it with any value`
@@ -53,7 +65,7 @@ function added(name: string, reader: Typed, writer: Typed, path: string, compare
   return compare(view, rest, path)
 }
 
-function requiredProblems(reader: Typed, writer: Typed, path: string, properties: JsonObject): Problem[] {
+function requiredProblems(reader: TypedView, writer: TypedView, path: string, properties: JsonObject): Problem[] {
   const old = new Set(requiredOf(writer))
   spend(STEP * (old.size + requiredOf(reader).length))
   return requiredOf(reader)
@@ -67,8 +79,8 @@ function requiredProblems(reader: Typed, writer: Typed, path: string, properties
     )
 }
 
-function restProblems(reader: Typed, writer: Typed, path: string, compare: Compare): readonly Problem[] {
-  const [now, old] = [restFor(reader, null), restFor(writer, null)]
+function restProblems(reader: TypedView, writer: TypedView, path: string, compare: Compare): readonly Problem[] {
+  const [now, old] = [contentModelFor(reader, null), contentModelFor(writer, null)]
   if (now === 'open' || old === 'closed') return []
   const at = `${path}/additionalProperties`
   if (now === 'closed') {
@@ -78,7 +90,7 @@ function restProblems(reader: Typed, writer: Typed, path: string, compare: Compa
   return compare(now, old, at)
 }
 
-function dependencyProblems(reader: Typed, writer: Typed, path: string): Problem[] {
+function dependencyProblems(reader: TypedView, writer: TypedView, path: string): Problem[] {
   return ['dependencies', 'dependentRequired', 'dependentSchemas', 'propertyNames'].flatMap((keyword) => {
     const now = reader.keywords[keyword]
     const old = writer.keywords[keyword]

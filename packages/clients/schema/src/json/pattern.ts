@@ -2,7 +2,7 @@ import { LruCache } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { SchemaError } from '../format.ts'
 import { STEP, spend } from '../work.ts'
-import { hasLookahead, withLookahead } from './lookahead.ts'
+import { compileLookahead, hasLookahead } from './lookahead.ts'
 
 type Compiled = Pick<Pattern, 'instructions' | 'isFoundIn'>
 
@@ -12,39 +12,39 @@ const MAX_INSTRUCTIONS = 100_000
 const COMPILE_WORK = 2 * STEP
 /** Small patterns count as this many instructions, which bounds their number. */
 const MIN_CACHED_SIZE = 100
-const known = new LruCache<string, Compiled>({
+const cache = new LruCache<string, Compiled>({
   maxSize: MAX_INSTRUCTIONS,
   sizeOf: ({ instructions }) => Math.max(MIN_CACHED_SIZE, instructions),
 })
 
 /** True if a part of the string matches. Throws SchemaError for backreferences and lookbehind. */
 export function matches(source: string, text: string): boolean {
-  const pattern = known.get(source) ?? compiled(source)
+  const pattern = cache.get(source) ?? compilePattern(source)
   spend(STEP + text.length * pattern.instructions)
   return pattern.isFoundIn(text)
 }
 
 /** JSON Schema has the syntax of JavaScript, in which `\u00e9` is a character. */
-function inRe2Syntax(source: string): string {
+function toRe2Syntax(source: string): string {
   return source.replaceAll(
     /\\(?:u(?:([\da-fA-F]{4})|\{([\da-fA-F]{1,6})\})|.)/gs,
     (all, short?: string, long?: string) => ((short ?? long) === undefined ? all : `\\x{${short ?? long}}`),
   )
 }
 
-function compiled(source: string): Compiled {
+function compilePattern(source: string): Compiled {
   let pattern: Compiled
   try {
     pattern = hasLookahead(source)
-      ? { instructions: source.length, isFoundIn: withLookahead(source) }
-      : new Pattern(inRe2Syntax(source), { maxInstructions: MAX_INSTRUCTIONS })
+      ? { instructions: source.length, isFoundIn: compileLookahead(source) }
+      : new Pattern(toRe2Syntax(source), { maxInstructions: MAX_INSTRUCTIONS })
   } catch (error) {
     throw new SchemaError(
       'INVALID_SCHEMA',
       `the pattern ${source.slice(0, 80)} is not supported: ${(error as Error).message}`,
     )
   }
-  known.set(source, pattern)
+  cache.set(source, pattern)
   spend(COMPILE_WORK * pattern.instructions)
   return pattern
 }

@@ -9,7 +9,7 @@ export function uncheckedKeyword(document: JsonDocument): string | null {
   const reached = new Set([document.root].filter(isObject))
   try {
     for (const schema of reached) {
-      const { keywords, problems, resource } = document.placeOf(schema)
+      const { keywords, problems, resource } = document.infoOf(schema)
       if (problems.length > 0) return problems[0]!
       const { pattern, patternProperties = {}, $ref, $dynamicRef, $recursiveRef } = keywords
       for (const one of [pattern, ...Object.keys(patternProperties as object)]) {

@@ -5,8 +5,8 @@
 import { SchemaError } from '../format.ts'
 import { isObject, type JsonObject, numberOf } from '../json-text.ts'
 import { STEP, spend } from '../work.ts'
-import { brokenAssertion } from './assertions.ts'
-import type { Found, JsonDocument, Resource } from './document.ts'
+import { failedAssertion } from './assertions.ts'
+import type { JsonDocument, ResolvedSchema, Resource } from './document.ts'
 import { matches } from './pattern.ts'
 
 /** Nested `anyOf` can take exponential time, so brokers bound the work spent on untrusted records. */
@@ -21,23 +21,23 @@ const MAX_DEPTH = 1000
 
 /** Returns the first broken condition with its place, or null. Throws RangeError or SchemaError. */
 export function violation(
-  { document, schema }: Found,
+  { document, schema }: ResolvedSchema,
   value: unknown,
   path: string,
   work: Work = { left: Number.POSITIVE_INFINITY },
 ): string | null {
-  return new Check(document, work).apply(schema, value, path, null)
+  return new Validator(document, work).apply(schema, value, path, null)
 }
 
 /** The properties or indexes evaluated so far. null if no `unevaluated…` keyword needs them. */
 type Evaluated = Set<string | number> | null
 
-const about = (path: string, problem: string): string => `${path === '' ? 'the value' : path} ${problem}`
+const messageAt = (path: string, problem: string): string => `${path === '' ? 'the value' : path} ${problem}`
 const hasUnevaluated = (keywords: JsonObject): boolean =>
   'unevaluatedProperties' in keywords || 'unevaluatedItems' in keywords
 const listOf = (schemas: unknown): readonly unknown[] => (Array.isArray(schemas) ? schemas : [])
 
-class Check {
+class Validator {
   readonly #document: JsonDocument
   readonly #work: Work
   /** The dynamic scope: the resource of each schema that is being applied, the outermost first. */
@@ -52,11 +52,11 @@ class Check {
   apply(schema: unknown, value: unknown, path: string, outer: Evaluated): string | null {
     if (--this.#work.left < 0) throw new RangeError(TOO_MUCH_WORK)
     spend(STEP)
-    if (!isObject(schema)) return schema === false ? about(path, 'is not allowed') : null
-    const { keywords, resource, problems } = this.#document.placeOf(schema)
+    if (!isObject(schema)) return schema === false ? messageAt(path, 'is not allowed') : null
+    const { keywords, resource, problems } = this.#document.infoOf(schema)
     if (problems.length > 0) throw new SchemaError('INVALID_SCHEMA', `the schema cannot be checked: ${problems[0]}`)
-    const broken = brokenAssertion(keywords, value)
-    if (broken !== null) return about(path, broken)
+    const broken = failedAssertion(keywords, value)
+    if (broken !== null) return messageAt(path, broken)
     if (this.#scope.push(resource) > MAX_DEPTH) {
       throw new RangeError(`the data has more than ${MAX_DEPTH} levels, or the schema refers to itself without an end`)
     }
@@ -95,11 +95,13 @@ class Check {
     const { schema } = this.#document.find(reference, from)
     if (keyword === '$ref') return schema
     const name = reference.slice(reference.indexOf('#') + 1)
-    const [anchor, wanted] = keyword === '$dynamicRef' ? ['$dynamicAnchor', name] : ['$recursiveAnchor', true]
-    const isAnchor = (one: unknown): boolean => isObject(one) && one[anchor] === wanted
+    const [anchor, expected] = keyword === '$dynamicRef' ? ['$dynamicAnchor', name] : ['$recursiveAnchor', true]
+    const isAnchor = (one: unknown): boolean => isObject(one) && one[anchor] === expected
     if (!isAnchor(schema)) return schema
     spend(this.#scope.length)
-    return this.#scope.map(({ root, anchors }) => (wanted === true ? root : anchors.get(name))).find(isAnchor) ?? schema
+    return (
+      this.#scope.map(({ root, anchors }) => (expected === true ? root : anchors.get(name))).find(isAnchor) ?? schema
+    )
   }
 
   #combinations({ allOf, anyOf, oneOf, not }: JsonObject, value: unknown, path: string, own: Evaluated): string | null {
@@ -115,15 +117,16 @@ class Check {
         first ??= found
         if (fits && own === null) break
       }
-      if (!fits) return first ?? about(path, 'is not allowed')
+      if (!fits) return first ?? messageAt(path, 'is not allowed')
     }
     if (oneOf !== undefined) {
       const found = listOf(oneOf).map((part) => this.apply(part, value, path, own))
       const fitting = found.filter((one) => one === null).length
-      if (fitting !== 1) return (fitting === 0 && found[0]) || about(path, `fits ${fitting} schemas of oneOf, not one`)
+      if (fitting !== 1)
+        return (fitting === 0 && found[0]) || messageAt(path, `fits ${fitting} schemas of oneOf, not one`)
     }
     const isForbidden = not !== undefined && this.apply(not, value, path, null) === null
-    return isForbidden ? about(path, 'matches the schema in "not"') : null
+    return isForbidden ? messageAt(path, 'matches the schema in "not"') : null
   }
 
   #condition(keywords: JsonObject, value: unknown, path: string, own: Evaluated): string | null {
@@ -150,9 +153,9 @@ class Check {
     const fitting = [...values.keys()].filter((at) => this.apply(contains, values[at], path, null) === null)
     for (const at of fitting) own?.add(at)
     const [least, most] = [numberOf(minContains) ?? 1, numberOf(maxContains) ?? values.length]
-    if (fitting.length > most) return about(path, `breaks maxContains ${most}`)
+    if (fitting.length > most) return messageAt(path, `breaks maxContains ${most}`)
     if (fitting.length >= least) return null
-    return about(path, least === 1 ? 'has no item that matches "contains"' : `breaks minContains ${least}`)
+    return messageAt(path, least === 1 ? 'has no item that matches "contains"' : `breaks minContains ${least}`)
   }
 
   #properties(keywords: JsonObject, value: JsonObject, path: string, own: Evaluated): string | null {

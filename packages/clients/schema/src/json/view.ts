@@ -5,7 +5,7 @@
 import { SchemaError } from '../format.ts'
 import { isObject, type JsonObject, sortedJson } from '../json-text.ts'
 import { STEP, spend } from '../work.ts'
-import type { Found, JsonDocument } from './document.ts'
+import type { JsonDocument, ResolvedSchema } from './document.ts'
 import { isOnlyReference } from './keywords.ts'
 import { violation } from './validate.ts'
 
@@ -13,10 +13,10 @@ const TYPES = ['null', 'boolean', 'string', 'number', 'integer', 'object', 'arra
 type TypeName = (typeof TYPES)[number]
 
 /** Lazy, because schemas can be recursive. */
-export type Part = () => View
+export type LazyView = () => View
 
 /** A type with its applicable keywords. */
-export interface Typed {
+export interface TypedView {
   readonly kind: TypeName
   readonly keywords: JsonObject
   /** Returns a schema inside the keywords. */
@@ -24,16 +24,16 @@ export interface Typed {
 }
 
 export type View =
-  | Typed
+  | TypedView
   | { readonly kind: 'anything' | 'nothing' }
-  | { readonly kind: 'allOf' | 'anyOf' | 'oneOf'; readonly parts: readonly Part[] }
-  | { readonly kind: 'not'; readonly part: Part }
+  | { readonly kind: 'allOf' | 'anyOf' | 'oneOf'; readonly parts: readonly LazyView[] }
+  | { readonly kind: 'not'; readonly part: LazyView }
   | { readonly kind: 'enum'; readonly values: readonly unknown[] }
   | {
       readonly kind: 'if'
-      readonly condition: Part
-      readonly yes: Part | null
-      readonly no: Part | null
+      readonly condition: LazyView
+      readonly yes: LazyView | null
+      readonly no: LazyView | null
       readonly text: string
     }
 
@@ -68,7 +68,7 @@ const KEYWORDS: Readonly<Record<string, TypeName>> = {
   unevaluatedItems: 'array',
 }
 
-export function isTyped(view: View): view is Typed {
+export function isTyped(view: View): view is TypedView {
   return TYPES.some((type) => type === view.kind)
 }
 
@@ -76,7 +76,7 @@ export const ANYTHING: View = { kind: 'anything' }
 export const NOTHING: View = { kind: 'nothing' }
 
 /** The schema equivalent to each view. */
-const schemas = new WeakMap<View, Found>()
+const schemas = new WeakMap<View, ResolvedSchema>()
 
 /** As `violation`, for a part of the tree. */
 export function viewViolation(view: View, value: unknown, path: string, work: { left: number }): string | null {
@@ -89,7 +89,7 @@ export function viewViolation(view: View, value: unknown, path: string, work: { 
 const MAX_REFERENCES = 100
 
 export class Views {
-  readonly #known = new WeakMap<object, View>()
+  readonly #cache = new WeakMap<object, View>()
 
   /** Eagerly visits all subschemas to surface errors. Throws SchemaError. */
   whole(document: JsonDocument): View {
@@ -109,7 +109,7 @@ export class Views {
     if (schema === false) return NOTHING
     if (!isObject(schema))
       throw new SchemaError('INVALID_SCHEMA', `${JSON.stringify(schema)} is not a schema: it must be an object`)
-    const known = this.#known.get(schema)
+    const known = this.#cache.get(schema)
     if (known !== undefined) return known
     // A schema that refers only to itself forbids nothing.
     if (references > MAX_REFERENCES) return ANYTHING
@@ -117,28 +117,28 @@ export class Views {
     const { $ref } = schema
     const target =
       typeof $ref === 'string' ? [this.of(document, document.find($ref, schema).schema, references + 1)] : []
-    const isAlone = isOnlyReference(schema, document.placeOf(schema).resource.draft)
+    const isAlone = isOnlyReference(schema, document.infoOf(schema).resource.draft)
     const views = [...target, ...(isAlone ? [] : this.#conditions(document, schema, references))]
     const view =
       views.length < 2
         ? (views[0] ?? ANYTHING)
-        : described({ kind: 'allOf', parts: views.map((one) => () => one) }, document, schema)
-    this.#known.set(schema, view)
+        : attachSchema({ kind: 'allOf', parts: views.map((one) => () => one) }, document, schema)
+    this.#cache.set(schema, view)
     return view
   }
 
   #conditions(document: JsonDocument, schema: JsonObject, references: number): View[] {
     const part =
-      (one: unknown): Part =>
+      (one: unknown): LazyView =>
       () =>
         this.of(document, one)
     const views: View[] = []
     const add = (view: View, ...names: readonly string[]): void =>
       void views.push(
-        described(
+        attachSchema(
           view,
           document,
-          document.partOf(schema, (name) => names.includes(name)),
+          document.deriveSchema(schema, (name) => names.includes(name)),
         ),
       )
     const typed = this.#typed(document, schema)
@@ -176,15 +176,19 @@ export class Views {
       const kind = TYPES.find((one) => one === name)
       if (kind === undefined)
         throw new SchemaError('INVALID_SCHEMA', `${JSON.stringify(name)} is not one of the types ${TYPES.join(', ')}`)
-      const own = document.partOf(schema, isOwn, type === undefined ? {} : { type: kind })
-      return described({ kind, keywords: schema, inner }, document, own)
+      const own = document.deriveSchema(schema, isOwn, type === undefined ? {} : { type: kind })
+      return attachSchema({ kind, keywords: schema, inner }, document, own)
     })
     if (views.length < 2) return views[0] ?? null
-    return described({ kind: 'anyOf', parts: views.map((one) => () => one) }, document, document.partOf(schema, isOwn))
+    return attachSchema(
+      { kind: 'anyOf', parts: views.map((one) => () => one) },
+      document,
+      document.deriveSchema(schema, isOwn),
+    )
   }
 }
 
-function described(view: View, document: JsonDocument, schema: JsonObject): View {
+function attachSchema(view: View, document: JsonDocument, schema: JsonObject): View {
   schemas.set(view, { document, schema })
   return view
 }

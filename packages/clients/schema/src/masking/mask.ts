@@ -1,11 +1,11 @@
 /** Replaces the classified fields of a decoded key or value. */
 import { allFields } from '../contract/check.ts'
-import { type Described, rootShape } from '../contract/fields.ts'
+import { rootShape, type SchemaRoot } from '../contract/fields.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
 import { isProtobuf } from '../protobuf/protobuf.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { STEP, spend, withBudget } from '../work.ts'
-import { type Candidate, Place } from './place.ts'
+import { type Candidate, MaskNode } from './mask-node.ts'
 
 /** Stands in place of a classified field, whatever its type is. */
 export const MASKED = '<MASKED>'
@@ -20,7 +20,7 @@ export class Mask {
   readonly #versions: readonly KnownSchema[]
   readonly #tags: Readonly<Record<string, readonly string[]>>
   readonly #names: ReadonlySet<string>
-  readonly #roots = new WeakMap<object, Place>()
+  readonly #roots = new WeakMap<object, MaskNode>()
 
   /** A field is masked if one of the versions tags it, or any version of a subject that they refer to. */
   constructor(versions: readonly KnownSchema[], referred: readonly KnownSchema[] = [], problem: string | null = null) {
@@ -30,7 +30,11 @@ export class Mask {
     const all = Array.from(texts.values(), (one) => {
       const known = { ...one, metadata: { tags } }
       const tagged = allFields(known).filter((field) => field.tags.length > 0)
-      return { known, tagged, hasTags: tagged.length > 0 || Place.root({ known }, rootsOf(known, null)).isTagged }
+      return {
+        known,
+        tagged,
+        hasTags: tagged.length > 0 || MaskNode.root({ known }, rootsOf(known, null)).isClassified,
+      }
     }).filter(({ hasTags }) => hasTags)
     const tagged = all.flatMap((one) => one.tagged)
     this.fields = [...new Set(tagged.map(({ fullName }) => fullName))]
@@ -42,64 +46,64 @@ export class Mask {
   }
 
   /**
-   * Returns a copy with `MASKED` in each classified field that is not null. A tagged record, list or map is replaced as a
-   * whole. `writer` is null for JSON without a schema. Its structure is unknown, so the name of a classified field counts
-   * at each depth, and a value that has no fields is masked. So is a value that is too complex. Does not throw.
+   * Returns a copy with `MASKED` in each classified field that is not null. A tagged record, list or map is replaced as
+   * a whole. `writer` is null for JSON without a schema. Its structure is unknown, so the name of a classified field
+   * counts at each depth, and a value that has no fields is masked. So is a value that is too complex. Does not throw.
    */
-  apply(value: unknown, writer: Described | null): unknown {
+  apply(value: unknown, writer: SchemaRoot | null): unknown {
     if (!this.isNeeded) return value
     if (this.problem !== null || (writer === null && !hasFields(value))) return MASKED
     try {
-      return withBudget('masking', () => this.#masked(value, this.#rootFor(writer), writer === null))
+      return withBudget('masking', () => this.#maskValue(value, this.#rootFor(writer), writer === null))
     } catch {
       return MASKED
     }
   }
 
-  #rootFor(writer: Described | null): Place {
+  #rootFor(writer: SchemaRoot | null): MaskNode {
     const key = writer?.message ?? writer?.known ?? this
     let root = this.#roots.get(key)
     if (root === undefined) {
       const own = writer === null ? [] : [{ shape: rootShape(writer), isWriter: true }]
       const others = this.#versions.flatMap((known) => rootsOf(known, writer?.message ?? null))
-      root = Place.root({ known: { ...this.#versions[0]!, metadata: { tags: this.#tags } } }, [...own, ...others])
+      root = MaskNode.root({ known: { ...this.#versions[0]!, metadata: { tags: this.#tags } } }, [...own, ...others])
       this.#roots.set(key, root)
     }
     return root
   }
 
-  #masked(value: unknown, place: Place, usesNames: boolean): unknown {
+  #maskValue(value: unknown, node: MaskNode, usesNames: boolean): unknown {
     spend(STEP)
     if (value === null) return null
-    if (place.isTagged) return MASKED
-    if (Array.isArray(value)) return value.map((one) => this.#masked(one, place.child(null), usesNames))
+    if (node.isClassified) return MASKED
+    if (Array.isArray(value)) return value.map((one) => this.#maskValue(one, node.child(null), usesNames))
     if (!isRecord(value)) return value
     return Object.fromEntries(
       Object.entries(value).map(([name, one]) => [
         name,
-        usesNames && one !== null && this.#names.has(name) ? MASKED : this.#masked(one, place.child(name), usesNames),
+        usesNames && one !== null && this.#names.has(name) ? MASKED : this.#maskValue(one, node.child(name), usesNames),
       ]),
     )
   }
 }
 
-type Tagged = readonly [pattern: string, tags: readonly string[]]
+type TagEntry = readonly [pattern: string, tags: readonly string[]]
 
-const patternsOf = ({ metadata }: KnownSchema): Tagged[] => Object.entries(metadata?.tags ?? {})
+const patternsOf = ({ metadata }: KnownSchema): TagEntry[] => Object.entries(metadata?.tags ?? {})
 
-const taggedIn = (known: KnownSchema): Tagged[] =>
+const tagEntriesOf = (known: KnownSchema): TagEntry[] =>
   allFields(known).flatMap(({ fullName, tags }) => (tags.length === 0 ? [] : [[fullName, tags] as const]))
 
 /** In JSON, the names of a referenced schema begin at its own root, which can be anywhere in the value. */
-function referredTags(versions: readonly KnownSchema[], referred: readonly KnownSchema[]): Tagged[] {
-  const exact = referred.length === 0 ? [] : [...new Set(versions.flatMap(taggedIn).map(([name]) => name))]
+function referredTags(versions: readonly KnownSchema[], referred: readonly KnownSchema[]): TagEntry[] {
+  const exact = referred.length === 0 ? [] : [...new Set(versions.flatMap(tagEntriesOf).map(([name]) => name))]
   return referred.flatMap((known) => {
-    if (known.schemaType !== 'JSON') return [...patternsOf(known), ...taggedIn(known)]
+    if (known.schemaType !== 'JSON') return [...patternsOf(known), ...tagEntriesOf(known)]
     // Tags in the referenced version itself are already resolved to exact paths.
-    const inline = taggedIn({ ...known, metadata: {} }).filter(
+    const inline = tagEntriesOf({ ...known, metadata: {} }).filter(
       ([name]) => !exact.some((one) => one.endsWith(name.slice(1))),
     )
-    return [...patternsOf(known), ...inline].map(([name, tags]): Tagged => [name.replace(/^[$*]\./, '**.'), tags])
+    return [...patternsOf(known), ...inline].map(([name, tags]): TagEntry => [name.replace(/^[$*]\./, '**.'), tags])
   })
 }
 

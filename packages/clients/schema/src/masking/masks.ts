@@ -24,13 +24,13 @@ interface Entry {
   mask: Mask | null
   until: number
   /** True if the last lookup failed slowly, in which case callers do not await the next one. */
-  isSilent: boolean
-  asking: Promise<Mask> | null
+  isUnresponsive: boolean
+  refreshing: Promise<Mask> | null
   versions: readonly KnownSchema[]
 }
 
 /** The delay before a new tag takes effect. */
-const FRESH_MS = 2000
+const CACHE_TTL_MS = 2000
 const SLOW_MS = 5000
 const MAX_ENTRIES = 1000
 const MAX_SUBJECTS = 200
@@ -57,7 +57,7 @@ export class Masks {
     if (source.hasNoSchemas === true && source.schema === null && !this.#hasResponded) return NONE
     const entry = this.#entries.get(keyOf(source))
     if (entry === undefined || this.#now() < entry.until) return entry?.mask ?? null
-    if (!entry.isSilent) return null
+    if (!entry.isUnresponsive) return null
     void this.#refresh(entry, source)
     return entry.mask
   }
@@ -71,13 +71,19 @@ export class Masks {
     const cached = this.cached(source)
     if (cached !== null) return cached
     const key = keyOf(source)
-    const entry = this.#entries.get(key) ?? { mask: null, until: 0, isSilent: false, asking: null, versions: [] }
+    const entry = this.#entries.get(key) ?? {
+      mask: null,
+      until: 0,
+      isUnresponsive: false,
+      refreshing: null,
+      versions: [],
+    }
     this.#entries.set(key, entry)
     return await this.#refresh(entry, source)
   }
 
   #refresh(entry: Entry, source: MaskSource): Promise<Mask> {
-    entry.asking ??= (async () => {
+    entry.refreshing ??= (async () => {
       const begin = this.#now()
       try {
         const { own, referred } = await this.#versionsFor(source)
@@ -85,18 +91,18 @@ export class Masks {
         const isSame = all.length === entry.versions.length && all.every((one, at) => one === entry.versions[at])
         if (!isSame || entry.mask === null || entry.mask.problem !== null) entry.mask = new Mask(own, referred)
         entry.versions = all
-        entry.isSilent = false
+        entry.isUnresponsive = false
       } catch (error) {
-        entry.isSilent = this.#now() - begin >= SLOW_MS
-        const isOptional = source.schema === null && !this.#hasResponded && !entry.isSilent
+        entry.isUnresponsive = this.#now() - begin >= SLOW_MS
+        const isOptional = source.schema === null && !this.#hasResponded && !entry.isUnresponsive
         if (entry.mask === null || entry.mask === NONE)
           entry.mask = isOptional ? NONE : new Mask([], [], (error as Error).message)
       }
-      entry.until = entry.isSilent ? 0 : this.#now() + FRESH_MS
-      entry.asking = null
+      entry.until = entry.isUnresponsive ? 0 : this.#now() + CACHE_TTL_MS
+      entry.refreshing = null
       return entry.mask
     })()
-    return entry.asking
+    return entry.refreshing
   }
 
   async #versionsFor({ topics, part, schema }: MaskSource): Promise<Record<'own' | 'referred', KnownSchema[]>> {

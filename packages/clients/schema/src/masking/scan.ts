@@ -1,6 +1,6 @@
 /** Counts the values per field that resemble personal data. Findings never contain the values. */
 import { allFields } from '../contract/check.ts'
-import { type Described, mapFields } from '../contract/fields.ts'
+import { mapFields, type SchemaRoot } from '../contract/fields.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { STEP, spend, withBudget } from '../work.ts'
 import { type DataKind, kindOfValue } from './classify.ts'
@@ -48,7 +48,7 @@ export class Scan {
   }
 
   /** `writer` is null for JSON without a schema. Throws if the value is too complex. */
-  add(value: unknown, writer: Described | null): void {
+  add(value: unknown, writer: SchemaRoot | null): void {
     withBudget('the scan', () => {
       if (writer === null || writer.known.schemaType === 'JSON') this.#addJson(value, '$', '', this.#namesIn(writer))
       else
@@ -69,7 +69,7 @@ export class Scan {
     )
   }
 
-  #namesIn(writer: Described | null): ReadonlySet<string> {
+  #namesIn(writer: SchemaRoot | null): ReadonlySet<string> {
     if (writer === null) return new Set()
     const { known } = writer
     if (!this.#declared.has(known)) this.#declared.set(known, new Set(allFields(known).map((one) => one.fullName)))

@@ -1,19 +1,19 @@
 /** Reads and writes Protobuf messages as plain objects with the names of the `.proto` file. */
 
 import protobuf from 'protobufjs'
+import { describeIntegerRange, fitsInteger } from '../integers.ts'
 import { bytesOf, floatOf } from '../json-forms.ts'
 import { MismatchError } from '../mismatch.ts'
 import { isPlainObject } from '../plain-object.ts'
 import type { MakeTime } from '../times.ts'
-import { isWhole, wholeRule } from '../whole-numbers.ts'
-import { budgetForData, found, STEP, spend, withBudget } from '../work.ts'
+import { budgetForData, meteredFind, STEP, spend, withBudget } from '../work.ts'
 import { ENUM, LABEL, MESSAGE, mapEntry, oneofOf, type ProtoField, type ProtoMessage, TYPES } from './descriptor.ts'
 import { logicalValue, storedMessage } from './logical.ts'
 import type { ParsedProto } from './parse.ts'
 
 type Value = Readonly<Record<string, unknown>>
 /** protobufjs has a method for each simple type. */
-type Simple = Readonly<Record<string, (value?: unknown) => unknown>>
+type ScalarMethods = Readonly<Record<string, (value?: unknown) => unknown>>
 
 const MAX_DEPTH = 100
 const WIRE_TYPES: Readonly<Record<string, number>> = {
@@ -26,7 +26,7 @@ const WIRE_TYPES: Readonly<Record<string, number>> = {
   fixed32: 5,
   sfixed32: 5,
 }
-const LENGTH = 2
+const LENGTH_DELIMITED = 2
 
 const sortedFields = new WeakMap<ProtoMessage, readonly ProtoField[]>()
 
@@ -77,7 +77,8 @@ function writeMessage(
         writeField(parsed, field, entry, { key: keyOf(entry, key), value: one }, writer, at)
       }
     } else if (field.label === LABEL.repeated) {
-      if (!Array.isArray(given)) throw new MismatchError(at, `is ${shown(given)}, but the schema expects a list`)
+      if (!Array.isArray(given))
+        throw new MismatchError(at, `is ${describeValue(given)}, but the schema expects a list`)
       writeList(parsed, field, given as readonly unknown[], writer, at)
     } else if (!isImplicit(parsed, message, field, given)) writeField(parsed, field, null, given, writer, at)
   }
@@ -85,7 +86,7 @@ function writeMessage(
 
 /** True if the value is the implicit default and can be omitted. Map entries always include both fields. */
 function isImplicit(parsed: ParsedProto, message: ProtoMessage, field: ProtoField, value: unknown): boolean {
-  const empty = message.options?.['mapEntry'] === true ? undefined : emptyOf(parsed, message, field)
+  const empty = message.options?.['mapEntry'] === true ? undefined : defaultValueOf(parsed, message, field)
   if (Buffer.isBuffer(empty)) return bytesOf(value)?.length === 0
   if (empty === 0 && /float|double/.test(TYPES[field.type]!)) return Object.is(floatOf(value, 'double'), 0)
   const isNumber = empty === 0 || (empty !== undefined && field.type === ENUM)
@@ -100,10 +101,10 @@ function writeList(
   path: string,
 ): void {
   const isPacked =
-    wireTypeOf(field) !== LENGTH && (field.options?.['packed'] ?? parsed.file.syntax === 'proto3') === true
+    wireTypeOf(field) !== LENGTH_DELIMITED && (field.options?.['packed'] ?? parsed.file.syntax === 'proto3') === true
   if (!isPacked) for (const one of list) writeField(parsed, field, null, one, writer, path)
   else if (list.length > 0) {
-    writer.uint32(field.number * 8 + LENGTH).fork()
+    writer.uint32(field.number * 8 + LENGTH_DELIMITED).fork()
     for (const one of list) writeValue(parsed, field, null, one, writer, path)
     writer.ldelim()
   }
@@ -142,14 +143,15 @@ function writeValue(
     writer.ldelim()
   } else if (field.type === ENUM) {
     const number = parsed.enumeration(field.typeName!)!.value.find(({ name }) => name === value)?.number ?? value
-    if (!isWhole(number, 32)) throw new TypeError(`${path} has no value ${String(value)}`)
+    if (!fitsInteger(number, 32)) throw new TypeError(`${path} has no value ${String(value)}`)
     writer.int32(Number(number))
   } else {
     const isFloat = type === 'float' || type === 'double'
     const plain = isFloat ? floatOf(value, type) : type === 'bytes' ? bytesOf(value) : value
-    const wanted = plain === null ? type : problemOf(type, plain)
-    if (wanted !== null) throw new MismatchError(path, `is ${shown(value)}, but the schema expects ${wanted}`)
-    const simple = writer as unknown as Simple
+    const expected = plain === null ? type : problemOf(type, plain)
+    if (expected !== null)
+      throw new MismatchError(path, `is ${describeValue(value)}, but the schema expects ${expected}`)
+    const simple = writer as unknown as ScalarMethods
     // protobufjs takes large numbers as strings.
     const isLarge = typeof plain === 'bigint' && !Number.isSafeInteger(Number(plain))
     simple[type]!.call(writer, isLarge ? String(plain) : typeof plain === 'bigint' ? Number(plain) : plain)
@@ -161,13 +163,13 @@ function problemOf(type: string, value: unknown): string | null {
   const bits = Number(/\d+$/.exec(type)?.[0] ?? 0)
   if (bits > 0) {
     const isSigned = !/^(?:uint|fixed)/.test(type)
-    return isWhole(value, bits, isSigned) ? null : `${type}, ${wholeRule(bits, isSigned)}`
+    return fitsInteger(value, bits, isSigned) ? null : `${type}, ${describeIntegerRange(bits, isSigned)}`
   }
   const isWrong = type === 'bool' ? typeof value !== 'boolean' : type === 'string' && typeof value !== 'string'
   return isWrong ? type : null
 }
 
-function shown(value: unknown): string {
+function describeValue(value: unknown): string {
   return typeof value === 'number' || typeof value === 'bigint' ? String(value) : `a ${typeof value}`
 }
 
@@ -178,7 +180,7 @@ interface Input {
   readonly onUnknown: ((message: ProtoMessage, number: number) => void) | undefined
 }
 
-type Part = readonly [start: number, end: number]
+type ByteRange = readonly [start: number, end: number]
 
 /**
  * With `time`, the well-known messages for times and decimals become such values. `onUnknown` gets each field that the
@@ -199,7 +201,7 @@ export function decodeProto(
 function readMessage(
   input: Input,
   message: ProtoMessage,
-  parts: readonly Part[],
+  ranges: readonly ByteRange[],
   depth: number,
 ): Record<string, unknown> {
   const { parsed, reader } = input
@@ -207,16 +209,16 @@ function readMessage(
   // Two bytes can expand to a message with defaults for all its fields.
   spend(STEP * (1 + message.field.length))
   const values = new Map<string, unknown>()
-  for (const [start, end] of parts) {
+  for (const [start, end] of ranges) {
     reader.pos = start
     while (reader.pos < end) readField(input, message, values, depth)
     checkEnd(reader, end)
   }
   const after = reader.pos
   const all = message.field.map((field) => {
-    const value = values.get(field.name) ?? emptyOf(parsed, message, field)
+    const value = values.get(field.name) ?? defaultValueOf(parsed, message, field)
     if (value !== undefined && isMerged(field))
-      return [field.name, readInner(input, field, null, value as Part[], depth)] as const
+      return [field.name, readInner(input, field, null, value as ByteRange[], depth)] as const
     return [field.name, value instanceof Map ? Object.fromEntries(value) : value] as const
   })
   reader.pos = after
@@ -229,7 +231,7 @@ function checkEnd({ pos }: protobuf.Reader, end: number): void {
   if (pos > end) throw new RangeError('a value reaches beyond the end of its message or list')
 }
 
-function skipPart(reader: protobuf.Reader): Part {
+function skipMessage(reader: protobuf.Reader): ByteRange {
   spend(STEP)
   const length = reader.uint32()
   const start = reader.pos
@@ -239,14 +241,15 @@ function skipPart(reader: protobuf.Reader): Part {
 function readField(input: Input, message: ProtoMessage, values: Map<string, unknown>, depth: number): void {
   const { reader } = input
   const tag = reader.uint32()
-  const field = found(message.field, ({ number }) => number === tag >>> 3)
+  const field = meteredFind(message.field, ({ number }) => number === tag >>> 3)
   if (field === undefined) {
     input.onUnknown?.(message, tag >>> 3)
     reader.skipType(tag & 7)
     return
   }
   const entry = mapEntry(message, field)
-  const isPacked = field.label === LABEL.repeated && (tag & 7) === LENGTH && wireTypeOf(field) !== LENGTH
+  const isPacked =
+    field.label === LABEL.repeated && (tag & 7) === LENGTH_DELIMITED && wireTypeOf(field) !== LENGTH_DELIMITED
   if (!isPacked && (tag & 7) !== wireTypeOf(field)) {
     throw new RangeError(`the wire type of the field "${field.name}" does not match the schema`)
   }
@@ -268,7 +271,7 @@ function readField(input: Input, message: ProtoMessage, values: Map<string, unkn
     const last = reader.uint32() + reader.pos
     while (reader.pos < last) list.push(one())
     checkEnd(reader, last)
-  } else list.push(isMerged(field) ? skipPart(reader) : one())
+  } else list.push(isMerged(field) ? skipMessage(reader) : one())
 }
 
 /** The last member of a oneof on the wire wins. */
@@ -285,22 +288,22 @@ function readInner(
   input: Input,
   { typeName }: ProtoField,
   entry: ProtoMessage | null,
-  parts: readonly Part[],
+  ranges: readonly ByteRange[],
   depth: number,
 ): unknown {
   const { parsed, time } = input
-  const message = readMessage(input, entry ?? parsed.message(typeName!)!, parts, depth + 1)
+  const message = readMessage(input, entry ?? parsed.message(typeName!)!, ranges, depth + 1)
   return time === undefined ? message : logicalValue(typeName!, message, time)
 }
 
 function wireTypeOf({ type }: ProtoField): number {
-  return type === MESSAGE ? LENGTH : (WIRE_TYPES[TYPES[type]!] ?? 0)
+  return type === MESSAGE ? LENGTH_DELIMITED : (WIRE_TYPES[TYPES[type]!] ?? 0)
 }
 
 /**
  * Writers omit empty values. Only fields with `optional`, messages and members of a oneof can really be missing.
  */
-function emptyOf(parsed: ParsedProto, message: ProtoMessage, field: ProtoField): unknown {
+function defaultValueOf(parsed: ParsedProto, message: ProtoMessage, field: ProtoField): unknown {
   if (field.label === LABEL.repeated) return mapEntry(message, field) === null ? [] : {}
   const canBeMissing = field.proto3Optional === true || field.type === MESSAGE || oneofOf(message, field) !== null
   if (canBeMissing || parsed.hasPresence(field) || parsed.file.syntax !== 'proto3') return undefined
@@ -312,12 +315,12 @@ function emptyOf(parsed: ParsedProto, message: ProtoMessage, field: ProtoField):
 function readValue(input: Input, field: ProtoField, entry: ProtoMessage | null, depth: number): unknown {
   const { parsed, reader } = input
   spend(STEP)
-  if (field.type === MESSAGE) return readInner(input, field, entry, [skipPart(reader)], depth)
+  if (field.type === MESSAGE) return readInner(input, field, entry, [skipMessage(reader)], depth)
   if (field.type === ENUM) {
     const number = reader.int32()
-    return found(parsed.enumeration(field.typeName!)!.value, (one) => one.number === number)?.name ?? number
+    return meteredFind(parsed.enumeration(field.typeName!)!.value, (one) => one.number === number)?.name ?? number
   }
-  const simple = reader as unknown as Simple
+  const simple = reader as unknown as ScalarMethods
   const value = simple[TYPES[field.type]!]!.call(reader)
   if (value instanceof Uint8Array) return Buffer.from(value)
   if (typeof value !== 'object' || value === null) return value

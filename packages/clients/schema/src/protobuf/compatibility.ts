@@ -1,7 +1,7 @@
 /** Compares two `.proto` files. Fields are matched by number, not by name. */
 
 import type { Problem } from '../format.ts'
-import { found, STEP, spend } from '../work.ts'
+import { meteredFind, STEP, spend } from '../work.ts'
 import {
   LABEL,
   MESSAGE,
@@ -37,7 +37,7 @@ class Comparison {
   readonly #reader: ParsedProto
   readonly #writer: ParsedProto
   /** Visited pairs of names, because messages can be recursive. */
-  readonly #begun = new Set<string>()
+  readonly #visited = new Set<string>()
 
   constructor(reader: ParsedProto, writer: ParsedProto) {
     this.#reader = reader
@@ -49,7 +49,7 @@ class Comparison {
       .filter(({ options }) => options?.['mapEntry'] !== true)
       .flatMap((message) => {
         const at = `${path}/${message.name}`
-        const same = found(now, ({ name }) => name === message.name)
+        const same = meteredFind(now, ({ name }) => name === message.name)
         if (same === undefined) return [problem('MESSAGE_REMOVED', at, `the message "${message.name}" is gone`)]
         const name = `${scope}.${message.name}`
         return this.#messages(same, message, at, name, name)
@@ -59,8 +59,8 @@ class Comparison {
   #messages(now: ProtoMessage, old: ProtoMessage, path: string, nameNow: string, nameOld: string): Problem[] {
     const pair = `${nameNow} ${nameOld}`
     spend(STEP + pair.length)
-    if (this.#begun.has(pair)) return []
-    this.#begun.add(pair)
+    if (this.#visited.has(pair)) return []
+    this.#visited.add(pair)
     return [
       ...this.lists(now.nestedType, old.nestedType, path, nameOld),
       ...old.field.flatMap((field) => this.#field(now, old, field, path)),
@@ -70,7 +70,7 @@ class Comparison {
   }
 
   #field(message: ProtoMessage, oldMessage: ProtoMessage, old: ProtoField, path: string): Problem[] {
-    const now = found(message.field, ({ number }) => number === old.number)
+    const now = meteredFind(message.field, ({ number }) => number === old.number)
     if (now === undefined) return []
     const at = `${path}/${old.number}`
     const [entryNow, entryOld] = [mapEntry(message, now), mapEntry(oldMessage, old)]
@@ -118,7 +118,7 @@ function requiredProblems(now: ProtoMessage, old: ProtoMessage, path: string): P
   const required = ({ field }: ProtoMessage): readonly ProtoField[] =>
     field.filter(({ label }) => label === LABEL.required)
   const without = (fields: readonly ProtoField[], others: ProtoMessage): readonly ProtoField[] =>
-    fields.filter(({ number }) => found(others.field, (one) => one.number === number) === undefined)
+    fields.filter(({ number }) => meteredFind(others.field, (one) => one.number === number) === undefined)
   return [
     ...without(required(now), old).map(({ name, number }) =>
       problem('REQUIRED_FIELD_ADDED', `${path}/${number}`, `the new field "${name}" is required`),
@@ -140,10 +140,10 @@ function oneofProblems(now: ProtoMessage, old: ProtoMessage, path: string): Prob
     const sources = mine.flatMap((number) => oldOneofs.get(number) ?? [])
     const source = sources.includes(name) ? name : (sources[0] ?? name)
     const before = [...oldOneofs.keys()].filter((number) => oldOneofs.get(number) === source)
-    const gone = before.filter((number) => !numbers.has(number))
+    const removed = before.filter((number) => !numbers.has(number))
     const moved = mine.filter((number) => oldOneofs.has(number) && oldOneofs.get(number) !== source)
-    if (mine.length > 0 && gone.length > 0) {
-      return [problem('ONEOF_FIELD_REMOVED', at, `the oneof "${name}" has lost the field ${gone.join(', ')}`)]
+    if (mine.length > 0 && removed.length > 0) {
+      return [problem('ONEOF_FIELD_REMOVED', at, `the oneof "${name}" has lost the field ${removed.join(', ')}`)]
     }
     if (moved.length > 1)
       return [problem('MULTIPLE_FIELDS_MOVED_TO_ONEOF', at, `several fields are now in the oneof "${name}"`)]

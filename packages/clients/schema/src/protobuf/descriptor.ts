@@ -1,4 +1,4 @@
-import { found } from '../work.ts'
+import { meteredFind } from '../work.ts'
 
 /**
  * A `.proto` file in the form of its descriptor. The names of the fields are those of
@@ -82,7 +82,7 @@ export function oneofOf(message: ProtoMessage, field: ProtoField): string | null
 export function mapEntry(message: ProtoMessage, field: ProtoField): ProtoMessage | null {
   if (field.type !== MESSAGE || field.label !== LABEL.repeated) return null
   const name = shortName(field.typeName!)
-  return found(message.nestedType, (one) => one.name === name && one.options?.['mapEntry'] === true) ?? null
+  return meteredFind(message.nestedType, (one) => one.name === name && one.options?.['mapEntry'] === true) ?? null
 }
 
 /** The tags in Confluent's option `field_meta`. */

@@ -31,7 +31,7 @@ export function parseProto(text: string, references: readonly NamedSchema[]): Pa
     const withPresence = new WeakSet<ProtoField>()
     return {
       file: fileOf(own, parsed.imports ?? [], edition, find),
-      message: cached((name) => {
+      message: memoize((name) => {
         const found = find(name)
         if (!(found instanceof protobuf.Type)) return null
         const message = messageOf(found)
@@ -39,7 +39,7 @@ export function parseProto(text: string, references: readonly NamedSchema[]): Pa
         return message
       }),
       hasPresence: (field) => withPresence.has(field),
-      enumeration: cached((name) => {
+      enumeration: memoize((name) => {
         const found = find(name)
         return found instanceof protobuf.Enum ? enumOf(found) : null
       }),
@@ -51,7 +51,7 @@ export function parseProto(text: string, references: readonly NamedSchema[]): Pa
   }
 }
 
-function cached<T>(make: (name: string) => T): (name: string) => T {
+function memoize<T>(make: (name: string) => T): (name: string) => T {
   const known = new Map<string, T>()
   return (name) => {
     const value = known.get(name) ?? make(name)

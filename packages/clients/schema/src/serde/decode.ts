@@ -7,7 +7,7 @@ import type { ProtoMessage } from '../protobuf/descriptor.ts'
 import { isProtobuf, type ProtobufSchema } from '../protobuf/protobuf.ts'
 import type { MakeTime } from '../times.ts'
 import { budgetForData, MAX_WORK, STEP, spend, withBudget } from '../work.ts'
-import { type Named, readIndexes } from './frame.ts'
+import { readIndexes, type SchemaPayload } from './frame.ts'
 import type { KnownSchema } from './registry-client.ts'
 
 /** The headers of a record, as a consumer delivers them. */
@@ -24,7 +24,7 @@ export interface Framed {
 }
 
 /** Throws RangeError if the schema does not fit the record. */
-export function framed({ frame, isInHeader, bytes }: Named, known: KnownSchema): Framed {
+export function framed({ frame, isInHeader, bytes }: SchemaPayload, known: KnownSchema): Framed {
   // The message indexes follow the schema id, so they must be read to find the start of the payload.
   const rest = frame.rest()
   const message = isProtobuf(known.schema) ? messageAt(known.schema, readIndexes(rest)) : null
@@ -42,7 +42,7 @@ export function messageAt({ parsed }: ProtobufSchema, [first, ...others]: readon
 const EXACT_NUMBER_WORK = 8 * STEP
 
 /** Decodes with the writer schema. `time` constructs the values of temporal types. */
-export function decoded({ known: { schema }, data, message }: Framed, time?: MakeTime): unknown {
+export function decodeValue({ known: { schema }, data, message }: Framed, time?: MakeTime): unknown {
   if (isAvro(schema)) return decodeAvroRecord(data, schema.type, schema.type, time)
   if (isProtobuf(schema)) return decodeProto(schema.parsed, message!, data, time)
   const text = data.toString()
@@ -56,32 +56,32 @@ const CONDITIONS_PER_BYTE = 100
 
 /** Returns the reason why the data do not match their schema, or null. */
 export function mismatch(value: Framed): string | null {
-  return withBudget('the check', () => misfit(value), Math.min(MAX_WORK, budgetForData(value.data.length)))
+  return withBudget('the check', () => validatePayload(value), Math.min(MAX_WORK, budgetForData(value.data.length)))
 }
 
-function misfit(value: Framed): string | null {
+function validatePayload(value: Framed): string | null {
   const { schema } = value.known
   if (isAvro(schema)) return avroValidationError(value.data, schema.type)
   try {
-    const found = decoded(value)
+    const found = decodeValue(value)
     return isJson(schema) ? schema.violation(found, MIN_CONDITIONS + CONDITIONS_PER_BYTE * value.data.length) : null
   } catch (error) {
     return (error as Error).message
   }
 }
 
-/** Formats a value as lossless JSON, with a top-level string unquoted. The inverse of `parsedText`. */
+/** Formats a value as lossless JSON, with a top-level string unquoted. The inverse of `encodeJsonText`. */
 export function readableText(value: unknown): string {
-  return typeof value === 'string' ? value : JSON.stringify(plain(value))
+  return typeof value === 'string' ? value : JSON.stringify(toJsonSafe(value))
 }
 
 /** JSON has no bytes, no NaN and no large numbers. */
-function plain(value: unknown): unknown {
+function toJsonSafe(value: unknown): unknown {
   if (typeof value === 'bigint') return jsonNumber(String(value))
   if (typeof value === 'number' && !Number.isFinite(value)) return String(value)
   if (Object.is(value, -0)) return jsonNumber('-0.0')
   if (Buffer.isBuffer(value)) return { base64: value.toString('base64') }
-  if (Array.isArray(value)) return value.map(plain)
+  if (Array.isArray(value)) return value.map(toJsonSafe)
   if (typeof value !== 'object' || value === null || value instanceof Decimal) return value
-  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, plain(one)]))
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, toJsonSafe(one)]))
 }

@@ -3,7 +3,7 @@ import { parseJson, stringifyJson } from '@ottla/base'
 import { isAvro } from '../avro/avro.ts'
 import { encodeAvroRecord } from '../avro/encode.ts'
 import type { RuleContext } from '../contract/actions.ts'
-import { withoutValues } from '../contract/secrets.ts'
+import { redactError } from '../contract/secrets.ts'
 import { isJson } from '../json/json.ts'
 import { encodeProto } from '../protobuf/codec.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
@@ -13,7 +13,7 @@ import { prefix } from './frame.ts'
 import type { KnownSchema, RegistryClient } from './registry-client.ts'
 
 /** An encoded value and its schema prefix, before the write rules have run. */
-export interface Unsent extends Framed {
+export interface PendingWrite extends Framed {
   readonly prefix: Buffer
 }
 
@@ -22,30 +22,30 @@ export interface Unsent extends Framed {
  * of its file unless one is named. Throws SyntaxError if the text is not JSON, and TypeError or RangeError if it does
  * not fit the schema.
  */
-export function parsedText(text: string, id: number, known: KnownSchema, messageName?: string): Unsent {
+export function encodeJsonText(text: string, id: number, known: KnownSchema, messageName?: string): PendingWrite {
   const { schema } = known
   const found = isProtobuf(schema) ? messageNamed(schema.parsed.file.messageType, messageName) : null
   if (found === undefined) throw new TypeError(`the schema has no message ${messageName ?? ''}`.trim())
   const described = { known, message: found?.message ?? null, prefix: prefix({ id }, found?.path ?? null) }
   try {
     const value = parseJson(text)
-    if (!isJson(schema)) return { ...described, data: encodedData(described, value) }
+    if (!isJson(schema)) return { ...described, data: encodeValue(described, value) }
     const unsent = { ...described, data: Buffer.from(text) }
     const wrong = mismatch(unsent)
     if (wrong !== null) throw new TypeError(wrong)
     return unsent
   } catch (error) {
-    throw withoutValues(error, known)
+    throw redactError(error, known)
   }
 }
 
 /** Executes the rules, and returns the key or value for a record. Rejects with SchemaError. */
-export async function bytesToSend(client: RegistryClient, unsent: Unsent, context: RuleContext): Promise<Buffer> {
+export async function bytesToSend(client: RegistryClient, unsent: PendingWrite, context: RuleContext): Promise<Buffer> {
   return Buffer.concat([unsent.prefix, await client.contracts.write(unsent, context)])
 }
 
-/** The inverse of `decoded`. It does not check JSON. Throws TypeError or RangeError. */
-export function encodedData({ known: { schema }, message }: Pick<Framed, 'known' | 'message'>, value: unknown): Buffer {
+/** The inverse of `decodeValue`. It does not check JSON. Throws TypeError or RangeError. */
+export function encodeValue({ known: { schema }, message }: Pick<Framed, 'known' | 'message'>, value: unknown): Buffer {
   if (isAvro(schema)) return encodeAvroRecord(schema.type, value)
   return isProtobuf(schema) ? encodeProto(schema.parsed, message!, value) : Buffer.from(stringifyJson(value))
 }

@@ -46,14 +46,14 @@ export function header({ guid }: Registered, indexes: readonly number[] | null):
 }
 
 /** A key or value that carries a schema id or GUID. */
-export interface Named {
+export interface SchemaPayload {
   readonly frame: Frame
   readonly isInHeader: boolean
   readonly bytes: Buffer
 }
 
 /** `headerValue` belongs to `headerName`. Of several, the last counts. Returns null if there is no schema. */
-export function namedSchema(bytes: Buffer, headerValue: unknown): Named | null {
+export function namedSchema(bytes: Buffer, headerValue: unknown): SchemaPayload | null {
   const last: unknown = Array.isArray(headerValue) ? headerValue.at(-1) : headerValue
   const fromHeader = Buffer.isBuffer(last) ? frameOf(last) : null
   const frame = fromHeader ?? frameOf(bytes)
@@ -61,22 +61,22 @@ export function namedSchema(bytes: Buffer, headerValue: unknown): Named | null {
 }
 
 /** Like `namedSchema`, for bytes of unknown format. No registry assigns the id 0, but small longs begin with it. */
-export function detectSchema(bytes: Buffer, headerValue: unknown): Named | null {
+export function detectSchema(bytes: Buffer, headerValue: unknown): SchemaPayload | null {
   const named = namedSchema(bytes, headerValue)
   return named !== null && 'id' in named.frame.schema && named.frame.schema.id === 0 ? null : named
 }
 
 /** True if Java's `LongSerializer` could have written the bytes. */
-export function mayBeLong({ isInHeader, bytes }: Named): boolean {
+export function mayBeLong({ isInHeader, bytes }: SchemaPayload): boolean {
   return !isInHeader && bytes.length === LONG_LENGTH
 }
 
 /** A guess for when no registry can be asked. False for an id that is probably the start of a number or a UUID. */
-export function hasPlausibleId({ frame: { schema }, isInHeader }: Named): boolean {
+export function hasPlausibleId({ frame: { schema }, isInHeader }: SchemaPayload): boolean {
   return isInHeader || ('id' in schema && schema.id > 0 && schema.id < MAX_PLAUSIBLE_ID)
 }
 
-export function isLikelySchema(named: Named): boolean {
+export function isLikelySchema(named: SchemaPayload): boolean {
   return hasPlausibleId(named) && !mayBeLong(named)
 }
 

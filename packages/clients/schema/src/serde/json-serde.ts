@@ -2,15 +2,15 @@ import { assertOptions, option, parseJson, refuseChangedByJson, stringifyJson } 
 import { SchemaError } from '../format.ts'
 import { type JsonSchema, jsonFormat } from '../json/json.ts'
 import { isPlainObject } from '../plain-object.ts'
-import { decoded } from './decode.ts'
+import { decodeValue } from './decode.ts'
 import { after, type Format, type SchemaSerde, SERDE_OPTIONS, type SerdeOptions, serde } from './serde.ts'
 import {
   isStandardSchema,
   jsonSchemaOf,
   parseForValidation,
   type StandardSchema,
-  validated,
   validatedJson,
+  validateOrThrow,
 } from './standard-schema.ts'
 
 /** A JSON Schema has at least one of these keywords. */
@@ -48,17 +48,17 @@ export function json<Output, Input = Output>(
 export function json<T>(schema: JsonSchemaObject | string, options?: SerdeOptions): SchemaSerde<T>
 export function json(schema: object | string, options: StandardSchemaOptions = {}): SchemaSerde<unknown> {
   assertOptions('`json`', options, { ...SERDE_OPTIONS, jsonSchema: option.anyOf(option.object, option.string) })
-  if (!isStandardSchema(schema)) return serde(options, checkedByJsonSchema(parsed(schema)))
+  if (!isStandardSchema(schema)) return serde(options, validatingFormat(parseJsonSchema(schema)))
   return serde(options, {
     schemaType: 'JSON',
-    schema: parsed(options.jsonSchema ?? jsonSchemaOf(schema)),
+    schema: parseJsonSchema(options.jsonSchema ?? jsonSchemaOf(schema)),
     indexes: null,
     encode: (value, context) => after(validatedJson(schema, value, context), (text) => Buffer.from(text)),
-    decode: ({ data }) => validated(schema, parseForValidation(data.toString())),
+    decode: ({ data }) => validateOrThrow(schema, parseForValidation(data.toString())),
   })
 }
 
-function checkedByJsonSchema(schema: JsonSchema): Format {
+function validatingFormat(schema: JsonSchema): Format {
   const checked = (value: unknown): unknown => {
     const wrong = schema.violation(value)
     if (wrong !== null) throw new TypeError(wrong)
@@ -75,11 +75,11 @@ function checkedByJsonSchema(schema: JsonSchema): Format {
       checked(parseJson(text))
       return Buffer.from(text)
     },
-    decode: (framed) => checked(decoded(framed)),
+    decode: (framed) => checked(decodeValue(framed)),
   }
 }
 
-function parsed(schema: object | string): JsonSchema {
+function parseJsonSchema(schema: object | string): JsonSchema {
   const wrong = typeof schema === 'string' ? null : whyNoJsonSchema(schema)
   if (wrong !== null) {
     throw new SchemaError(

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { decoded } from './decode.ts'
+import { decodeValue } from './decode.ts'
 import { detectSchema } from './frame.ts'
 import { RecordDecoder } from './record-decoder.ts'
 import { RegistryClient } from './registry-client.ts'
@@ -18,7 +18,7 @@ function setUp(status: number | null, isRegistryOptional = true) {
   const registry = new RegistryClient({ url: 'http://registry', request } as never)
   const decoder = new RecordDecoder(registry, { monotonic: () => state.now }, { isRegistryOptional })
   const decode = (hex: string, part: 'key' | 'value' = 'value') =>
-    decoder.decode(detectSchema(Buffer.from(hex, 'hex'), null)!, { topic: 't', part, read: decoded })
+    decoder.decode(detectSchema(Buffer.from(hex, 'hex'), null)!, { topic: 't', part, read: decodeValue })
   return { state, decode }
 }
 

@@ -3,7 +3,7 @@ import type { RuleContext } from '../contract/actions.ts'
 import { RuleError } from '../contract/rule-set.ts'
 import { SchemaError } from '../format.ts'
 import { type Framed, framed, mismatch } from './decode.ts'
-import { mayBeLong, type Named, schemaKey } from './frame.ts'
+import { mayBeLong, type SchemaPayload, schemaKey } from './frame.ts'
 import type { KnownSchema, RegistryClient } from './registry-client.ts'
 
 export type DecodeFailure =
@@ -25,7 +25,7 @@ export type DecodeResult<T> =
 export interface DecodeOptions<T> extends Pick<RuleContext, 'topic' | 'part' | 'keepsCiphertext'> {
   /** Whether the bytes may be arbitrary binary data. Default: true for keys. Eight bytes may always be a long. */
   readonly mayBeBinary?: boolean
-  /** Converts the data after the read rules have run, usually with `decoded`. */
+  /** Converts the data after the read rules have run, usually with `decodeValue`. */
   readonly read: (writer: Framed) => T
 }
 
@@ -64,14 +64,14 @@ export class RecordDecoder {
   }
 
   /** Never rejects. */
-  async decode<T>(named: Named, options: DecodeOptions<T>): Promise<DecodeResult<T>> {
+  async decode<T>(named: SchemaPayload, options: DecodeOptions<T>): Promise<DecodeResult<T>> {
     return await this.decodeWith(await this.lookup(named), named, options)
   }
 
   /** Takes the result of a lookup. It is synchronous with `keepsCiphertext`, because then no rule waits for a key. */
   decodeWith<T>(
     known: Lookup['result'],
-    named: Named,
+    named: SchemaPayload,
     options: DecodeOptions<T>,
   ): DecodeResult<T> | Promise<DecodeResult<T>> {
     const { read, mayBeBinary = options.part === 'key' } = options
@@ -95,7 +95,7 @@ export class RecordDecoder {
   }
 
   /** Resolves to the schema, or to the reason why it is unavailable. */
-  async lookup(named: Named): Promise<Lookup['result']> {
+  async lookup(named: SchemaPayload): Promise<Lookup['result']> {
     const cached = this.cached(named)
     if (cached?.isFresh === true) return cached.result
     const outage = this.#outage
@@ -106,14 +106,14 @@ export class RecordDecoder {
   }
 
   /** The last result of `lookup`, for callers that cannot wait. */
-  cached(named: Named): { readonly result: Lookup['result']; readonly isFresh: boolean } | undefined {
+  cached(named: SchemaPayload): { readonly result: Lookup['result']; readonly isFresh: boolean } | undefined {
     const known = this.#schemas.get(schemaKey(named.frame.schema))
     if (known !== undefined) return { result: known, isFresh: true }
     const failure = this.#failures.get(failureKey(named))
     return failure && { result: failure.result, isFresh: this.#clock.monotonic() < failure.expiresAt }
   }
 
-  async #load({ frame }: Named): Promise<Lookup> {
+  async #load({ frame }: SchemaPayload): Promise<Lookup> {
     const startedAt = this.#clock.monotonic()
     try {
       const known = await this.#registry.schema(frame.schema)
@@ -133,14 +133,14 @@ export class RecordDecoder {
   }
 
   /** A registry that fails, or rejects the password, may well have the schema. */
-  #rulesOutSchema({ status }: SchemaError, named: Named): boolean {
+  #rulesOutSchema({ status }: SchemaError, named: SchemaPayload): boolean {
     const isRegistryAbsent = status === 403 || (status === null && !this.#hasLoadedSchema)
     return status === 404 || (this.#isRegistryOptional && isRegistryAbsent && mayBeLong(named))
   }
 }
 
 /** Longs probe ids that do not exist yet. Their misses must not hide a schema that is registered a moment later. */
-function failureKey(named: Named): string {
+function failureKey(named: SchemaPayload): string {
   const key = schemaKey(named.frame.schema)
   return mayBeLong(named) ? `long ${key}` : key
 }

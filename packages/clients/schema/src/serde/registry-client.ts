@@ -43,7 +43,7 @@ export class RegistryClient {
   /** Executes the rules of this registry's schemas, and caches its keys. */
   readonly contracts: Contracts
   readonly #connection: RegistryConnection
-  readonly #answers = new Map<string, Promise<unknown>>()
+  readonly #cache = new Map<string, Promise<unknown>>()
 
   /** A URL may contain a name and a password: `https://name:password@host`. `timeoutMs` limits a request to it. */
   constructor(registry: string | RegistryConnection, timeoutMs?: number) {
@@ -66,7 +66,7 @@ export class RegistryClient {
   /** It is not cached. null if the subject has no version. */
   async latestVersion(subject: string): Promise<StoredVersion | null> {
     return await this.call<StoredVersion>('GET', `/subjects/${encodeURIComponent(subject)}/versions/latest`).catch(
-      unlessStatus(404),
+      nullOnStatus(404),
     )
   }
 
@@ -75,7 +75,7 @@ export class RegistryClient {
     const { schemaType, schema, references, metadata, ruleSet } = known
     const path = `/subjects/${encodeURIComponent(subject)}?deleted=${deleted}`
     const body = { schemaType, schema: schema.text, references, metadata, ruleSet }
-    return await this.call<StoredVersion & Registered>('POST', path, body).catch(unlessStatus(403, 404))
+    return await this.call<StoredVersion & Registered>('POST', path, body).catch(nullOnStatus(403, 404))
   }
 
   /** A GET whose first response is cached. */
@@ -176,12 +176,12 @@ export class RegistryClient {
   }
 
   /** Failures are not cached. */
-  #once<T>(key: string, ask: () => Promise<T>): Promise<T> {
-    const known = this.#answers.get(key) as Promise<T> | undefined
+  #once<T>(key: string, load: () => Promise<T>): Promise<T> {
+    const known = this.#cache.get(key) as Promise<T> | undefined
     if (known !== undefined) return known
-    const response = ask()
-    this.#answers.set(key, response)
-    response.catch(() => this.#answers.delete(key))
+    const response = load()
+    this.#cache.set(key, response)
+    response.catch(() => this.#cache.delete(key))
     return response
   }
 }
@@ -190,7 +190,7 @@ function hasInlineRules({ schema }: Stored): boolean {
   return schema.includes('"confluent:rules"') || (schema.includes('_meta)') && /\brules ?[:=]/.test(schema))
 }
 
-function unlessStatus(...statuses: readonly number[]): (error: unknown) => null {
+function nullOnStatus(...statuses: readonly number[]): (error: unknown) => null {
   return (error) => {
     if (error instanceof SchemaError && statuses.includes(error.status ?? 0)) return null
     throw error

@@ -11,7 +11,7 @@ export interface SchemaSource {
   /** null in memory, where schemas have no rules. */
   readonly contracts: Contracts | null
   /** The rules of a subject, for a writer that may not have an id yet. */
-  rulesOf(subject: string, own: KnownSchema): Ruled | Promise<Ruled>
+  rulesOf(subject: string, own: KnownSchema): SubjectRules | Promise<SubjectRules>
   /** null if a reader with the schema `own` needs no migration for the records of `writer`. */
   migration(subject: string, writer: KnownSchema, own: KnownSchema): Migration | null | Promise<Migration | null>
   /** The id with which a subject's records are written. With `register` false, the subject must have the schema. */
@@ -21,7 +21,7 @@ export interface SchemaSource {
   loadVersions(subject: string): Promise<void> | undefined
 }
 
-type Ruled = Pick<KnownSchema, 'ruleSet'>
+type SubjectRules = Pick<KnownSchema, 'ruleSet'>
 
 const sources = new WeakMap<RegistryConnection, SchemaSource>()
 
@@ -53,7 +53,7 @@ class RegistrySource implements SchemaSource {
     this.contracts = client.contracts
   }
 
-  rulesOf(subject: string, own: KnownSchema): Ruled | Promise<Ruled> {
+  rulesOf(subject: string, own: KnownSchema): SubjectRules | Promise<SubjectRules> {
     return (
       this.#ids.get(own)?.get(subject)?.known ?? this.#client.latestContract(subject).then((latest) => latest ?? {})
     )
@@ -136,7 +136,7 @@ class MemorySource implements SchemaSource {
 
   loadVersions(): undefined {}
 
-  rulesOf(): Ruled {
+  rulesOf(): SubjectRules {
     return {}
   }
 

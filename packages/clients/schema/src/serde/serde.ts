@@ -3,7 +3,7 @@
 import { connectRegistry, type OptionRules, option, type RegistryConnection } from '@ottla/base'
 import type { RuleContext } from '../contract/actions.ts'
 import { enabledRules, RuleError } from '../contract/rule-set.ts'
-import { withoutValues } from '../contract/secrets.ts'
+import { redactError } from '../contract/secrets.ts'
 import type { WriterVersion } from '../contract/writer-version.ts'
 import { SchemaError } from '../format.ts'
 import type { ProtobufSchema } from '../protobuf/protobuf.ts'
@@ -103,18 +103,18 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
     const isOurs = context.isInternal === true && options.subject === undefined
     return sourceFor(context).idOf(subjectOf(context), format, options.register !== false || isOurs)
   }
-  const useOf = (context: Context): Use => ({
+  const bind = (context: Context): SerdeBinding => ({
     source: sourceFor(context),
     subject: subjectOf(context),
     format,
     context,
   })
   /** The error may quote a value. Only the registry knows whether that is a secret. */
-  const misfit = (error: unknown, context: Context): Promise<never> => {
+  const throwRedacted = (error: unknown, context: Context): Promise<never> => {
     const hasRegistry = (own ?? context.registry) !== undefined
     const ruled = hasRegistry ? sourceFor(context).rulesOf(subjectOf(context), format) : {}
-    if (!(ruled instanceof Promise)) throw withoutValues(error, ruled)
-    return ruled.then((found) => Promise.reject(withoutValues(error, found) as Error))
+    if (!(ruled instanceof Promise)) throw redactError(error, ruled)
+    return ruled.then((found) => Promise.reject(redactError(error, found) as Error))
   }
   return {
     definition: { schemaType: format.schemaType, text: format.schema.text, subject: options.subject },
@@ -122,11 +122,11 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
       after(
         orElse(
           () => format.encode(value, context),
-          (error) => misfit(error, context),
+          (error) => throwRedacted(error, context),
         ),
         (plain) =>
           after(idFor(context), (id) =>
-            after(hasRules(id.known) ? withRules(plain, id, useOf(context)) : plain, (data) =>
+            after(hasRules(id.known) ? withRules(plain, id, bind(context)) : plain, (data) =>
               withId(data, id, context, options, format),
             ),
           ),
@@ -140,7 +140,7 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
           `the ${part} names no schema, so another application has written it without one`,
         )
       return after(sourceFor(context).schema(named.frame.schema), (known) => {
-        if (known.schemaType === format.schemaType) return read(framed(named, known), useOf(context)) as T
+        if (known.schemaType === format.schemaType) return read(framed(named, known), bind(context)) as T
         throw new SchemaError(
           'WRONG_FORMAT',
           `the record has a schema of the type ${known.schemaType}, not ${format.schemaType}`,
@@ -149,7 +149,7 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
     },
     prepare: (context) =>
       after(idFor(context), (id) =>
-        after(prepareRules(id, useOf(context)), () => sourceFor(context).loadVersions(subjectOf(context))),
+        after(prepareRules(id, bind(context)), () => sourceFor(context).loadVersions(subjectOf(context))),
       ) as Promise<void> | undefined,
     prepareFor(bytes, context) {
       const frame = frameOf(bytes)
@@ -172,29 +172,29 @@ function withId(data: Buffer, id: Registered, context: Context, options: SerdeOp
 }
 
 /** A serde bound to a subject and context. */
-interface Use {
+interface SerdeBinding {
   readonly source: SchemaSource
   readonly subject: string
   readonly format: Format
   readonly context: Context
 }
 
-function ruleContext({ subject, context: { topic, part, isInternal, registry } }: Use): RuleContext {
+function ruleContext({ subject, context: { topic, part, isInternal, registry } }: SerdeBinding): RuleContext {
   return { topic, part, isInternal, subject, sendDeadLetter: registry?.sendDeadLetter }
 }
 
 const hasRules = ({ ruleSet, foreignRules }: KnownSchema): boolean =>
   ruleSet !== undefined || (foreignRules?.length ?? 0) > 0
 
-function withRules(data: Buffer, { known }: WriterVersion, use: Use): Buffer | Promise<Buffer> {
-  const { source, format } = use
+function withRules(data: Buffer, { known }: WriterVersion, binding: SerdeBinding): Buffer | Promise<Buffer> {
+  const { source, format } = binding
   const message = format.indexes && messageAt(known.schema as ProtobufSchema, format.indexes)
-  return source.contracts!.write({ known, message, data }, ruleContext(use))
+  return source.contracts!.write({ known, message, data }, ruleContext(binding))
 }
 
 /** Executes the read rules and the migrations, and decodes. */
-function read(stored: Framed, use: Use): unknown {
-  const { source, subject, format, context } = use
+function read(stored: Framed, binding: SerdeBinding): unknown {
+  const { source, subject, format, context } = binding
   const { known } = stored
   const migration = context.isInternal === true ? null : source.migration(subject, known, format)
   if (migration === null && known.ruleSet === undefined) return format.decode(stored)
@@ -202,10 +202,10 @@ function read(stored: Framed, use: Use): unknown {
     orElse(
       () => format.decode(plain),
       (error) => {
-        throw withoutValues(error, known)
+        throw redactError(error, known)
       },
     )
-  const rules = ruleContext(use)
+  const rules = ruleContext(binding)
   const message = format.indexes && messageAt(format.schema as ProtobufSchema, format.indexes)
   return after(migration, (migrate) =>
     after(source.contracts!.read(stored, rules), (plain) =>
@@ -214,16 +214,16 @@ function read(stored: Framed, use: Use): unknown {
   )
 }
 
-function prepareRules({ known }: WriterVersion, use: Use): Promise<void> | undefined {
-  const { contracts } = use.source
-  const [migration] = use.context.isInternal === true ? enabledRules(known.ruleSet, 'migrationRules') : []
+function prepareRules({ known }: WriterVersion, binding: SerdeBinding): Promise<void> | undefined {
+  const { contracts } = binding.source
+  const [migration] = binding.context.isInternal === true ? enabledRules(known.ruleSet, 'migrationRules') : []
   if (migration !== undefined)
     throw new RuleError(
       'INVALID_RULE',
       String(migration['name']),
       'is a migration, but Streams state stores cannot wait for one',
     )
-  return after(contracts?.prepare(known, 'WRITE', ruleContext(use)), () => contracts?.prepare(known, 'READ')) as
+  return after(contracts?.prepare(known, 'WRITE', ruleContext(binding)), () => contracts?.prepare(known, 'READ')) as
     | Promise<void>
     | undefined
 }

@@ -8,7 +8,7 @@ import { SchemaError } from '../format.ts'
 import { encodeProto } from '../protobuf/codec.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
 import { type ProtobufSchema, protobufFormat } from '../protobuf/protobuf.ts'
-import { decoded } from './decode.ts'
+import { decodeValue } from './decode.ts'
 import { type SchemaSerde, SERDE_OPTIONS, type SerdeOptions, serde } from './serde.ts'
 import type { AvroInput, AvroValue } from './types.ts'
 
@@ -52,7 +52,7 @@ export function protobuf<T extends object>(
     schema: parsed,
     indexes,
     encode: (value) => encodeProto(parsed.parsed, found as ProtoMessage, value),
-    decode: (framed) => decoded(framed),
+    decode: (framed) => decodeValue(framed),
   })
 }
 

@@ -40,7 +40,7 @@ const LIBRARY_OPTIONS: Readonly<Record<string, object>> = {
   valibot: { errorMode: 'ignore' },
 }
 
-function converted(schema: StandardSchema, side: Side): object {
+function convertSchema(schema: StandardSchema, side: Side): object {
   const { vendor, jsonSchema } = schema['~standard'] as { readonly vendor: string; readonly jsonSchema?: Converters }
   const libraryOptions = LIBRARY_OPTIONS[vendor]
   if (jsonSchema !== undefined) return jsonSchema[side]({ target: TARGET, libraryOptions })
@@ -55,7 +55,7 @@ function converted(schema: StandardSchema, side: Side): object {
 export function jsonSchemaOf(schema: StandardSchema): object {
   let input: object
   try {
-    input = converted(schema, 'input')
+    input = convertSchema(schema, 'input')
   } catch (error) {
     throw new SchemaError(
       'INVALID_SCHEMA',
@@ -63,7 +63,7 @@ export function jsonSchemaOf(schema: StandardSchema): object {
     )
   }
   try {
-    const output = converted(schema, 'output')
+    const output = convertSchema(schema, 'output')
     return shapeOf(output) === shapeOf(input) ? output : input
   } catch {
     return input
@@ -92,7 +92,7 @@ function withNumbers(value: unknown): unknown {
 }
 
 /** Returns the output of the schema. Throws TypeError with the first issues. */
-export function validated(schema: StandardSchema, value: unknown): unknown {
+export function validateOrThrow(schema: StandardSchema, value: unknown): unknown {
   return after(validate(schema, value), (result) => {
     if (result.issues === undefined) return result.value
     const described = Array.from(result.issues.slice(0, 3), ({ message, path = [] }) => {
@@ -112,7 +112,7 @@ function validate(schema: StandardSchema, value: unknown): Result<unknown> | Pro
  * without unknown properties. If a transformation would change it again, it is the input.
  */
 export function validatedJson(schema: StandardSchema, value: unknown, context: Context): string | Promise<string> {
-  return after(validated(schema, value), (output) => {
+  return after(validateOrThrow(schema, value), (output) => {
     const textIfRead = (written: unknown): string | null | Promise<string | null> => {
       const text = stringifyJson(written) as string | undefined
       if (text === undefined) return null

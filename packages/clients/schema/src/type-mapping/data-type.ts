@@ -48,7 +48,7 @@ export function annotate(type: DataType, added: { readonly [K in keyof Annotatio
 }
 
 /** Applies `connect.type`, with which converters mark the integers that Avro and Protobuf lack. */
-export function narrowed(kind: PrimitiveType, hint: unknown): PrimitiveType {
+export function narrowInteger(kind: PrimitiveType, hint: unknown): PrimitiveType {
   return kind === 'int32' && (hint === 'int8' || hint === 'int16') ? hint : kind
 }
 

@@ -2,7 +2,7 @@ import { fromDefault } from '../avro/defaults.ts'
 import { decimalOf, timeUnitOf } from '../avro/logical.ts'
 import { type Avro, type Enum, type RecordType, shortName, type Union } from '../avro/types.ts'
 import { ENUM, FIXED_SIZE, LogicalType, UNION } from './connect-schema.ts'
-import { annotate, type DataType, Expansion, narrowed } from './data-type.ts'
+import { annotate, type DataType, Expansion, narrowInteger } from './data-type.ts'
 import { ENTRY, LOGICAL } from './to-avro.ts'
 
 const UNNAMED = /^io\.confluent\.connect\.avro\.ConnectDefault\d*$/
@@ -48,7 +48,10 @@ function structureOf(avro: Exclude<Avro, Union>, expansion: Expansion): DataType
   if (avro.kind === 'enum') return enums.get(avro) ?? enumOf(avro)
   const { kind, props } = avro
   return {
-    kind: kind === 'int' || kind === 'long' || kind === 'fixed' ? narrowed(RENAMED[kind], props['connect.type']) : kind,
+    kind:
+      kind === 'int' || kind === 'long' || kind === 'fixed'
+        ? narrowInteger(RENAMED[kind], props['connect.type'])
+        : kind,
   }
 }
 

@@ -87,7 +87,7 @@ class Mapper {
       if (this.#isConservative && 'allOf' in schema) return { parts: [], isNullable }
       const { $ref, allOf, oneOf = schema['anyOf'] } = schema
       if (typeof $ref === 'string') stack.push(this.#document.find($ref, schema).schema)
-      if (isOnlyReference(schema, this.#document.placeOf(schema).resource.draft)) continue
+      if (isOnlyReference(schema, this.#document.infoOf(schema).resource.draft)) continue
       const choices = listOf(oneOf).filter((choice) => !isObject(choice) || choice['type'] !== 'null')
       if (choices.length > 1) return { parts: [], isNullable }
       isNullable ||= choices.length < listOf(oneOf).length || typeNames(schema).includes('null')

@@ -1,7 +1,7 @@
 import { LABEL, mapEntry, type ProtoField, type ProtoMessage, TYPES } from '../protobuf/descriptor.ts'
 import type { ParsedProto } from '../protobuf/parse.ts'
 import { LogicalType } from './connect-schema.ts'
-import { annotate, type DataType, Expansion, narrowed, type PrimitiveType } from './data-type.ts'
+import { annotate, type DataType, Expansion, narrowInteger, type PrimitiveType } from './data-type.ts'
 import { WELL_KNOWN } from './to-protobuf.ts'
 
 /** All other integers need 64 bits. */
@@ -44,7 +44,8 @@ export function fromProtobuf(parsed: ParsedProto, root: ProtoMessage, maxTypes: 
 
   function itemType({ type, typeName = '', params = {} }: ProtoField): DataType {
     if (TYPES[type] === 'enum') return { kind: 'string', annotations: { name: typeName.slice(1) } }
-    if (TYPES[type] !== 'message') return { kind: narrowed(SCALARS[TYPES[type]!] ?? 'int64', params['connect.type']) }
+    if (TYPES[type] !== 'message')
+      return { kind: narrowInteger(SCALARS[TYPES[type]!] ?? 'int64', params['connect.type']) }
     const kind = WELL_KNOWN.find(({ name }) => name === typeName)?.kind
     if (kind === undefined) return structOf(parsed.message(typeName)!, typeName)
     if (kind === 'decimal') return decimalOf(params)

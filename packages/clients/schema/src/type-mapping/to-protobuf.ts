@@ -1,5 +1,5 @@
 /** Connect's schemas as Protobuf, in the form of Confluent's converter. */
-import { shortName, spaceOf } from '../avro/types.ts'
+import { namespaceOf, shortName } from '../avro/types.ts'
 import type { TimeKind } from '../times.ts'
 import { entryFields, type Field, LogicalType, type Schema, type SchemaType } from './connect-schema.ts'
 import { validName } from './to-avro.ts'
@@ -50,7 +50,7 @@ export function toProtobufSchema(schema: Schema, options: ProtobufOptions): { te
   const file = new ProtoFile(options)
   const lines: string[] = []
   const name = file.type(root, lines)
-  const space = spaceOf(validName(root.name ?? ''))
+  const space = namespaceOf(validName(root.name ?? ''))
   const imports = [...file.imports].sort().map((path) => `import "${path}";`)
   return {
     name,

@@ -11,16 +11,16 @@ import {
   type Select,
   type Statement,
 } from '../language/syntax.ts'
-import { tokensOf } from '../language/tokens.ts'
-import { type Planned, planned } from '../plan/query.ts'
+import { tokenize } from '../language/tokens.ts'
+import { planQuery, type QueryPlan } from '../plan/query.ts'
 import { applicationIdOf, commitStart, type Environment } from '../run/environment.ts'
-import { inputsOf } from '../run/inputs.ts'
+import { resolveInputs } from '../run/inputs.ts'
 import { localRows } from '../run/local-topology.ts'
 import { copyReader } from '../run/masking.ts'
 import { commonType, isNumeric, type SqlType, typeText } from '../types/type.ts'
 import type { Catalog, Command, PersistentQuery } from './catalog.ts'
-import { checkKey, declared, sinkOf } from './declare.ts'
-import { checkProperties, integerIn } from './properties.ts'
+import { checkKey, declareSource, sinkOf } from './declare.ts'
+import { checkProperties, integerProperty } from './properties.ts'
 import { isTyped, keyColumns, type Source, valueColumns } from './source.ts'
 
 export type Change = Extract<Statement, { readonly type: 'create' | 'insert select' | 'drop' | 'terminate' }>
@@ -36,7 +36,7 @@ export async function commandOf(
   environment: Environment,
   check?: (command: Command) => Promise<void>,
 ): Promise<Command | null> {
-  const command = await draftOf(statement, catalog, environment)
+  const command = await draftCommand(statement, catalog, environment)
   if (command === null) return null
   const problem = catalog.problemOf(command)
   if (problem !== null) throw new SqlError(problem)
@@ -50,7 +50,11 @@ export async function commandOf(
 }
 
 /** Builds the command without side effects. */
-export async function draftOf(statement: Change, catalog: Catalog, environment: Environment): Promise<Command | null> {
+export async function draftCommand(
+  statement: Change,
+  catalog: Catalog,
+  environment: Environment,
+): Promise<Command | null> {
   if (statement.type === 'drop') return dropOf(statement, catalog)
   if (statement.type === 'terminate') {
     const { id } = statement
@@ -62,8 +66,8 @@ export async function draftOf(statement: Change, catalog: Catalog, environment: 
   if (ifExists === 'skip' && catalog.source(statement.name) !== undefined) return null
   const replaces = ifExists === 'replace'
   if (select === null)
-    return { type: 'create', source: await declared(statement, text, environment.registry), query: null, replaces }
-  const { sources, plan } = await checked(text, select, catalog, environment)
+    return { type: 'create', source: await declareSource(statement, text, environment.registry), query: null, replaces }
+  const { sources, plan } = await planPersistent(text, select, catalog, environment)
   const sink = sinkOf(statement, text, plan, sources[0]!)
   const id = `${kind === 'stream' ? 'CSAS' : 'CTAS'}_${sink.name.toUpperCase()}_${catalog.version}`
   return {
@@ -89,19 +93,21 @@ function dropOf({ name, kind, ifExists, deletesTopic }: Drop, catalog: Catalog):
   return { type: 'drop', name: source?.name ?? declaredName(name), deletesTopic }
 }
 
-async function checked(
+async function planPersistent(
   text: string,
   select: Select,
   catalog: Catalog,
   environment: Environment,
-): Promise<{ readonly sources: Source[]; readonly plan: Planned }> {
+): Promise<{ readonly sources: Source[]; readonly plan: QueryPlan }> {
   if (select.limit !== null) throw new SqlError('"limit" is not possible in a persistent query')
   if (select.orderBy.length > 0)
     throw new SqlError('"order by" is not possible here, because a topic has the order of its changes')
-  const inputs = await inputsOf(select, catalog, environment, (topics) => copyReader(select, topics, environment, true))
+  const inputs = await resolveInputs(select, catalog, environment, (topics) =>
+    copyReader(select, topics, environment, true),
+  )
   const sources = inputs.sources
-  const options = { sources, read: localRows, now: () => 0, onProblem: () => {}, life: 'persistent' } as const
-  return { sources, plan: withSourceLocation(text, () => planned(select, options)) }
+  const options = { sources, read: localRows, now: () => 0, onProblem: () => {}, lifetime: 'persistent' } as const
+  return { sources, plan: withSourceLocation(text, () => planQuery(select, options)) }
 }
 
 async function insertOf(
@@ -111,35 +117,35 @@ async function insertOf(
 ): Promise<PersistentQuery> {
   const { text, select, properties } = insert
   checkProperties(properties, 'insert')
-  const sink = writable(insert.name, catalog)
-  const { sources, plan } = await checked(text, select, catalog, environment)
+  const sink = requireWritable(insert.name, catalog)
+  const { sources, plan } = await planPersistent(text, select, catalog, environment)
   if (sink.kind !== 'stream' || plan.kind !== 'stream')
     throw new SqlError('"insert into ... select" adds the rows of a stream to a stream')
   if (isTyped(sink) && (isTyped(sources[0]!) || keyColumns(sink).length > 0)) checkKey(plan)
   const keys = plan.keyNames.flatMap((name) => plan.columns.filter((column) => column.name === name))
   const given = [...keys, ...plan.columns.filter(({ role }) => role === 'value')]
-  const wanted = [...keyColumns(sink), ...valueColumns(sink).filter(({ role }) => role === 'value')]
+  const expected = [...keyColumns(sink), ...valueColumns(sink).filter(({ role }) => role === 'value')]
   const fits = (from: SqlType, to: SqlType): boolean =>
     typeText(commonType([to, from]) ?? from) === typeText(to) ||
     (from.kind === 'DECIMAL' && isNumeric(to) && from.precision === undefined)
   const isSame =
-    given.length === wanted.length &&
+    given.length === expected.length &&
     given.every(
       ({ name, role, type }, at) =>
-        name.toUpperCase() === wanted[at]!.name.toUpperCase() &&
-        role === wanted[at]!.role &&
-        fits(type, wanted[at]!.type),
+        name.toUpperCase() === expected[at]!.name.toUpperCase() &&
+        role === expected[at]!.role &&
+        fits(type, expected[at]!.type),
     )
   if (isTyped(sink) && !isSame) {
     const listed = (all: typeof given): string =>
       all.map(({ name, type, role }) => `${name} ${typeText(type)}${role === 'key' ? ' KEY' : ''}`).join(', ')
-    throw new SqlError(`the query has the columns ${listed(given)}, but ${sink.name} has ${listed(wanted)}`)
+    throw new SqlError(`the query has the columns ${listed(given)}, but ${sink.name} has ${listed(expected)}`)
   }
   const id = properties['QUERY_ID']?.toUpperCase() ?? `INSERTQUERY_${catalog.version}`
   return queryOf({ id, statement: text, ownsSink: false, sources, sink }, select, environment)
 }
 
-export function writable(name: Pick<Drop['name'], 'text' | 'isQuoted'>, catalog: Catalog): Source {
+export function requireWritable(name: Pick<Drop['name'], 'text' | 'isQuoted'>, catalog: Catalog): Source {
   const sink = catalog.source(name)
   if (sink === undefined)
     throw new SqlError(`there is no stream or table ${declaredName(name)}. Declare it with "create stream"`)
@@ -170,7 +176,7 @@ function queryOf(
 
 /** Ignores whitespace and comments, but not quotes: `'b'` is a string and `b` is a column. */
 export function checksum(text: string): string {
-  const tokens = tokensOf(text).filter((token) => token.text !== ';')
+  const tokens = tokenize(text).filter((token) => token.text !== ';')
   const sum = crc32c(Buffer.from(tokens.map(({ at, end }) => text.slice(at, end)).join(' ')))
   return (sum >>> 0).toString(16).padStart(8, '0')
 }
@@ -187,10 +193,10 @@ async function prepare(
   const all = await topics.list({ internal: true })
   const countOf = (topic: string | undefined): number | undefined =>
     all.find((one) => one.name === topic)?.partitions.length
-  const [wanted, replicationFactor, retentionMs] = [
-    integerIn(properties, 'PARTITIONS', 1),
-    integerIn(properties, 'REPLICAS', 1),
-    integerIn(properties, 'RETENTION_MS', -1),
+  const [expected, replicationFactor, retentionMs] = [
+    integerProperty(properties, 'PARTITIONS', 1),
+    integerProperty(properties, 'REPLICAS', 1),
+    integerProperty(properties, 'RETENTION_MS', -1),
   ]
   const existing = all.find((one) => one.name === name)
   const configs = {
@@ -199,7 +205,7 @@ async function prepare(
     ...(retentionMs !== undefined && { 'retention.ms': `${retentionMs}` }),
   }
   if (existing === undefined) {
-    const partitions = wanted ?? countOf(query?.sources[0]!.topic)
+    const partitions = expected ?? countOf(query?.sources[0]!.topic)
     if (partitions === undefined)
       throw new SqlError(`there is no topic "${name}". To create it, add for example partitions = 1 to "with"`)
     await writerFor(source, registry)

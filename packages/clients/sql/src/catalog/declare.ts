@@ -3,31 +3,38 @@ import type { RegistryClient } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
 import { latestSchema, SCHEMA_TYPES } from '../formats/schemas.ts'
 import { type Create, declaredName } from '../language/syntax.ts'
-import type { Planned } from '../plan/query.ts'
+import type { QueryPlan } from '../plan/query.ts'
 import { isPseudoColumn } from '../plan/scope.ts'
 import { type SqlType, structOf, typeText } from '../types/type.ts'
-import { checkProperties, encodingIn, fitted, isOpen, timestampIn, windowIn } from './properties.ts'
+import {
+  checkProperties,
+  isInexact,
+  parseEncoding,
+  parseTimestampColumn,
+  parseWindowType,
+  resolveEncoding,
+} from './properties.ts'
 import { type Column, type Encoding, isTyped, keyColumns, type Source, valueColumns } from './source.ts'
 
 const HEADERS = 'ARRAY<STRUCT<`KEY` STRING, `VALUE` BYTES>>'
 
 /** `create stream orders (...) with (...)`. Missing columns come from the registry. */
-export async function declared(create: Create, statement: string, registry: RegistryClient): Promise<Source> {
+export async function declareSource(create: Create, statement: string, registry: RegistryClient): Promise<Source> {
   const { kind, properties, isReadOnly } = create
   checkProperties(properties, 'declaration')
   const topic = properties['KAFKA_TOPIC']
   if (topic === undefined)
     throw new SqlError("a declaration needs its topic: with (kafka_topic = 'orders', value_format = 'json')")
-  const [key, value] = [encodingIn(properties, 'KEY', { format: 'KAFKA' }), encodingIn(properties, 'VALUE', null)]
+  const [key, value] = [parseEncoding(properties, 'KEY', { format: 'KAFKA' }), parseEncoding(properties, 'VALUE', null)]
   const inferred = async (role: 'key' | 'value', encoding: Encoding): Promise<Column[]> => {
     if (SCHEMA_TYPES[encoding.format] === undefined || create.columns.some((one) => one.role === role)) return []
     const type = (await latestSchema(registry, `${topic}-${role}`, encoding))?.type
     if (type === undefined) return []
     const isWhole =
       role === 'key' ? encoding.format !== 'PROTOBUF' : properties['WRAP_SINGLE_VALUE']?.toLowerCase() === 'false'
-    const upper = inUpperCase(type)
-    if (isOpen(upper)) {
-      const name = upper.kind === 'STRUCT' ? upper.fields.find((field) => isOpen(field.type))!.name : `the ${role}`
+    const upper = upperCaseFields(type)
+    if (isInexact(upper)) {
+      const name = upper.kind === 'STRUCT' ? upper.fields.find((field) => isInexact(field.type))!.name : `the ${role}`
       throw new SqlError(
         `the schema of ${topic} gives ${name} no single, finite type. List the columns in the statement`,
       )
@@ -47,18 +54,18 @@ export async function declared(create: Create, statement: string, registry: Regi
   if (kind === 'table' && keyColumns({ columns }).length === 0)
     throw new SqlError('a table needs a key, for example (id int primary key, ...)')
   const given = { name: declaredName(create.name), kind, topic, columns, key, value, isReadOnly, statement }
-  return completed({ ...given, window: windowIn(properties) }, create)
+  return finalizeSource({ ...given, window: parseWindowType(properties) }, create)
 }
 
 /** `create stream large as select ...`. `first` is the source of `from`. */
-export function sinkOf(create: Create, statement: string, plan: Planned, first: Source): Source {
+export function sinkOf(create: Create, statement: string, plan: QueryPlan, first: Source): Source {
   const { kind, properties } = create
   checkProperties(properties, 'query')
   if (kind !== plan.kind) {
     const reason = plan.kind === 'table' ? 'the result has one row for each key' : 'each record makes a new row'
     throw new SqlError(`${reason}: write create ${plan.kind} ${create.name.text} as ...`)
   }
-  const key = encodingIn(properties, 'KEY', first.key)
+  const key = parseEncoding(properties, 'KEY', first.key)
   const name = isTyped(first) ? declaredName(create.name) : create.name.text
   if (isTyped({ key })) checkKey(plan)
   const keys = plan.keyNames.flatMap((one) => plan.columns.filter((column) => column.name === one))
@@ -68,7 +75,7 @@ export function sinkOf(create: Create, statement: string, plan: Planned, first: 
   )
   if (isTyped({ key }) && values.length === 0)
     throw new SqlError('the result needs a column besides its key. as_value(id) copies a key column into the value')
-  const value = encodingIn(properties, 'VALUE', first.value)
+  const value = parseEncoding(properties, 'VALUE', first.value)
   if (isTyped({ key }) && value.format === 'AUTO')
     throw new SqlError('with a KEY_FORMAT, "with" also needs a VALUE_FORMAT')
   const given = {
@@ -80,14 +87,14 @@ export function sinkOf(create: Create, statement: string, plan: Planned, first: 
     statement,
   }
   const hasNewKey = key.format === 'NONE' && keys.length > 0 && first.key.format === 'NONE'
-  return completed(
+  return finalizeSource(
     { ...given, key: hasNewKey ? { format: 'KAFKA' } : key, value, window: isTyped({ key }) ? plan.window : null },
     create,
   )
 }
 
 /** As in ksqlDB, a persistent query selects the columns of its key. */
-export function checkKey({ keyNames, keyTexts, kind }: Planned): void {
+export function checkKey({ keyNames, keyTexts, kind }: QueryPlan): void {
   const missing = keyTexts.filter((_, at) => keyNames[at] === null)
   if (missing.length > 0)
     throw new SqlError(`the key of the result is ${missing.join(' and ')}, so the query must select that, too`)
@@ -95,27 +102,27 @@ export function checkKey({ keyNames, keyTexts, kind }: Planned): void {
     throw new SqlError('a table needs a key. Write for example: select 1 as id, count(*) ... group by 1')
 }
 
-function completed(source: Omit<Source, 'timestamp'>, { properties }: Create): Source {
+function finalizeSource(source: Omit<Source, 'timestamp'>, { properties }: Create): Source {
   const { columns, topic } = source
   if (!/^[\w.-]{1,249}$/.test(topic)) throw new SqlError(`"${topic}" cannot be the name of a topic. Set KAFKA_TOPIC`)
   for (const [at, { name, type, role, header }] of columns.entries()) {
     if (columns.findIndex((one) => one.name === name) < at) throw new SqlError(`two columns are called ${name}`)
     if (isTyped(source) && isPseudoColumn(name) && !name.startsWith('_'))
       throw new SqlError(`each row has ${name} already. Give the column another name`)
-    const wanted = header === undefined ? HEADERS : 'BYTES'
-    if (role === 'header' && typeText(type) !== wanted)
-      throw new SqlError(`the column ${name} must have the type ${wanted}`)
+    const expected = header === undefined ? HEADERS : 'BYTES'
+    if (role === 'header' && typeText(type) !== expected)
+      throw new SqlError(`the column ${name} must have the type ${expected}`)
   }
   return {
     ...source,
-    key: fitted(source.key, 'KEY', keyColumns(source), properties),
-    value: fitted(source.value, 'VALUE', valueColumns(source), properties),
-    timestamp: timestampIn(properties, columns),
+    key: resolveEncoding(source.key, 'KEY', keyColumns(source), properties),
+    value: resolveEncoding(source.value, 'VALUE', valueColumns(source), properties),
+    timestamp: parseTimestampColumn(properties, columns),
   }
 }
 
-function inUpperCase(type: SqlType): SqlType {
-  if ('item' in type) return { ...type, item: inUpperCase(type.item) }
+function upperCaseFields(type: SqlType): SqlType {
+  if ('item' in type) return { ...type, item: upperCaseFields(type.item) }
   if (type.kind !== 'STRUCT') return type
-  return structOf(type.fields.map((field) => ({ name: field.name.toUpperCase(), type: inUpperCase(field.type) })))
+  return structOf(type.fields.map((field) => ({ name: field.name.toUpperCase(), type: upperCaseFields(field.type) })))
 }

@@ -4,17 +4,17 @@ import { topicPolicy } from '@ottla/base/system-topics'
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { aggregateNames } from '../functions/aggregates.ts'
 import { functionNames } from '../functions/functions.ts'
-import { declaredName, type Question, type Statement } from '../language/syntax.ts'
-import { planned } from '../plan/query.ts'
+import { declaredName, type InspectStatement, type Statement } from '../language/syntax.ts'
+import { planQuery } from '../plan/query.ts'
 import type { JsonObject } from '../plan/row.ts'
 import type { Environment } from '../run/environment.ts'
-import { inputsOf } from '../run/inputs.ts'
+import { resolveInputs } from '../run/inputs.ts'
 import { localRows } from '../run/local-topology.ts'
 import { queryReader } from '../run/masking.ts'
 import { topologyOf } from '../run/topology.ts'
 import { typeText } from '../types/type.ts'
 import type { Catalog, PersistentQuery } from './catalog.ts'
-import { draftOf, queryIdOf } from './commands.ts'
+import { draftCommand, queryIdOf } from './commands.ts'
 import type { Column, Source } from './source.ts'
 
 export type InspectionResult =
@@ -44,20 +44,21 @@ export type InspectionResult =
 
 /** Changes nothing. `describe` also takes an undeclared topic. Rejects with SqlError or KafkaError. */
 export async function inspectCatalog(
-  question: Question,
+  request: InspectStatement,
   catalog: Catalog,
   environment: Environment,
 ): Promise<InspectionResult> {
-  if (question.type === 'explain') return await explained(question.subject, catalog, environment)
-  if (question.type === 'describe') {
-    const { name } = question
+  if (request.type === 'explain') return await explain(request.subject, catalog, environment)
+  if (request.type === 'describe') {
+    const { name } = request
     const reading = { from: { name, alias: name, isTable: false }, joins: [] }
     const source =
       catalog.source(name) ??
-      (await inputsOf(reading, catalog, environment, (topics) => queryReader(null, topics, environment))).sources[0]!
+      (await resolveInputs(reading, catalog, environment, (topics) => queryReader(null, topics, environment)))
+        .sources[0]!
     return { type: 'source', source, ...catalog.queriesOf(source.name) }
   }
-  const { what } = question
+  const { what } = request
   if (what === 'queries') return { type: what, queries: [...catalog.queries.values()] }
   if (what === 'streams' || what === 'tables')
     return { type: what, sources: [...catalog.sources.values()].filter(({ kind }) => `${kind}s` === what) }
@@ -78,14 +79,14 @@ export async function inspectCatalog(
   return { type: 'topics', topics }
 }
 
-async function explained(
-  subject: Extract<Question, { type: 'explain' }>['subject'],
+async function explain(
+  subject: Extract<InspectStatement, { type: 'explain' }>['subject'],
   catalog: Catalog,
   environment: Environment,
 ): Promise<InspectionResult> {
   if ('type' in subject && subject.type === 'select') {
     const { select, text } = subject
-    const { sources } = await inputsOf(select, catalog, environment, (topics) =>
+    const { sources } = await resolveInputs(select, catalog, environment, (topics) =>
       queryReader(select, topics, environment),
     )
     const options = {
@@ -93,14 +94,14 @@ async function explained(
       read: localRows,
       now: () => 0,
       onProblem: () => {},
-      life: select.emit === null ? 'ends' : 'goes on',
+      lifetime: select.emit === null ? 'ends' : 'continuous',
     } as const
-    const { columns, builder } = withSourceLocation(text, () => planned(select, options))
+    const { columns, builder } = withSourceLocation(text, () => planQuery(select, options))
     return { type: 'plan', query: null, columns, topology: builder.build().describe() }
   }
   const query =
     'type' in subject
-      ? await draftedQuery(subject, catalog, environment)
+      ? await draftQuery(subject, catalog, environment)
       : catalog.queries.get(queryIdOf(subject, catalog))
   if (query === undefined) {
     throw new SqlError(
@@ -117,26 +118,26 @@ async function explained(
   }
 }
 
-async function draftedQuery(
+async function draftQuery(
   statement: Statement,
   catalog: Catalog,
   environment: Environment,
 ): Promise<PersistentQuery | undefined> {
   const command =
     statement.type === 'create' || statement.type === 'insert select'
-      ? await draftOf(statement, catalog, environment)
+      ? await draftCommand(statement, catalog, environment)
       : null
   return command !== null && 'query' in command ? (command.query ?? undefined) : undefined
 }
 
 /** Formats a result as table rows. A source or plan yields one row per column. */
-export function rowsOf(answer: InspectionResult): JsonObject[] {
-  if (answer.type === 'topics') return [...answer.topics]
-  if (answer.type === 'functions') return [...answer.functions]
-  if (answer.type === 'queries')
-    return answer.queries.map(({ id, sink, statement }) => ({ id, sink: sink.name, topic: sink.topic, statement }))
-  if ('sources' in answer) {
-    return answer.sources.map(({ name, topic, key, value, window }) => ({
+export function rowsOf(result: InspectionResult): JsonObject[] {
+  if (result.type === 'topics') return [...result.topics]
+  if (result.type === 'functions') return [...result.functions]
+  if (result.type === 'queries')
+    return result.queries.map(({ id, sink, statement }) => ({ id, sink: sink.name, topic: sink.topic, statement }))
+  if ('sources' in result) {
+    return result.sources.map(({ name, topic, key, value, window }) => ({
       name,
       topic,
       key_format: key.format,
@@ -144,7 +145,7 @@ export function rowsOf(answer: InspectionResult): JsonObject[] {
       window: window?.type ?? null,
     }))
   }
-  const { columns } = answer.type === 'source' ? answer.source : answer
+  const { columns } = result.type === 'source' ? result.source : result
   return columns.map(({ name, type, role }) => ({ name, type: typeText(type), role }))
 }
 

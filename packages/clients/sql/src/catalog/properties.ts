@@ -6,7 +6,7 @@ import { datePattern } from '../functions/time-patterns.ts'
 import { Cursor } from '../language/cursor.ts'
 import { duration } from '../language/durations.ts'
 import type { Properties } from '../language/syntax.ts'
-import { named, type SqlType, typeText } from '../types/type.ts'
+import { findByName, type SqlType, typeText } from '../types/type.ts'
 import type { Column, Encoding, Source } from './source.ts'
 
 const FORMATS = ['KAFKA', 'JSON', 'JSON_SR', 'AVRO', 'PROTOBUF', 'DELIMITED', 'NONE'] as const
@@ -25,15 +25,15 @@ export function checkProperties(properties: Properties, use: 'declaration' | 'qu
     throw new SqlError('FORMAT is for both the key and the value, so leave out KEY_FORMAT and VALUE_FORMAT')
 }
 
-export function integerIn(properties: Properties, name: string, least: number): number | undefined {
+export function integerProperty(properties: Properties, name: string, min: number): number | undefined {
   const text = properties[name]
-  if (text === undefined || (/^-?\d{1,15}$/.test(text) && Number(text) >= least))
+  if (text === undefined || (/^-?\d{1,15}$/.test(text) && Number(text) >= min))
     return text === undefined ? text : Number(text)
-  throw new SqlError(`${name} must be an integer of at least ${least}`)
+  throw new SqlError(`${name} must be an integer of at least ${min}`)
 }
 
 /** The format with its settings. Without properties, it is that of `inherited`. */
-export function encodingIn(properties: Properties, part: 'KEY' | 'VALUE', inherited: Encoding | null): Encoding {
+export function parseEncoding(properties: Properties, part: 'KEY' | 'VALUE', inherited: Encoding | null): Encoding {
   const given = (properties[`${part}_FORMAT`] ?? properties['FORMAT'])?.toUpperCase()
   const format = given === undefined ? inherited?.format : FORMATS.find((one) => one === given)
   if (format === undefined) throw new SqlError(`"with" needs ${part}_FORMAT with one of ${FORMATS.join(', ')}`)
@@ -53,7 +53,7 @@ export function encodingIn(properties: Properties, part: 'KEY' | 'VALUE', inheri
 }
 
 /** Checks that the format can store the columns. As in ksqlDB, a single key column is stored as it is. */
-export function fitted(
+export function resolveEncoding(
   encoding: Encoding,
   part: 'KEY' | 'VALUE',
   columns: readonly Column[],
@@ -75,7 +75,7 @@ function checkStorable(format: Encoding['format'], part: 'KEY' | 'VALUE', column
     throw new SqlError(`the format ${format} cannot store ${columns.map(({ name }) => name).join(' and ')}. ${advice}`)
   for (const { name, type } of columns) {
     const isNested = 'item' in type || type.kind === 'STRUCT'
-    if (SCHEMA_TYPES[format] !== undefined && isOpen(type))
+    if (SCHEMA_TYPES[format] !== undefined && isInexact(type))
       throw new SqlError(
         `the format ${format} needs the exact type of ${name}. Give it one, for example with cast(${name} as double)`,
       )
@@ -85,17 +85,17 @@ function checkStorable(format: Encoding['format'], part: 'KEY' | 'VALUE', column
 }
 
 /** True if the type contains ANY or a DECIMAL without precision. */
-export function isOpen(type: SqlType): boolean {
-  if (type.kind === 'STRUCT') return type.fields.some((field) => isOpen(field.type))
+export function isInexact(type: SqlType): boolean {
+  if (type.kind === 'STRUCT') return type.fields.some((field) => isInexact(field.type))
   return 'item' in type
-    ? isOpen(type.item)
+    ? isInexact(type.item)
     : type.kind === 'ANY' || (type.kind === 'DECIMAL' && type.precision === undefined)
 }
 
-export function timestampIn(properties: Properties, columns: readonly Column[]): Source['timestamp'] {
+export function parseTimestampColumn(properties: Properties, columns: readonly Column[]): Source['timestamp'] {
   const { TIMESTAMP: name, TIMESTAMP_FORMAT: pattern = null } = properties
   if (name === undefined && pattern === null) return null
-  const column = named(columns, name?.replaceAll('`', '') ?? '')
+  const column = findByName(columns, name?.replaceAll('`', '') ?? '')
   if (column === undefined)
     throw new SqlError(`TIMESTAMP must name one of the columns ${columns.map((one) => one.name).join(', ')}`)
   const { kind } = column.type
@@ -105,7 +105,7 @@ export function timestampIn(properties: Properties, columns: readonly Column[]):
   return { column: column.name, pattern }
 }
 
-export function windowIn({ WINDOW_TYPE: given, WINDOW_SIZE: size }: Properties): Source['window'] {
+export function parseWindowType({ WINDOW_TYPE: given, WINDOW_SIZE: size }: Properties): Source['window'] {
   if (given === undefined && size === undefined) return null
   const type = (['tumbling', 'hopping', 'session'] as const).find((one) => one === given?.toLowerCase())
   if (type === undefined || (type === 'session') !== (size === undefined))

@@ -44,7 +44,7 @@ export const keyColumns = ({ columns }: Pick<Source, 'columns'>): Column[] =>
 export const valueColumns = (source: Pick<Source, 'columns' | 'key'>): Column[] =>
   source.columns.filter(({ role }) => role === 'value' || (role === 'key' && !isTyped(source)))
 
-export function undeclared(topic: string, columns: readonly Column[]): Source {
+export function undeclaredSource(topic: string, columns: readonly Column[]): Source {
   const auto = { format: 'AUTO' } as const
   const plain = { window: null, timestamp: null, isReadOnly: false, statement: '' }
   return { name: topic, kind: 'stream', topic, columns, key: auto, value: auto, ...plain }

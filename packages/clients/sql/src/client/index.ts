@@ -87,7 +87,7 @@ export class SqlClient {
         }
       }
     } catch (error) {
-      throw this.#lost(error, signal)
+      throw this.#connectionError(error, signal)
     }
   }
 
@@ -96,7 +96,7 @@ export class SqlClient {
     try {
       return JSON.parse(await responseText(response)) as T
     } catch (error) {
-      throw this.#lost(error, signal)
+      throw this.#connectionError(error, signal)
     }
   }
 
@@ -107,7 +107,7 @@ export class SqlClient {
       signal: signal ?? null,
       ...(body !== null && { method: 'POST', body: JSON.stringify(body) }),
     }).catch((error: unknown) => {
-      throw this.#lost(error, signal)
+      throw this.#connectionError(error, signal)
     })
     if (response.ok) return response
     const failure = await responseText(response)
@@ -117,7 +117,7 @@ export class SqlClient {
     throw new SqlServerError(failure?.error_code ?? response.status * 100, message)
   }
 
-  #lost(error: unknown, signal: AbortSignal | undefined): unknown {
+  #connectionError(error: unknown, signal: AbortSignal | undefined): unknown {
     if (error instanceof SqlServerError || signal?.aborted === true) return error
     const { message } = ((error as Error).cause ?? error) as Error
     return new SqlServerError(0, `no SQL server responds at ${this.url}: ${message}`, { cause: error })

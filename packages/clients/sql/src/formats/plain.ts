@@ -1,7 +1,7 @@
 /** The formats `KAFKA`, which is that of Java's serializers, and `DELIMITED`. */
 import { Decimal } from '@ottla/base'
 import { BadRecord } from '../errors.ts'
-import { simplest } from '../functions/numbers.ts'
+import { simplify } from '../functions/numbers.ts'
 import { asText } from '../functions/text.ts'
 import type { Value } from '../language/syntax.ts'
 import type { Field, SqlType } from '../types/type.ts'
@@ -15,7 +15,7 @@ export function fromKafka(bytes: Buffer, { kind }: SqlType): Value {
   if (kind === 'BYTES') return Buffer.from(bytes)
   if (bytes.length !== SIZES[kind])
     throw new BadRecord(`${kind} in the format KAFKA has ${SIZES[kind]} bytes, and not ${bytes.length}`)
-  return kind === 'DOUBLE' ? bytes.readDoubleBE() : simplest(Decimal.fromBytes(bytes, 0))
+  return kind === 'DOUBLE' ? bytes.readDoubleBE() : simplify(Decimal.fromBytes(bytes, 0))
 }
 
 export function toKafka(value: Value, { kind }: SqlType): Buffer {

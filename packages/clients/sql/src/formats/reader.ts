@@ -4,11 +4,11 @@ import { MASKED } from '@ottla/schema'
 import { type Column, isTyped, keyColumns, type Source, valueColumns } from '../catalog/source.ts'
 import { BadRecord, SqlError } from '../errors.ts'
 import { timeOf } from '../functions/time.ts'
-import { parsedTime } from '../functions/time-patterns.ts'
+import { parseWithPattern } from '../functions/time-patterns.ts'
 import type { Value } from '../language/syntax.ts'
 import { isObject, type JsonObject, type Row, type Window } from '../plan/row.ts'
 import type { RecordReader, Stored } from '../run/records.ts'
-import { coerced, coercedFields } from '../types/coerce.ts'
+import { coerce, coerceFields } from '../types/coerce.ts'
 import { BIGINT } from '../types/type.ts'
 import { fromDelimited, fromKafka } from './plain.ts'
 import { windowSize } from './writer.ts'
@@ -17,7 +17,7 @@ import { windowSize } from './writer.ts'
  * Resolves to null for a record that does not fit a declared source, and reports it. Rejects with SqlError for all
  * other failures, such as that of the registry.
  */
-export async function rowOf(
+export async function readRow(
   source: Source,
   record: Stored,
   reader: RecordReader,
@@ -25,16 +25,16 @@ export async function rowOf(
 ): Promise<Row | null> {
   const { topic, key, timestamp, partition, offset, headers } = record
   try {
-    const value = record.value && (await valueIn(source, record.value, record, reader))
+    const value = record.value && (await readValue(source, record.value, record, reader))
     const plain = { id: key && key.toString('latin1'), value, time: timestamp, partition, offset }
     const row = {
       ...plain,
       ...(reader.readsDetails && detailsOf(await reader.shownHeaders(record), record.value)),
       ...(isTyped(source)
-        ? await keyIn(source, key, headers, reader)
+        ? await readKey(source, key, headers, reader)
         : { key: [key && (await reader.key(topic, key, headers))] }),
     }
-    return source.timestamp === null || value === null ? row : { ...row, time: timeIn(source, row) }
+    return source.timestamp === null || value === null ? row : { ...row, time: readTimestamp(source, row) }
   } catch (error) {
     if (!(error instanceof SqlError)) throw error
     const message = `${topic}, partition ${partition}, offset ${offset}: ${error.message}`
@@ -51,10 +51,10 @@ function detailsOf(headers: RecordHeaders, value: Buffer | null): Pick<Row, 'hea
   return { headers: Object.fromEntries(last), size: value?.length ?? 0 }
 }
 
-async function valueIn(source: Source, bytes: Buffer, record: Stored, reader: RecordReader): Promise<Value> {
+async function readValue(source: Source, bytes: Buffer, record: Stored, reader: RecordReader): Promise<Value> {
   const { headers } = record
   if (source.value.format === 'AUTO') return await reader.value(source.topic, bytes, headers)
-  const values = await columnsIn(source, 'value', valueColumns(source), bytes, headers, reader)
+  const values = await readColumns(source, 'value', valueColumns(source), bytes, headers, reader)
   const ofHeaders = source.columns.filter(({ role }) => role === 'header')
   if (values === null || ofHeaders.length === 0) return values
   const shown = await reader.shownHeaders(record)
@@ -64,7 +64,7 @@ async function valueIn(source: Source, bytes: Buffer, record: Stored, reader: Re
   }
 }
 
-async function keyIn(
+async function readKey(
   source: Source,
   bytes: Buffer | null,
   headers: RecordHeaders,
@@ -76,19 +76,19 @@ async function keyIn(
   if (size > 0 && (await reader.isMasked(source.topic, bytes, headers, 'key')))
     throw new SqlError('the key has tagged fields, and its window is a part of it. To read it, add --unmask')
   const inner = columns.length === 0 ? null : (bytes?.subarray(0, bytes.length - size) ?? null)
-  const values = inner && (await columnsIn(source, 'key', columns, inner, headers, reader))
+  const values = inner && (await readColumns(source, 'key', columns, inner, headers, reader))
   const key = columns.map(({ name }) => values?.[name] ?? null)
   if (source.kind === 'table' && inner !== null && key.every((one) => one === null))
     throw new BadRecord('the key of a row of a table is null')
-  return size === 0 ? { key } : { key, window: windowIn(bytes!, source) }
+  return size === 0 ? { key } : { key, window: readWindow(bytes!, source) }
 }
 
-function windowIn(bytes: Buffer, { window }: Source): Window {
+function readWindow(bytes: Buffer, { window }: Source): Window {
   const timeAt = (back: number): number => Number(fromKafka(bytes.subarray(-back).subarray(0, 8), BIGINT))
   return { start: timeAt(8), end: window!.type === 'session' ? timeAt(16) : timeAt(8) + window!.sizeMs }
 }
 
-async function columnsIn(
+async function readColumns(
   source: Source,
   part: 'key' | 'value',
   columns: readonly Column[],
@@ -98,7 +98,7 @@ async function columnsIn(
 ): Promise<JsonObject | null> {
   const { format, isUnwrapped, delimiter = ',' } = source[part]
   const all = (values: readonly Value[]): JsonObject =>
-    Object.fromEntries(columns.map(({ name, type }, at) => [name, coerced(values[at]!, type, name)]))
+    Object.fromEntries(columns.map(({ name, type }, at) => [name, coerce(values[at]!, type, name)]))
   const masks = (): JsonObject => all(columns.map(() => MASKED))
   if (format === 'KAFKA' || format === 'DELIMITED') {
     // These formats have no names, so a tag hides all columns.
@@ -111,7 +111,7 @@ async function columnsIn(
   if (value === null || value === MASKED) return value && masks()
   if (isUnwrapped === true) return all([value])
   if (!isObject(value)) throw new BadRecord(`the ${part} is not an object in the format ${format}`)
-  return coercedFields(value, columns)
+  return coerceFields(value, columns)
 }
 
 function headerValue({ header }: Column, headers: RecordHeaders): Value {
@@ -121,7 +121,7 @@ function headerValue({ header }: Column, headers: RecordHeaders): Value {
   return header === undefined ? all : (all.findLast(({ KEY }) => KEY === header)?.VALUE ?? null)
 }
 
-function timeIn(source: Source, { key, value }: Row): number {
+function readTimestamp(source: Source, { key, value }: Row): number {
   const { column, pattern } = source.timestamp!
   const inKey = isTyped(source) ? keyColumns(source).findIndex(({ name }) => name === column) : -1
   return rowTime(inKey < 0 ? ((value as JsonObject)[column] ?? null) : key[inKey]!, column, pattern)
@@ -131,7 +131,7 @@ function timeIn(source: Source, { key, value }: Row): number {
 export function rowTime(value: Value, column: string, pattern: string | null): number {
   let ms: number | undefined
   try {
-    ms = (typeof value === 'string' && pattern !== null ? parsedTime(value, pattern) : timeOf(value))?.ms
+    ms = (typeof value === 'string' && pattern !== null ? parseWithPattern(value, pattern) : timeOf(value))?.ms
   } catch (error) {
     throw new BadRecord(`${column}: ${(error as Error).message}`)
   }

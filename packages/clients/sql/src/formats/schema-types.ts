@@ -3,7 +3,7 @@ import { type Framed, isAvro, isProtobuf, type JsonSchema } from '@ottla/schema'
 import { LogicalType, type Schema } from '@ottla/schema/connect-schema'
 import * as mapping from '@ottla/schema/type-mapping'
 import type { Encoding } from '../catalog/source.ts'
-import { checked } from '../functions/numbers.ts'
+import { withSqlErrors } from '../functions/numbers.ts'
 import { arrayOf, mapOf, type SqlType, structOf } from '../types/type.ts'
 
 const MAX_TYPES = 10_000
@@ -38,7 +38,7 @@ const CONNECT_SCHEMAS: Readonly<Record<string, Schema>> = {
 
 /** Unions and recursive references have the type `ANY`. Throws SqlError if the schema is too large. */
 export function typeOfSchema({ known: { schema }, message }: Pick<Framed, 'known' | 'message'>): SqlType {
-  return checked(() => {
+  return withSqlErrors(() => {
     if (isAvro(schema)) return sqlType(mapping.fromAvro(schema.type, MAX_TYPES))
     if (isProtobuf(schema)) return sqlType(mapping.fromProtobuf(schema.parsed, message!, MAX_TYPES))
     return sqlType(mapping.fromJsonSchema((schema as JsonSchema).document, MAX_TYPES), true)
@@ -73,7 +73,7 @@ export function schemaText(type: SqlType, { format, schemaName }: Encoding): str
   }
   const schema = connectSchema(type, nameOf)
   if (format === 'AVRO') return mapping.toAvroSchema(schema, { hasMetadata: false })
-  return checked(() => mapping.toProtobufSchema(schema, { nulls: 'lost', hasNativeMaps: true }).text)
+  return withSqlErrors(() => mapping.toProtobufSchema(schema, { nulls: 'lost', hasNativeMaps: true }).text)
 }
 
 /** `nameOf` names each struct, outermost first. */

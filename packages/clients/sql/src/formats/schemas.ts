@@ -1,7 +1,7 @@
 /** The formats with a schema registry. */
 import {
   bytesToSend,
-  encodedData,
+  encodeValue,
   type Framed,
   formats,
   isAvro,
@@ -10,23 +10,23 @@ import {
   mismatch,
   prefix,
   type RegistryClient,
+  redactError,
   schemaForWriter,
-  withoutValues,
   writerVersion,
 } from '@ottla/schema'
 import type { Encoding, Format } from '../catalog/source.ts'
 import { BadRecord, SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
-import { itemOf, named, type SqlType } from '../types/type.ts'
+import { findByName, itemOf, type SqlType } from '../types/type.ts'
 import { schemaText, typeOfSchema } from './schema-types.ts'
 import { avroValue, jsonValue, protobufValue } from './values.ts'
 
 export const SCHEMA_TYPES: Partial<Record<Format, string>> = { AVRO: 'AVRO', PROTOBUF: 'PROTOBUF', JSON_SR: 'JSON' }
 
-type Described = Pick<Framed, 'known' | 'message'>
+type SchemaRoot = Pick<Framed, 'known' | 'message'>
 
 /** For Protobuf, selects the message that the source names, or else the first. */
-function described(known: KnownSchema, { schemaName }: Encoding): Described & { readonly path: number[] | null } {
+function selectRoot(known: KnownSchema, { schemaName }: Encoding): SchemaRoot & { readonly path: number[] | null } {
   if (!isProtobuf(known.schema)) return { known, message: null, path: null }
   const messages = known.schema.parsed.file.messageType
   const at = schemaName === undefined ? 0 : messages.findIndex(({ name }) => name === schemaName.split('.').at(-1))
@@ -42,7 +42,7 @@ export async function latestSchema(
 ): Promise<{ readonly id: number; readonly type: SqlType } | null> {
   const latest = await registry.latestVersion(subject)
   if (latest === null || (latest.schemaType ?? 'AVRO') !== SCHEMA_TYPES[encoding.format]) return null
-  return { id: latest.id, type: typeOfSchema(described(await registry.byId(latest.id, subject), encoding)) }
+  return { id: latest.id, type: typeOfSchema(selectRoot(await registry.byId(latest.id, subject), encoding)) }
 }
 
 function ownSchema(type: SqlType, encoding: Encoding): KnownSchema {
@@ -56,22 +56,22 @@ function ownSchema(type: SqlType, encoding: Encoding): KnownSchema {
  */
 export async function schemaWriter(
   registry: RegistryClient,
-  place: { readonly topic: string; readonly part: 'key' | 'value' },
+  destination: { readonly topic: string; readonly part: 'key' | 'value' },
   encoding: Encoding,
   type: SqlType,
 ): Promise<(value: Value) => Promise<Buffer>> {
-  const subject = `${place.topic}-${place.part}`
+  const subject = `${destination.topic}-${destination.part}`
   const latest = await latestSchema(registry, subject, encoding)
   const { id, known } =
-    latest !== null && hasAll(latest.type, type, encoding.format === 'JSON_SR')
+    latest !== null && coversColumns(latest.type, type, encoding.format === 'JSON_SR')
       ? { id: latest.id, known: await schemaForWriter(registry, subject, latest.id) }
       : await writerVersion(registry, subject, ownSchema(type, encoding), true)
-  const { path, ...target } = described(known, encoding)
+  const { path, ...target } = selectRoot(known, encoding)
   const [{ schema }, names] = [known, typeOfSchema(target)]
   const encoded = (value: Value): Buffer => {
-    if (isAvro(schema)) return encodedData(target, avroValue(value, schema.type))
-    if (isProtobuf(schema)) return encodedData(target, protobufValue(value, schema.parsed, target.message!))
-    const data = encodedData(target, jsonValue(value, names))
+    if (isAvro(schema)) return encodeValue(target, avroValue(value, schema.type))
+    if (isProtobuf(schema)) return encodeValue(target, protobufValue(value, schema.parsed, target.message!))
+    const data = encodeValue(target, jsonValue(value, names))
     const wrong = mismatch({ ...target, data })
     if (wrong !== null) throw new TypeError(wrong)
     return data
@@ -82,10 +82,10 @@ export async function schemaWriter(
       data = encoded(value)
     } catch (error) {
       throw new BadRecord(
-        `a row does not fit the schema of ${subject}: ${(withoutValues(error, known) as Error).message}`,
+        `a row does not fit the schema of ${subject}: ${(redactError(error, known) as Error).message}`,
       )
     }
-    return await bytesToSend(registry, { ...target, data, prefix: prefix({ id }, path) }, { ...place, subject })
+    return await bytesToSend(registry, { ...target, data, prefix: prefix({ id }, path) }, { ...destination, subject })
   }
 }
 
@@ -97,14 +97,15 @@ const JSON_HOLDS: Partial<Record<SqlType['kind'], readonly SqlType['kind'][]>> =
   STRUCT: ['MAP'],
 }
 
-function hasAll(schema: SqlType, wanted: SqlType, isJson: boolean): boolean {
+function coversColumns(schema: SqlType, required: SqlType, isJson: boolean): boolean {
   if (schema.kind === 'ANY') return true
-  if (isJson && schema.kind === 'MAP' && wanted.kind === 'STRUCT')
-    return wanted.fields.every(({ type }) => hasAll(schema.item, type, isJson))
-  if (schema.kind !== wanted.kind) return isJson && JSON_HOLDS[schema.kind]?.includes(wanted.kind) === true
-  if (schema.kind !== 'STRUCT' || wanted.kind !== 'STRUCT') return hasAll(itemOf(schema), itemOf(wanted), isJson)
-  return wanted.fields.every(({ name, type }) => {
-    const field = named(schema.fields, name)
-    return field !== undefined && hasAll(field.type, type, isJson)
+  if (isJson && schema.kind === 'MAP' && required.kind === 'STRUCT')
+    return required.fields.every(({ type }) => coversColumns(schema.item, type, isJson))
+  if (schema.kind !== required.kind) return isJson && JSON_HOLDS[schema.kind]?.includes(required.kind) === true
+  if (schema.kind !== 'STRUCT' || required.kind !== 'STRUCT')
+    return coversColumns(itemOf(schema), itemOf(required), isJson)
+  return required.fields.every(({ name, type }) => {
+    const field = findByName(schema.fields, name)
+    return field !== undefined && coversColumns(field.type, type, isJson)
   })
 }

@@ -13,7 +13,7 @@ import { timeMessage } from '@ottla/schema/type-mapping'
 import { DAY_MS, Time } from '../functions/time.ts'
 import type { Value } from '../language/syntax.ts'
 import { isObject, type JsonObject } from '../plan/row.ts'
-import { ANY, itemOf, named, type SqlType } from '../types/type.ts'
+import { ANY, findByName, itemOf, type SqlType } from '../types/type.ts'
 
 function withoutNull(avro: Avro): Avro {
   const others = avro.kind === 'union' ? avro.branches.filter(({ kind }) => kind !== 'null') : []
@@ -30,7 +30,7 @@ export function avroValue(value: Value, given: Avro): unknown {
   if (avro.kind !== 'map' && avro.kind !== 'record') return value
   return Object.fromEntries(
     Object.entries(value as JsonObject).map(([name, one]) => {
-      const field = avro.kind === 'map' ? { name, type: avro.values } : named(avro.fields, name)
+      const field = avro.kind === 'map' ? { name, type: avro.values } : findByName(avro.fields, name)
       if (field === undefined) throw new TypeError(`the schema has no field ${name}`)
       return [field.name, avroValue(one, field.type)]
     }),
@@ -45,7 +45,7 @@ export function jsonValue(value: Value, type: SqlType = ANY): Value {
   if (!isObject(value)) return value
   return Object.fromEntries(
     Object.entries(value).map(([name, one]) => {
-      const field = type.kind === 'STRUCT' ? named(type.fields, name) : undefined
+      const field = type.kind === 'STRUCT' ? findByName(type.fields, name) : undefined
       return [field?.name ?? name, jsonValue(one, field?.type ?? itemOf(type))]
     }),
   )
@@ -61,7 +61,7 @@ export function protobufValue(value: Value, parsed: ParsedProto, message: ProtoM
     TYPES[type] === 'message' ? protobufValue(one, parsed, parsed.message(typeName!)!) : one
   return Object.fromEntries(
     Object.entries(value).map(([name, one]) => {
-      const field = named(message.field, name)
+      const field = findByName(message.field, name)
       if (field === undefined || one === null) return [field?.name ?? name, one]
       const item = mapEntry(message, field)?.field[1]
       if (item !== undefined && isObject(one))

@@ -4,7 +4,7 @@ import { jsonText } from '../functions/json.ts'
 import { keyData, keyOf } from '../functions/text.ts'
 import type { Value } from '../language/syntax.ts'
 import type { JsonObject, Result, Window } from '../plan/row.ts'
-import { coerced } from '../types/coerce.ts'
+import { coerce } from '../types/coerce.ts'
 import { structOf } from '../types/type.ts'
 import { toDelimited, toKafka } from './plain.ts'
 import { SCHEMA_TYPES, schemaWriter } from './schemas.ts'
@@ -12,13 +12,13 @@ import { jsonValue } from './values.ts'
 
 type Encode = (values: readonly Value[]) => Buffer | null | Promise<Buffer>
 
-export interface Written {
+export interface EncodedRecord {
   readonly key: Buffer | null
   readonly value: Buffer | null
 }
 
 /** `id` is the key of the result inside its query. Rejects with SqlError or SchemaError. */
-export type Writer = (result: Omit<Result, 'order'>, id?: string | null) => Promise<Written>
+export type Writer = (result: Omit<Result, 'order'>, id?: string | null) => Promise<EncodedRecord>
 
 /** Registers the schemas that the source needs. Rejects with SchemaError. */
 export async function writerFor(source: Source, registry: RegistryClient): Promise<Writer> {
@@ -52,14 +52,14 @@ async function encoder(
   encoding: Encoding,
   columns: readonly Column[],
   registry: RegistryClient,
-  place: Parameters<typeof schemaWriter>[1],
+  target: Parameters<typeof schemaWriter>[1],
 ): Promise<Encode> {
   const { format, isUnwrapped = false, delimiter = ',' } = encoding
   if (format === 'AUTO' || format === 'NONE' || columns.length === 0) return () => null
   const type = isUnwrapped ? columns[0]!.type : structOf(columns)
-  const withSchema = SCHEMA_TYPES[format] === undefined ? null : await schemaWriter(registry, place, encoding, type)
+  const withSchema = SCHEMA_TYPES[format] === undefined ? null : await schemaWriter(registry, target, encoding, type)
   return (given) => {
-    const values = columns.map((column, at) => coerced(given[at] ?? null, column.type, column.name))
+    const values = columns.map((column, at) => coerce(given[at] ?? null, column.type, column.name))
     if (format === 'DELIMITED') return Buffer.from(toDelimited(values, delimiter))
     if (format === 'KAFKA') return values[0] === null ? null : toKafka(values[0]!, columns[0]!.type)
     const value = isUnwrapped ? values[0]! : Object.fromEntries(columns.map(({ name }, at) => [name, values[at]!]))

@@ -2,11 +2,11 @@ import { Decimal } from '@ottla/base'
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { BIGINT, DOUBLE, digitsOf, isNumeric, NUMBER, type SqlType } from '../types/type.ts'
+import { describeValue, order } from './comparisons.ts'
 import type { Numeric } from './define.ts'
 import { identityOf } from './json.ts'
 import { listAggregates } from './lists.ts'
-import { divided, isExact, isNumber, negative, simplest } from './numbers.ts'
-import { described, order } from './other.ts'
+import { divide, isExact, isNumber, negative, simplify } from './numbers.ts'
 
 /** Combines the values of a group. Its state is a value, so that it can be stored. */
 export interface Aggregate {
@@ -24,36 +24,36 @@ export interface Aggregate {
 }
 
 /** Receives the input type and any constant arguments. Throws SqlError. */
-export type MakeAggregate = (type: SqlType, options: readonly Value[]) => Aggregate
+export type AggregateFactory = (type: SqlType, options: readonly Value[]) => Aggregate
 
 /** The exact sum of integers and decimals, the floating-point sum with its compensation term, and the count. */
-type Sum = readonly [exact: Numeric, float: number | null, lost: number, count: number]
+type Sum = readonly [exact: Numeric, float: number | null, compensation: number, count: number]
 
-function numberIn(value: Value): Numeric {
+function requireNumber(value: Value): Numeric {
   if (isNumber(value)) return value
-  throw new SqlError(`${described(value)} cannot be added up. Write for example sum(total::number)`)
+  throw new SqlError(`${describeValue(value)} cannot be added up. Write for example sum(total::number)`)
 }
 
 /** Doubles are added sequentially, so that the sum is that of ksqlDB. */
-function summing({ kind }: SqlType): Omit<Aggregate, 'type' | 'result'> {
+function sumAggregate({ kind }: SqlType): Omit<Aggregate, 'type' | 'result'> {
   const plus = (state: Value, other: Sum): Sum => {
-    const sum = merged(state as Sum, other)
+    const sum = mergeSums(state as Sum, other)
     return kind === 'DOUBLE' ? [sum[0], sum[1], 0, sum[3]] : sum
   }
   const one = (number: Numeric, count: number): Sum =>
     kind !== 'DOUBLE' && isExact(number) ? [number, null, 0, count] : [0, Number(number), 0, count]
   return {
     initial: (): Sum => [0, null, 0, 0],
-    add: (state, value) => plus(state, one(numberIn(value), 1)),
-    remove: (state, value) => plus(state, one(negative(numberIn(value)), -1)),
+    add: (state, value) => plus(state, one(requireNumber(value), 1)),
+    remove: (state, value) => plus(state, one(negative(requireNumber(value)), -1)),
     merge: (state, other) => plus(state, other as Sum),
   }
 }
 
 /** The count, mean and sum of squared deviations. */
-type Spread = readonly [count: number, mean: number, squares: number]
+type Moments = readonly [count: number, mean: number, squares: number]
 
-function spread([count, mean, squares]: Spread, other: Spread): Spread {
+function mergeMoments([count, mean, squares]: Moments, other: Moments): Moments {
   const [all, distance] = [count + other[0], other[1] - mean]
   if (all === 0) return [0, 0, 0]
   return [all, mean + (distance * other[0]) / all, squares + other[2] + (distance ** 2 * count * other[0]) / all]
@@ -61,7 +61,7 @@ function spread([count, mean, squares]: Spread, other: Spread): Spread {
 
 const same = (state: Value): Value => state
 const pick =
-  (choose: (state: Value, value: Value) => Value): MakeAggregate =>
+  (choose: (state: Value, value: Value) => Value): AggregateFactory =>
   (type) => {
     const either = (state: Value, value: Value): Value =>
       state === null ? value : value === null ? state : choose(state, value)
@@ -69,16 +69,16 @@ const pick =
   }
 
 /** Stores every distinct value. */
-const countDistinct: MakeAggregate = () => ({
+const countDistinct: AggregateFactory = () => ({
   type: BIGINT,
   initial: () => [],
   // Mutates in place, because a copy per record would take quadratic time.
-  add: (state, value) => including(state as Value[], value),
-  merge: (state, other) => (other as Value[]).reduce(including, state as Value[]),
+  add: (state, value) => addDistinct(state as Value[], value),
+  merge: (state, other) => (other as Value[]).reduce(addDistinct, state as Value[]),
   result: (state) => (state as Value[]).length,
 })
 
-const simple: Readonly<Record<string, MakeAggregate>> = {
+const simple: Readonly<Record<string, AggregateFactory>> = {
   count: () => ({
     type: BIGINT,
     initial: () => 0,
@@ -89,21 +89,25 @@ const simple: Readonly<Record<string, MakeAggregate>> = {
   }),
   count_distinct: countDistinct,
   'count distinct': countDistinct,
-  sum: (type) => ({ ...summing(type), type: isNumeric(type) ? type : NUMBER, result: (state) => total(state as Sum) }),
+  sum: (type) => ({
+    ...sumAggregate(type),
+    type: isNumeric(type) ? type : NUMBER,
+    result: (state) => total(state as Sum),
+  }),
   avg: (type) => {
     const isDouble = type.kind === 'DOUBLE' || digitsOf(type) !== null
     const result = (state: Sum): Value =>
       state[3] === 0 ? 0 : isDouble ? Number(total(state)) / state[3] : average(state)
-    return { ...summing(type), type: isDouble ? DOUBLE : NUMBER, result: (state) => result(state as Sum) }
+    return { ...sumAggregate(type), type: isDouble ? DOUBLE : NUMBER, result: (state) => result(state as Sum) }
   },
   stddev_sample: () => ({
     type: DOUBLE,
-    initial: (): Spread => [0, 0, 0],
-    add: (state, value) => spread(state as Spread, [1, Number(numberIn(value)), 0]),
-    remove: (state, value) => spread(state as Spread, [-1, Number(numberIn(value)), 0]),
-    merge: (state, other) => spread(state as Spread, other as Spread),
+    initial: (): Moments => [0, 0, 0],
+    add: (state, value) => mergeMoments(state as Moments, [1, Number(requireNumber(value)), 0]),
+    remove: (state, value) => mergeMoments(state as Moments, [-1, Number(requireNumber(value)), 0]),
+    merge: (state, other) => mergeMoments(state as Moments, other as Moments),
     result: (state) => {
-      const [count, , squares] = state as Spread
+      const [count, , squares] = state as Moments
       return count < 2 ? 0 : Math.sqrt(Math.max(0, squares) / (count - 1))
     },
   }),
@@ -113,19 +117,19 @@ const simple: Readonly<Record<string, MakeAggregate>> = {
   last: pick((_state, value) => value),
 }
 
-const aggregates: ReadonlyMap<string, readonly [MakeAggregate, options: number]> = new Map([
+const aggregates: ReadonlyMap<string, readonly [AggregateFactory, options: number]> = new Map([
   ...Object.entries(simple).map(([name, make]) => [name, [make, 0]] as const),
   ...Object.entries(listAggregates),
 ])
 
 /** Returns the factory and its maximum number of constant arguments. */
-export function aggregateNamed(name: string): readonly [MakeAggregate, options: number] | undefined {
+export function aggregateNamed(name: string): readonly [AggregateFactory, options: number] | undefined {
   return aggregates.get(name)
 }
 
 export const aggregateNames: readonly string[] = [...aggregates.keys()].filter((name) => !name.includes(' '))
 
-function merged(one: Sum, other: Sum): Sum {
+function mergeSums(one: Sum, other: Sum): Sum {
   const exact = exactSum(one[0], other[0])
   const count = one[3] + other[3]
   if (one[1] === null && other[1] === null) return [exact, null, 0, count]
@@ -140,11 +144,11 @@ function exactSum(left: Numeric, right: Numeric): Numeric {
   const near = Number(left) + Number(right)
   if (Number.isSafeInteger(left) && Number.isSafeInteger(right) && Number.isSafeInteger(near)) return near
   const sum = Decimal.of(left).plus(Decimal.of(right))
-  return left instanceof Decimal || right instanceof Decimal ? sum : simplest(sum)
+  return left instanceof Decimal || right instanceof Decimal ? sum : simplify(sum)
 }
 
-function including(values: Value[], given: Value): Value[] {
-  const value = given instanceof Decimal ? simplest(given) : given
+function addDistinct(values: Value[], given: Value): Value[] {
+  const value = given instanceof Decimal ? simplify(given) : given
   const identity = typeof value === 'object' ? identityOf(value) : null
   const isKnown =
     identity === null
@@ -154,13 +158,13 @@ function including(values: Value[], given: Value): Value[] {
   return values
 }
 
-function total([exact, float, lost]: Sum): Numeric {
-  return float === null ? exact : float + (lost + Number(exact))
+function total([exact, float, compensation]: Sum): Numeric {
+  return float === null ? exact : float + (compensation + Number(exact))
 }
 
 function average(state: Sum): Numeric | null {
   const sum = total(state)
-  if (typeof sum !== 'number') return divided(sum, state[3])
+  if (typeof sum !== 'number') return divide(sum, state[3])
   const quotient = sum / state[3]
   // The last binary digits are noise: the average of 0.1 and 0.2 is 0.15.
   return Math.abs(quotient) < 1e15 ? Number(quotient.toPrecision(15)) : quotient

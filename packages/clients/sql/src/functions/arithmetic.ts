@@ -2,7 +2,7 @@
 import { Decimal } from '@ottla/base'
 import { BIGINT, DOUBLE, decimal, digitsOf, INTEGER, isInteger, NUMBER, type SqlType } from '../types/type.ts'
 import type { Numeric } from './define.ts'
-import { checked, EXACT, simplest } from './numbers.ts'
+import { EXACT, simplify, withSqlErrors } from './numbers.ts'
 
 export type Operator = keyof typeof EXACT
 type Digits = NonNullable<ReturnType<typeof digitsOf>>
@@ -35,7 +35,7 @@ export function operation(operator: Operator, left: SqlType, right: SqlType): Op
     const [left, right] = [Decimal.of(first), Decimal.of(second)]
     if (operator === '/') return right.unscaled === 0n ? null : left.dividedBy(right, scale)
     const exact = EXACT[operator](left, right)
-    return exact === null ? null : checked(() => Decimal.of(exact).withScale(scale, 'half up'))
+    return exact === null ? null : withSqlErrors(() => Decimal.of(exact).withScale(scale, 'half up'))
   }
   return { type: decimal(precision, scale), run }
 }
@@ -44,7 +44,7 @@ function quotient(left: Numeric, right: Numeric): Numeric | null {
   if (Number(right) === 0) return null
   if (typeof left === 'number' && typeof right === 'number') return (left - (left % right)) / right + 0
   const whole = (number: Numeric): bigint => Decimal.of(number).withScale(0).unscaled
-  return simplest(Decimal.of(whole(left) / whole(right)))
+  return simplify(Decimal.of(whole(left) / whole(right)))
 }
 
 function resultDigits(operator: Operator, [p1, s1]: Digits, [p2, s2]: Digits): Digits {

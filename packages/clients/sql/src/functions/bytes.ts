@@ -2,12 +2,12 @@ import { Decimal } from '@ottla/base'
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { BIGINT, BYTES, DOUBLE, STRING } from '../types/type.ts'
+import { describeValue } from './comparisons.ts'
 import { define, type Functions } from './define.ts'
-import { simplest } from './numbers.ts'
-import { described } from './other.ts'
+import { simplify } from './numbers.ts'
 
 const integer = define(['any', 'text?'], BIGINT, (value, order) =>
-  simplest(Decimal.fromBytes(ordered(value, order), 0)),
+  simplify(Decimal.fromBytes(applyByteOrder(value, order), 0)),
 )
 
 export const bytesFunctions: Functions = {
@@ -21,7 +21,7 @@ export const bytesFunctions: Functions = {
   bigint_from_bytes: integer,
   double_from_bytes: define(['bytes', 'text?'], DOUBLE, (bytes, order) => {
     if (bytes.length !== 8) throw new SqlError(`a double needs 8 bytes, and not ${bytes.length}`)
-    return ordered(bytes, order).readDoubleBE()
+    return applyByteOrder(bytes, order).readDoubleBE()
   }),
 }
 
@@ -32,7 +32,7 @@ function toBytes(text: string, name: string): Buffer {
     encoding === 'hex'
       ? digits.length % 2 === 1 || /[^\da-f]/i.test(digits)
       : encoding === 'base64' && /[^\w+/=\s-]/.test(text)
-  if (isWrong) throw new SqlError(`${described(text)} is not ${encoding}`)
+  if (isWrong) throw new SqlError(`${describeValue(text)} is not ${encoding}`)
   return Buffer.from(digits, encoding)
 }
 
@@ -43,10 +43,10 @@ function encodingOf(name: string): BufferEncoding {
 }
 
 /** The key of an undeclared topic is a string if its bytes look like one. */
-function ordered(value: Value, order = 'BIG_ENDIAN'): Buffer {
+function applyByteOrder(value: Value, order = 'BIG_ENDIAN'): Buffer {
   if (!/^(?:big|little)_endian$/i.test(order)) throw new SqlError("the order is 'BIG_ENDIAN' or 'LITTLE_ENDIAN'")
   const bytes = typeof value === 'string' || Buffer.isBuffer(value) ? Buffer.from(value) : null
   if (bytes === null || bytes.length === 0 || bytes.length > 8)
-    throw new SqlError(`an integer needs 1 to 8 bytes, and not ${described(value)}`)
+    throw new SqlError(`an integer needs 1 to 8 bytes, and not ${describeValue(value)}`)
   return /^l/i.test(order) ? bytes.reverse() : bytes
 }

@@ -2,10 +2,10 @@
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { isObject } from '../plan/row.ts'
-import { coerced, isNotFinite, numberOf } from '../types/coerce.ts'
-import { ANY, isNumeric, isTime, itemOf, named, type SqlType, typeText } from '../types/type.ts'
+import { coerce, isNotFinite, numberOf } from '../types/coerce.ts'
+import { ANY, findByName, isNumeric, isTime, itemOf, type SqlType, typeText } from '../types/type.ts'
+import { describeValue } from './comparisons.ts'
 import { isNumber } from './numbers.ts'
-import { described } from './other.ts'
 import { asText } from './text.ts'
 import { Time, timeOf } from './time.ts'
 
@@ -16,7 +16,7 @@ export function cast(value: Value, from: SqlType, to: SqlType): Value {
   if (isNumeric(to)) return number(typeof value === 'boolean' ? Number(value) : numberOf(value), to)
   if (isTime(to)) {
     const time = timeOf(value)
-    return time === null || (time.kind === 'time' && to.kind !== 'TIME') ? null : coerced(time, to, '')
+    return time === null || (time.kind === 'time' && to.kind !== 'TIME') ? null : coerce(time, to, '')
   }
   if (to.kind === 'STRING') return textOf(value, from)
   if (to.kind === 'BOOLEAN') return booleanOf(value)
@@ -32,16 +32,16 @@ export function cast(value: Value, from: SqlType, to: SqlType): Value {
   return Object.fromEntries(
     to.fields.map(({ name, type }) => [
       name,
-      cast(named(given, name)?.one ?? null, named(fields, name)?.type ?? ANY, type),
+      cast(findByName(given, name)?.one ?? null, findByName(fields, name)?.type ?? ANY, type),
     ]),
   )
 }
 
 function number(value: Value, to: SqlType): Value {
   try {
-    return coerced(value, to, '')
+    return coerce(value, to, '')
   } catch {
-    throw new SqlError(`${described(value)} is too large for ${typeText(to).toLowerCase()}`)
+    throw new SqlError(`${describeValue(value)} is too large for ${typeText(to).toLowerCase()}`)
   }
 }
 
@@ -54,8 +54,7 @@ function booleanOf(value: Value): boolean | null {
 function textOf(value: Value, from: SqlType): string {
   if (value instanceof Time) return String(value).replace(/Z$/, '')
   if (from.kind === 'DOUBLE' && typeof value === 'number') return doubleText(value)
-  if (from.kind === 'DECIMAL' && from.precision !== undefined && isNumber(value))
-    return asText(coerced(value, from, ''))
+  if (from.kind === 'DECIMAL' && from.precision !== undefined && isNumber(value)) return asText(coerce(value, from, ''))
   return asText(value)
 }
 

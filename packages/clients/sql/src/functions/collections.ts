@@ -3,22 +3,22 @@ import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { isObject } from '../plan/row.ts'
 import { ANY, arrayOf, BOOLEAN, INTEGER, itemOf, mapOf, STRING, structOf } from '../types/type.ts'
-import { define, defineOpen, type Functions, ofAll, ofFirst } from './define.ts'
+import { extreme, order } from './comparisons.ts'
+import { commonArgType, define, defineVariadic, type Functions, firstArgType } from './define.ts'
 import { identityOf } from './json.ts'
 import { EXACT, isNumber } from './numbers.ts'
-import { extreme, order } from './other.ts'
-import { joined } from './strings.ts'
+import { joinStrings } from './strings.ts'
 import { asText } from './text.ts'
 
 const MAX_SERIES = 1_000_000
 
 export const collectionFunctions: Functions = {
-  array: defineOpen(
-    (types) => arrayOf(ofAll(types)),
+  array: defineVariadic(
+    (types) => arrayOf(commonArgType(types)),
     (...items) => items,
   ),
-  map: defineOpen(
-    (types) => ({ kind: 'MAP', key: types[0] ?? STRING, item: ofAll(types.filter((_, at) => at % 2 === 1)) }),
+  map: defineVariadic(
+    (types) => ({ kind: 'MAP', key: types[0] ?? STRING, item: commonArgType(types.filter((_, at) => at % 2 === 1)) }),
     (...all) => Object.fromEntries(all.flatMap((key, at) => (at % 2 === 0 ? [[asText(key), all[at + 1]!]] : []))),
   ),
   /** The first item is 1, and the last one is -1. */
@@ -35,28 +35,28 @@ export const collectionFunctions: Functions = {
   array_contains: define(['array', 'any'], BOOLEAN, (items, item) => items !== null && has(items)(item), {
     takesNull: true,
   }),
-  array_distinct: define(['array'], ofFirst, distinct),
+  array_distinct: define(['array'], firstArgType, distinct),
   array_concat: define(
     ['array', 'array'],
-    ofAll,
+    commonArgType,
     (one, other) => (one && other ? [...one, ...other] : (one ?? other)),
     {
       takesNull: true,
     },
   ),
-  array_union: define(['array', 'array'], ofAll, (one, other) => distinct([...one, ...other])),
-  array_intersect: define(['array', 'array'], ofFirst, (one, other) => distinct(one).filter(has(other))),
-  array_except: define(['array', 'array'], ofFirst, (one, other) => {
+  array_union: define(['array', 'array'], commonArgType, (one, other) => distinct([...one, ...other])),
+  array_intersect: define(['array', 'array'], firstArgType, (one, other) => distinct(one).filter(has(other))),
+  array_except: define(['array', 'array'], firstArgType, (one, other) => {
     const isInOther = has(other)
     return distinct(one).filter((item) => !isInOther(item))
   }),
   array_remove: define(
     ['array', 'any'],
-    ofFirst,
+    firstArgType,
     (items, item) => items && items.filter((one) => identityOf(one) !== identityOf(item)),
     { takesNull: true },
   ),
-  array_join: define(['array', 'text?'], STRING, (items, by = ',') => joined(items.map(asText), by)),
+  array_join: define(['array', 'text?'], STRING, (items, by = ',') => joinStrings(items.map(asText), by)),
   array_max: define(
     ['array'],
     ([type]) => itemOf(type),
@@ -67,13 +67,13 @@ export const collectionFunctions: Functions = {
     ([type]) => itemOf(type),
     (items) => extreme(items, -1),
   ),
-  array_sort: define(['array', 'text?'], ofFirst, (items, direction = 'asc') => {
+  array_sort: define(['array', 'text?'], firstArgType, (items, direction = 'asc') => {
     if (!/^(?:asc|desc)(?:ending)?$/i.test(direction)) throw new SqlError("the direction is 'asc' or 'desc'")
     const sign = /^a/i.test(direction) ? 1 : -1
     const sorted = items.filter((item) => item !== null).sort((one, other) => sign * order(one, other))
     return [...sorted, ...items.filter((item) => item === null)]
   }),
-  slice: define(['array', 'number', 'number'], ofFirst, (items, from, to) =>
+  slice: define(['array', 'number', 'number'], firstArgType, (items, from, to) =>
     Number(from) < 1 || Number(to) < Number(from) - 1 || Number(to) > items.length
       ? null
       : items.slice(Number(from) - 1, Number(to)),
@@ -101,7 +101,9 @@ export const collectionFunctions: Functions = {
     ([type]) => arrayOf(itemOf(type)),
     (map) => Object.values(map),
   ),
-  map_union: define(['map', 'map'], ofAll, (one, other) => (one ?? other) && { ...one, ...other }, { takesNull: true }),
+  map_union: define(['map', 'map'], commonArgType, (one, other) => (one ?? other) && { ...one, ...other }, {
+    takesNull: true,
+  }),
   entries: define(
     ['map', 'boolean'],
     ([type]) =>

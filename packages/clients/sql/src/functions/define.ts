@@ -31,7 +31,7 @@ export interface SqlFunction {
   readonly params: readonly Param[]
   readonly returns: Returns
   /** The last argument may be repeated. */
-  readonly isOpen: boolean
+  readonly isVariadic: boolean
   /** `run` gets nulls, too. */
   readonly takesNull: boolean
   readonly run: (...args: readonly Value[]) => Value
@@ -39,21 +39,21 @@ export interface SqlFunction {
 
 export type Functions = Readonly<Record<string, SqlFunction>>
 
-type Options = Partial<Pick<SqlFunction, 'isOpen' | 'takesNull'>>
+type Options = Partial<Pick<SqlFunction, 'isVariadic' | 'takesNull'>>
 
-export const ofFirst: Returns = ([first]) => first!
-export const ofAll = (types: readonly SqlType[]): SqlType => commonType(types) ?? ANY
+export const firstArgType: Returns = ([first]) => first!
+export const commonArgType = (types: readonly SqlType[]): SqlType => commonType(types) ?? ANY
 
 export function define<const P extends readonly Param[]>(
   params: P,
   returns: Returns,
   run: (...args: { [I in keyof P]: Arg<P[I]> }) => Value,
-  { isOpen = false, takesNull = false }: Options = {},
+  { isVariadic = false, takesNull = false }: Options = {},
 ): SqlFunction {
-  return { params, returns, run: run as unknown as SqlFunction['run'], isOpen, takesNull }
+  return { params, returns, run: run as unknown as SqlFunction['run'], isVariadic, takesNull }
 }
 
 /** Defines a variadic function, which also receives nulls. */
-export function defineOpen(returns: Returns, run: (...args: readonly Value[]) => Value): SqlFunction {
-  return { params: ['any'], returns, run, isOpen: true, takesNull: true }
+export function defineVariadic(returns: Returns, run: (...args: readonly Value[]) => Value): SqlFunction {
+  return { params: ['any'], returns, run, isVariadic: true, takesNull: true }
 }

@@ -18,11 +18,13 @@ export const jsonFunctions: Functions = {
       if (Array.isArray(value)) return (value as readonly Value[])[Number(index ?? name)] ?? null
       const key = name ?? quoted
       return isObject(value) && key !== undefined && Object.hasOwn(value, key) ? value[key]! : null
-    }, parsed(json) ?? null)
+    }, tryParse(json) ?? null)
     return found === null ? null : asText(found)
   }),
   to_json_string: define(['any'], STRING, jsonText, { takesNull: true }),
-  is_json_string: define(['text'], BOOLEAN, (text) => text !== null && parsed(text) !== undefined, { takesNull: true }),
+  is_json_string: define(['text'], BOOLEAN, (text) => text !== null && tryParse(text) !== undefined, {
+    takesNull: true,
+  }),
   json_array_length: define(['any'], INTEGER, (json) => itemsOf(json)?.length ?? null),
   json_items: define(['any'], arrayOf(STRING), (json) => itemsOf(json)?.map(jsonText) ?? null),
   json_array_contains: define(
@@ -32,17 +34,17 @@ export const jsonFunctions: Functions = {
     { takesNull: true },
   ),
   json_keys: define(['any'], arrayOf(STRING), (json) => {
-    const value = parsed(json)
+    const value = tryParse(json)
     return isObject(value) ? Object.keys(value) : null
   }),
   json_records: define(['any'], mapOf(STRING), (json) => {
-    const value = parsed(json)
+    const value = tryParse(json)
     return isObject(value) ? Object.fromEntries(Object.entries(value).map(([key, one]) => [key, jsonText(one)])) : null
   }),
 }
 
 /** The JSON of an undeclared topic is parsed already. Undefined if a string is not JSON. */
-function parsed(json: Value): Value | undefined {
+function tryParse(json: Value): Value | undefined {
   try {
     return typeof json === 'string' ? valueOf(json) : json
   } catch {
@@ -51,6 +53,6 @@ function parsed(json: Value): Value | undefined {
 }
 
 function itemsOf(json: Value): readonly Value[] | null {
-  const value = parsed(json)
+  const value = tryParse(json)
   return Array.isArray(value) ? (value as readonly Value[]) : null
 }

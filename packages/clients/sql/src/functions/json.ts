@@ -2,35 +2,35 @@ import { Decimal, jsonNumber, parseJson } from '@ottla/base'
 import type { Serde } from '@ottla/client'
 import type { TimeKind } from '@ottla/schema'
 import type { Value } from '../language/syntax.ts'
-import { simplest } from './numbers.ts'
+import { simplify } from './numbers.ts'
 import { Time } from './time.ts'
 
 /** JSON with all digits. Times, NaN and Infinity are strings, and bytes are `{"base64":"AP8="}`. */
 export function jsonText(value: unknown): string {
-  return JSON.stringify(mapped(value, plain))
+  return JSON.stringify(mapLeaves(value, toJsonSafe))
 }
 
 /** JSON as in ksqlDB's responses: bytes are base64, and timestamps have no `Z`. */
 export function ksqlText(value: unknown): string {
   const change = (one: unknown): unknown => {
     if (one instanceof Time) return String(one).replace(/Z$/, '')
-    return Buffer.isBuffer(one) ? one.toString('base64') : plain(one)
+    return Buffer.isBuffer(one) ? one.toString('base64') : toJsonSafe(one)
   }
-  return JSON.stringify(mapped(value, change))
+  return JSON.stringify(mapLeaves(value, change))
 }
 
-function plain(value: unknown): unknown {
+function toJsonSafe(value: unknown): unknown {
   if (typeof value === 'bigint') return jsonNumber(String(value))
   if (typeof value === 'number' && !Number.isFinite(value)) return String(value)
   return Buffer.isBuffer(value) ? { base64: value.toString('base64') } : value
 }
 
 /** Transforms every leaf value. */
-function mapped(value: unknown, change: (value: unknown) => unknown): unknown {
-  if (Array.isArray(value)) return value.map((one) => mapped(one, change))
+function mapLeaves(value: unknown, change: (value: unknown) => unknown): unknown {
+  if (Array.isArray(value)) return value.map((one) => mapLeaves(one, change))
   const isObject = typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
   if (!isObject) return change(value)
-  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, mapped(one, change)]))
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, mapLeaves(one, change)]))
 }
 
 /** Throws SyntaxError. */
@@ -39,20 +39,20 @@ export function valueOf(text: string): Value {
 }
 
 /** Prefix of strings that encode a typed value. */
-const MARK = '\u0000'
+const TYPE_PREFIX = '\u0000'
 
-export function marked(value: unknown): unknown {
-  if (typeof value === 'string') return value.startsWith(MARK) ? `${MARK}string ${value}` : value
+export function encodeTyped(value: unknown): unknown {
+  if (typeof value === 'string') return value.startsWith(TYPE_PREFIX) ? `${TYPE_PREFIX}string ${value}` : value
   if (typeof value === 'number')
-    return Number.isSafeInteger(value) || Math.abs(value) < 1e15 ? value : `${MARK}number ${value}`
-  if (typeof value === 'bigint') return `${MARK}bigint ${value}`
-  if (value instanceof Decimal) return `${MARK}decimal ${String(value)}`
-  if (value instanceof Time) return `${MARK}${value.kind} ${value.nanos}`
-  return Buffer.isBuffer(value) ? `${MARK}bytes ${value.toString('base64')}` : value
+    return Number.isSafeInteger(value) || Math.abs(value) < 1e15 ? value : `${TYPE_PREFIX}number ${value}`
+  if (typeof value === 'bigint') return `${TYPE_PREFIX}bigint ${value}`
+  if (value instanceof Decimal) return `${TYPE_PREFIX}decimal ${String(value)}`
+  if (value instanceof Time) return `${TYPE_PREFIX}${value.kind} ${value.nanos}`
+  return Buffer.isBuffer(value) ? `${TYPE_PREFIX}bytes ${value.toString('base64')}` : value
 }
 
-export function unmarked(value: unknown): unknown {
-  if (typeof value !== 'string' || !value.startsWith(MARK)) return value
+export function decodeTyped(value: unknown): unknown {
+  if (typeof value !== 'string' || !value.startsWith(TYPE_PREFIX)) return value
   const space = value.indexOf(' ')
   const [type, text] = [value.slice(1, space), value.slice(space + 1)]
   if (type === 'string') return text
@@ -64,14 +64,14 @@ export function unmarked(value: unknown): unknown {
 
 /** For the state and the internal topics of a query. Each value keeps its type. */
 export const typedJson: Serde<unknown> = {
-  serialize: (value) => JSON.stringify(mapped(value, marked)),
+  serialize: (value) => JSON.stringify(mapLeaves(value, encodeTyped)),
   deserialize: (bytes) => {
     const value = parseJson(bytes.toString())
-    return bytes.includes('\\u0000') ? mapped(value, unmarked) : value
+    return bytes.includes('\\u0000') ? mapLeaves(value, decodeTyped) : value
   },
 }
 
 /** Equal values give the same string, also decimals with different scales. It is JSON. */
 export function identityOf(value: Value): string {
-  return JSON.stringify(mapped(value, (one) => plain(one instanceof Decimal ? simplest(one) : one)))
+  return JSON.stringify(mapLeaves(value, (one) => toJsonSafe(one instanceof Decimal ? simplify(one) : one)))
 }

@@ -4,15 +4,15 @@ import { spend, spendSearch } from './work.ts'
  * `%` is any string, `_` any character. After a mismatch, only the last `%` takes one more character, so the time is at
  * most the product of both lengths, and never exponential as with a backtracking regular expression.
  */
-export function isLike(text: string, pattern: string, sign?: string): boolean {
+export function isLike(text: string, pattern: string, escapeChar?: string): boolean {
   // Fast path for common patterns.
   const inner = pattern.replace(/^%|%$/g, '')
-  if (sign === undefined && !/[%_]/.test(inner)) {
+  if (escapeChar === undefined && !/[%_]/.test(inner)) {
     spendSearch(text, inner)
     if (pattern.startsWith('%')) return pattern.endsWith('%') ? text.includes(inner) : text.endsWith(inner)
     return pattern.endsWith('%') ? text.startsWith(inner) : text === inner
   }
-  const [characters, wanted] = [Array.from(text), partsOf(pattern, sign)]
+  const [characters, wanted] = [Array.from(text), tokenizePattern(pattern, escapeChar)]
   let [at, next] = [0, 0]
   let [afterPercent, percentEnd] = [-1, 0]
   while (at < characters.length) {
@@ -37,13 +37,13 @@ export function isLike(text: string, pattern: string, sign?: string): boolean {
 const [ANY_STRING, ANY_CHARACTER] = ['any string', 'any character']
 
 /** After the escape sign, a character stands for itself. */
-function partsOf(pattern: string, sign: string | undefined): string[] {
+function tokenizePattern(pattern: string, escapeChar: string | undefined): string[] {
   const parts: string[] = []
   let isEscaped = false
   for (const one of pattern) {
     if (isEscaped) parts.push(one)
-    else if (one !== sign) parts.push(one === '%' ? ANY_STRING : one === '_' ? ANY_CHARACTER : one)
-    isEscaped = !isEscaped && one === sign
+    else if (one !== escapeChar) parts.push(one === '%' ? ANY_STRING : one === '_' ? ANY_CHARACTER : one)
+    isEscaped = !isEscaped && one === escapeChar
   }
   return parts
 }

@@ -2,10 +2,10 @@
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { arrayOf, BIGINT, mapOf } from '../types/type.ts'
-import type { Aggregate, MakeAggregate } from './aggregates.ts'
+import type { Aggregate, AggregateFactory } from './aggregates.ts'
 import { distinct } from './collections.ts'
+import { order } from './comparisons.ts'
 import { identityOf } from './json.ts'
-import { order } from './other.ts'
 import { asText } from './text.ts'
 
 /** ksqlDB's limit. Later values are omitted. */
@@ -15,7 +15,7 @@ type Items = readonly Value[]
 type Counts = readonly (readonly [key: string, count: number])[]
 
 /** `keep` gets the older values first. */
-function keeping(keep: (all: Items) => Items): Omit<Aggregate, 'type'> {
+function listAggregate(keep: (all: Items) => Items): Omit<Aggregate, 'type'> {
   return {
     initial: () => [],
     add: (state, value) => keep([...(state as Items), value]),
@@ -31,22 +31,22 @@ function countOf(value: Value | undefined): number {
 
 /** `(value)`, `(value, count)`, and both with `false` at the end, which keeps nulls. */
 const byOffset =
-  (isLatest: boolean): MakeAggregate =>
+  (isLatest: boolean): AggregateFactory =>
   (type, options) => {
     const takesNull = options.at(-1) === false
     const [count, ...others] = typeof options.at(-1) === 'boolean' ? options.slice(0, -1) : options
     const size = count === undefined ? 1 : countOf(others.length > 0 ? null : count)
-    const kept = { ...keeping((all) => (isLatest ? all.slice(-size) : all.slice(0, size))), takesNull }
-    if (count !== undefined) return { ...kept, type: arrayOf(type) }
-    return { ...kept, type, result: (state) => (state as Items)[0] ?? null }
+    const aggregate = { ...listAggregate((all) => (isLatest ? all.slice(-size) : all.slice(0, size))), takesNull }
+    if (count !== undefined) return { ...aggregate, type: arrayOf(type) }
+    return { ...aggregate, type, result: (state) => (state as Items)[0] ?? null }
   }
 
 const top =
-  (prepare: (all: Items) => Items): MakeAggregate =>
+  (prepare: (all: Items) => Items): AggregateFactory =>
   (type, [count]) => {
     const size = countOf(count)
     return {
-      ...keeping((all) =>
+      ...listAggregate((all) =>
         prepare(all)
           .toSorted((one, other) => order(other, one))
           .slice(0, size),
@@ -55,7 +55,7 @@ const top =
     }
   }
 
-function counted(state: Value, changes: Counts): Counts {
+function addCounts(state: Value, changes: Counts): Counts {
   const counts = new Map(state as Counts)
   for (const [key, change] of changes) {
     if (counts.has(key) || counts.size < MAX_ITEMS) counts.set(key, (counts.get(key) ?? 0) + change)
@@ -64,18 +64,18 @@ function counted(state: Value, changes: Counts): Counts {
 }
 
 /** Each entry includes the maximum number of constant arguments. */
-export const listAggregates: Readonly<Record<string, readonly [MakeAggregate, options: number]>> = {
+export const listAggregates: Readonly<Record<string, readonly [AggregateFactory, options: number]>> = {
   earliest_by_offset: [byOffset(false), 2],
   latest_by_offset: [byOffset(true), 2],
   topk: [top((all) => all), 1],
   topkdistinct: [top(distinct), 1],
   collect_set: [
-    (type) => ({ ...keeping((all) => distinct(all).slice(0, MAX_ITEMS)), type: arrayOf(type), takesNull: true }),
+    (type) => ({ ...listAggregate((all) => distinct(all).slice(0, MAX_ITEMS)), type: arrayOf(type), takesNull: true }),
     0,
   ],
   collect_list: [
     (type) => ({
-      ...keeping((all) => all.slice(0, MAX_ITEMS)),
+      ...listAggregate((all) => all.slice(0, MAX_ITEMS)),
       type: arrayOf(type),
       takesNull: true,
       remove: (state, value) => {
@@ -89,9 +89,9 @@ export const listAggregates: Readonly<Record<string, readonly [MakeAggregate, op
     () => ({
       type: mapOf(BIGINT),
       initial: () => [],
-      add: (state, value) => counted(state, [[asText(value), 1]]),
-      remove: (state, value) => counted(state, [[asText(value), -1]]),
-      merge: (state, other) => counted(state, other as Counts),
+      add: (state, value) => addCounts(state, [[asText(value), 1]]),
+      remove: (state, value) => addCounts(state, [[asText(value), -1]]),
+      merge: (state, other) => addCounts(state, other as Counts),
       result: (state) => Object.fromEntries(state as Counts),
     }),
     0,

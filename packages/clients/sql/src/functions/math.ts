@@ -1,8 +1,8 @@
 import { Decimal } from '@ottla/base'
 import { SqlError } from '../errors.ts'
 import { BIGINT, DOUBLE, decimal, INTEGER, type SqlType } from '../types/type.ts'
-import { define, type Functions, type Numeric, ofFirst, type SqlFunction } from './define.ts'
-import { negative, rounded } from './numbers.ts'
+import { define, type Functions, firstArgType, type Numeric, type SqlFunction } from './define.ts'
+import { negative, roundTo } from './numbers.ts'
 
 const EARTH_KM = 6371
 const EARTH_MILES = 3959
@@ -14,13 +14,13 @@ const UNARY = 'sqrt cbrt exp sin cos tan asin acos atan sinh cosh tanh'.split(' 
 
 export const mathFunctions: Functions = {
   ...Object.fromEntries(UNARY.map((name) => [name, ofDouble(Math[name])])),
-  negative: define(['number'], ofFirst, negative),
-  abs: define(['number'], ofFirst, (number) => (Number(number) < 0 ? negative(number) : number)),
+  negative: define(['number'], firstArgType, negative),
+  abs: define(['number'], firstArgType, (number) => (Number(number) < 0 ? negative(number) : number)),
   sign: define(['number'], INTEGER, (number) => Math.sign(Number(number))),
-  ceil: define(['number'], roundedType(false), (number) => rounded(number, 0, 'ceiling')),
-  floor: define(['number'], roundedType(false), (number) => rounded(number, 0, 'floor')),
+  ceil: define(['number'], roundedType(false), (number) => roundTo(number, 0, 'ceiling')),
+  floor: define(['number'], roundedType(false), (number) => roundTo(number, 0, 'floor')),
   trunc: define(['number', 'number?'], roundedType(true), (number, digits = 0) =>
-    rounded(number, Number(digits), 'down'),
+    roundTo(number, Number(digits), 'down'),
   ),
   round: define(['number', 'number?'], roundedType(true), (number, digits = 0) => round(number, Number(digits))),
   ln: ofDouble(Math.log),
@@ -48,9 +48,9 @@ function roundedType(isWhole: boolean): (types: readonly SqlType[]) => SqlType {
 
 /** As in ksqlDB, ties round toward positive infinity: -2.5 becomes -2. */
 function round(number: Numeric, digits: number): Numeric {
-  const away = rounded(number, digits, 'half up')
+  const away = roundTo(number, digits, 'half up')
   if (!(Number(number) < 0 && Number.isFinite(Number(number)))) return away
-  const toward = rounded(number, digits, 'down')
+  const toward = roundTo(number, digits, 'down')
   const isHalf =
     Decimal.of(away)
       .plus(Decimal.of(toward))

@@ -15,12 +15,12 @@ type Operation = (left: Numeric, right: Numeric) => Numeric | null
 export const EXACT: Readonly<Record<'+' | '-' | '*' | '/' | '%', Operation>> = {
   '+': plus,
   '-': (left, right) => plus(left, negative(right)),
-  '*': (left, right) => computed(left, right, Number(left) * Number(right), (one, other) => one.times(other)),
-  '/': divided,
+  '*': (left, right) => compute(left, right, Number(left) * Number(right), (one, other) => one.times(other)),
+  '/': divide,
   '%': (left, right) =>
     Number(right) === 0
       ? null
-      : computed(left, right, Number(left) % Number(right), (one, other) => one.remainder(other)),
+      : compute(left, right, Number(left) % Number(right), (one, other) => one.remainder(other)),
 }
 
 export function isNumber(value: unknown): value is Numeric {
@@ -34,7 +34,7 @@ export function isExact(number: Numeric): boolean {
 }
 
 /** A number or a bigint if that preserves the precision. */
-export function simplest(decimal: Decimal): Numeric {
+export function simplify(decimal: Decimal): Numeric {
   if (!decimal.isInteger) return fitsNumber(String(decimal)) ? Number(decimal) : decimal.trimmed()
   const { unscaled } = decimal.withScale(0)
   return Number.isSafeInteger(Number(unscaled)) ? Number(unscaled) : unscaled
@@ -45,17 +45,17 @@ export function negative(number: Numeric): Numeric {
 }
 
 function plus(left: Numeric, right: Numeric): Numeric | null {
-  return computed(left, right, Number(left) + Number(right), (one, other) => one.plus(other))
+  return compute(left, right, Number(left) + Number(right), (one, other) => one.plus(other))
 }
 
 /** A division by zero gives null. */
-export function divided(left: Numeric, right: Numeric): Numeric | null {
+export function divide(left: Numeric, right: Numeric): Numeric | null {
   const isFloat = (typeof left === 'number' && typeof right === 'number') || !isExact(left) || !isExact(right)
   if (isFloat || Decimal.of(right).unscaled === 0n) return finite(Number(left) / Number(right))
   const [one, other] = [Decimal.of(left), Decimal.of(right)]
   const zeros = other.precision - other.scale - Math.min(1, one.precision - one.scale)
   const scale = Math.max(QUOTIENT_SCALE + Math.max(0, zeros), one.scale)
-  return checked(() => simplest(one.dividedBy(other, scale)))
+  return withSqlErrors(() => simplify(one.dividedBy(other, scale)))
 }
 
 /** Less than 0 if `left` is smaller. As in PostgreSQL, NaN is the largest number, and equal to itself. */
@@ -68,27 +68,27 @@ export function compareNumbers(left: Numeric, right: Numeric): number {
 }
 
 /** A decimal keeps its type, and gets `digits` digits after the point. */
-export function rounded(number: Numeric, digits: number, rounding: Rounding): Numeric {
+export function roundTo(number: Numeric, digits: number, rounding: Rounding): Numeric {
   if (typeof number === 'number' && (!Number.isFinite(number) || (Number.isInteger(number) && digits >= 0)))
     return number
-  const result = checked(() => Decimal.of(number).withScale(digits, rounding))
-  return number instanceof Decimal && digits > 0 ? result : simplest(result)
+  const result = withSqlErrors(() => Decimal.of(number).withScale(digits, rounding))
+  return number instanceof Decimal && digits > 0 ? result : simplify(result)
 }
 
-/** `near` is the result for floating-point numbers. */
-function computed(
+/** `approximate` is the result for floating-point numbers. */
+function compute(
   left: Numeric,
   right: Numeric,
-  near: number,
+  approximate: number,
   exact: (left: Decimal, right: Decimal) => Decimal,
 ): Numeric | null {
-  if (Number.isSafeInteger(left) && Number.isSafeInteger(right) && Number.isSafeInteger(near)) return near
-  if (!isExact(left) || !isExact(right)) return finite(near)
-  const result = checked(() => exact(Decimal.of(left), Decimal.of(right)))
-  return left instanceof Decimal || right instanceof Decimal ? result : simplest(result)
+  if (Number.isSafeInteger(left) && Number.isSafeInteger(right) && Number.isSafeInteger(approximate)) return approximate
+  if (!isExact(left) || !isExact(right)) return finite(approximate)
+  const result = withSqlErrors(() => exact(Decimal.of(left), Decimal.of(right)))
+  return left instanceof Decimal || right instanceof Decimal ? result : simplify(result)
 }
 
-export function checked<T>(work: () => T): T {
+export function withSqlErrors<T>(work: () => T): T {
   try {
     return work()
   } catch (error) {

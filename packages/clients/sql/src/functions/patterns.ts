@@ -8,8 +8,8 @@ import { define, type Functions, type SqlFunction } from './define.ts'
 import { checkLength } from './strings.ts'
 import { spend } from './work.ts'
 
-const MAX_KNOWN = 100
-const known = new LruCache<string, Pattern>({ maxSize: MAX_KNOWN })
+const MAX_CACHED_PATTERNS = 100
+const cache = new LruCache<string, Pattern>({ maxSize: MAX_CACHED_PATTERNS })
 
 const urlPart = (read: (url: URL) => string | null): SqlFunction =>
   define(['text'], STRING, (text) => (URL.canParse(text) ? read(new URL(text)) || null : null))
@@ -26,7 +26,7 @@ export const patternFunctions: Functions = {
   regexp_replace: define(['text', 'text', 'text'], STRING, (text, pattern, by) => {
     // The matches total at most the input length, and each `$` can copy them once.
     checkLength(text.length * by.split('$').length + matches(pattern, text).length * by.length)
-    return explained(() => patternOf(pattern).replaceAll(text, by))
+    return withSqlErrors(() => patternOf(pattern).replaceAll(text, by))
   }),
   regexp_split_to_array: define(['text', 'text'], arrayOf(STRING), (text, pattern) => {
     const parts: string[] = []
@@ -40,9 +40,9 @@ export const patternFunctions: Functions = {
   }),
   url_extract_protocol: urlPart((url) => url.protocol.slice(0, -1)),
   url_extract_host: urlPart((url) => url.hostname),
-  url_extract_path: urlPart((url) => decoded(url.pathname)),
-  url_extract_query: urlPart((url) => decoded(url.search.slice(1))),
-  url_extract_fragment: urlPart((url) => decoded(url.hash.slice(1))),
+  url_extract_path: urlPart((url) => urlDecode(url.pathname)),
+  url_extract_query: urlPart((url) => urlDecode(url.search.slice(1))),
+  url_extract_fragment: urlPart((url) => urlDecode(url.hash.slice(1))),
   // `URL` hides a port that is the default of its protocol.
   url_extract_port: define(['text'], INTEGER, (text) => {
     const port = /^[^/]*\/\/[^/?#]*:(\d+)(?:[/?#]|$)/.exec(text)?.[1]
@@ -52,16 +52,16 @@ export const patternFunctions: Functions = {
     URL.canParse(text) ? new URL(text).searchParams.get(name) : null,
   ),
   url_encode_param: define(['text'], STRING, (text) => new URLSearchParams({ '': text }).toString().slice(1)),
-  url_decode_param: define(['text'], STRING, (text) => decoded(text.replaceAll('+', ' '))),
+  url_decode_param: define(['text'], STRING, (text) => urlDecode(text.replaceAll('+', ' '))),
 }
 
-const decoded = (text: string): string => explained(() => decodeURIComponent(text))
+const urlDecode = (text: string): string => withSqlErrors(() => decodeURIComponent(text))
 
 function patternOf(source: string): Pattern {
-  const cached = known.get(source)
+  const cached = cache.get(source)
   if (cached !== undefined) return cached
-  const pattern = explained(() => Pattern.ofConfig(source))
-  known.set(source, pattern)
+  const pattern = withSqlErrors(() => Pattern.ofConfig(source))
+  cache.set(source, pattern)
   spend(pattern.instructions * 20)
   return pattern
 }
@@ -74,16 +74,16 @@ function search(pattern: Pattern, text: string): ReturnType<Pattern['find']> {
 function matches(source: string, text: string): NonNullable<ReturnType<Pattern['find']>>[] {
   const [pattern, all] = [patternOf(source), []] as [Pattern, ReturnType<typeof matches>]
   // With alternation, each match can scan the entire remaining input.
-  const looksFar = /\||\)[?*+{]/.test(source) && /[*+{]/.test(source)
+  const mayRescan = /\||\)[?*+{]/.test(source) && /[*+{]/.test(source)
   for (let found = search(pattern, text); found !== null; ) {
-    spend(8 + found.groups.length + (looksFar ? ((text.length - found.index) * pattern.instructions) / 8 : 0))
+    spend(8 + found.groups.length + (mayRescan ? ((text.length - found.index) * pattern.instructions) / 8 : 0))
     all.push(found)
     found = pattern.find(text, found.index + Math.max(1, found.groups[0]!.length))
   }
   return all
 }
 
-function explained<T>(work: () => T): T {
+function withSqlErrors<T>(work: () => T): T {
   try {
     return work()
   } catch (error) {

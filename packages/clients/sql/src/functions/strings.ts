@@ -1,7 +1,7 @@
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { arrayOf, BOOLEAN, INTEGER, mapOf, STRING } from '../types/type.ts'
-import { define, defineOpen, type Functions, type Numeric, type SqlFunction } from './define.ts'
+import { define, defineVariadic, type Functions, type Numeric, type SqlFunction } from './define.ts'
 import { isLike } from './like.ts'
 import { asText } from './text.ts'
 import { spend, spendSearch } from './work.ts'
@@ -30,8 +30,8 @@ export const stringFunctions: Functions = {
     return all.slice(start, count === undefined ? undefined : start + Math.max(0, Number(count))).join('')
   }),
   instr: define(['text', 'text', 'number?', 'number?'], INTEGER, position),
-  lpad: define(['text', 'number', 'text'], STRING, (text, length, pad) => padded('padStart', text, length, pad)),
-  rpad: define(['text', 'number', 'text'], STRING, (text, length, pad) => padded('padEnd', text, length, pad)),
+  lpad: define(['text', 'number', 'text'], STRING, (text, length, pad) => padString('padStart', text, length, pad)),
+  rpad: define(['text', 'number', 'text'], STRING, (text, length, pad) => padString('padEnd', text, length, pad)),
   chr: define(['number'], STRING, (code) => {
     const point = Number(code)
     return Number.isInteger(point) && point >= 0 && point <= 0x10ffff ? String.fromCodePoint(point) : null
@@ -46,17 +46,17 @@ export const stringFunctions: Functions = {
     return Object.fromEntries(entries.flatMap(([key, value]) => (value === undefined ? [] : [[key!, value] as const])))
   }),
   starts_with: define(['text', 'text'], BOOLEAN, (text, start) => text.startsWith(start)),
-  concat: defineOpen(STRING, (...parts) => joined(parts)),
-  concat_ws: defineOpen(STRING, (by = null, ...parts) => (by === null ? null : joined(parts, asText(by)))),
-  '||': define(['any', 'any'], STRING, (left, right) => joined([left, right])),
+  concat: defineVariadic(STRING, (...parts) => joinStrings(parts)),
+  concat_ws: defineVariadic(STRING, (by = null, ...parts) => (by === null ? null : joinStrings(parts, asText(by)))),
+  '||': define(['any', 'any'], STRING, (left, right) => joinStrings([left, right])),
   like: define(['text', 'text', 'text?'], BOOLEAN, isLike),
   ilike: define(['text', 'text', 'text?'], BOOLEAN, (text, pattern, sign) =>
-    isLike(folded(text), folded(pattern), sign && folded(sign)),
+    isLike(foldCase(text), foldCase(pattern), sign && foldCase(sign)),
   ),
   mask: define(
     ['text', 'text?', 'text?', 'text?', 'text?'],
     STRING,
-    (text, ...signs) => (text === null ? null : masked(text, signs)),
+    (text, ...signs) => (text === null ? null : maskText(text, signs)),
     { takesNull: true },
   ),
   mask_left: maskPart((length, count) => [0, Math.min(count, length)]),
@@ -70,7 +70,7 @@ export function checkLength(length: number): void {
 }
 
 /** Omits nulls. */
-export function joined(parts: readonly Value[], by = ''): string {
+export function joinStrings(parts: readonly Value[], by = ''): string {
   let length = 0
   const texts = parts.flatMap((part) => {
     if (part === null) return []
@@ -87,7 +87,7 @@ function split(text: string, by: string): string[] {
   return by === '' ? Array.from(text) : text.split(by)
 }
 
-function padded(side: 'padStart' | 'padEnd', text: string, given: Numeric, pad: string): string | null {
+function padString(side: 'padStart' | 'padEnd', text: string, given: Numeric, pad: string): string | null {
   const length = Number(given)
   checkLength(length)
   return length < 0 || pad === '' ? null : text.slice(0, length)[side](length, pad)
@@ -108,7 +108,7 @@ function position(text: string, part: string, start: Numeric = 1, occurrence: Nu
 }
 
 /** The mask characters replace upper case, lower case, digits and the rest. null leaves a class unmasked. */
-function masked(
+function maskText(
   text: string,
   [upper = 'X', lower = 'x', digit = 'n', other = '-']: readonly (string | null | undefined)[],
 ): string {
@@ -128,14 +128,14 @@ function maskPart(range: (length: number, count: number) => readonly [number, nu
       if (text === null || count === null) return null
       if (Number(count) < 0) throw new SqlError('the number of characters for a mask must not be negative')
       const [from, to] = range(text.length, Number(count))
-      return text.slice(0, from) + masked(text.slice(from, to), signs) + text.slice(to)
+      return text.slice(0, from) + maskText(text.slice(from, to), signs) + text.slice(to)
     },
     { takesNull: true },
   )
 }
 
 /** Folds per character, because lower-casing a word is context-sensitive and can change its length. */
-function folded(text: string): string {
+function foldCase(text: string): string {
   if (Buffer.byteLength(text) === text.length) return text.toLowerCase()
   spend(text.length / 2)
   return text.replaceAll(/./gsu, (character) => {

@@ -1,5 +1,5 @@
 import type { Value } from '../language/syntax.ts'
-import { identityOf, jsonText, marked, unmarked } from './json.ts'
+import { decodeTyped, encodeTyped, identityOf, jsonText } from './json.ts'
 import { Time } from './time.ts'
 
 export function asText(value: Value): string {
@@ -16,13 +16,13 @@ export function stringOrBytes(bytes: Buffer): string | Buffer {
 /** The key for a value inside a query. Strings and bytes are their own keys, so that a query can join them. */
 export function keyText(value: Value): string {
   if (typeof value === 'string') return value.includes('\0') ? keyText(Buffer.from(value)) : value
-  if (Buffer.isBuffer(value)) return marked(stringOrBytes(value)) as string
+  if (Buffer.isBuffer(value)) return encodeTyped(stringOrBytes(value)) as string
   return value instanceof Time ? String(value) : identityOf(value)
 }
 
 /** The string or the bytes that `keyText` was given, or the JSON of another value. */
 export function keyData(key: string): string | Buffer {
-  return unmarked(key) as string | Buffer
+  return decodeTyped(key) as string | Buffer
 }
 
 /** The key of a group or of a table's row. */

@@ -2,8 +2,8 @@
 import { LruCache } from '@ottla/base'
 import { DatePattern, TimeZone } from '@ottla/base/dates'
 import { SqlError } from '../errors.ts'
-import { checked } from './numbers.ts'
-import { described } from './other.ts'
+import { describeValue } from './comparisons.ts'
+import { withSqlErrors } from './numbers.ts'
 import { NANOS_PER_MS, Time } from './time.ts'
 
 const MAX_PATTERN = 100
@@ -11,18 +11,18 @@ const patterns = new LruCache<string, DatePattern>({ maxSize: 1000 })
 
 export function datePattern(pattern: string): DatePattern {
   if (pattern.length > MAX_PATTERN) throw new SqlError(`the pattern of a time has at most ${MAX_PATTERN} characters`)
-  return patterns.getOrCompute(pattern, () => checked(() => new DatePattern(pattern, 'DateTimeFormatter')))
+  return patterns.getOrCompute(pattern, () => withSqlErrors(() => new DatePattern(pattern, 'DateTimeFormatter')))
 }
 
-export function formatted(time: Time, pattern: string, zone = 'UTC'): string {
+export function formatTime(time: Time, pattern: string, zone = 'UTC'): string {
   const epochMs = time.date.getTime()
   const nanos = Number(time.nanos - BigInt(epochMs) * NANOS_PER_MS)
-  return checked(() => datePattern(pattern).format({ epochMs, nanos }, TimeZone.of(zone)))
+  return withSqlErrors(() => datePattern(pattern).format({ epochMs, nanos }, TimeZone.of(zone)))
 }
 
 /** An offset in the text overrides `zone`. */
-export function parsedTime(text: string, pattern: string, zone = 'UTC'): Time {
-  const instant = checked(() => datePattern(pattern).parse(text, TimeZone.of(zone)))
-  if (instant === null) throw new SqlError(`${described(text)} does not fit the pattern '${pattern}'`)
+export function parseWithPattern(text: string, pattern: string, zone = 'UTC'): Time {
+  const instant = withSqlErrors(() => datePattern(pattern).parse(text, TimeZone.of(zone)))
+  if (instant === null) throw new SqlError(`${describeValue(text)} does not fit the pattern '${pattern}'`)
   return new Time('timestamp', BigInt(instant.epochMs) * NANOS_PER_MS + BigInt(instant.nanos))
 }

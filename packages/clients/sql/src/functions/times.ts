@@ -3,62 +3,62 @@ import { SqlError } from '../errors.ts'
 import { unitMs } from '../language/durations.ts'
 import { BIGINT, DATE, INTEGER, NUMBER, type SqlType, STRING, TIME, TIMESTAMP } from '../types/type.ts'
 import { define, type Functions, type SqlFunction } from './define.ts'
-import { checked } from './numbers.ts'
+import { withSqlErrors } from './numbers.ts'
 import { DAY_MS, NANOS_PER_MS, Time } from './time.ts'
-import { formatted, parsedTime } from './time-patterns.ts'
+import { formatTime, parseWithPattern } from './time-patterns.ts'
 
 const kindOf = (type: SqlType): Time['kind'] => type.kind.toLowerCase() as Time['kind']
-const later = ({ nanos }: Time, ms: number): Time => new Time('timestamp', nanos + Time.ofMs(ms).nanos)
+const addMs = ({ nanos }: Time, ms: number): Time => new Time('timestamp', nanos + Time.ofMs(ms).nanos)
 
-const moving = (type: SqlType, sign: number): SqlFunction =>
+const defineShift = (type: SqlType, sign: number): SqlFunction =>
   define(['text', 'number', 'time'], type, (unit, count, time) => {
     const ms = unitMs(unit)
     if (ms === undefined)
       throw new SqlError(`there is no unit ${unit}. Write milliseconds, seconds, minutes, hours or days`)
-    return later(time, sign * Number(count) * ms).as(kindOf(type))
+    return addMs(time, sign * Number(count) * ms).as(kindOf(type))
   })
 
-const formatting = define(['time', 'text'], STRING, formatted)
-const parsing = (type: SqlType): SqlFunction =>
-  define(['text', 'text'], type, (text, pattern) => parsedTime(text, pattern).as(kindOf(type)))
+const formatter = define(['time', 'text'], STRING, formatTime)
+const defineParser = (type: SqlType): SqlFunction =>
+  define(['text', 'text'], type, (text, pattern) => parseWithPattern(text, pattern).as(kindOf(type)))
 
 export const timeFunctions: Functions = {
   'add time': define(
     ['time', 'number'],
     ([type]) => (type?.kind === 'TIME' ? TIME : TIMESTAMP),
-    (time, ms) => later(time, Number(ms)).as(time.kind === 'time' ? 'time' : 'timestamp'),
+    (time, ms) => addMs(time, Number(ms)).as(time.kind === 'time' ? 'time' : 'timestamp'),
   ),
-  timestampadd: moving(TIMESTAMP, 1),
-  timestampsub: moving(TIMESTAMP, -1),
-  dateadd: moving(DATE, 1),
-  datesub: moving(DATE, -1),
-  timeadd: moving(TIME, 1),
-  timesub: moving(TIME, -1),
-  format_timestamp: define(['time', 'text', 'text?'], STRING, formatted),
-  format_date: formatting,
-  format_time: formatting,
-  parse_timestamp: define(['text', 'text', 'text?'], TIMESTAMP, parsedTime),
-  parse_date: parsing(DATE),
-  parse_time: parsing(TIME),
-  stringtotimestamp: define(['text', 'text', 'text?'], BIGINT, (...args) => parsedTime(...args).ms),
-  stringtodate: define(['text', 'text'], INTEGER, (...args) => Math.floor(parsedTime(...args).ms / DAY_MS)),
+  timestampadd: defineShift(TIMESTAMP, 1),
+  timestampsub: defineShift(TIMESTAMP, -1),
+  dateadd: defineShift(DATE, 1),
+  datesub: defineShift(DATE, -1),
+  timeadd: defineShift(TIME, 1),
+  timesub: defineShift(TIME, -1),
+  format_timestamp: define(['time', 'text', 'text?'], STRING, formatTime),
+  format_date: formatter,
+  format_time: formatter,
+  parse_timestamp: define(['text', 'text', 'text?'], TIMESTAMP, parseWithPattern),
+  parse_date: defineParser(DATE),
+  parse_time: defineParser(TIME),
+  stringtotimestamp: define(['text', 'text', 'text?'], BIGINT, (...args) => parseWithPattern(...args).ms),
+  stringtodate: define(['text', 'text'], INTEGER, (...args) => Math.floor(parseWithPattern(...args).ms / DAY_MS)),
   datetostring: define(['number', 'text'], STRING, (days, pattern) =>
-    formatted(Time.ofMs(Number(days) * DAY_MS), pattern),
+    formatTime(Time.ofMs(Number(days) * DAY_MS), pattern),
   ),
   from_unixtime: define(['number'], TIMESTAMP, (ms) => Time.ofMs(Number(ms))),
   from_days: define(['number'], DATE, (days) => Time.ofMs(Number(days) * DAY_MS).as('date')),
   unix_timestamp: define(['time'], BIGINT, (time) => time.ms),
   unix_date: define(['time'], INTEGER, (time) => Math.floor(time.ms / DAY_MS)),
   convert_tz: define(['time', 'text', 'text'], TIMESTAMP, (time, from, to) => {
-    const localMs = checked(() => TimeZone.of(to).toLocal(TimeZone.of(from).fromLocal(time.date.getTime())))
-    return later(time, localMs - time.ms)
+    const localMs = withSqlErrors(() => TimeZone.of(to).toLocal(TimeZone.of(from).fromLocal(time.date.getTime())))
+    return addMs(time, localMs - time.ms)
   }),
   date_trunc: define(
     ['text', 'time'],
     ([, type]) => (type?.kind === 'DATE' || type?.kind === 'TIME' ? type : TIMESTAMP),
-    (unit, time) => truncated(unit.toLowerCase(), time.date).as(time.kind),
+    (unit, time) => truncate(unit.toLowerCase(), time.date).as(time.kind),
   ),
-  date_part: define(['text', 'time'], NUMBER, part),
+  date_part: define(['text', 'time'], NUMBER, datePart),
   date_diff: define(['text', 'time', 'time'], BIGINT, (unit, from, to) => {
     const ms = unitMs(unit)
     if (ms === undefined) throw new SqlError(`date_diff does not know the unit '${unit}'. ${UNITS}`)
@@ -68,7 +68,7 @@ export const timeFunctions: Functions = {
 
 const UNITS = "Write for example 'second', 'minute', 'hour' or 'day'"
 
-function truncated(unit: string, date: Date): Time {
+function truncate(unit: string, date: Date): Time {
   const down = (step: number): number => Math.floor(date.getTime() / step) * step
   if (unit === 'year' || unit === 'month') {
     return Time.ofMs(new Date(0).setUTCFullYear(date.getUTCFullYear(), unit === 'year' ? 0 : date.getUTCMonth()))
@@ -91,7 +91,7 @@ const PARTS: Readonly<Record<string, (date: Date) => number>> = {
   epoch: (date) => date.getTime() / 1000,
 }
 
-function part(unit: string, time: Time): number {
+function datePart(unit: string, time: Time): number {
   const read = Object.hasOwn(PARTS, unit.toLowerCase()) ? PARTS[unit.toLowerCase()] : undefined
   if (read === undefined)
     throw new SqlError(`date_part does not know '${unit}'. It knows ${Object.keys(PARTS).join(', ')}`)

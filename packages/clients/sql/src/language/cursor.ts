@@ -1,6 +1,6 @@
 import { SqlError } from '../errors.ts'
 import type { Name } from './syntax.ts'
-import { type Token, tokensOf } from './tokens.ts'
+import { type Token, tokenize } from './tokens.ts'
 
 const MAX_NESTING = 100
 
@@ -13,7 +13,7 @@ export class Cursor {
 
   constructor(query: string) {
     this.query = query
-    this.#tokens = tokensOf(query)
+    this.#tokens = tokenize(query)
   }
 
   get next(): Token {
@@ -40,14 +40,14 @@ export class Cursor {
   }
 
   /** Tests the token at the given lookahead without consuming it. */
-  sees(word: string, ahead = 0): boolean {
+  isAt(word: string, ahead = 0): boolean {
     const token = this.#tokens[this.#next + ahead]
     return (token?.type === 'word' || token?.type === 'symbol') && token.text.toLowerCase() === word
   }
 
   /** Consumes these keywords or symbols if they all come next. */
   accept(...words: readonly string[]): boolean {
-    if (!words.every((word, ahead) => this.sees(word, ahead))) return false
+    if (!words.every((word, ahead) => this.isAt(word, ahead))) return false
     this.#next += words.length
     return true
   }
@@ -83,9 +83,9 @@ export class Cursor {
     return this.next.type === 'number' ? Number(this.take().text) : this.fail(what, example)
   }
 
-  fail(wanted: string, example: string): never {
+  fail(expected: string, example: string): never {
     const { type, at, end } = this.next
     const found = type === 'end' ? 'the query ends' : `there is ${this.query.slice(at, end)}`
-    throw new SqlError(`${found} where ${wanted} should be. Write for example: ${example}`, at)
+    throw new SqlError(`${found} where ${expected} should be. Write for example: ${example}`, at)
   }
 }

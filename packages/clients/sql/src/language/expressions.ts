@@ -1,6 +1,6 @@
 import { Decimal } from '@ottla/base'
 import { SqlError } from '../errors.ts'
-import { checked, isNumber, negative, simplest } from '../functions/numbers.ts'
+import { isNumber, negative, simplify, withSqlErrors } from '../functions/numbers.ts'
 import { parseTime } from '../functions/time.ts'
 import { ANY, BIGINT, BOOLEAN, DOUBLE, decimal, INTEGER, type SqlType, STRING } from '../types/type.ts'
 import type { Cursor } from './cursor.ts'
@@ -10,7 +10,7 @@ import { sqlType } from './types.ts'
 
 const COMPARISONS = ['=', '<>', '!=', '<=', '>=', '<', '>']
 /** Binary operators in order of increasing precedence. */
-const LEVELS: readonly (readonly string[])[] = [['||'], ['+', '-'], ['*', '/', '%']]
+const PRECEDENCE: readonly (readonly string[])[] = [['||'], ['+', '-'], ['*', '/', '%']]
 const CONSTANTS: ReadonlyMap<string, Value> = new Map([
   ['null', null],
   ['true', true],
@@ -27,7 +27,9 @@ const TAKES_UNIT = new Set('timestampadd timestampsub dateadd datesub timeadd ti
 const EXAMPLE = 'select total * 2 from orders'
 
 export function expression(cursor: Cursor): Expression {
-  return cursor.nested(() => repeated(cursor, ['or'], () => repeated(cursor, ['and'], () => negation(cursor))))
+  return cursor.nested(() =>
+    leftAssociative(cursor, ['or'], () => leftAssociative(cursor, ['and'], () => negation(cursor))),
+  )
 }
 
 function negation(cursor: Cursor): Expression {
@@ -52,14 +54,14 @@ function comparison(cursor: Cursor): Expression {
   if (cursor.accept('is')) {
     const isNot = cursor.accept('not')
     if (cursor.accept('distinct', 'from'))
-      return negated(cursor, isNot, call(cursor, at, 'is distinct', left, operation(cursor, 0)))
+      return negateIf(cursor, isNot, call(cursor, at, 'is distinct', left, operation(cursor, 0)))
     cursor.expect('null', 'where region is not null')
-    return negated(cursor, isNot, call(cursor, at, 'is null', left))
+    return negateIf(cursor, isNot, call(cursor, at, 'is null', left))
   }
   const isNot =
-    (['in', 'like', 'ilike', 'between'] as const).some((word) => cursor.sees(word, 1)) && cursor.accept('not')
+    (['in', 'like', 'ilike', 'between'] as const).some((word) => cursor.isAt(word, 1)) && cursor.accept('not')
   const test = membership(cursor, at, left)
-  return test === null ? left : negated(cursor, isNot, test)
+  return test === null ? left : negateIf(cursor, isNot, test)
 }
 
 function membership(cursor: Cursor, at: number, left: Expression): Expression | null {
@@ -80,8 +82,8 @@ function membership(cursor: Cursor, at: number, left: Expression): Expression | 
 }
 
 function operation(cursor: Cursor, level: number): Expression {
-  const operators = LEVELS[level]
-  return operators === undefined ? sign(cursor) : repeated(cursor, operators, () => operation(cursor, level + 1))
+  const operators = PRECEDENCE[level]
+  return operators === undefined ? sign(cursor) : leftAssociative(cursor, operators, () => operation(cursor, level + 1))
 }
 
 function sign(cursor: Cursor): Expression {
@@ -100,7 +102,7 @@ function suffixes(cursor: Cursor): Expression {
   let found = operand(cursor)
   for (;;) {
     if (cursor.accept('::')) found = cast(cursor, at, found)
-    else if (!cursor.sees('*', 1) && (cursor.accept('->') || cursor.accept('.'))) {
+    else if (!cursor.isAt('*', 1) && (cursor.accept('->') || cursor.accept('.'))) {
       const names = [cursor.identifier('a field', example)]
       found = special(cursor, at, { name: '->', args: [found], names })
     } else if (cursor.accept('[')) {
@@ -118,7 +120,7 @@ function operand(cursor: Cursor): Expression {
   if (cursor.accept('(')) {
     const inner = expression(cursor)
     cursor.expect(')', 'select (total + 1) * 2 from orders')
-    return limited({ ...inner, at, text: cursor.query.slice(at, cursor.end) })
+    return checkSize({ ...inner, at, text: cursor.query.slice(at, cursor.end) })
   }
   if (type === 'text') return value(cursor, cursor.take().text, at)
   if (type === 'number') return numberOrDuration(cursor)
@@ -132,8 +134,8 @@ function operand(cursor: Cursor): Expression {
   if (cursor.accept('array', '[')) return call(cursor, at, 'array', ...list(cursor, ']'))
   if (cursor.accept('struct', '(')) return struct(cursor, at)
   if (cursor.accept('map', '(')) return map(cursor, at)
-  if (type === 'word' && cursor.sees('(', 1)) return functionCall(cursor)
-  const isClause = RESERVED.has(word) || cursor.sees('by', 1)
+  if (type === 'word' && cursor.isAt('(', 1)) return functionCall(cursor)
+  const isClause = RESERVED.has(word) || cursor.isAt('by', 1)
   if ((type !== 'word' && type !== 'name') || isClause) return cursor.fail('an expression', EXAMPLE)
   return column(cursor)
 }
@@ -141,7 +143,7 @@ function operand(cursor: Cursor): Expression {
 function numberOrDuration(cursor: Cursor): Expression {
   const { at } = cursor.next
   const { text } = cursor.next
-  const number = /e/i.test(text) ? Number(text) : checked(() => simplest(Decimal.of(text)))
+  const number = /e/i.test(text) ? Number(text) : withSqlErrors(() => simplify(Decimal.of(text)))
   const ahead = cursor.query.slice(cursor.next.end).match(/^\s+([a-z]+)/i)?.[1]
   if (ahead !== undefined && unitMs(ahead) !== undefined) return timeSpan(cursor)
   cursor.take()
@@ -174,7 +176,7 @@ function map(cursor: Cursor, at: number): Expression {
     cursor.expect(':=', example)
     return [key, expression(cursor)]
   }
-  const args = cursor.sees(')') ? [] : cursor.list(entry).flat()
+  const args = cursor.isAt(')') ? [] : cursor.list(entry).flat()
   cursor.expect(')', example)
   return call(cursor, at, 'map', ...args)
 }
@@ -182,8 +184,8 @@ function map(cursor: Cursor, at: number): Expression {
 /** An expression, or a lambda: `x => x + 1`, `(sum, x) => sum + x`. */
 function argument(cursor: Cursor): Expression {
   const { at } = cursor.next
-  const hasBrackets = cursor.sees('(') && [3, 5, 7].some((end) => cursor.sees(')', end - 1) && cursor.sees('=>', end))
-  if (!hasBrackets && !cursor.sees('=>', 1)) return expression(cursor)
+  const hasBrackets = cursor.isAt('(') && [3, 5, 7].some((end) => cursor.isAt(')', end - 1) && cursor.isAt('=>', end))
+  if (!hasBrackets && !cursor.isAt('=>', 1)) return expression(cursor)
   const example = 'transform(totals, x => x * 2)'
   cursor.accept('(')
   const names = cursor.list(() => cursor.identifier('a parameter', example))
@@ -212,7 +214,7 @@ function timeSpan(cursor: Cursor): Expression {
 function cases(cursor: Cursor): Expression {
   const example = "case when total > 100 then 'large' else 'small' end"
   const { at } = cursor.take()
-  const subject = cursor.sees('when') ? null : expression(cursor)
+  const subject = cursor.isAt('when') ? null : expression(cursor)
   const parts: Expression[] = []
   while (cursor.accept('when')) {
     const condition = expression(cursor)
@@ -235,7 +237,7 @@ function functionCall(cursor: Cursor): Expression {
     cursor.expect('as', 'cast(total as number)')
     const found = cast(cursor, at, inner)
     cursor.expect(')', 'cast(total as number)')
-    return limited({ ...found, text: cursor.query.slice(at, cursor.end) })
+    return checkSize({ ...found, text: cursor.query.slice(at, cursor.end) })
   }
   if (name === 'extract') {
     const unit = value(cursor, cursor.name('a unit of time', 'extract(hour from _time)'))
@@ -252,7 +254,7 @@ function functionCall(cursor: Cursor): Expression {
     return call(cursor, at, name)
   }
   const isDistinct = cursor.accept('distinct')
-  return limited({ type: 'call', name, args: list(cursor), isDistinct, at, text: cursor.query.slice(at, cursor.end) })
+  return checkSize({ type: 'call', name, args: list(cursor), isDistinct, at, text: cursor.query.slice(at, cursor.end) })
 }
 
 /** Parses the target type. */
@@ -262,7 +264,7 @@ function cast(cursor: Cursor, at: number, inner: Expression): Expression {
 
 /** Parses the arguments up to the closing bracket. */
 function list(cursor: Cursor, end = ')'): Expression[] {
-  const items = cursor.sees(end) ? [] : cursor.list(argument)
+  const items = cursor.isAt(end) ? [] : cursor.list(argument)
   cursor.expect(end, end === ')' ? 'round(total, 2)' : 'array[1, 2]')
   return items
 }
@@ -274,7 +276,7 @@ function column(cursor: Cursor): ColumnExpression {
   return { type: 'column', path, isQuoted: type === 'name', at, text: cursor.query.slice(at, cursor.end) }
 }
 
-function repeated(cursor: Cursor, operators: readonly string[], next: () => Expression): Expression {
+function leftAssociative(cursor: Cursor, operators: readonly string[], next: () => Expression): Expression {
   const { at } = cursor.next
   let left = next()
   for (;;) {
@@ -284,7 +286,7 @@ function repeated(cursor: Cursor, operators: readonly string[], next: () => Expr
   }
 }
 
-function negated(cursor: Cursor, isNot: boolean, test: Expression): Expression {
+function negateIf(cursor: Cursor, isNot: boolean, test: Expression): Expression {
   return isNot ? call(cursor, test.at, 'not', test) : test
 }
 
@@ -302,7 +304,7 @@ function special(
   at: number,
   parts: Pick<CallExpression, 'name' | 'args' | 'to' | 'names'>,
 ): Expression {
-  return limited({ type: 'call', ...parts, isDistinct: false, at, text: cursor.query.slice(at, cursor.end) })
+  return checkSize({ type: 'call', ...parts, isDistinct: false, at, text: cursor.query.slice(at, cursor.end) })
 }
 
 /** Later steps recurse over the tree. `between` and `case` use an operand twice, so each level can double its size. */
@@ -310,7 +312,7 @@ const MAX_DEPTH = 1000
 const MAX_SIZE = 100_000
 const measures = new WeakMap<Expression, { readonly depth: number; readonly size: number }>()
 
-function limited(expression: Expression): Expression {
+function checkSize(expression: Expression): Expression {
   if (expression.type !== 'call') return expression
   let [depth, size] = [1, 1]
   for (const operand of expression.args) {

@@ -29,21 +29,24 @@ export function select(cursor: Cursor): Select {
   const items = cursor.list(item)
   cursor.expect('from', EXAMPLE)
   const from = source(cursor)
-  const start = startOf(cursor)
-  const joins = joinsOf(cursor)
-  const clauses = clausesOf(cursor)
+  const start = parseStart(cursor)
+  const joins = parseJoins(cursor)
+  const clauses = parseClauses(cursor)
   if (isDistinct && clauses.groupBy.length === 0) {
     clauses.groupBy = items.map((one) =>
       isStar(one) ? cursor.fail('a list of columns', 'select distinct region') : one.expression,
     )
   }
-  const groupBy = clauses.groupBy.map((one) => meant(one, items, true))
-  const orderBy = clauses.orderBy.map((one) => ({ ...one, expression: meant(one.expression, items, false) }))
+  const groupBy = clauses.groupBy.map((one) => resolveSelectItem(one, items, true))
+  const orderBy = clauses.orderBy.map((one) => ({
+    ...one,
+    expression: resolveSelectItem(one.expression, items, false),
+  }))
   return { items, from, start, joins, ...clauses, groupBy, orderBy }
 }
 
 /** `group by 1` and `order by name` can mean a column of the result. */
-function meant(expression: Expression, items: Select['items'], isGroup: boolean): Expression {
+function resolveSelectItem(expression: Expression, items: Select['items'], isGroup: boolean): Expression {
   const { type, text } = expression
   if (type === 'value' && typeof expression.value === 'number') {
     const item = items[expression.value - 1]
@@ -65,7 +68,7 @@ function uses(expression: Expression, name: string): boolean {
 type Clauses = { -readonly [C in Exclude<keyof Select, 'items' | 'from' | 'start' | 'joins'>]: Select[C] }
 
 /** The clauses can come in any order. */
-function clausesOf(cursor: Cursor): Clauses {
+function parseClauses(cursor: Cursor): Clauses {
   const clauses: Clauses = {
     where: null,
     window: null,
@@ -108,17 +111,17 @@ function order(cursor: Cursor): Order {
 function item(cursor: Cursor): SelectItem | Star {
   const { at } = cursor.next
   if (cursor.accept('*')) return { source: null, struct: null, at }
-  if (cursor.sees('.', 1) && cursor.sees('*', 2)) {
+  if (cursor.isAt('.', 1) && cursor.isAt('*', 2)) {
     const source = cursor.name('a source', 'select o.* from orders o')
     cursor.accept('.', '*')
     return { source, struct: null, at }
   }
   const value = expression(cursor)
   if (cursor.accept('->', '*')) return { source: null, struct: value, at }
-  return { expression: value, name: aliasOf(cursor, 'select total * 2 as double') }
+  return { expression: value, name: parseAlias(cursor, 'select total * 2 as double') }
 }
 
-function aliasOf(cursor: Cursor, example: string): Name | null {
+function parseAlias(cursor: Cursor, example: string): Name | null {
   const { type, text } = cursor.next
   const isName = type === 'name' || (type === 'word' && !CLAUSES.has(text.toLowerCase()))
   return cursor.accept('as') || isName ? cursor.identifier('a name', example) : null
@@ -127,10 +130,10 @@ function aliasOf(cursor: Cursor, example: string): Name | null {
 function source(cursor: Cursor): SourceName {
   const isTable = cursor.accept('table')
   const name = sourceName(cursor)
-  return { name, alias: aliasOf(cursor, 'from orders as o') ?? name, isTable }
+  return { name, alias: parseAlias(cursor, 'from orders as o') ?? name, isTable }
 }
 
-function joinsOf(cursor: Cursor): Join[] {
+function parseJoins(cursor: Cursor): Join[] {
   const joins: Join[] = []
   for (;;) {
     const outer = (['left', 'right', 'full'] as const).find(
@@ -138,13 +141,13 @@ function joinsOf(cursor: Cursor): Join[] {
     )
     if (outer === undefined && !cursor.accept('inner', 'join') && !cursor.accept('join')) return joins
     const joined = source(cursor)
-    const within = cursor.accept('within') ? withinOf(cursor) : null
+    const within = cursor.accept('within') ? parseWithin(cursor) : null
     cursor.expect('on', JOIN)
     joins.push({ source: joined, type: outer ?? 'inner', within, on: expression(cursor) })
   }
 }
 
-function withinOf(cursor: Cursor): Join['within'] {
+function parseWithin(cursor: Cursor): Join['within'] {
   const hasTwo = cursor.accept('(')
   const beforeMs = duration(cursor, WITHIN)
   if (hasTwo) cursor.expect(',', 'within (1 hour, 2 hours)')
@@ -164,7 +167,7 @@ export function sourceName(cursor: Cursor): Name {
   return { text: cursor.query.slice(at, cursor.end), isQuoted: false, at }
 }
 
-function startOf(cursor: Cursor): Start | null {
+function parseStart(cursor: Cursor): Start | null {
   if (!cursor.accept('from')) return null
   if (cursor.accept('beginning')) return 'beginning'
   if (cursor.accept('now')) return 'now'

@@ -11,7 +11,7 @@ import {
   type Statement,
   type StatementBody,
 } from './syntax.ts'
-import { tokensOf } from './tokens.ts'
+import { tokenize } from './tokens.ts'
 import { sqlType } from './types.ts'
 import { Variables } from './variables.ts'
 
@@ -20,7 +20,7 @@ const INSERT = 'insert into orders (id, total) values (1, 12.5)'
 const SET = "set 'auto.offset.reset' = 'earliest'"
 const DETAILS = '`describe NAME` and `explain ID` have the details of one'
 /** Unsupported ksqlDB statements by their leading keywords, with an alternative. */
-const MISSING: Readonly<Record<string, string | null>> = {
+const UNSUPPORTED: Readonly<Record<string, string | null>> = {
   alter: 'Use `create or replace`',
   assert: null,
   pause: null,
@@ -40,7 +40,7 @@ const MISSING: Readonly<Record<string, string | null>> = {
 
 /** Parses one statement. Throws SqlError. */
 export function parse(text: string): Statement {
-  return withSourceLocation(text, () => parsed(text))
+  return withSourceLocation(text, () => parseStatement(text))
 }
 
 /**
@@ -53,11 +53,11 @@ export function parseScript(script: string, values: Map<string, string> = new Ma
   return withSourceLocation(script, () => {
     const statements: Statement[] = []
     let [from, to] = [-1, 0]
-    for (const { type, text, at, end } of tokensOf(script)) {
+    for (const { type, text, at, end } of tokenize(script)) {
       if (type !== 'end' && (type !== 'symbol' || text !== ';')) [from, to] = [from < 0 ? at : from, end]
       else if (from >= 0) {
-        const whole = moved(from, () => variables.replaced(script.slice(from, to)))
-        moved(from, () => variables.define(whole) || statements.push(parsed(whole)))
+        const whole = withErrorOffset(from, () => variables.substitute(script.slice(from, to)))
+        withErrorOffset(from, () => variables.define(whole) || statements.push(parseStatement(whole)))
         from = -1
       }
     }
@@ -65,7 +65,7 @@ export function parseScript(script: string, values: Map<string, string> = new Ma
   })
 }
 
-function moved<T>(by: number, work: () => T): T {
+function withErrorOffset<T>(by: number, work: () => T): T {
   try {
     return work()
   } catch (error) {
@@ -73,22 +73,22 @@ function moved<T>(by: number, work: () => T): T {
   }
 }
 
-function parsed(text: string): Statement {
+function parseStatement(text: string): Statement {
   const cursor = new Cursor(text)
-  const body = statementOf(cursor)
+  const body = parseBody(cursor)
   cursor.accept(';')
   if (cursor.next.type !== 'end') cursor.fail('the end of the query', body.type === 'create' ? CREATE : EXAMPLE)
   return { ...body, text }
 }
 
-function statementOf(cursor: Cursor): StatementBody {
-  if (cursor.sees('select')) return { type: 'select', select: select(cursor) }
-  refuseMissing(cursor)
+function parseBody(cursor: Cursor): StatementBody {
+  if (cursor.isAt('select')) return { type: 'select', select: select(cursor) }
+  rejectUnsupported(cursor)
   if (cursor.accept('create')) return create(cursor)
   if (cursor.accept('insert', 'into')) return insert(cursor)
   if (cursor.accept('show') || cursor.accept('list')) return show(cursor)
   if (cursor.accept('drop')) {
-    const kind = kindOf(cursor, 'drop table sales')
+    const kind = parseSourceKind(cursor, 'drop table sales')
     const ifExists = cursor.accept('if', 'exists')
     return { type: 'drop', kind, ifExists, name: sourceName(cursor), deletesTopic: cursor.accept('delete', 'topic') }
   }
@@ -100,11 +100,11 @@ function statementOf(cursor: Cursor): StatementBody {
     return { type: 'describe', name }
   }
   if (cursor.accept('explain')) {
-    if (!['select', 'create', 'insert'].some((word) => cursor.sees(word)))
+    if (!['select', 'create', 'insert'].some((word) => cursor.isAt(word)))
       return { type: 'explain', subject: sourceName(cursor) }
     const { at } = cursor.next
     while (cursor.next.type !== 'end') cursor.take()
-    return { type: 'explain', subject: moved(at, () => parsed(cursor.query.slice(at))) }
+    return { type: 'explain', subject: withErrorOffset(at, () => parseStatement(cursor.query.slice(at))) }
   }
   if (cursor.accept('terminate')) return { type: 'terminate', id: cursor.accept('all') ? null : sourceName(cursor) }
   if (cursor.accept('unset')) return { type: 'set', name: cursor.text('a setting', SET), value: null }
@@ -116,10 +116,10 @@ function statementOf(cursor: Cursor): StatementBody {
   return cursor.fail('"select", "create", "insert", "show", "describe", "explain", "drop" or "terminate"', EXAMPLE)
 }
 
-function refuseMissing(cursor: Cursor): void {
-  const sees = (word: string, ahead: number): boolean =>
-    cursor.sees(word, ahead) || (word === 'show' && cursor.sees('list'))
-  const [words, advice] = Object.entries(MISSING).find(([first]) => first.split(' ').every(sees)) ?? []
+function rejectUnsupported(cursor: Cursor): void {
+  const isAt = (word: string, ahead: number): boolean =>
+    cursor.isAt(word, ahead) || (word === 'show' && cursor.isAt('list'))
+  const [words, advice] = Object.entries(UNSUPPORTED).find(([first]) => first.split(' ').every(isAt)) ?? []
   if (words === undefined) return
   throw new SqlError(`ksqlDB's statement "${words}" is not supported${advice ? `. ${advice}` : ''}`, cursor.next.at)
 }
@@ -131,18 +131,18 @@ function show(cursor: Cursor): StatementBody {
   return { type: 'show', what }
 }
 
-function kindOf(cursor: Cursor, example: string): SourceKind {
+function parseSourceKind(cursor: Cursor, example: string): SourceKind {
   return (['stream', 'table'] as const).find((one) => cursor.accept(one)) ?? cursor.fail('"table" or "stream"', example)
 }
 
 function create(cursor: Cursor): Create {
   const replaces = cursor.accept('or', 'replace')
   const isReadOnly = cursor.accept('source')
-  const kind = kindOf(cursor, CREATE)
+  const kind = parseSourceKind(cursor, CREATE)
   const ifExists = cursor.accept('if', 'not', 'exists') ? 'skip' : replaces ? 'replace' : 'fail'
   const name = sourceName(cursor)
   const columns = cursor.accept('(') ? inBrackets(cursor, CREATE, () => column(cursor, kind)) : []
-  const properties = propertiesOf(cursor)
+  const properties = parseProperties(cursor)
   const hasQuery = columns.length === 0 && !isReadOnly && cursor.accept('as')
   return {
     type: 'create',
@@ -172,7 +172,7 @@ function column(cursor: Cursor, kind: SourceKind): ColumnDefinition {
   return { name, type, role: 'header', header }
 }
 
-function propertiesOf(cursor: Cursor): Properties {
+function parseProperties(cursor: Cursor): Properties {
   if (!cursor.accept('with', '(')) return {}
   const seen = new Set<string>()
   const property = (): [string, string] => {
@@ -182,7 +182,7 @@ function propertiesOf(cursor: Cursor): Properties {
     seen.add(name)
     cursor.expect('=', CREATE)
     const sign = cursor.accept('-') ? '-' : ''
-    const isValue = ['text', 'number'].includes(cursor.next.type) || cursor.sees('true') || cursor.sees('false')
+    const isValue = ['text', 'number'].includes(cursor.next.type) || cursor.isAt('true') || cursor.isAt('false')
     return [name, isValue ? sign + cursor.take().text : cursor.fail('a value in quotes, or a number', CREATE)]
   }
   return Object.fromEntries(inBrackets(cursor, CREATE, property))
@@ -190,8 +190,8 @@ function propertiesOf(cursor: Cursor): Properties {
 
 function insert(cursor: Cursor): StatementBody {
   const name = sourceName(cursor)
-  if (cursor.sees('with') || cursor.sees('select'))
-    return { type: 'insert select', name, properties: propertiesOf(cursor), select: select(cursor) }
+  if (cursor.isAt('with') || cursor.isAt('select'))
+    return { type: 'insert select', name, properties: parseProperties(cursor), select: select(cursor) }
   const columns = cursor.accept('(') ? inBrackets(cursor, INSERT, () => cursor.identifier('a column', INSERT)) : []
   cursor.expect('values', INSERT)
   cursor.expect('(', INSERT)

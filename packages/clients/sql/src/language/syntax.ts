@@ -195,7 +195,7 @@ export interface Drop {
 }
 
 /** A read-only statement about the catalog. */
-export type Question =
+export type InspectStatement =
   | { readonly type: 'show'; readonly what: 'streams' | 'tables' | 'topics' | 'all topics' | 'queries' | 'functions' }
   | { readonly type: 'describe'; readonly name: Name }
   | { readonly type: 'explain'; readonly subject: Name | Statement }
@@ -205,7 +205,7 @@ export type StatementBody =
   | InsertSelect
   | InsertValues
   | Drop
-  | Question
+  | InspectStatement
   | { readonly type: 'select'; readonly select: Select }
   /** `id` is null for all queries. */
   | { readonly type: 'terminate'; readonly id: Name | null }

@@ -20,7 +20,7 @@ const PATTERNS: readonly [Token['type'], RegExp][] = [
   ['symbol', /->|=>|:=|<>|!=|<=|>=|\|\||::|[-+*/%=<>(),.;[\]]/y],
 ]
 
-export function tokensOf(query: string): Token[] {
+export function tokenize(query: string): Token[] {
   const tokens: Token[] = []
   for (let at = skip(query, 0); at < query.length; at = skip(query, tokens.at(-1)!.end)) {
     tokens.push(tokenAt(query, at))

@@ -22,18 +22,18 @@ const MAX_PRECISION = 1000
 
 export function sqlType(cursor: Cursor): SqlType {
   return cursor.nested(() => {
-    if (cursor.accept('array', '<')) return closed(cursor, arrayOf(sqlType(cursor)))
+    if (cursor.accept('array', '<')) return expectClosing(cursor, arrayOf(sqlType(cursor)))
     if (cursor.accept('map', '<')) {
       const key = sqlType(cursor)
       cursor.expect(',', EXAMPLE)
-      return closed(cursor, { kind: 'MAP', key, item: sqlType(cursor) })
+      return expectClosing(cursor, { kind: 'MAP', key, item: sqlType(cursor) })
     }
     if (cursor.accept('struct', '<')) {
       const fields = cursor.list(() => ({
         name: declaredName(cursor.identifier('the name of a field', EXAMPLE)),
         type: sqlType(cursor),
       }))
-      return closed(cursor, structOf(fields))
+      return expectClosing(cursor, structOf(fields))
     }
     if (['decimal', 'numeric', 'number'].some((word) => cursor.accept(word))) return digits(cursor)
     const type = cursor.next.type === 'word' ? SIMPLE.get(cursor.next.text.toLowerCase()) : undefined
@@ -44,7 +44,7 @@ export function sqlType(cursor: Cursor): SqlType {
   })
 }
 
-function closed(cursor: Cursor, type: SqlType): SqlType {
+function expectClosing(cursor: Cursor, type: SqlType): SqlType {
   cursor.expect('>', EXAMPLE)
   return type
 }

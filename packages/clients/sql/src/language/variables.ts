@@ -1,7 +1,7 @@
 /** The variables of `define`, and of ksqlDB's `sessionVariables`. They are replaced before a statement is parsed. */
 import { SqlError } from '../errors.ts'
 import { Cursor } from './cursor.ts'
-import { type Token, tokensOf } from './tokens.ts'
+import { type Token, tokenize } from './tokens.ts'
 
 const DEFINE = "define region = 'EU'"
 /** The maximum total length of a script's substitutions. */
@@ -34,9 +34,9 @@ export class Variables {
   }
 
   /** Replaces each variable. Inside quotes, one that is not defined stays as it is. Throws SqlError. */
-  replaced(statement: string): string {
+  substitute(statement: string): string {
     if (!statement.includes('${')) return statement
-    return tokensOf(statement)
+    return tokenize(statement)
       .map((token, n, all) => statement.slice(all[n - 1]?.end ?? 0, token.at) + this.#textOf(token, statement))
       .join('')
   }

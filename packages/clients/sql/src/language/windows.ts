@@ -13,7 +13,7 @@ const MAX_WINDOWS = 10_000
 export function window(cursor: Cursor): WindowClause {
   const { at } = cursor.next
   // ksqlDB allows a name, which has no effect.
-  if (cursor.next.type === 'word' && !cursor.sees('(', 1) && cursor.sees('(', 2)) cursor.take()
+  if (cursor.next.type === 'word' && !cursor.isAt('(', 1) && cursor.isAt('(', 2)) cursor.take()
   const type = (['tumbling', 'hopping', 'session'] as const).find((one) => cursor.accept(one))
   if (type === undefined) return cursor.fail('tumbling, hopping or session', EXAMPLE)
   cursor.expect('(', EXAMPLE)

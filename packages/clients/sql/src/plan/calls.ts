@@ -1,15 +1,15 @@
 /** Checks function arguments: at plan time if their types are declared, otherwise per record. */
 
 import { SqlError } from '../errors.ts'
+import { describeValue } from '../functions/comparisons.ts'
 import type { Kind, SqlFunction } from '../functions/define.ts'
 import { functionNamed } from '../functions/functions.ts'
-import { checked, isNumber } from '../functions/numbers.ts'
-import { described } from '../functions/other.ts'
+import { isNumber, withSqlErrors } from '../functions/numbers.ts'
 import { Time, timeOf } from '../functions/time.ts'
 import { chargeFor, spend } from '../functions/work.ts'
 import type { CallExpression, Expression, Value } from '../language/syntax.ts'
 import { isNumeric, isTime, type SqlType, typeText } from '../types/type.ts'
-import type { Typed } from './fields.ts'
+import type { CompiledExpression } from './fields.ts'
 import { isObject } from './row.ts'
 
 const KINDS: Readonly<Record<Kind, readonly [(type: SqlType) => boolean, (value: Value) => boolean]>> = {
@@ -26,11 +26,11 @@ const KINDS: Readonly<Record<Kind, readonly [(type: SqlType) => boolean, (value:
 /** Their work does not grow with their first argument. */
 const CHEAP = ['[]', 'is null', 'array_length']
 
-export function called<Input>(
+export function compileCall<Input>(
   call: CallExpression,
-  args: readonly Typed<Input>[],
+  args: readonly CompiledExpression<Input>[],
   found: SqlFunction = functionNamed(call.name)!,
-): Typed<Input> {
+): CompiledExpression<Input> {
   checkCount(call, found)
   const { params, returns, run, takesNull } = found
   const kinds = args.map((_, at) => (params[at] ?? params.at(-1)!).replace('?', '') as Kind)
@@ -44,42 +44,50 @@ export function called<Input>(
       for (const [at, { evaluate }] of args.entries()) {
         const value = isCheap && at === 0 ? evaluate(input) : chargeFor(evaluate(input))
         if (value === null && !takesNull) return null
-        values.push(value === null ? null : fitting(kinds[at]!, value, call.args[at]!, call.name))
+        values.push(value === null ? null : coerceArgument(kinds[at]!, value, call.args[at]!, call.name))
       }
-      const result = checked(() => run(...values))
+      const result = withSqlErrors(() => run(...values))
       return isCheap ? result : chargeFor(result)
     },
   }
 }
 
-/** Throws SqlError if a declared type is not of this kind. `user` is what needs it. */
-export function checkKind(kind: Kind, { type, isSampled }: Typed<never>, expression: Expression, user: string): void {
+/** Throws SqlError if a declared type is not of this kind. `functionName` is what needs it. */
+export function checkKind(
+  kind: Kind,
+  { type, isSampled }: CompiledExpression<never>,
+  expression: Expression,
+  functionName: string,
+): void {
   if (isSampled || type.kind === 'ANY' || KINDS[kind][0](type)) return
   throw new SqlError(
-    `\`${expression.text}\` has the type ${typeText(type)}, ${needs(kind, expression, user)}`,
+    `\`${expression.text}\` has the type ${typeText(type)}, ${describeExpected(kind, expression, functionName)}`,
     expression.at,
   )
 }
 
-export function fitting(kind: Kind, value: Value, expression: Expression, user: string): Value {
+export function coerceArgument(kind: Kind, value: Value, expression: Expression, functionName: string): Value {
   if (KINDS[kind][1](value)) return value
   if (kind === 'text' && value instanceof Time) return String(value)
   if (kind === 'bytes' && typeof value === 'string') return Buffer.from(value)
   const time = kind === 'time' ? timeOf(value) : null
   if (time !== null) return time
-  throw new SqlError(`\`${expression.text}\` is ${described(value)}, ${needs(kind, expression, user)}`)
+  throw new SqlError(
+    `\`${expression.text}\` is ${describeValue(value)}, ${describeExpected(kind, expression, functionName)}`,
+  )
 }
 
-function needs(kind: Kind, { text }: Expression, user: string): string {
-  if (kind === 'array' || kind === 'bytes') return `but ${user} needs ${kind === 'array' ? 'an array' : 'bytes'}`
+function describeExpected(kind: Kind, { text }: Expression, functionName: string): string {
+  if (kind === 'array' || kind === 'bytes')
+    return `but ${functionName} needs ${kind === 'array' ? 'an array' : 'bytes'}`
   const advice = kind === 'map' ? '' : `. Write for example cast(${text} as ${kind === 'time' ? 'timestamp' : kind})`
-  return `but ${user} needs a ${kind}${advice}`
+  return `but ${functionName} needs a ${kind}${advice}`
 }
 
-function checkCount({ name, args, at, isDistinct }: CallExpression, { params, isOpen }: SqlFunction): void {
+function checkCount({ name, args, at, isDistinct }: CallExpression, { params, isVariadic }: SqlFunction): void {
   const least = name === 'array' || name === 'map' ? 0 : params.filter((param) => !param.endsWith('?')).length
   if (isDistinct) throw new SqlError(`${name} cannot have "distinct"`, at)
-  if (args.length >= least && (isOpen || args.length <= params.length)) return
-  const wanted = params.map((param) => (param.endsWith('?') ? `[${param.slice(0, -1)}]` : param)).join(', ')
-  throw new SqlError(`${name} needs other arguments: ${name}(${wanted}${isOpen ? ', ...' : ''})`, at)
+  if (args.length >= least && (isVariadic || args.length <= params.length)) return
+  const expected = params.map((param) => (param.endsWith('?') ? `[${param.slice(0, -1)}]` : param)).join(', ')
+  throw new SqlError(`${name} needs other arguments: ${name}(${expected}${isVariadic ? ', ...' : ''})`, at)
 }

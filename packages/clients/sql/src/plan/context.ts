@@ -4,10 +4,10 @@ import { jsonText, valueOf } from '../functions/json.ts'
 import { keyData } from '../functions/text.ts'
 import { chargeFor, hasBudget, MAX_STEPS, spend, WorkLimitError, withStepLimit } from '../functions/work.ts'
 import type { Expression, Value } from '../language/syntax.ts'
-import { coerced } from '../types/coerce.ts'
+import { coerce } from '../types/coerce.ts'
 import { isTime, type SqlType, typeText } from '../types/type.ts'
-import type { Meaning } from './evaluate.ts'
-import type { Typed } from './fields.ts'
+import type { Resolver } from './evaluate.ts'
+import type { CompiledExpression } from './fields.ts'
 import type { Row, Rows } from './row.ts'
 import type { Scope } from './scope.ts'
 
@@ -18,7 +18,7 @@ export const RESULTS_STORE = 'results'
 export interface Context {
   readonly builder: StreamsBuilder
   readonly scope: Scope
-  readonly meaning: Meaning<Rows>
+  readonly resolver: Resolver<Rows>
   /** Reads the source at index `at`. */
   readonly read: (at: number) => KStream<string, Row>
   readonly onProblem: (message: string) => void
@@ -26,7 +26,7 @@ export interface Context {
 }
 
 /** One component of a result's key. */
-export interface KeyPart extends Typed<Rows> {
+export interface KeyPart extends CompiledExpression<Rows> {
   /** The expressions that have its value. The first one that the query selects becomes the key column. */
   readonly identities: readonly string[]
   /** Its name in `*`, and its text in messages. */
@@ -34,9 +34,9 @@ export interface KeyPart extends Typed<Rows> {
 }
 
 /** As in ksqlDB, an expression over declared sources that fails is null, and the failure is reported. */
-export function guarded<Input>(
+export function nullOnError<Input>(
   { scope, onProblem, onSteps }: Context,
-  { evaluate }: Typed<Input>,
+  { evaluate }: CompiledExpression<Input>,
   text: string,
 ): (input: Input) => Value {
   return (input) => {
@@ -47,16 +47,16 @@ export function guarded<Input>(
       if (!scope.isTyped || !(error instanceof SqlError) || (error instanceof WorkLimitError && hasBudget()))
         throw error
       onProblem(`\`${text}\` is null for a row: ${error.message}`)
-      spend(STEPS_OF_A_PROBLEM)
+      spend(STEPS_PER_ERROR)
       return null
     }
   }
 }
 
-const STEPS_OF_A_PROBLEM = 500
+const STEPS_PER_ERROR = 500
 
 /** All expressions for a row share one budget. Beyond it, a row of a declared source is skipped and reported. */
-export function ofRow<T>({ scope, onProblem, onSteps }: Context, work: () => T, skipped: T, steps?: number): T {
+export function withRowBudget<T>({ scope, onProblem, onSteps }: Context, work: () => T, skipped: T, steps?: number): T {
   try {
     return withStepLimit(work, steps, onSteps)
   } catch (error) {
@@ -94,7 +94,7 @@ export function identity(expression: Expression, scope: Scope): string {
 export function keyValues(key: string, types: readonly SqlType[], { isTyped }: Scope): Value[] {
   if (!isTyped || types.length === 0) return []
   const [data, type] = [keyData(key), types[0]!]
-  if (types.length > 1) return (valueOf(key) as Value[]).map((value, at) => coerced(value, types[at]!, 'the key'))
+  if (types.length > 1) return (valueOf(key) as Value[]).map((value, at) => coerce(value, types[at]!, 'the key'))
   if (type.kind === 'BYTES') return [Buffer.from(data)]
-  return [coerced(type.kind === 'STRING' || isTime(type) ? data.toString() : valueOf(key), type, 'the key')]
+  return [coerce(type.kind === 'STRING' || isTime(type) ? data.toString() : valueOf(key), type, 'the key')]
 }

@@ -2,21 +2,21 @@ import { SqlError } from '../errors.ts'
 import { aggregateNames } from '../functions/aggregates.ts'
 import { cast } from '../functions/casts.ts'
 import { functionNamed, functionNames } from '../functions/functions.ts'
-import { checked } from '../functions/numbers.ts'
+import { withSqlErrors } from '../functions/numbers.ts'
 import { Time } from '../functions/time.ts'
 import { chargeFor, spend } from '../functions/work.ts'
 import { type CallExpression, type ColumnExpression, declaredName, type Expression } from '../language/syntax.ts'
 import { ANY, BOOLEAN, commonType, structOf, TIMESTAMP } from '../types/type.ts'
-import { called, checkKind } from './calls.ts'
-import { fieldOf, type Typed } from './fields.ts'
-import { LAMBDA_FUNCTIONS, withLambda } from './lambdas.ts'
+import { checkKind, compileCall } from './calls.ts'
+import { type CompiledExpression, fieldOf } from './fields.ts'
+import { compileLambdaCall, LAMBDA_FUNCTIONS } from './lambdas.ts'
 import { OPERATORS, operator } from './operators.ts'
 
 /** Resolves the column references and context-dependent calls of an expression. */
-export interface Meaning<Input> {
-  readonly column: (column: ColumnExpression) => Typed<Input>
+export interface Resolver<Input> {
+  readonly column: (column: ColumnExpression) => CompiledExpression<Input>
   /** Returns undefined for expressions without a special meaning. */
-  readonly special?: (expression: Expression) => Typed<Input> | undefined
+  readonly special?: (expression: Expression) => CompiledExpression<Input> | undefined
   /** The current time in ms. */
   readonly now: () => number
   /** True if the query is over a declared source. */
@@ -26,14 +26,14 @@ export interface Meaning<Input> {
 const SPECIAL = ['and', 'or', 'case', 'cast', '->', 'struct', 'lambda', 'explode']
 
 /** The cost of compiling one AST node to a closure. */
-const STEPS_OF_A_PART = 50
+const STEPS_PER_NODE = 50
 
 /** Type-checks an expression and compiles it to a closure. Both steps can throw SqlError. */
-export function compiled<Input>(expression: Expression, meaning: Meaning<Input>): Typed<Input> {
-  spend(STEPS_OF_A_PART)
-  const special = meaning.special?.(expression)
+export function compileExpression<Input>(expression: Expression, resolver: Resolver<Input>): CompiledExpression<Input> {
+  spend(STEPS_PER_NODE)
+  const special = resolver.special?.(expression)
   if (special !== undefined) return special
-  if (expression.type === 'column') return meaning.column(expression)
+  if (expression.type === 'column') return resolver.column(expression)
   if (expression.type === 'value') return { type: expression.of, evaluate: () => expression.value }
   if (expression.type === 'duration') {
     throw new SqlError('a time span can only be added to a time or taken from it: now() - 1 hour', expression.at)
@@ -42,45 +42,45 @@ export function compiled<Input>(expression: Expression, meaning: Meaning<Input>)
     name,
     args: [first, span],
   } = expression
-  if (name === 'now' && first === undefined) return { type: TIMESTAMP, evaluate: () => Time.ofMs(meaning.now()) }
+  if (name === 'now' && first === undefined) return { type: TIMESTAMP, evaluate: () => Time.ofMs(resolver.now()) }
   if ((name === 'unix_timestamp' || name === 'unix_date') && first === undefined)
-    return compiled({ ...expression, args: [{ ...expression, name: 'now' }] }, meaning)
+    return compileExpression({ ...expression, args: [{ ...expression, name: 'now' }] }, resolver)
   if ((name === '+' || name === '-') && span?.type === 'duration') {
     const ms: Expression = { ...span, type: 'value', of: ANY, value: name === '+' ? span.ms : -span.ms }
-    return compiled({ ...expression, name: 'add time', args: [first!, ms] }, meaning)
+    return compileExpression({ ...expression, name: 'add time', args: [first!, ms] }, resolver)
   }
-  if (LAMBDA_FUNCTIONS.includes(name)) return withLambda(expression, meaning, compiled)
+  if (LAMBDA_FUNCTIONS.includes(name)) return compileLambdaCall(expression, resolver, compileExpression)
   // Check the name first, or an unknown aggregate would be reported as an argument error.
   checkName(expression)
-  const args = expression.args.map((arg) => compiled(arg, meaning))
-  return { isSampled: args.some((arg) => arg.isSampled), ...combined(expression, args, meaning) }
+  const args = expression.args.map((arg) => compileExpression(arg, resolver))
+  return { isSampled: args.some((arg) => arg.isSampled), ...compileOperation(expression, args, resolver) }
 }
 
 /** For `where` and `having`. */
-export function condition<Input>(expression: Expression, meaning: Meaning<Input>): Typed<Input> {
-  const typed = compiled(expression, meaning)
+export function condition<Input>(expression: Expression, resolver: Resolver<Input>): CompiledExpression<Input> {
+  const typed = compileExpression(expression, resolver)
   checkKind('boolean', typed, expression, 'a condition')
   return typed
 }
 
-function combined<Input>(
+function compileOperation<Input>(
   call: CallExpression,
-  args: readonly Typed<Input>[],
-  { isTyped }: Meaning<Input>,
-): Typed<Input> {
+  args: readonly CompiledExpression<Input>[],
+  { isTyped }: Resolver<Input>,
+): CompiledExpression<Input> {
   const { name, names = [] } = call
   const first = args[0]!
   if (OPERATORS.includes(name)) return operator(call, args)
-  if (name === 'and' || name === 'or') return logic(call, first, args[1]!)
-  if (name === 'case') return choice(call, args)
+  if (name === 'and' || name === 'or') return compileLogical(call, first, args[1]!)
+  if (name === 'case') return compileCase(call, args)
   if (name === '->') return fieldOf(first, names[0]!, call.args[0]!.text)
   if (name === 'cast')
     return {
       type: call.to!,
       isSampled: false,
-      evaluate: (input) => checked(() => cast(chargeFor(first.evaluate(input)), first.type, call.to!)),
+      evaluate: (input) => withSqlErrors(() => cast(chargeFor(first.evaluate(input)), first.type, call.to!)),
     }
-  if (name !== 'struct') return called(call, args)
+  if (name !== 'struct') return compileCall(call, args)
   const fields = args.map((arg, at) => ({ ...arg, name: isTyped ? declaredName(names[at]!) : names[at]!.text }))
   return {
     type: chargeFor(structOf(fields.map(({ name, type }) => ({ name, type })))),
@@ -89,7 +89,11 @@ function combined<Input>(
 }
 
 /** Three-valued logic with short-circuit evaluation. */
-function logic<Input>({ name, args }: CallExpression, left: Typed<Input>, right: Typed<Input>): Typed<Input> {
+function compileLogical<Input>(
+  { name, args }: CallExpression,
+  left: CompiledExpression<Input>,
+  right: CompiledExpression<Input>,
+): CompiledExpression<Input> {
   for (const [at, side] of [left, right].entries()) checkKind('boolean', side, args[at]!, name)
   const decides = name === 'or'
   return {
@@ -103,7 +107,10 @@ function logic<Input>({ name, args }: CallExpression, left: Typed<Input>, right:
   }
 }
 
-function choice<Input>({ at }: CallExpression, parts: readonly Typed<Input>[]): Typed<Input> {
+function compileCase<Input>(
+  { at }: CallExpression,
+  parts: readonly CompiledExpression<Input>[],
+): CompiledExpression<Input> {
   const results = parts.filter((_, at) => at % 2 === 1 || at === parts.length - 1)
   const type = commonType(results.map((one) => one.type))
   if (type === null && !results.some((one) => one.isSampled))

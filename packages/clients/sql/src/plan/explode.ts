@@ -4,46 +4,49 @@ import { SqlError } from '../errors.ts'
 import { spend } from '../functions/work.ts'
 import { type CallExpression, type Expression, isStar, type Select, type Value } from '../language/syntax.ts'
 import { itemOf } from '../types/type.ts'
-import { checkKind, fitting } from './calls.ts'
-import { type Context, guarded } from './context.ts'
-import { compiled, type Meaning } from './evaluate.ts'
+import { checkKind, coerceArgument } from './calls.ts'
+import { type Context, nullOnError } from './context.ts'
+import { compileExpression, type Resolver } from './evaluate.ts'
 import type { Row, Rows } from './row.ts'
 
-const STEPS_OF_A_ROW = 30
+const STEPS_PER_ROW = 30
 
-interface Explosion {
+interface ExplodePlan {
   /** As in ksqlDB, multiple arrays are zipped and padded with nulls. */
   readonly rows: (rows: Rows) => Rows[]
-  readonly meaning: Meaning<Rows>
+  readonly resolver: Resolver<Rows>
 }
 
 /** The items are carried in an extra row after the source rows. null if the query has no `explode`. */
-export function explosion({ items }: Select, context: Context): Explosion | null {
+export function planExplode({ items }: Select, context: Context): ExplodePlan | null {
   const calls = items.flatMap((item) => (isStar(item) ? [] : callsIn(item.expression)))
   if (calls.length === 0) return null
   const arrays = calls.map(({ args: [arg, ...others], at }) => {
     if (arg === undefined || others.length > 0) throw new SqlError('explode needs one array: explode(items)', at)
-    const typed = compiled(arg, context.meaning)
+    const typed = compileExpression(arg, context.resolver)
     checkKind('array', typed, arg, 'explode')
-    const read = guarded(context, typed, arg.text)
-    return { ...typed, items: (rows: Rows) => fitting('array', read(rows) ?? [], arg, 'explode') as readonly Value[] }
+    const read = nullOnError(context, typed, arg.text)
+    return {
+      ...typed,
+      items: (rows: Rows) => coerceArgument('array', read(rows) ?? [], arg, 'explode') as readonly Value[],
+    }
   })
   const place = context.scope.sources.length
   return {
     rows: (rows) => {
       const all = arrays.map((array) => array.items(rows))
       const length = Math.max(...all.map((one) => one.length))
-      spend(length * (STEPS_OF_A_ROW + all.length))
+      spend(length * (STEPS_PER_ROW + all.length))
       return Array.from({ length }, (_, at) => [
         ...rows,
         { value: all.map((one) => one[at] ?? null) } as unknown as Row,
       ])
     },
-    meaning: {
-      ...context.meaning,
+    resolver: {
+      ...context.resolver,
       special: (expression) => {
         const at = calls.indexOf(expression as CallExpression)
-        if (at < 0) return context.meaning.special?.(expression)
+        if (at < 0) return context.resolver.special?.(expression)
         const { type, isSampled } = arrays[at]!
         return { type: itemOf(type), isSampled, evaluate: (rows) => (rows[place]!.value as readonly Value[])[at]! }
       },

@@ -1,10 +1,10 @@
 import { SqlError } from '../errors.ts'
 import type { Name, Value } from '../language/syntax.ts'
-import { ANY, named, type SqlType, typeText } from '../types/type.ts'
+import { ANY, findByName, type SqlType, typeText } from '../types/type.ts'
 import { isObject } from './row.ts'
 
 /** An expression whose names are resolved. */
-export interface Typed<Input> {
+export interface CompiledExpression<Input> {
   readonly type: SqlType
   /** True if the type comes from sampled records, so that another record may have another one. */
   readonly isSampled?: boolean | undefined
@@ -13,12 +13,12 @@ export interface Typed<Input> {
 
 /** A field of a struct. `path` is the text of the struct, for messages. */
 export function fieldOf<Input>(
-  outer: Typed<Input>,
+  outer: CompiledExpression<Input>,
   { text, at }: Pick<Name, 'text' | 'at'>,
   path: string,
-): Typed<Input> {
+): CompiledExpression<Input> {
   const { type, isSampled } = outer
-  const field = type.kind === 'STRUCT' ? named(type.fields, text) : undefined
+  const field = type.kind === 'STRUCT' ? findByName(type.fields, text) : undefined
   if (type.kind === 'STRUCT' && field === undefined) {
     const rare = isSampled ? `. If only some records have it, write _value.${path}.${text}` : ''
     throw new SqlError(

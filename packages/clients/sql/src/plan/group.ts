@@ -4,9 +4,9 @@ import { Time } from '../functions/time.ts'
 import type { CallExpression, Expression, Value } from '../language/syntax.ts'
 import { BIGINT, INTEGER, TIMESTAMP } from '../types/type.ts'
 import { checkKind } from './calls.ts'
-import { type Context, guarded, identity, type KeyPart } from './context.ts'
-import { compiled, type Meaning } from './evaluate.ts'
-import type { Typed } from './fields.ts'
+import { type Context, identity, type KeyPart, nullOnError } from './context.ts'
+import { compileExpression, type Resolver } from './evaluate.ts'
+import type { CompiledExpression } from './fields.ts'
 import type { Rows, Window } from './row.ts'
 
 /** The stored state of a group. */
@@ -26,14 +26,14 @@ export interface Group extends State {
 /** What a record adds to its group: an argument for each aggregate. */
 export type Contribution = Pick<Group, 'values'> & { readonly args: readonly Value[] }
 
-const BOUNDS: ReadonlyMap<string, Typed<Group>> = new Map<string, Typed<Group>>([
+const WINDOW_BOUNDS: ReadonlyMap<string, CompiledExpression<Group>> = new Map<string, CompiledExpression<Group>>([
   ['windowstart', { type: BIGINT, evaluate: ({ window }) => window!.start }],
   ['windowend', { type: BIGINT, evaluate: ({ window }) => window!.end }],
   ['window_start', { type: TIMESTAMP, evaluate: ({ window }) => Time.ofMs(window!.start) }],
   ['window_end', { type: TIMESTAMP, evaluate: ({ window }) => Time.ofMs(window!.end) }],
 ])
 
-const OF_NUMBERS = ['sum', 'avg', 'stddev_sample']
+const NUMERIC_AGGREGATES = ['sum', 'avg', 'stddev_sample']
 
 /** A query's grouping. Collects the aggregates while the expressions are compiled. */
 export class Grouping {
@@ -41,7 +41,7 @@ export class Grouping {
   readonly #by: readonly KeyPart[]
   readonly #over: 'stream' | 'windows' | 'table'
   readonly #aggregates: { readonly aggregate: Aggregate; readonly arg: (rows: Rows) => Value }[] = []
-  readonly #known = new Map<string, Typed<Group>>()
+  readonly #known = new Map<string, CompiledExpression<Group>>()
 
   constructor(by: readonly KeyPart[], context: Context, over: 'stream' | 'windows' | 'table') {
     this.#context = context
@@ -50,9 +50,9 @@ export class Grouping {
   }
 
   /** The resolver for per-group expressions. */
-  get meaning(): Meaning<Group> {
+  get resolver(): Resolver<Group> {
     return {
-      ...this.#context.meaning,
+      ...this.#context.resolver,
       column: (column) => {
         this.#context.scope.column(column)
         throw new SqlError(
@@ -84,17 +84,18 @@ export class Grouping {
     return { values: other.values.length > 0 ? other.values : one.values, states }
   }
 
-  #special(expression: Expression): Typed<Group> | undefined {
+  #special(expression: Expression): CompiledExpression<Group> | undefined {
     const id = identity(expression, this.#context.scope)
     const by = this.#by.findIndex(({ identities }) => identities.includes(id))
     if (by >= 0 && expression.type !== 'value') return { ...this.#by[by]!, evaluate: ({ values }) => values[by]! }
-    if (expression.type === 'column' && this.#over === 'windows') return BOUNDS.get(expression.text.toLowerCase())
+    if (expression.type === 'column' && this.#over === 'windows')
+      return WINDOW_BOUNDS.get(expression.text.toLowerCase())
     if (expression.type !== 'call' || !aggregateNames.includes(expression.name)) return undefined
     if (!this.#known.has(id)) this.#known.set(id, this.#aggregate(expression))
     return this.#known.get(id)
   }
 
-  #aggregate({ name, isDistinct, args: [arg, ...others], at }: CallExpression): Typed<Group> {
+  #aggregate({ name, isDistinct, args: [arg, ...others], at }: CallExpression): CompiledExpression<Group> {
     const [make, maxOptions = 0] = aggregateNamed(isDistinct ? `${name} distinct` : name) ?? []
     if (make === undefined) throw new SqlError(`${name} cannot have "distinct"`, at)
     if (others.length > maxOptions || (arg === undefined && name !== 'count')) {
@@ -105,15 +106,15 @@ export class Grouping {
       if (one.type === 'value') return one.value
       throw new SqlError(`only the first argument of ${name} can be a column`, one.at)
     })
-    const typed: Typed<Rows> =
-      arg === undefined ? { type: INTEGER, evaluate: () => 1 } : compiled(arg, this.#context.meaning)
-    if (OF_NUMBERS.includes(name)) checkKind('number', typed, arg!, name)
+    const typed: CompiledExpression<Rows> =
+      arg === undefined ? { type: INTEGER, evaluate: () => 1 } : compileExpression(arg, this.#context.resolver)
+    if (NUMERIC_AGGREGATES.includes(name)) checkKind('number', typed, arg!, name)
     const aggregate = make(typed.type, options)
     if (this.#over === 'table' && aggregate.remove === undefined) {
       const advice = 'Over a table, there are count, sum, avg, stddev_sample, collect_list and histogram'
       throw new SqlError(`${name} cannot retract the old value of a row. ${advice}`, at)
     }
-    const place = this.#aggregates.push({ aggregate, arg: guarded(this.#context, typed, arg?.text ?? '*') }) - 1
+    const place = this.#aggregates.push({ aggregate, arg: nullOnError(this.#context, typed, arg?.text ?? '*') }) - 1
     return {
       type: aggregate.type,
       isSampled: typed.isSampled,

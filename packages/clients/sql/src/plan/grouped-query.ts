@@ -13,8 +13,8 @@ import { Time } from '../functions/time.ts'
 import { MAX_STEPS } from '../functions/work.ts'
 import type { Select, WindowClause } from '../language/syntax.ts'
 import { isNumeric, type SqlType } from '../types/type.ts'
-import { type Context, guarded, type KeyPart, keyValues, ofRow, RESULTS_STORE } from './context.ts'
-import { compiled, condition } from './evaluate.ts'
+import { type Context, type KeyPart, keyValues, nullOnError, RESULTS_STORE, withRowBudget } from './context.ts'
+import { compileExpression, condition } from './evaluate.ts'
 import { type Contribution, type Group, Grouping, type State } from './group.ts'
 import type { Relation } from './join.ts'
 import { type Projection, projection } from './projection.ts'
@@ -27,23 +27,34 @@ export interface Output extends Omit<Projection<never>, 'row'> {
 }
 
 /** Computes a row for each group. As in ksqlDB, a row whose `group by` has a null belongs to no group. */
-export function grouped(select: Select, relation: Relation, keys: readonly KeyPart[], context: Context): Output {
+export function planAggregation(
+  select: Select,
+  relation: Relation,
+  keys: readonly KeyPart[],
+  context: Context,
+): Output {
   const { window, having, orderBy, emit } = select
   if (window !== null && 'table' in relation) throw new SqlError('only a stream can have a window, and not a table')
   const grouping = new Grouping(keys, context, 'table' in relation ? 'table' : window === null ? 'stream' : 'windows')
-  const { meaning } = grouping
+  const { resolver } = grouping
   const expand = (): never => {
     throw new SqlError('`*` is not possible with groups. Write the columns of "group by", and for example count(*)')
   }
-  const { row, ...columns } = projection(select.items, context, { meaning, keys, expand })
-  const isWanted = having === null ? () => true : guarded(context, condition(having, meaning), having.text)
-  const order = orderBy.map(({ expression }) => guarded(context, compiled(expression, meaning), expression.text))
-  const steps = stepsOfWindow(window)
+  const { row, ...columns } = projection(select.items, context, { resolver, keys, expand })
+  const passesHaving = having === null ? () => true : nullOnError(context, condition(having, resolver), having.text)
+  const order = orderBy.map(({ expression }) =>
+    nullOnError(context, compileExpression(expression, resolver), expression.text),
+  )
+  const steps = stepsPerWindow(window)
   const stored = (state: unknown, window?: Window): Result => {
     const group: Group = { ...(state as State), window }
-    const gone = { row: null, order: [], key: group.values, ...(window && { window }) }
-    const shown = (): Result => ({ ...gone, row: row(group, group.values), order: order.map((one) => one(group)) })
-    return ofRow(context, () => (isWanted(group) === true ? shown() : gone), gone, steps)
+    const tombstone = { row: null, order: [], key: group.values, ...(window && { window }) }
+    const project = (): Result => ({
+      ...tombstone,
+      row: row(group, group.values),
+      order: order.map((one) => one(group)),
+    })
+    return withRowBudget(context, () => (passesHaving(group) === true ? project() : tombstone), tombstone, steps)
   }
   // The state does not know its window.
   const alwaysCounts = having === null || /window/i.test(having.text)
@@ -52,7 +63,9 @@ export function grouped(select: Select, relation: Relation, keys: readonly KeyPa
     (_key: string, one: Contribution, old: State): State => {
       const state = grouping.change(how, one, old)
       if (alwaysCounts || state.wasShown === true) return state
-      return ofRow(context, () => isWanted(state), null, steps) === true ? { ...state, wasShown: true } : state
+      return withRowBudget(context, () => passesHaving(state), null, steps) === true
+        ? { ...state, wasShown: true }
+        : state
     }
   const resultsOf = (key: string, state: State | null, window?: Window): [string, Result][] => {
     const types = keys.map(({ type }) => type)
@@ -60,15 +73,15 @@ export function grouped(select: Select, relation: Relation, keys: readonly KeyPa
       state === null
         ? { row: null, order: [], key: keyValues(key, types, context.scope), ...(window && { window }) }
         : stored(state, window)
-    const isNews =
+    const shouldEmit =
       result.row !== null || (emit !== 'final' && (state === null || alwaysCounts || state.wasShown === true))
     const id = window === undefined ? key : windowKey(key, types, window)
-    return isNews ? [[id, result]] : []
+    return shouldEmit ? [[id, result]] : []
   }
   const initial = (): State => grouping.initial()
   const hasGroup = (_key: string, { values }: Contribution): boolean => !values.includes(null)
   const contribution = (rows: Rows): Contribution =>
-    ofRow(context, () => grouping.contribution(rows), { values: [null], args: [] })
+    withRowBudget(context, () => grouping.contribution(rows), { values: [null], args: [] })
   const table = (states: KTable<string, State>): Output => {
     const results = states.toStream().flatMap((key, state) => resultsOf(key, state), { name: 'select' })
     return { ...columns, results, stored }
@@ -85,7 +98,7 @@ export function grouped(select: Select, relation: Relation, keys: readonly KeyPa
     .filter(hasGroup, { name: 'has-group' })
     .groupBy((_key, one) => keyOf(one.values), { name: 'groups' })
   if (window === null) return table(groups.aggregate(initial, change('add'), { store: RESULTS_STORE }))
-  const states = windowed(groups, window, {
+  const states = aggregateWindows(groups, window, {
     initial,
     add: change('add'),
     merge: (_key, one, other) => grouping.merge(one, other),
@@ -97,7 +110,7 @@ export function grouped(select: Select, relation: Relation, keys: readonly KeyPa
 }
 
 /** The windows of a record share its budget. */
-function stepsOfWindow(window: WindowClause | null): number {
+function stepsPerWindow(window: WindowClause | null): number {
   return MAX_STEPS / (window === null ? 1 : Math.ceil(window.sizeMs / window.advanceMs))
 }
 
@@ -114,7 +127,7 @@ interface Functions {
   readonly merge: (key: string, one: State, other: State) => State
 }
 
-function windowed(
+function aggregateWindows(
   groups: KGroupedStream<string, Contribution>,
   { type, sizeMs, advanceMs, graceMs, retentionMs }: WindowClause,
   { initial, add, merge }: Functions,

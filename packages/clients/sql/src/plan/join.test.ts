@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
 import { ask as askTopics } from '../ask.test-support.ts'
-import { undeclared } from '../catalog/source.ts'
+import { undeclaredSource } from '../catalog/source.ts'
 import { parse } from '../language/statements.ts'
 import type { InsertSelect, Value } from '../language/syntax.ts'
 import { localRows } from '../run/local-topology.ts'
-import { planned } from './query.ts'
+import { planQuery } from './query.ts'
 import type { JsonObject } from './row.ts'
 
 /** The key of each record is its number. */
@@ -77,13 +77,13 @@ it.each([
 
 it('repartitions each side of `join table` once, so that neither arrives a commit later', () => {
   const { select } = parse('select * from orders o join table customers c on o.customer = c.id') as InsertSelect
-  const sources = [undeclared('orders', []), undeclared('customers', [])]
-  const { builder } = planned(select, {
+  const sources = [undeclaredSource('orders', []), undeclaredSource('customers', [])]
+  const { builder } = planQuery(select, {
     sources,
     read: localRows,
     now: () => 0,
     onProblem: (problem: string) => expect.fail(problem),
-    life: 'persistent',
+    lifetime: 'persistent',
   })
   expect(
     new Set(

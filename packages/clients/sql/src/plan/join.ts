@@ -5,8 +5,8 @@ import { SqlError } from '../errors.ts'
 import { keyOf, keyText } from '../functions/text.ts'
 import type { Expression, Join } from '../language/syntax.ts'
 import { commonType, typeText } from '../types/type.ts'
-import { type Context, guarded, identity, isRowKey, type KeyPart, ROW_KEY } from './context.ts'
-import { compiled } from './evaluate.ts'
+import { type Context, identity, isRowKey, type KeyPart, nullOnError, ROW_KEY } from './context.ts'
+import { compileExpression } from './evaluate.ts'
 import { currentRows, newestRows } from './join-table.ts'
 import { ownName } from './projection.ts'
 import type { Row, Rows } from './row.ts'
@@ -14,7 +14,7 @@ import { columnIdentity, type Scope } from './scope.ts'
 
 export type Relation = { readonly stream: KStream<string, Rows> } | { readonly table: KTable<string, Rows> }
 
-export interface Keyed {
+export interface KeyedRelation {
   readonly relation: Relation
   readonly keys: readonly KeyPart[]
 }
@@ -42,7 +42,7 @@ export function firstRelation({ scope, read }: Context, by: 'bytes' | 'values'):
 }
 
 /** Joins the source at index `at` to the relation. */
-export function joined({ relation, keys }: Keyed, join: Join, at: number, context: Context): Keyed {
+export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: number, context: Context): KeyedRelation {
   const { scope, read } = context
   const source = scope.sources[at]!
   const name = `join-${at}`
@@ -50,53 +50,53 @@ export function joined({ relation, keys }: Keyed, join: Join, at: number, contex
     throw new SqlError(problem, join.source.name.at)
   }
   if (source.window !== null || scope.sources[0]!.window !== null) refuse('a source with windows cannot be joined')
-  const { mine, theirs, key } = sidesOf(join, at, keys, context)
-  const nothing: Rows = Array.from({ length: at }, () => null)
-  const theirKey = (row: Row): string => theirs.text([...nothing, row])
-  const both = (rows: Rows | null, other: Row | null): Rows => [...(rows ?? nothing), other]
-  const swapped = (other: Row, rows: Rows | null): Rows => both(rows, other)
+  const { leftSide, rightSide, key } = sidesOf(join, at, keys, context)
+  const nullRows: Rows = Array.from({ length: at }, () => null)
+  const rightKey = (row: Row): string => rightSide.text([...nullRows, row])
+  const joiner = (rows: Rows | null, other: Row | null): Rows => [...(rows ?? nullRows), other]
+  const swappedJoiner = (other: Row, rows: Rows | null): Rows => joiner(rows, other)
   const method = JOIN_METHODS[join.type]
-  const theirKeys = keysOf(at, scope)
-  const isOnKey = theirKeys.length === 1 && theirKeys[0]!.identities.includes(theirs.identity)
+  const rightKeys = keysOf(at, scope)
+  const isOnKey = rightKeys.length === 1 && rightKeys[0]!.identities.includes(rightSide.identity)
   if (join.within !== null && ('table' in relation || source.kind === 'table')) refuse('"within" is for two streams')
   if ('table' in relation) {
     if (source.kind !== 'table') refuse('a table cannot be joined with a stream. Put the stream after "from"')
-    if (!isOnKey) refuse(`two tables are joined on the primary key of the second one: ${theirKeys[0]!.name}`)
+    if (!isOnKey) refuse(`two tables are joined on the primary key of the second one: ${rightKeys[0]!.name}`)
     const left = relation.table
-    const right = newestRows(read(at), theirKey, name)
-    if (key.isOld) {
+    const right = newestRows(read(at), rightKey, name)
+    if (key.isUnchanged) {
       const table =
         join.type === 'right'
-          ? right.leftJoin(left, swapped, { name })
-          : left[method as 'outerJoin'](right, both, { name })
+          ? right.leftJoin(left, swappedJoiner, { name })
+          : left[method as 'outerJoin'](right, joiner, { name })
       return { relation: { table }, keys: [key] }
     }
     if (!isInnerOrLeft(join)) refuse('a join on a foreign key is an inner or a left join')
     return {
-      relation: { table: left[method as 'leftJoin'](right, (_key, rows) => mine.text(rows), both, { name }) },
+      relation: { table: left[method as 'leftJoin'](right, (_key, rows) => leftSide.text(rows), joiner, { name }) },
       keys,
     }
   }
-  const left = relation.stream.selectKey((_key, rows) => mine.text(rows), { name: `${name}-with` })
+  const left = relation.stream.selectKey((_key, rows) => leftSide.text(rows), { name: `${name}-with` })
   if (join.within !== null) {
     const { beforeMs, afterMs, graceMs } = join.within
     const right = read(at)
       .filter((_key, row) => row.value !== null, { name: `${name}-has-value` })
-      .selectKey((_key, row) => theirKey(row), { name: `${name}-key` })
+      .selectKey((_key, row) => rightKey(row), { name: `${name}-key` })
     const options = { name, store: name }
     const stream =
       join.type === 'right'
-        ? right.leftJoin(left, swapped, joinWindows(afterMs, beforeMs, graceMs), options)
-        : left[method as 'outerJoin'](right, both, joinWindows(beforeMs, afterMs, graceMs), options)
+        ? right.leftJoin(left, swappedJoiner, joinWindows(afterMs, beforeMs, graceMs), options)
+        : left[method as 'outerJoin'](right, joiner, joinWindows(beforeMs, afterMs, graceMs), options)
     return { relation: { stream }, keys: [key] }
   }
   if (source.kind === 'stream' && isTyped(source))
     refuse(`two streams need a join window, for example: join ${source.name} within 1 hour on ...`)
   if (!isInnerOrLeft(join)) refuse('a stream and a table have an inner or a left join')
-  const table = (source.kind === 'table' && !isOnKey ? currentRows : newestRows)(read(at), theirKey, name)
+  const table = (source.kind === 'table' && !isOnKey ? currentRows : newestRows)(read(at), rightKey, name)
   return {
     relation: {
-      stream: left[method as 'leftJoin'](table, both, { name }),
+      stream: left[method as 'leftJoin'](table, joiner, { name }),
     },
     keys: [key],
   }
@@ -115,41 +115,48 @@ interface Side {
 
 interface Sides {
   /** The relation joined so far. */
-  readonly mine: Side
+  readonly leftSide: Side
   /** The source being added. */
-  readonly theirs: Side
-  /** The key after the join. `isOld` is true if the left side is already keyed by it. */
-  readonly key: KeyPart & { readonly isOld: boolean }
+  readonly rightSide: Side
+  /** The key after the join. `isUnchanged` is true if the left side is already keyed by it. */
+  readonly key: KeyPart & { readonly isUnchanged: boolean }
 }
 
 function sidesOf(join: Join, at: number, keys: readonly KeyPart[], context: Context): Sides {
   const { scope } = context
-  const [mine, theirs] = expressionsOf(join, at, scope).map((expression) => {
-    const typed = compiled(expression, meaningWith(keys, context))
-    const evaluate = guarded(context, typed, expression.text)
+  const [leftSide, rightSide] = expressionsOf(join, at, scope).map((expression) => {
+    const typed = compileExpression(expression, resolverWithKeys(keys, context))
+    const evaluate = nullOnError(context, typed, expression.text)
     const text = (rows: Rows): string => {
       const value = evaluate(rows)
       return (value === null ? null : keyText(value)) as string
     }
     return { ...typed, evaluate, text, expression, identity: identity(expression, scope) }
   }) as [Side & KeyPart & { expression: Expression }, Side & KeyPart & { expression: Expression }]
-  const type = commonType([mine.type, theirs.type])
-  if (type === null && !mine.isSampled && !theirs.isSampled)
-    throw new SqlError(`"on" compares ${typeText(mine.type)} with ${typeText(theirs.type)}. Cast one side`, join.on.at)
-  const old = keys.length === 1 && keys[0]!.identities.includes(mine.identity) ? keys[0]! : null
-  const columns = [mine, theirs].filter(({ expression }) => expression.type === 'column')
+  const type = commonType([leftSide.type, rightSide.type])
+  if (type === null && !leftSide.isSampled && !rightSide.isSampled)
+    throw new SqlError(
+      `"on" compares ${typeText(leftSide.type)} with ${typeText(rightSide.type)}. Cast one side`,
+      join.on.at,
+    )
+  const old = keys.length === 1 && keys[0]!.identities.includes(leftSide.identity) ? keys[0]! : null
+  const columns = [leftSide, rightSide].filter(({ expression }) => expression.type === 'column')
   // As in ksqlDB, a synthetic key column is added if no column always holds the key.
   const isNew = join.type === 'full' || columns.length === 0
   const identities = isNew ? [ROW_KEY] : [...(old?.identities ?? []), ...columns.map((side) => side.identity)]
   const name = isNew ? ROW_KEY : ownName(columns[0]!.expression, context)!
-  const evaluate = (rows: Rows) => mine.evaluate(rows) ?? theirs.evaluate(rows)
-  return { mine, theirs, key: { type: type ?? mine.type, evaluate, identities, name, isOld: old !== null } }
+  const evaluate = (rows: Rows) => leftSide.evaluate(rows) ?? rightSide.evaluate(rows)
+  return {
+    leftSide,
+    rightSide,
+    key: { type: type ?? leftSide.type, evaluate, identities, name, isUnchanged: old !== null },
+  }
 }
 
 /** After a full join, `ROWKEY` is the key. */
-export function meaningWith(keys: readonly KeyPart[], { meaning }: Context): Context['meaning'] {
+export function resolverWithKeys(keys: readonly KeyPart[], { resolver }: Context): Context['resolver'] {
   const key = keys.find(({ identities }) => identities.includes(ROW_KEY))
-  return { ...meaning, special: (expression) => (key && isRowKey(expression) ? key : meaning.special?.(expression)) }
+  return { ...resolver, special: (expression) => (key && isRowKey(expression) ? key : resolver.special?.(expression)) }
 }
 
 /** Splits the `on` equality into its left-side and right-side expressions. */

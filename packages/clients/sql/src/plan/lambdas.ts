@@ -5,9 +5,9 @@ import { asText } from '../functions/text.ts'
 import { chargeFor, spend } from '../functions/work.ts'
 import type { CallExpression, Expression, Value } from '../language/syntax.ts'
 import { ANY, arrayOf, commonType, itemOf, type SqlType, STRING } from '../types/type.ts'
-import { checkKind, fitting } from './calls.ts'
-import type { compiled, Meaning } from './evaluate.ts'
-import { fieldOf, type Typed } from './fields.ts'
+import { checkKind, coerceArgument } from './calls.ts'
+import type { compileExpression, Resolver } from './evaluate.ts'
+import { type CompiledExpression, fieldOf } from './fields.ts'
 import type { JsonObject } from './row.ts'
 
 export const LAMBDA_FUNCTIONS: readonly string[] = ['transform', 'filter', 'reduce']
@@ -20,15 +20,15 @@ interface Lambda<Input> {
   readonly run: (input: Input, values: readonly Value[]) => Value
 }
 
-export function withLambda<Input>(
+export function compileLambdaCall<Input>(
   call: CallExpression,
-  meaning: Meaning<Input>,
-  compile: typeof compiled,
-): Typed<Input> {
+  resolver: Resolver<Input>,
+  compile: typeof compileExpression,
+): CompiledExpression<Input> {
   const { name, args, at } = call
   const misuse = new SqlError(`${name} needs other arguments. Write for example ${FORMS}`, at)
   if (args.length < 2) throw misuse
-  const all = compile(args[0]!, meaning)
+  const all = compile(args[0]!, resolver)
   const last = args.at(-1)!
   const isMap = last.type === 'call' && last.names?.length === (name === 'reduce' ? 3 : 2)
   const kind = isMap ? 'map' : 'array'
@@ -38,16 +38,16 @@ export function withLambda<Input>(
   const lambda = (expression: Expression, types: readonly SqlType[]): Lambda<Input> => {
     if (expression.type !== 'call' || expression.name !== 'lambda' || expression.names!.length !== types.length)
       throw misuse
-    return bound(expression, types, meaning, compile, all.isSampled)
+    return bindLambda(expression, types, resolver, compile, all.isSampled)
   }
   /** `use` gets the arguments for each item. */
-  const over = (type: SqlType, use: (input: Input, items: Value[][]) => Value): Typed<Input> => ({
+  const over = (type: SqlType, use: (input: Input, items: Value[][]) => Value): CompiledExpression<Input> => ({
     type,
     isSampled: all.isSampled,
     evaluate: (input) => {
       const given = all.evaluate(input)
       if (given === null) return null
-      const value = fitting(kind, given, args[0]!, name)
+      const value = coerceArgument(kind, given, args[0]!, name)
       const items = isMap ? Object.entries(value as JsonObject) : (value as readonly Value[]).map((one) => [one])
       return use(input, items)
     },
@@ -55,7 +55,7 @@ export function withLambda<Input>(
   const collected = (items: Value[][]): Value =>
     isMap ? Object.fromEntries(items.map(([key, value]) => [asText(key!), value!])) : items.map(([one]) => one!)
   if (name === 'reduce') {
-    const first = compile(args[1]!, meaning)
+    const first = compile(args[1]!, resolver)
     // The result may be wider than the first state: 0 plus a double is a double.
     const state = commonType([first.type, lambda(last, [first.type, ...item]).type]) ?? ANY
     const { type, run } = lambda(last, [state, ...item])
@@ -72,11 +72,11 @@ export function withLambda<Input>(
   return over(type, (input, items) => collected(items.map((one) => lambdas.map(({ run }) => run(input, one)))))
 }
 
-function bound<Input>(
+function bindLambda<Input>(
   { names, args }: CallExpression,
   types: readonly SqlType[],
-  meaning: Meaning<Input>,
-  compile: typeof compiled,
+  resolver: Resolver<Input>,
+  compile: typeof compileExpression,
   isSampled: boolean | undefined,
 ): Lambda<Input> {
   // Evaluation is synchronous, so all calls can share this variable.
@@ -87,15 +87,15 @@ function bound<Input>(
     if (expression.type === 'column') return indexOf(expression.path[0]) >= 0
     return expression.type === 'call' && expression.args.some(usesParameter)
   }
-  const special = (expression: Expression): Typed<Input> | undefined => {
-    if (!usesParameter(expression)) return meaning.special?.(expression)
+  const special = (expression: Expression): CompiledExpression<Input> | undefined => {
+    if (!usesParameter(expression)) return resolver.special?.(expression)
     if (expression.type !== 'column') return undefined
     const [name, ...inner] = expression.path
     const index = indexOf(name)
-    const parameter: Typed<Input> = { type: types[index]!, isSampled, evaluate: () => current[index]! }
+    const parameter: CompiledExpression<Input> = { type: types[index]!, isSampled, evaluate: () => current[index]! }
     return inner.reduce((outer, text) => fieldOf(outer, { text, at: expression.at }, name), parameter)
   }
-  const { type, evaluate } = compile(args[0]!, { ...meaning, special })
+  const { type, evaluate } = compile(args[0]!, { ...resolver, special })
   return {
     type,
     run: (input, values) => {

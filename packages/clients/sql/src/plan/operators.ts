@@ -2,15 +2,15 @@
 
 import { SqlError } from '../errors.ts'
 import { type Operator, operation } from '../functions/arithmetic.ts'
+import { order } from '../functions/comparisons.ts'
 import { define } from '../functions/define.ts'
-import { order } from '../functions/other.ts'
-import { joined } from '../functions/strings.ts'
+import { joinStrings } from '../functions/strings.ts'
 import { Time } from '../functions/time.ts'
 import { chargeFor } from '../functions/work.ts'
 import type { CallExpression, Value } from '../language/syntax.ts'
 import { BOOLEAN, commonType, isNumeric, isTime, type SqlType, STRING, typeText } from '../types/type.ts'
-import { called } from './calls.ts'
-import type { Typed } from './fields.ts'
+import { compileCall } from './calls.ts'
+import type { CompiledExpression } from './fields.ts'
 
 const TESTS: Readonly<Record<string, (order: number) => boolean>> = {
   '=': (found) => found === 0,
@@ -24,18 +24,26 @@ const TESTS: Readonly<Record<string, (order: number) => boolean>> = {
 
 export const OPERATORS: readonly string[] = [...Object.keys(TESTS), '+', '-', '*', '/', '%']
 
-const JOINED = define(['text', 'text'], STRING, (left, right) => joined([left, right]))
+const CONCAT = define(['text', 'text'], STRING, (left, right) => joinStrings([left, right]))
 
-export function operator<Input>(call: CallExpression, args: readonly Typed<Input>[]): Typed<Input> {
-  const [left, right] = args as [Typed<Input>, Typed<Input>]
+export function operator<Input>(
+  call: CallExpression,
+  args: readonly CompiledExpression<Input>[],
+): CompiledExpression<Input> {
+  const [left, right] = args as [CompiledExpression<Input>, CompiledExpression<Input>]
   if (Object.hasOwn(TESTS, call.name)) return comparison(call, left, args.slice(1))
-  if (call.name === '+' && [left, right].some(({ type }) => type.kind === 'STRING')) return called(call, args, JOINED)
+  if (call.name === '+' && [left, right].some(({ type }) => type.kind === 'STRING'))
+    return compileCall(call, args, CONCAT)
   const { type, run } = operation(call.name as Operator, left.type, right.type)
-  return called(call, args, define(['number', 'number'], type, run))
+  return compileCall(call, args, define(['number', 'number'], type, run))
 }
 
 /** As in ksqlDB, a comparison with null is false. `in` has several right operands. */
-function comparison<Input>(call: CallExpression, left: Typed<Input>, others: readonly Typed<Input>[]): Typed<Input> {
+function comparison<Input>(
+  call: CallExpression,
+  left: CompiledExpression<Input>,
+  others: readonly CompiledExpression<Input>[],
+): CompiledExpression<Input> {
   const test = TESTS[call.name]!
   const sides = others.map((right) => ({ evaluate: right.evaluate, compare: comparer(call, left, right) }))
   return {
@@ -51,7 +59,11 @@ function comparison<Input>(call: CallExpression, left: Typed<Input>, others: rea
   }
 }
 
-function comparer(call: CallExpression, left: Typed<never>, right: Typed<never>): (one: Value, other: Value) => number {
+function comparer(
+  call: CallExpression,
+  left: CompiledExpression<never>,
+  right: CompiledExpression<never>,
+): (one: Value, other: Value) => number {
   if (left.isSampled || right.isSampled) return order
   const [one, other] = [left.type, right.type]
   if (one.kind === 'STRING' && other.kind === 'STRING') return (a, b) => (a === b ? 0 : a! < b! ? -1 : 1)
@@ -60,17 +72,17 @@ function comparer(call: CallExpression, left: Typed<never>, right: Typed<never>)
     const operand = call.args[at]!
     return operand.type === 'column' && /^(?:rowtime|windowstart|windowend)$/i.test(operand.path.at(-1)!)
   }
-  if (other.kind === 'STRING' && isRowTime(0)) return (a, b) => order(timeIn(a), b)
-  if (one.kind === 'STRING' && isRowTime(1)) return (a, b) => order(a, timeIn(b))
-  if (commonType([one, other]) !== null || meetsTime(one, other) || meetsTime(other, one)) return order
+  if (other.kind === 'STRING' && isRowTime(0)) return (a, b) => order(toTimestamp(a), b)
+  if (one.kind === 'STRING' && isRowTime(1)) return (a, b) => order(a, toTimestamp(b))
+  if (commonType([one, other]) !== null || isTimeComparison(one, other) || isTimeComparison(other, one)) return order
   throw new SqlError(
     `${typeText(one)} cannot be compared with ${typeText(other)}. Write for example cast(... as string)`,
     call.at,
   )
 }
 
-const timeIn = (ms: Value): Value => Time.ofMs(Number(ms))
+const toTimestamp = (ms: Value): Value => Time.ofMs(Number(ms))
 
-function meetsTime(one: SqlType, other: SqlType): boolean {
+function isTimeComparison(one: SqlType, other: SqlType): boolean {
   return isTime(one) && (isTime(other) || isNumeric(other) || other.kind === 'STRING')
 }

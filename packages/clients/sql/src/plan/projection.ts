@@ -13,14 +13,14 @@ import {
   type Star,
   type Value,
 } from '../language/syntax.ts'
-import { coerced } from '../types/coerce.ts'
-import { type Context, guarded, identity, isRowKey, type KeyPart, ROW_KEY } from './context.ts'
-import { compiled, type Meaning } from './evaluate.ts'
-import { fieldOf, type Typed } from './fields.ts'
+import { coerce } from '../types/coerce.ts'
+import { type Context, identity, isRowKey, type KeyPart, nullOnError, ROW_KEY } from './context.ts'
+import { compileExpression, type Resolver } from './evaluate.ts'
+import { type CompiledExpression, fieldOf } from './fields.ts'
 import { isObject, type JsonObject, type Rows } from './row.ts'
 import { columnIdentity } from './scope.ts'
 
-interface Selected<Input> extends Typed<Input> {
+interface SelectedColumn<Input> extends CompiledExpression<Input> {
   readonly name: string
   readonly identity: string | null
   readonly at: number
@@ -29,7 +29,7 @@ interface Selected<Input> extends Typed<Input> {
 
 /** The expansion of `*`. */
 export interface Expansion<Input> {
-  readonly columns: readonly Selected<Input>[]
+  readonly columns: readonly SelectedColumn<Input>[]
   /** Over undeclared topics, each row has the fields of its own record, and `columns` only those of the sample. */
   readonly fields?: (input: Input) => JsonObject
 }
@@ -42,8 +42,8 @@ export interface Projection<Input> {
   readonly row: (input: Input, key: readonly Value[]) => JsonObject
 }
 
-interface Parts<Input> {
-  readonly meaning: Meaning<Input>
+interface ProjectionOptions<Input> {
+  readonly resolver: Resolver<Input>
   readonly keys: readonly KeyPart[]
   readonly expand: (star: Star) => Expansion<Input>
 }
@@ -51,20 +51,20 @@ interface Parts<Input> {
 export function projection<Input>(
   items: Select['items'],
   context: Context,
-  { meaning, keys, expand }: Parts<Input>,
+  { resolver, keys, expand }: ProjectionOptions<Input>,
 ): Projection<Input> {
   let unnamed = 0
   const nameOf = ({ name, expression }: SelectItem): string => {
-    if (name !== null) return meaning.isTyped ? declaredName(name) : name.text
+    if (name !== null) return resolver.isTyped ? declaredName(name) : name.text
     return (
       ownName(expression, context) ??
-      (meaning.isTyped ? `KSQL_COL_${unnamed++}` : expression.text.replaceAll(/\s+/g, ' '))
+      (resolver.isTyped ? `KSQL_COL_${unnamed++}` : expression.text.replaceAll(/\s+/g, ' '))
     )
   }
   const parts = items.map((item): Expansion<Input> => {
-    if (isStar(item)) return item.struct === null ? expand(item) : fieldsOf(item.struct, meaning)
+    if (isStar(item)) return item.struct === null ? expand(item) : fieldsOf(item.struct, resolver)
     const { expression } = item
-    const typed = compiled(expression, meaning)
+    const typed = compileExpression(expression, resolver)
     return {
       columns: [
         {
@@ -87,11 +87,11 @@ export function projection<Input>(
     type,
     text,
     evaluate,
-  }: Selected<Input>): ((input: Input, key: readonly Value[]) => Value) => {
+  }: SelectedColumn<Input>): ((input: Input, key: readonly Value[]) => Value) => {
     const at = keyNames.indexOf(name)
-    if (!meaning.isTyped) return (input) => chargeFor(evaluate(input))
+    if (!resolver.isTyped) return (input) => chargeFor(evaluate(input))
     if (at >= 0) return (_input, key) => chargeFor(key[at] ?? null)
-    return guarded(context, { type, evaluate: (input: Input) => coerced(evaluate(input), type, 'the result') }, text)
+    return nullOnError(context, { type, evaluate: (input: Input) => coerce(evaluate(input), type, 'the result') }, text)
   }
   const readers = parts.map(({ columns, fields }): ((input: Input, key: readonly Value[]) => [string, Value][]) => {
     if (fields !== undefined) return (input) => Object.entries(chargeFor(fields(input)))
@@ -120,7 +120,7 @@ export function ownName(expression: Expression, { scope }: Context): string | nu
   return scope.isTyped || isRowKey(expression) ? expression.text.toUpperCase() : expression.text
 }
 
-function checkNames(columns: readonly Selected<never>[]): void {
+function checkNames(columns: readonly SelectedColumn<never>[]): void {
   const names = new Set<string>()
   for (const { name, text, at } of columns) {
     if (names.has(name))
@@ -129,9 +129,9 @@ function checkNames(columns: readonly Selected<never>[]): void {
   }
 }
 
-function fieldsOf<Input>(struct: Expression, meaning: Meaning<Input>): Expansion<Input> {
+function fieldsOf<Input>(struct: Expression, resolver: Resolver<Input>): Expansion<Input> {
   const { at, text } = struct
-  const outer = compiled(struct, meaning)
+  const outer = compileExpression(struct, resolver)
   if (outer.type.kind !== 'STRUCT') throw new SqlError(`\`${text}\` is not a struct, so it has no fields`, at)
   return {
     columns: outer.type.fields.map(({ name }) => ({

@@ -6,19 +6,27 @@ import { typedJson } from '../functions/json.ts'
 import { keyOf, keyText } from '../functions/text.ts'
 import { WorkLimitError, withStepLimit } from '../functions/work.ts'
 import { type Expression, isStar, type Select, type SourceKind, type Value } from '../language/syntax.ts'
-import { coerced } from '../types/coerce.ts'
-import { type Context, guarded, identity, type KeyPart, keyValues, ofRow, RESULTS_STORE } from './context.ts'
-import { compiled, condition, type Meaning } from './evaluate.ts'
-import { explosion } from './explode.ts'
+import { coerce } from '../types/coerce.ts'
+import {
+  type Context,
+  identity,
+  type KeyPart,
+  keyValues,
+  nullOnError,
+  RESULTS_STORE,
+  withRowBudget,
+} from './context.ts'
+import { compileExpression, condition, type Resolver } from './evaluate.ts'
+import { planExplode } from './explode.ts'
 import { hasAggregate } from './group.ts'
-import { grouped, type Output } from './grouped-query.ts'
-import { firstRelation, joined, type Keyed, keysOf, meaningWith, type Relation } from './join.ts'
+import { type Output, planAggregation } from './grouped-query.ts'
+import { firstRelation, type KeyedRelation, keysOf, planJoin, type Relation, resolverWithKeys } from './join.ts'
 import { allColumns, ownName, projection } from './projection.ts'
 import type { Result, Row, Rows } from './row.ts'
 import { Scope } from './scope.ts'
 
 /** In a table, a result replaces the last one with the same key. In a stream, each result is a new row. */
-export interface Planned extends Output {
+export interface QueryPlan extends Output {
   readonly builder: StreamsBuilder
   /** The query with what it implies, such as the order of windows. */
   readonly select: Select
@@ -39,11 +47,11 @@ export interface PlanOptions {
   /** Receives the cost of each evaluation. Throwing anything but SqlError aborts the query. */
   readonly onSteps?: ((steps: number) => void) | undefined
   /** `ends`: the caller can sort the rows. `persistent`: each table has a store. */
-  readonly life: 'ends' | 'goes on' | 'persistent'
+  readonly lifetime: 'ends' | 'continuous' | 'persistent'
 }
 
 /** Builds a topology that computes the query. Throws SqlError. */
-export function planned(given: Select, options: PlanOptions): Planned {
+export function planQuery(given: Select, options: PlanOptions): QueryPlan {
   try {
     return withStepLimit(() => plan(given, options))
   } catch (error) {
@@ -53,43 +61,43 @@ export function planned(given: Select, options: PlanOptions): Planned {
   }
 }
 
-function plan(given: Select, { sources, read, now, onProblem, onSteps, life }: PlanOptions): Planned {
+function plan(given: Select, { sources, read, now, onProblem, onSteps, lifetime }: PlanOptions): QueryPlan {
   const scope = new Scope(given, sources)
   const select = scope.isTyped ? given : withWindowStart(given)
   const builder = new StreamsBuilder({ value: typedJson })
-  const meaning: Meaning<Rows> = { column: (column) => scope.column(column), now, isTyped: scope.isTyped }
-  const base: Context = { builder, scope, meaning, read: (at) => read(builder, at), onProblem, onSteps }
+  const resolver: Resolver<Rows> = { column: (column) => scope.column(column), now, isTyped: scope.isTyped }
+  const base: Context = { builder, scope, resolver, read: (at) => read(builder, at), onProblem, onSteps }
   const [first, isGrouped] = [scope.sources[0]!, hasGroups(select)]
   const kind = isGrouped ? 'table' : first.kind
-  checkClauses(select, kind, life)
+  checkClauses(select, kind, lifetime)
   const window = isGrouped ? select.window && { type: select.window.type, sizeMs: select.window.sizeMs } : first.window
-  const finish = (output: Output, keys: readonly KeyPart[]): Planned => {
+  const finish = (output: Output, keys: readonly KeyPart[]): QueryPlan => {
     const keyTexts = keys.map(({ name }) => name)
     return { ...output, builder, select, kind, window, keyTexts }
   }
   if (select.joins.length === 0 && !isGrouped) {
     const keys = select.partitionBy.length > 0 ? keysFor(select.partitionBy, base) : keysOf(0, scope)
-    return finish(simple(select, keys, base, life === 'persistent'), keys)
+    return finish(planStateless(select, keys, base, lifetime === 'persistent'), keys)
   }
   const isByValues = select.joins.length > 0 && (scope.isTyped || isOnOwnKey(select, scope))
   let relation = firstRelation(base, isByValues ? 'values' : 'bytes')
   if ('stream' in relation)
     relation = { stream: relation.stream.filter((_key, [row]) => row!.value !== null, { name: 'has-value' }) }
-  const all = select.joins.reduce<Keyed>((so, join, at) => joined(so, join, at + 1, base), {
+  const all = select.joins.reduce<KeyedRelation>((so, join, at) => planJoin(so, join, at + 1, base), {
     relation,
     keys: keysOf(0, scope),
   })
-  const context = { ...base, meaning: meaningWith(all.keys, base) }
-  const chosen = filtered(all.relation, select, context)
+  const context = { ...base, resolver: resolverWithKeys(all.keys, base) }
+  const chosen = applyWhere(all.relation, select, context)
   const by = isGrouped ? select.groupBy : select.partitionBy
   const keys = isGrouped || by.length > 0 ? keysFor(by, context) : all.keys
-  if (isGrouped) return finish(grouped(select, chosen, keys, context), keys)
+  if (isGrouped) return finish(planAggregation(select, chosen, keys, context), keys)
   const { resultsOf, ...columns } = rowResults(select, keys, context, kind)
   if ('stream' in chosen) {
-    const results = chosen.stream.flatMap((_key, rows) => resultsOf(rows).map(keyed), { name: 'select' })
+    const results = chosen.stream.flatMap((_key, rows) => resultsOf(rows).map(toKeyValue), { name: 'select' })
     return finish({ ...columns, results, stored: null }, keys)
   }
-  const gone = (key: string): Result => ({
+  const tombstone = (key: string): Result => ({
     row: null,
     order: [],
     key: keyValues(
@@ -100,8 +108,11 @@ function plan(given: Select, { sources, read, now, onProblem, onSteps, life }: P
   })
   const changes = chosen.table
     .toStream()
-    .mapValues((rows, key) => (rows === null ? undefined : resultsOf(rows)[0]) ?? gone(key), { name: 'select' })
-  return finish({ ...columns, ...(life === 'persistent' ? kept(changes) : { results: changes, stored: null }) }, keys)
+    .mapValues((rows, key) => (rows === null ? undefined : resultsOf(rows)[0]) ?? tombstone(key), { name: 'select' })
+  return finish(
+    { ...columns, ...(lifetime === 'persistent' ? materialize(changes) : { results: changes, stored: null }) },
+    keys,
+  )
 }
 
 /** True if the first join is on the key of the first source. */
@@ -112,35 +123,36 @@ function isOnOwnKey({ joins }: Select, scope: Scope): boolean {
 }
 
 /** A query over one source without groups. It needs no state, also for a table. */
-function simple(select: Select, keys: readonly KeyPart[], context: Context, isPersistent: boolean): Output {
+function planStateless(select: Select, keys: readonly KeyPart[], context: Context, isPersistent: boolean): Output {
   const { kind, window } = context.scope.sources[0]!
   const { resultsOf, ...columns } = rowResults(select, keys, context, kind)
-  const isWanted = wanted(select, context)
+  const passesWhere = wherePredicate(select, context)
   const keepsKey = select.partitionBy.length === 0
   const resultsFor = (row: Row): Result[] => {
     const about = { ...(keepsKey && { id: row.id }), ...(row.window && { window: row.window }) }
-    const gone = (): Result[] => [{ row: null, order: [], key: keys.map((key) => key.evaluate([row])), ...about }]
+    const tombstone = (): Result[] => [{ row: null, order: [], key: keys.map((key) => key.evaluate([row])), ...about }]
     if (kind === 'table' && row.id === null && context.scope.isTyped) return []
     // As in ksqlDB, a tombstone passes through a declared stream, unless there is a "where".
-    if (row.value === null && kind === 'stream' && context.scope.isTyped) return select.where === null ? gone() : []
-    if ((row.value === null && kind === 'table') || !isWanted([row])) return kind === 'table' ? gone() : []
+    if (row.value === null && kind === 'stream' && context.scope.isTyped)
+      return select.where === null ? tombstone() : []
+    if ((row.value === null && kind === 'table') || !passesWhere([row])) return kind === 'table' ? tombstone() : []
     return resultsOf([row]).map((result) => ({ ...result, ...about }))
   }
   const isStored = kind === 'table' && isPersistent && window === null
   const keyFor = (result: Result): [string, Result] => {
-    if (!keepsKey || (isStored && context.scope.isTyped)) return keyed(result)
+    if (!keepsKey || (isStored && context.scope.isTyped)) return toKeyValue(result)
     return [isStored ? keyText(Buffer.from(result.id ?? '', 'latin1')) : (result.id ?? ''), result]
   }
   const results = context.read(0).flatMap((_key, row) => resultsFor(row).map(keyFor), { name: 'select' })
-  return { ...columns, ...(isStored ? kept(results.repartition({ name: 'rows' })) : { results, stored: null }) }
+  return { ...columns, ...(isStored ? materialize(results.repartition({ name: 'rows' })) : { results, stored: null }) }
 }
 
-function keyed(result: Result): [string, Result] {
+function toKeyValue(result: Result): [string, Result] {
   return [(result.key.every((value) => value === null) ? null : keyOf(result.key)) as string, result]
 }
 
 /** Materializes a table, suppressing tombstones for absent rows. */
-function kept(changes: KStream<string, Result>): Pick<Output, 'results' | 'stored'> {
+function materialize(changes: KStream<string, Result>): Pick<Output, 'results' | 'stored'> {
   const store = keyValueStore(RESULTS_STORE, { key: string(), value: typedJson })
   const keep: Processor<string, Result, string, Result> = (context) => {
     const rows = context.getStateStore(store)
@@ -154,14 +166,16 @@ function kept(changes: KStream<string, Result>): Pick<Output, 'results' | 'store
 }
 
 function rowResults(select: Select, keys: readonly KeyPart[], context: Context, kind: SourceKind) {
-  const exploding = kind === 'stream' ? explosion(select, context) : null
-  const meaning = exploding?.meaning ?? context.meaning
+  const exploding = kind === 'stream' ? planExplode(select, context) : null
+  const resolver = exploding?.resolver ?? context.resolver
   const { row, ...columns } = projection(select.items, context, {
-    meaning,
+    resolver,
     keys,
     expand: (star) => allColumns(star, context, keys),
   })
-  const order = select.orderBy.map(({ expression }) => guarded(context, compiled(expression, meaning), expression.text))
+  const order = select.orderBy.map(({ expression }) =>
+    nullOnError(context, compileExpression(expression, resolver), expression.text),
+  )
   const computed = (rows: Rows): Result[] => {
     const key = keys.map((part) => part.evaluate(rows))
     return (exploding?.rows(rows) ?? [rows]).map((one) => ({
@@ -170,18 +184,18 @@ function rowResults(select: Select, keys: readonly KeyPart[], context: Context, 
       key,
     }))
   }
-  return { ...columns, resultsOf: (rows: Rows): Result[] => ofRow(context, () => computed(rows), []) }
+  return { ...columns, resultsOf: (rows: Rows): Result[] => withRowBudget(context, () => computed(rows), []) }
 }
 
-function wanted({ where }: Select, context: Context): (rows: Rows) => boolean {
-  const test = where === null ? () => true : guarded(context, condition(where, context.meaning), where.text)
+function wherePredicate({ where }: Select, context: Context): (rows: Rows) => boolean {
+  const test = where === null ? () => true : nullOnError(context, condition(where, context.resolver), where.text)
   return (rows) => test(rows) === true
 }
 
-function filtered(relation: Relation, select: Select, context: Context): Relation {
+function applyWhere(relation: Relation, select: Select, context: Context): Relation {
   if (select.where === null) return relation
-  const isWanted = wanted(select, context)
-  const test = (_key: string, rows: Rows): boolean => isWanted(rows)
+  const passesWhere = wherePredicate(select, context)
+  const test = (_key: string, rows: Rows): boolean => passesWhere(rows)
   return 'stream' in relation
     ? { stream: relation.stream.filter(test, { name: 'where' }) }
     : { table: relation.table.filter(test, { name: 'where' }) }
@@ -192,12 +206,12 @@ function keysFor(by: readonly Expression[], context: Context): KeyPart[] {
   return by
     .filter((expression) => expression.type !== 'value' || expression.value !== null)
     .map((expression, at) => {
-      const typed = compiled(expression, context.meaning)
+      const typed = compileExpression(expression, context.resolver)
       const name = ownName(expression, context) ?? `KSQL_COL_${at}`
-      const evaluate = (rows: Rows): Value => coerced(typed.evaluate(rows), typed.type, 'the key')
+      const evaluate = (rows: Rows): Value => coerce(typed.evaluate(rows), typed.type, 'the key')
       return {
         ...typed,
-        evaluate: guarded(context, context.scope.isTyped ? { ...typed, evaluate } : typed, expression.text),
+        evaluate: nullOnError(context, context.scope.isTyped ? { ...typed, evaluate } : typed, expression.text),
         name,
         identities: [identity(expression, context.scope)],
       }
@@ -209,7 +223,7 @@ function hasGroups({ items, groupBy, having, window }: Select): boolean {
   return hasOne || groupBy.length > 0 || having !== null || window !== null
 }
 
-function checkClauses(select: Select, kind: SourceKind, life: PlanOptions['life']): void {
+function checkClauses(select: Select, kind: SourceKind, lifetime: PlanOptions['lifetime']): void {
   const { emit, window, partitionBy, orderBy } = select
   if (emit === 'final' && window === null)
     throw new SqlError('"emit final" needs a window, for example: window tumbling (1 minute)')
@@ -218,7 +232,7 @@ function checkClauses(select: Select, kind: SourceKind, life: PlanOptions['life'
       '"partition by" is for streams. The key of a table is that of its source, or its "group by"',
       partitionBy[0]!.at,
     )
-  if (kind === 'stream' && orderBy.length > 0 && life !== 'ends') {
+  if (kind === 'stream' && orderBy.length > 0 && lifetime !== 'ends') {
     const advice = 'Or leave out "emit changes" to sort the existing rows'
     throw new SqlError(`a stream is unbounded, so "order by" needs "group by". ${advice}`, orderBy[0]!.expression.at)
   }

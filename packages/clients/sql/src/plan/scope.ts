@@ -2,8 +2,8 @@ import { isTyped, keyColumns, type Source } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
 import { Time } from '../functions/time.ts'
 import { type ColumnExpression, declaredName, type Expression, type Select, type Value } from '../language/syntax.ts'
-import { ANY, BIGINT, INTEGER, named, type SqlType, TIMESTAMP } from '../types/type.ts'
-import { fieldOf, type Typed } from './fields.ts'
+import { ANY, BIGINT, findByName, INTEGER, type SqlType, TIMESTAMP } from '../types/type.ts'
+import { type CompiledExpression, fieldOf } from './fields.ts'
 import { isObject, type Row, type Rows } from './row.ts'
 
 /** A source with its alias in the query. */
@@ -11,9 +11,9 @@ export interface Input extends Source {
   readonly alias: string
 }
 
-type About = readonly [SqlType, (row: Row) => Value]
+type PseudoColumn = readonly [SqlType, (row: Row) => Value]
 
-const ABOUT: ReadonlyMap<string, About> = new Map<string, About>([
+const PSEUDO_COLUMNS: ReadonlyMap<string, PseudoColumn> = new Map<string, PseudoColumn>([
   ['_KEY', [ANY, ({ key }) => (key.length > 1 ? key : (key[0] ?? null))]],
   ['_VALUE', [ANY, (row) => row.value]],
   ['_TIME', [TIMESTAMP, (row) => Time.ofMs(row.time)]],
@@ -28,10 +28,10 @@ const ABOUT: ReadonlyMap<string, About> = new Map<string, About>([
   ['WINDOWEND', [BIGINT, (row) => row.window!.end]],
 ])
 
-export const isPseudoColumn = (name: string): boolean => ABOUT.has(name)
+export const isPseudoColumn = (name: string): boolean => PSEUDO_COLUMNS.has(name)
 
 /** A column of a source, and the fields inside it. */
-interface Found {
+interface ResolvedColumn {
   readonly at: number
   readonly name: string
   readonly inner: readonly string[]
@@ -57,7 +57,7 @@ export class Scope {
     }
   }
 
-  column(column: ColumnExpression): Typed<Rows> {
+  column(column: ColumnExpression): CompiledExpression<Rows> {
     const { at, name, inner } = this.#find(column)
     return inner.reduce(
       (outer, field, depth) => {
@@ -69,14 +69,17 @@ export class Scope {
   }
 
   /** `name` is exactly that of a column or a pseudocolumn of the source at index `at`. */
-  columnOf(at: number, name: string): Typed<Rows> {
+  columnOf(at: number, name: string): CompiledExpression<Rows> {
     const source = this.sources[at]!
     const column = source.columns.find((one) => one.name === name)
     const key = isTyped(source) ? keyColumns(source).findIndex((one) => one.name === name) : -1
     const inValue = ({ value }: Row): Value => (isObject(value) && Object.hasOwn(value, name) ? value[name]! : null)
     // A sample without objects has the column `_value`.
-    const about = column === undefined || name === '_value' ? ABOUT.get(name.toUpperCase()) : undefined
-    const [type, read]: About = about ?? [column?.type ?? ANY, key < 0 ? inValue : (row) => row.key[key] ?? null]
+    const pseudoColumn = column === undefined || name === '_value' ? PSEUDO_COLUMNS.get(name.toUpperCase()) : undefined
+    const [type, read]: PseudoColumn = pseudoColumn ?? [
+      column?.type ?? ANY,
+      key < 0 ? inValue : (row) => row.key[key] ?? null,
+    ]
     return { type, isSampled: !isTyped(source), evaluate: (rows) => (rows[at] ? read(rows[at]) : null) }
   }
 
@@ -98,7 +101,7 @@ export class Scope {
   /** -1 if no source has this name. */
   sourceNamed(alias: string): number {
     return (
-      named(
+      findByName(
         this.sources.map((source, at) => ({ name: source.alias, at })),
         alias,
       )?.at ?? -1
@@ -112,7 +115,7 @@ export class Scope {
     return new Set(expression.args.flatMap((arg) => [...this.sourcesOf(arg)]))
   }
 
-  #find(column: ColumnExpression): Found {
+  #find(column: ColumnExpression): ResolvedColumn {
     const { path } = column
     const given = path.length > 1 ? this.sourceNamed(path[0]) : -1
     const [first, ...inner] = given < 0 ? path : path.slice(1)
@@ -130,10 +133,10 @@ export class Scope {
   /** Returns the source's own spelling of a case-insensitive name. */
   #named(at: number, name: string): string | null {
     const source = this.sources[at]!
-    const column = named(source.columns, name)
+    const column = findByName(source.columns, name)
     if (column !== undefined) return column.name
     const upper = name.toUpperCase()
-    if (ABOUT.has(upper)) return upper.startsWith('WINDOW') && source.window === null ? null : upper
+    if (PSEUDO_COLUMNS.has(upper)) return upper.startsWith('WINDOW') && source.window === null ? null : upper
     return source.columns.length === 0 ? name : null
   }
 

@@ -2,17 +2,17 @@
 import type { Kafka } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
 import type { Catalog } from '../catalog/catalog.ts'
-import { type Column, isTyped, type Source, undeclared } from '../catalog/source.ts'
+import { type Column, isTyped, type Source, undeclaredSource } from '../catalog/source.ts'
 import type { Select, Value } from '../language/syntax.ts'
 import { isObject } from '../plan/row.ts'
-import { inferredType, refinedType } from '../types/infer.ts'
+import { inferType, refineType } from '../types/infer.ts'
 import { ANY, type SqlType } from '../types/type.ts'
 import type { Environment } from './environment.ts'
 import { type Bounds, boundsOf } from './history.ts'
 import type { RecordReader } from './records.ts'
 
 /** The number of records per partition from which columns are inferred. */
-const SAMPLE = 50
+const SAMPLE_SIZE = 50
 
 /** The first source and the first bounds are those of `from`. */
 export interface Inputs {
@@ -21,19 +21,19 @@ export interface Inputs {
   readonly reader: RecordReader
 }
 
-export async function inputsOf(
+export async function resolveInputs(
   { from, joins }: Pick<Select, 'from' | 'joins'>,
   catalog: Catalog,
   { kafka }: Environment,
   readerFor: (topics: readonly string[]) => Promise<RecordReader>,
 ): Promise<Inputs> {
   const names = [from, ...joins.map(({ source }) => source)]
-  const known = names.map(({ name }) => catalog.source(name) ?? undeclared(name.text, []))
+  const known = names.map(({ name }) => catalog.source(name) ?? undeclaredSource(name.text, []))
   const inputs: Inputs = { sources: [], bounds: [], reader: await readerFor(known.map(({ topic }) => topic)) }
   for (const [at, source] of known.entries()) {
     const bounds = await boundsOf(kafka, source.topic)
     // The sample of a declared source shows early that it has classified fields.
-    const columns = await sampled(kafka, source, bounds, inputs.reader)
+    const columns = await sampleColumns(kafka, source, bounds, inputs.reader)
     const kind = names[at]!.isTable ? 'table' : source.kind
     inputs.sources.push({ ...source, kind, columns: source.columns.length > 0 ? source.columns : columns })
     inputs.bounds.push(bounds)
@@ -41,7 +41,7 @@ export async function inputsOf(
   return inputs
 }
 
-async function sampled(
+async function sampleColumns(
   kafka: Kafka,
   source: Source,
   { starts, ends }: Bounds,
@@ -54,7 +54,7 @@ async function sampled(
   const ranges = ends.map(({ topic, partition, offset }, at) => ({
     topic,
     partition,
-    from: Math.max(starts[at]!.offset, offset - SAMPLE),
+    from: Math.max(starts[at]!.offset, offset - SAMPLE_SIZE),
     to: offset,
   }))
   const values: Value[] = []
@@ -72,7 +72,7 @@ async function sampled(
 
 /** `schemas` has the types of the schemas that have written the values. */
 export function columnsOf(values: readonly Value[], schemas: readonly SqlType[] = []): Column[] {
-  const type = refinedType(inferredType(values.filter(isObject)), schemas)
+  const type = refineType(inferType(values.filter(isObject)), schemas)
   if (type.kind === 'STRUCT') return type.fields.map((field) => ({ ...field, role: 'value' }))
   return values.some((value) => value !== null) ? [{ name: '_value', type: ANY, role: 'value' }] : []
 }

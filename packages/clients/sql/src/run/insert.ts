@@ -1,14 +1,14 @@
 import type { Catalog } from '../catalog/catalog.ts'
-import { writable } from '../catalog/commands.ts'
+import { requireWritable } from '../catalog/commands.ts'
 import { keyColumns, type Source } from '../catalog/source.ts'
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { rowTime } from '../formats/reader.ts'
 import { type Writer, writerFor } from '../formats/writer.ts'
 import type { Statement, Value } from '../language/syntax.ts'
-import { compiled, type Meaning } from '../plan/evaluate.ts'
+import { compileExpression, type Resolver } from '../plan/evaluate.ts'
 import type { JsonObject } from '../plan/row.ts'
-import { coerced } from '../types/coerce.ts'
-import { BIGINT, type Field, named } from '../types/type.ts'
+import { coerce } from '../types/coerce.ts'
+import { BIGINT, type Field, findByName } from '../types/type.ts'
 import type { Environment } from './environment.ts'
 
 const ROWTIME = { name: 'ROWTIME', type: BIGINT }
@@ -23,7 +23,7 @@ export async function insertValues(
 ): Promise<void> {
   const sink = sinkOf(name, catalog)
   const own = sink.columns.filter(({ role }) => role !== 'header')
-  const meaning: Meaning<null> = {
+  const resolver: Resolver<null> = {
     now: () => kafka.engine.world.clock.now(),
     isTyped: true,
     column: (column) => {
@@ -40,7 +40,7 @@ export async function insertValues(
     return Object.fromEntries(
       targets.map(({ name, type }, at): [string, Value] => [
         name,
-        coerced(compiled(values[at]!, meaning).evaluate(null), type, name),
+        coerce(compileExpression(values[at]!, resolver).evaluate(null), type, name),
       ]),
     )
   })
@@ -64,7 +64,7 @@ export async function rowEncoder(
   return async (row) => {
     const fields = Object.entries(row).map(([field, value]): [string, Value] => {
       const { name, type } = targetOf(sink, unquoted(field))
-      return [name, coerced(value, type, name)]
+      return [name, coerce(value, type, name)]
     })
     return await recordOf(Object.fromEntries(fields), sink, write)
   }
@@ -74,15 +74,15 @@ function unquoted(name: string): string {
   return /^(?:`.+`|".+")$/.test(name) ? name.slice(1, -1) : name
 }
 
-function sinkOf(name: Parameters<typeof writable>[0], catalog: Catalog): Source {
-  const sink = writable(name, catalog)
+function sinkOf(name: Parameters<typeof requireWritable>[0], catalog: Catalog): Source {
+  const sink = requireWritable(name, catalog)
   if (sink.window !== null) throw new SqlError(`${sink.name} has windows, so only a query can write to it`)
   return sink
 }
 
 function targetOf(sink: Source, name: string, at: number | null = null): Field {
   const own = sink.columns.filter(({ role }) => role !== 'header')
-  const found = named([...own, ROWTIME], name)
+  const found = findByName([...own, ROWTIME], name)
   if (found !== undefined) return found
   throw new SqlError(`unknown column \`${name}\`. ${sink.name} has: ${own.map((one) => one.name).join(', ')}`, at)
 }

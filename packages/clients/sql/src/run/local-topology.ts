@@ -3,7 +3,7 @@ import { type KStream, type StreamsBuilder, type Topology, TopologyRunner } from
 import type { Row } from '../plan/row.ts'
 
 /** Rows never leave the process, so they are serialized as numeric handles. */
-class RowTickets implements Serde<Row> {
+class RowHandles implements Serde<Row> {
   readonly #rows = new Map<string, Row>()
   #next = 0
 
@@ -21,10 +21,10 @@ class RowTickets implements Serde<Row> {
   }
 }
 
-const tickets = new RowTickets()
+const handles = new RowHandles()
 
 function localTopic(name: string): Topic<string, Row> {
-  return topic(name, { key: string(), value: tickets })
+  return topic(name, { key: string(), value: handles })
 }
 
 export function localRows(builder: StreamsBuilder, at: number): KStream<string, Row> {
@@ -49,7 +49,7 @@ export class LocalTopology {
     const key = row.id === null ? null : Buffer.from(row.id)
     await this.#runner.process(`source-${at}`, {
       key,
-      value: Buffer.from(tickets.serialize(row)),
+      value: Buffer.from(handles.serialize(row)),
       timestamp: row.time,
       headers: {},
     })

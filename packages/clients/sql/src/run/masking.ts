@@ -21,8 +21,8 @@ export async function queryReader(
 }
 
 /**
- * For a persistent query. It must write neither masks as values, nor classified fields without the permission. Its results
- * and its state have no rules, so they must not get the plain values of encrypted fields.
+ * For a persistent query. It must write neither masks as values, nor classified fields without the permission. Its
+ * results and its state have no rules, so they must not get the plain values of encrypted fields.
  */
 export async function copyReader(
   select: Select | null,

@@ -23,7 +23,7 @@ export class RunningQuery {
   /** For metrics, and for the `queryHandler` that other processes need. */
   readonly streams: KafkaStreams
   readonly #kafka: Kafka
-  readonly #parts: QueryTopology
+  readonly #topology: QueryTopology
   readonly #ended = new AbortController()
   #waiting: readonly string[]
 
@@ -40,7 +40,7 @@ export class RunningQuery {
     const { lookups, topology } = parts
     this.query = query
     this.#kafka = kafka
-    this.#parts = parts
+    this.#topology = parts
     // Streams wait for the join's lookup topics to load, except in a self-join.
     this.#waiting =
       lookups.length === 0 ? [] : sources.map(({ topic }) => topic).filter((topic) => !lookups.includes(topic))
@@ -61,7 +61,7 @@ export class RunningQuery {
   /** Resolves after `close`. Rejects if the query fails: with SqlError if a record does not fit it. */
   async run(): Promise<void> {
     const release = async (): Promise<void> => {
-      if (this.#waiting.length > 0) await this.#processed(this.#parts.lookups)
+      if (this.#waiting.length > 0) await this.#processed(this.#topology.lookups)
       this.#waiting = []
     }
     try {
@@ -87,7 +87,7 @@ export class RunningQuery {
 
   /** True if the result is a table whose rows `rows` can find. */
   get hasStore(): boolean {
-    return this.#parts.stored !== null
+    return this.#topology.stored !== null
   }
 
   /**
@@ -95,10 +95,10 @@ export class RunningQuery {
    * The rows have no time and no offset. Rejects with StreamsError if no process has the partition now.
    */
   async rows(key: readonly Value[]): Promise<Row[]> {
-    const [{ stored }, id] = [this.#parts, keyOf(key)]
+    const [{ stored }, id] = [this.#topology, keyOf(key)]
     if (stored === null) throw new SqlError(`${this.query.id} has no store`)
     const { streams } = this
-    const found: Result[] = this.#parts.hasWindows
+    const found: Result[] = this.#topology.hasWindows
       ? (await streams.queryWindows(RESULTS_STORE, id)).map(({ value, window }) => stored(value, window))
       : [await streams.query(RESULTS_STORE, id)].flatMap((value) => (value === null ? [] : stored(value)))
     return found.flatMap(({ row, key, window }) =>

@@ -17,10 +17,10 @@ export async function untilProcessed(
 ): Promise<void> {
   const { groups, offsets, topics } = kafka.admin()
   let waitMs = POLL_MS
-  const until = async <T>(ask: () => Promise<T | null>): Promise<T | null> => {
+  const until = async <T>(request: () => Promise<T | null>): Promise<T | null> => {
     while (!signal.aborted) {
       // The application itself reports persistent failures.
-      const found = await ask().catch((error: unknown) =>
+      const found = await request().catch((error: unknown) =>
         error instanceof KafkaError ? null : Promise.reject(error as Error),
       )
       if (found !== null) return found

@@ -4,10 +4,10 @@ import { type Column, keyColumns } from '../catalog/source.ts'
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { MAX_STEPS } from '../functions/work.ts'
 import { type Expression, mentionsColumn, type Statement, type Value } from '../language/syntax.ts'
-import { planned } from '../plan/query.ts'
+import { planQuery } from '../plan/query.ts'
 import type { JsonObject } from '../plan/row.ts'
-import { coerced, coercedFields } from '../types/coerce.ts'
-import { named } from '../types/type.ts'
+import { coerce, coerceFields } from '../types/coerce.ts'
+import { findByName } from '../types/type.ts'
 import { type Environment } from './environment.ts'
 import { LocalTopology, localRows } from './local-topology.ts'
 import { queryReader } from './masking.ts'
@@ -19,7 +19,7 @@ const MAX_KEYS = 1000
 /** Larger results use `Query`, which has a memory budget and can be cancelled. */
 const MAX_BYTES = 4 * 1024 * 1024
 /** Pseudocolumns that the store lacks. */
-const OF_RECORDS = 'ROWTIME ROWPARTITION ROWOFFSET _TIME _PARTITION _OFFSET _KEY _HEADERS _SIZE'.split(' ')
+const RECORD_PSEUDO_COLUMNS = 'ROWTIME ROWPARTITION ROWOFFSET _TIME _PARTITION _OFFSET _KEY _HEADERS _SIZE'.split(' ')
 
 /**
  * Queries the table that `running` materializes. Resolves to null, so that the caller scans the topic with `Query`, if
@@ -32,12 +32,19 @@ export async function pull(
   environment: Environment,
 ): Promise<{ readonly columns: readonly Column[]; readonly rows: JsonObject[] } | null> {
   const { sink } = running.query
-  if (!running.hasStore || select.emit !== null || select.joins.length > 0 || mentionsColumn(select, OF_RECORDS))
+  if (
+    !running.hasStore ||
+    select.emit !== null ||
+    select.joins.length > 0 ||
+    mentionsColumn(select, RECORD_PSEUDO_COLUMNS)
+  )
     return null
   const now = (): number => environment.kafka.engine.world.clock.now()
-  const options = { sources: [sink], read: localRows, now, onProblem: environment.onProblem, life: 'ends' } as const
+  const options = { sources: [sink], read: localRows, now, onProblem: environment.onProblem, lifetime: 'ends' } as const
   let steps = 0
-  const plan = withSourceLocation(text, () => planned(select, { ...options, onSteps: (more) => void (steps += more) }))
+  const plan = withSourceLocation(text, () =>
+    planQuery(select, { ...options, onSteps: (more) => void (steps += more) }),
+  )
   const choices = keyColumns(sink).map((column) => valuesOf(column, sink.columns, select.where))
   if (choices.length === 0 || choices.includes(null) || sink.key.format === 'AUTO') return null
   const reader = await queryReader(select, [sink.topic], { ...environment, onMask: undefined })
@@ -54,7 +61,7 @@ export async function pull(
   const timeSlice = new TimeSlice(environment.kafka.engine.world.clock)
   for (const key of keys) {
     for (const row of await running.rows(key)) {
-      await topology.process(0, { ...row, value: coercedFields(row.value as JsonObject, sink.columns) })
+      await topology.process(0, { ...row, value: coerceFields(row.value as JsonObject, sink.columns) })
       if (table.bytes > MAX_BYTES || steps > MAX_STEPS) return null
       if (timeSlice.isOver) await timeSlice.pause()
     }
@@ -71,8 +78,8 @@ function valuesOf(column: Column, all: readonly Column[], condition: Expression 
     return name === 'and' ? (left ?? right) : left && right && [...left, ...right]
   }
   const [first, ...others] = name === '=' && args[0]!.type === 'value' ? args.toReversed() : args
-  const isColumn = first?.type === 'column' && first.path.length === 1 && named(all, first.path[0]) === column
+  const isColumn = first?.type === 'column' && first.path.length === 1 && findByName(all, first.path[0]) === column
   const values = others.flatMap((one) => (one.type === 'value' && one.value !== null ? [one.value] : []))
   if ((name !== '=' && name !== 'in') || !isColumn || values.length < others.length) return null
-  return values.map((value) => coerced(value, column.type, column.name))
+  return values.map((value) => coerce(value, column.type, column.name))
 }

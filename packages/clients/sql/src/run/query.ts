@@ -4,23 +4,23 @@ import { ProcessingError } from '@ottla/streams'
 import type { Catalog } from '../catalog/catalog.ts'
 import type { Column } from '../catalog/source.ts'
 import { SqlError, withSourceLocation } from '../errors.ts'
-import { rowOf } from '../formats/reader.ts'
+import { readRow } from '../formats/reader.ts'
 import { MAX_STEPS } from '../functions/work.ts'
 import type { Select, SourceKind, Statement } from '../language/syntax.ts'
-import { type Planned, planned } from '../plan/query.ts'
+import { planQuery, type QueryPlan } from '../plan/query.ts'
 import type { JsonObject, Result } from '../plan/row.ts'
 import { type Environment, startOf } from './environment.ts'
 import { historyOf } from './history.ts'
-import { type Inputs, inputsOf } from './inputs.ts'
+import { type Inputs, resolveInputs } from './inputs.ts'
 import { LocalTopology, localRows } from './local-topology.ts'
 import { queryReader } from './masking.ts'
 import { ResultTable } from './result-table.ts'
 import { sizeOf } from './size.ts'
-import { TimeOrder } from './time-order.ts'
 import { TimeSlice } from './time-slice.ts'
+import { TimestampMerger } from './timestamp-merger.ts'
 
 /** A join can expand one record into many rows, blocking the event loop meanwhile. */
-const MAX_STEPS_OF_RECORD = 4 * MAX_STEPS
+const MAX_STEPS_PER_RECORD = 4 * MAX_STEPS
 const SMALL_FETCHES = { fetchMaxBytes: 1024 * 1024, bufferBytes: 2 * 1024 * 1024 }
 
 class TooManyRows extends Error {}
@@ -87,7 +87,7 @@ export class Query {
   #stateBytes = 0
   /** The size of the undelivered results and changes. */
   #waitingBytes = 0
-  #order: TimeOrder | null = null
+  #order: TimestampMerger | null = null
   #signal: AbortSignal | null = null
   readonly #progress: { -readonly [F in keyof Progress]: Progress[F] }
 
@@ -98,17 +98,19 @@ export class Query {
     environment: Environment,
     { exit = false, allChanges = false, onMemory }: OpenOptions = {},
   ): Promise<Query> {
-    const inputs = await inputsOf(select, catalog, environment, (topics) => queryReader(select, topics, environment))
+    const inputs = await resolveInputs(select, catalog, environment, (topics) =>
+      queryReader(select, topics, environment),
+    )
     const now = (): number => environment.kafka.engine.world.clock.now()
     const ends = exit || select.emit === null
     const options = { sources: inputs.sources, read: localRows, now, onProblem: environment.onProblem }
     const work = { steps: 0 }
     const count = (steps: number): void => {
       work.steps += steps
-      if (work.steps > MAX_STEPS_OF_RECORD) throw new TooManyRows('the rows of this record need too many steps')
+      if (work.steps > MAX_STEPS_PER_RECORD) throw new TooManyRows('the rows of this record need too many steps')
     }
     const plan = withSourceLocation(text, () =>
-      planned(select, { ...options, onSteps: onMemory && count, life: ends ? 'ends' : 'goes on' }),
+      planQuery(select, { ...options, onSteps: onMemory && count, lifetime: ends ? 'ends' : 'continuous' }),
     )
     // As in ksqlDB, the limit of a push query counts its changes.
     const isLog = select.emit !== null && select.orderBy.length === 0 && (allChanges || select.limit !== null)
@@ -116,7 +118,7 @@ export class Query {
   }
 
   private constructor(
-    plan: Planned,
+    plan: QueryPlan,
     inputs: Inputs,
     environment: Environment,
     { ends, isLog, onMemory, work }: { ends: boolean; isLog: boolean; onMemory: OpenOptions['onMemory']; work: Work },
@@ -154,7 +156,8 @@ export class Query {
     }
     const others = all.filter((at) => !first.includes(at))
     const history = distinct((await Promise.all(others.map((at) => this.#historyOf(at)))).flat())
-    const order = this.kind === 'stream' && others.length === 1 && this.table === null ? null : new TimeOrder(history)
+    const order =
+      this.kind === 'stream' && others.length === 1 && this.table === null ? null : new TimestampMerger(history)
     this.#order = order
     if (!this.#isFull)
       await readRanges(
@@ -214,7 +217,7 @@ export class Query {
     const timeSlice = new TimeSlice(this.#environment.kafka.engine.world.clock)
     for (const record of records) {
       if (this.#onMemory !== undefined && timeSlice.isOver) {
-        await this.#passOn(view, isCaughtUp)
+        await this.#emit(view, isCaughtUp)
         await timeSlice.pause()
         if (this.#signal?.aborted === true) break
       }
@@ -223,23 +226,23 @@ export class Query {
       for (const at of numbers) {
         if (sources[at]!.topic !== record.topic) continue
         if (at === 0) this.#progress.records++
-        const row = await rowOf(sources[at]!, record, reader, this.#environment.onProblem)
+        const row = await readRow(sources[at]!, record, reader, this.#environment.onProblem)
         if (row !== null)
           await this.#topology
             .process(at, row)
-            .catch((error: unknown) => Promise.reject(explained(error, record) as Error))
+            .catch((error: unknown) => Promise.reject(withRecordContext(error, record) as Error))
       }
     }
-    await this.#passOn(view, isCaughtUp)
+    await this.#emit(view, isCaughtUp)
     return this.#isFull ? (records.at(-1) ?? null) : null
   }
 
-  async #passOn(view: View, isCaughtUp: boolean): Promise<void> {
+  async #emit(view: View, isCaughtUp: boolean): Promise<void> {
     const rows = this.table === null ? this.#changes : this.#changed(this.table)
     this.#changes = []
     this.#results = []
     this.#waitingBytes = 0
-    this.#rows.forgetOld()
+    this.#rows.evictOldWindows()
     this.#reportMemory()
     this.#progress.rows += rows.length
     if (rows.length > 0) await view.add(rows, isCaughtUp)
@@ -260,7 +263,7 @@ function distinct(ranges: readonly PartitionRange[]): PartitionRange[] {
 }
 
 /** Names the record that does not fit the query. */
-function explained(error: unknown, { topic, partition, offset }: ConsumerRecord): unknown {
+function withRecordContext(error: unknown, { topic, partition, offset }: ConsumerRecord): unknown {
   const cause = error instanceof ProcessingError ? error.cause : error
   if (!(cause instanceof SqlError || cause instanceof TooManyRows)) return error
   return new SqlError(`${topic}, partition ${partition}, offset ${offset}: ${cause.message}`)

@@ -1,7 +1,7 @@
 import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
 import { originOf, quotesRecord } from '@ottla/client/dead-letter-headers'
 import {
-  decoded,
+  decodeValue,
   detectSchema,
   type Framed,
   framed,
@@ -9,8 +9,8 @@ import {
   MASKED,
   type Mask,
   type Masks,
-  type Named,
   type RecordDecoder,
+  type SchemaPayload,
 } from '@ottla/schema'
 import { BadRecord, SqlError } from '../errors.ts'
 import { typeOfSchema } from '../formats/schema-types.ts'
@@ -22,7 +22,7 @@ import { ANY, type SqlType } from '../types/type.ts'
 
 export type Stored = Pick<ConsumerRecord, 'topic' | 'key' | 'value' | 'timestamp' | 'partition' | 'offset' | 'headers'>
 
-type Part = 'key' | 'value'
+type KeyOrValue = 'key' | 'value'
 
 const DETAILS = 'It has tagged fields, so the details need --unmask'
 
@@ -36,7 +36,7 @@ interface ReaderOptions {
 
 interface Source {
   readonly topic: string
-  readonly part: Part
+  readonly part: KeyOrValue
   readonly headers: RecordHeaders
 }
 
@@ -58,20 +58,20 @@ export class RecordReader {
   }
 
   /** With `part` key, it reads the key of a declared source, which has the forms of a value. */
-  async value(topic: string, bytes: Buffer, headers: RecordHeaders, part: Part = 'value'): Promise<Value> {
+  async value(topic: string, bytes: Buffer, headers: RecordHeaders, part: KeyOrValue = 'value'): Promise<Value> {
     const named = detectSchema(bytes, headers[headerName(part)])
     const source = { topic, part, headers }
-    const value = named === null ? undefined : await this.#decoded(source, named, false)
+    const value = named === null ? undefined : await this.#decode(source, named, false)
     if (value !== undefined) return value
     const mask = await this.#maskOf(source, null)
     return mask === null ? plainValue(bytes) : maskedPlain(bytes, mask)
   }
 
   /** True if a tag applies to bytes that are read without their schema, or with null, to the topic. */
-  async isMasked(topic: string, bytes: Buffer | null, headers: RecordHeaders, part: Part): Promise<boolean> {
+  async isMasked(topic: string, bytes: Buffer | null, headers: RecordHeaders, part: KeyOrValue): Promise<boolean> {
     const source = { topic, part, headers }
     const named = bytes && detectSchema(bytes, headers[headerName(part)])
-    const hasSchema = named !== null && (await this.#decoded(source, named, true)) !== undefined
+    const hasSchema = named !== null && (await this.#decode(source, named, true)) !== undefined
     return (await this.#maskOf(source, hasSchema ? named : null)) !== null
   }
 
@@ -109,14 +109,14 @@ export class RecordReader {
     if (!this.#readsKeys) return null
     const named = detectSchema(bytes, headers[headerName('key')])
     const source = { topic, part: 'key', headers } as const
-    const value = named === null ? undefined : await this.#decoded(source, named, true)
+    const value = named === null ? undefined : await this.#decode(source, named, true)
     if (value !== undefined) return value === null ? null : asText(value)
     const mask = await this.#maskOf(source, null)
     return mask === null ? stringOrBytes(bytes) : asText(maskedPlain(bytes, mask) ?? MASKED)
   }
 
   /** null if no tag applies. */
-  async #maskOf({ topic, part, headers }: Source, named: Named | null): Promise<Mask | null> {
+  async #maskOf({ topic, part, headers }: Source, named: SchemaPayload | null): Promise<Mask | null> {
     const { masks, onMask } = this.#options
     if (masks === null) return null
     const origin = originOf(
@@ -131,7 +131,7 @@ export class RecordReader {
   }
 
   /** Returns undefined if the bytes only look as if they had a schema. */
-  async #decoded(source: Source, named: Named, mayBeBinary: boolean): Promise<Value | undefined> {
+  async #decode(source: Source, named: SchemaPayload, mayBeBinary: boolean): Promise<Value | undefined> {
     const { topic, part } = source
     const { keepsCiphertext = false } = this.#options
     const result = await this.#decoder.decode(named, { topic, part, keepsCiphertext, mayBeBinary, read })
@@ -158,7 +158,7 @@ export class RecordReader {
 }
 
 function read(writer: Framed): unknown {
-  return decoded(writer, (kind, nanos) => new Time(kind, nanos))
+  return decodeValue(writer, (kind, nanos) => new Time(kind, nanos))
 }
 
 function plainValue(bytes: Buffer): Value {

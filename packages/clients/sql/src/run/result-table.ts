@@ -1,10 +1,10 @@
-import { order } from '../functions/other.ts'
+import { order } from '../functions/comparisons.ts'
 import type { Order, Select } from '../language/syntax.ts'
 import type { JsonObject, Result } from '../plan/row.ts'
 import { sizeOf } from './size.ts'
 
 /** Long-running queries evict their oldest windows beyond this limit. */
-const MOST_WINDOWS = 100_000
+const MAX_WINDOWS = 100_000
 
 /** The current results of all groups. */
 export class ResultTable {
@@ -46,10 +46,10 @@ export class ResultTable {
     return results.map(({ row }) => row!)
   }
 
-  forgetOld(): void {
+  evictOldWindows(): void {
     if (this.#select.window === null) return
     for (const key of this.#results.keys()) {
-      if (this.#results.size <= MOST_WINDOWS) return
+      if (this.#results.size <= MAX_WINDOWS) return
       this.#set(key, null)
     }
   }

@@ -11,7 +11,7 @@ import { type OpenOptions, Query } from './query.ts'
 export type Outcome =
   /** `command` is null if the catalog has not changed. */
   | { readonly type: 'done'; readonly command: Command | null }
-  | { readonly type: 'answer'; readonly answer: InspectionResult }
+  | { readonly type: 'inspection'; readonly inspection: InspectionResult }
   /** The caller runs it. */
   | { readonly type: 'query'; readonly query: Query }
 
@@ -53,7 +53,7 @@ export class Session {
       case 'show':
       case 'describe':
       case 'explain':
-        return { type: 'answer', answer: await inspectCatalog(statement, catalog, environment) }
+        return { type: 'inspection', inspection: await inspectCatalog(statement, catalog, environment) }
       case 'set':
         this.#environment = withSetting(environment, statement)
         return { type: 'done', command: null }

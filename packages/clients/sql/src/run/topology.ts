@@ -6,18 +6,18 @@ import type { KStream, Processor, StreamsBuilder, Topology } from '@ottla/stream
 import type { PersistentQuery } from '../catalog/catalog.ts'
 import { isTyped, valueColumns } from '../catalog/source.ts'
 import { BadRecord, withSourceLocation } from '../errors.ts'
-import { rowOf, rowTime } from '../formats/reader.ts'
+import { readRow, rowTime } from '../formats/reader.ts'
 import { type Writer, windowSize, writerFor } from '../formats/writer.ts'
 import { parse } from '../language/statements.ts'
 import type { InsertSelect } from '../language/syntax.ts'
-import { type Planned, planned } from '../plan/query.ts'
+import { planQuery, type QueryPlan } from '../plan/query.ts'
 import type { Result, Row } from '../plan/row.ts'
-import { named } from '../types/type.ts'
+import { findByName } from '../types/type.ts'
 import { type Environment } from './environment.ts'
 import { copyReader } from './masking.ts'
 import { TimeSlice } from './time-slice.ts'
 
-export interface QueryTopology extends Pick<Planned, 'stored'> {
+export interface QueryTopology extends Pick<QueryPlan, 'stored'> {
   readonly topology: Topology
   /** True if the store has windows. */
   readonly hasWindows: boolean
@@ -52,7 +52,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
       async ({ key, value, timestamp, origin, headers }) => {
         const raw = key === null ? null : Buffer.from(key, 'latin1')
         const row = await timeSlice.inOrder(
-          rowOf(source, { ...origin, topic: source.topic, key: raw, value, timestamp, headers }, reader, onProblem),
+          readRow(source, { ...origin, topic: source.topic, key: raw, value, timestamp, headers }, reader, onProblem),
         )
         if (row !== null) context.forward({ key, value: row, timestamp: row.time })
       }
@@ -60,7 +60,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
   }
   const now = (): number => environment.kafka.engine.world.clock.now()
   const { builder, results, stored } = withSourceLocation(statement, () =>
-    planned(select, { sources, read, now, onProblem, life: 'persistent' }),
+    planQuery(select, { sources, read, now, onProblem, lifetime: 'persistent' }),
   )
   const window = windowSize(sink)
   // All windows of a key have the partition of the key.
@@ -95,7 +95,7 @@ function encoding(
           ? given
           : {
               ...given,
-              row: Object.fromEntries(entries.map(([name, value]) => [named(columns, name)?.name ?? name, value])),
+              row: Object.fromEntries(entries.map(([name, value]) => [findByName(columns, name)?.name ?? name, value])),
             }
       writer ??= await writerFor(sink, environment.registry)
       // The result has other schemas than the record that it comes from.

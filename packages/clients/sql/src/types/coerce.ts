@@ -2,9 +2,9 @@
 import { Decimal } from '@ottla/base'
 import { MASKED } from '@ottla/schema'
 import { BadRecord, SqlError } from '../errors.ts'
+import { describeValue } from '../functions/comparisons.ts'
 import type { Numeric } from '../functions/define.ts'
-import { checked, isNumber, rounded, simplest } from '../functions/numbers.ts'
-import { described } from '../functions/other.ts'
+import { isNumber, roundTo, simplify, withSqlErrors } from '../functions/numbers.ts'
 import { asText } from '../functions/text.ts'
 import { DAY_MS, Time, timeOf } from '../functions/time.ts'
 import type { Value } from '../language/syntax.ts'
@@ -12,30 +12,30 @@ import { isObject, type JsonObject } from '../plan/row.ts'
 import { type Field, type SqlType, typeText } from './type.ts'
 
 /** Accepts numeric strings as numbers, JSON as a string, and a mask as any type. Throws BadRecord. */
-export function coerced(value: Value, type: SqlType, path: string): Value {
+export function coerce(value: Value, type: SqlType, path: string): Value {
   if (value === null || value === MASKED) return value
   try {
-    const result = converted(value, type, path)
+    const result = convert(value, type, path)
     if (result !== null) return result
   } catch (error) {
     // For example, a number has too many digits.
     if (error instanceof BadRecord || !(error instanceof SqlError || error instanceof RangeError)) throw error
   }
-  throw new BadRecord(`${path} is ${described(value)}, which is not a valid ${typeText(type)}`)
+  throw new BadRecord(`${path} is ${describeValue(value)}, which is not a valid ${typeText(type)}`)
 }
 
 /** The fields of an object, whatever the case of their names is. Missing ones are null. */
-export function coercedFields(value: JsonObject, fields: readonly Field[], path = ''): JsonObject {
+export function coerceFields(value: JsonObject, fields: readonly Field[], path = ''): JsonObject {
   let upper: ReadonlyMap<string, Value> | undefined
   const find = (name: string): Value => {
     if (Object.hasOwn(value, name)) return value[name]!
     upper ??= new Map(Object.entries(value).map(([key, one]) => [key.toUpperCase(), one]))
     return upper.get(name.toUpperCase()) ?? null
   }
-  return Object.fromEntries(fields.map(({ name, type }) => [name, coerced(find(name), type, path + name)]))
+  return Object.fromEntries(fields.map(({ name, type }) => [name, coerce(find(name), type, path + name)]))
 }
 
-function converted(value: Exclude<Value, null>, type: SqlType, path: string): Value {
+function convert(value: Exclude<Value, null>, type: SqlType, path: string): Value {
   switch (type.kind) {
     case 'ANY':
       return value
@@ -61,14 +61,14 @@ function converted(value: Exclude<Value, null>, type: SqlType, path: string): Va
     case 'TIMESTAMP':
       return timeAs(value, 'timestamp')
     case 'ARRAY':
-      return Array.isArray(value) ? value.map((one: Value) => coerced(one, type.item, `an item of ${path}`)) : null
+      return Array.isArray(value) ? value.map((one: Value) => coerce(one, type.item, `an item of ${path}`)) : null
     case 'MAP':
       if (!isObject(value)) return null
       return Object.fromEntries(
-        Object.entries(value).map(([key, one]) => [key, coerced(one, type.item, `a value of ${path}`)]),
+        Object.entries(value).map(([key, one]) => [key, coerce(one, type.item, `a value of ${path}`)]),
       )
     case 'STRUCT':
-      return isObject(value) ? coercedFields(value, type.fields, `${path}->`) : null
+      return isObject(value) ? coerceFields(value, type.fields, `${path}->`) : null
   }
 }
 
@@ -79,14 +79,14 @@ export function isNotFinite(value: Value): boolean {
 /** A time gives its ms. null if the value does not have the form of a number. */
 export function numberOf(value: Value): Numeric | null {
   if (isNumber(value)) return value
-  if (value instanceof Time) return simplest(new Decimal(value.nanos, 6))
+  if (value instanceof Time) return simplify(new Decimal(value.nanos, 6))
   const isNumeric = typeof value === 'string' && /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i.test(value.trim())
-  return isNumeric ? checked(() => simplest(Decimal.of(value.trim()))) : null
+  return isNumeric ? withSqlErrors(() => simplify(Decimal.of(value.trim()))) : null
 }
 
 function integerOf(value: Value, bits: number): Value {
   const number = numberOf(value)
-  const whole = number === null ? null : rounded(number, 0, 'down')
+  const whole = number === null ? null : roundTo(number, 0, 'down')
   if (whole === null || (typeof whole === 'number' && !Number.isFinite(whole))) return null
   const limit = 2 ** (bits - 1)
   if ((whole as number) < -limit || (whole as number) >= limit) return null
@@ -96,7 +96,7 @@ function integerOf(value: Value, bits: number): Value {
 
 function decimalOf(number: Numeric | null, precision: number | undefined, scale = 0): Value {
   if (number === null || precision === undefined) return number
-  const result = checked(() => Decimal.of(number).withScale(scale, 'half up'))
+  const result = withSqlErrors(() => Decimal.of(number).withScale(scale, 'half up'))
   return result.precision <= precision ? result : null
 }
 

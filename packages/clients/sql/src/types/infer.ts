@@ -8,10 +8,10 @@ import {
   BOOLEAN,
   BYTES,
   commonType,
+  findByName,
   isNumeric,
   itemOf,
   NUMBER,
-  named,
   type SqlType,
   STRING,
   structOf,
@@ -20,7 +20,7 @@ import {
 const MAX_DEPTH = 50
 
 /** The type of sampled values. All numbers are exact decimals, because a later one may have a fraction. */
-export function inferredType(samples: readonly Value[], depth = 0): SqlType {
+export function inferType(samples: readonly Value[], depth = 0): SqlType {
   const values = samples.filter((value) => value !== null)
   const [first] = values
   if (first === undefined || depth > MAX_DEPTH) return ANY
@@ -29,7 +29,7 @@ export function inferredType(samples: readonly Value[], depth = 0): SqlType {
   if (values.every((value) => typeof value === 'boolean')) return BOOLEAN
   if (values.every((value) => Buffer.isBuffer(value))) return BYTES
   if (values.every((value) => value instanceof Time)) return { kind: values[0]!.kind.toUpperCase() as 'TIME' }
-  if (values.every((value) => Array.isArray(value))) return arrayOf(inferredType(values.flat() as Value[], depth + 1))
+  if (values.every((value) => Array.isArray(value))) return arrayOf(inferType(values.flat() as Value[], depth + 1))
   if (!values.every(isObject)) return ANY
   const fields = Map.groupBy(
     values.flatMap((value) => Object.entries(value)),
@@ -39,7 +39,7 @@ export function inferredType(samples: readonly Value[], depth = 0): SqlType {
   return structOf(
     Array.from(fields, ([name, all]) => ({
       name,
-      type: inferredType(
+      type: inferType(
         all.map(([, value]) => value),
         depth + 1,
       ),
@@ -48,12 +48,12 @@ export function inferredType(samples: readonly Value[], depth = 0): SqlType {
 }
 
 /** A number gets its exact type if the schemas of all samples agree on one. */
-export function refinedType(sampled: SqlType, schemas: readonly SqlType[]): SqlType {
-  if (sampled.kind === 'ARRAY') return arrayOf(refinedType(sampled.item, schemas.map(itemOf)))
+export function refineType(sampled: SqlType, schemas: readonly SqlType[]): SqlType {
+  if (sampled.kind === 'ARRAY') return arrayOf(refineType(sampled.item, schemas.map(itemOf)))
   if (sampled.kind === 'STRUCT') {
     const inner = (name: string): SqlType[] =>
-      schemas.flatMap((one) => (one.kind === 'STRUCT' ? (named(one.fields, name)?.type ?? []) : itemOf(one)))
-    return structOf(sampled.fields.map(({ name, type }) => ({ name, type: refinedType(type, inner(name)) })))
+      schemas.flatMap((one) => (one.kind === 'STRUCT' ? (findByName(one.fields, name)?.type ?? []) : itemOf(one)))
+    return structOf(sampled.fields.map(({ name, type }) => ({ name, type: refineType(type, inner(name)) })))
   }
   return sampled === NUMBER && schemas.length > 0 && schemas.every(isNumeric) ? commonType(schemas)! : sampled
 }

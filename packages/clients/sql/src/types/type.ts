@@ -64,10 +64,10 @@ export function digitsOf(type: SqlType): readonly [precision: number, scale: num
 
 /** The type that holds the values of all these types, or null. `ANY` fits each type. */
 export function commonType(types: readonly SqlType[]): SqlType | null {
-  return types.reduce<SqlType | null>((one, other) => one && widened(one, other), ANY)
+  return types.reduce<SqlType | null>((one, other) => one && widen(one, other), ANY)
 }
 
-function widened(one: SqlType, other: SqlType): SqlType | null {
+function widen(one: SqlType, other: SqlType): SqlType | null {
   if (one.kind === 'ANY') return other
   if (other.kind === 'ANY' || typeText(one) === typeText(other)) return one
   if (isNumeric(one) && isNumeric(other)) {
@@ -79,19 +79,19 @@ function widened(one: SqlType, other: SqlType): SqlType | null {
     return decimal(Math.max(left[0] - left[1], right[0] - right[1]) + scale, scale)
   }
   if ('item' in one && one.kind === other.kind) {
-    const item = widened(one.item, itemOf(other))
+    const item = widen(one.item, itemOf(other))
     return item && { ...one, item }
   }
   if (one.kind !== 'STRUCT' || other.kind !== 'STRUCT' || one.fields.length !== other.fields.length) return null
   const fields = one.fields.flatMap(({ name, type }, at) => {
-    const both = other.fields[at]!.name === name ? widened(type, other.fields[at]!.type) : null
+    const both = other.fields[at]!.name === name ? widen(type, other.fields[at]!.type) : null
     return both === null ? [] : [{ name, type: both }]
   })
   return fields.length === one.fields.length ? structOf(fields) : null
 }
 
 /** Finds an exact match, or else a unique case-insensitive one. */
-export function named<T extends { readonly name: string }>(all: readonly T[], name: string): T | undefined {
+export function findByName<T extends { readonly name: string }>(all: readonly T[], name: string): T | undefined {
   const exact = all.find((one) => one.name === name)
   if (exact !== undefined) return exact
   const upper = name.toUpperCase()

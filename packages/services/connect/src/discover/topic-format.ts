@@ -4,7 +4,7 @@ import { isUtf8 } from 'node:buffer'
 import { parseJson } from '@ottla/base'
 import { type ConsumerRecord, type Kafka, KafkaError } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
-import { decoded, headerName, namedSchema, RecordDecoder, RegistryClient } from '@ottla/schema'
+import { decodeValue, headerName, namedSchema, RecordDecoder, RegistryClient } from '@ottla/schema'
 import type { Props } from '../config/read.ts'
 import { converterOf } from '../converters/types.ts'
 import type { Data } from '../data/schema.ts'
@@ -99,7 +99,7 @@ async function converterFor(
       topic: last.topic,
       part,
       keepsCiphertext: true,
-      read: decoded,
+      read: decodeValue,
     })
     return known instanceof Error || kind === 'plain' ? null : withRegistry(part, known.schemaType, registryUrl)
   }

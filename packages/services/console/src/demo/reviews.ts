@@ -3,7 +3,7 @@
  */
 import { type Clock, type Logger, sleep } from '@ottla/base'
 import { type Admin, type Producer, partial } from '@ottla/client'
-import { bytesToSend, parsedText, RegistryClient, type SchemaError, type StoredVersion } from '@ottla/schema'
+import { bytesToSend, encodeJsonText, RegistryClient, type SchemaError, type StoredVersion } from '@ottla/schema'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 import { PRODUCTS } from './names.ts'
 
@@ -61,7 +61,7 @@ export class Reviews {
         created_at: this.#clock.now(),
         ...(isOld ? {} : { comment: COMMENTS[stars - 1] }),
       }
-      const unsent = parsedText(JSON.stringify(review), id, await this.#registry.byId(id))
+      const unsent = encodeJsonText(JSON.stringify(review), id, await this.#registry.byId(id))
       const value = await bytesToSend(this.#registry, unsent, { topic: TOPIC, part: 'value' })
       await producer.send(TOPIC, { key: product, value })
       if (!isOld) await sleep(this.#clock, REVIEW_EVERY_MS)

@@ -1,11 +1,11 @@
-import { RegistryClient, SchemaError, type StoredVersion, type TaggedField, taggedFields } from '@ottla/schema'
+import { type ClassifiedField, classifiedFields, RegistryClient, SchemaError, type StoredVersion } from '@ottla/schema'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 import type { TopicField } from './tags.ts'
 
 /** The tagged fields in the latest schemas of topics. */
 export class TaggedTopics {
   /** By subject. A schema is parsed again only if its id has changed. */
-  readonly #parsed = new Map<string, { readonly id: number; readonly fields: readonly TaggedField[] }>()
+  readonly #parsed = new Map<string, { readonly id: number; readonly fields: readonly ClassifiedField[] }>()
 
   /** `unread` has the subjects whose fields cannot be listed. Rejects with SchemaError. */
   async of(
@@ -23,7 +23,7 @@ export class TaggedTopics {
       if (!topics.has(topic)) continue
       try {
         if (this.#parsed.get(subject)?.id !== id && !signal.aborted)
-          this.#parsed.set(subject, { id, fields: taggedFields(await registry.byVersion(subject, version)) })
+          this.#parsed.set(subject, { id, fields: classifiedFields(await registry.byVersion(subject, version)) })
       } catch (error) {
         if (!(error instanceof SchemaError) || error.retriable) throw error
       }

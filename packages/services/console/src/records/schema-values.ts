@@ -31,10 +31,12 @@ const JOB_BYTES = 4 * 1024 * 1024
 export async function schemaValues(job: ValuesJob, registry: string | null): Promise<ValuesResult> {
   if (registry === null) throw new Error(NO_REGISTRY)
   const { topic, schemaId, texts, isExample, now } = job
-  const { RegistryClient, bytesToSend, parsedText, schemaForWriter, valueMaker } = await import('@ottla/schema')
+  const { RegistryClient, bytesToSend, encodeJsonText, schemaForWriter, sampleGenerator } = await import(
+    '@ottla/schema'
+  )
   const client = new RegistryClient(registry, REGISTRY_TIMEOUT_MS)
   const known = await client.byId(schemaId)
-  const makeUp = valueMaker(schemaId, known)
+  const makeUp = sampleGenerator(schemaId, known)
   const end = performance.now() + JOB_MS
   const values: Uint8Array[] = []
   let [text, size] = ['', 0]
@@ -44,7 +46,7 @@ export async function schemaValues(job: ValuesJob, registry: string | null): Pro
       const value =
         given === null
           ? makeUp({ random: Math.random, now, isComplete: isExample })
-          : { text: '', unsent: parsedText(given, schemaId, known) }
+          : { text: '', unsent: encodeJsonText(given, schemaId, known) }
       // An example is not sent, and a person can still make it fit the rules.
       const bytes = isExample ? Buffer.alloc(0) : await bytesToSend(client, value.unsent, { topic, part: 'value' })
       // A small Buffer is a part of a large one, and a message would copy all of that.

@@ -121,7 +121,7 @@ export class Masking {
     return { bytes, decoded: null, undecoded: { problem, replacesRecord: false } }
   }
 
-  #maskOf(part: 'key' | 'value', origin: string | null, named: Library.Named | null): Mask | null {
+  #maskOf(part: 'key' | 'value', origin: string | null, named: Library.SchemaPayload | null): Mask | null {
     const schema = named?.frame.schema ?? null
     const key = schema === null && origin === null ? part : JSON.stringify([part, origin, schema])
     const known = this.#masks.get(key)

@@ -2,7 +2,7 @@
 
 import { setTimeout } from 'node:timers/promises'
 import type * as Library from '@ottla/schema'
-import type { DecodeResult, Framed, KnownSchema, Named, RecordDecoder, SchemaError } from '@ottla/schema'
+import type { DecodeResult, Framed, KnownSchema, RecordDecoder, SchemaError, SchemaPayload } from '@ottla/schema'
 import { detectSchema, headerName, mayBeLong, schemaKey } from '@ottla/schema/frame'
 import { checkText, isJsonTooLarge, MAX_DECODED, TooLarge } from '../filter/too-large.ts'
 import type { SchemaText } from '../record-types.ts'
@@ -30,7 +30,7 @@ export class SchemaTexts {
   /** Loaded with the first record that seems to have a schema. */
   #library: typeof Library | null = null
   #decoder: RecordDecoder | null = null
-  readonly #wanted = new Map<string, { readonly named: Named; readonly mayBeBinary: boolean }>()
+  readonly #wanted = new Map<string, { readonly named: SchemaPayload; readonly mayBeBinary: boolean }>()
   /** The last failure of the registry, which also explains the schemas that were not requested. */
   #failure: string | null = null
   /** Batches of lookups that have exceeded `WAIT_MS` and are still in flight. */
@@ -61,7 +61,7 @@ export class SchemaTexts {
     if (known === undefined) return failed(this.#whyUnknown(), this.#overdue > 0)
     if (!(known instanceof Error) && isTooLarge(named, known)) return failed(TOO_LARGE, true)
     const read = (writer: Framed): string => {
-      const value = this.#library!.decoded(writer)
+      const value = this.#library!.decodeValue(writer)
       checkText(value)
       return this.#library!.readableText(shown(value, writer))
     }
@@ -81,7 +81,7 @@ export class SchemaTexts {
   }
 
   /** Returns null if the registry does not have the schema, and the reason if that is not known. */
-  schemaOf(named: Named, mayBeBinary: boolean): KnownSchema | string | null {
+  schemaOf(named: SchemaPayload, mayBeBinary: boolean): KnownSchema | string | null {
     const known = this.#lookup(named, mayBeBinary) ?? this.#whyUnknown()
     if (!(known instanceof Error)) return known
     return known.status === 404 ? null : known.message
@@ -118,7 +118,7 @@ export class SchemaTexts {
   }
 
   /** Queues a missing or expired lookup for `load`. Binary keys and retries may fill only half of the batch. */
-  #lookup(named: Named, mayBeBinary: boolean): KnownSchema | SchemaError | undefined {
+  #lookup(named: SchemaPayload, mayBeBinary: boolean): KnownSchema | SchemaError | undefined {
     const cached = this.#decoder?.cached(named)
     const limit = mayBeBinary || cached !== undefined ? MAX_WANTED / 2 : MAX_WANTED
     if (cached?.isFresh !== true && this.#wanted.size < limit)
@@ -133,7 +133,7 @@ export class SchemaTexts {
 }
 
 /** Rules parse the data too, so this check precedes the decoder. */
-function isTooLarge({ bytes, frame, isInHeader }: Named, { schemaType }: KnownSchema): boolean {
+function isTooLarge({ bytes, frame, isInHeader }: SchemaPayload, { schemaType }: KnownSchema): boolean {
   if (schemaType !== 'JSON') return bytes.length > MAX_DECODED
   return isJsonTooLarge(isInHeader ? bytes : bytes.subarray(frame.rest().position))
 }

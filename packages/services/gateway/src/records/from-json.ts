@@ -3,11 +3,11 @@ import { hash } from 'node:crypto'
 import { stringifyJson } from '@ottla/base'
 import {
   bytesToSend,
+  encodeJsonText,
   formats,
   fromAvroJson,
   isObject,
   type KnownSchema,
-  parsedText,
   type RegistryClient,
   type Schema,
   SchemaError,
@@ -92,9 +92,9 @@ export async function encodeWith(
   value: unknown,
   { topic, part, isAvroJson = false }: { readonly topic: string; readonly part: Part; readonly isAvroJson?: boolean },
 ): Promise<Buffer> {
-  let unsent: ReturnType<typeof parsedText>
+  let unsent: ReturnType<typeof encodeJsonText>
   try {
-    unsent = parsedText(stringifyJson(isAvroJson ? fromAvroJson(known.schema, value) : value), id, known)
+    unsent = encodeJsonText(stringifyJson(isAvroJson ? fromAvroJson(known.schema, value) : value), id, known)
   } catch (error) {
     throw new GatewayError(42_203, `The ${part} does not fit the schema ${id}: ${reasonOf(error)}`)
   }

@@ -5,7 +5,7 @@ import type { ConsumerRecord } from '@ottla/client'
 import { unmaskRefusal } from '@ottla/client/internal'
 import {
   type DecodeOptions,
-  decoded,
+  decodeValue,
   detectSchema,
   type Framed,
   headerName,
@@ -105,7 +105,7 @@ export async function withSchema(
 
 /** Throws SchemaError or RangeError. */
 export function decodedJson(plain: Framed): string {
-  const value = withBudget('decoding', () => decoded(plain))
+  const value = withBudget('decoding', () => decodeValue(plain))
   const maxLength = plain.data.length + MAX_NAMES_LENGTH
   if (exceedsJsonLength(value, maxLength)) throw new RangeError(`its JSON would have more than ${maxLength} characters`)
   return typeof value === 'string' ? JSON.stringify(value) : readableText(value)

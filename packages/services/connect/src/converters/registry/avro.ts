@@ -1,7 +1,7 @@
 /** Confluent's AvroConverter. */
 
 import { Decimal } from '@ottla/base'
-import { decoded, type KnownSchema } from '@ottla/schema'
+import { decodeValue, type KnownSchema } from '@ottla/schema'
 import { type Avro, type AvroSchema, encodeAvroRecord, parseAvro } from '@ottla/schema/avro'
 import { fromAvro } from '@ottla/schema/type-mapping'
 import { checkUnits } from '../../avro/units.ts'
@@ -54,9 +54,9 @@ function avroFormat(config: Config<typeof avroConfig>): Format {
     },
     reader: ({ known }) => {
       const { schema, read } = withDataErrors(() => typedOf(fromAvro(typeOf(known), MAX_TYPES), withLogicalValues))
-      if (!config['enhanced.avro.schema.support']) return (value) => ({ schema, value: read(decoded(value)) })
+      if (!config['enhanced.avro.schema.support']) return (value) => ({ schema, value: read(decodeValue(value)) })
       const enhanced = withFullNames(schema)
-      return (value) => ({ schema: enhanced.schema, value: enhanced.read(read(decoded(value))) })
+      return (value) => ({ schema: enhanced.schema, value: enhanced.read(read(decodeValue(value))) })
     },
   }
 }

@@ -17,9 +17,9 @@ import {
   type RuleContext,
   RuleError,
   recordNameOf,
+  redactError,
   SchemaError,
   schemaForWriter,
-  withoutValues,
   writerVersion,
 } from '@ottla/schema'
 import { type Data, NOTHING, type Schema } from '../../data/schema.ts'
@@ -138,7 +138,7 @@ export class RegistryConverter implements Converter {
       try {
         data = encode(value)
       } catch (error) {
-        throw withoutValues(error, known)
+        throw redactError(error, known)
       }
       const context = this.#context(topic, subject)
       return Buffer.concat([

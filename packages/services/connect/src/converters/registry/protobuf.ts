@@ -1,6 +1,6 @@
 /** Confluent's ProtobufConverter. */
 
-import { decoded, encodeProto, type KnownSchema, type ParsedProto, type ProtobufSchema } from '@ottla/schema'
+import { decodeValue, encodeProto, type KnownSchema, type ParsedProto, type ProtobufSchema } from '@ottla/schema'
 import { type Nulls, toProtobufSchema } from '@ottla/schema/type-mapping'
 import { boolean } from '../../config/key.ts'
 import { readConfig } from '../../config/read.ts'
@@ -63,7 +63,7 @@ function protobufFormat(nulls: Nulls): Format {
     },
     reader: ({ known, message }) => {
       const { schema, read } = typedProto(parsedOf(known), message!, nulls === 'wrapper')
-      return (value) => ({ schema, value: read(decoded(value)) })
+      return (value) => ({ schema, value: read(decodeValue(value)) })
     },
   }
 }

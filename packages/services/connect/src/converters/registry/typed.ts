@@ -1,5 +1,5 @@
 /** Turns the type of a registry schema into a Connect schema, and decoded values into Connect's. */
-import { branchOf } from '@ottla/schema/avro'
+import { selectBranch } from '@ottla/schema/avro'
 import type { DataType } from '@ottla/schema/type-mapping'
 import type { Schema } from '../../data/schema.ts'
 import { type Fields, mapOf } from '../../data/values.ts'
@@ -71,7 +71,7 @@ function structOf(type: DataType & { readonly kind: 'struct' | 'union' }, refine
     }
   const branches = type.source.branches.filter(({ kind }) => kind !== 'null')
   const readUnion = (value: unknown): Fields => {
-    const [chosen, inner] = branchOf(type.source, value)
+    const [chosen, inner] = selectBranch(type.source, value)
     return Object.fromEntries(fields.map(({ name, read }, at) => [name, branches[at] === chosen ? read(inner) : null]))
   }
   return { schema, read: readUnion }

@@ -4,9 +4,9 @@ import { describe, expect, it } from 'vitest'
 import { PRIMITIVES } from '../avro/types.ts'
 import type { NamedSchema } from '../format.ts'
 import { formats } from '../formats.ts'
-import { decoded, mismatch } from '../serde/decode.ts'
-import { parsedText } from '../serde/encode.ts'
-import { valueMaker } from './made-up.ts'
+import { decodeValue, mismatch } from '../serde/decode.ts'
+import { encodeJsonText } from '../serde/encode.ts'
+import { sampleGenerator } from './generator.ts'
 
 const NOW = Date.UTC(2026, 1, 14)
 type Type = 'AVRO' | 'JSON' | 'PROTOBUF'
@@ -19,15 +19,15 @@ type Fields = Record<string, unknown>
 function valuesOf(schemaType: Type, schema: unknown, references: NamedSchema[] = [], count = 100): Fields[] {
   const source = schemaType === 'PROTOBUF' ? String(schema) : JSON.stringify(schema)
   const known = { schemaType, schema: formats[schemaType]!.parse(source, references) }
-  const make = valueMaker(7, known)
+  const make = sampleGenerator(7, known)
   let state = 1
   const random = (): number => (state = (state * 48_271) % 2_147_483_647) / 2_147_483_647
   return Array.from({ length: count }, (_, at) => {
     const { text } = make({ random, now: NOW, isComplete: at === 0 })
     expect(text.length).toBeLessThan(300_000)
-    const record = parsedText(text, 7, known)
+    const record = encodeJsonText(text, 7, known)
     expect(mismatch(record)).toBeNull()
-    return decoded(record) as Fields
+    return decodeValue(record) as Fields
   })
 }
 

@@ -3,34 +3,34 @@
  * with `allOf`.
  */
 import { matches } from '../json/pattern.ts'
-import type { Typed } from '../json/view.ts'
+import type { TypedView } from '../json/view.ts'
 import { numberOf } from '../json-text.ts'
-import type { Maker, Place } from './maker.ts'
 import { textForPattern } from './pattern.ts'
 import { plausibleLong, plausibleNumber, plausibleText } from './plausible.ts'
+import type { Position, Sampler } from './sampler.ts'
 
 /** The values that the schemas have for a keyword. */
-export function valuesOf(views: readonly Typed[], keyword: string): unknown[] {
+export function valuesOf(views: readonly TypedView[], keyword: string): unknown[] {
   return views.map(({ keywords }) => keywords[keyword]).filter((value) => value !== undefined)
 }
 
-function numbersOf(views: readonly Typed[], keyword: string): number[] {
+function numbersOf(views: readonly TypedView[], keyword: string): number[] {
   return valuesOf(views, keyword).flatMap((value) => numberOf(value) ?? [])
 }
 
 /** The strictest limits of `minItems` and `maxItems`, or of another such pair. */
-export function sizeLimits(views: readonly Typed[], what: 'Length' | 'Items' | 'Properties'): [number, number] {
+export function sizeLimits(views: readonly TypedView[], what: 'Length' | 'Items' | 'Properties'): [number, number] {
   return [Math.max(0, ...numbersOf(views, `min${what}`)), Math.min(...numbersOf(views, `max${what}`))]
 }
 
-export function sampleText(maker: Maker, views: readonly Typed[], place: Place): string {
+export function sampleText(sampler: Sampler, views: readonly TypedView[], position: Position): string {
   const [min, max] = sizeLimits(views, 'Length')
-  maker.count(place, min)
+  sampler.count(position, min)
   const [format] = [...valuesOf(views, 'format'), ...valuesOf(views, 'contentEncoding')]
-  const text = plausibleText(maker, place, format).slice(0, max).padEnd(min, 'x')
+  const text = plausibleText(sampler, position, format).slice(0, max).padEnd(min, 'x')
   const patterns = valuesOf(views, 'pattern').filter((pattern) => typeof pattern === 'string')
   if (patterns.every((pattern) => matches(pattern, text))) return text
-  const fitting = textForPattern(maker, maker.oneOf(patterns), place)
+  const fitting = textForPattern(sampler, sampler.oneOf(patterns), position)
   // With `^[a-z]+$`, the last character can repeat.
   return fitting.slice(0, max).padEnd(min, fitting.at(-1) ?? 'x')
 }
@@ -38,7 +38,12 @@ export function sampleText(maker: Maker, views: readonly Typed[], place: Place):
 /** The width of the range if the schema has only one limit. */
 const SPAN = 1000
 
-export function sampleNumber(maker: Maker, views: readonly Typed[], place: Place, isWhole: boolean): number {
+export function sampleNumber(
+  sampler: Sampler,
+  views: readonly TypedView[],
+  position: Position,
+  isWhole: boolean,
+): number {
   const [above, below] = [numbersOf(views, 'exclusiveMinimum'), numbersOf(views, 'exclusiveMaximum')]
   const low = Math.max(...numbersOf(views, 'minimum'), ...above)
   const high = Math.min(...numbersOf(views, 'maximum'), ...below)
@@ -50,17 +55,19 @@ export function sampleNumber(maker: Maker, views: readonly Typed[], place: Place
   const step = steps.length > 0 ? steps.reduce((all, one) => all * one) : isWhole ? 1 : fine
   if (step === 0) return low
   // The values below are in multiples of `step`.
-  const first = isLowOpen ? Math.floor(rounded(low / step)) + 1 : Math.ceil(rounded(low / step))
-  const last = isHighOpen ? Math.ceil(rounded(high / step)) - 1 : Math.floor(rounded(high / step))
+  const first = isLowOpen ? Math.floor(roundOff(low / step)) + 1 : Math.ceil(roundOff(low / step))
+  const last = isHighOpen ? Math.ceil(roundOff(high / step)) - 1 : Math.floor(roundOff(high / step))
   const isLong = isWhole && !valuesOf(views, 'format').includes('int32')
-  let count = Math.round((isLong ? plausibleLong(maker, place) : plausibleNumber(maker, place, isWhole)) / step)
-  if (count < first) count = maker.between(first, Math.min(last, first + SPAN))
-  else if (count > last) count = maker.between(Math.max(first, last - SPAN), last)
-  const value = rounded(count * step)
+  let count = Math.round(
+    (isLong ? plausibleLong(sampler, position) : plausibleNumber(sampler, position, isWhole)) / step,
+  )
+  if (count < first) count = sampler.between(first, Math.min(last, first + SPAN))
+  else if (count > last) count = sampler.between(Math.max(first, last - SPAN), last)
+  const value = roundOff(count * step)
   return isWhole ? Math.round(value) : value
 }
 
 /** Removes the error of floating-point numbers: 3 * 0.1 is 0.30000000000000004. */
-function rounded(value: number): number {
+function roundOff(value: number): number {
   return Number.isInteger(value) ? value : Number(value.toPrecision(15))
 }

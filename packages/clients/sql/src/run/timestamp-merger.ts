@@ -2,8 +2,8 @@ import type { ConsumerRecord } from '@ottla/client'
 import type { PartitionRange } from '@ottla/client/internal'
 
 /** Buffer limits. Beyond them, records may be emitted out of order. */
-const MOST_RECORDS = 200_000
-const MOST_BYTES = 64 * 1024 * 1024
+const MAX_RECORDS = 200_000
+const MAX_BYTES = 64 * 1024 * 1024
 
 const bytesOf = ({ key, value }: ConsumerRecord): number => (key?.length ?? 0) + (value?.length ?? 0)
 
@@ -19,7 +19,7 @@ interface Queue {
  * Merges the existing records of several partitions by timestamp. Otherwise the first partition would advance stream
  * time, and the records of the others would be dropped as late.
  */
-export class TimeOrder {
+export class TimestampMerger {
   readonly #queues: ReadonlyMap<string, Queue>
   #count = 0
   /** The size of the buffered keys and values. */
@@ -45,7 +45,7 @@ export class TimeOrder {
     this.#count += records.length
     for (const record of records) this.bytes += bytesOf(record)
     const ready: ConsumerRecord[] = []
-    while (this.#count > MOST_RECORDS || this.bytes > MOST_BYTES || this.#areAllHere()) {
+    while (this.#count > MAX_RECORDS || this.bytes > MAX_BYTES || this.#allPartitionsReady()) {
       const next = this.#take()
       if (next === null) break
       ready.push(next)
@@ -60,7 +60,7 @@ export class TimeOrder {
     return ready
   }
 
-  #areAllHere(): boolean {
+  #allPartitionsReady(): boolean {
     for (const { isRead, at, records } of this.#queues.values()) if (!isRead && at === records.length) return false
     return true
   }

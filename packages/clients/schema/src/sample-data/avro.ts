@@ -1,98 +1,108 @@
 /** Generates sample values for Avro schemas. */
 import { jsonNumber } from '@ottla/base'
 import { type Avro, type Fixed, type Primitive, type RecordType, shortName, type Union } from '../avro/types.ts'
-import { inUnion } from '../avro/unions.ts'
+import { wrapUnion } from '../avro/unions.ts'
 import { ByteWriter } from '../bytes.ts'
-import { bytesInJson, entryOf, fieldOf, MAX_PARTS, type Maker, type Place, SampleDataError, TOP } from './maker.ts'
 import { DAY_MS, plausibleDecimal, plausibleLong, plausibleNumber, plausibleText, plausibleTime } from './plausible.ts'
+import {
+  bytesInJson,
+  entryOf,
+  fieldOf,
+  MAX_PARTS,
+  type Position,
+  ROOT,
+  SampleDataError,
+  type Sampler,
+} from './sampler.ts'
 
 /** The number of parts in the smallest value of each record. A record that must always contain itself has no entry. */
 type Sizes = ReadonlyMap<RecordType, number>
 
-export function avroMaker(type: Avro): (maker: Maker) => unknown {
+export function avroGenerator(type: Avro): (sampler: Sampler) => unknown {
   const sizes = smallestSizes(type)
-  return (maker) => madeUp(maker, sizes, type, TOP)
+  return (sampler) => generate(sampler, sizes, type, ROOT)
 }
 
-function madeUp(maker: Maker, sizes: Sizes, type: Avro, place: Place): unknown {
-  maker.count(place, type.kind === 'fixed' ? type.size : 0)
+function generate(sampler: Sampler, sizes: Sizes, type: Avro, position: Position): unknown {
+  sampler.count(position, type.kind === 'fixed' ? type.size : 0)
   const entries = (inner: Avro): unknown[] =>
-    Array.from({ length: sizeOf(inner, sizes) > MAX_PARTS ? 0 : maker.entries(place) }, (_, at) =>
-      madeUp(maker, sizes, inner, entryOf(place, at)),
+    Array.from({ length: sizeOf(inner, sizes) > MAX_PARTS ? 0 : sampler.entries(position) }, (_, at) =>
+      generate(sampler, sizes, inner, entryOf(position, at)),
     )
   if (type.kind === 'record') {
-    if (!sizes.has(type) && place.trail.includes(type)) throw new SampleDataError(place, 'is infinitely recursive')
-    const inside = maker.enter(place, [type], shortName(type.name))
+    if (!sizes.has(type) && position.ancestors.includes(type))
+      throw new SampleDataError(position, 'is infinitely recursive')
+    const inside = sampler.enter(position, [type], shortName(type.name))
     return Object.fromEntries(
       type.fields.map((field) => [
-        maker.copy(place, field.name),
-        madeUp(maker, sizes, field.type, fieldOf(inside, field.name)),
+        sampler.copy(position, field.name),
+        generate(sampler, sizes, field.type, fieldOf(inside, field.name)),
       ]),
     )
   }
   if (type.kind === 'union') {
-    const branch = chosenBranch(maker, sizes, type, place)
-    return inUnion(type, branch, madeUp(maker, sizes, branch, place))
+    const branch = chooseBranch(sampler, sizes, type, position)
+    return wrapUnion(type, branch, generate(sampler, sizes, branch, position))
   }
   if (type.kind === 'array') return entries(type.items)
   if (type.kind === 'map')
-    return Object.fromEntries(entries(type.values).map((one) => [plausibleText(maker, TOP), one]))
-  if (type.kind !== 'enum') return simple(maker, type, place)
-  if (type.symbols.length === 0) throw new SampleDataError(place, 'is an enum without symbols')
-  return maker.copy(place, maker.oneOf(type.symbols))
+    return Object.fromEntries(entries(type.values).map((one) => [plausibleText(sampler, ROOT), one]))
+  if (type.kind !== 'enum') return samplePrimitive(sampler, type, position)
+  if (type.symbols.length === 0) throw new SampleDataError(position, 'is an enum without symbols')
+  return sampler.copy(position, sampler.oneOf(type.symbols))
 }
 
-function chosenBranch(maker: Maker, sizes: Sizes, { branches }: Union, place: Place): Avro {
+function chooseBranch(sampler: Sampler, sizes: Sizes, { branches }: Union, position: Position): Avro {
   const [smallest] = branches.toSorted((a, b) => sizeOf(a, sizes) - sizeOf(b, sizes))
-  if (smallest === undefined) throw new SampleDataError(place, 'is a union without types')
-  const limit = maker.isFull(place) ? 1 : MAX_PARTS
+  if (smallest === undefined) throw new SampleDataError(position, 'is a union without types')
+  const limit = sampler.isFull(position) ? 1 : MAX_PARTS
   const filled = branches.filter((branch) => branch.kind !== 'null' && sizeOf(branch, sizes) <= limit)
   const empty = branches.find(({ kind }) => kind === 'null')
   if (filled.length === 0) return empty ?? smallest
-  return empty !== undefined && maker.skips() ? empty : maker.oneOf(filled)
+  return empty !== undefined && sampler.skips() ? empty : sampler.oneOf(filled)
 }
 
-function simple(maker: Maker, type: Primitive | Fixed, place: Place): unknown {
+function samplePrimitive(sampler: Sampler, type: Primitive | Fixed, position: Position): unknown {
   const { logicalType } = type.props
   const logical = typeof logicalType === 'string' ? logicalType : ''
   switch (type.kind) {
     case 'null':
       return null
     case 'boolean':
-      return maker.oneOf([true, false])
+      return sampler.oneOf([true, false])
     case 'string':
-      return plausibleText(maker, place, logical)
+      return plausibleText(sampler, position, logical)
     case 'float':
     case 'double':
-      return plausibleNumber(maker, place, false)
+      return plausibleNumber(sampler, position, false)
     case 'int':
-      if (logical === 'date') return Math.floor(plausibleTime(maker, place) / DAY_MS)
-      return logical === 'time-millis' ? maker.between(0, DAY_MS - 1) : plausibleNumber(maker, place, true)
+      if (logical === 'date') return Math.floor(plausibleTime(sampler, position) / DAY_MS)
+      return logical === 'time-millis' ? sampler.between(0, DAY_MS - 1) : plausibleNumber(sampler, position, true)
     case 'long': {
-      if (logical === 'time-micros') return maker.between(0, DAY_MS - 1) * 1000
+      if (logical === 'time-micros') return sampler.between(0, DAY_MS - 1) * 1000
       const unit = /timestamp-(millis|micros|nanos)$/.exec(logical)?.[1]
-      if (unit === undefined) return plausibleLong(maker, place)
+      if (unit === undefined) return plausibleLong(sampler, position)
       const factor = unit === 'nanos' ? 1_000_000n : unit === 'micros' ? 1000n : 1n
-      return jsonNumber(String(BigInt(plausibleTime(maker, place)) * factor))
+      return jsonNumber(String(BigInt(plausibleTime(sampler, position)) * factor))
     }
     case 'bytes':
     case 'fixed':
-      return bytesInJson(bytesFor(maker, type, logical, place))
+      return bytesInJson(bytesFor(sampler, type, logical, position))
   }
 }
 
-function bytesFor(maker: Maker, type: Primitive | Fixed, logical: string, place: Place): Buffer {
+function bytesFor(sampler: Sampler, type: Primitive | Fixed, logical: string, position: Position): Buffer {
   const size = type.kind === 'fixed' ? type.size : undefined
   const { precision, scale } = type.props
   if (logical === 'decimal' && isCount(precision)) {
-    return plausibleDecimal(maker, place, precision, isCount(scale) ? scale : 0, size)
+    return plausibleDecimal(sampler, position, precision, isCount(scale) ? scale : 0, size)
   }
   if (logical === 'uuid' && size === 16)
-    return Buffer.from(plausibleText(maker, place, 'uuid').replaceAll('-', ''), 'hex')
+    return Buffer.from(plausibleText(sampler, position, 'uuid').replaceAll('-', ''), 'hex')
   // Months, days and ms, each in four bytes with the lowest byte first.
-  if (logical === 'duration' && size === 12) return Buffer.alloc(12).fill(maker.between(1, 30), 4, 5)
-  if (logical !== 'big-decimal' || size !== undefined) return maker.bytes(size ?? 6)
-  const [out, digits] = [new ByteWriter(), plausibleDecimal(maker, place, 9, 2)]
+  if (logical === 'duration' && size === 12) return Buffer.alloc(12).fill(sampler.between(1, 30), 4, 5)
+  if (logical !== 'big-decimal' || size !== undefined) return sampler.bytes(size ?? 6)
+  const [out, digits] = [new ByteWriter(), plausibleDecimal(sampler, position, 9, 2)]
   out.long(digits.length)
   out.raw(digits)
   out.long(2)

@@ -1,7 +1,7 @@
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { BOOLEAN } from '../types/type.ts'
-import { define, defineOpen, type Functions, ofAll, ofFirst } from './define.ts'
+import { commonArgType, define, defineVariadic, type Functions, firstArgType } from './define.ts'
 import { compareNumbers, isNumber } from './numbers.ts'
 import { Time, timeOf } from './time.ts'
 
@@ -12,12 +12,12 @@ export const otherFunctions: Functions = {
   not: define(['boolean'], BOOLEAN, (value) => !value),
   'is null': define(['any'], BOOLEAN, (value) => value === null, { takesNull }),
   'is distinct': define(['any', 'any'], BOOLEAN, (one, other) => !isSame(one, other), { takesNull }),
-  coalesce: defineOpen(ofAll, (...values) => values.find((value) => value !== null) ?? null),
-  nullif: define(['any', 'any'], ofFirst, (value, other) => (isSame(value, other) ? null : value), { takesNull }),
-  greatest: defineOpen(ofAll, (...values) => extreme(values, 1)),
-  least: defineOpen(ofAll, (...values) => extreme(values, -1)),
+  coalesce: defineVariadic(commonArgType, (...values) => values.find((value) => value !== null) ?? null),
+  nullif: define(['any', 'any'], firstArgType, (value, other) => (isSame(value, other) ? null : value), { takesNull }),
+  greatest: defineVariadic(commonArgType, (...values) => extreme(values, 1)),
+  least: defineVariadic(commonArgType, (...values) => extreme(values, -1)),
   /** Copies a key column into the value. */
-  as_value: define(['any'], ofFirst, (value) => value),
+  as_value: define(['any'], firstArgType, (value) => value),
 }
 
 function isSame(one: Value, other: Value): boolean {
@@ -43,14 +43,14 @@ export function order(left: Value, right: Value): number {
   if (Buffer.isBuffer(right) && isBytes(left)) return Buffer.from(left).compare(right)
   if (isTime || typeof left !== typeof right || isNumber(left) || isNumber(right)) {
     const advice = isTime ? "Write a time like '2026-03-01 10:00:00'" : 'Write for example cast(... as text)'
-    throw new SqlError(`${described(left)} cannot be compared with ${described(right)}. ${advice}`)
+    throw new SqlError(`${describeValue(left)} cannot be compared with ${describeValue(right)}. ${advice}`)
   }
-  if (typeof left === 'object') return compareParts(left!, right as object)
+  if (typeof left === 'object') return compareComposites(left!, right as object)
   return left < right! ? -1 : left > right! ? 1 : 0
 }
 
 /** Arrays item by item, with nulls last. Maps and structs by their entries, in the order of the names. */
-function compareParts(left: object, right: object): number {
+function compareComposites(left: object, right: object): number {
   const itemsOf = (value: object): readonly Value[] =>
     Array.isArray(value)
       ? (value as Value[])
@@ -84,7 +84,7 @@ function compareTimes(left: Value, right: Value): number | null {
   return needsSameKind && one.kind !== other.kind ? null : Math.sign(Number(one.nanos - other.nanos))
 }
 
-export function described(value: Value): string {
+export function describeValue(value: Value): string {
   if (typeof value === 'string') return `the text '${value.length > 40 ? `${value.slice(0, 40)}…` : value}'`
   if (isNumber(value)) return `the number ${String(value)}`
   if (value instanceof Time) return `the ${value.kind} ${String(value)}`

@@ -3,7 +3,7 @@
  * `\b` and lookahead.
  */
 import { matches } from '../json/pattern.ts'
-import type { Maker, Place } from './maker.ts'
+import type { Position, Sampler } from './sampler.ts'
 
 const TOKEN =
   /\[\^?(?:\[:\w+:\]|\\.|[^\]\\])*\]|\\[pP]\{\w+\}|\\x\w\w|\\.|\((?:\?P?<\w+>|\?[:=!])?|\{\d+,?\d*\}\??|[*+?]\??|./gsu
@@ -14,48 +14,49 @@ const ALPHABETS = [
   ' !"#$%&\'()*+,-./:;<=>?@[\\]^_`{|}~',
 ]
 /** The most repetitions that `*`, `+` and `{2,}` add. */
-const MORE = 8
+const MAX_EXTRA_REPEATS = 8
 
-type Piece = () => string
+type Fragment = () => string
 
-export function textForPattern(maker: Maker, pattern: string, place: Place): string {
+export function textForPattern(sampler: Sampler, pattern: string, position: Position): string {
   const tokens = (pattern.match(TOKEN) ?? []).toReversed()
-  const alternatives = (): Piece => {
-    const choices: Piece[][] = [[]]
+  const alternatives = (): Fragment => {
+    const choices: Fragment[][] = [[]]
     for (let token = tokens.pop(); token !== undefined && token !== ')'; token = tokens.pop()) {
       if (token === '|') choices.push([])
       else if (token === '(?=' || token === '(?!') alternatives()
-      else choices.at(-1)!.push(repeated(token.startsWith('(') ? alternatives() : character(maker, token)))
+      else choices.at(-1)!.push(repeated(token.startsWith('(') ? alternatives() : character(sampler, token)))
     }
     return () =>
-      maker.copy(
-        place,
-        maker
+      sampler.copy(
+        position,
+        sampler
           .oneOf(choices)
           .map((piece) => piece())
           .join(''),
       )
   }
-  const repeated = (piece: Piece): Piece => {
+  const repeated = (piece: Fragment): Fragment => {
     const [sign, from, comma, to] = REPEAT.exec(tokens.at(-1) ?? '') ?? []
     if (sign === undefined) return piece
     tokens.pop()
     const low = from === undefined ? Number(sign === '+') : Number(from)
-    const high = sign === '?' ? 1 : comma === '' ? low : Math.min(low + MORE, Number(to || low + MORE))
+    const high =
+      sign === '?' ? 1 : comma === '' ? low : Math.min(low + MAX_EXTRA_REPEATS, Number(to || low + MAX_EXTRA_REPEATS))
     return () => {
-      const length = maker.between(low, high)
-      maker.count(place, length)
+      const length = sampler.between(low, high)
+      sampler.count(position, length)
       return Array.from({ length }, piece).join('')
     }
   }
   return alternatives()()
 }
 
-function character(maker: Maker, token: string): Piece {
+function character(sampler: Sampler, token: string): Fragment {
   if (/^(?:[$^]|\\[bBAz])$/.test(token)) return () => ''
   if (!/^[[.\\]/.test(token)) return () => token
   const groups = ALPHABETS.map((alphabet) => alphabet.split('').filter((one) => matches(token, one)))
   const fitting = groups.find((found) => found.length > 0)
   // A class without such characters usually begins with one of its own: `[äöü]`.
-  return () => maker.oneOf(fitting ?? [token.charAt(1)])
+  return () => sampler.oneOf(fitting ?? [token.charAt(1)])
 }

@@ -2,7 +2,7 @@
  * A position in a value, as described by several schema versions that the value need not match. Fails closed: the tags
  * of all union branches apply.
  */
-import { type Described, tagsOf } from '../contract/fields.ts'
+import { type SchemaRoot, tagsOf } from '../contract/fields.ts'
 import type { Member, Shape } from '../contract/shape.ts'
 import { STEP, spend } from '../work.ts'
 
@@ -13,27 +13,27 @@ export interface Candidate {
 }
 
 /** Property names are untrusted, so the cache is bounded. */
-const MAX_CACHED_PLACES = 5000
+const MAX_CACHED_NODES = 5000
 
 interface Shared {
-  readonly described: Described
+  readonly schemaRoot: SchemaRoot
   cached: number
 }
 
-export class Place {
-  readonly isTagged: boolean
+export class MaskNode {
+  readonly isClassified: boolean
   readonly #shared: Shared
   readonly #candidates: readonly Candidate[]
   readonly #wrappers = new Set<string>()
   /** null is the key for the items of a list. */
-  readonly #children = new Map<string | null, Place>()
+  readonly #children = new Map<string | null, MaskNode>()
 
-  /** The metadata of `described` applies to all candidates. */
-  static root(described: Described, candidates: readonly Candidate[]): Place {
-    return new Place({ described, cached: 0 }, candidates, false)
+  /** The metadata of `schemaRoot` applies to all candidates. */
+  static root(schemaRoot: SchemaRoot, candidates: readonly Candidate[]): MaskNode {
+    return new MaskNode({ schemaRoot, cached: 0 }, candidates, false)
   }
 
-  private constructor(shared: Shared, given: readonly Candidate[], isTagged: boolean) {
+  private constructor(shared: Shared, given: readonly Candidate[], isClassified: boolean) {
     this.#shared = shared
     const all = given.flatMap(({ shape, isWriter }) => {
       spend(STEP)
@@ -41,16 +41,16 @@ export class Place {
       return branchesOf(shape).map((one) => ({ shape: one, isWriter }))
     })
     this.#candidates = all
-    this.isTagged = isTagged || all.some(({ shape }) => (shape.tags?.length ?? 0) > 0)
+    this.isClassified = isClassified || all.some(({ shape }) => (shape.tags?.length ?? 0) > 0)
   }
 
   /** The node of a property, or of the array items if `name` is null. */
-  child(name: string | null): Place {
+  child(name: string | null): MaskNode {
     const known = this.#children.get(name)
     if (known !== undefined) return known
-    const place = name === null ? this.#items() : this.#property(name)
-    if (this.#shared.cached++ < MAX_CACHED_PLACES) this.#children.set(name, place)
-    return place
+    const node = name === null ? this.#items() : this.#property(name)
+    if (this.#shared.cached++ < MAX_CACHED_NODES) this.#children.set(name, node)
+    return node
   }
 
   #inner(type: 'ARRAY' | 'MAP'): Candidate[] {
@@ -59,11 +59,11 @@ export class Place {
     )
   }
 
-  #items(): Place {
-    return new Place(this.#shared, distinct(this.#inner('ARRAY')), false)
+  #items(): MaskNode {
+    return new MaskNode(this.#shared, distinct(this.#inner('ARRAY')), false)
   }
 
-  #property(name: string): Place {
+  #property(name: string): MaskNode {
     const members = this.#candidates.flatMap(({ shape, isWriter }) =>
       (shape.members?.({ [name]: null }) ?? []).map((member) => ({ member, isWriter })),
     )
@@ -79,8 +79,8 @@ export class Place {
       ...this.#inner('MAP'),
       ...(this.#wrappers.has(name) ? this.#candidates : []),
     ]
-    const isTagged = same.some(({ member }) => tagsOf(this.#shared.described, member).length > 0)
-    return new Place(this.#shared, distinct(candidates), isTagged)
+    const isClassified = same.some(({ member }) => tagsOf(this.#shared.schemaRoot, member).length > 0)
+    return new MaskNode(this.#shared, distinct(candidates), isClassified)
   }
 }
 

@@ -4,7 +4,7 @@ import type { SkippedTime } from '@ottla/broker'
 import type { ConnectionContext } from '@ottla/dispatch'
 import type { ConnectionHandler, RequestFrame, ServerConnection } from '@ottla/net'
 import { ApiKey, ErrorCode } from '@ottla/protocol'
-import { type ClusterProperties, OWN_PRINCIPAL, PEERS } from '../properties.ts'
+import { type ClusterProperties, INTERNAL_PRINCIPAL, PEERS } from '../properties.ts'
 import type { TestBroker } from '../test-broker.ts'
 import type { Cuts } from './cuts.ts'
 import { errorFrame } from './error-response.ts'
@@ -16,9 +16,9 @@ type Frame = RequestFrame<ConnectionContext>
 type Connection = ServerConnection<ConnectionContext>
 
 /** The in-memory host of this package's internal clients. */
-export const OWN_HOST = 'test'
+export const INTERNAL_HOST = 'test'
 /** Faults and partitions affect these clients only if targeted by client id. */
-export const OWN_CLIENTS = {
+export const INTERNAL_CLIENTS = {
   helpers: 'ottla-testing',
   registry: 'ottla-registry',
   gateway: 'ottla-gateway',
@@ -26,7 +26,7 @@ export const OWN_CLIENTS = {
   sql: 'ottla-sql',
 } as const
 
-export interface GateOptions {
+export interface InterceptorOptions {
   readonly clock: Clock
   readonly faults: RequestFaults
   readonly cuts: Cuts
@@ -39,9 +39,9 @@ interface Link {
   readonly connection: Connection
   readonly brokerId: number
   readonly clientId: string
-  readonly isOwn: boolean
+  readonly isInternal: boolean
   /** Requests and responses buffered until the partition heals. */
-  readonly held: (() => void)[]
+  readonly buffered: (() => void)[]
   /** The number of requests that wait for a delay. */
   delayed: number
   /** True if the cluster closed the connection, which does not imply that the client is dead. */
@@ -60,36 +60,36 @@ const MEMBER_APIS: ReadonlySet<number> = new Set([
 /** Long-polling APIs, which can be pending on an idle cluster. */
 const WAITING_APIS: ReadonlySet<number> = new Set([ApiKey.Fetch, ApiKey.ShareFetch, ApiKey.JoinGroup])
 
-export class Gate {
-  readonly #options: GateOptions
+export class RequestInterceptor {
+  readonly #options: InterceptorOptions
   readonly #links = new Map<Connection, Link>()
   /** The link of each member's last request. null if the member has left. */
   readonly #members = new Map<string, { groupId: string; memberId: string; link: Link | null }>()
-  readonly #aside = new Set<number>()
+  readonly #selfFenced = new Set<number>()
   readonly #open = new Map<Frame, Link>()
   #hadTraffic = false
 
-  constructor(options: GateOptions) {
+  constructor(options: InterceptorOptions) {
     this.#options = options
     options.cuts.onHealed = () => {
-      for (const id of this.#aside) if (!options.cuts.isCut(id, 'controller')) this.#aside.delete(id)
-      for (const link of this.#links.values()) if (!this.#isCut(link)) for (const go of link.held.splice(0)) go()
+      for (const id of this.#selfFenced) if (!options.cuts.isCut(id, 'controller')) this.#selfFenced.delete(id)
+      for (const link of this.#links.values()) if (!this.#isCut(link)) for (const go of link.buffered.splice(0)) go()
     }
   }
 
   /** `brokerId` is null for the controller. */
-  around(inner: Handler, brokerId: number | null): Handler {
+  wrap(inner: Handler, brokerId: number | null): Handler {
     const isInMemory = ({ listenerName }: Connection): boolean => brokerId === null || listenerName === PEERS
     return {
       open: (connection) => {
         const context = inner.open(connection)
-        if (this.#options.properties.hasAuthorizer && isInMemory(connection)) context.principal = OWN_PRINCIPAL
+        if (this.#options.properties.hasAuthorizer && isInMemory(connection)) context.principal = INTERNAL_PRINCIPAL
         return context
       },
       principalOf: (context) => inner.principalOf!(context),
       policy: (apiKey, apiVersion, connection) => inner.policy(apiKey, apiVersion, connection),
       handle: (frame, connection) => {
-        const isNode = isInMemory(connection) && connection.transport.remote.host !== OWN_HOST
+        const isNode = isInMemory(connection) && connection.transport.remote.host !== INTERNAL_HOST
         if (brokerId === null || isNode) inner.handle(frame, connection)
         else this.#arrive(frame, this.#linkOf(frame, brokerId), () => inner.handle(frame, connection))
       },
@@ -97,24 +97,24 @@ export class Gate {
         const link = this.#links.get(connection)
         this.#links.delete(connection)
         inner.closed(connection)
-        for (const go of link?.held.splice(0) ?? []) go()
+        for (const go of link?.buffered.splice(0) ?? []) go()
       },
     }
   }
 
   /** Call before stopping or killing a broker, so that shutdown does not wait for requests held by a fault. */
-  brokerEnds(brokerId: number): void {
+  onBrokerStopping(brokerId: number): void {
     for (const link of this.#links.values()) {
       if (link.brokerId !== brokerId) continue
       link.isDropped = true
-      if (link.held.length + link.delayed > 0) this.#drop(link)
+      if (link.buffered.length + link.delayed > 0) this.#drop(link)
     }
   }
 
   /** Closes the connections of a broker's clients, also new ones, until it reaches the controller again. */
-  stepAside(brokerId: number): void {
+  selfFence(brokerId: number): void {
     if (!this.#options.cuts.isCut(brokerId, 'controller')) return
-    this.#aside.add(brokerId)
+    this.#selfFenced.add(brokerId)
     for (const link of this.#links.values()) if (link.brokerId === brokerId) this.#drop(link)
   }
 
@@ -130,7 +130,9 @@ export class Gate {
 
   /** True if there was traffic since the last call, or a request is in progress. */
   wasBusy(): boolean {
-    const isWorking = [...this.#open.values()].some((link) => !link.isDropped && link.held.length + link.delayed === 0)
+    const isWorking = [...this.#open.values()].some(
+      (link) => !link.isDropped && link.buffered.length + link.delayed === 0,
+    )
     const wasBusy = this.#hadTraffic || isWorking
     this.#hadTraffic = false
     return wasBusy
@@ -141,8 +143,8 @@ export class Gate {
     const known = this.#links.get(connection)
     if (known !== undefined) return known
     const clientId = clientIdOf(frame)
-    const isOwn = Object.values<string>(OWN_CLIENTS).includes(clientId)
-    const link = { connection, brokerId, clientId, isOwn, held: [], delayed: 0, isDropped: false }
+    const isInternal = Object.values<string>(INTERNAL_CLIENTS).includes(clientId)
+    const link = { connection, brokerId, clientId, isInternal, buffered: [], delayed: 0, isDropped: false }
     this.#links.set(connection, link)
     return link
   }
@@ -154,20 +156,20 @@ export class Gate {
     frame.respond = (chunks, onSent) => {
       this.#hadTraffic = true
       this.#open.delete(frame)
-      if (this.#isCut(link) && !link.connection.closed) link.held.push(() => respond(chunks, onSent))
+      if (this.#isCut(link) && !link.connection.closed) link.buffered.push(() => respond(chunks, onSent))
       else respond(chunks, onSent)
     }
-    if (this.#aside.has(link.brokerId)) {
+    if (this.#selfFenced.has(link.brokerId)) {
       this.#drop(link)
       frame.respond(null)
     } else if (this.#isCut(link)) {
       frame.own()
-      link.held.push(() => (link.connection.closed ? frame.respond(null) : this.#admit(frame, link, handle)))
+      link.buffered.push(() => (link.connection.closed ? frame.respond(null) : this.#admit(frame, link, handle)))
     } else this.#admit(frame, link, handle)
   }
 
   #admit(frame: Frame, link: Link, handle: () => void): void {
-    if (MEMBER_APIS.has(frame.apiKey)) this.#heard(requestOf(frame), link)
+    if (MEMBER_APIS.has(frame.apiKey)) this.#trackMember(requestOf(frame), link)
     const effect = this.#effectOn(frame, link)
     if (effect === null) return handle()
     if (effect === 'lose response') {
@@ -195,7 +197,7 @@ export class Gate {
     const { faults } = this.#options
     const planned = faults
       .plannedFor(frame.apiKey, link.brokerId)
-      .filter(({ options: { clientId } }) => (clientId === undefined ? !link.isOwn : clientId === link.clientId))
+      .filter(({ options: { clientId } }) => (clientId === undefined ? !link.isInternal : clientId === link.clientId))
     const broker = planned.length === 0 ? undefined : this.#broker(link)
     const request = broker === undefined ? null : requestOf(frame)
     if (request === null) return null
@@ -211,7 +213,7 @@ export class Gate {
     return fault?.effect ?? null
   }
 
-  #heard(request: Message | null, link: Link): void {
+  #trackMember(request: Message | null, link: Link): void {
     if (request === null) return
     const {
       groupId,

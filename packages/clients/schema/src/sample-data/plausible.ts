@@ -1,5 +1,5 @@
 /** Texts and numbers that fit the name of their field. Addresses are from the ranges that are reserved for examples. */
-import type { Maker, Place } from './maker.ts'
+import type { Position, Sampler } from './sampler.ts'
 
 export const DAY_MS = 86_400_000
 
@@ -31,35 +31,35 @@ const TIME =
   /(\b(at|ts|date|since|until|created|updated|modified|expires)|(?<!(response|processing|elapsed|wait|up|run|life) ?)time|timestamp)$/
 const BIRTH = /\b(birth|birthday|birthdate|born|dob)\b/
 
-type Text = (maker: Maker, place: Place) => string
+type Text = (sampler: Sampler, position: Position) => string
 
-const firstName: Text = (_, { story }) => FIRST_NAMES[story % FIRST_NAMES.length]!
-const lastName: Text = (_, { story }) => LAST_NAMES[story % LAST_NAMES.length]!
-const fullName: Text = (maker, place) => `${firstName(maker, place)} ${lastName(maker, place)}`
-const login: Text = (maker, place) => fullName(maker, place).toLowerCase().replace(' ', '.')
-const isoTime: Text = (maker, place) => new Date(plausibleTime(maker, place)).toISOString()
-const url: Text = (maker) => `https://example.com/${maker.oneOf(WORDS)}/${maker.between(1, 999)}`
+const firstName: Text = (_, { personaSeed }) => FIRST_NAMES[personaSeed % FIRST_NAMES.length]!
+const lastName: Text = (_, { personaSeed }) => LAST_NAMES[personaSeed % LAST_NAMES.length]!
+const fullName: Text = (sampler, position) => `${firstName(sampler, position)} ${lastName(sampler, position)}`
+const login: Text = (sampler, position) => fullName(sampler, position).toLowerCase().replace(' ', '.')
+const isoTime: Text = (sampler, position) => new Date(plausibleTime(sampler, position)).toISOString()
+const url: Text = (sampler) => `https://example.com/${sampler.oneOf(WORDS)}/${sampler.between(1, 999)}`
 const among =
   (choices: readonly string[]): Text =>
-  (maker) =>
-    maker.oneOf(choices)
+  (sampler) =>
+    sampler.oneOf(choices)
 
 /** The names are those of `format` in JSON Schema. */
 const FORMATS = {
   'date-time': isoTime,
-  date: (maker, place) => isoTime(maker, place).slice(0, 10),
-  time: (maker, place) => isoTime(maker, place).slice(11),
-  duration: (maker) => `PT${maker.between(1, 59)}M`,
-  email: (maker, place) => `${login(maker, place)}@example.com`,
-  hostname: (maker) => `${maker.oneOf(WORDS)}.example.com`,
-  ipv4: (maker) => `192.0.2.${maker.between(1, 254)}`,
-  ipv6: (maker) => `2001:db8::${maker.between(1, 0xffff).toString(16)}`,
+  date: (sampler, position) => isoTime(sampler, position).slice(0, 10),
+  time: (sampler, position) => isoTime(sampler, position).slice(11),
+  duration: (sampler) => `PT${sampler.between(1, 59)}M`,
+  email: (sampler, position) => `${login(sampler, position)}@example.com`,
+  hostname: (sampler) => `${sampler.oneOf(WORDS)}.example.com`,
+  ipv4: (sampler) => `192.0.2.${sampler.between(1, 254)}`,
+  ipv6: (sampler) => `2001:db8::${sampler.between(1, 0xffff).toString(16)}`,
   uri: url,
   url,
-  'json-pointer': (maker) => `/${maker.oneOf(WORDS)}`,
-  base64: (maker) => maker.bytes(6).toString('base64'),
-  uuid: (maker) =>
-    maker
+  'json-pointer': (sampler) => `/${sampler.oneOf(WORDS)}`,
+  base64: (sampler) => sampler.bytes(6).toString('base64'),
+  uuid: (sampler) =>
+    sampler
       .bytes(16)
       .toString('hex')
       .replace(/(.{8})(.{4}).(.{3}).(.{3})/, '$1-$2-4$3-a$4-'),
@@ -69,38 +69,41 @@ const FORMATS = {
 const TEXTS: readonly (readonly [RegExp, Text])[] = [
   [/\be ?mail( address)?$/, FORMATS.email],
   [/^id$|\b(uuid|guid)$|\b(event|trace|request|session|correlation) id$/, FORMATS.uuid],
-  [/\bid$/, (maker, { words }) => `${words.split(' ').at(-2)!}-${maker.between(1, 999)}`],
+  [/\bid$/, (sampler, { words }) => `${words.split(' ').at(-2)!}-${sampler.between(1, 999)}`],
   [/\b(first|given) ?name$/, firstName],
   [/\b(last|family|sur) ?name$/, lastName],
   [/\b(user ?name|login|user)$/, login],
   [/\b(product|item|article)( name)?$/, among(PRODUCTS)],
   [/\b(host|host ?name|domain|server)$/, FORMATS.hostname],
-  [/\b(company|organization|vendor|brand)( name)?$/, (maker, place) => `${lastName(maker, place)} Ltd`],
-  [/\bfile ?name$/, (maker) => `${maker.oneOf(WORDS)}.pdf`],
+  [/\b(company|organization|vendor|brand)( name)?$/, (sampler, position) => `${lastName(sampler, position)} Ltd`],
+  [/\bfile ?name$/, (sampler) => `${sampler.oneOf(WORDS)}.pdf`],
   [/\b(name|customer|author|owner|recipient)$/, fullName],
-  [/\b(phone|mobile|tel)( number)?$/, (maker) => `+120255501${maker.between(10, 99)}`],
+  [/\b(phone|mobile|tel)( number)?$/, (sampler) => `+120255501${sampler.between(10, 99)}`],
   [/\bip( address)?$/, FORMATS.ipv4],
   [/\b(url|uri|link|website|referrer)$/, url],
-  [/\b(street|address)( line)? ?\d?$/, (maker) => `${maker.between(1, 199)} ${maker.oneOf(LAST_NAMES)} Street`],
+  [/\b(street|address)( line)? ?\d?$/, (sampler) => `${sampler.between(1, 199)} ${sampler.oneOf(LAST_NAMES)} Street`],
   [/\b(date|day|birthday|birthdate|birth|dob)$/, FORMATS.date],
   [TIME, isoTime],
   [/\b(status|state)$/, among(['new', 'active', 'pending', 'done'])],
   [/\bcolou?r$/, among(['red', 'green', 'blue', 'black'])],
-  [/\b(sku|code|number|reference)$/, (maker) => `${maker.oneOf(['A', 'B', 'K'])}-${maker.between(10_000, 99_999)}`],
-  [/\bversion$/, (maker) => `1.${maker.between(0, 9)}.${maker.between(0, 9)}`],
+  [
+    /\b(sku|code|number|reference)$/,
+    (sampler) => `${sampler.oneOf(['A', 'B', 'K'])}-${sampler.between(10_000, 99_999)}`,
+  ],
+  [/\bversion$/, (sampler) => `1.${sampler.between(0, 9)}.${sampler.between(0, 9)}`],
   [/\b(description|comment|note|message|text|reason|title|summary)s?$/, among(SENTENCES)],
-  [/\b(price|amount|total)$/, (maker, place) => plausibleNumber(maker, place, false).toFixed(2)],
-  [/^$/, (maker) => `${maker.oneOf(WORDS)}${maker.between(1, 999)}`],
+  [/\b(price|amount|total)$/, (sampler, position) => plausibleNumber(sampler, position, false).toFixed(2)],
+  [/^$/, (sampler) => `${sampler.oneOf(WORDS)}${sampler.between(1, 999)}`],
 ]
 
-export function plausibleText(maker: Maker, place: Place, format: unknown = null): string {
+export function plausibleText(sampler: Sampler, position: Position, format: unknown = null): string {
   const known = typeof format === 'string' ? format.replace(/^idn-|-reference$/g, '').replace(/^iri$/, 'uri') : ''
-  if (Object.hasOwn(FORMATS, known)) return FORMATS[known as keyof typeof FORMATS](maker, place)
+  if (Object.hasOwn(FORMATS, known)) return FORMATS[known as keyof typeof FORMATS](sampler, position)
   // The name of a product is not the name of a person.
-  const words = place.words === 'name' ? `${place.owner} name` : place.words
+  const words = position.words === 'name' ? `${position.owner} name` : position.words
   const column = TOWN_FIELDS.findIndex((pattern) => pattern.test(words))
-  if (column !== -1) return TOWNS[place.story % TOWNS.length]![column]!
-  return (TEXTS.find(([pattern]) => pattern.test(words))?.[1] ?? among(WORDS))(maker, place)
+  if (column !== -1) return TOWNS[position.personaSeed % TOWNS.length]![column]!
+  return (TEXTS.find(([pattern]) => pattern.test(words))?.[1] ?? among(WORDS))(sampler, position)
 }
 
 const NUMBERS: readonly (readonly [RegExp, low: number, high: number])[] = [
@@ -123,29 +126,35 @@ const NUMBERS: readonly (readonly [RegExp, low: number, high: number])[] = [
 ]
 
 /** Fits into 32 bits. Non-integers have two decimal places. */
-export function plausibleNumber(maker: Maker, place: Place, isWhole: boolean): number {
-  if (isWhole && TIME.test(place.words)) return Math.floor(plausibleTime(maker, place) / 1000)
-  const [, low = 1, high = 1000] = NUMBERS.find(([pattern]) => pattern.test(place.words)) ?? []
-  return isWhole ? maker.between(low, high) : maker.between(low * 100, high * 100) / 100
+export function plausibleNumber(sampler: Sampler, position: Position, isWhole: boolean): number {
+  if (isWhole && TIME.test(position.words)) return Math.floor(plausibleTime(sampler, position) / 1000)
+  const [, low = 1, high = 1000] = NUMBERS.find(([pattern]) => pattern.test(position.words)) ?? []
+  return isWhole ? sampler.between(low, high) : sampler.between(low * 100, high * 100) / 100
 }
 
 /** An integer for 64 bits. A time is in ms. */
-export function plausibleLong(maker: Maker, place: Place): number {
-  const isTime = TIME.test(place.words.replace(/ (ms|millis)$/, ''))
-  return isTime ? plausibleTime(maker, place) : plausibleNumber(maker, place, true)
+export function plausibleLong(sampler: Sampler, position: Position): number {
+  const isTime = TIME.test(position.words.replace(/ (ms|millis)$/, ''))
+  return isTime ? plausibleTime(sampler, position) : plausibleNumber(sampler, position, true)
 }
 
 /** Epoch ms, mostly within the last minute so that windowed applications accept the records. */
-export function plausibleTime(maker: Maker, { words }: Place): number {
-  if (BIRTH.test(words)) return maker.now - maker.between(18 * 365, 50 * 365) * DAY_MS
+export function plausibleTime(sampler: Sampler, { words }: Position): number {
+  if (BIRTH.test(words)) return sampler.now - sampler.between(18 * 365, 50 * 365) * DAY_MS
   const isLater = /\b(expires|expiry|expiration|due|until|end)\b/.test(words)
-  return isLater ? maker.now + maker.between(1, 30) * DAY_MS : maker.now - maker.between(0, 60_000)
+  return isLater ? sampler.now + sampler.between(1, 30) * DAY_MS : sampler.now - sampler.between(0, 60_000)
 }
 
 /** The unscaled value as a big-endian two's complement integer of `size` bytes. */
-export function plausibleDecimal(maker: Maker, place: Place, precision: number, scale: number, size?: number): Buffer {
-  const wanted = Math.round(Math.abs(plausibleNumber(maker, place, false)) * 10 ** Math.min(scale, 12))
-  const digits = BigInt(wanted) * 10n ** BigInt(Math.min(Math.max(scale - 12, 0), 100))
+export function plausibleDecimal(
+  sampler: Sampler,
+  position: Position,
+  precision: number,
+  scale: number,
+  size?: number,
+): Buffer {
+  const unscaled = Math.round(Math.abs(plausibleNumber(sampler, position, false)) * 10 ** Math.min(scale, 12))
+  const digits = BigInt(unscaled) * 10n ** BigInt(Math.min(Math.max(scale - 12, 0), 100))
   const hex = (digits % 10n ** BigInt(Math.min(precision, 200))).toString(16)
   const length = size ?? Math.floor(hex.length / 2) + 1
   return Buffer.from(hex.padStart(length * 2, '0'), 'hex').subarray(0, length)

@@ -2,7 +2,7 @@ import { isProtobuf } from '../protobuf/protobuf.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { fieldsOf } from './fields.ts'
 
-export interface TaggedField {
+export interface ClassifiedField {
   /** The full name. */
   readonly field: string
   readonly tags: readonly string[]
@@ -11,7 +11,7 @@ export interface TaggedField {
 }
 
 /** The fields of a schema that have tags. For Protobuf, those of all its messages. Throws SchemaError. */
-export function taggedFields(known: KnownSchema): TaggedField[] {
+export function classifiedFields(known: KnownSchema): ClassifiedField[] {
   const { schema, ruleSet } = known
   const roots = isProtobuf(schema) ? schema.parsed.file.messageType.map((message) => ({ known, message })) : [{ known }]
   const rules = [...(ruleSet?.domainRules ?? []), ...(ruleSet?.encodingRules ?? [])].filter(

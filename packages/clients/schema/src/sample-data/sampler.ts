@@ -10,7 +10,7 @@ export interface SampleOptions {
 }
 
 /** A position within the generated value. */
-export interface Place {
+export interface Position {
   /** For messages: `items[0].price`. */
   readonly path: string
   /** The field name as lower-case words: `unit price`. */
@@ -18,36 +18,36 @@ export interface Place {
   /** The same for the enclosing field or type. */
   readonly owner: string
   /** Shared by an object's fields to select one person and town, so that a name matches its email. */
-  readonly story: number
+  readonly personaSeed: number
   readonly depth: number
   /** The types of the enclosing objects. */
-  readonly trail: readonly object[]
+  readonly ancestors: readonly object[]
   /** The number of recursive occurrences among them. */
   readonly repeats: number
 }
 
-export const TOP: Place = { path: '', words: '', owner: '', story: 0, depth: 0, trail: [], repeats: 0 }
+export const ROOT: Position = { path: '', words: '', owner: '', personaSeed: 0, depth: 0, ancestors: [], repeats: 0 }
 
 /** No valid value could be generated. The message includes the field path. */
 export class SampleDataError extends Error {
   override readonly name = 'SampleDataError'
 
-  constructor({ path }: Place, reason: string) {
+  constructor({ path }: Position, reason: string) {
     super(`${path === '' ? 'the value' : `the field ${path.length > 80 ? `${path.slice(0, 80)}…` : path}`} ${reason}`)
   }
 }
 
 /** Beyond these limits, only required fields are generated. */
-const ENOUGH = { parts: 500, depth: 10, repeats: 2 }
+const SOFT_LIMITS = { parts: 500, depth: 10, repeats: 2 }
 /** A value that needs more is rejected. */
 export const MAX_PARTS = 20_000
 const MAX_DEPTH = 60
 /** For the names, symbols and constants of the schema. A small schema can repeat a long one thousands of times. */
 const MAX_COPIED_CHARACTERS = 1_000_000
 const BYTES_PER_PART = 16
-const GAP_SHARE = 0.15
+const OMIT_PROBABILITY = 0.15
 
-export class Maker {
+export class Sampler {
   readonly now: number
   readonly random: () => number
   readonly #isComplete: boolean
@@ -65,32 +65,32 @@ export class Maker {
   }
 
   /** Counts a part, which may have a size in bytes. Throws SampleDataError if the value gets too large or too deep. */
-  count(place: Place, bytes = 0): void {
+  count(position: Position, bytes = 0): void {
     this.#parts += 1 + Math.floor(bytes / BYTES_PER_PART)
-    if (place.depth > MAX_DEPTH) throw new SampleDataError(place, `needs more than ${MAX_DEPTH} levels`)
-    if (this.isExhausted) throw new SampleDataError(place, 'makes the value too large')
+    if (position.depth > MAX_DEPTH) throw new SampleDataError(position, `needs more than ${MAX_DEPTH} levels`)
+    if (this.isExhausted) throw new SampleDataError(position, 'makes the value too large')
   }
 
   /** Charges for a constant copied from the schema. Throws SampleDataError if the value grows too large. */
-  copy<T>(place: Place, part: T): T {
+  copy<T>(position: Position, part: T): T {
     this.#copied += JSON.stringify(part, null, 2).length
-    if (this.isExhausted) throw new SampleDataError(place, 'makes the value too large')
+    if (this.isExhausted) throw new SampleDataError(position, 'makes the value too large')
     return part
   }
 
   /** True if the value should not grow any more at this place. */
-  isFull({ depth, repeats }: Place): boolean {
-    return repeats >= ENOUGH.repeats || depth > ENOUGH.depth || (depth > 1 && this.#parts > ENOUGH.parts)
+  isFull({ depth, repeats }: Position): boolean {
+    return repeats >= SOFT_LIMITS.repeats || depth > SOFT_LIMITS.depth || (depth > 1 && this.#parts > SOFT_LIMITS.parts)
   }
 
   /** Decides whether an optional part is omitted. */
   skips(): boolean {
-    return !this.#isComplete && this.random() < GAP_SHARE
+    return !this.#isComplete && this.random() < OMIT_PROBABILITY
   }
 
   /** The number of entries for a list or a map. */
-  entries(place: Place): number {
-    return this.isFull(place) ? 0 : this.between(1, this.#isComplete ? 2 : 3)
+  entries(position: Position): number {
+    return this.isFull(position) ? 0 : this.between(1, this.#isComplete ? 2 : 3)
   }
 
   /** A random integer. Both bounds are inclusive. */
@@ -107,29 +107,35 @@ export class Maker {
   }
 
   /** Descends into an object. `name` is its type name, if any. */
-  enter(place: Place, types: readonly object[], name = ''): Place {
+  enter(position: Position, types: readonly object[], name = ''): Position {
     return {
-      ...place,
-      words: `${place.words} ${wordsOf(name)}`.trim(),
-      story: this.between(0, 1_000_000),
-      trail: [...place.trail, ...types],
-      repeats: place.repeats + (types.some((type) => place.trail.includes(type)) ? 1 : 0),
+      ...position,
+      words: `${position.words} ${wordsOf(name)}`.trim(),
+      personaSeed: this.between(0, 1_000_000),
+      ancestors: [...position.ancestors, ...types],
+      repeats: position.repeats + (types.some((type) => position.ancestors.includes(type)) ? 1 : 0),
     }
   }
 }
 
-export function fieldOf(place: Place, name: string): Place {
-  const path = place.path === '' ? name : `${place.path}.${name}`
-  return { ...place, path, words: wordsOf(name), owner: place.words, depth: place.depth + 1 }
+export function fieldOf(position: Position, name: string): Position {
+  const path = position.path === '' ? name : `${position.path}.${name}`
+  return { ...position, path, words: wordsOf(name), owner: position.words, depth: position.depth + 1 }
 }
 
 /** An entry of `emails` is an email. Each entry is about another person. */
-export function entryOf(place: Place, at: number): Place {
-  const words = place.words.replace(/ies$/, 'y').replace(/(?<=ss)es$|(?<![su])s$/, '')
-  return { ...place, path: `${place.path}[${at}]`, words, story: place.story + at, depth: place.depth + 1 }
+export function entryOf(position: Position, at: number): Position {
+  const words = position.words.replace(/ies$/, 'y').replace(/(?<=ss)es$|(?<![su])s$/, '')
+  return {
+    ...position,
+    path: `${position.path}[${at}]`,
+    words,
+    personaSeed: position.personaSeed + at,
+    depth: position.depth + 1,
+  }
 }
 
-/** Bytes as `parsedText` reads them. */
+/** Bytes as `encodeJsonText` reads them. */
 export function bytesInJson(bytes: Buffer): object {
   return { base64: bytes.toString('base64') }
 }

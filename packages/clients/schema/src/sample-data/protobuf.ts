@@ -1,0 +1,96 @@
+/** Generates sample values for Protobuf schemas. */
+
+import {
+  ENUM,
+  LABEL,
+  MESSAGE,
+  mapEntry,
+  oneofOf,
+  type ProtoField,
+  type ProtoMessage,
+  TYPES,
+} from '../protobuf/descriptor.ts'
+import type { ParsedProto } from '../protobuf/parse.ts'
+import { plausibleDecimal, plausibleLong, plausibleNumber, plausibleText, plausibleTime } from './plausible.ts'
+import { bytesInJson, entryOf, fieldOf, type Position, ROOT, SampleDataError, type Sampler } from './sampler.ts'
+
+/** Well-known types with constraints beyond their field types. */
+const WELL_KNOWN: Readonly<Record<string, (sampler: Sampler, position: Position, field: ProtoField) => object>> = {
+  '.google.protobuf.Timestamp': (sampler, position) => {
+    const ms = plausibleTime(sampler, position)
+    const seconds = Math.floor(ms / 1000)
+    return { seconds, nanos: (ms - seconds * 1000) * 1_000_000 }
+  },
+  '.google.protobuf.Duration': (sampler) => ({ seconds: sampler.between(1, 3600) }),
+  '.google.protobuf.Any': () => ({ type_url: 'type.googleapis.com/google.protobuf.Empty' }),
+  '.google.type.Decimal': (sampler, position) => ({ value: plausibleNumber(sampler, position, false).toFixed(2) }),
+  '.confluent.type.Decimal': (sampler, position, { params = {} }) => {
+    const [precision, scale] = [Number(params['precision'] ?? 9), Number(params['scale'] ?? 2)]
+    return { value: bytesInJson(plausibleDecimal(sampler, position, precision, scale)), precision, scale }
+  },
+}
+
+/** Generates the file's first message, which `encodeJsonText` encodes by default. */
+export function protobufGenerator(parsed: ParsedProto): (sampler: Sampler) => unknown {
+  return (sampler) => {
+    const [first] = parsed.file.messageType
+    if (first === undefined) throw new SampleDataError(ROOT, 'needs a message, but the schema has none')
+    return sampleMessage(sampler, parsed, first, ROOT)
+  }
+}
+
+function sampleMessage(sampler: Sampler, parsed: ParsedProto, message: ProtoMessage, position: Position): object {
+  const inside = sampler.enter(position, [message], message.name)
+  const isSmall = ({ type }: ProtoField): boolean => type !== MESSAGE || !sampler.isFull(inside)
+  const possible = message.field.filter((field) => field.label === LABEL.required || isSmall(field))
+  const oneofs = Map.groupBy(possible, (field) => oneofOf(message, field))
+  const chosen = new Set([...oneofs].flatMap(([name, fields]) => (name === null ? fields : [sampler.oneOf(fields)])))
+  const fields = possible.filter((field) => chosen.has(field) && !(field.proto3Optional === true && sampler.skips()))
+  return Object.fromEntries(
+    fields.map((field) => [
+      sampler.copy(position, field.name),
+      sampleField(sampler, parsed, message, field, fieldOf(inside, field.name)),
+    ]),
+  )
+}
+
+function sampleField(
+  sampler: Sampler,
+  parsed: ParsedProto,
+  message: ProtoMessage,
+  field: ProtoField,
+  position: Position,
+): unknown {
+  if (field.label !== LABEL.repeated) return sampleElement(sampler, parsed, field, position)
+  const places = Array.from({ length: sampler.entries(position) }, (_, at) => entryOf(position, at))
+  const [key, value] = mapEntry(message, field)?.field ?? []
+  if (key === undefined) return places.map((one) => sampleElement(sampler, parsed, field, one))
+  return Object.fromEntries(
+    places.map((one) => [sampleElement(sampler, parsed, key, ROOT), sampleElement(sampler, parsed, value!, one)]),
+  )
+}
+
+function sampleElement(sampler: Sampler, parsed: ParsedProto, field: ProtoField, position: Position): unknown {
+  sampler.count(position)
+  const { typeName = '' } = field
+  if (field.type === ENUM) {
+    const names = parsed.enumeration(typeName)!.value.map(({ name }) => name)
+    const meaningful = names.filter((name) => !/(UNSPECIFIED|UNKNOWN)$/.test(name))
+    return sampler.copy(position, sampler.oneOf(meaningful.length > 0 ? meaningful : names))
+  }
+  if (field.type === MESSAGE) {
+    const message = parsed.message(typeName)!
+    // The field inside a wrapper is always `value`, so the outer name says more.
+    const isWrapper = /^\.google\.protobuf\.\w+Value$/.test(typeName) && message.field[0]?.name === 'value'
+    if (isWrapper) return { value: sampleElement(sampler, parsed, message.field[0]!, position) }
+    return WELL_KNOWN[typeName]?.(sampler, position, field) ?? sampleMessage(sampler, parsed, message, position)
+  }
+  const type = TYPES[field.type]!
+  if (type === 'string') return plausibleText(sampler, position)
+  if (type === 'bool') return sampler.oneOf([true, false])
+  if (type === 'bytes') return bytesInJson(sampler.bytes(6))
+  const number = type.endsWith('64')
+    ? plausibleLong(sampler, position)
+    : plausibleNumber(sampler, position, type.endsWith('32'))
+  return /^(uint|fixed)/.test(type) ? Math.abs(number) : number
+}
