@@ -24,7 +24,8 @@ export async function checkSchemas(schemas: readonly DeclaredSchema[], client: R
   const checks: SchemaCheck[] = []
   for (const declared of schemas) {
     const versions = await subjects.versions(declared.subject)
-    const [latest, sameAs] = [versions.at(-1) ?? null, await subjects.versionOf(declared)]
+    const latest = versions.at(-1) ?? null
+    const sameAs = await subjects.versionOf(declared)
     if (latest === null || sameAs !== null) {
       checks.push({ declared, latest, sameAs, refusal: null, oldReaders: [], newReaders: [] })
       continue

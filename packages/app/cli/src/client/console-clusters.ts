@@ -26,7 +26,8 @@ export async function selectClusters(choice: ClusterChoice): Promise<ChosenClust
   const clusters = clustersOf(choice)
   const names = clusters.map(({ name }) => name)
   const isOne = clusters.length === 1
-  const [registries, workers] = [urlsOf('registry', choice, names), urlsOf('connect', choice, names)]
+  const registries = urlsOf('registry', choice, names)
+  const workers = urlsOf('connect', choice, names)
   const sqlServers = urlsOf('sql', choice, names)
   if (!isOne) checkSeveral(names, choice)
   return await Promise.all(

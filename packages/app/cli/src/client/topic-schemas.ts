@@ -61,7 +61,8 @@ export async function schemasOf(
     }
   }
   const encoded = (record: ProducerRecord, part: KeyOrValue): Encoded | null | Promise<Encoded> => {
-    const [given, encode] = [record[part] ?? null, encoders.get(part)]
+    const given = record[part] ?? null
+    const encode = encoders.get(part)
     if (given === null || encode === undefined) return given
     const bytes = Buffer.from(given)
     const hasId = record.headers?.[headerName(part)] !== undefined || namedSchema(bytes, null) !== null

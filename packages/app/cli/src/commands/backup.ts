@@ -41,18 +41,17 @@ interface RestoreOptions extends ClusterOptions {
   readonly retention: boolean
 }
 
-export function backup(command: Command): void {
-  command.description('copies of a cluster in a bucket or folder').addHelpText(
-    'after',
-    `
+const HELP = `
 The source is any Kafka. The target of a restore is an empty Ottla cluster. For another server with the interface of
 S3, add ?endpoint=https://host to the URL. The credentials are found as in AWS's tools.
 
 Examples:
   ottla backup create s3://backups/prod -b kafka-1:9092
   ottla backup verify s3://backups/prod
-  ottla backup restore s3://backups/prod --at 2026-02-14T08:00:00Z -b new-1:9092`,
-  )
+  ottla backup restore s3://backups/prod --at 2026-02-14T08:00:00Z -b new-1:9092`
+
+export function backup(command: Command): void {
+  command.description('copies of a cluster in a bucket or folder').addHelpText('after', HELP)
   const withUrl = (name: string, description: string): Command =>
     command.command(name).description(description).argument('<url>', URL_HELP)
 

@@ -59,7 +59,8 @@ Examples:
 }
 
 async function serve(options: Options): Promise<void> {
-  const [maxResultBytes, timeoutMs] = [Number(options.maxResultBytes), durationOf(options.timeout)]
+  const maxResultBytes = Number(options.maxResultBytes)
+  const timeoutMs = durationOf(options.timeout)
   if (!Number.isInteger(maxResultBytes) || maxResultBytes < 1000 || maxResultBytes > 10_000_000)
     throw new CliError('--max-result-bytes must be a number from 1000 to 10000000', { exitCode: 2 })
   if (timeoutMs < 1 || timeoutMs > 3_600_000) throw new CliError('--timeout must be from 1ms to 1h', { exitCode: 2 })

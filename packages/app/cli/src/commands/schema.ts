@@ -94,7 +94,8 @@ function addWriting(command: Command): void {
     .argument('<file>', FILE_HELP)
     .option('--rules <file>', `${RULES_HELP} (default: the rules of the latest version)`)
     .action(async (subject: string, file: string, options: RegistryOption & { rules?: string }) => {
-      const [registry, body] = [registryOf(options), await readSchemaFile(file)]
+      const registry = registryOf(options)
+      const body = await readSchemaFile(file)
       if (options.rules !== undefined) {
         const ruleSet = await readRuleSet(options.rules)
         const { metadata } = (await registry.latestVersion(subject)) ?? {}

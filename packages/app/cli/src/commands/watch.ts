@@ -37,7 +37,8 @@ Example:
 }
 
 async function run(options: WatchOptions): Promise<void> {
-  const [afterMs, everyMs] = [durationOf(options.after), durationOf(options.every)]
+  const afterMs = durationOf(options.after)
+  const everyMs = durationOf(options.every)
   const webhook = options.webhook === undefined ? null : webhookOf(options.webhook)
   const clock = new NodeClock()
   const stop = new ShutdownSignal()

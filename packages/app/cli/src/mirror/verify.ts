@@ -44,8 +44,10 @@ async function rangesOf(source: Kafka, mirror: Kafka, { partitions }: MirrorStat
     policies.filter(({ entries }) => entries[0]?.value?.includes('compact')).map(({ name }) => name),
   )
   // Fetch the source's end offset last, so that it is not behind the mirror's.
-  const [ends, starts] = [await list(mirror, 'end'), await list(mirror, 'start')]
-  const [sourceEnds, sourceStarts] = [await list(source, 'end'), await list(source, 'start')]
+  const ends = await list(mirror, 'end')
+  const starts = await list(mirror, 'start')
+  const sourceEnds = await list(source, 'end')
+  const sourceStarts = await list(source, 'start')
   return partitions.map(({ topic, partition, state, end }, at) => {
     const to = state === 'stopped' ? end! : ends[at]!.offset
     const from = Math.min(to, Math.max(starts[at]!.offset, sourceStarts[at]!.offset))

@@ -80,7 +80,8 @@ async function differences(
       draft.notes.push(`connector ${name}: the worker hides ${key}. If you have changed it, add --resend-secrets`)
       return []
     }
-    const [before, after] = [(isKnown ? stored : shown)[key], desired[key]]
+    const before = (isKnown ? stored : shown)[key]
+    const after = desired[key]
     if (before === after) return []
     if (after === undefined) return `${key}: removed`
     const isSecret = isHidden(key) || configs.get(key)?.isSecret === true || after.includes('@')

@@ -108,7 +108,8 @@ export class Subjects {
 
   /** The version that has this schema, or null. */
   async versionOf(declared: DeclaredSchema): Promise<number | null> {
-    const [path, body] = [pathOf(declared.subject), await this.bodyOf(declared)]
+    const path = pathOf(declared.subject)
+    const body = await this.bodyOf(declared)
     if (body === null) return null
     // The latest version may differ only in its metadata, for example after `ottla schema enforce`.
     const latest = await orNull(this.registry.call<StoredVersion>('GET', `${path}/versions/latest`))

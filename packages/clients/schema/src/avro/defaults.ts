@@ -79,7 +79,8 @@ export function fromDefault(type: Avro, value: unknown): unknown {
       return SPECIAL_NUMBERS.includes(value) ? Number(value) : (numberOf(value) ?? value)
     case 'bytes':
     case 'fixed': {
-      const [bytes, decimal] = [Buffer.from(value as string, 'latin1'), decimalOf(type)]
+      const bytes = Buffer.from(value as string, 'latin1')
+      const decimal = decimalOf(type)
       return decimal === null ? bytes : Decimal.fromBytes(bytes, decimal.scale)
     }
     case 'array':

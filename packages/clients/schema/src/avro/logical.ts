@@ -12,7 +12,9 @@ export function decimalOf({ kind, props }: Avro): { readonly precision: number; 
 
 type TimeUnit = readonly [kind: TimeKind, nanos: bigint]
 
-const [MICRO, MILLI, DAY] = [1000n, 1_000_000n, 86_400_000_000_000n]
+const MICRO = 1000n
+const MILLI = 1_000_000n
+const DAY = 86_400_000_000_000n
 
 /** Debezium names its types with `connect.name`. */
 const TIMES: ReadonlyMap<unknown, TimeUnit> = new Map<unknown, TimeUnit>([

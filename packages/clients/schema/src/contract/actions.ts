@@ -66,7 +66,8 @@ export class Actions {
    * lost.
    */
   fail(cause: unknown): Promise<never> {
-    const [letter, { sendDeadLetter }] = [this.#deadLetter, this.#context]
+    const letter = this.#deadLetter
+    const { sendDeadLetter } = this.#context
     if (letter === undefined || sendDeadLetter === undefined) throw cause
     const failed = (error: unknown): never => {
       const reason = `${(cause as Error).message}. Its dead letter was not written to ${letter.topic}: ${(error as Error).message}`

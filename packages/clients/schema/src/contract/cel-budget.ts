@@ -78,7 +78,8 @@ export function addBudget(expr: Expr | undefined, onCall: (name: string) => void
       )
     case 'comprehensionExpr': {
       const { iterRange, accuInit, loopCondition, loopStep, result } = kind.value
-      const [once, repeated] = [all([iterRange, accuInit, result]), all([loopCondition, loopStep])]
+      const once = all([iterRange, accuInit, result])
+      const repeated = all([loopCondition, loopStep])
       wrap(iterRange!, '@size', 5n)
       // An error in the condition ends the loop.
       wrap(loopCondition!, '@size', NODE_WORK * repeated)

@@ -69,7 +69,8 @@ function requireBoolean(result: CelValue): boolean {
  */
 export function compileCel(rule: Rule): (schemaRoot: SchemaRoot, value: unknown, skipsNull?: boolean) => unknown {
   const [guardText, bodyText] = splitGuard(rule)
-  const [guard, body] = [guardText === '' ? null : compileProgram(rule, guardText), compileProgram(rule, bodyText)]
+  const guard = guardText === '' ? null : compileProgram(rule, guardText)
+  const body = compileProgram(rule, bodyText)
   const apply = (variables: Variables, value: unknown, place: string): unknown => {
     if (guard !== null && !requireBoolean(guard(variables))) return value
     if (rule.kind === 'TRANSFORM') return fromCel(body(variables))

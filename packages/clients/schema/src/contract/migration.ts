@@ -70,6 +70,7 @@ async function ownRules(
       (await client.cached<KnownSchema>(`${path}/${number}?deleted=true`)).ruleSet ?? undefined,
       isUp ? 'UPGRADE' : 'DOWNGRADE',
     )
-  const [own, inherited] = [await rulesOf(version), before === undefined ? [] : await rulesOf(before)]
+  const own = await rulesOf(version)
+  const inherited = before === undefined ? [] : await rulesOf(before)
   return JSON.stringify(own) === JSON.stringify(inherited) ? [] : own
 }

@@ -149,7 +149,8 @@ function parseRule(given: Readonly<Record<string, unknown>>, group: Group, mode:
       refuse('has the action DLQ, so it needs the param `dlq.topic`')
     return chosen as Action
   }
-  const [onSuccess, onFailure] = [action(stored.onSuccess, 'NONE'), action(stored.onFailure, 'ERROR')]
+  const onSuccess = action(stored.onSuccess, 'NONE')
+  const onFailure = action(stored.onFailure, 'ERROR')
   return { name, kind, mode, type, tags, params, expr, onSuccess, onFailure }
 }
 

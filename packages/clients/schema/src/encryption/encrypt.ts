@@ -58,7 +58,8 @@ export function compileEncryption(
 
 /** Preloads a state store's keys. Throws `Pending` until they are cached. */
 export function prepareKey(rule: Rule, keys: Keys, context: RuleContext): void {
-  const [settings, subject] = [parseSettings(rule), subjectOf(context)]
+  const settings = parseSettings(rule)
+  const subject = subjectOf(context)
   checkUsage(rule, settings, context)
   keys.forReading(settings, subject, keys.forWriting(settings, subject).version)
 }

@@ -80,7 +80,8 @@ function requiredProblems(reader: TypedView, writer: TypedView, path: string, pr
 }
 
 function restProblems(reader: TypedView, writer: TypedView, path: string, compare: Compare): readonly Problem[] {
-  const [now, old] = [contentModelFor(reader, null), contentModelFor(writer, null)]
+  const now = contentModelFor(reader, null)
+  const old = contentModelFor(writer, null)
   if (now === 'open' || old === 'closed') return []
   const at = `${path}/additionalProperties`
   if (now === 'closed') {
@@ -95,7 +96,8 @@ function dependencyProblems(reader: TypedView, writer: TypedView, path: string):
     const now = reader.keywords[keyword]
     const old = writer.keywords[keyword]
     if (now === undefined) return []
-    const [all, known] = [isObject(now) ? now : {}, isObject(old) ? old : {}]
+    const all = isObject(now) ? now : {}
+    const known = isObject(old) ? old : {}
     return Object.keys(all)
       .filter((name) => !isNarrower(all[name], known[name]))
       .map((name) =>

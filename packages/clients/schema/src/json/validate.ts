@@ -152,7 +152,8 @@ class Validator {
     if (contains === undefined) return null
     const fitting = [...values.keys()].filter((at) => this.apply(contains, values[at], path, null) === null)
     for (const at of fitting) own?.add(at)
-    const [least, most] = [numberOf(minContains) ?? 1, numberOf(maxContains) ?? values.length]
+    const least = numberOf(minContains) ?? 1
+    const most = numberOf(maxContains) ?? values.length
     if (fitting.length > most) return messageAt(path, `breaks maxContains ${most}`)
     if (fitting.length >= least) return null
     return messageAt(path, least === 1 ? 'has no item that matches "contains"' : `breaks minContains ${least}`)

@@ -73,11 +73,13 @@ class Comparison {
     const now = meteredFind(message.field, ({ number }) => number === old.number)
     if (now === undefined) return []
     const at = `${path}/${old.number}`
-    const [entryNow, entryOld] = [mapEntry(message, now), mapEntry(oldMessage, old)]
+    const entryNow = mapEntry(message, now)
+    const entryOld = mapEntry(oldMessage, old)
     if (entryNow !== null && entryOld !== null) {
       return entryOld.field.flatMap((field) => this.#field(entryNow, entryOld, field, at))
     }
-    const [kindNow, kindOld] = [kindOf(now, entryNow), kindOf(old, entryOld)]
+    const kindNow = kindOf(now, entryNow)
+    const kindOld = kindOf(old, entryOld)
     if (kindNow !== kindOld) {
       return [problem('FIELD_KIND_CHANGED', at, `the field "${now.name}" was a ${kindOld} and is now a ${kindNow}`)]
     }
@@ -95,12 +97,14 @@ class Comparison {
   }
 
   #named(now: ProtoField, old: ProtoField, path: string): Problem[] {
-    const [shortNow, shortOld] = [shortName(now.typeName!), shortName(old.typeName!)]
+    const shortNow = shortName(now.typeName!)
+    const shortOld = shortName(old.typeName!)
     if (shortNow !== shortOld) {
       const message = `the field "${now.name}" was ${shortOld} and is now ${shortNow}`
       return [problem('FIELD_NAMED_TYPE_CHANGED', path, message)]
     }
-    const [typeNow, typeOld] = [this.#reader.message(now.typeName!), this.#writer.message(old.typeName!)]
+    const typeNow = this.#reader.message(now.typeName!)
+    const typeOld = this.#writer.message(old.typeName!)
     if (typeNow === null || typeOld === null) return []
     return this.#messages(typeNow, typeOld, path, now.typeName!, old.typeName!)
   }

@@ -102,7 +102,8 @@ function bytesFor(sampler: Sampler, type: Primitive | Fixed, logical: string, po
   // Months, days and ms, each in four bytes with the lowest byte first.
   if (logical === 'duration' && size === 12) return Buffer.alloc(12).fill(sampler.between(1, 30), 4, 5)
   if (logical !== 'big-decimal' || size !== undefined) return sampler.bytes(size ?? 6)
-  const [out, digits] = [new ByteWriter(), plausibleDecimal(sampler, position, 9, 2)]
+  const out = new ByteWriter()
+  const digits = plausibleDecimal(sampler, position, 9, 2)
   out.long(digits.length)
   out.raw(digits)
   out.long(2)

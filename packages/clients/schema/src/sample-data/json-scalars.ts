@@ -44,7 +44,8 @@ export function sampleNumber(
   position: Position,
   isWhole: boolean,
 ): number {
-  const [above, below] = [numbersOf(views, 'exclusiveMinimum'), numbersOf(views, 'exclusiveMaximum')]
+  const above = numbersOf(views, 'exclusiveMinimum')
+  const below = numbersOf(views, 'exclusiveMaximum')
   const low = Math.max(...numbersOf(views, 'minimum'), ...above)
   const high = Math.min(...numbersOf(views, 'maximum'), ...below)
   // In draft 4, these keywords are true or false.

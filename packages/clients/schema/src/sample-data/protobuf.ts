@@ -25,7 +25,8 @@ const WELL_KNOWN: Readonly<Record<string, (sampler: Sampler, position: Position,
   '.google.protobuf.Any': () => ({ type_url: 'type.googleapis.com/google.protobuf.Empty' }),
   '.google.type.Decimal': (sampler, position) => ({ value: plausibleNumber(sampler, position, false).toFixed(2) }),
   '.confluent.type.Decimal': (sampler, position, { params = {} }) => {
-    const [precision, scale] = [Number(params['precision'] ?? 9), Number(params['scale'] ?? 2)]
+    const precision = Number(params['precision'] ?? 9)
+    const scale = Number(params['scale'] ?? 2)
     return { value: bytesInJson(plausibleDecimal(sampler, position, precision, scale)), precision, scale }
   },
 }

@@ -154,7 +154,8 @@ export class RegistryClient {
       const foreignRules = [...needed.values()].flatMap(writeRuleNames).filter((name) => !own.includes(name))
       if ([stored, ...needed.values()].some(hasInlineRules)) foreignRules.push('confluent:rules')
       const named = Array.from(needed, ([name, one]) => ({ name, schema: one.schema }))
-      const [metadata, ruleSet] = [stored.metadata ?? undefined, stored.ruleSet ?? undefined]
+      const metadata = stored.metadata ?? undefined
+      const ruleSet = stored.ruleSet ?? undefined
       return { schemaType, schema: format.parse(schema, named, true), references, metadata, ruleSet, foreignRules }
     })
   }

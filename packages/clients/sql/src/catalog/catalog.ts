@@ -73,7 +73,8 @@ export class Catalog {
 
   /** An invalid command only increments the version, so the first of two conflicting writers wins. */
   with(command: Command): Catalog {
-    const [sources, queries] = [new Map(this.sources), new Map(this.queries)]
+    const sources = new Map(this.sources)
+    const queries = new Map(this.queries)
     if (this.problemOf(command) === null) {
       if (command.type === 'create') sources.set(command.source.name, command.source)
       if ('query' in command && command.query !== null) queries.set(command.query.id, command.query)

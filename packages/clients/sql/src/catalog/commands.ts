@@ -193,11 +193,9 @@ async function prepare(
   const all = await topics.list({ internal: true })
   const countOf = (topic: string | undefined): number | undefined =>
     all.find((one) => one.name === topic)?.partitions.length
-  const [expected, replicationFactor, retentionMs] = [
-    integerProperty(properties, 'PARTITIONS', 1),
-    integerProperty(properties, 'REPLICAS', 1),
-    integerProperty(properties, 'RETENTION_MS', -1),
-  ]
+  const expected = integerProperty(properties, 'PARTITIONS', 1)
+  const replicationFactor = integerProperty(properties, 'REPLICAS', 1)
+  const retentionMs = integerProperty(properties, 'RETENTION_MS', -1)
   const existing = all.find((one) => one.name === name)
   const configs = {
     'cleanup.policy':

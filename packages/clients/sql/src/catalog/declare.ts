@@ -25,7 +25,8 @@ export async function declareSource(create: Create, statement: string, registry:
   const topic = properties['KAFKA_TOPIC']
   if (topic === undefined)
     throw new SqlError("a declaration needs its topic: with (kafka_topic = 'orders', value_format = 'json')")
-  const [key, value] = [parseEncoding(properties, 'KEY', { format: 'KAFKA' }), parseEncoding(properties, 'VALUE', null)]
+  const key = parseEncoding(properties, 'KEY', { format: 'KAFKA' })
+  const value = parseEncoding(properties, 'VALUE', null)
   const inferred = async (role: 'key' | 'value', encoding: Encoding): Promise<Column[]> => {
     if (SCHEMA_TYPES[encoding.format] === undefined || create.columns.some((one) => one.role === role)) return []
     const type = (await latestSchema(registry, `${topic}-${role}`, encoding))?.type

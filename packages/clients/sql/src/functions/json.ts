@@ -54,7 +54,8 @@ export function encodeTyped(value: unknown): unknown {
 export function decodeTyped(value: unknown): unknown {
   if (typeof value !== 'string' || !value.startsWith(TYPE_PREFIX)) return value
   const space = value.indexOf(' ')
-  const [type, text] = [value.slice(1, space), value.slice(space + 1)]
+  const type = value.slice(1, space)
+  const text = value.slice(space + 1)
   if (type === 'string') return text
   if (type === 'number') return Number(text)
   if (type === 'bigint') return BigInt(text)

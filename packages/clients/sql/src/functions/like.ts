@@ -12,7 +12,8 @@ export function isLike(text: string, pattern: string, escapeChar?: string): bool
     if (pattern.startsWith('%')) return pattern.endsWith('%') ? text.includes(inner) : text.endsWith(inner)
     return pattern.endsWith('%') ? text.startsWith(inner) : text === inner
   }
-  const [characters, wanted] = [Array.from(text), tokenizePattern(pattern, escapeChar)]
+  const characters = Array.from(text)
+  const wanted = tokenizePattern(pattern, escapeChar)
   let [at, next] = [0, 0]
   let [afterPercent, percentEnd] = [-1, 0]
   while (at < characters.length) {
@@ -34,7 +35,8 @@ export function isLike(text: string, pattern: string, escapeChar?: string): bool
 }
 
 /** Multi-character sentinels, which cannot equal any input character. */
-const [ANY_STRING, ANY_CHARACTER] = ['any string', 'any character']
+const ANY_STRING = 'any string'
+const ANY_CHARACTER = 'any character'
 
 /** After the escape sign, a character stands for itself. */
 function tokenizePattern(pattern: string, escapeChar: string | undefined): string[] {

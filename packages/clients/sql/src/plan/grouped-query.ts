@@ -37,10 +37,7 @@ export function planAggregation(
   if (window !== null && 'table' in relation) throw new SqlError('only a stream can have a window, and not a table')
   const grouping = new Grouping(keys, context, 'table' in relation ? 'table' : window === null ? 'stream' : 'windows')
   const { resolver } = grouping
-  const expand = (): never => {
-    throw new SqlError('`*` is not possible with groups. Write the columns of "group by", and for example count(*)')
-  }
-  const { row, ...columns } = projection(select.items, context, { resolver, keys, expand })
+  const { row, ...columns } = projection(select.items, context, { resolver, keys, expand: rejectStar })
   const passesHaving = having === null ? () => true : nullOnError(context, condition(having, resolver), having.text)
   const order = orderBy.map(({ expression }) =>
     nullOnError(context, compileExpression(expression, resolver), expression.text),
@@ -48,7 +45,7 @@ export function planAggregation(
   const steps = stepsPerWindow(window)
   const stored = (state: unknown, window?: Window): Result => {
     const group: Group = { ...(state as State), window }
-    const tombstone = { row: null, order: [], key: group.values, ...(window && { window }) }
+    const tombstone = tombstoneFor(group.values, window)
     const project = (): Result => ({
       ...tombstone,
       row: row(group, group.values),
@@ -63,23 +60,18 @@ export function planAggregation(
     (_key: string, one: Contribution, old: State): State => {
       const state = grouping.change(how, one, old)
       if (alwaysCounts || state.wasShown === true) return state
-      return withRowBudget(context, () => passesHaving(state), null, steps) === true
-        ? { ...state, wasShown: true }
-        : state
+      const passes = withRowBudget(context, () => passesHaving(state), null, steps)
+      return passes === true ? { ...state, wasShown: true } : state
     }
   const resultsOf = (key: string, state: State | null, window?: Window): [string, Result][] => {
     const types = keys.map(({ type }) => type)
-    const result =
-      state === null
-        ? { row: null, order: [], key: keyValues(key, types, context.scope), ...(window && { window }) }
-        : stored(state, window)
+    const result = state === null ? tombstoneFor(keyValues(key, types, context.scope), window) : stored(state, window)
     const shouldEmit =
       result.row !== null || (emit !== 'final' && (state === null || alwaysCounts || state.wasShown === true))
     const id = window === undefined ? key : windowKey(key, types, window)
     return shouldEmit ? [[id, result]] : []
   }
   const initial = (): State => grouping.initial()
-  const hasGroup = (_key: string, { values }: Contribution): boolean => !values.includes(null)
   const contribution = (rows: Rows): Contribution =>
     withRowBudget(context, () => grouping.contribution(rows), { values: [null], args: [] })
   const table = (states: KTable<string, State>): Output => {
@@ -98,15 +90,22 @@ export function planAggregation(
     .filter(hasGroup, { name: 'has-group' })
     .groupBy((_key, one) => keyOf(one.values), { name: 'groups' })
   if (window === null) return table(groups.aggregate(initial, change('add'), { store: RESULTS_STORE }))
-  const states = aggregateWindows(groups, window, {
-    initial,
-    add: change('add'),
-    merge: (_key, one, other) => grouping.merge(one, other),
-  })
+  const merge: Functions['merge'] = (_key, one, other) => grouping.merge(one, other)
+  const states = aggregateWindows(groups, window, { initial, add: change('add'), merge })
   const results = (emit === 'final' ? states.suppress(untilWindowCloses({ name: 'final' })) : states)
     .toStream()
     .flatMap(({ key, window }, state) => resultsOf(key, state, window), { name: 'select' })
   return { ...columns, results, stored }
+}
+
+const hasGroup = (_key: string, { values }: Contribution): boolean => !values.includes(null)
+
+function tombstoneFor(key: Result['key'], window: Window | undefined): Result {
+  return { row: null, order: [], key, ...(window && { window }) }
+}
+
+function rejectStar(): never {
+  throw new SqlError('`*` is not possible with groups. Write the columns of "group by", and for example count(*)')
 }
 
 /** The windows of a record share its budget. */

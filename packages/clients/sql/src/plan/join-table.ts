@@ -27,7 +27,8 @@ export function currentRows(rows: KStream<string, Row>, keyOf: KeyOf, name: stri
     return ({ value: row }) => {
       // Nothing replaces a record without a key.
       const id = row.id ?? `→${row.partition}/${row.offset}`
-      const [old, key] = [keys.get(id) ?? null, row.value === null ? null : keyOf(row)]
+      const old = keys.get(id) ?? null
+      const key = row.value === null ? null : keyOf(row)
       if (old !== null && old !== key) context.forward({ key: old, value: [id, null] })
       if (key !== null) context.forward({ key, value: [id, row] })
       if (key === null) keys.delete(id)
