@@ -164,16 +164,13 @@ async function encode(
   part: Part,
 ): Promise<{ readonly bytes: Buffer | null; readonly facts?: object }> {
   if (given == null) return { bytes: null }
-  const { type = null, data = null, schema = null, schema_id: id = null, schema_version: version = null } = given
-  const named = [schema, id, version].filter((one) => one !== null).length
+  const { type = null, data = null, schema, schema_id: id, schema_version: version } = given
   const schemaType = SCHEMA_TYPES[type?.toLowerCase() ?? '']
+  validateSchemaFields(given, schemaType)
   if (type !== null && schemaType === undefined) {
-    if (named > 0 || (given.subject ?? given.subject_name_strategy) != null) throw wrong(`${type} has no schema`)
     const bytes = encodeWithoutSchema(type, data, part)
     return { bytes, facts: { type, size: bytes?.length ?? 0 } }
   }
-  if (named > 1) throw wrong('Send only one of `schema`, `schema_id` and `schema_version`')
-  if (schema !== null && schemaType === undefined) throw wrong('`schema` needs a `type`')
   const subject = given.subject ?? (await subjectOf({ caller, topic }, given, part, schemaType))
   const choice = { type: schemaType, text: schema ?? undefined, id: id ?? undefined, version: version ?? undefined }
   const writer = await writerOf(caller, { subject, ...choice })
@@ -181,6 +178,15 @@ async function encode(
   const actual = writer.known.schemaType === 'JSON' ? 'JSONSCHEMA' : writer.known.schemaType
   const facts = { type: actual, subject, schema_id: writer.id, schema_version: await versionOf(caller, writer) }
   return { bytes, facts: { ...facts, size: bytes?.length ?? 0 } }
+}
+
+function validateSchemaFields(given: Data, schemaType: string | undefined): void {
+  const { type = null, schema = null } = given
+  const named = [schema, given.schema_id, given.schema_version].filter((field) => field != null).length
+  const refersToSchema = named > 0 || (given.subject ?? given.subject_name_strategy) != null
+  if (type !== null && schemaType === undefined && refersToSchema) throw wrong(`${type} has no schema`)
+  if (named > 1) throw wrong('Send only one of `schema`, `schema_id` and `schema_version`')
+  if (schema !== null && schemaType === undefined) throw wrong('`schema` needs a `type`')
 }
 
 async function subjectOf(
