@@ -10,7 +10,7 @@ const accepted: Readonly<Record<string, string>> = {}
 export function functions(files: readonly SourceFile[]): Finding[] {
   const findings: Finding[] = []
   for (const file of files) {
-    if (!file.path.endsWith('.ts') || /\/generated\/|\.test\.ts$/.test(file.path)) continue
+    if (!/\.tsx?$/.test(file.path) || /\/generated\/|\.test\.tsx?$/.test(file.path)) continue
     const { program } = parseSync(file.path, file.text)
     walk(program, (node) => {
       if (!/^(FunctionDeclaration|FunctionExpression|ArrowFunctionExpression)$/.test(node.type)) return

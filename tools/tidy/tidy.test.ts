@@ -106,6 +106,7 @@ describe('functions', () => {
   it('accepts seventy lines and refuses more', () => {
     const body = (lines: number): string => `export function f(): void {\n${'  g()\n'.repeat(lines - 2)}}\n`
     expect(functions([file('packages/cluster/log/src/a.ts', body(70))])).toEqual([])
+    expect(functions([file('packages/services/console/app/a.tsx', body(71))])).toHaveLength(1)
     expect(messages(functions([file('packages/cluster/log/src/a.ts', body(71))]))).toEqual([
       'the function has 71 lines, but the limit is 70: split it',
     ])

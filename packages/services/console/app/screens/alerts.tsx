@@ -79,8 +79,6 @@ const ruleColumns: readonly Column<AlertRule>[] = [
 export function Alerts(): VNode {
   const wait = WAITS.find(({ id }) => id === query('after')) ?? WAITS[0]!
   const { data, error } = useLive<AlertList>(`/api/alerts?after=${wait.ms}`).value
-  const { command = 'ottla', bootstrap = '', user = null } = overview.value.data ?? {}
-  const login = user === null ? '' : ' --config client.properties'
   return (
     <>
       <div class="head">
@@ -117,17 +115,23 @@ export function Alerts(): VNode {
           <Table label="Rules" kind="alerts" columns={ruleColumns} rows={data.rules} keyOf={({ kind }) => kind} />
         </section>
       )}
-      {(data !== null || error !== null) && (
-        <section aria-labelledby="chat">
-          <h2 id="chat">Send alerts to a chat</h2>
-          <p class="soft">
-            This page sends nothing. Run this command as a service, so that it also tells you when the brokers are gone.
-            It works with Slack, Mattermost and Google Chat.
-          </p>
-          <Command text={`${command} watch -b ${bootstrap}${login} --after ${wait.id || '0s'} --webhook URL`} />
-        </section>
-      )}
+      {(data !== null || error !== null) && <WebhookHelp after={wait.id || '0s'} />}
     </>
+  )
+}
+
+function WebhookHelp({ after }: { readonly after: string }): VNode {
+  const { command = 'ottla', bootstrap = '', user = null } = overview.value.data ?? {}
+  const login = user === null ? '' : ' --config client.properties'
+  return (
+    <section aria-labelledby="chat">
+      <h2 id="chat">Send alerts to a chat</h2>
+      <p class="soft">
+        This page sends nothing. Run this command as a service, so that it also tells you when the brokers are gone. It
+        works with Slack, Mattermost and Google Chat.
+      </p>
+      <Command text={`${command} watch -b ${bootstrap}${login} --after ${after} --webhook URL`} />
+    </section>
   )
 }
 

@@ -48,12 +48,17 @@ function chosenSettings({ settings }: Purpose): { settings: Purpose['settings'];
   }
 }
 
+/** Returns an input handler that stores the field in the URL. */
+function set(field: string): (event: { currentTarget: HTMLInputElement | HTMLTextAreaElement }) => void {
+  return ({ currentTarget }) => go(withQuery({ [field]: currentTarget.value }), true)
+}
+
 export function CreateTopic(): VNode {
   const error = useSignal<string | null>(null)
   const purpose = purposes.find(({ id }) => id === query('for')) ?? purposes[0]!
-  const [name, partitions] = [query('name'), query('partitions') || '6']
+  const name = query('name')
+  const partitions = query('partitions') || '6'
   const replicas = query('replicas')
-  const [wasOpen] = useState(replicas !== '' || query('settings') !== '')
   const { settings, problem } = chosenSettings(purpose)
   const create = async (event: Event): Promise<void> => {
     event.preventDefault()
@@ -69,10 +74,6 @@ export function CreateTopic(): VNode {
       error.value = (failure as Error).message
     }
   }
-  const set =
-    (field: string) =>
-    ({ currentTarget }: { currentTarget: HTMLInputElement | HTMLTextAreaElement }): void =>
-      go(withQuery({ [field]: currentTarget.value }), true)
   const { command = 'ottla', bootstrap = '' } = overview.value.data ?? {}
   const options = [
     `-p ${quoted(partitions)}`,
@@ -86,22 +87,7 @@ export function CreateTopic(): VNode {
       </div>
       {error.value !== null && <Failure text={error.value} />}
       <form class="form" onSubmit={(event) => void create(event)}>
-        <label class="line">
-          Name
-          <input
-            class="field"
-            required
-            maxLength={249}
-            pattern="[a-zA-Z0-9._\-]+"
-            autocomplete="off"
-            spellcheck={false}
-            value={name}
-            onInput={set('name')}
-          />
-          <span class={/[^\w.-]/.test(name) ? 'bad-text' : 'soft'}>
-            Use only letters, digits, dots, hyphens and underscores.
-          </span>
-        </label>
+        <NameField name={name} />
         <label class="line">
           Partitions
           <input class="field" type="number" min={1} max={10_000} value={partitions} onInput={set('partitions')} />
@@ -117,32 +103,7 @@ export function CreateTopic(): VNode {
             </label>
           ))}
         </fieldset>
-        <details open={wasOpen}>
-          <summary>More settings</summary>
-          <div class="form">
-            <label class="line">
-              Replication factor
-              <input class="field" type="number" min={1} value={replicas} onInput={set('replicas')} />
-              <span class="soft">
-                If you leave this empty, the broker decides. Each replica needs a broker of its own.
-              </span>
-            </label>
-            <label class="line">
-              Settings, one in each line
-              <textarea
-                class="field data"
-                rows={3}
-                spellcheck={false}
-                placeholder={'retention.ms=3 days\nmax.message.bytes=5 MB'}
-                value={query('settings')}
-                onInput={set('settings')}
-              />
-              <span class="soft">
-                Times and sizes can have units. After you create the topic, its page lists all settings.
-              </span>
-            </label>
-          </div>
-        </details>
+        <AdvancedSettings replicas={replicas} />
         <p class="bar">
           <button class="button main">Create topic</button>
           <a class="button quiet" href="/topics">
@@ -153,5 +114,56 @@ export function CreateTopic(): VNode {
       <p class="soft">The same in a terminal:</p>
       <Command text={`${command} topic create ${quoted(name || 'NAME')} ${options.join(' ')} -b ${bootstrap}`} />
     </>
+  )
+}
+
+function NameField({ name }: { readonly name: string }): VNode {
+  return (
+    <label class="line">
+      Name
+      <input
+        class="field"
+        required
+        maxLength={249}
+        pattern="[a-zA-Z0-9._\-]+"
+        autocomplete="off"
+        spellcheck={false}
+        value={name}
+        onInput={set('name')}
+      />
+      <span class={/[^\w.-]/.test(name) ? 'bad-text' : 'soft'}>
+        Use only letters, digits, dots, hyphens and underscores.
+      </span>
+    </label>
+  )
+}
+
+function AdvancedSettings({ replicas }: { readonly replicas: string }): VNode {
+  const [wasOpen] = useState(replicas !== '' || query('settings') !== '')
+  return (
+    <details open={wasOpen}>
+      <summary>More settings</summary>
+      <div class="form">
+        <label class="line">
+          Replication factor
+          <input class="field" type="number" min={1} value={replicas} onInput={set('replicas')} />
+          <span class="soft">If you leave this empty, the broker decides. Each replica needs a broker of its own.</span>
+        </label>
+        <label class="line">
+          Settings, one in each line
+          <textarea
+            class="field data"
+            rows={3}
+            spellcheck={false}
+            placeholder={'retention.ms=3 days\nmax.message.bytes=5 MB'}
+            value={query('settings')}
+            onInput={set('settings')}
+          />
+          <span class="soft">
+            Times and sizes can have units. After you create the topic, its page lists all settings.
+          </span>
+        </label>
+      </div>
+    </details>
   )
 }

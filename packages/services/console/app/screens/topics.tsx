@@ -40,10 +40,7 @@ const DISTANCE: Column<TopicRow> = {
   cell: ({ lagMs }) => <LagBar ms={lagMs} />,
 }
 
-const columnsAt = (now: number, entries: Entries): readonly Column<TopicRow>[] => [
-  { id: 'star', head: <span class="hidden">Star</span>, kind: 'mark', cell: ({ name }) => <Star name={name} /> },
-  { id: 'name', head: 'Name', by: ({ name }) => name, cell: (topic) => <Name topic={topic} /> },
-  ...(entries.size === 0 ? [] : [ownerColumn(entries)]),
+const THROUGHPUT_COLUMNS: readonly Column<TopicRow>[] = [
   {
     id: 'written',
     head: 'Written',
@@ -62,6 +59,9 @@ const columnsAt = (now: number, entries: Entries): readonly Column<TopicRow>[] =
     kind: 'wide recent',
     cell: ({ recent }) => <Spark values={coarser(recent, 10)} width={60} height={18} />,
   },
+]
+
+const STORAGE_COLUMNS: readonly Column<TopicRow>[] = [
   {
     id: 'records',
     head: 'Records ≈',
@@ -89,6 +89,14 @@ const columnsAt = (now: number, entries: Entries): readonly Column<TopicRow>[] =
     kind: 'wide soft kept',
     cell: (topic) => <span title={keptFor(topic, true)}>{keptFor(topic)}</span>,
   },
+]
+
+const columnsAt = (now: number, entries: Entries): readonly Column<TopicRow>[] => [
+  { id: 'star', head: <span class="hidden">Star</span>, kind: 'mark', cell: ({ name }) => <Star name={name} /> },
+  { id: 'name', head: 'Name', by: ({ name }) => name, cell: (topic) => <Name topic={topic} /> },
+  ...(entries.size === 0 ? [] : [ownerColumn(entries)]),
+  ...THROUGHPUT_COLUMNS,
+  ...STORAGE_COLUMNS,
   {
     id: 'last',
     head: 'Last write',

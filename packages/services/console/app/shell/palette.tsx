@@ -128,11 +128,6 @@ function OpenPalette(): VNode {
         : [...findGoals(goals, typed, recent), ...(hasNames ? settingsSearch(typed) : [])],
     [goals, typed],
   )
-  const nothing = isTime
-    ? 'Type a timestamp such as 1771070400000, or a time such as 2026-02-14 12:00.'
-    : hasNames
-      ? 'Nothing has this name.'
-      : 'Loading the names …'
   const close = (): void => {
     isOpen.value = false
   }
@@ -149,9 +144,6 @@ function OpenPalette(): VNode {
   }
   // An ordinary effect runs later. Then the first letters of a fast typist would go to the page.
   useLayoutEffect(() => dialog.current!.showModal(), [])
-  useEffect(() => {
-    dialog.current!.querySelector('[aria-selected="true"]')?.scrollIntoView({ block: 'nearest' })
-  }, [chosen.value])
   const onKeyDown = (event: KeyboardEvent): void => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key]
     if (event.key === 'Enter') open(found[chosen.value])
@@ -178,33 +170,59 @@ function OpenPalette(): VNode {
           copied.value = ''
         }}
       />
-      <div id="prefixes" class="bar">
-        {Object.entries(HINTS).map(([prefix, meaning]) => (
-          <span key={prefix}>
-            <kbd>{prefix}</kbd> {meaning}
-          </span>
-        ))}
-      </div>
-      <ul id="goals" role="listbox" aria-label="Found">
-        {found.map((goal, at) => (
-          <li
-            key={goal.href}
-            id={`goal-${at}`}
-            role="option"
-            aria-selected={at === chosen.value}
-            onClick={() => open(goal)}
-          >
-            <span>{goal.name}</span>
-            <span class="dim end">
-              {recent.includes(goal.href) && 'recent · '}
-              {goal.kind}
-            </span>
-          </li>
-        ))}
-      </ul>
+      <PrefixHints />
+      <Matches found={found} selected={chosen.value} recent={recent} open={open} />
       <p role="status">
-        {found.length === 0 ? nothing : isTime ? copied.value || 'Enter copies the chosen value.' : null}
+        {found.length === 0
+          ? emptyMessage(isTime, hasNames)
+          : isTime
+            ? copied.value || 'Enter copies the chosen value.'
+            : null}
       </p>
     </dialog>
   )
+}
+
+function PrefixHints(): VNode {
+  return (
+    <div id="prefixes" class="bar">
+      {Object.entries(HINTS).map(([prefix, meaning]) => (
+        <span key={prefix}>
+          <kbd>{prefix}</kbd> {meaning}
+        </span>
+      ))}
+    </div>
+  )
+}
+
+interface MatchesProps {
+  readonly found: readonly Goal[]
+  readonly selected: number
+  readonly recent: readonly string[]
+  readonly open: (goal: Goal) => void
+}
+
+function Matches({ found, selected, recent, open }: MatchesProps): VNode {
+  const list = useRef<HTMLUListElement>(null)
+  useEffect(() => {
+    list.current!.querySelector('[aria-selected="true"]')?.scrollIntoView({ block: 'nearest' })
+  }, [selected])
+  return (
+    <ul ref={list} id="goals" role="listbox" aria-label="Found">
+      {found.map((goal, at) => (
+        <li key={goal.href} id={`goal-${at}`} role="option" aria-selected={at === selected} onClick={() => open(goal)}>
+          <span>{goal.name}</span>
+          <span class="dim end">
+            {recent.includes(goal.href) && 'recent · '}
+            {goal.kind}
+          </span>
+        </li>
+      ))}
+    </ul>
+  )
+}
+
+function emptyMessage(isTime: boolean, hasNames: boolean): string {
+  if (isTime) return 'Type a timestamp such as 1771070400000, or a time such as 2026-02-14 12:00.'
+  return hasNames ? 'Nothing has this name.' : 'Loading the names …'
 }

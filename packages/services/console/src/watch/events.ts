@@ -3,10 +3,18 @@ import type { ClusterEvent } from '../api-types.ts'
 import { lateMsOf, timeLagOf } from './group-status.ts'
 import type { GroupState, Round } from './round.ts'
 
+type AddEvent = (kind: ClusterEvent['kind'], subject: string, text: string) => void
+
 export function eventsBetween(before: Round, after: Round): ClusterEvent[] {
   const events: ClusterEvent[] = []
-  const add = (kind: ClusterEvent['kind'], subject: string, text: string): void =>
-    void events.push({ time: after.time, kind, subject, text })
+  const add: AddEvent = (kind, subject, text) => void events.push({ time: after.time, kind, subject, text })
+  diffTopics(before, after, add)
+  diffGroups(before, after, add)
+  diffBrokers(before, after, add)
+  return events
+}
+
+function diffTopics(before: Round, after: Round, add: AddEvent): void {
   for (const [name, { info }] of after.topics) {
     const old = before.topics.get(name)?.info
     if (info.isInternal) continue
@@ -17,6 +25,9 @@ export function eventsBetween(before: Round, after: Round): ClusterEvent[] {
     }
   }
   for (const name of before.topics.keys()) if (!after.topics.has(name)) add('topic', name, 'deleted')
+}
+
+function diffGroups(before: Round, after: Round, add: AddEvent): void {
   for (const [id, group] of after.groups) {
     // The group may have been on a silent broker, so it may not be new.
     if (!before.hasAllGroups && !before.groups.has(id)) continue
@@ -24,16 +35,19 @@ export function eventsBetween(before: Round, after: Round): ClusterEvent[] {
     if (text !== null) add('group', id, text)
   }
   for (const id of before.groups.keys()) if (!after.groups.has(id)) add('group', id, 'deleted')
+}
+
+function diffBrokers(before: Round, after: Round, add: AddEvent): void {
   const running = (round: Round): Set<number> =>
     new Set(round.cluster.brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id))
-  const [then, now] = [running(before), running(after)]
+  const then = running(before)
+  const now = running(after)
   for (const id of then) if (!now.has(id)) add('broker', String(id), 'stopped')
   for (const id of now) if (!then.has(id)) add('broker', String(id), 'started')
   for (const id of now) {
     if (after.silent.has(id) === before.silent.has(id)) continue
     add('broker', String(id), after.silent.has(id) ? 'stopped answering' : 'responds again')
   }
-  return events
 }
 
 function groupChange(old: GroupState | undefined, group: GroupState): string | null {

@@ -72,13 +72,14 @@ export class RebalanceLog {
     watched.members = members
     if (isOver) watched.calm = { members, time }
     if (isOver && running === null && isSame(before, members)) return
+    const soFar = running ?? { time, atLeastMs: 0, joined: NOBODY, left: NOBODY }
     const seen: Rebalance = {
-      time: running?.time ?? time,
-      atLeastMs: isOver ? (running?.atLeastMs ?? 0) : time - (running?.time ?? time),
+      time: soFar.time,
+      atLeastMs: isOver ? soFar.atLeastMs : time - soFar.time,
       isOver,
       atMostMs: isOver && calm !== null ? time - calm.time : null,
-      joined: withMore(running?.joined ?? NOBODY, onlyIn(members, before)),
-      left: withMore(running?.left ?? NOBODY, onlyIn(before, members)),
+      joined: withMore(soFar.joined, onlyIn(members, before)),
+      left: withMore(soFar.left, onlyIn(before, members)),
       members: members.length,
       moved: isOver && calm !== null ? movedBetween(calm.members, members) : null,
     }

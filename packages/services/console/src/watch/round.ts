@@ -171,17 +171,25 @@ async function contentOf(
     isFresh ? before.slow : slowFacts(admin, clock, infos, brokers),
   ])
   const groups = answered?.groups ?? new Map<string, GroupState>()
-  // Groups without a response still exist, but nobody knows how far they are.
-  for (const [id, group] of before?.groups ?? []) {
-    const found = groups.get(id)
-    if (found?.lag === null) groups.set(id, { ...found, topics: group.topics })
-    else if (found === undefined && (answered === null || silent.has(group.coordinator)))
-      groups.set(id, { ...group, isDescribed: false, lag: null })
-  }
+  if (before !== null) carryOverGroups(groups, before, (broker) => answered === null || silent.has(broker))
   const topics = new Map(infos.map((info) => [info.name, { info, ...offsets(info.name) }]))
   const hasConnect = topics.has(CONNECT_CONFIG_TOPIC) || (answered ?? before)?.hasConnect === true
   const hasAllGroups = before?.hasAllGroups === true || (silent.size === 0 && answered !== null)
   return { topics, groups, hasAllGroups, slow, hasConnect }
+}
+
+/** Keeps groups whose coordinator did not respond: they still exist, but their lag is unknown. */
+function carryOverGroups(
+  groups: Map<string, GroupState>,
+  before: Round,
+  isUnresponsive: (broker: number) => boolean,
+): void {
+  for (const [id, group] of before.groups) {
+    const found = groups.get(id)
+    if (found?.lag === null) groups.set(id, { ...found, topics: group.topics })
+    else if (found === undefined && isUnresponsive(group.coordinator))
+      groups.set(id, { ...group, isDescribed: false, lag: null })
+  }
 }
 
 async function slowFacts(

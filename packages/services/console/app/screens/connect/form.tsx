@@ -1,5 +1,5 @@
 /** The settings of a new connector. The worker checks them while the user types. */
-import { useComputed, useSignal } from '@preact/signals'
+import { type Signal, useComputed, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { FormField, ConnectorForm as FormState } from '../../../src/api-types.ts'
@@ -20,23 +20,24 @@ const SECRET = { type: 'password', autocomplete: 'new-password' } as const
 
 type Values = Readonly<Record<string, string>>
 
-export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
-  const fields = useSignal<readonly FormField[] | null>(null)
-  const typed = useSignal<Values>({})
-  /** Lines with `name=value`, for settings that have no field. */
-  const lines = useSignal('')
-  const values = useComputed(() => ({ ...typed.value, ...settingsIn(lines.value) }))
-  /** Fields that were wrong stay in view after they are right. */
-  const seen = useSignal<ReadonlySet<string>>(new Set())
-  /** Fields that were wrong before the user has done anything. */
-  const untouched = useSignal<ReadonlySet<string>>(new Set())
-  const isSent = useSignal(false)
-  const error = useSignal<Error | null>(null)
-  const name = kind.slice(kind.lastIndexOf('.') + 1).replace(/Connector$/, '')
+interface Validation {
+  /** null until the worker first responds. */
+  readonly fields: Signal<readonly FormField[] | null>
+  /** Fields shown outside "other settings". An invalid field stays here after it is corrected. */
+  readonly seen: Signal<ReadonlySet<string>>
+  /** Fields that were invalid initially and have not been edited. */
+  readonly untouched: Signal<ReadonlySet<string>>
+  readonly check: (signal: AbortSignal) => Promise<readonly FormField[]>
+}
 
+/** Validates `settings` on the worker whenever the user pauses typing. A failed request sets `error`. */
+function useValidation(kind: string, settings: Values, error: Signal<Error | null>): Validation {
+  const fields = useSignal<readonly FormField[] | null>(null)
+  const seen = useSignal<ReadonlySet<string>>(new Set())
+  const untouched = useSignal<ReadonlySet<string>>(new Set())
   const check = async (signal: AbortSignal): Promise<readonly FormField[]> => {
     const path = `/api/connector-kinds/${encodeURIComponent(kind)}/check`
-    const response = await call<FormState>(path, { method: 'POST', body: { settings: values.value }, signal })
+    const response = await call<FormState>(path, { method: 'POST', body: { settings }, signal })
     const found = response.fields.filter((field) => field.name !== 'connector.class')
     if (signal.aborted) return found
     if (fields.value === null) untouched.value = namesOf(found.filter(({ errors }) => errors.length > 0))
@@ -46,18 +47,42 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
   }
 
   useEffect(() => {
-    const left = new AbortController()
+    const controller = new AbortController()
     const run = (): void => {
-      check(left.signal).catch((failure: Error) => {
-        if (!left.signal.aborted) error.value = failure
+      check(controller.signal).catch((failure: Error) => {
+        if (!controller.signal.aborted) error.value = failure
       })
     }
     const timer = setTimeout(run, fields.value === null ? 0 : CHECK_MS)
     return () => {
       clearTimeout(timer)
-      left.abort()
+      controller.abort()
     }
-  }, [values.value])
+  }, [settings])
+
+  return { fields, seen, untouched, check }
+}
+
+/** Creates the connector and opens its page, or focuses the first invalid field. */
+async function createIfValid(kind: string, values: Values, fields: readonly FormField[]): Promise<void> {
+  if (fields.some(({ errors }) => errors.length > 0)) {
+    requestAnimationFrame(() => document.querySelector<HTMLElement>('[aria-invalid="true"]')?.focus())
+    return
+  }
+  const connector = values['name']!
+  const settings = { 'connector.class': kind, ...values }
+  await call('/api/connectors', { method: 'POST', body: { name: connector, settings } })
+  go(`/connectors/${encodeURIComponent(connector)}`)
+}
+
+export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
+  const typed = useSignal<Values>({})
+  /** Lines with `name=value`, for settings that have no field. */
+  const lines = useSignal('')
+  const values = useComputed(() => ({ ...typed.value, ...settingsIn(lines.value) }))
+  const isSent = useSignal(false)
+  const error = useSignal<Error | null>(null)
+  const { fields, seen, untouched, check } = useValidation(kind, values.value, error)
 
   const create = async (event: Event): Promise<void> => {
     event.preventDefault()
@@ -65,15 +90,7 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
     error.value = null
     try {
       // The user may be faster than the check of the last letter.
-      const found = await check(new AbortController().signal)
-      if (found.some(({ errors }) => errors.length > 0)) {
-        requestAnimationFrame(() => document.querySelector<HTMLElement>('[aria-invalid="true"]')?.focus())
-        return
-      }
-      const connector = values.value['name']!
-      const settings = { 'connector.class': kind, ...values.value }
-      await call('/api/connectors', { method: 'POST', body: { name: connector, settings } })
-      go(`/connectors/${encodeURIComponent(connector)}`)
+      await createIfValid(kind, values.value, await check(new AbortController().signal))
     } catch (failure) {
       error.value = failure as Error
     }
@@ -97,6 +114,38 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
   const others = fields.value?.filter((field) => !isInLines(field) && !seen.value.has(field.name)) ?? []
   return (
     <>
+      <Heading name={shortClassName(kind)} />
+      {error.value !== null && fields.value === null && (
+        <ConnectFailure text={error.value.message} code={errorCodeOf(error.value)} />
+      )}
+      {error.value !== null && fields.value !== null && <Failure text={error.value.message} />}
+      {fields.value !== null && (
+        <>
+          <form class="form" noValidate onSubmit={(event) => void create(event)}>
+            {main.map(show)}
+            <MoreSettings lines={lines} fields={fields.value.filter(isInLines)} />
+            <details class="others">
+              <summary>{others.length} other settings</summary>
+              <div class="form">{others.map(show)}</div>
+            </details>
+            <p class="bar">
+              <button class="button main">Create connector</button>
+              <a class="button quiet" href="/connectors">
+                Cancel
+              </a>
+            </p>
+          </form>
+          <p class="soft">The same in a terminal:</p>
+          <Command text={commandFor(kind, values.value, fields.value)} />
+        </>
+      )}
+    </>
+  )
+}
+
+function Heading({ name }: { readonly name: string }): VNode {
+  return (
+    <>
       <div class="head">
         <h1>Create a connector: {name}</h1>
       </div>
@@ -106,36 +155,12 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
           Choose another kind
         </a>
       </p>
-      {error.value !== null &&
-        (fields.value === null ? (
-          <ConnectFailure text={error.value.message} code={errorCodeOf(error.value)} />
-        ) : (
-          <Failure text={error.value.message} />
-        ))}
-      {fields.value !== null && (
-        <form class="form" noValidate onSubmit={(event) => void create(event)}>
-          {main.map(show)}
-          <MoreSettings lines={lines} fields={fields.value.filter(isInLines)} />
-          <details class="others">
-            <summary>{others.length} other settings</summary>
-            <div class="form">{others.map(show)}</div>
-          </details>
-          <p class="bar">
-            <button class="button main">Create connector</button>
-            <a class="button quiet" href="/connectors">
-              Cancel
-            </a>
-          </p>
-        </form>
-      )}
-      {fields.value !== null && (
-        <>
-          <p class="soft">The same in a terminal:</p>
-          <Command text={commandFor(kind, values.value, fields.value)} />
-        </>
-      )}
     </>
   )
+}
+
+function shortClassName(kind: string): string {
+  return kind.slice(kind.lastIndexOf('.') + 1).replace(/Connector$/, '')
 }
 
 function namesOf(fields: readonly FormField[]): ReadonlySet<string> {
@@ -211,11 +236,10 @@ function commandFor(kind: string, { name = 'NAME', ...settings }: Values, fields
       /password|secret|token/i.test(key) || fields.some((field) => field.name === key && field.type === 'password')
     return `${key}=${isSecret ? 'PASSWORD' : quoted(value)}`
   })
-  const short = kind.slice(kind.lastIndexOf('.') + 1).replace(/Connector$/, '')
   return [
     `${overview.value.data?.command ?? 'ottla'} connect create ${name}`,
     // The short name of Debezium's JDBC sink means Confluent's.
-    `connector.class=${kind.startsWith('io.debezium.connector.jdbc.') ? kind : short}`,
+    `connector.class=${kind.startsWith('io.debezium.connector.jdbc.') ? kind : shortClassName(kind)}`,
     ...words,
   ].join(' ')
 }

@@ -107,13 +107,11 @@ interface ListProps {
 export function RecordList({ control, isLive, chosen, file }: ListProps): VNode {
   const { search, showHeld } = control
   const { records, held, isRunning, error } = search.value
-  const isLoading = records.length === 0 && isRunning && search.value.searched === 0 && !isLive
-  // The record that came first decides, so that the columns keep their width.
-  const hasJsonKeys = records.at(isLive ? -1 : 0)?.key?.startsWith('{') === true
-  const isNothing = records.length === 0 && !isRunning && search.value.searched === 0
+  const hasNoProgress = records.length === 0 && search.value.searched === 0
+  const isLoading = hasNoProgress && isRunning && !isLive
   return (
     <div class="list" onClick={openRow}>
-      {!isNothing && <Progress control={control} isLive={isLive} file={file} />}
+      {(isRunning || !hasNoProgress) && <Progress control={control} isLive={isLive} file={file} />}
       {isCommitted() && (
         <p class="soft isolation">
           The list has no aborted records. Each partition ends before its first open transaction.
@@ -125,21 +123,35 @@ export function RecordList({ control, isLive, chosen, file }: ListProps): VNode 
         </button>
       )}
       {(isLoading || records.length > 0) && (
-        <Table
-          label="Records"
-          kind={hasJsonKeys ? 'records data json-keys' : 'records data'}
-          columns={columns(lettersInCell(), hasJsonKeys)}
-          rows={isLoading ? null : records}
-          keyOf={placeOf}
-          reusesRows={!isLive}
-          current={chosen}
-          {...(isPhone.value ? { rowPx: PHONE_ROW_PX } : {})}
-        />
+        <RecordTable records={isLoading ? null : records} isLive={isLive} chosen={chosen} />
       )}
       {records.length + held.length === 0 && !isLoading && error === null && (isLive || !isRunning) && (
         <Nothing search={search.value} isLive={isLive} />
       )}
     </div>
+  )
+}
+
+interface RecordTableProps {
+  readonly records: readonly RecordRow[] | null
+  readonly isLive: boolean
+  readonly chosen: string
+}
+
+function RecordTable({ records, isLive, chosen }: RecordTableProps): VNode {
+  // The record that came first decides, so that the columns keep their width.
+  const hasJsonKeys = records?.at(isLive ? -1 : 0)?.key?.startsWith('{') === true
+  return (
+    <Table
+      label="Records"
+      kind={hasJsonKeys ? 'records data json-keys' : 'records data'}
+      columns={columns(lettersInCell(), hasJsonKeys)}
+      rows={records}
+      keyOf={placeOf}
+      reusesRows={!isLive}
+      current={chosen}
+      {...(isPhone.value ? { rowPx: PHONE_ROW_PX } : {})}
+    />
   )
 }
 
@@ -163,32 +175,12 @@ function isCommitted(): boolean {
 
 function Progress({ control, isLive, file }: Omit<ListProps, 'chosen'>): VNode {
   const { search, stop, goOn, showHeld } = control
-  const { records, searched, perSecond, skipped, isRunning, next } = search.value
+  const { records, isRunning, next } = search.value
   const isFiltered = query('filter') !== ''
   const isPaused = query('paused') !== ''
-  const hasMore = !isFiltered && next !== '' && !isLive && records.length > 0
-  const found = `${count(records.length)}${hasMore ? '+' : ''}`
-  const word = isFiltered
-    ? records.length === 1
-      ? 'match'
-      : 'matches'
-    : records.length === 1 && !hasMore
-      ? 'record'
-      : 'records'
   return (
     <div class="bar progress">
-      <p role="status">
-        <b>
-          {found} {word}
-        </b>{' '}
-        {isFiltered && (
-          <span class="soft" title={exact(searched)}>
-            in {plural(searched, 'record')}
-            {isRunning && !isLive && <span class="wide">, {rate(perSecond)} per second</span>}
-          </span>
-        )}
-        {skipped > 0 && <span class="warn-text"> {count(skipped)} left out, because there are too many</span>}
-      </p>
+      <ResultCount search={search.value} isLive={isLive} />
       {(isCommitted() || search.value.hasTransactions) && (
         <Choice label="Transactions" name="isolation" options={ISOLATIONS} />
       )}
@@ -222,6 +214,29 @@ function Progress({ control, isLive, file }: Omit<ListProps, 'chosen'>): VNode {
         </span>
       )}
     </div>
+  )
+}
+
+function ResultCount({ search, isLive }: { readonly search: Search; readonly isLive: boolean }): VNode {
+  const { records, searched, perSecond, skipped, isRunning, next } = search
+  const isFiltered = query('filter') !== ''
+  const hasMore = !isFiltered && next !== '' && !isLive && records.length > 0
+  const found = `${count(records.length)}${hasMore ? '+' : ''}`
+  const noun = isFiltered ? { one: 'match', many: 'matches' } : { one: 'record', many: 'records' }
+  const word = records.length === 1 && !hasMore ? noun.one : noun.many
+  return (
+    <p role="status">
+      <b>
+        {found} {word}
+      </b>{' '}
+      {isFiltered && (
+        <span class="soft" title={exact(searched)}>
+          in {plural(searched, 'record')}
+          {isRunning && !isLive && <span class="wide">, {rate(perSecond)} per second</span>}
+        </span>
+      )}
+      {skipped > 0 && <span class="warn-text"> {count(skipped)} left out, because there are too many</span>}
+    </p>
   )
 }
 

@@ -36,16 +36,7 @@ export function Messages({ name }: { readonly name: string }): VNode {
   const control = useSearch(prompt === undefined ? searched : null, isLive, isReading)
   const { search, goOn } = control
   const { records, error, reached, isRunning } = search.value
-  useEffect(() => {
-    const onScroll = (): void => {
-      const left = document.documentElement.scrollHeight - window.scrollY - window.innerHeight
-      if (left < 3 * window.innerHeight && window.scrollY > 0) goOn()
-    }
-    // The user may have reached the end while the last part was still loading.
-    onScroll()
-    window.addEventListener('scroll', onScroll, { passive: true })
-    return () => window.removeEventListener('scroll', onScroll)
-  }, [searched, isRunning])
+  useInfiniteScroll(goOn, searched, isRunning)
   const chosen = query('record')
   return (
     <>
@@ -97,4 +88,18 @@ export function Messages({ name }: { readonly name: string }): VNode {
       </div>
     </>
   )
+}
+
+/** Calls `loadMore` when the user scrolls near the end of the page. */
+function useInfiniteScroll(loadMore: () => void, searchUrl: string, isRunning: boolean): void {
+  useEffect(() => {
+    const onScroll = (): void => {
+      const remainingPx = document.documentElement.scrollHeight - window.scrollY - window.innerHeight
+      if (remainingPx < 3 * window.innerHeight && window.scrollY > 0) loadMore()
+    }
+    // The user may have reached the end while the last part was still loading.
+    onScroll()
+    window.addEventListener('scroll', onScroll, { passive: true })
+    return () => window.removeEventListener('scroll', onScroll)
+  }, [searchUrl, isRunning])
 }

@@ -27,13 +27,29 @@ interface PayloadProps {
   readonly loadAll: () => void
 }
 
+interface Content {
+  readonly bytes: Uint8Array
+  readonly text: string | null
+  readonly json: Json | null
+}
+
+/** Every interpretation of a payload. */
+interface Decodings extends Content, NonNullable<ReturnType<typeof useUnpacked>> {
+  readonly payload: Payload
+  /** Fixed-width formats that match the length, by name. */
+  readonly fixed: Readonly<Record<string, string>>
+}
+
+function parseContent(payload: Payload | null): Content {
+  const bytes = payload === null ? new Uint8Array() : bytesOf(payload)
+  const text = payload?.decoded?.text ?? textOf(bytes, bytes.length < (payload?.size ?? 0))
+  return { bytes, text, json: text === null ? null : parseJson(text) }
+}
+
 /** Shows the bytes in the best format that fits them. The user can choose another one. */
 export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode | null {
-  const { bytes, text, json } = useMemo(() => {
-    const all = payload === null ? new Uint8Array() : bytesOf(payload)
-    const readableText = payload?.decoded?.text ?? textOf(all, all.length < (payload?.size ?? 0))
-    return { bytes: all, text: readableText, json: readableText === null ? null : parseJson(readableText) }
-  }, [payload])
+  const content = useMemo(() => parseContent(payload), [payload])
+  const { bytes, text } = content
   const unpacked = useUnpacked(text === null ? bytes : null, bytes.length < (payload?.size ?? 0))
   if (payload === null) {
     return (
@@ -46,16 +62,9 @@ export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode | 
   const fixed = payload.isMasked === true ? {} : fixedFormats(bytes)
   // A number or a UUID can look like a short map by chance.
   const certain = Object.keys(fixed).length === 0 ? unpacked.certain : null
-  const best = json !== null && 'entries' in json ? 'JSON' : text === null ? (certain ?? 'Bytes') : 'Text'
-  const formats = [
-    ...(json === null ? [] : ['JSON']),
-    ...(text === null ? [] : ['Text']),
-    ...Object.keys(unpacked.values),
-    ...Object.keys(fixed),
-    ...(payload.isMasked === true && text !== null ? [] : ['Bytes']),
-  ]
-  const format = formats.find((one) => one.toLowerCase() === query('format')) ?? best
-  const packed = unpacked.values[format]
+  const decodings = { ...content, ...unpacked, payload, fixed, certain }
+  const formats = availableFormats(decodings)
+  const format = formats.find((one) => one.toLowerCase() === query('format')) ?? defaultFormat(decodings)
   return (
     <>
       <p class="bar formats">
@@ -72,25 +81,8 @@ export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode | 
         </span>
         <span class="dim end">{payload.isMasked === true ? 'masked' : sizeInWords(payload.size)}</span>
       </p>
-      {payload.decoded !== null && <p class="soft">Written with the {payload.decoded.schema}.</p>}
-      {json === null && certain === null && (text === null || bytes.length === payload.size) && (
-        <p class="soft">{whyNotJson(payload, text, Object.keys(fixed))}</p>
-      )}
-      {certain === null &&
-        unpacked.problems.map((problem) => (
-          <p key={problem} class="soft">
-            {problem}
-          </p>
-        ))}
-      {format === 'JSON' ? (
-        <JsonTree json={json!} {...(isKey ? {} : { actions: filterActions })} />
-      ) : packed !== undefined && 'entries' in packed && packed.entries.length > 0 ? (
-        <JsonTree key={format} json={packed} />
-      ) : (
-        <pre class="data" tabIndex={0}>
-          {format === 'Text' ? text : packed === undefined ? (fixed[format] ?? hexRows(bytes)) : singleValue(packed)}
-        </pre>
-      )}
+      <DecodingNotes {...decodings} />
+      <Body decodings={decodings} format={format} isKey={isKey} />
       {bytes.length < payload.size && (
         <p class="bar">
           <span class="soft">Only the first {sizeInWords(bytes.length)} are shown.</span>
@@ -100,6 +92,58 @@ export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode | 
         </p>
       )}
     </>
+  )
+}
+
+function availableFormats({ payload, text, json, values, fixed }: Decodings): string[] {
+  return [
+    ...(json === null ? [] : ['JSON']),
+    ...(text === null ? [] : ['Text']),
+    ...Object.keys(values),
+    ...Object.keys(fixed),
+    ...(payload.isMasked === true && text !== null ? [] : ['Bytes']),
+  ]
+}
+
+function defaultFormat({ text, json, certain }: Decodings): string {
+  if (json !== null && 'entries' in json) return 'JSON'
+  return text === null ? (certain ?? 'Bytes') : 'Text'
+}
+
+function DecodingNotes({ payload, bytes, text, json, fixed, certain, problems }: Decodings): VNode {
+  return (
+    <>
+      {payload.decoded !== null && <p class="soft">Written with the {payload.decoded.schema}.</p>}
+      {json === null && certain === null && (text === null || bytes.length === payload.size) && (
+        <p class="soft">{whyNotJson(payload, text, Object.keys(fixed))}</p>
+      )}
+      {certain === null &&
+        problems.map((problem) => (
+          <p key={problem} class="soft">
+            {problem}
+          </p>
+        ))}
+    </>
+  )
+}
+
+interface BodyProps {
+  readonly decodings: Decodings
+  readonly format: string
+  readonly isKey: boolean
+}
+
+function Body({ decodings, format, isKey }: BodyProps): VNode {
+  const { bytes, text, json, values, fixed } = decodings
+  if (format === 'JSON') return <JsonTree json={json!} {...(isKey ? {} : { actions: filterActions })} />
+  const packed = values[format]
+  if (packed !== undefined && 'entries' in packed && packed.entries.length > 0) {
+    return <JsonTree key={format} json={packed} />
+  }
+  return (
+    <pre class="data" tabIndex={0}>
+      {format === 'Text' ? text : packed === undefined ? (fixed[format] ?? hexRows(bytes)) : singleValue(packed)}
+    </pre>
   )
 }
 

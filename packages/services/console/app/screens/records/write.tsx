@@ -1,6 +1,6 @@
 /** Writes one record or many. It can begin with an existing one. */
 
-import { useSignal } from '@preact/signals'
+import { type Signal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import type { Payload, WholeRecord, WrittenRecords } from '../../../src/record-types.ts'
@@ -156,7 +156,26 @@ function valueFields({ source, text, schemaId }: Entered, first: Draft, shown: s
     : { value: first.value, schemaId }
 }
 
-function WriteForm({ topic, first, isCopy }: FormProps): VNode {
+interface FormState {
+  readonly source: Source
+  readonly headers: Signal<readonly Header[]>
+  readonly hasValue: Signal<boolean>
+  readonly value: Signal<string>
+  readonly lines: Signal<string>
+  /** The destination topic. */
+  readonly chosen: Signal<string>
+  readonly schema: ReturnType<typeof useSchema>
+  /** The schema for sample values, kept apart so that it does not affect the other sources. */
+  readonly sampleId: Signal<number | null>
+  /** The topic of the last written record. */
+  readonly target: Signal<string>
+  readonly isBusy: Signal<boolean>
+  /** A string is an error message. */
+  readonly result: Signal<WrittenRecords | string | null>
+  readonly submit: (event: SubmitEvent) => Promise<void>
+}
+
+function useWriteForm({ topic, first, isCopy }: FormProps): FormState {
   const source = isCopy ? '' : (SOURCES.find(({ id }) => id === query('values'))?.id ?? '')
   const headers = useSignal(first.headers)
   const hasValue = useSignal(first.hasValue)
@@ -165,9 +184,7 @@ function WriteForm({ topic, first, isCopy }: FormProps): VNode {
   const lines = useSignal('')
   const chosen = useSignal(first.failed?.origin ?? topic)
   const schema = useSchema(chosen.value, isCopy ? (first.decoded?.id ?? null) : 'newest')
-  /** The schema of the example. Made-up values must not change the choice for the other sources. */
   const sampleId = useSignal<number | null>(null)
-  /** The topic of the last written record. */
   const target = useSignal(topic)
   const isBusy = useSignal(false)
   const result = useSignal<WrittenRecords | string | null>(null)
@@ -203,56 +220,23 @@ function WriteForm({ topic, first, isCopy }: FormProps): VNode {
     }
     isBusy.value = false
   }
-  const isBytes = first.base64.includes('value')
+  return { source, headers, hasValue, value, lines, chosen, schema, sampleId, target, isBusy, result, submit }
+}
+
+function WriteForm(props: FormProps): VNode {
+  const form = useWriteForm(props)
+  const { topic, first, isCopy } = props
+  const { source, headers, chosen, schema, sampleId, target, isBusy, result, submit } = form
   return (
     <form class="form write" onSubmit={(event) => void submit(event)}>
       {!isCopy && <Choice label="Source of the records" name="values" options={SOURCES} />}
-      {isCopy && (
-        <label class="line">
-          Topic
-          <input
-            class="field"
-            name="topic"
-            required
-            autocomplete="off"
-            spellcheck={false}
-            value={chosen.value}
-            onInput={({ currentTarget }) => {
-              chosen.value = currentTarget.value
-            }}
-          />
-          <span class="soft">
-            {first.failed === null
-              ? 'The copy can also go to another topic.'
-              : 'The copy has no headers about the failure. The dead letter counts as redriven afterwards.'}
-          </span>
-          {first.failed !== null && chosen.value !== topic && <ReadersWarning topic={chosen.value} />}
-        </label>
-      )}
+      {isCopy && <DestinationField topic={topic} chosen={chosen} failed={first.failed} />}
       <label class="line">
         Key{first.base64.includes('key') && ' in base64'}
         <input class="field data" name="key" autocomplete="off" spellcheck={false} defaultValue={first.key} />
         <span class="soft">Records with the same key stay in order. Without a key, they go to any partition.</span>
       </label>
-      {isBytes && <ValueText label="Value in base64" text={value} isDisabled={!hasValue.value} />}
-      {source === '' && !isBytes && (
-        <OneValue topic={chosen.value} text={value} schemaId={schema.id} isDisabled={!hasValue.value} />
-      )}
-      {source === 'lines' && <ValueLines text={lines} />}
-      {source === 'made-up' && <SampleValues topic={topic} schemaId={sampleId} />}
-      {source !== 'made-up' && !isBytes && <SchemaChoice {...schema} />}
-      {source === '' && (
-        <label class="check">
-          <input
-            type="checkbox"
-            checked={!hasValue.value}
-            onInput={({ currentTarget }) => {
-              hasValue.value = !currentTarget.checked
-            }}
-          />
-          No value: delete the key from a compacted topic
-        </label>
-      )}
+      <ValueEditor topic={topic} form={form} isBytes={first.base64.includes('value')} />
       <Headers
         headers={headers.value}
         isBytes={first.base64.includes('headers')}
@@ -288,6 +272,70 @@ function WriteForm({ topic, first, isCopy }: FormProps): VNode {
         <Result topic={target.value} result={result.value} />
       </div>
     </form>
+  )
+}
+
+interface DestinationFieldProps {
+  readonly topic: string
+  readonly chosen: Signal<string>
+  readonly failed: FailedCopy | null
+}
+
+function DestinationField({ topic, chosen, failed }: DestinationFieldProps): VNode {
+  return (
+    <label class="line">
+      Topic
+      <input
+        class="field"
+        name="topic"
+        required
+        autocomplete="off"
+        spellcheck={false}
+        value={chosen.value}
+        onInput={({ currentTarget }) => {
+          chosen.value = currentTarget.value
+        }}
+      />
+      <span class="soft">
+        {failed === null
+          ? 'The copy can also go to another topic.'
+          : 'The copy has no headers about the failure. The dead letter counts as redriven afterwards.'}
+      </span>
+      {failed !== null && chosen.value !== topic && <ReadersWarning topic={chosen.value} />}
+    </label>
+  )
+}
+
+interface ValueEditorProps {
+  readonly topic: string
+  readonly form: FormState
+  readonly isBytes: boolean
+}
+
+function ValueEditor({ topic, form, isBytes }: ValueEditorProps): VNode {
+  const { source, hasValue, value, lines, chosen, schema, sampleId } = form
+  return (
+    <>
+      {isBytes && <ValueText label="Value in base64" text={value} isDisabled={!hasValue.value} />}
+      {source === '' && !isBytes && (
+        <OneValue topic={chosen.value} text={value} schemaId={schema.id} isDisabled={!hasValue.value} />
+      )}
+      {source === 'lines' && <ValueLines text={lines} />}
+      {source === 'made-up' && <SampleValues topic={topic} schemaId={sampleId} />}
+      {source !== 'made-up' && !isBytes && <SchemaChoice {...schema} />}
+      {source === '' && (
+        <label class="check">
+          <input
+            type="checkbox"
+            checked={!hasValue.value}
+            onInput={({ currentTarget }) => {
+              hasValue.value = !currentTarget.checked
+            }}
+          />
+          No value: delete the key from a compacted topic
+        </label>
+      )}
+    </>
   )
 }
 

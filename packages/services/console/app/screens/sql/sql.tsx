@@ -1,5 +1,5 @@
 /** An editor for SQL, its live result, and the persistent queries. */
-import { useSignal } from '@preact/signals'
+import { type ReadonlySignal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import type { TopicList } from '../../../src/api-types.ts'
@@ -26,42 +26,58 @@ interface Run {
 
 const NO_RUN: Run = { isRunning: false, result: null, notes: [], error: null }
 
-export function Sql(): VNode {
-  const { data, error } = useLive<SqlPage>('/api/sql').value
-  // A link only fills the editor. Otherwise it could drop a table.
-  const text = useSignal(query('q'))
-  const unmask = useSignal(false)
+interface Execution {
+  readonly run: Run
+  readonly start: (mayDelete?: boolean) => Promise<void>
+  readonly stop: () => void
+}
+
+/** Executes the statements in `text`. Starting again or leaving the page cancels the current run. */
+function useExecution(text: ReadonlySignal<string>, unmask: ReadonlySignal<boolean>): Execution {
   const run = useSignal(NO_RUN)
   const running = useRef<AbortController | null>(null)
   useEffect(() => () => running.current?.abort(), [])
 
   const start = async (mayDelete = false): Promise<void> => {
     running.current?.abort()
-    const own = (running.current = new AbortController())
+    const controller = (running.current = new AbortController())
     const update = (change: Partial<Run>): void => {
-      if (running.current === own) run.value = { ...run.value, ...change }
+      if (running.current === controller) run.value = { ...run.value, ...change }
     }
     update({ ...NO_RUN, isRunning: true })
     go(withQuery({ q: text.value.length > MAX_ADDRESS_CHARS ? '' : text.value, sort: '' }), true)
     const body = { statements: text.value, unmask: unmask.value, mayDelete }
     try {
-      await readLines<SqlProgress>('/api/sql', { method: 'POST', body, signal: own.signal }, ({ result, note }) => {
-        if (result !== undefined) update({ result })
-        if (note !== undefined) update({ notes: [...run.value.notes, note].slice(-NOTES) })
-      })
+      await readLines<SqlProgress>(
+        '/api/sql',
+        { method: 'POST', body, signal: controller.signal },
+        ({ result, note }) => {
+          if (result !== undefined) update({ result })
+          if (note !== undefined) update({ notes: [...run.value.notes, note].slice(-NOTES) })
+        },
+      )
     } catch (failure) {
       update({ error: failure as CallError })
     }
     update({ isRunning: false })
     changes.dispatchEvent(new Event('change'))
   }
+  return { run: run.value, start, stop: () => running.current?.abort() }
+}
+
+export function Sql(): VNode {
+  const { data, error } = useLive<SqlPage>('/api/sql').value
+  // A link only fills the editor. Otherwise it could drop a table.
+  const text = useSignal(query('q'))
+  const unmask = useSignal(false)
+  const { run, start, stop } = useExecution(text, unmask)
   const tryOut = (statement: string): void => {
     text.value = statement
     window.scrollTo(0, 0)
     void start()
   }
 
-  const { isRunning, result, notes, error: failure } = run.value
+  const { isRunning, result, notes, error: failure } = run
   return (
     <div class="sql">
       <div class="head">
@@ -82,7 +98,7 @@ export function Sql(): VNode {
         <button class="button main" type="button" title="Ctrl+Enter" onClick={() => void start()}>
           Run
         </button>
-        <button class="button" type="button" disabled={!isRunning} onClick={() => running.current?.abort()}>
+        <button class="button" type="button" disabled={!isRunning} onClick={stop}>
           Stop
         </button>
         <label class="check">
@@ -91,18 +107,7 @@ export function Sql(): VNode {
         </label>
       </div>
       {failure?.code === 'DELETES_TOPIC' ? (
-        <p class="bar">
-          <span class="warn-text">{failure.message}</span>
-          <Action
-            label="Delete"
-            kind="danger"
-            title="Delete the topic"
-            typed="delete"
-            run={async () => void start(true)}
-          >
-            <p>{failure.message} This cannot be undone.</p>
-          </Action>
-        </p>
+        <ConfirmDeletion warning={failure.message} confirm={() => void start(true)} />
       ) : (
         failure !== null && <Failure text={failure.message} />
       )}
@@ -112,10 +117,21 @@ export function Sql(): VNode {
         </p>
       )}
       {result !== null && <Result result={result} isRunning={isRunning} />}
-      {run.value === NO_RUN && error === null && <Examples tryOut={tryOut} />}
+      {run === NO_RUN && error === null && <Examples tryOut={tryOut} />}
       {data !== null && <Queries queries={data.queries} />}
       {data !== null && data.sources.length > 0 && <Sources sources={data.sources} tryOut={tryOut} />}
     </div>
+  )
+}
+
+function ConfirmDeletion({ warning, confirm }: { readonly warning: string; readonly confirm: () => void }): VNode {
+  return (
+    <p class="bar">
+      <span class="warn-text">{warning}</span>
+      <Action label="Delete" kind="danger" title="Delete the topic" typed="delete" run={async () => confirm()}>
+        <p>{warning} This cannot be undone.</p>
+      </Action>
+    </p>
   )
 }
 
