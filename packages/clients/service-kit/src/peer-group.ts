@@ -15,11 +15,10 @@ type Protocols = ReturnType<RebalanceHandler['protocols']>
 type Joined = Parameters<RebalanceHandler['assign']>[0]
 
 /**
- * The membership of a service, such as a registry or a worker of Kafka Connect, in the group of its peers. After an
- * error it joins again.
+ * The group membership of a service instance, such as a registry or a Connect worker. It rejoins after errors.
  *
- * Everybody with READ for the group can join it, and can even use the member id of another member. So with `peers`,
- * the leader counts only members that have attested their metadata, and a member accepts only an attested assignment.
+ * Everybody with READ for the group can join it, and can even use the member id of another member. So with `peers`, the
+ * leader counts only members that have attested their metadata, and a member accepts only an attested assignment.
  */
 export class PeerGroup implements RebalanceHandler {
   readonly protocolType: string

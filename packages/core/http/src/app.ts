@@ -26,7 +26,7 @@ export function createApp<B = object, U = unknown>(): App<B, U> {
 }
 
 interface ApiOptions {
-  /** Makes the response for every error, also for an HttpError of an unknown path or method. */
+  /** Builds the response for every error, including unknown paths and methods. */
   readonly onError: (error: Error, path: string) => Response
   /** The messages of 404 and 405. Default: those of Java's servers. */
   readonly notFound?: string
@@ -44,7 +44,7 @@ export function createApi<B = object, U = unknown>(options: ApiOptions): App<B, 
   return app
 }
 
-/** Hono passes on a name that it cannot decode. Then two paths would have the same name. */
+/** Hono passes undecodable parameters through, so two different paths could name the same resource. */
 export const checkPath: MiddlewareHandler = async (c, next) => {
   for (const part of c.req.path.includes('%') ? c.req.path.split('/') : []) {
     try {
@@ -56,7 +56,7 @@ export const checkPath: MiddlewareHandler = async (c, next) => {
   await next()
 }
 
-/** For `createServer` of Node. */
+/** Returns a request listener for Node's `createServer`. */
 export function listenerOf(app: Pick<App, 'fetch'>): RequestListener {
   const listener = getRequestListener((request, env) => app.fetch(request, env), {
     // The process may also run connectors and other code of the user, which expects Node's `Request` and `Response`.

@@ -2,7 +2,7 @@ import { responseText } from '@ottla/base'
 
 const TIMEOUT_MS = 10_000
 
-/** Asks another server. Resolves to null if it does not respond. */
+/** Sends a GET request. Resolves to null if the server does not respond. */
 export async function ask(url: string): Promise<{ readonly status: number; readonly text: string } | null> {
   try {
     const response = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS) })

@@ -1,4 +1,4 @@
-/** Checks JSON from outside with the schemas of valibot. */
+/** Validates untrusted JSON with valibot schemas. */
 import * as v from 'valibot'
 import { HttpError } from './http-error.ts'
 
@@ -10,7 +10,7 @@ const EXPECTED: Readonly<Record<string, string>> = {
   array: 'an array',
 }
 
-/** A JSON object with all its fields. The objects of valibot accept arrays, and drop fields such as `constructor`. */
+/** A JSON object with all its fields. Valibot's own objects accept arrays and drop fields such as `constructor`. */
 export const anyObject: v.GenericSchema<unknown, Readonly<Record<string, unknown>>> = v.custom<Record<string, unknown>>(
   (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
   'must be a JSON object',

@@ -7,7 +7,7 @@ export const SAFE_HEADERS: Readonly<Record<string, string>> = {
   'x-content-type-options': 'nosniff',
 }
 
-/** A whole response. `headers` come first, so they cannot weaken those that protect browsers. */
+/** A buffered response. `headers` cannot override the security headers. */
 export function respond(
   status: number,
   type: string,
@@ -48,13 +48,13 @@ export function waitForDrain(outgoing: ServerResponse): Promise<void> {
   })
 }
 
-/** Sends a whole response through a server that is not ours. */
+/** Writes a `Response` to a plain Node server. */
 export async function send(outgoing: ServerResponse, response: Response): Promise<void> {
   const body = Buffer.from(await response.arrayBuffer())
   outgoing.writeHead(response.status, Object.fromEntries(response.headers)).end(body)
 }
 
-/** For a handler that has written to Node's response itself. The header is the sign for Hono's server. */
+/** For handlers that have written to Node's response directly. The header tells Hono's adapter to skip it. */
 export function alreadySent(): Response {
   return new Response(null, { headers: { 'x-hono-already-sent': 'true' } })
 }

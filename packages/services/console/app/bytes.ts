@@ -1,4 +1,4 @@
-/** Bytes of a record, from base64 to something that a person can read. */
+/** Converts a record's base64 bytes to readable forms. */
 import type { Payload } from '../src/record-types.ts'
 
 export function bytesOf({ base64 }: Payload): Uint8Array<ArrayBuffer> {
@@ -8,7 +8,7 @@ export function bytesOf({ base64 }: Payload): Uint8Array<ArrayBuffer> {
 /** Control characters except tabs and new lines. */
 const NOT_TEXT = /[^\P{Cc}\t\n\f\r]/u
 
-/** null if the bytes are not text. If they are only the beginning, the last character may be cut off. */
+/** null if the bytes are not text. Truncated input may end in an incomplete character. */
 export function textOf(bytes: Uint8Array, isCut = false): string | null {
   try {
     const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes, { stream: isCut })
@@ -22,10 +22,7 @@ export function hexOf(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
 }
 
-/**
- * What the bytes mean in each format that has their length. Numbers begin with their highest byte, as Kafka's
- * serializers write them.
- */
+/** Decodes the bytes in every fixed-width format of their length. Big-endian, like Kafka's serializers. */
 export function fixedFormats(bytes: Uint8Array): Readonly<Record<string, string>> {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   if (bytes.length === 4) return { Int32: String(view.getInt32(0)), Float: String(view.getFloat32(0)) }
@@ -35,7 +32,7 @@ export function fixedFormats(bytes: Uint8Array): Readonly<Record<string, string>
 
 const ROW = 16
 
-/** Rows as in `hexdump -C`: the position, 16 bytes, and their letters. */
+/** Rows as in `hexdump -C`: the offset, 16 bytes, and their ASCII characters. */
 export function hexRows(bytes: Uint8Array): string {
   const rows: string[] = []
   for (let at = 0; at < bytes.length; at += ROW) {
@@ -47,7 +44,7 @@ export function hexRows(bytes: Uint8Array): string {
   return rows.join('\n')
 }
 
-/** Serializers for schema registries write a zero and the number of the schema before the data. */
+/** Schema Registry serializers prefix the data with a zero byte and the schema id. */
 export function schemaIdOf(bytes: Uint8Array): number | null {
   return bytes.length > 5 && bytes[0] === 0 ? new DataView(bytes.buffer, bytes.byteOffset).getUint32(1) : null
 }

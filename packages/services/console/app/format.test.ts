@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { ago, bytes, count, duration, exact, exactDuration, rate } from './format.ts'
 
-it('writes numbers for people', () => {
+it('formats numbers compactly', () => {
   expect([0, 1819, 402_116, 1_100_000, 86_120_000, 248_000_000, 1_710_000_000].map(count)).toEqual([
     '0',
     '1,819',

@@ -1,4 +1,4 @@
-/** Writes numbers for people: short, with a unit. The exact value belongs into the title of the element. */
+/** Compact, human-readable numbers and times. The exact value belongs in the element's title. */
 import { type Signal, signal } from '@preact/signals'
 import type { Int64 } from '../src/api-types.ts'
 
@@ -84,12 +84,12 @@ function inZone(time: number): Date {
   return new Date(time + zoneOffsetMs(time))
 }
 
-/** `2026-02-14T12:03:44`, as a field for a time has it. */
+/** `2026-02-14T12:03:44`, the value format of a date-time input. */
 export function fieldTime(time: number): string {
   return inZone(time).toISOString().slice(0, 19)
 }
 
-/** The opposite of `fieldTime`. NaN if the text is no time. */
+/** The inverse of `fieldTime`. NaN for invalid input. */
 export function timeOfField(text: string): number {
   return new Date(isUtc.value ? `${text}Z` : text).getTime()
 }
@@ -105,7 +105,7 @@ export function timeOfDay(time: number, hasSeconds = false): string {
 export function moment(time: number | null): string {
   if (time === null) return UNKNOWN
   const date = inZone(time)
-  // A record can have a time that no date can hold.
+  // A record's timestamp can exceed the range of `Date`.
   if (Number.isNaN(date.getTime())) return String(time)
   const clock = timeOfDay(time, true)
   if (Math.floor(date.getTime() / DAY) !== Math.floor(inZone(Date.now()).getTime() / DAY))

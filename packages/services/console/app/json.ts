@@ -1,4 +1,4 @@
-/** JSON with the digits of its numbers as they are. JavaScript's own numbers would lose some of them. */
+/** Parses JSON and keeps numbers as text, because doubles would lose digits. */
 
 export type Json =
   | { readonly kind: 'object' | 'array'; readonly entries: (readonly [name: string, value: Json])[] }
@@ -41,10 +41,7 @@ export function parseJson(text: string): Json | null {
   return whole
 }
 
-/**
- * The beginning of an object as `id:7 status:"failed"`, which is shorter and easier to read. Other texts stay as they
- * are.
- */
+/** Previews an object compactly, as `id:7 status:"failed"`. Other text is unchanged. */
 export function inOneLine(text: string): string {
   if (!/^\s*\{/.test(text)) return text
   return text

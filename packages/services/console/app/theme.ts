@@ -2,5 +2,5 @@
 try {
   document.documentElement.dataset['theme'] = localStorage.getItem('theme') ?? ''
 } catch {
-  // The browser stores nothing, so the system's theme counts.
+  // Storage is unavailable, so the system theme applies.
 }

@@ -1,4 +1,4 @@
-/** Splits JSON, Protobuf and TypeScript into the parts that have a colour. The text may be incomplete or invalid. */
+/** Tokenizes JSON, Protobuf and TypeScript for highlighting. The text may be incomplete or invalid. */
 
 export interface Token {
   readonly kind: 'comment' | 'key' | 'string' | 'number' | 'keyword' | 'type' | null
@@ -7,9 +7,9 @@ export interface Token {
 
 export type Language = 'json' | 'code'
 
-/** A longer text has no colours, because each token is an element of the page. */
+/** Longer text is not highlighted, because each token becomes a DOM element. */
 const MAX_LENGTH = 200_000
-/** A string or a comment without its end also matches. So no part of the text is scanned twice. */
+/** Unterminated strings and comments match too, which keeps the scan linear. */
 const TOKEN = /\/\/.*|\/\*[^]*?(?:\*\/|$)|"(?:[^"\\\n]|\\.)*"?|'(?:[^'\\\n]|\\.)*'?|-?\d[\w.+-]*|[A-Za-z_$][\w$]*/g
 const BEFORE_COLON = /\s{0,8}\??:/y
 const LITERAL = /^(?:true|false|null|undefined)$/
@@ -23,7 +23,7 @@ export function languageOf(text: string): Language {
   return /^\s*[{["]/.test(text) ? 'json' : 'code'
 }
 
-/** The texts of the tokens together are `text`. */
+/** The tokens concatenate to `text`. */
 export function tokensOf(text: string, language: Language): Token[] {
   const tokens: Token[] = []
   let end = 0

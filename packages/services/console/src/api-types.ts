@@ -1,4 +1,4 @@
-/** What the API answers. The pages use the same types. This file must not import anything. */
+/** The API's response types, shared with the browser application. This file must not import anything. */
 
 /** A 64-bit integer as text, because JavaScript's numbers lose digits from 2^53 on. */
 export type Int64 = string
@@ -19,19 +19,16 @@ export interface Overview {
   readonly groups: number
   /** False if groups may be missing, because a broker does not respond. */
   readonly hasAllGroups: boolean
-  /** What a person should look at, the worst first. */
+  /** Most severe first. */
   readonly problems: readonly Problem[]
   /** The groups that are furthest behind. */
   readonly readers: readonly GroupRow[]
-  /** The newest event is the first. */
+  /** Newest first. */
   readonly events: readonly ClusterEvent[]
   readonly load: Load
-  /**
-   * Ids of brokers that do not respond, although the controller has not fenced them. The numbers leave out what only
-   * they know.
-   */
+  /** Ids of brokers that are unresponsive but not fenced. Their data is missing from the totals. */
   readonly silent: readonly number[]
-  /** null if the brokers answer. Otherwise everything else is as old as `since`. */
+  /** null while the cluster is reachable. Otherwise all other fields date from `since`. */
   readonly outage: Outage | null
 }
 
@@ -74,27 +71,27 @@ export interface ClusterEvent {
   readonly text: string
 }
 
-/** The last ten minutes in 30 equal parts, the newest last. null means unknown. */
+/** The last ten minutes in 30 equal buckets, newest last. null means unknown. */
 export type Recent = readonly (number | null)[]
 
 export interface Load {
   /** Records per second. */
   readonly written: Recent
   readonly read: Recent
-  /** Records that groups have not read yet. */
+  /** The total consumer lag, in records. */
   readonly unread: Recent
   /** Bytes of all replicas. */
   readonly stored: Recent
   /** How full the fullest disk is, from 0 to 1. */
   readonly disk: Recent
-  /** How long a broker needs to answer a small request, in ms. */
+  /** The round-trip time of a small request, in ms. */
   readonly latencyMs: Recent
 }
 
 export interface TopicRow {
   readonly name: string
   readonly isInternal: boolean
-  /** True if the name says that the topic has failed records. */
+  /** True for a dead letter topic. */
   readonly isDeadLetter: boolean
   /** The name of the mirror that makes it read-only. null if there is none, or if the user may not see mirrors. */
   readonly mirror: string | null
@@ -105,7 +102,7 @@ export interface TopicRow {
    * if unknown.
    */
   readonly records: Int64 | null
-  /** The size of one copy of each partition. */
+  /** The size without replication. */
   readonly bytes: Int64 | null
   /** Records per second. */
   readonly written: number | null
@@ -118,7 +115,7 @@ export interface TopicRow {
   readonly retentionBytes: Int64 | null
   /** null if the console does not know all groups, because a broker does not respond. */
   readonly groups: number | null
-  /** The time of the slowest group that has members. */
+  /** The largest time lag among groups that have members. */
   readonly lagMs: number | null
   readonly health: 'ok' | 'missing replicas' | 'offline'
 }
@@ -141,11 +138,9 @@ export interface GroupRow {
   readonly unread: Int64 | null
   /** The age of the oldest unread record. null if unknown. */
   readonly lagMs: number | null
-  /**
-   * The group counts as behind from this age of its oldest unread record on. Groups that commit seldom get more time.
-   */
+  /** The time lag at which the group counts as behind. It is higher for groups that commit infrequently. */
   readonly lateMs: number
-  /** How the number of unread records changes. null while the console has too few values. */
+  /** The direction of the lag. null until there are enough samples. */
   readonly trend: 'grows' | 'shrinks' | 'steady' | null
   /** Time lag in seconds. */
   readonly recent: Recent
@@ -167,22 +162,22 @@ export interface TopicPage {
   /** How far each group is behind in this topic. */
   readonly readers: readonly GroupRow[]
   readonly load: TopicLoad
-  /** The newest backup that has this topic. null if none has left a note that the user may read. */
+  /** The latest backup that contains this topic. null if the user can read no such backup report. */
   readonly backup: LastBackup | null
 }
 
 export interface LastBackup {
   readonly url: string
-  /** The time of its state, in ms since 1970. */
+  /** The point in time that the backup captures, in ms since 1970. */
   readonly atMs: number
 }
 
 /** How much a topic is written and read. */
 export interface TopicLoad {
-  /** Records per second, for the last ten minutes in 120 parts. `read` adds up the commits of all groups. */
+  /** Records per second over the last ten minutes, in 120 buckets. `read` sums the commits of all groups. */
   readonly written: Recent
   readonly read: Recent
-  /** The records that each partition has got since `since`. null if its leader did not respond. */
+  /** The records appended to each partition since `since`. null if its leader did not respond. */
   readonly byPartition: readonly (number | null)[]
   readonly since: number
 }
@@ -192,7 +187,7 @@ export interface PartitionRow {
   /** The id of a broker. null if the partition is offline. */
   readonly leader: number | null
   readonly replicas: readonly number[]
-  /** The replicas that have all acknowledged records. */
+  /** The in-sync replicas (ISR). */
   readonly inSync: readonly number[]
   /** The first offset, and the offset of the next record. null if the leader does not respond. */
   readonly start: Int64 | null
@@ -227,7 +222,7 @@ export interface Setting {
 export interface GroupPage {
   readonly time: number
   readonly group: GroupRow
-  /** The state in Kafka's words. */
+  /** The group state as Kafka reports it. */
   readonly state: string
   readonly assignor: string
   /** The id of a broker. */
@@ -240,17 +235,17 @@ export interface GroupPage {
   readonly deliveries: readonly Deliveries[] | null
   /** True if the group is an application of `ottla/streams` that reports its steps. */
   readonly hasTopology: boolean
-  /** In how many ms the group has read everything, at its current speed. null if it does not get nearer. */
+  /** The estimated time until the lag is zero. null if the lag is not shrinking. */
   readonly caughtUpInMs: number | null
   /** When retention removes the oldest unread record, in ms from now. null if never. */
   readonly expiresInMs: number | null
-  /** The last ten minutes in 120 parts. */
+  /** The last ten minutes in 120 buckets. */
   readonly behind: Recent
   readonly written: Recent
   readonly read: Recent
 }
 
-/** The steps of a streams application, with the numbers of all its threads. */
+/** The processor nodes of a Streams application, with metrics summed over its threads. */
 export interface Topology {
   /** 0 if the application does not run. Then the steps are those of its last report. */
   readonly threads: number
@@ -300,7 +295,7 @@ export interface RebalanceList {
   readonly time: number
   /** The list has nothing from before this time. null if the coordinator has not described the group yet. */
   readonly since: number | null
-  /** The newest one is the first. */
+  /** Newest first. */
   readonly rebalances: readonly Rebalance[]
 }
 
@@ -308,17 +303,14 @@ export interface Rebalance {
   /** When the console saw it first. */
   readonly time: number
   readonly isOver: boolean
-  /**
-   * The console looks only now and then, so it knows only limits for the duration. `atMostMs` is null if it has not
-   * seen both ends.
-   */
+  /** The console polls, so it knows only bounds on the duration. `atMostMs` is null unless it observed both ends. */
   readonly atLeastMs: number
   readonly atMostMs: number | null
   readonly joined: SomeMembers
   readonly left: SomeMembers
   /** The number of members after it. */
   readonly members: number
-  /** The number of partitions that have other members than before. null if the console has not seen both ends. */
+  /** The number of reassigned partitions. null unless the console observed both ends. */
   readonly moved: number | null
 }
 
@@ -336,7 +328,7 @@ export interface GroupPart {
   readonly end: Int64
   readonly unread: Int64
   readonly lagMs: number | null
-  /** Records that members of a share group have and did not finish. null if unknown. */
+  /** Records that share group members have acquired but not acknowledged. null if unknown. */
   readonly inFlight: number | null
   /** The member that reads the partition. */
   readonly memberId: string | null
@@ -358,7 +350,7 @@ export interface ClusterPage {
   readonly time: number
   readonly clusterId: string
   readonly brokers: readonly BrokerRow[]
-  /** The log directories of the brokers that answer. Empty without the permission. */
+  /** The log directories of the responsive brokers. Empty if the user is not authorized. */
   readonly directories: readonly DirectoryRow[]
   /** null for clusters with ZooKeeper, without the permission, or if the controllers do not respond. */
   readonly quorum: QuorumState | null
@@ -386,7 +378,7 @@ export interface BrokerRow {
   readonly skew: number | null
   /** How full its fullest disk is, from 0 to 1. */
   readonly disk: number | null
-  /** Paths of directories that do not work. */
+  /** The paths of offline log directories. */
   readonly broken: readonly string[]
 }
 
@@ -398,7 +390,7 @@ export interface DirectoryRow {
   readonly replicas: number
   /** The size of its replicas. */
   readonly bytes: Int64
-  /** Free bytes on its disk, and how full the disk is, from 0 to 1. null if the broker does not tell it. */
+  /** The disk's free bytes, and its usage from 0 to 1. null if the broker does not report them. */
   readonly freeBytes: Int64 | null
   readonly disk: number | null
 }
@@ -412,9 +404,9 @@ export interface QuorumState {
 export interface QuorumNode {
   readonly id: number
   readonly isVoter: boolean
-  /** Records of the metadata log that it does not have yet. */
+  /** The node's lag in the metadata log, in records. */
   readonly missing: Int64
-  /** How long ago it had all records. null if unknown. */
+  /** The time since the node was last caught up. null if unknown. */
   readonly caughtUpMs: number | null
   readonly isCaughtUp: boolean
 }
@@ -425,7 +417,7 @@ export interface FeatureRow {
   readonly highest: number
 }
 
-/** What only a broker knows about itself. */
+/** Broker-local state that the Kafka protocol does not expose. */
 export interface BrokerFacts {
   readonly broker: number
   readonly clusterId: string
@@ -454,7 +446,7 @@ export interface WriteRate {
   readonly perSecond: number
 }
 
-/** Records of a partition that consumers of a share group have and did not finish. */
+/** The records of a partition that a share group has acquired but not acknowledged. */
 export interface InFlight {
   readonly group: string
   readonly topic: string
@@ -462,12 +454,12 @@ export interface InFlight {
   readonly deliveries: readonly Deliveries[]
 }
 
-/** Unfinished records that the members of a share group have got equally often. */
+/** A share group's unacknowledged records with the same delivery count. */
 export interface Deliveries {
   readonly deliveryCount: number
-  /** A member has them now. */
+  /** Currently acquired by a member. */
   readonly acquired: number
-  /** They wait for the next delivery. */
+  /** Awaiting redelivery. */
   readonly waiting: number
 }
 
@@ -504,7 +496,7 @@ export interface ConnectorPage {
   readonly time: number
   readonly connector: ConnectorRow
   readonly parts: readonly ConnectorPart[]
-  /** How far a source has read the other system. null if the worker does not tell it, and for sinks. */
+  /** The source offsets. null for sinks, and if the worker does not report them. */
   readonly positions: readonly ConnectorPosition[] | null
 }
 
@@ -520,7 +512,7 @@ export interface ConnectorPart {
 }
 
 export interface ConnectorPosition {
-  /** A part of the other system, for example a table. */
+  /** The source partition, such as a table. */
   readonly part: string
   readonly position: string
 }
@@ -557,12 +549,9 @@ export interface FormField {
 /** The clients that are connected to the brokers. */
 export interface ClientList {
   readonly time: number
-  /**
-   * null if the console is not inside a broker, or if the user may not see them. Kafka's brokers tell nobody who is
-   * connected.
-   */
+  /** null if the console is not embedded in a broker, or the user is not authorized. Kafka has no API for this. */
   readonly clients: readonly ClientRow[] | null
-  /** Ids of brokers that did not tell their clients. */
+  /** Ids of brokers that did not report their clients. */
   readonly silent: readonly number[]
 }
 
@@ -570,7 +559,7 @@ export interface ClientList {
 export interface ClientRow {
   /** The `client.id`. */
   readonly id: string
-  /** The name and version of its library. '' if it does not say them. */
+  /** The name and version of the client library. Empty if it reports none. */
   readonly software: string
   readonly host: string
   readonly principal: string
@@ -579,7 +568,7 @@ export interface ClientRow {
   readonly brokers: readonly number[]
   readonly since: number
   readonly writes: readonly string[]
-  /** One entry for each topic and connection. null if no connection has a speed yet: ask again after a second. */
+  /** One entry per topic and connection. null until a rate has been measured: poll again after a second. */
   readonly rates: readonly WriteRate[] | null
   /** The groups in which it is a member. */
   readonly groups: readonly string[]
@@ -594,7 +583,7 @@ export interface Flow {
   readonly producers: readonly FlowProducer[]
   /** False if the console is not inside a broker, or the user may not see clients. Then `producers` has no clients. */
   readonly hasClients: boolean
-  /** Sentences about what the flow lacks at the moment. */
+  /** Warnings about data that is currently missing from the flow. */
   readonly gaps: readonly string[]
 }
 
@@ -629,7 +618,7 @@ export interface AclList {
   readonly acls: readonly AclRow[] | null
 }
 
-/** A rule, in the words of Kafka's ACLs. */
+/** An ACL binding. */
 export interface AclRow {
   /** `User:*` means all users. */
   readonly principal: string
@@ -655,7 +644,7 @@ export interface AccessResponse {
 
 /** Who may use one topic. */
 export interface TopicAccess {
-  /** The rules that are about the topic. null if the cluster has no authorizer, so that everybody may do everything. */
+  /** The ACLs that apply to the topic. null if the cluster has no authorizer, so everything is allowed. */
   readonly rules: readonly AclRow[] | null
   /** The super users, the users that the rules name, and last `User:*` for all others. */
   readonly users: readonly UserAccess[]
@@ -705,7 +694,7 @@ export interface MovingPartition {
   /** Ids of brokers. */
   readonly from: readonly number[]
   readonly to: readonly number[]
-  /** The copied part, from 0 to 1. null if there is nothing to copy. */
+  /** The fraction copied, from 0 to 1. null if there is nothing to copy. */
   readonly share: number | null
 }
 

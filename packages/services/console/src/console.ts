@@ -24,10 +24,10 @@ import { AlertLog } from './watch/alert-log.ts'
 import { Watcher } from './watch/watcher.ts'
 
 export interface ConsoleOptions {
-  /** Makes a client with this name. The console closes it. */
+  /** Creates a client, which the console closes. */
   readonly connect: (clientId: string) => Kafka
   readonly clock: Clock
-  /** Gets a line for each change that somebody makes in the console. */
+  /** Logs every change made through the console. */
   readonly logger: Logger
   /** `host:port` for the examples on the pages. */
   readonly bootstrap: string
@@ -39,19 +39,18 @@ export interface ConsoleOptions {
   readonly worker: string | null
   /** The URL of a SQL server, with the login of the user. Without it, the console runs no SQL. */
   readonly sql?: string | null
-  /** All consoles of a cluster in one process get the same one. */
+  /** Shared by all consoles of one cluster in this process. */
   readonly searchLimit: SearchLimit
   /** The person who has logged in. Missing if the console has no login. */
   readonly user?: string
-  /** How this broker decides about users without a rule. Only a console inside the broker can know it. */
+  /** The broker's authorizer settings. Available only to an embedded console. */
   readonly authorizer?: AuthorizerSettings
-  /** The broker that this console is in. */
+  /** The broker that embeds this console. */
   readonly own?: OwnBroker
 }
 
-/** The parts of a request to the API. */
 export interface ConsoleRequest<Id extends keyof Operations> {
-  /** The values for the parts of the route in braces. */
+  /** The path parameters. */
   readonly path: Operations[Id]['path']
   readonly query?: Readonly<Record<string, string>>
   readonly body?: unknown
@@ -136,12 +135,12 @@ export class Console {
     }
   }
 
-  /** Resolves when no partitions are moving any more that a user of this console has started to move. */
+  /** Resolves when the reassignments started through this console have ended. */
   async movesEnded(): Promise<void> {
     await this.#tools.mover.ended()
   }
 
-  /** Stops the moves, too. */
+  /** Also cancels running reassignments. */
   async close(): Promise<void> {
     const { watcher, thread, demo, mover, failedConnectors, kafka } = this.#tools
     await mover.stop()

@@ -1,6 +1,4 @@
-/**
- * The responses of the API about tagged fields. This file must not import anything except other types of the API.
- */
+/** API types for the lineage of classified fields. This file may import only other API types. */
 import type { Flow } from './api-types.ts'
 
 export interface TagFlow {
@@ -13,7 +11,7 @@ export interface TagFlow {
 /** Where the fields with one tag go. */
 export interface TagPath {
   readonly tag: string
-  /** The known ones come first. */
+  /** Confirmed nodes first. */
   readonly stops: readonly TagStop[]
 }
 
@@ -22,7 +20,7 @@ export interface TagStop {
   readonly name: string
   /** True for a topic whose latest schema has the tag, and for a group that reads such a topic. Else: possible. */
   readonly isKnown: boolean
-  /** For a topic that is known to have them. */
+  /** The classified fields, for a confirmed topic. */
   readonly fields: readonly TagField[]
   /** The topics from which a group gets the fields, or the groups that may write them to a topic. */
   readonly from: readonly string[]

@@ -9,7 +9,7 @@ export interface MirrorList {
 export interface MirrorProgress {
   /** In records. null if it is unknown. */
   readonly lag: number | null
-  /** The time since the mirror last had all records. null if it never had them. */
+  /** The time since the mirror was last caught up. null if it never was. */
   readonly lagMs: number | null
   /** The last response of the source. */
   readonly lastContactMs: number | null

@@ -1,10 +1,7 @@
-/**
- * What the API answers about charts, alerts and the audit log. This file must not import anything except other types of
- * the API.
- */
+/** API types for charts, alerts and the audit log. This file may import only other API types. */
 import type { Recent } from './api-types.ts'
 
-/** Metrics over time. Each series has equal parts of `spanMs`, the newest last. */
+/** Metrics over time. Each series divides `spanMs` into equal buckets, newest last. */
 export interface Charts {
   readonly time: number
   readonly spanMs: number
@@ -15,7 +12,7 @@ export interface Charts {
   readonly series: BrokerSeries | null
   /** Ids of all brokers. */
   readonly brokers: readonly number[]
-  /** Ids of brokers that did not tell their metrics. */
+  /** Ids of brokers that did not report their metrics. */
   readonly silent: readonly number[]
 }
 
@@ -25,7 +22,7 @@ export interface BrokerSeries {
   readonly recordsIn: Recent
   readonly bytesIn: Recent
   readonly bytesOut: Recent
-  /** Parts of requests that failed, per second. */
+  /** Failures within produce and fetch requests, per second. */
   readonly failedWrites: Recent
   readonly failedReads: Recent
   /** The median and the 99th percentile of the time for the last 1,024 Produce requests. */
@@ -39,7 +36,7 @@ export interface BrokerSeries {
   /** Replicas that were copied again since the broker started. */
   readonly repairedReplicas: Recent
   readonly connections: Recent
-  /** The part of the time in which the main thread works, from 0 to 1. */
+  /** Event loop utilization, from 0 to 1. */
   readonly busy: Recent
   /** Resident bytes of the process. */
   readonly memory: Recent
@@ -56,10 +53,10 @@ export interface AlertList {
   readonly time: number
   /** When the console began to watch. */
   readonly since: number
-  /** Only problems count that stayed for this time. */
+  /** Only problems that lasted at least this long are included. */
   readonly afterMs: number
   readonly rules: readonly AlertRule[]
-  /** Those that are not over come first, then the newest. */
+  /** Active alerts first, then newest first. */
   readonly alerts: readonly AlertRow[]
 }
 
@@ -83,7 +80,7 @@ export type AlertKind =
 export interface AlertRule {
   readonly kind: AlertKind
   readonly condition: string
-  /** Alerts that are not over. */
+  /** The number of unresolved alerts. */
   readonly active: number
   /** All alerts since the console began to watch. */
   readonly fired: number
@@ -95,18 +92,18 @@ export interface AlertRow {
   readonly subject: string
   readonly text: string
   readonly since: number
-  /** null if it is not over. */
+  /** null while the alert is active. */
   readonly until: number | null
 }
 
 /** Who has changed the cluster, who was refused, and which logins have failed. */
 export interface AuditList {
   readonly time: number
-  /** The newest entry is the first. null if the console is not inside a broker. */
+  /** Newest first. null if the console is not embedded in a broker. */
   readonly entries: readonly AuditEntry[] | null
   /** The topic that has all events, also older ones. null if `ottla.audit.topic` is not set. */
   readonly topic: string | null
-  /** Ids of brokers that did not tell their events. */
+  /** Ids of brokers that did not report their events. */
   readonly silent: readonly number[]
 }
 
@@ -116,7 +113,7 @@ export interface OwnAudit {
   readonly entries: readonly AuditEntry[]
 }
 
-/** `checked` means that the client only asked whether the change is possible. */
+/** `checked` is a validate-only request. */
 export type AuditResult =
   | 'done'
   | 'checked'
@@ -131,11 +128,9 @@ export type AuditResult =
 export interface AuditEntry {
   /** The broker that got the request. */
   readonly broker: number
-  /** Unique for one broker until it starts again. */
+  /** Unique per broker until it restarts. */
   readonly id: number
-  /**
-   * Equal requests that did not change anything are one entry. These are the times of the last and of the first one.
-   */
+  /** Identical requests that changed nothing are merged. These are the times of the last and the first. */
   readonly time: number
   readonly firstTime: number
   readonly count: number

@@ -1,4 +1,4 @@
-/** What the API answers about records. This file must not import anything except other types of the API. */
+/** API types for records. This file may import only other API types. */
 import type { Int64 } from './api-types.ts'
 
 /** `open` means that the transaction of the record, or an earlier one in its partition, has not ended. */
@@ -13,29 +13,29 @@ export interface RecordRow {
   readonly key: string | null
   /** The beginning of the value. null for a tombstone. */
   readonly value: string | null
-  /** The bytes of the value. */
+  /** The size of the value, in bytes. */
   readonly size: number
   readonly headers: number
-  /** The values of the wanted `columns`. null if the record does not have the field. */
+  /** The values of the requested `columns`. null if the record lacks the field. */
   readonly fields?: readonly (string | null)[]
   /** Only in an export, which also has the whole key and value. */
   readonly allHeaders?: readonly { readonly name: string; readonly value: string | null }[]
   /** Why the record cannot be read. */
   readonly problem: string | null
-  /** True if tagged fields of the key or the value are replaced by `<MASKED>`. */
+  /** True if classified fields of the key or the value are replaced by `<MASKED>`. */
   readonly isMasked?: boolean
   /** Only if the record belongs to a transaction. */
   readonly transaction?: TransactionState
 }
 
-/** A record that a live search has sent with an open transaction. This transaction has ended now. */
+/** The outcome for a record that a live search sent while its transaction was open. */
 export interface DecidedRecord {
   readonly partition: number
   readonly offset: Int64
   readonly transaction: TransactionState
 }
 
-/** A search responds with many of these, one in each line. The numbers are totals since the search began. */
+/** One line of a search response. The counts are cumulative. */
 export interface FoundRecords {
   /** Only the new ones. */
   readonly records: readonly RecordRow[]
@@ -60,7 +60,7 @@ export interface FoundRecords {
   readonly undecoded: string | null
   /** True if the search has met records with masked fields. The filter sees only the masks. */
   readonly isMasked?: boolean
-  /** A search with `after` and this text continues here. '' if nothing is left. */
+  /** The continuation cursor, to be passed as `after`. Empty when the search is complete. */
   readonly next: string
 }
 
@@ -86,7 +86,7 @@ export interface Payload {
   readonly problem: string | null
   /** The bytes in base64. Only the beginning if `size` is larger. */
   readonly base64: string
-  /** True if tagged fields are replaced by `<MASKED>`. Then `size` and `base64` are those of the masked text. */
+  /** True if classified fields are replaced by `<MASKED>`. Then `size` and `base64` are those of the masked text. */
   readonly isMasked?: boolean
 }
 
@@ -112,11 +112,11 @@ export interface RecordReader {
   readonly before: Int64 | null
 }
 
-/** How many records a topic got over time. */
+/** A histogram of a topic's records over time. */
 export interface Volume {
-  /** The begin of the first bar, in ms since 1970. */
+  /** The start of the first bar, in ms since 1970. */
   readonly from: number
-  /** The length of a bar. */
+  /** The duration of a bar. */
   readonly barMs: number
   /** Offsets of all partitions in each bar. Compaction and transactions leave gaps, so there may be fewer records. */
   readonly bars: readonly number[]
@@ -137,12 +137,12 @@ export interface SampleValue {
 }
 
 export interface WrittenRecords {
-  /** The place of the first record. The offset is null if the broker does not say it. */
+  /** The position of the first record. The offset is null if the broker does not report it. */
   readonly partition: number
   readonly offset: Int64 | null
   readonly records: number
   readonly ms: number
-  /** Why the cluster does not remember that a failed record was redriven. */
+  /** Why the dead letter could not be marked as redriven. */
   readonly notStored?: string
 }
 
@@ -152,11 +152,11 @@ export interface Failures {
 }
 
 export interface FailureReason {
-  /** The group that failed. null if the headers do not say it. */
+  /** The group that failed. null if no header names it. */
   readonly group: string | null
-  /** The topic that the records came from. null if their headers do not say it. */
+  /** The original topic. null if no header names it. */
   readonly origin: string | null
-  /** Numbers and ids in it are replaced by `…`. null if the headers do not say it. */
+  /** The error, with numbers and ids replaced by `…`. null if no header contains it. */
   readonly reason: string | null
   readonly waiting: number
   readonly redriven: number

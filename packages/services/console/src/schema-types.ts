@@ -1,7 +1,4 @@
-/**
- * What the API answers about the schemas in a registry. This file must not import anything except other types of the
- * API.
- */
+/** API types for the schema registry. This file may import only other API types. */
 
 export type SchemaType = 'AVRO' | 'JSON' | 'PROTOBUF'
 
@@ -48,7 +45,7 @@ export interface SchemaVersion {
   readonly version: number
   readonly id: number
   readonly type: SchemaType
-  /** With lines and indentation. */
+  /** Pretty-printed. */
   readonly text: string
   /** The schemas that this one uses. */
   readonly references: readonly SchemaReference[]
@@ -90,7 +87,7 @@ export interface SchemaLine {
 }
 
 export interface SchemaVerdict {
-  /** Why the text is not a schema. null if it is one. */
+  /** The parse error. null if the schema is valid. */
   readonly mistake: string | null
   /** Why the compatibility level forbids it. */
   readonly problems: readonly SchemaProblem[]

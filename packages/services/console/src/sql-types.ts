@@ -1,4 +1,4 @@
-/** What the API answers about SQL. This file must not import anything except other types of the API. */
+/** API types for SQL. This file may import only other API types. */
 import type { Int64 } from './api-types.ts'
 
 export interface SqlPage {
@@ -21,7 +21,7 @@ export interface SqlQueryRow {
   /** The lag in records. null before the first commit. */
   readonly unread: Int64 | null
   readonly lagMs: number | null
-  /** The records that it reads. */
+  /** The input rate, in records per second. */
   readonly perSecond: number | null
 }
 
@@ -34,9 +34,9 @@ export interface SqlSourceRow {
 
 /** A line of the response to statements. */
 export interface SqlProgress {
-  /** If it is there, it replaces the earlier result. */
+  /** Replaces the previous result. */
   readonly result?: SqlResult
-  /** What a statement has done, a skipped record, or a hint at masks. */
+  /** A statement's outcome, a skipped record, or a masking notice. */
   readonly note?: string
 }
 

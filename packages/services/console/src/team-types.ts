@@ -1,7 +1,4 @@
-/**
- * The responses of the API about shared filters and the catalog. This file must not import anything except
- * other types of the API.
- */
+/** API types for shared filters and the catalog. This file may import only other API types. */
 
 export interface NamedFilter {
   readonly name: string

@@ -20,7 +20,7 @@ export class GatewayError extends Error {
   }
 }
 
-/** Gives any error its code. */
+/** Converts any error to a GatewayError. */
 export function gatewayError(error: unknown): GatewayError {
   if (error instanceof GatewayError) return error
   return new GatewayError(errorCodeOf(error), error instanceof Error ? error.message : String(error))

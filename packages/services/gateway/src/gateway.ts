@@ -22,7 +22,7 @@ export interface GatewayOptions extends ImpersonationOptions {
   readonly allowedOrigins: readonly string[]
   /** Gateways with the same secret accept each other's tokens. null: tokens are valid only in this process. */
   readonly secret: string | null
-  /** The URL that reaches this gateway and no other, without a slash at its end. null: the one that a caller uses. */
+  /** The advertised URL of this instance, without a trailing slash. null: the URL that the caller used. */
   readonly ownUrl: string | null
   readonly metrics: Metrics
 }

@@ -31,7 +31,7 @@ async function take<K, V>(events: AsyncIterable<TopicEvent<K, V>>, count: number
   return taken
 }
 
-it('filters, and goes on after a cursor on another server, without a gap or a repeat', async () => {
+it('filters, and resumes from a cursor on another server without gaps or duplicates', async () => {
   const { kafka, subscriptions, send } = await start(3)
   await send(1, 2, 3, 4, 5, 6, 7, 8, 9)
   const filter = async ({ value }: TopicEvent<string, number>): Promise<boolean> => value! % 2 === 1
@@ -43,7 +43,7 @@ it('filters, and goes on after a cursor on another server, without a gap or a re
   expect([subscriptions.size, other.size]).toEqual([0, 0])
 })
 
-it('has one consumer for all subscribers, and none for one that never asks', async () => {
+it('shares one consumer among subscribers, and starts none before the first next()', async () => {
   const { kafka, subscriptions, send } = await start()
   const consumer = vi.spyOn(kafka, 'consumer')
   subscriptions.subscribe(numbers)
@@ -57,7 +57,7 @@ it('has one consumer for all subscribers, and none for one that never asks', asy
   expect([consumer.mock.calls.length, subscriptions.size]).toEqual([1, 1])
 })
 
-it('return ends a next that waits, also while the subscription begins, and close ends all', async () => {
+it('return() ends a pending next(), even during startup, and close() ends all subscriptions', async () => {
   const { subscriptions } = await start()
   for (const size of [0, 1]) {
     const events = subscriptions.subscribe(numbers)
@@ -82,7 +82,7 @@ it('reads schemas, large numbers and headers, and skips a record that it cannot 
   expect(events).toMatchObject([{ offset: 1, key: null, value: { n: 9_007_199_254_740_993n }, headers }])
 })
 
-it('tells of deleted records, a forged cursor, a missing topic and a filter that throws', async () => {
+it('reports deleted records, a forged cursor, a missing topic and a filter that throws', async () => {
   const { kafka, subscriptions, send } = await start()
   await send(1, 2, 3)
   const [first] = await take(subscriptions.subscribe(numbers, { from: 'earliest' }), 1)

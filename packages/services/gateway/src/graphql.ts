@@ -8,17 +8,17 @@ import { GatewayError, gatewayError } from './errors.ts'
 import type { Listener, LiveEvent } from './live/listener.ts'
 import { Live } from './live/live.ts'
 
-/** After this time in ms, subscriptions notice new partitions, and that the client has lost its permission. */
+/** How often subscriptions check for new partitions and revoked permissions. */
 const CHECK_MS = 30_000
 
-/** A record, and the place after it. */
+/** A record, and the cursor after it. */
 export interface TopicEvent<K, V> extends ConsumerRecord<K, V> {
-  /** A subscription with this as `after` goes on behind the record, on any server. */
+  /** Pass it as `after` to resume after this record, on any server. */
   readonly cursor: string
 }
 
 export interface SubscribeOptions<K, V> {
-  /** The `cursor` of the last event that the subscriber has. It takes the place of `from`. */
+  /** The `cursor` of the last event received. Overrides `from`. */
   readonly after?: string | null | undefined
   /** Default: `latest`, only new records. */
   readonly from?: 'earliest' | 'latest' | Date | undefined
@@ -31,7 +31,7 @@ export class SubscriptionError extends Error {
   override name = 'SubscriptionError'
   /**
    * - `BAD_CURSOR`: subscribe again without one.
-   * - `GAP`: records were deleted or are too large. `cursor` is the place behind them.
+   * - `GAP`: records were deleted or are too large. `cursor` points past them.
    * - `UNAVAILABLE`: subscribe again later, with the last cursor.
    * - `REFUSED`: the topic, a permission or a setting of the server is missing.
    */
@@ -45,10 +45,11 @@ export class SubscriptionError extends Error {
 }
 
 /**
- * Gives many subscribers the committed records of topics, with one fetch for each topic. Make one for your server.
+ * Fans out committed records to many subscribers, with one consumer per topic. Create one instance per server.
  *
  *     const subscriptions = new Subscriptions(kafka)
- *     const resolver = { subscribe: (_, { after }) => subscriptions.subscribe(orders, { after }), resolve: (event) => event }
+ *     const resolver = { subscribe: (_, { after }) => subscriptions.subscribe(orders, { after }), resolve: (event) =>
+ *   event }
  */
 export class Subscriptions {
   readonly #caller: Caller
@@ -61,7 +62,7 @@ export class Subscriptions {
     this.#caller = new Caller(null, kafka)
   }
 
-  /** The number of subscriptions that have begun and not ended. */
+  /** The number of active subscriptions. */
   get size(): number {
     return this.#open.size
   }
@@ -78,7 +79,7 @@ export class Subscriptions {
     })
     const stop = new AbortController()
     const events = this.#events(topic, options, stop)
-    // A generator would run `return` only after a `next` that waits, so possibly never.
+    // A generator would queue `return` behind a pending `next`, possibly forever.
     const iterator: AsyncIterableIterator<TopicEvent<K, V>> = {
       next: () => events.next(),
       return: () => {
@@ -140,7 +141,7 @@ export class Subscriptions {
     const { records, error } = await deserialize(topic as Topic<unknown, unknown>, [recordOf(json)], options.registry)
     if (error === null) return { ...(records[0] as ConsumerRecord<K, V>), cursor }
     const { retriable, status } = (error.cause ?? {}) as { retriable?: boolean; status?: number }
-    if (retriable === true) throw new SubscriptionError('The schema registry is away', { code: 'UNAVAILABLE' })
+    if (retriable === true) throw new SubscriptionError('The schema registry is unavailable', { code: 'UNAVAILABLE' })
     if (error.code !== 'INVALID_RECORD' || status === 401 || status === 403) {
       throw new SubscriptionError(error.message, { code: 'REFUSED' })
     }
@@ -149,9 +150,9 @@ export class Subscriptions {
   }
 }
 
-const STOPPING: GatewayError = new GatewayError(503, 'This server stops')
+const STOPPING: GatewayError = new GatewayError(503, 'This server is shutting down')
 
-/** With many partitions, only some events have their own cursor. An earlier one repeats records, and loses none. */
+/** With many partitions, only some events carry a cursor. Reusing an earlier one repeats records but loses none. */
 async function* withCursors(listener: Listener): AsyncGenerator<LiveEvent & { readonly cursor: string }> {
   let { cursor } = listener
   for (let events = await listener.next(); events !== null; events = await listener.next()) {

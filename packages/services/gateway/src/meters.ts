@@ -1,4 +1,4 @@
-/** The metrics of a gateway. They have no names of topics or users, because everybody may read them. */
+/** Gateway metrics. They are public, so they contain no topic or user names. */
 import type { Meter, MetricId, Metrics } from '@ottla/base'
 
 export function metricId(name: string, tags: Readonly<Record<string, string>> = {}): MetricId {

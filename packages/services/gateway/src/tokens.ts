@@ -14,7 +14,7 @@ const MAX_TOKEN_LENGTH = 4000
 const ALGORITHMS = { keyManagementAlgorithms: ['dir'], contentEncryptionAlgorithms: ['A256GCM'] }
 const MAX_CACHED_TOKENS = 1000
 
-/** With idempotency keys, a token may leave so many producers in partitions at once, and one more each second. */
+/** A token's limit on producer states created by idempotency keys: this burst, plus one per second. */
 const PRODUCERS_AT_ONCE = 500
 const PRODUCER_MS = 1000
 const MAX_COUNTED_TOKENS = 100_000
@@ -73,7 +73,7 @@ export class Tokens {
   }
 }
 
-/** A broker keeps each producer for a day. So a page must not make any number of them. */
+/** Rate-limits producer ids per token, because brokers retain each producer's state for a day. */
 export class TokenProducers {
   /** By token id. */
   readonly #buckets = new LruCache<string, TokenBucket>({ maxSize: MAX_COUNTED_TOKENS })

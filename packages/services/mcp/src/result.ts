@@ -1,4 +1,4 @@
-/** Makes the JSON of a result fit its limit. What is left out is always said. */
+/** Truncates a result to its size limit, and always reports what was omitted. */
 
 const ADVICE = 'The result was too large. Ask for less: use a filter, a lower limit, or fewer columns'
 
@@ -6,11 +6,11 @@ const ADVICE = 'The result was too large. Ask for less: use a filter, a lower li
 export function resultText(result: object, maxBytes: number): string {
   const whole = JSON.stringify(result)
   if (Buffer.byteLength(whole) <= maxBytes) return whole
-  // The cursor of a search is behind records that are now left out.
+  // Drop the search cursor, which would skip the omitted records.
   const { next: _, ...plain } = JSON.parse(whole) as Record<string, unknown>
   for (let chars = maxBytes; chars >= 100; chars >>= 1) {
     for (let items = maxBytes >> 4; items >= 1; items = Math.floor(items * 0.75)) {
-      // One long string must not cost all other entries of its list, so lists become very short only at the end.
+      // Shorten strings before making lists very short, so that one long string does not displace its siblings.
       if (items < 10 && chars >= 400) break
       const text = JSON.stringify({ truncated: ADVICE, ...(shortened(plain, items, chars) as object) })
       if (Buffer.byteLength(text) <= maxBytes) return text

@@ -5,7 +5,7 @@ import type { Schemas } from './schemas.ts'
 import type { State } from './state.ts'
 import { DEFAULT_CONTEXT, parseSubject, subjectText } from './subject-name.ts'
 
-/** Which versions a request wants. */
+/** Whether a request includes soft-deleted versions. */
 export interface Deleted {
   readonly deleted?: boolean
   readonly deletedOnly?: boolean
@@ -28,7 +28,7 @@ export class Catalog {
     this.schemas = schemas
   }
 
-  /** The versions in their order. */
+  /** In ascending order. */
   versions(subject: string, wanted: Deleted = {}): Version[] {
     return [...(this.state.subjects.get(subject)?.values() ?? [])].filter((one) => isWanted(one, wanted))
   }
@@ -73,7 +73,7 @@ export class Catalog {
     throw noSchema(`${id} `)
   }
 
-  /** Finds a version with the same content. A version with metadata is also found without them. */
+  /** Finds a version with the same content. A request without metadata also matches a version that has some. */
   same(subject: string, content: Content, options: Deleted & { readonly normalize: boolean }): Version | null {
     const parsed = this.schemas.parse(content, subject)
     const text = options.normalize ? parsed.normalized : parsed.identity
@@ -90,7 +90,7 @@ export class Catalog {
       const { normalized, identity } = this.schemas.stored(version)
       return text === (isNormalized ? normalized : identity)
     } catch {
-      // Another registry has stored a schema that this one does not understand. So it is not the same.
+      // A schema that another registry stored, and that cannot be parsed here, is not a match.
       return false
     }
   }
@@ -141,7 +141,7 @@ export class Catalog {
     return this.state.modeOf(subject) ?? this.state.modeOf(contextOf(subject)) ?? all ?? 'READWRITE'
   }
 
-  /** The subject that requests for this one mean. */
+  /** Resolves a subject alias. */
   aliased(subject: string): string {
     return this.state.settingsOf(subject)?.alias ?? subject
   }
@@ -151,7 +151,7 @@ export class Catalog {
   }
 }
 
-/** The name under which a context has its settings. */
+/** The key under which a context's settings are stored. */
 function contextOf(subject: string): string {
   return `:${parseSubject(subject).context}:`
 }
@@ -170,7 +170,7 @@ function isSame(one: Metadata | Content['ruleSet'], wanted: Metadata | Content['
   return wanted === null || (one !== null && JSON.stringify(essenceOf(one)) === JSON.stringify(essenceOf(wanted)))
 }
 
-/** Clients send rules back in their own order of properties, and add or drop those that are null, false or empty. */
+/** Normalizes rules, because clients reorder properties, and add or drop those that are null, false or empty. */
 function essenceOf(value: unknown, depth = 0): unknown {
   if (typeof value !== 'object' || value === null) return value === false ? null : value
   if (depth > MAX_RULE_DEPTH) return value

@@ -4,7 +4,7 @@ import { type Problem, type Schema, SchemaError, withBudget } from '@ottla/schem
 import type { Level, Version } from './entities.ts'
 import { invalidSchema } from './errors.ts'
 
-/** For all versions together, because a subject can have thousands. Each comparison may take a fifth of it. */
+/** The work budget for all versions, of which a subject can have thousands. One comparison may use a fifth. */
 const MAX_WORK = 250_000_000
 
 type Compared = Pick<Version, 'version'> & Pick<Candidate, 'schemaType'>

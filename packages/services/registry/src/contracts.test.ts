@@ -103,7 +103,7 @@ it('finds a version by its rules, also if a client has changed their form', asyn
   await expect(find('false')).rejects.toMatchObject({ status: 404 })
 })
 
-it('goes on with onFailure NONE', async () => {
+it('continues with onFailure NONE', async () => {
   await declare('lenient', person, {
     ruleSet: { domainRules: [condition('false', { mode: 'WRITEREAD', onFailure: 'NONE,ERROR' })] },
   })
@@ -133,7 +133,7 @@ it.each([
   },
 )
 
-describe('a writer does not get around the rules', () => {
+describe('a writer cannot bypass the rules', () => {
   const ruleSet = { domainRules: [encryption()] }
   const newer = record(email, age, { name: 'city', type: 'string', default: '' })
 

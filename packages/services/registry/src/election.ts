@@ -1,6 +1,6 @@
 /**
- * Chooses one registry that makes all changes. The registries of a cluster are members of a consumer group, and the
- * messages are those of Confluent's registry, so both can be in the same group if the cluster has no authentication.
+ * Elects the primary registry, which performs all writes. The group protocol is that of Confluent's registry, so both
+ * can share a group if the cluster has no authentication.
  */
 
 import type { Kafka } from '@ottla/client'
@@ -56,10 +56,10 @@ export class Election implements RebalanceHandler {
   readonly #kafka: Kafka
   readonly #self: MemberData
   readonly #group: PeerGroup
-  /** null while the group chooses. */
+  /** null during an election. */
   #chosen: Primary | null = null
   #waiting: (() => void)[] = []
-  /** The changes that this registry has begun as the primary. */
+  /** This registry's in-flight writes as the primary. */
   readonly #changes = new Set<Promise<unknown>>()
   #isClosed = false
 
@@ -82,7 +82,7 @@ export class Election implements RebalanceHandler {
     this.#group.start()
   }
 
-  /** Runs `here` if this registry makes the changes, and otherwise `there`. Rejects if none does for a long time. */
+  /** Runs `here` on the primary, and `there` elsewhere. Rejects if no primary is elected in time. */
   async change<T>(here: () => Promise<T>, there: (primary: Primary) => Promise<T>): Promise<T> {
     const { clock } = this.#kafka.engine.world
     const endMs = clock.monotonic() + WAIT_MS
@@ -113,7 +113,7 @@ export class Election implements RebalanceHandler {
     await this.#group.leave()
   }
 
-  /** The next primary must see all changes of this one, or both would assign the same ids. So the round waits. */
+  /** Delays the rebalance until in-flight writes finish. Otherwise the next primary could assign the same ids. */
   async prepare(): Promise<void> {
     this.#choose(null)
     await Promise.allSettled(this.#changes)
@@ -157,7 +157,7 @@ function urlOf({ scheme, host, port }: MemberData): string {
   return `${scheme}://${host.includes(':') && !host.startsWith('[') ? `[${host}]` : host}:${port}`
 }
 
-/** null if the bytes are not those of a registry. One such member must not stop the election. */
+/** null for invalid metadata, because one foreign member must not block the election. */
 function memberOf(metadata: Buffer): MemberData | null {
   try {
     return v.parse(Member, JSON.parse(metadata.toString()))
@@ -166,7 +166,7 @@ function memberOf(metadata: Buffer): MemberData | null {
   }
 }
 
-/** Every member gets the same response. The first address wins, so a new member changes as little as possible. */
+/** All members get the same assignment. The first address wins, so that new members rarely change the primary. */
 function assignmentsOf({ members }: JoinGroupResponse): { memberId: string; assignment: Buffer; unknownTags: null }[] {
   const candidates = members
     .flatMap(({ memberId, metadata }) => {

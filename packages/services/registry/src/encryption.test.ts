@@ -180,7 +180,7 @@ it('encrypts the state of Streams if its subject has a rule', async () => {
   expect((await recordsOf('app-latest-changelog', 1))[0]!.value!.includes(SECRET)).toBe(false)
 })
 
-describe('keys of persons', () => {
+describe('per-person keys', () => {
   const rule = encryption({ type: 'ENCRYPT_PERSON' }, { 'encrypt.person.field': 'id' })
   const serdes = {
     avro: person,
@@ -243,7 +243,7 @@ describe('keys of persons', () => {
     await vi.waitFor(async () => expect(await first()).toBe('null'), 20_000)
   })
 
-  it('are in a topic that forgets soon, and has no id', async () => {
+  it('are stored in a promptly compacted topic that contains no person id', async () => {
     await declare('persons', person, rules(rule))
     await write(kafka, 'persons', person, ADA)
     const [{ key, value }] = (await recordsOf('_ottla_person_keys', 1)) as [ConsumerRecord]

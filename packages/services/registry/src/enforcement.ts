@@ -1,17 +1,17 @@
-/** What every broker loads at its start. The code for the checks is loaded when the first schema asks for them. */
+/** The part of schema enforcement that brokers load at startup. The validators load when a schema needs them. */
 import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import type { SchemaRules } from './rules.ts'
 
-/** Brokers obey the property only in this spelling, so they need not parse a value to know that it has none. */
+/** Only this exact spelling counts, so brokers can rule the property out without parsing the value. */
 export const MARKER = '"ottla.enforce"'
 /** Brokers ignore records with a longer key. */
 export const MAX_KEY_LENGTH = 4096
-/** The subjects of the records with which a registry says that it has checked the user of a request. */
+/** The subject prefix of ticket records, by which a registry attests that it has authorized a request. */
 export const TICKETS = 'ottla.ticket.'
 
 type Rules = Pick<SchemaRules, 'apply' | 'checkOf' | 'checkedTopics' | 'hasRule'>
 
-/** Joins of Streams write several schemas into one internal topic. The further subjects have these suffixes. */
+/** Streams joins write several schemas to one internal topic. The additional subjects have these suffixes. */
 const OF_A_JOIN = /^(.*subscription.*-(?:topic|changelog))-(?:pk|fk|vh)$|^(.*-store-changelog)-right$/i
 
 /** The topic of the subject `TOPIC-key` or `TOPIC-value`, otherwise null. */
@@ -22,7 +22,7 @@ export function topicOf(subject: string): string | null {
   return foreignKeyJoin ?? outerJoin ?? name
 }
 
-/** The option `recordRules` of a node. With it, brokers check the records of a topic whose schema asks for that. */
+/** A node's `recordRules` option. It makes brokers validate topics whose schema enables enforcement. */
 export const schemaRules: {
   readonly topic: string
   readonly marker: string

@@ -63,7 +63,7 @@ export type Mode = (typeof MODES)[number]
 export interface Settings {
   readonly compatibilityLevel?: Level
   readonly normalize?: boolean
-  /** Requests for this subject get another one. */
+  /** Requests for this subject resolve to the named subject. */
   readonly alias?: string
   /** The name of a property in the metadata. Only versions with the same value are compared. */
   readonly compatibilityGroup?: string

@@ -2,13 +2,13 @@
 import type { JsonObject } from '@ottla/schema'
 import type { Mode, Settings, Version } from './entities.ts'
 
-/** A record to write. A value of null removes the record with this key from the topic. */
+/** A record to append. A null value is a tombstone. */
 export interface SchemaRecord {
   readonly key: JsonObject
   readonly value: JsonObject | null
 }
 
-/** The order of the properties counts: the topic is compacted, and a key with another order would be another key. */
+/** Property order matters, because compaction compares keys as bytes. */
 export const schemaKey = (subject: string, version: number): JsonObject => ({
   keytype: 'SCHEMA',
   subject,

@@ -1,7 +1,4 @@
-/**
- * Registers and deletes schemas, and changes settings. One change runs at a time, with all earlier records of the
- * topic.
- */
+/** Registers and deletes schemas, and changes settings. Writes are serialized, and catch up with the topic first. */
 
 import { Mutex } from '@ottla/base'
 import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
@@ -30,7 +27,7 @@ import { parseSubject } from './subject-name.ts'
 /** The topic, seen by the registry. */
 export interface Log {
   catchUp(): Promise<void>
-  /** Resolves when the state has the records. */
+  /** Resolves once the records are applied to the state. */
   append(records: readonly SchemaRecord[]): Promise<void>
 }
 
@@ -52,7 +49,7 @@ export class Registry {
     this.catalog = new Catalog(state, this.#schemas)
   }
 
-  /** Resolves when this registry has all changes that other registries have made until now. */
+  /** Resolves once all writes made so far by other registries are applied. */
   async catchUp(): Promise<void> {
     await this.#log.catchUp()
   }
@@ -72,7 +69,7 @@ export class Registry {
       // An import can replace any version.
       if (isImport) this.#checkNotEnforced(subject, may)
       const latest = isImport ? undefined : this.catalog.versions(subject).at(-1)
-      // Also a version with the same rules can end them: it may leave out a tag.
+      // Even a version with the same rules can disable them, by omitting a tag.
       const hasContract = levelOf(latest) === 'value' && [latest, content].some(hasWriteRules)
       if (hasContract || levelOf(content) !== levelOf(latest)) checkEnforcing(may, subject, content)
       if (may !== 'any' && latest !== undefined && this.#changesEncryption(latest, content))
@@ -103,7 +100,7 @@ export class Registry {
     return found
   }
 
-  /** Returns the broken rules. `version` is null for the check that a registration makes. */
+  /** Returns the incompatibilities. With a null `version`, applies the same check as registration. */
   check(subject: string, request: SchemaRequest, version: string | null): Incompatibility[] {
     const { compatibilityLevel, compatibilityGroup } = this.catalog.settings(subject)
     const references = this.#exact(request, subject)
@@ -222,12 +219,12 @@ export class Registry {
     })
   }
 
-  /** Without a version, brokers may refuse its records, or obey the rule of an older one. */
+  /** Once a version is removed, brokers may reject its records or enforce an older version's rule. */
   #checkNotEnforced(subject: string, may: Enforcing): void {
     if (this.catalog.versions(subject).some(levelOf)) checkEnforcing(may, subject, undefined)
   }
 
-  /** Other producers obey a new version. Also a further rule can give a value away: it may copy it to another field. */
+  /** Other producers follow a new version. Even an added rule can leak a value, by copying it to another field. */
   #changesEncryption(latest: Version, content: Content): boolean {
     if (!hasSecrets(latest.ruleSet ?? undefined)) return false
     if (sortedJson(content.ruleSet) !== sortedJson(latest.ruleSet)) return true
@@ -258,7 +255,7 @@ export class Registry {
     throw notPermitted(`Subject ${subject} is in the mode ${mode}`)
   }
 
-  /** Adds what the request leaves to the settings and to the previous version. */
+  /** Completes the request with values inherited from the settings and the previous version. */
   #contentOf(subject: string, request: SchemaRequest, normalize: boolean): Content {
     const settings = this.catalog.settings(subject)
     const previous = this.catalog.versions(subject).at(-1)
@@ -287,7 +284,7 @@ export class Registry {
     return { schemaType: request.schemaType, schema, references, metadata, ruleSet }
   }
 
-  /** Replaces the version -1 of references by the latest. */
+  /** Resolves reference version -1 to the latest version. */
   #exact({ references }: SchemaRequest, subject: string): Reference[] {
     return references.map((one) => ({ ...one, version: this.#schemas.target(one, subject).version }))
   }

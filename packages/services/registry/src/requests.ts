@@ -19,7 +19,7 @@ export interface SchemaRequest {
   readonly schema: string
   readonly schemaType: string
   readonly references: readonly Reference[]
-  /** null: the client does not say anything about it. */
+  /** null if the client omitted it. */
   readonly metadata: Metadata | null
   readonly ruleSet: RuleSet | null
   /** Only in the mode IMPORT. */

@@ -4,7 +4,7 @@ import { SchemaRules } from './rules.ts'
 const key = (subject: string): string => JSON.stringify({ keytype: 'SCHEMA', subject, version: 1, magic: 1 })
 const ENFORCED = JSON.stringify({ id: 1, schema: '"int"', metadata: { properties: { 'ottla.enforce': 'id' } } })
 
-it('a broker keeps only so much of the schemas, and still learns of new rules', () => {
+it('a broker bounds its schema memory, and still learns of new rules', () => {
   const rules = new SchemaRules()
   const withSchema = (length: number, char: string): string => JSON.stringify({ id: 2, schema: char.repeat(length) })
   expect(() => rules.apply(key('huge'), withSchema(3_000_000, 'a'), 0)).toThrow('too large')

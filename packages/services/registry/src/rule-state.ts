@@ -1,6 +1,6 @@
 /**
- * What a broker keeps of `_schemas`: only the versions, within a budget. The topic may hold more than fits into memory,
- * and a broker that dies of it would die again after each restart.
+ * A broker's view of `_schemas`: only the versions, within a memory budget. The topic may exceed the available memory,
+ * which would otherwise cause a crash loop.
  */
 import { checkJsonSize } from '@ottla/base'
 import { isObject } from '@ottla/schema'
@@ -13,7 +13,7 @@ const MIB = 1024 * 1024
 /** Registries accept schemas of about 1 MB. */
 const MAX_VALUE_LENGTH = 2 * MIB
 const MAX_BYTES = 128 * MIB
-/** More for versions with the property, so that a full budget does not keep anybody from changing a rule. */
+/** Reserved for versions with `ottla.enforce`, so that rules can still change when the budget is exhausted. */
 const RESERVED_BYTES = 64 * MIB
 const MAX_VERSIONS = 10_000
 

@@ -1,5 +1,5 @@
 /**
- * Checks records by the schemas of their topic. A schema asks for it with the property `ottla.enforce` in its metadata:
+ * Validates records against their topic's schemas. A schema opts in with the property `ottla.enforce` in its metadata:
  *
  * - `id`: each record names a schema that is registered for its topic.
  * - `value`: its data must fit that schema too, and obey the rules of its contract.
@@ -27,7 +27,7 @@ export function checkEnforcement(metadata: Metadata | null): void {
   throw new Error(`the property ${ENFORCE} must be ${LEVELS.join(', ')}, not "${level}"`)
 }
 
-/** What a user may do with the enforcement of a subject. `off`: only end it, because its topic is gone. */
+/** How a user may change a subject's enforcement. `off`: only disable it, because its topic was deleted. */
 export type Enforcing = 'any' | 'off' | 'none'
 
 type WithMetadata = Pick<Version, 'metadata'> | undefined
@@ -38,7 +38,7 @@ export function levelOf(version: WithMetadata): string | null {
   return level === 'id' || level === 'value' ? level : null
 }
 
-/** Call it for a change that can make brokers refuse other records than before. Throws RegistryError. */
+/** Authorizes a change that affects which records brokers reject. Throws RegistryError. */
 export function checkEnforcing(may: Enforcing, subject: string, added: WithMetadata, change = 'accepts'): void {
   const topic = topicOf(subject)
   if (topic === null || may === 'any' || (may === 'off' && levelOf(added) === null)) return
@@ -60,7 +60,7 @@ type Check = (record: CheckedRecord, batchIndex: number) => string | null
 /** Checks one batch. */
 interface BatchCheck {
   readonly check: Check
-  /** Call it after the last record, if `check` has refused none. null: `check` has done all. */
+  /** The asynchronous checks, to run once `check` has accepted every record. null if there are none. */
   readonly rest: ContractBatch['errors'] | null
 }
 
@@ -76,7 +76,7 @@ export class SchemaRules {
   readonly #schemas = new Schemas(this.#state)
   readonly #checks = new Map<string, readonly PartCheck[]>()
   readonly #enforced = new Set<string>()
-  /** Why a schema cannot be parsed, so that not each record tries it again. */
+  /** Caches parse errors, so that parsing is not retried for every record. */
   #broken = new WeakMap<Version, string>()
 
   apply(key: string, value: string | null, timestamp: number): void {
@@ -127,7 +127,7 @@ export class SchemaRules {
     const versions = this.#versionsOf(subject).sort((a, b) => b.version - a.version)
     const level = ruleOf(versions[0])
     if (level === null) return null
-    // Of two versions with one id, the later counts.
+    // If two versions share an id, the later one wins.
     const byName = new Map(
       versions.toReversed().flatMap((one) => [one.id, one.guid].map((name) => [name, one] as const)),
     )
@@ -140,7 +140,7 @@ export class SchemaRules {
       const bytes = record[part]
       if (bytes === null) return null
       const [header = null, ...others] = record.headers.filter(({ key }) => key === headerKey).map(({ value }) => value)
-      // Some clients obey the first, and some the last.
+      // Some clients use the first header, and others the last.
       if (others.some((one) => (one === null ? header !== null : header?.equals(one) !== true)))
         return `${refused}, because it has different headers ${headerKey}`
       const named = namedSchema(bytes, header)

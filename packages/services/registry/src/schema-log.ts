@@ -10,7 +10,7 @@ import type { State } from './state.ts'
 const MEMBERS = 'ottla.member.'
 
 export class SchemaLog {
-  /** Brokers of Ottla ask for a higher permission to write a ticket. */
+  /** Ottla brokers require a higher permission to write a ticket. */
   readonly proofs: { readonly members: PeerAuthenticator; readonly tickets: PeerAuthenticator }
   readonly #log: TopicLog
   readonly #state: State
@@ -21,7 +21,7 @@ export class SchemaLog {
     this.#state = state
   }
 
-  /** Creates the topic if it is missing. Resolves when the state has all records. */
+  /** Creates the topic if it is missing. Resolves once all records are applied. */
   static async open(kafka: Kafka, topic: string, state: State): Promise<SchemaLog> {
     const proofsOf = (kind: string): PeerAuthenticator =>
       new PeerAuthenticator({
@@ -41,12 +41,12 @@ export class SchemaLog {
     return new SchemaLog(log, state, proofs)
   }
 
-  /** Resolves when the state has all records that the topic has now. */
+  /** Resolves once all records up to the current end offset are applied. */
   async catchUp(): Promise<void> {
     await this.#log.catchUp()
   }
 
-  /** Writes records in this order. Resolves when the state has them. */
+  /** Appends records in order. Resolves once they are applied. */
   async append(records: readonly SchemaRecord[]): Promise<void> {
     await this.#log.append(
       records.map(({ key, value }) => [this.#state.keyText(key), value === null ? null : JSON.stringify(value)]),

@@ -18,10 +18,7 @@ export interface SchemaRegistryOptions {
    * that Node knows.
    */
   readonly tls?: { readonly ca?: string | Buffer | undefined }
-  /**
-   * Set it if the registry has authentication. Then only a client that may write the topic counts as another registry.
-   * Default: every member of the group does.
-   */
+  /** Set this with authentication. Only clients that may write the topic then count as peers, not all group members. */
   readonly checksPeers?: boolean
   /** Default: `_schemas`, as in Confluent's registry. Brokers enforce only the schemas in that topic. */
   readonly topic?: string

@@ -1,4 +1,4 @@
-/** Parses schemas together with those that they use. */
+/** Parses schemas together with their references. */
 import { formats, type NamedSchema, type Schema, SchemaError } from '@ottla/schema'
 import type { Reference, Version } from './entities.ts'
 import { invalidSchema, RegistryError } from './errors.ts'
@@ -33,17 +33,14 @@ export class Schemas {
     }
   }
 
-  /** The schemas of the references, and those that they need. Throws RegistryError. */
+  /** Resolves references transitively. Throws RegistryError. */
   needed(references: readonly Reference[], subject: string): NamedSchema[] {
     const needed = new Map<string, NamedSchema>()
     this.#collect(references, subject, needed, new Set())
     return [...needed.values()]
   }
 
-  /**
-   * Remembers the result as long as the version exists. Throws RegistryError for a schema that only other registries
-   * understand.
-   */
+  /** Cached for the lifetime of the version. Throws RegistryError for a schema that only other registries can parse. */
   stored(version: Version): Schema {
     const known = this.#parsed.get(version)
     if (known !== undefined) return known
@@ -60,7 +57,7 @@ export class Schemas {
     }
   }
 
-  /** Finds the version that a reference means. -1 is the latest. */
+  /** Resolves a reference. Version -1 is the latest. */
   target({ subject, version }: Reference, from: string): Version {
     const name = subjectIn(parseSubject(from).context, subject)
     const versions = this.#state.subjects.get(name)
@@ -70,7 +67,7 @@ export class Schemas {
     throw invalidSchema(`it refers to version ${version} of the subject "${subject}", which does not exist`)
   }
 
-  /** Adds the schemas of all references, each after those that it needs. */
+  /** Collects the referenced schemas in dependency order. */
   #collect(
     references: readonly Reference[],
     from: string,
@@ -80,7 +77,7 @@ export class Schemas {
     for (const reference of references) {
       if (into.has(reference.name)) continue
       const found = this.target(reference, from)
-      // Registries refuse such a loop, but the topic may contain anything.
+      // Registries reject cycles, but the topic may contain anything.
       if (above.has(found)) throw invalidSchema(`"${found.subject}" refers to itself`)
       if (above.size >= MAX_DEPTH || into.size >= MAX_REFERENCES) {
         throw invalidSchema(`it has more than ${MAX_REFERENCES} references, or more than ${MAX_DEPTH} levels of them`)

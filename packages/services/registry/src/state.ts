@@ -10,9 +10,9 @@ const EVERYTHING = ''
 
 interface Context {
   readonly byId: Map<number, Version[]>
-  /** Also has schemas that are gone. If one comes back, it gets its old id, because records may still have it. */
+  /** Includes deleted schemas. A re-registered schema gets its old id, which records may still carry. */
   readonly idsByGuid: Map<string, number>
-  /** Also counts ids of schemas that are gone, so that no id gets a second meaning. */
+  /** Includes deleted schemas, so that ids are never reused. */
   lastId: number
 }
 
@@ -22,10 +22,10 @@ export class State {
   readonly contexts: Map<string, Context> = new Map([[DEFAULT_CONTEXT, newContext()]])
   readonly #settings = new Map<string, Settings>()
   readonly #modes = new Map<string, Mode>()
-  /** Keys as another registry wrote them. Some have the same meaning with other properties. */
+  /** Keys as other registries wrote them. Equivalent keys can differ in their properties. */
   readonly #writtenKeys = new Map<string, string>()
 
-  /** Returns the text of the key that the topic already has for this meaning. */
+  /** Returns the existing spelling of an equivalent key, so that compaction matches it. */
   keyText(key: JsonObject): string {
     return this.#writtenKeys.get(meaningOf(key)) ?? JSON.stringify(key)
   }

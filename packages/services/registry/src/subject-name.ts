@@ -15,7 +15,7 @@ export function subjectText({ context, name }: SubjectName): string {
   return context === DEFAULT_CONTEXT ? name : `:${context}:${name}`
 }
 
-/** Returns the name as a request or a schema of this context means it. */
+/** Qualifies a subject name relative to this context. */
 export function subjectIn(context: string, text: string): string {
   return text.startsWith(':.') ? subjectText(parseSubject(text)) : subjectText({ context, name: text })
 }

@@ -2,13 +2,13 @@ import type { Caller } from '@ottla/service-kit'
 import type { Environment } from '@ottla/sql'
 import type { SqlServer } from './server.ts'
 
-/** A request of a caller who has logged in. */
+/** The context of an authenticated request. */
 export interface Call {
   readonly server: SqlServer
   readonly caller: Caller
-  /** It has the clients of the caller, and the settings of the request. */
+  /** The caller's clients and the request's settings. */
   readonly environment: Environment
-  /** Aborts if the client is gone, if its credentials are no longer valid, or if the server stops. */
+  /** Aborts when the client disconnects, its credentials become invalid, or the server stops. */
   readonly signal: AbortSignal
   /** For the audit log. */
   readonly onChange: (statementType: string, commandId: string) => void

@@ -26,7 +26,7 @@ export class ServerError extends Error {
 export const BAD_STATEMENT = 40_001
 export const FORBIDDEN = 40_301
 
-/** Gives any error its code. In a statement, a missing topic or a refused schema is a mistake of that statement. */
+/** Converts any error to a ServerError. Within a statement, a missing topic or rejected schema is a statement error. */
 export function serverError(error: unknown, statementText?: string, entities: readonly unknown[] = []): ServerError {
   const status = statusOfCode(errorCodeOf(error))
   const message = error instanceof Error ? error.message : String(error)

@@ -4,7 +4,7 @@ import { clientOf, inserts, ORDERS, rowsOf, SALES, SECURED, SOON, setUp } from '
 
 const PUSH = 'select * from orders emit changes'
 
-it('limits the queries of each user and of all, and frees the place of a client that has left', async () => {
+it('limits queries per user and in total, and frees the slot of a disconnected client', async () => {
   const { sql, first, kafka } = await setUp({ config: SECURED }, { limits: { queries: 3, queriesPerUser: 2 } })
   await kafka.admin().acls.create([{ principal: 'User:bob', operation: 'read', resource: 'topic', name: 'orders' }])
   const bob = clientOf(first, 'bob')

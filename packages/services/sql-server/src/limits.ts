@@ -10,9 +10,9 @@ export interface Limits {
   readonly queriesPerUser: number
   /** The memory for the state of one `select`, in bytes. */
   readonly queryBytes: number
-  /** The same for all of them. If it is full, the largest one ends. */
+  /** The total for all `select`s. When it is exceeded, the largest query is aborted. */
   readonly allQueriesBytes: number
-  /** A client that takes nothing of a response for this time in ms, or needs it for its request, is cut off. */
+  /** A client is disconnected if it reads nothing for this long, or takes this long to send its request. */
   readonly clientTimeoutMs: number
 }
 

@@ -14,7 +14,7 @@ const SESSION_TIMEOUT_MS = 10_000
 export interface SqlServerOptions extends ImpersonationOptions {
   /** The account of the server. It stores the commands, and runs the persistent queries. `close` closes it. */
   readonly kafka: Kafka
-  /** Where other servers reach this one, without a slash at its end. */
+  /** The URL advertised to other servers, without a trailing slash. */
   readonly ownUrl: string
   /** If a server dies, the others take over its work after this time, in ms. Default 10 s. */
   readonly sessionTimeoutMs?: number | undefined
@@ -61,7 +61,7 @@ export class SqlServer {
     log.onChange = () => this.runners.follow()
   }
 
-  /** True if the server reaches the cluster and its commands. Questions at the same time share one check. */
+  /** True if the cluster and the command topic are reachable. Concurrent calls share one check. */
   isHealthy(): Promise<boolean> {
     this.#health ??= this.log
       .catchUp()

@@ -40,7 +40,7 @@ it('kills a child that misses its heartbeats, and starts it again without a requ
   expect(() => process.kill(pids[1]!, 0)).toThrow('ESRCH')
 })
 
-it('gives the error of the first start to its caller, and does not repeat that start', async () => {
+it('reports a failed first start to its caller, and does not retry it', async () => {
   const { child, lines } = service({ error: 'a wrong file' })
   await expect(child.open()).rejects.toMatchObject({ message: 'a wrong file', exitCode: 2 })
   expect(lines).toEqual([])

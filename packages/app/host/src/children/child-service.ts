@@ -1,6 +1,6 @@
 /**
- * A service in a child process, so that no fault of it can stop or stall the broker. The process starts at its first
- * use, and again after a crash or a hang. `main.ts` is its code.
+ * Runs a service in a child process, so that its faults cannot stop or stall the broker. The process starts on first
+ * use, and restarts after a crash or hang. Its entry point is `main.ts`.
  */
 
 import { type ChildProcess, fork } from 'node:child_process'
@@ -14,15 +14,15 @@ import { CliError } from '../process/cli-error.ts'
 import { openChannel, type Remote } from './channel.ts'
 import { type ChildFunctions, HEARTBEAT_MS, SENDER_HEADER, type ServiceName, TOKEN_HEADER } from './messages.ts'
 
-/** In the package, the build puts the code of the child beside this file. */
+/** In the published package, the child's bundle is next to this file. */
 const CODE = new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './service.js', import.meta.url)
-/** A child hangs after so many missed heartbeats. They are counted in ticks, so a suspended machine is no reason. */
+/** Missed heartbeats before a child counts as hung. Counting ticks tolerates a suspended machine. */
 const MAX_MISSED = 20
 const FIRST_RESTART_MS = 500
 const LAST_RESTART_MS = 30_000
-/** After a run of this time in ms, the next restart is fast again. */
+/** The restart backoff resets after the child has run this long. */
 const STABLE_MS = 60_000
-/** The tasks of connectors have 5 s to stop. */
+/** Allows for the 5 s that connector tasks get to stop. */
 const STOP_MS = 10_000
 
 const agent = new Agent({ keepAlive: true, maxFreeSockets: 8 })
@@ -31,11 +31,11 @@ export interface ChildOptions {
   readonly name: ServiceName
   readonly clock: Clock
   readonly logger: Logger
-  /** Returns the data that the service gets at each start. */
+  /** Returns the settings passed to the service whenever it starts. */
   readonly settings: () => object
   /** The functions that the child may call. */
   readonly functions?: object
-  /** The file that the child runs. Tests name the one of a bundle, because it starts faster. */
+  /** The child's entry point. Tests pass a bundle, which starts faster. */
   readonly code?: string | undefined
 }
 
@@ -54,7 +54,7 @@ export class ChildService {
   #notReady: string | null = null
   #missed = 0
   #restart: Timer | null = null
-  /** null: it has never run. The caller then gets the error of the start, and a restart would only repeat it. */
+  /** null until the first successful start. Before that, errors go to the caller and are not retried. */
   #restarts: number | null = null
   #isClosed = false
 
@@ -101,7 +101,7 @@ export class ChildService {
   }
 
   #current(): Child {
-    if (this.#isClosed) throw new CliError('this process stops')
+    if (this.#isClosed) throw new CliError('this process is shutting down')
     this.#child ??= this.#start()
     return this.#child
   }

@@ -15,10 +15,10 @@ import type { AuditFunctions } from './messages.ts'
 type Parent = Remote<AuditFunctions>
 
 export interface DevChildSettings {
-  /** The port that the parent has for this service. */
+  /** The address on which the parent listens for this service. */
   readonly address: Address
   readonly brokers: readonly string[]
-  /** Files or packages with connectors of the user. */
+  /** Files or packages with custom connectors. */
   readonly connectors: readonly string[]
   readonly runsConnectors: boolean
   /** The URL of the schema registry. */
@@ -40,7 +40,7 @@ export async function openDevConnect(
 ): Promise<Service> {
   const connect = async (): Promise<Kafka> => {
     const kafka = await clientOf(brokers, 'ottla-connect')()
-    // The user must see the warnings about connectors, but not those of the client when the broker stops.
+    // Show connector warnings, but not the client's warnings during broker shutdown.
     kafka.engine.world.logger.levels?.set('kafka.connect', 'WARN')
     return kafka
   }

@@ -1,4 +1,4 @@
-/** The program of a child process. Its arguments are the name of its service and the process id of its parent. */
+/** The entry point of a child process. Its arguments are the service name and the parent's process id. */
 
 import { timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
@@ -23,9 +23,9 @@ const SERVICES: Readonly<Record<ServiceName, () => Promise<Open>>> = {
   connect: async () => (await import('./dev-children.ts')).openDevConnect,
   sql: async () => (await import('./dev-children.ts')).openDevSql,
 }
-/** The parent limits the headers of clients. It adds some of its own. */
+/** The parent already limits client headers, and then adds its own. */
 const MAX_HEADER_BYTES = 128 * 1024
-/** A thread of its own notices the end of the parent also if the event loop hangs. */
+/** A separate thread detects the parent's exit even if the event loop is blocked. */
 const ORPHAN_WATCH = `setInterval(() => {
   if (process.ppid !== require('node:worker_threads').workerData) process.kill(process.pid, 'SIGKILL')
 }, 500)`
@@ -44,7 +44,7 @@ async function open(token: string, settings: object): Promise<number> {
     else response.writeHead(403, { connection: 'close' }).end()
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
-  // This process is killed at its end, and then Node saves no compiled code.
+  // This process exits by SIGKILL, so Node would never flush its compile cache.
   setTimeout(flushCompileCache, HEARTBEAT_MS)
   return (server.address() as AddressInfo).port
 }

@@ -1,4 +1,4 @@
-/** What a parent and its child process agree on. */
+/** The protocol between a parent and its child process. */
 import type { AuditEventInit } from '@ottla/dispatch'
 import type { KnownUser } from '@ottla/server'
 
@@ -19,9 +19,8 @@ export interface AuditFunctions {
 /** The name of a service, as logs and errors show it. */
 export type ServiceName = 'console' | 'registry' | 'gateway' | 'connect' | 'sql'
 
-/** Only the parent knows its value, so no other program of the machine can use the port of the child. */
+/** Carries a secret, so that no local process other than the parent can use the child's port. */
 export const TOKEN_HEADER = 'ottla-token'
-/** What the parent knows about the sender of a request: JSON in base64. */
+/** The authenticated sender of a request, as base64-encoded JSON. */
 export const SENDER_HEADER = 'ottla-sender'
-/** The time in ms between two heartbeats of a child. */
 export const HEARTBEAT_MS = 1000

@@ -12,7 +12,7 @@ interface Options {
   readonly logger: Logger
   readonly login: NodeLogin | null
   readonly node: () => KafkaNode | null
-  /** Passes the request to the process of the console. `sender` is null for a page. */
+  /** Forwards the request to the console process. `sender` is null for static pages. */
   readonly serve: (exchange: Exchange, sender: Sender | null) => Promise<Response>
 }
 

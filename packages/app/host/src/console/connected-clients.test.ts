@@ -3,7 +3,7 @@ import { SimClock } from '@ottla/io-sim'
 import { expect, it } from 'vitest'
 import { ConnectedClients } from './connected-clients.ts'
 
-it('gives the records per second since the last question, but no average over a long time', async () => {
+it('reports the produce rate since the last poll, unless that poll was too long ago', async () => {
   const clock = new SimClock()
   const clients = new ConnectedClients(clock)
   const writes = new Map<string, number>()

@@ -1,12 +1,9 @@
-/** The open connections of a broker, and how fast each of them writes. */
+/** A broker's open connections and their produce rates. */
 import type { Clock } from '@ottla/base'
 import type { OpenConnection } from '@ottla/console'
 import type { ConnectedClient } from '@ottla/dispatch'
 
-/**
- * A speed is the average since the last question, so the broker has no work while nobody looks. This time must be in
- * these limits.
- */
+/** Rates are averaged between polls, so they cost nothing while unobserved. These bound the usable interval. */
 const SHORTEST_MS = 1000
 const LONGEST_MS = 30_000
 

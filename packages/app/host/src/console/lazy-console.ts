@@ -1,5 +1,5 @@
 /**
- * The console of a node. The node checks logins, and keeps what only a broker knows. All other work is in a child
+ * A node's console. The node authenticates users and records broker-local state. Everything else runs in a child
  * process (`user-consoles.ts`), which starts when the first page is opened.
  */
 
@@ -31,7 +31,7 @@ export interface LazyConsoleOptions {
   readonly metrics: MetricRegistry
   /** Returns null while the node starts. */
   readonly node: () => KafkaNode | null
-  /** True if the clients of the node do not all have the same rights. */
+  /** True if the node's clients differ in their permissions. */
   readonly hasLogin: boolean
   /** The address for clients without a login. */
   readonly address: (node: KafkaNode) => string
@@ -46,13 +46,13 @@ export class LazyConsole {
   worker: string = defaultConnect()
   /** The URL of the SQL server. */
   sql: string = defaultSql()
-  /** null if everybody may see everything. */
+  /** null if authentication is disabled. */
   readonly login: NodeLogin | null
   readonly #options: LazyConsoleOptions
   readonly #clients: ConnectedClients
   readonly #audit = new RecentAudit()
   readonly #history: MetricHistory
-  /** The responses that are not complete yet. Each session has its own user object. */
+  /** In-flight responses by session. Each session has its own user object. */
   readonly #sessions = new Map<KnownUser, Set<ServerResponse>>()
   #child: ChildService | null = null
   #app: Promise<App> | null = null
@@ -65,15 +65,12 @@ export class LazyConsole {
     this.login = hasLogin ? new NodeLogin(node, (user) => this.#leave(user), clock) : null
   }
 
-  /** Begins to keep the values of the metrics for the charts. */
+  /** Starts sampling metrics for the charts. */
   recordMetrics(): void {
     this.#history.start()
   }
 
-  /**
-   * Returns the same events. The console also gets those about clients and the audit log, which nobody can ask a broker
-   * for.
-   */
+  /** Wraps `events` to also record connections and audit events, which the Kafka protocol does not expose. */
   watch(events: BrokerEvents): BrokerEvents {
     return {
       ...events,
@@ -150,8 +147,7 @@ export class LazyConsole {
     return {
       broker: user === null ? this.#options.address(node) : ownListener(node, user.listener!),
       registry: isNamed('OTTLA_REGISTRY') ? withLogin(this.registry, user) : this.registry,
-      // A worker may have no login, and can read the files of its machine. So with a login, the operator must name the
-      // worker.
+      // A worker may be unauthenticated and can read local files, so a secured node must configure it explicitly.
       worker: user === null || isNamed('OTTLA_CONNECT') ? withLogin(this.worker, user) : null,
       // With a login in the URL, all users would read the topics as that account.
       sql:
@@ -172,17 +168,14 @@ function settingsOf({ nodeId, config }: KafkaNode): ConsolesSettings {
   }
 }
 
-/**
- * Any program of this machine could listen at a default address, so only an address that the operator has named gets
- * passwords.
- */
+/** Any local process could listen on a default address, so only configured addresses receive passwords. */
 function isNamed(variable: string): boolean {
   return process.env[variable] !== undefined
 }
 
 /**
- * The address of a service, with the login of the user. It stays as it is if it has a login, or if the password would
- * cross the network without TLS.
+ * Adds the user's credentials to a service URL, unless it already contains some or the password would cross the network
+ * without TLS.
  */
 function withLogin(address: string, user: KnownUser | null): string {
   const url = URL.parse(address)

@@ -17,17 +17,16 @@ export interface ConsolesSettings extends Pick<ConsoleOptions, 'command' | 'auth
   readonly auditTopic: string | null
   readonly allowPlaintextPasswords: boolean
   readonly searchBytesPerSecond: number
-  /** Those of the node. They name the certificates for connections to the brokers. */
+  /** The node's properties, which configure TLS for broker connections. */
   readonly properties: ReadonlyMap<string, string>
 }
 
-/** What differs between users. */
 export interface UserSettings extends Pick<ConsoleOptions, 'registry' | 'worker' | 'sql'> {
-  /** The listener that knows the user. Without a login, `host:port` for clients. */
+  /** The listener that authenticated the user. Without authentication, the client `host:port`. */
   readonly broker: OwnListener | string
 }
 
-/** The node has checked it. A request for a page has none. */
+/** Authenticated by the node. Requests for static pages have no sender. */
 export interface Sender {
   /** null if the node has no login. */
   readonly user: KnownUser | null
@@ -76,11 +75,11 @@ class UserConsoles {
   readonly #parent: Parent
   readonly #clock = new NodeClock()
   /**
-   * Each user has a console of their own, whose client logs in as this user. All sessions of the user share it, because
-   * it has a thread. The key contains the password, because the client of a console cannot change that.
+   * One console per user, whose client authenticates as that user. Sessions share it, because it owns a thread. The key
+   * includes the password, which a client cannot change.
    */
   readonly #consoles = new Map<string, UsersConsole>()
-  /** The consoles of all users share it. */
+  /** Shared by all users. */
   readonly #searchLimit: SearchLimit
 
   constructor(settings: ConsolesSettings, parent: Parent) {
@@ -107,7 +106,7 @@ class UserConsoles {
     if (shared === undefined) return
     shared.isUsed = false
     const opened = await shared.opened
-    // A move of partitions may take longer than a session.
+    // A partition reassignment may outlast the session.
     await opened.movesEnded()
     if (shared.isUsed || this.#consoles.get(key) !== shared) return
     this.#consoles.delete(key)
@@ -163,7 +162,7 @@ class UserConsoles {
     }
   }
 
-  /** The lines go to the log of the node. Each says who has changed something. */
+  /** Writes to the node's log, adding the user to each line. */
   #loggerOf(user: KnownUser | null): Logger {
     const log: Logger['log'] = (level, message, fields) => {
       const all = Object.entries({ ...fields, ...(user === null ? {} : { user: user.principal }) })

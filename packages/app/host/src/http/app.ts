@@ -1,4 +1,4 @@
-/** The paths that every port has, and the guard in front of all others. */
+/** The routes common to all ports, and the guard that protects the other routes. */
 
 import type { RequestListener } from 'node:http'
 import { createApp, listenerOf, respond } from '@ottla/http'

@@ -4,9 +4,9 @@ import { ByAddress } from '@ottla/base'
 import { connectionKey } from '@ottla/io-node'
 
 const MAX_CONNECTIONS = 200
-/** So many of the newest connections of an address may still be sending their first request. */
+/** This many of an address's newest connections are assumed to be still sending their first request. */
 const NEWEST = 20
-/** The requests of one connection that may wait for earlier ones. */
+/** The maximum number of queued requests per connection. */
 const MAX_PIPELINED = 256
 
 interface Connection {

@@ -1,20 +1,14 @@
-/**
- * Finds requests that another website has made. A page on the internet can send requests to this machine, and can give
- * its own name the address 127.0.0.1.
- */
+/** Rejects cross-site requests and DNS rebinding, by which a public website could reach a loopback port. */
 
 import type { IncomingMessage } from 'node:http'
 import { isCrossSite } from '@ottla/http/auth'
 
 const LOOPBACK = /^(?:127(?:\.\d{1,3}){3}|localhost|\[::1\])(?::\d+)?$/
-/**
- * An address, a name without a dot, or a name that only private networks have. No website on the internet can own one
- * of them.
- */
+/** An IP address, a single-label name or a private-network name. No public website can own these. */
 const PRIVATE_HOST =
   /^(?:\d+(?:\.\d+){3}|\[[\da-f:.]+\]|[\w-]*|[\w.-]+\.(?:localhost|local|internal|svc)\.?)(?::\d+)?$/i
 
-/** Returns the reason why a request is refused, or null. `isOnlyHere` means that the port is only for this machine. */
+/** Returns the reason for rejecting a request, or null. */
 export function refusal(
   { headers }: IncomingMessage,
   isOnlyHere: boolean,
@@ -29,10 +23,7 @@ export function refusal(
   return `Another website has sent this request${advice}`
 }
 
-/**
- * Like `refusal`, for the metrics of a port that is only for this machine. Prometheus may use the name of the machine
- * or of a container.
- */
+/** The check for `/metrics` on a loopback port, where Prometheus may use a machine or container name. */
 export function metricsRefusal({ headers: { host = '' } }: IncomingMessage): string | null {
   if (PRIVATE_HOST.test(host)) return null
   return `The metrics are for this machine only. Ask for them at http://127.0.0.1 and not at http://${host.slice(0, 100)}`

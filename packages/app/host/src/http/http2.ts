@@ -8,16 +8,16 @@ import type { Socket } from 'node:net'
 import { duplexPair } from 'node:stream'
 import { forward, HttpError, type UpstreamResponse } from '@ottla/http/light'
 
-/** No method of HTTP/1.1 begins like the preface of HTTP/2. */
+/** No HTTP/1.1 method begins like the HTTP/2 preface. */
 const PREFACE = 'PRI'
 const SETTINGS = { maxConcurrentStreams: 100, maxHeaderListSize: 16 * 1024 }
 /** An error code of RFC 9113. */
 const REFUSED_STREAM = 7
 const MAX_STREAMS = 1000
-/** An idle connection is probed after this time in ms, so the streams of a vanished client end. */
+/** The keep-alive delay, which ends the streams of a client that has vanished. */
 const PROBE_MS = 30_000
 
-/** `event` is the one that gives the server a connection. Returns a function that closes all connections. */
+/** `event` is the server's connection event. Returns a function that closes all connections. */
 export function addHttp2(
   server: Server,
   event: 'connection' | 'secureConnection',

@@ -1,18 +1,18 @@
-/** The HTTP port of a node has no TLS, so by default it takes passwords only from its own machine. */
+/** A node's HTTP port has no TLS, so by default it accepts passwords only from the local machine. */
 import type { IncomingMessage } from 'node:http'
 import { respond } from '@ottla/http/light'
 import { isLoopback } from '@ottla/server'
 
 const KEY = 'ottla.http.allow.plaintext.passwords'
 
-/** The line for the log of a port with a login that other machines reach. */
+/** The warning logged for an authenticated port that is reachable from other machines. */
 export function plaintextWarning(isAllowed: boolean): string {
   return isAllowed
     ? `the console and /metrics take passwords over HTTP without TLS, because ${KEY}=true: others on the network can read them`
     : `the console and /metrics refuse other machines, because HTTP has no TLS: run a proxy with TLS on this machine, or set ${KEY}=true`
 }
 
-/** Returns null for a connection from this machine. The response asks for no password, so browsers send none. */
+/** Returns null for a local connection. The response has no challenge, so browsers send no password. */
 export function plaintextRefusal({ socket }: IncomingMessage): Response | null {
   const peer = socket.remoteAddress?.replace(/^::ffff:/, '')
   if (peer !== undefined && isLoopback(peer)) return null

@@ -40,7 +40,7 @@ it('a probe fails with the reason', async () => {
   expect(await Promise.all(responses)).toEqual(['503 the disk hangs\n', '503 fenced\n'])
 })
 
-it('silent connections keep no probe out, and push out only each other', async () => {
+it('idle connections evict only each other, and never block a probe', async () => {
   const { promise: mayRespond, resolve: respond } = Promise.withResolvers<null>()
   const { promise: isAsked, resolve: asked } = Promise.withResolvers<void>()
   const checkReader = (): Promise<null> => {

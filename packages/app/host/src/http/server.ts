@@ -1,7 +1,4 @@
-/**
- * The HTTP server: `/metrics` for Prometheus, `/healthz` (the process can work), `/readyz` (the node serves clients).
- * Another handler can answer all other paths.
- */
+/** The HTTP server: `/metrics` (Prometheus), `/healthz` (liveness), `/readyz` (readiness), and an optional app. */
 import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http'
 import { createServer as createSecureServer } from 'node:https'
 import type { Duplex } from 'node:stream'
@@ -12,7 +9,7 @@ import { addHttp2 } from './http2.ts'
 
 const MAX_HEADER_BYTES = 16 * 1024
 const REQUEST_TIMEOUT_MS = 10_000
-/** How often Node looks for requests that are past their time, in ms. */
+/** How often Node checks for timed-out requests. */
 const TIMEOUT_CHECK_MS = 5000
 /**
  * If the port is in use, the search for a free one begins here. 8081 to 8083 belong to the Schema Registry, the
@@ -35,12 +32,12 @@ export interface HttpOptions {
   /** Ports that the server must not use, because the node opens them later. */
   readonly avoid?: ReadonlySet<number>
   readonly metrics: MetricRegistry
-  /** null if the process can work, otherwise the reason why it cannot. Default: it always can. */
+  /** Liveness: returns null if the process is healthy, otherwise the reason. Default: always healthy. */
   readonly notHealthy?: () => string | null
   readonly notReady: () => Readiness
   /** Resolves to the refusal, or to null if the sender may read the metrics. Default: everybody may. */
   readonly checkReader?: (request: IncomingMessage) => Promise<Response | null>
-  /** True if a proxy passes requests on. Then a port with a login accepts every name in `Host`. */
+  /** Behind a reverse proxy, an authenticated port accepts any `Host`. */
   readonly isBehindProxy?: boolean
   /** The certificate and its private key as PEM. Missing: HTTP without TLS. */
   readonly tls?: { readonly cert: string | Buffer; readonly key: string | Buffer }
@@ -50,7 +47,7 @@ export interface HttpOptions {
   readonly allowedOrigins?: readonly string[]
   /** Default 200. */
   readonly maxConnections?: number
-  /** True if a request may take any time after its headers. Then the app must limit the time for a body. */
+  /** Disables the request timeout after the headers. The app must then time out slow bodies itself. */
   readonly hasLongRequests?: boolean
   /** True if clients may also speak HTTP/2. */
   readonly hasHttp2?: boolean

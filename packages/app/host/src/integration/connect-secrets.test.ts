@@ -45,7 +45,7 @@ async function start(props: Record<string, string> = {}) {
 const SOURCE = { 'connector.class': 'HttpSource', topic: 'web', 'poll.interval.ms': '50' }
 const VALIDATE = '/connector-plugins/HttpSource/config/validate'
 
-it('S55: no response of Kafka Connect has a password, and a tool can send a hidden one back', async () => {
+it('S55: Connect responses redact passwords, and a redacted value can be sent back', async () => {
   const { url, ask, untilAsked } = await start()
   const config = {
     ...SOURCE,

@@ -39,7 +39,7 @@ async function startDev(...args: string[]): Promise<Dev> {
 
 const failure = (text: string): object => ({ error: { message: expect.stringContaining(text) as unknown } })
 
-it('makes up records for each kind of schema, and names the field or the line that fails', async () => {
+it('generates records for each schema type, and reports the failing field or line', async () => {
   const { send, values } = await startDev('--memory')
   const withId = (id: object): string => JSON.stringify({ type: 'object', properties: { id }, required: ['id'] })
   const create = async (topic: string, type: string, text: string): Promise<void> => {

@@ -1,7 +1,4 @@
-/**
- * Users that only one HTTP port knows. A service needs them if its cluster cannot check passwords, because clients log
- * in with certificates.
- */
+/** Users local to one HTTP port, for clusters that authenticate by certificate and cannot verify passwords. */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { hasPlaceholder, parseProperties } from '@ottla/base'
@@ -24,7 +21,7 @@ export interface ListedUser {
 
 const ONLY_READS = /,\s*read$/
 
-/** True if a client with these options proves who it is. */
+/** True if a client with these options authenticates. */
 export function hasCredentials({ sasl, tls }: KafkaOptions): boolean {
   return sasl !== undefined || (typeof tls === 'object' && tls.cert !== undefined)
 }

@@ -1,4 +1,4 @@
-/** Who may use the HTTP port of a node whose clients do not all have the same rights. */
+/** Authentication and authorization for the HTTP port of a secured node. */
 
 import type { IncomingMessage } from 'node:http'
 import type { Clock } from '@ottla/base'
@@ -51,7 +51,7 @@ export class NodeLogin {
     return this.#node()?.users?.isAdministrator(user, this.authenticator.addressOf(request)) === true
   }
 
-  /** Returns the response that says why nobody can log in, or null. */
+  /** Returns a response that explains why login is unavailable, or null. */
   unavailable(): Response | null {
     const node = this.#node()
     if (node === null) return starting()

@@ -48,7 +48,7 @@ export interface RunOptions {
   readonly disk: Disk
   readonly objectStore?: NodeWorld['objectStore']
   readonly logger: Logger
-  /** Gets a line for each change that a user makes in the console. Default: `logger`. */
+  /** Logs the changes that users make in the console. Default: `logger`. */
   readonly consoleLogger?: Logger
   readonly metrics: MetricRegistry
   readonly events?: BrokerEvents
@@ -56,7 +56,7 @@ export interface RunOptions {
   readonly http: Address | null
   /** See `HttpOptions.mayUseOtherPort`. */
   readonly mayUseOtherHttpPort?: boolean
-  /** Advice for the case that another process uses a port or a directory of this node. It follows the error message. */
+  /** Advice appended to the error message when another process holds a port or directory. */
   readonly remedies: { readonly port: (port: number) => string; readonly directory: string }
   /** See `ChildOptions.code`. */
   readonly childCode?: string | undefined
@@ -104,7 +104,7 @@ export class RunningNode {
     const fatal = new Promise<Error>((resolve) => {
       onFatal = resolve
     })
-    // A signal may also arrive during the start. Then the node stops as soon as it can stop cleanly.
+    // After a signal during startup, the node stops as soon as it can do so cleanly.
     const stop = new ShutdownSignal()
     addProcessMetrics(options.metrics)
     const waiting = new AbortController()
@@ -176,7 +176,7 @@ export class RunningNode {
     return failed ? 1 : 0
   }
 
-  /** The console uses these services, too. The audit log of the first node that calls it gets their changes. */
+  /** Connects the console to these services. Their changes go to the audit log of the first node to call this. */
   useServices(services: DevServices): void {
     const { registry, gateway, connect, sql } = services
     services.audit ??= this.node.audit
@@ -199,10 +199,9 @@ export class RunningNode {
 }
 
 /**
- * If many fetches wait, V8 begins to create their objects in its old generation. There they keep their whole request
- * alive long after the response, and each collection of young objects must copy it. With 1,000 waiting fetches, its
- * pauses were four times as long. Call this after the start, because V8 does not use cached code that was compiled with
- * other flags.
+ * With many delayed fetches, V8 pretenures their objects. These keep the whole request alive long after the response,
+ * and every scavenge must copy it: with 1,000 delayed fetches, pauses were four times as long. Call this after startup,
+ * because V8 discards code cached under other flags.
  */
 function keepRequestsYoung(): void {
   setFlagsFromString('--no-allocation-site-pretenuring')
@@ -225,7 +224,7 @@ function collectBuffersLate(): void {
   if (process.versions.v8.startsWith('13.')) setFlagsFromString('--external-memory-accounted-in-global-limit')
 }
 
-/** Wrong variables do not stop the node, because platforms often set the same ones for all their programs. */
+/** Invalid variables do not stop the node, because platforms often set them for all their programs. */
 async function startExport({ metrics, clock, logger }: RunOptions, node: KafkaNode): Promise<(() => void) | null> {
   const settings = otlpSettings(process.env)
   if (settings === null) return null
@@ -296,10 +295,7 @@ async function openHttp(
   }
 }
 
-/**
- * The consoles of the other brokers find this one with DescribeConfigs. So the setting must have the port that the
- * server really uses.
- */
+/** Other brokers discover this console with DescribeConfigs, so the config must contain the bound port. */
 function withBoundPort(config: BrokerConfig, http: HttpServer | null): BrokerConfig {
   const given = config.properties.get(HTTP_ADDRESS)?.trim()
   if (http === null || given === undefined) return config

@@ -1,4 +1,4 @@
-/** Sends the metrics of a node to a receiver of OpenTelemetry (OTLP). They have the same names as at `/metrics`. */
+/** Exports a node's metrics to an OpenTelemetry (OTLP) receiver, under the same names as at `/metrics`. */
 import { DiagLogLevel, diag, type HrTime, ValueType } from '@opentelemetry/api'
 import { OTLPMetricExporter as JsonExporter } from '@opentelemetry/exporter-metrics-otlp-http'
 import { OTLPMetricExporter as ProtobufExporter } from '@opentelemetry/exporter-metrics-otlp-proto'
@@ -16,9 +16,9 @@ export interface OtlpExportOptions extends OtlpSettings {
   readonly logger: Logger
 }
 
-/** Sends the metrics now, and then after each interval. Returns the function that ends this. */
+/** Exports immediately and then periodically. Returns a function that stops exporting. */
 export function exportMetrics({ protocol, intervalMs, node, metrics, clock, logger }: OtlpExportOptions): () => void {
-  // The library tells only this logger about wrong variables, for example about a missing certificate file.
+  // The library reports invalid variables, such as a missing certificate file, only to this logger.
   const warn = (message: string): void => logger.log('warn', message)
   diag.setLogger({ error: warn, warn, info: warn, debug: warn, verbose: warn }, DiagLogLevel.WARN)
   const exporter = protocol === 'http/json' ? new JsonExporter() : new ProtobufExporter()
@@ -33,7 +33,7 @@ export function exportMetrics({ protocol, intervalMs, node, metrics, clock, logg
   let isStopped = false
   let lastProblem: string | null = null
 
-  // A receiver that is away gets one line in the log, and not one for each attempt.
+  // Log once per receiver outage, not once per attempt.
   const report = (problem: string | null): void => {
     if (problem === lastProblem) return
     lastProblem = problem

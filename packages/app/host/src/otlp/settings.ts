@@ -1,21 +1,14 @@
-/**
- * OpenTelemetry's variables that say whether a node sends its metrics. The library reads all others, and it is loaded
- * only if the response is yes.
- */
+/** The OpenTelemetry variables that enable the export. The library, loaded only if needed, reads the others. */
 
 export interface OtlpSettings {
   readonly protocol: 'http/protobuf' | 'http/json'
-  /** The time in ms between two exports. */
   readonly intervalMs: number
 }
 
 const DEFAULT_INTERVAL_MS = 60_000
 const LONGEST_INTERVAL_MS = 2 ** 31 - 1
 
-/**
- * Returns null if the node sends no metrics. Returns a text with advice if the variables ask for something that it
- * cannot do.
- */
+/** Returns null if the export is disabled, and an error message if the variables are invalid or unsupported. */
 export function otlpSettings(env: NodeJS.ProcessEnv): OtlpSettings | string | null {
   const read = (name: string): string | undefined => env[`OTEL_${name}`]?.trim() || undefined
   const ofMetrics = (name: string): string | undefined =>

@@ -1,7 +1,7 @@
-/** Errors that a user can repair are printed as one line. All others are printed with their stack. */
+/** Errors that a user can fix are printed as one line, and all others with their stack trace. */
 import { asTyped } from './own-command.ts'
 
-/** The command prints the message on standard error and ends with `exitCode`. Its default is 1. */
+/** The command prints the message to standard error and exits with `exitCode` (default 1). */
 export class CliError extends Error {
   override name = 'CliError'
   readonly exitCode: number

@@ -15,10 +15,7 @@ export function watchOutput(): void {
   process.stderr.on('error', () => {})
 }
 
-/**
- * From now on this process is a server. It must continue after a closed pipe, a closed terminal or a full disk for its
- * log.
- */
+/** Marks this process as a server, which must survive a closed pipe or terminal, or a full log disk. */
 export function outliveOutput(): void {
   runsServer = true
 }

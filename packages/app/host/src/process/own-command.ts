@@ -16,15 +16,12 @@ export function devCommand(env?: Environment, program?: string): string {
   return (env ?? process.env)['OTTLA_DEV_COMMAND'] ?? `${ottlaCommand(env, program)} dev`
 }
 
-/** Replaces `ottla` in the commands of a message. The commands stand in backquotes or after `$(`. */
+/** Rewrites `ottla` in a message, in backquotes or after `$(`, to the command that the user invoked. */
 export function asTyped(message: string): string {
   return message.replace(/(`|\$\()ottla /g, `$1${ottlaCommand()} `)
 }
 
-/**
- * Does the same for a help text. There, commands also stand at the beginning of a line, and after `Usage: `, `|` and
- * `<(`.
- */
+/** The same for help text, where commands also begin a line or follow `Usage: `, `|` or `<(`. */
 export function helpAsTyped(help: string): string {
   return help.replace(/(Usage: |^ {2}|\| |[`(])ottla (dev\b)?/gm, (_, before: string, dev?: string) =>
     dev === undefined ? `${before}${ottlaCommand()} ` : `${before}${devCommand()}`,

@@ -1,21 +1,18 @@
-/** Waits for the reasons to stop a command: a signal, or the end of the parent process. */
+/** Triggers shutdown on a signal, or when the parent process exits. */
 import { isatty } from 'node:tty'
 
-/**
- * After Ctrl-C, both the terminal and the parent process send a signal. Signals within this time in ms count as one.
- */
+/** After Ctrl-C, both the terminal and the parent send a signal. Signals within this window count as one. */
 const SAME_SIGNAL_MS = 500
-/** How often to check in ms whether the parent process still runs. */
 const PARENT_POLL_MS = 250
 
 export class ShutdownSignal {
-  /** Resolves when the node should stop, to the reason as text. */
+  /** Resolves to the reason when shutdown is requested. */
   readonly wanted: Promise<string>
   #wish: (why: string) => void = () => {}
   #parentPoll: NodeJS.Timeout | null = null
   readonly #stopListening: () => void
 
-  /** The first signal asks for a clean stop. A second one ends the process at once. */
+  /** The first signal requests a graceful shutdown. A second one exits immediately. */
   constructor() {
     this.wanted = new Promise((resolve) => {
       this.#wish = resolve
@@ -29,11 +26,11 @@ export class ShutdownSignal {
     process.on('SIGINT', onSignal)
     process.on('SIGTERM', onSignal)
     this.#watchParent()
-    // npx may die of the SIGHUP that this process ignores. Then the broker must go on without it.
+    // npx may be killed by the SIGHUP that this process ignores. The broker must then outlive it.
     const onHangUp = hasTerminal() ? onSignal : () => this.close()
     process.on('SIGHUP', onHangUp)
     this.#stopListening = () => {
-      // The second signal of the same Ctrl-C may still come, and must not kill the process while it ends.
+      // A duplicate signal from the same Ctrl-C may still arrive, and must not kill the process during shutdown.
       if (askedAt !== Number.POSITIVE_INFINITY) return
       process.removeListener('SIGINT', onSignal)
       process.removeListener('SIGTERM', onSignal)
@@ -65,24 +62,19 @@ export class ShutdownSignal {
 }
 
 /**
- * SIGHUP means that the terminal was closed, so a process without a terminal ignores it. `nohup ottla start &` needs
- * this: `nohup` tells the system to ignore SIGHUP, but Node takes that back when it starts, and a program cannot see
- * that it happened.
+ * SIGHUP means that the terminal was closed, so a process without a terminal ignores it. `nohup ottla start &` relies
+ * on this, because Node resets the signal disposition that `nohup` sets, and that cannot be detected.
  */
 function hasTerminal(): boolean {
   return [0, 1, 2].some((fd) => isatty(fd))
 }
 
-/**
- * Returns a function that is true after the process in `OTTLA_STOP_WITH_PARENT=<pid>` has ended. null if the variable
- * is not set.
- */
+/** Returns a test for whether the process in `OTTLA_STOP_WITH_PARENT=<pid>` has exited. null if it is unset. */
 function parentWatch(): (() => boolean) | null {
   const text = process.env['OTTLA_STOP_WITH_PARENT']
   if (text === undefined || !/^\d+$/.test(text)) return null
   const parent = Number(text)
-  // When the parent ends, the system gives this process a new one. This check is safer than looking for the old pid,
-  // because the system may give that pid to another program.
+  // An orphan is reparented. Checking for that is safer than probing the old pid, which may be reused.
   if (process.ppid === parent) return () => process.ppid !== parent
   return () => {
     try {

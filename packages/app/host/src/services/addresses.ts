@@ -8,7 +8,6 @@ export const GATEWAY_PORT = 8082
 export const CONNECT_PORT = 8083
 /** The port of ksqlDB. */
 export const SQL_PORT = 8088
-/** How the port of a SQL server differs from the others. */
 export const SQL_PORT_OPTIONS = {
   errorCode: 50_000,
   maxConnections: 1000,
@@ -16,17 +15,14 @@ export const SQL_PORT_OPTIONS = {
   hasHttp2: true,
 } as const
 
-/** The registry that commands and the console use if nobody names another one. */
 export function defaultRegistry(): string {
   return process.env['OTTLA_REGISTRY'] ?? `http://127.0.0.1:${REGISTRY_PORT}`
 }
 
-/** The worker that commands and the console use if nobody names another one. */
 export function defaultConnect(): string {
   return process.env['OTTLA_CONNECT'] ?? `http://127.0.0.1:${CONNECT_PORT}`
 }
 
-/** The SQL server that commands and the console use if nobody names another one. */
 export function defaultSql(): string {
   return process.env['OTTLA_SQL'] ?? `http://127.0.0.1:${SQL_PORT}`
 }

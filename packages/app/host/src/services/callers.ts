@@ -1,4 +1,4 @@
-/** What the services share that act with the credentials of each caller: the gateway and the SQL server. */
+/** Shared by the services that impersonate their callers: the gateway and the SQL server. */
 
 import type { KafkaOptions } from '@ottla/client'
 import { Authenticator } from '@ottla/http/auth'
@@ -11,17 +11,17 @@ import { CliError } from '../process/cli-error.ts'
 import type { LazyServiceOptions } from './lazy-service.ts'
 
 export interface CallerSettings {
-  /** With `sasl`, callers must log in, and their credentials take the place of these. */
+  /** With `sasl`, callers must authenticate, and their credentials replace these. */
   readonly cluster: KafkaOptions
   /** The URL of the schema registry. Without a login in it, the registry gets the credentials of the caller. */
   readonly registry?: string | undefined
   /** Networks, separated by commas. */
   readonly trustedProxies?: string | undefined
-  /** Credentials and rights that are in use are checked again after this time, in ms. Default 30 s. */
+  /** How often credentials and permissions in use are revalidated. Default 30 s. */
   readonly revalidationIntervalMs?: number | undefined
 }
 
-/** Throws CliError if strangers could use the service. */
+/** Throws CliError if the options would allow unauthenticated access. */
 export function checkCallers(service: string, host: string, cluster: KafkaOptions): void {
   if (cluster.sasl !== undefined) return
   if (hasCredentials(cluster))

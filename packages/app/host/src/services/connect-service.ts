@@ -1,4 +1,4 @@
-/** A worker of Kafka Connect with its HTTP port. */
+/** A Kafka Connect worker with its HTTP port. */
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type Address, formatAddress } from '@ottla/base'
@@ -11,7 +11,7 @@ import { advertised, LazyService, type LazyServiceOptions, type Service } from '
 export interface ConnectServerOptions {
   readonly host: string
   readonly port: number
-  /** The name under which other workers know this one. Default: see `advertised`. */
+  /** The host name advertised to other workers. Default: see `advertised`. */
   readonly advertisedHost?: string | undefined
   /** Default: the port on which it listens. */
   readonly advertisedPort?: number | undefined
@@ -19,7 +19,7 @@ export interface ConnectServerOptions {
   readonly tls?: LazyServiceOptions['tls']
   readonly keepAlive?: LazyServiceOptions['keepAlive']
   readonly connect: () => Promise<Kafka>
-  /** Files or packages with connectors of the user. */
+  /** Files or packages with custom connectors. */
   readonly connectors: readonly string[]
   /** False: no connector runs here, but users can change and delete them. Default: true. */
   readonly runsConnectors?: boolean
@@ -29,7 +29,7 @@ export interface ConnectServerOptions {
   readonly login?: ServiceLogin | null
 }
 
-/** For `ottla dev` and tests. One partition is enough, and the progress of a connector shows at once. */
+/** For `ottla dev` and tests: one partition suffices, and connector progress is visible immediately. */
 export const DEV_CONNECT_PROPS: Readonly<Record<string, string>> = {
   'offset.storage.partitions': '1',
   'status.storage.partitions': '1',

@@ -1,6 +1,6 @@
 /**
- * The services that `ottla dev` runs beside its brokers: the schema registry, the gateway, Kafka Connect and SQL.
- * This process has their ports, and passes the requests to a child process for each of them.
+ * The services that `ottla dev` runs beside its brokers: the schema registry, the gateway, Kafka Connect and SQL. This
+ * process owns their ports, and forwards requests to one child process per service.
  */
 
 import type { Clock, Logger } from '@ottla/base'
@@ -24,7 +24,7 @@ export interface DevServiceOptions {
   readonly sqlPort?: number
   /** Websites whose pages may use the gateway. */
   readonly allowOrigin?: readonly string[]
-  /** Files or packages with connectors of the user. */
+  /** Files or packages with custom connectors. */
   readonly connector: readonly string[]
   /** False: the stored connectors do not run, but users can change and delete them. */
   readonly connectors: boolean
@@ -35,7 +35,7 @@ export interface DevServices {
   readonly gateway: LazyService
   readonly connect: LazyService
   readonly sql: LazyService
-  /** Gets the changes at the registry, at Connect and at the SQL server. */
+  /** Records changes made through the registry, Connect and the SQL server. */
   audit: AuditLog | null
 }
 
@@ -88,14 +88,14 @@ export async function startDevServices(
   return services
 }
 
-/** Connectors must run even if nobody asks for their state. */
+/** Starts Connect eagerly, because connectors must run without waiting for a request. */
 export function runConnectors(connect: LazyService): void {
   connect.open().catch((error: unknown) => {
     process.stderr.write(`ottla: the connectors do not run: ${errorText(error)}\n`)
   })
 }
 
-/** The same for persistent queries. */
+/** Starts the SQL server eagerly, for its persistent queries. */
 export function runQueries(sql: LazyService): void {
   sql.open().catch((error: unknown) => {
     process.stderr.write(`ottla: the persistent SQL queries do not run: ${errorText(error)}\n`)

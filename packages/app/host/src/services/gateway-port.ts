@@ -1,10 +1,10 @@
 import { CliError } from '../process/cli-error.ts'
 import type { LazyServiceOptions } from './lazy-service.ts'
 
-/** Each listener has a connection. */
+/** Every event stream occupies a connection. */
 const MAX_CONNECTIONS = 20_000
 
-/** How the port of a gateway differs from the others. Throws CliError if an origin is wrong. */
+/** The gateway's HTTP server options. Throws CliError for an invalid origin. */
 export function gatewayPort(allowedOrigins: readonly string[] = []): Omit<LazyServiceOptions, 'host' | 'port'> {
   for (const origin of allowedOrigins) {
     if (origin !== 'null' && URL.parse(origin)?.origin === origin) continue

@@ -9,9 +9,9 @@ const MIN_SECRET_LENGTH = 32
 
 export interface GatewaySettings extends CallerSettings {
   readonly allowedOrigins?: readonly string[] | undefined
-  /** For tokens. Default: a random one. */
+  /** Encrypts tokens. Default: a random secret. */
   readonly secret?: string | undefined
-  /** The URL that reaches this gateway and no other. Default: the one that a caller uses. */
+  /** The advertised URL of this instance. Default: the URL that the caller used. */
   readonly ownUrl?: string | undefined
 }
 
@@ -19,7 +19,7 @@ export interface GatewayServerOptions extends GatewaySettings, Pick<LazyServiceO
   readonly tls?: LazyServiceOptions['tls']
 }
 
-/** Rejects with CliError if the options would let strangers in. */
+/** Rejects with CliError if the options are insecure. */
 export async function startGateway(options: GatewayServerOptions): Promise<LazyService<Gateway>> {
   const { host, port, tls, keepAlive, cluster, secret } = options
   checkCallers('the gateway', host, cluster)

@@ -1,7 +1,4 @@
-/**
- * A service with an HTTP port of its own. Its code is loaded with the first request, so that it does not delay the
- * start of a broker.
- */
+/** A service on its own HTTP port. Its code loads on the first request, so it does not delay broker startup. */
 
 import { hostname } from 'node:os'
 import { type Address, formatAddress, MetricRegistry } from '@ottla/base'
@@ -40,7 +37,7 @@ export interface LazyServiceOptions extends Pick<HttpOptions, PortOptions> {
   readonly keepAlive?: HttpOptions['keepAlive']
 }
 
-/** The name for the peers of a service that listens on `host`. */
+/** The host name that a service listening on `host` advertises to its peers. */
 export function advertised(host: string): string {
   return host === '0.0.0.0' || host === '::' ? hostname() : host
 }
@@ -84,7 +81,7 @@ export class LazyService<S extends Service = Service> {
     return `${this.#scheme}://${formatAddress({ host, port })}`
   }
 
-  /** Resolves when the service can answer. Later calls return the same one, unless the first has failed. */
+  /** Resolves when the service is ready. Later calls return the same instance, or retry after a failure. */
   async open(): Promise<S> {
     this.#service ??= this.#load(this.address)
     try {

@@ -25,7 +25,7 @@ export interface RegistryTls {
   /** The certificate and its private key, as PEM. */
   readonly cert: string
   readonly key: string
-  /** It has signed the certificates of all registries of the cluster. Missing: an authority that Node knows. */
+  /** The CA that signed all registry certificates. Default: Node's trusted CAs. */
   readonly ca?: string | undefined
 }
 

@@ -15,7 +15,7 @@ export interface SqlServiceOptions
   extends SqlSettings,
     Pick<LazyServiceOptions, 'host' | 'port' | 'keepAlive' | 'tls'> {}
 
-/** Rejects with CliError if the options would let strangers in. */
+/** Rejects with CliError if the options are insecure. */
 export async function startSql(options: SqlServiceOptions): Promise<LazyService<SqlServer>> {
   const { host, port, tls, keepAlive } = options
   checkCallers('the SQL server', host, options.cluster)

@@ -7,7 +7,7 @@ export function readCbor(bytes: Uint8Array): Json {
   // The library's `decode` has no limits, and it refuses unknown tags.
   const tokens = new Tokenizer(bytes, { allowBigInt: true })
   let values = 0
-  /** null for the end of a list or map that does not say its length. */
+  /** null for the break code that ends an indefinite-length array or map. */
   const next = (depth: number): Json | null => {
     checkDepth(depth)
     checkCount(++values)

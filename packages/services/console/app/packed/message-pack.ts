@@ -8,8 +8,7 @@ export function readMessagePack(bytes: Uint8Array): Json {
   const keys: unknown[] = []
   const decoder = new Decoder({
     useBigInt64: true,
-    // The library puts a map into an object. With numbers in place of the keys, all entries stay in their order, and a
-    // key can have any type.
+    // The library decodes maps to objects. Numbered keys preserve the order and allow keys of any type.
     mapKeyConverter: (key) => `#${keys.push(key) - 1}`,
     extensionCodec: { tryToEncode: () => null, decode: (data, type) => new ExtData(type, data) },
   })

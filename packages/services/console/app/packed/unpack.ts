@@ -4,14 +4,11 @@ import { readCbor } from './cbor.ts'
 import { readMessagePack } from './message-pack.ts'
 
 export interface Unpacked {
-  /** By the name of each format that fits. */
+  /** The decoded value for each format that succeeded. */
   readonly values: Readonly<Record<string, Json>>
-  /**
-   * The format, if only one fits and it gives a map or list with entries. Almost any short bytes are a single number or
-   * text.
-   */
+  /** The format, if it alone succeeds and yields a non-empty map or list. Most short inputs decode as some scalar. */
   readonly certain: string | null
-  /** A sentence for each format that does not fit. */
+  /** An error message for each format that failed. */
   readonly problems: readonly string[]
 }
 

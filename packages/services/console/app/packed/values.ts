@@ -1,7 +1,4 @@
-/**
- * Limits and tools for the decoders of MessagePack and CBOR. Anybody can write a record, so its bytes may be made to
- * use up time or memory.
- */
+/** Limits and helpers for the MessagePack and CBOR decoders. Records may be crafted to exhaust time or memory. */
 import { hexOf } from '../bytes.ts'
 import type { Json } from '../json.ts'
 

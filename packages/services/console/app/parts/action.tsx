@@ -1,4 +1,4 @@
-/** A button that changes something. It asks first, in a dialog that says what will happen. */
+/** A button that makes a change after a confirmation dialog. */
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren, VNode } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
@@ -6,10 +6,10 @@ import { handFocusTo } from './focus.ts'
 
 interface ActionProps {
   readonly label: string
-  /** Classes of the button. */
+  /** CSS classes. */
   readonly kind?: string
   readonly title: string
-  /** What will happen, and fields for its details. */
+  /** The dialog's explanation and input fields. */
   readonly children: ComponentChildren
   /** The user must type this text, because the change cannot be undone. */
   readonly typed?: string
@@ -55,7 +55,7 @@ function Question({ label, title, children, typed, run, opener, close }: Questio
   const error = useSignal<string | null>(null)
   const isBusy = useSignal(false)
   const isTyped = useSignal(typed === undefined)
-  // An ordinary effect runs later. Then the first letters of a fast typist would go to the page.
+  // A passive effect would run too late, and the first keystrokes would go to the page.
   useLayoutEffect(() => {
     dialog.current!.showModal()
     return () => handFocusTo(() => opener.current)

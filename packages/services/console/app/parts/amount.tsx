@@ -1,4 +1,4 @@
-/** Numbers for people, with the exact value on hover. */
+/** Abbreviated numbers, with the exact value on hover. */
 import type { VNode } from 'preact'
 import type { Int64 } from '../../src/api-types.ts'
 import { bytes, count, exact, exactBytes } from '../format.ts'

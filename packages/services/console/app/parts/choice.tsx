@@ -4,7 +4,7 @@ import { query, withQuery } from '../state/route.ts'
 
 interface ChoiceProps {
   readonly label: string
-  /** The parameter of the address that holds the choice. */
+  /** The query parameter that stores the selection. */
   readonly name: string
   /** The option with the id '' is the default. `amount` is null while it is unknown. */
   readonly options: readonly { readonly id: string; readonly label: string; readonly amount?: number | null }[]

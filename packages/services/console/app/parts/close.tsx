@@ -2,7 +2,7 @@ import type { VNode } from 'preact'
 import { useLayoutEffect } from 'preact/hooks'
 import { go, withQuery } from '../state/route.ts'
 
-/** Closes what this parameter of the address has opened. The key Escape does it, too. */
+/** Closes a panel by removing its query parameter, on click or on Escape. */
 export function Close({ parameter }: { readonly parameter: string }): VNode {
   useLayoutEffect(() => {
     const onKey = ({ key, target }: KeyboardEvent): void => {

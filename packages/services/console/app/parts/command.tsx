@@ -11,7 +11,7 @@ export function Command({ text }: { readonly text: string }): VNode {
   )
 }
 
-/** One word for a shell, whatever the text contains. */
+/** Quotes a value as a single shell word. */
 export function quoted(value: string): string {
   return /^[\w.,:/@+-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`
 }

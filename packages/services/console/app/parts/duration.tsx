@@ -1,4 +1,4 @@
-/** Times for people, with the exact value on hover. */
+/** Abbreviated durations, with the exact value on hover. */
 import type { VNode } from 'preact'
 import { ago, duration, exactDuration, moment } from '../format.ts'
 

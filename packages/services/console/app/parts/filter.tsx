@@ -1,7 +1,7 @@
 import type { VNode } from 'preact'
 import { go, query, withQuery } from '../state/route.ts'
 
-/** The field that `/` reaches. Its text is in the address. */
+/** The filter input, focused by `/`. Its value is stored in the URL. */
 export function Filter({ placeholder }: { readonly placeholder: string }): VNode {
   return (
     <input
@@ -16,11 +16,11 @@ export function Filter({ placeholder }: { readonly placeholder: string }): VNode
   )
 }
 
-/** Returns the filter of the page: each of its words must be in one of the texts. */
+/** Returns a predicate: every word of the page's filter must occur in one of the texts. */
 export function filterOfPage(): (...texts: readonly string[]) => boolean {
   const words = query('filter').toLowerCase().split(/\s+/).filter(Boolean)
   if (words.length === 0) return () => true
-  // A word has no space, so it cannot fit the end of one text and the beginning of the next.
+  // Words contain no spaces, so a match cannot span two texts.
   return (...texts) => {
     const lower = (texts.length === 1 ? texts[0]! : texts.join(' ')).toLowerCase()
     for (const word of words) if (!lower.includes(word)) return false

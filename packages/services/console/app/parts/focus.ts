@@ -1,6 +1,6 @@
 /**
- * Call this while an element that may have the focus leaves the page. A browser would give the focus to the body, and
- * the user would have to begin at the top. If `next` finds nothing, the main part of the page gets the focus.
+ * Call this when unmounting an element that may have the focus, which would otherwise reset to the body. Focuses `main`
+ * if `next` returns nothing.
  */
 export function handFocusTo(next: () => HTMLElement | null | undefined): void {
   queueMicrotask(() => {

@@ -2,7 +2,7 @@ import type { VNode } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { type Language, languageOf, tokensOf } from '../tokens.ts'
 
-/** A schema or JSON with syntax colours. A part of a text needs the `language` of the whole. */
+/** Syntax-highlights a schema or JSON. For a fragment, pass the `language` of the whole text. */
 export function Highlighted({ text, language }: { readonly text: string; readonly language?: Language }): VNode {
   return useMemo(
     () => (

@@ -1,4 +1,4 @@
-/** A JSON value as rows that open and close. */
+/** A JSON value as a collapsible tree. */
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { pathTo } from '../../src/filter/wording.ts'
@@ -7,7 +7,7 @@ import type { Json } from '../json.ts'
 
 interface TreeProps {
   readonly json: Json
-  /** Buttons for a simple value. `path` is the way to it in the language of filters. */
+  /** Renders buttons for a scalar. `path` addresses it in the filter language. */
   readonly actions?: (path: string, value: Json & { readonly text: string }) => VNode
 }
 
@@ -18,7 +18,7 @@ interface Row {
   readonly value: Json
 }
 
-/** More rows than this need a click, because nobody reads them all. */
+/** Further rows are shown on request. */
 const MAX_ROWS = 300
 const COLOURS = { text: 'syntax-string', number: 'syntax-number', word: 'syntax-keyword' } as const
 const OPEN_DEPTH = 2

@@ -1,9 +1,9 @@
-/** How far a reader is behind: a line that ends at "now", on a logarithmic scale of time. */
+/** Draws consumer lag as a bar that ends at "now", on a logarithmic time scale. */
 import type { VNode } from 'preact'
 import { duration, exactDuration } from '../format.ts'
 
 const FARTHEST_S = 400
-/** From this time on, a reader is late, unless its group has a limit of its own. */
+/** The default time lag at which a group counts as late. */
 const LATE_MS = 15_000
 
 interface LagProps {

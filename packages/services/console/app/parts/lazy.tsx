@@ -5,7 +5,7 @@ import { Failure } from './notice.tsx'
 
 type Page = ComponentType<{ readonly name: string }>
 
-/** A page whose code is loaded when somebody opens it, so that the first page stays small. */
+/** Loads a page's code on first use, to keep the initial bundle small. */
 export function lazy(load: () => Promise<Page>): Page {
   const loaded = signal<Page | 'failed' | null>(null)
   const start = async (): Promise<void> => {

@@ -1,12 +1,12 @@
 import type { VNode } from 'preact'
 import { query, withQuery } from '../state/route.ts'
 
-/** The parameter that passes the user's wish on to the API, after `separator`. */
+/** Returns `separator` and the API's `unmask` parameter, if the user requested unmasking. */
 export function unmasking(separator: '?' | '&'): string {
   return query('unmask') === '' ? '' : `${separator}unmask=1`
 }
 
-/** Says that tagged fields are masked, or that they are not, and switches between the two. */
+/** Shows whether classified fields are masked, with a toggle. */
 export function MaskNotice({ isMasked, text }: { readonly isMasked: boolean; readonly text: string }): VNode | null {
   const isUnmasked = query('unmask') !== ''
   if (!isMasked && !isUnmasked) return null

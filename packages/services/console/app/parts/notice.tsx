@@ -1,6 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact'
 
-/** Says what failed, next to the place where it failed. */
+/** An inline error message. */
 export function Failure({ text, children }: { readonly text: string; readonly children?: ComponentChildren }): VNode {
   return (
     <div class="notice" role="status">

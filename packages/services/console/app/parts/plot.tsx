@@ -10,20 +10,20 @@ export interface Line {
 }
 
 interface PlotProps {
-  /** What the lines say, for people who do not see them. */
+  /** The description for screen readers. */
   readonly label: string
   readonly lines: readonly Line[]
   readonly height: number
-  /** Writes a value at the left edge. */
+  /** Formats a y-axis label. */
   readonly words: (value: number) => string
-  /** The scale reaches at least this value. Default 1. */
+  /** The minimum upper bound of the y-axis. Default 1. */
   readonly least?: number
-  /** The index of a value that gets a mark. */
+  /** The index of the highlighted value. */
   readonly marked?: number | null
 }
 
 const WIDTH = 1000
-/** Values that are further apart are not joined, because nobody knows what was between them. */
+/** Points that are further apart are not connected, because the data between them is missing. */
 const MAX_GAP = 8
 
 export function Plot({ label, lines, height, words, least = 1, marked = null }: PlotProps): VNode {
@@ -64,7 +64,7 @@ function pathOf(values: Recent, top: number, height: number): string {
     .join('')
 }
 
-/** A round number above the highest value. So the scale rarely changes. */
+/** Rounds the maximum up, so that the scale rarely changes. */
 function niceTop(highest: number): number {
   const power = 10 ** Math.floor(Math.log10(highest))
   return [1, 2, 3, 4, 6, 8, 10].map((factor) => factor * power).find((top) => top >= highest)!
@@ -72,12 +72,12 @@ function niceTop(highest: number): number {
 
 const TICKS_MS = [2, 15, 120, 360].map((minutes) => minutes * 60_000)
 
-/** The times below the plots. The default span is ten minutes. */
+/** The time axis. The default span is ten minutes. */
 export function Times({ now, spanMs = 600_000 }: { readonly now: number; readonly spanMs?: number }): VNode {
   const tickMs = TICKS_MS.find((ms) => spanMs / ms <= 5)!
   const last = now - ((now + zoneOffsetMs(now)) % tickMs)
   const ticks = Array.from({ length: spanMs / tickMs }, (_, at) => last - at * tickMs)
-  // The word "now" needs some space. A narrow chart also hides the times that are near to it.
+  // Leave space for the label "now". Narrow charts also hide the ticks near it.
   const shown = ticks.filter((tick) => now - tick > spanMs / 9)
   return (
     <div class="times" aria-hidden="true">

@@ -6,7 +6,7 @@ import { call } from '../state/api.ts'
 
 const TYPING_MS = 200
 
-/** Names the groups that get a dead letter again if it is written to its original topic. */
+/** Lists the groups that would receive a dead letter again if it were written to its original topic. */
 export function ReadersWarning({ topic }: { readonly topic: string }): VNode {
   const names = useSignal('…')
   useEffect(() => {

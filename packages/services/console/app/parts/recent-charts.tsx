@@ -22,7 +22,7 @@ interface RecentChartsProps {
   readonly written: Recent
   readonly read: Recent
   readonly height: number
-  /** Another chart, above the one of the records. */
+  /** An additional chart above the throughput chart. */
   readonly above?: (mark: Mark) => ComponentChildren
 }
 
@@ -43,7 +43,7 @@ export function RecentCharts({ time, written, read, height, above }: RecentChart
     else if (key === 'ArrowLeft') moveTo((mark.value ?? last) - 1)
     else if (key === 'ArrowRight') moveTo((mark.value ?? last) + 1)
   }
-  // The newest part may have no value yet.
+  // The newest bucket may still be empty.
   const valueOf = (values: Recent): string =>
     rate((marked === null ? values.findLast((value) => value !== null) : values[marked]) ?? null)
   const when = marked === null ? 'now' : `at ${timeOfDay(time - (1 - marked / last) * SPAN_MS, true)}`
@@ -57,7 +57,7 @@ export function RecentCharts({ time, written, read, height, above }: RecentChart
       onPointerDown={point}
       onPointerMove={point}
       onPointerLeave={({ pointerType }) => {
-        // A finger hides the chart, so its mark stays.
+        // A finger covers the chart, so the cursor stays after a touch ends.
         if (pointerType !== 'touch') mark.value = null
       }}
       onBlur={() => (mark.value = null)}

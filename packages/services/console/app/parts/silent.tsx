@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
 
-/** Says that a page misses what only these brokers know. */
+/** Warns that the page lacks data from these unresponsive brokers. */
 export function Silent({ brokers }: { readonly brokers: readonly number[] }): VNode | null {
   if (brokers.length === 0) return null
   return (

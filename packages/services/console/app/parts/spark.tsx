@@ -7,7 +7,7 @@ interface SparkProps {
   readonly height: number
 }
 
-/** Small bars, with the newest one in the colour of "now". Other parts of the page say the same in words. */
+/** A sparkline that highlights its newest bar. It is decorative: the page also gives the values as text. */
 export function Spark({ values, width, height }: SparkProps): VNode {
   const most = Math.max(...values.map((value) => value ?? 0))
   const step = width / values.length
@@ -25,7 +25,7 @@ export function Spark({ values, width, height }: SparkProps): VNode {
   )
 }
 
-/** Joins neighbours until `parts` values are left. */
+/** Downsamples to `parts` values by merging neighbours. */
 export function coarser(values: Recent, parts: number): Recent {
   const size = values.length / parts
   return Array.from({ length: parts }, (_, at) => {

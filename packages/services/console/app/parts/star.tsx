@@ -2,7 +2,7 @@ import { computed } from '@preact/signals'
 import type { VNode } from 'preact'
 import { savedForCluster } from '../state/saved.ts'
 
-/** Names of topics. A topic's name never contains a space. */
+/** Space-separated topic names. */
 const starred = savedForCluster('starred')
 const names = computed(() => new Set(starred.value.split(' ')))
 

@@ -1,4 +1,4 @@
-/** A table that draws only the rows that can be seen. The address holds how it is sorted. */
+/** A virtualized table. Its sort order is stored in the URL. */
 import type { ComponentChildren, VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { query, withQuery } from '../state/route.ts'
@@ -20,12 +20,9 @@ interface TableProps<T> {
   /** null while they are loading. */
   readonly rows: readonly T[] | null
   readonly keyOf: (row: T) => string
-  /**
-   * In a long list, the browser changes the texts of a row much faster than it builds a new one. So a row that leaves
-   * the window can show the one that enters. Use it only if the cells have no state.
-   */
+  /** Recycles row elements while scrolling, which is much faster in long lists. The cells must be stateless. */
   readonly reusesRows?: boolean
-  /** The key of the row that another part of the page shows. */
+  /** The key of the selected row. */
   readonly current?: string
   /** The height of a row in pixels, if the styles of this table change it. */
   readonly rowPx?: number
@@ -94,7 +91,7 @@ function Loading<T>({ columns }: { readonly columns: readonly Column<T>[] }): VN
   )
 }
 
-/** Takes the place of rows that are not drawn. */
+/** Stands in for the rows that are not rendered. */
 function Space({ px, columns }: { readonly px: number; readonly columns: number }): VNode | null {
   if (px <= 0) return null
   return (
@@ -107,12 +104,12 @@ function Space({ px, columns }: { readonly px: number; readonly columns: number 
 }
 
 /**
- * The browser scrolls first and tells the page later. Without this style, a fast scroll would show empty space in
- * between. With it, the old rows stop at the edge of the window, and stay there until the new ones are drawn.
+ * Browsers scroll before they fire the event, so fast scrolling would reveal blank space. This style pins the old rows
+ * to the viewport until the new ones are rendered.
  */
 function heldInWindow(from: number, to: number, rowPx: number): Record<string, string> {
   const overhang = `min(0px, 100vh - ${(to - from) * rowPx}px)`
-  // The first rows must not move up over the head of the table.
+  // The first rows must not cover the table header.
   return { position: 'sticky', top: overhang, bottom: from === 0 ? 'auto' : overhang }
 }
 
@@ -128,12 +125,12 @@ function sortRows<T>(rows: readonly T[], columns: readonly Column<T>[], sort: st
   return keyed.map(({ row }) => row)
 }
 
-/** Fewer rows are drawn completely, so that the browser's own search finds them. */
+/** Shorter tables are rendered in full, so that the browser's search finds every row. */
 const ALL_ROWS = 200
 const EXTRA_ROWS = 5
 const ROW_PX = 34
 const HEAD_PX = 32
-/** The extra rows come back this long after the last jump. */
+/** Overscan resumes this long after the last jump. */
 const SETTLE_MS = 150
 
 interface Visible {
@@ -141,13 +138,13 @@ interface Visible {
   readonly to: number
   /** True if the table draws only a part of its rows. */
   readonly isLong: boolean
-  /** Says which element of the page shows a row, if the table reuses them. */
+  /** Maps a row to the recycled element that shows it. */
   readonly slotOf: (row: number) => number
 }
 
 /**
- * A jump with the scroll bar replaces all rows, and another jump probably follows. So the table draws no extra rows
- * after a jump. It also fills its elements from the top, so that the browser does not have to move them.
+ * A scrollbar jump replaces all rows, and is usually followed by another. After a jump, the table therefore skips
+ * overscan and fills its elements from the top, so that the browser need not reorder them.
  */
 function useVisible(table: { readonly current: HTMLElement | null }, count: number, rowPx: number): Visible {
   // It is negative while the table begins below the top of the window.

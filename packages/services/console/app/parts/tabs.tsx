@@ -7,7 +7,7 @@ interface TabsProps {
   readonly tabs: readonly { readonly title: string; readonly href: string }[]
 }
 
-/** The parts of one thing. Each is a page of its own. */
+/** Tab navigation. Each tab is a separate page. */
 export function Tabs({ label, tabs }: TabsProps): VNode {
   const links = useRef<HTMLElement>(null)
   // On a phone, the tabs do not all fit.

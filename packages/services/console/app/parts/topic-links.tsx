@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
 
-/** A fact in the head of a page: `reads orders, payments`. */
+/** An item of a page header, such as `reads orders, payments`. */
 export function TopicLinks({
   verb,
   topics,

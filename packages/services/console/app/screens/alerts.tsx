@@ -1,4 +1,4 @@
-/** The problems that `ottla watch` finds, and how often it would have told them. */
+/** The problems that `ottla watch` detects, and how often it would have alerted. */
 
 import type { VNode } from 'preact'
 import { hrefOf } from '../../src/http/group-path.ts'
@@ -21,7 +21,7 @@ const WAITS = [
   { id: '5m', label: 'after 5 min', ms: 300_000 },
 ]
 
-/** With these problems, clients cannot work. */
+/** Problems that block clients are errors. The others are warnings. */
 function shapeOf(kind: AlertKind): string {
   return kind === 'outage' || kind === 'offline' || kind === 'broker' || kind === 'mirror-failed' ? 'bad' : 'warn'
 }

@@ -39,7 +39,7 @@ const purposes: readonly Purpose[] = [
   },
 ]
 
-/** The settings that the user has typed replace those of the purpose. */
+/** Explicit settings override those of the preset. */
 function chosenSettings({ settings }: Purpose): { settings: Purpose['settings']; problem: string | null } {
   try {
     return { settings: { ...settings, ...settingsIn(query('settings')) }, problem: null }

@@ -41,7 +41,7 @@ export function StartDemo(): VNode {
   return <Switch label="Start the demo" kind="main" />
 }
 
-/** The palette leads here. A wrong key must not create topics, so the demo starts only with the button. */
+/** The palette links here. A stray keystroke must not create topics, so only the button starts the demo. */
 export function DemoPage(): VNode {
   return (
     <>

@@ -5,7 +5,7 @@ import { query, withQuery } from '../state/route.ts'
 import { StartDemo } from './demo.tsx'
 import { snippets } from './snippets.ts'
 
-/** What to do while the cluster has no topics. */
+/** Getting-started instructions for a cluster without topics. */
 export function FirstMinute({ data: { bootstrap, command, user } }: { readonly data: Overview }): VNode {
   const chosen = snippets.find(({ id }) => id === query('client')) ?? snippets[0]!
   return (

@@ -1,4 +1,4 @@
-/** All pages. The frame finds the first one whose path fits the address. */
+/** The routing table. The first screen whose path matches the URL is shown. */
 
 import type { ComponentType } from 'preact'
 import { groupOfPart } from '../../src/http/group-path.ts'
@@ -32,13 +32,13 @@ import { TopicSettings } from './topic/settings.tsx'
 import { Topics } from './topics.tsx'
 
 export interface Screen {
-  /** `{name}` fits every text. The component gets it. */
+  /** `{name}` matches any segment, which is passed to the component. */
   readonly path: string
   readonly title: string
   readonly show: ComponentType<{ readonly name: string }>
   /** The letter after `g` that opens the page. Only pages in the navigation have one. */
   readonly key?: string
-  /** The page in the navigation to which this one belongs. Without it, the address says so. */
+  /** The navigation entry to highlight. Default: derived from the path. */
   readonly within?: string
 }
 
@@ -126,7 +126,7 @@ export function screenAt(pathname: string): { screen: Screen; name: string } | n
       const name = decodeURIComponent(parts[pattern.indexOf('{name}')] ?? '')
       return { screen, name: parts[1] === 'groups' ? groupOfPart(name) : name }
     } catch {
-      // The address has a `%` that encodes no character.
+      // The URL contains an invalid percent-encoding.
       return null
     }
   }

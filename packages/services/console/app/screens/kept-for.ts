@@ -1,7 +1,7 @@
 import type { TopicRow } from '../../src/api-types.ts'
 import { bytes, duration, exactBytes, exactDuration, UNKNOWN } from '../format.ts'
 
-/** Says how long a topic keeps its records: `7 days`, `Latest per key`. */
+/** Describes a topic's retention: `7 days`, `Latest per key`. */
 export function keptFor({ cleanup, retentionMs, retentionBytes }: TopicRow, isExact = false): string {
   if (cleanup === null) return UNKNOWN
   if (cleanup === 'compact') return 'Compacted'

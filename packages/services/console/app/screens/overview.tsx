@@ -14,7 +14,7 @@ import { FirstMinute } from './first-minute.tsx'
 import { LoadTiles } from './load.tsx'
 import { KINDS } from './problem-kinds.ts'
 
-/** Somebody with fewer topics is probably new here, and sees the demo first. Connect alone has three topics. */
+/** With fewer topics, the user is probably new, so the demo is offered first. Connect alone creates three. */
 const FEW_TOPICS = 10
 
 export function Overview(): VNode {
@@ -52,7 +52,7 @@ function Sections({ data }: { readonly data: OverviewData }): VNode {
   )
 }
 
-/** The response to "is it healthy?" comes first, in words. */
+/** Summarizes the cluster's health in one sentence. */
 function Sentence({ data }: { readonly data: OverviewData | null }): VNode {
   if (data === null) return <h1 class="sentence dim">Looking at the cluster …</h1>
   const { brokers, topics, problems, outage } = data
@@ -190,7 +190,7 @@ const readerColumns: readonly Column<GroupRow>[] = [
 ]
 
 export function topicsInWords(topics: readonly string[]): string {
-  // The user knows their own topics better than those that a streams application has made.
+  // List user topics before the internal topics of Streams.
   const isMade = (name: string): number => Number(topicPolicy(name).isPurged)
   const shown = topics
     .toSorted((a, b) => isMade(a) - isMade(b))

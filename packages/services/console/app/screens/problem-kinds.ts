@@ -1,7 +1,7 @@
 import type { Problem } from '../../src/api-types.ts'
 import type { AlertKind } from '../../src/operation-types.ts'
 
-/** The name of each kind of problem, and the page that shows more. The subject follows `href`. */
+/** The label and detail page of each problem kind. The subject is appended to `href`. */
 export const KINDS: Readonly<
   Record<AlertKind | Problem['kind'], readonly [word: string, action: string, href: string]>
 > = {

@@ -7,7 +7,7 @@ it.each([
   [[0, 100, 60_000], 'Node 2 is not up to date. If one more node fails, the cluster cannot choose new leaders.'],
   [[0, null, 60_000], 'Nodes 1, 2 are not up to date. Too few nodes are left to change the cluster.'],
   [[0, 100, 100, 100, null], 'Node 4 is not up to date. The cluster still works if 1 more node fails.'],
-])('voters that were complete %j ms ago', (ages, words) => {
+])('voters that last caught up %j ms ago', (ages, words) => {
   const nodes = ages.map((caughtUpMs, id) => ({
     id,
     isVoter: true,

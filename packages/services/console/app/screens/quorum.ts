@@ -1,8 +1,8 @@
-/** Says in words how many controllers may still fail. */
+/** Describes how many more controller failures the quorum tolerates. */
 import type { QuorumState } from '../../src/api-types.ts'
 import { plural } from '../format.ts'
 
-/** The cluster works as long as more than half of all voters do. Voters that are down have already failed. */
+/** The quorum needs a majority of all voters, including those that are down. */
 export function reserve(quorum: QuorumState): string {
   const voters = quorum.nodes.filter(({ isVoter }) => isVoter)
   if (voters.length < 2) return ''

@@ -164,7 +164,7 @@ export function Topics(): VNode {
   const catalog = useLive<Catalog>('/api/catalog').value.data
   const entries = useMemo(() => new Map(catalog?.entries.map((entry) => [entry.topic, entry])), [catalog])
   const isInternalShown = query('internal') !== ''
-  // Each key in the filter draws the page again. These parts stay the same meanwhile.
+  // Memoized, because every keystroke in the filter re-renders the page.
   const topics = useMemo(
     () => data?.topics.filter(({ isInternal }) => isInternalShown || !isInternal) ?? null,
     [data, isInternalShown],

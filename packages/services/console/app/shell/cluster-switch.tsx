@@ -8,14 +8,14 @@ import { address } from '../state/route.ts'
 
 const names = signal(cluster === null ? [] : [cluster])
 
-/** If it fails, the page shows the same failure for its other calls. */
+/** Errors are ignored, because the page's other requests report the same failure. */
 export async function loadClusters(): Promise<void> {
   if (cluster === null) return
   const found = await call<{ clusters: string[] }>(window.location.origin + CLUSTERS_PATH).catch(() => null)
   if (found !== null) names.value = found.clusters
 }
 
-/** Opens the same part of the console in another cluster. That one may not have this topic or group. */
+/** Opens the same section in another cluster, which may lack the current topic or group. */
 function switchTo(name: string): void {
   const section = `/${address.value.pathname.split('/')[1]!}`
   window.location.assign(clusterPath(name) + (screens.some(({ path }) => path === section) ? section : '/'))

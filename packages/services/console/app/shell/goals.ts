@@ -1,4 +1,4 @@
-/** Where the palette can go, and which of these goals fit a string. */
+/** The items of the command palette, and their matching and ranking. */
 import { hrefOf } from '../../src/http/group-path.ts'
 import type { TopicEntry } from '../../src/team-types.ts'
 
@@ -6,14 +6,14 @@ export interface Goal {
   readonly name: string
   readonly kind: string
   readonly href: string
-  /** Other words for it, each after a space. */
+  /** Additional keywords, each preceded by a space. */
   readonly words: string
   /**
    * For an action: the name of its topic or group. The palette shows an action only after `>`, if it is recent, or if
    * the user types one of its words.
    */
   readonly subject?: string
-  /** True if a choice copies the name, and opens nothing. */
+  /** True if selecting the item copies its name instead of navigating. */
   readonly isCopied?: boolean
 }
 
@@ -93,22 +93,21 @@ export function groupGoals({ id }: { readonly id: string }): Goal[] {
 const SHOWN = 50
 const RECENT = 10
 
-/** A string that begins with one of these characters finds only these kinds. */
+/** Prefixes that restrict a search to certain kinds. */
 const PREFIXES: Readonly<Record<string, readonly string[]>> = {
   '>': ['page', 'action', '?'],
   '#': ['topic'],
   '@': ['group'],
 }
 
-/** `recent` has the addresses of the last choices, the newest first. */
+/** `recent` contains the URLs of recent selections, newest first. */
 export function withChoice(recent: readonly string[], href: string): readonly string[] {
   return [href, ...recent.filter((one) => one !== href)].slice(0, RECENT)
 }
 
 /**
- * Each word of the text must be a part of the name, or the beginning of another word for the goal. An exact name comes
- * first, then the recent choices, and then the best of the others. If nothing fits in this way, the text may leave out
- * letters of a name.
+ * Every search word must be a substring of the name or a prefix of a keyword. Exact matches rank first, then recent
+ * selections, then the rest. Falls back to fuzzy matching if nothing matches.
  */
 export function findGoals(goals: readonly Goal[], text: string, recent: readonly string[] = []): Goal[] {
   const typed = text.trim().toLowerCase()
@@ -120,7 +119,7 @@ export function findGoals(goals: readonly Goal[], text: string, recent: readonly
   let [original, name, others] = ['', '', words]
   for (const goal of goals) {
     if (kinds?.includes(goal.kind) === false) continue
-    // The actions of a topic or group follow it. They can use the same comparison of the name.
+    // Actions follow their topic or group in the list, so they reuse its name match.
     if (original !== (goal.subject ?? goal.name)) {
       original = goal.subject ?? goal.name
       name = original.toLowerCase()
@@ -142,7 +141,7 @@ export function findGoals(goals: readonly Goal[], text: string, recent: readonly
   return withGaps(named, wanted.replace(/\s/g, ''))
 }
 
-/** Finds the names that have these letters in this order. Those in which the letters are close together come first. */
+/** Finds names that contain the letters as a subsequence, tightest match first. */
 function withGaps(goals: readonly Goal[], letters: string): Goal[] {
   const found: { readonly goal: Goal; readonly span: number }[] = []
   for (const goal of goals) {
@@ -150,7 +149,7 @@ function withGaps(goals: readonly Goal[], letters: string): Goal[] {
     let end = 0
     for (let at = 0; at < letters.length && end >= 0; at++) end = name.indexOf(letters[at]!, end) + 1 || -1
     if (end < 0) continue
-    // The way back finds the latest beginning.
+    // Scan backwards to find the latest possible start.
     let begin = end
     for (let at = letters.length - 1; at >= 0; at--) begin = name.lastIndexOf(letters[at]!, begin - 1)
     found.push({ goal, span: end - begin })

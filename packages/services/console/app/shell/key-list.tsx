@@ -1,4 +1,4 @@
-/** Lists the keys of the console. */
+/** The list of keyboard shortcuts. */
 import { signal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'

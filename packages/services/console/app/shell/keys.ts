@@ -1,4 +1,4 @@
-/** The keys that work on every page. */
+/** Global keyboard shortcuts. */
 import { screens } from '../screens/index.ts'
 import { go } from '../state/route.ts'
 import { openKeyList } from './key-list.tsx'
@@ -36,7 +36,7 @@ export function listenToKeys(): void {
   })
 }
 
-/** A button of a page can name the keys that press it. */
+/** Finds the button that declares this key as its shortcut. */
 function buttonFor({ key, target }: KeyboardEvent): HTMLElement | undefined {
   // In a long text, the arrows scroll.
   if (key.startsWith('Arrow') && (target as Element).closest('pre') !== null) return undefined

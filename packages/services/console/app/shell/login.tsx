@@ -5,7 +5,7 @@ import { logIn } from '../state/session.ts'
 import { ClusterSwitch } from './cluster-switch.tsx'
 import { Logo } from './logo.tsx'
 
-/** Takes the place of every page until somebody has logged in. Then the page appears that was wanted. */
+/** Replaces the requested page until the user has logged in. */
 export function Login(): VNode {
   const error = useSignal<string | null>(null)
   const isWaiting = useSignal(false)

@@ -1,4 +1,4 @@
-/** Jumps to a page, to something with a name, or to an action. */
+/** The command palette: jumps to a page, a resource or an action. */
 import { CONNECT_CONFIG_TOPIC, SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import { signal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
@@ -26,7 +26,7 @@ import { timeGoals } from './time-goals.ts'
 
 const KEYS: Goal = { name: 'Keys', kind: '?', href: '#keys', words: ' keyboard shortcuts help' }
 
-/** If the catalog needs longer, the palette finds topics only by their names. */
+/** After this timeout, the palette matches topics by name only. */
 const CATALOG_MS = 5000
 
 type Topics = Promise<TopicList['topics']>
@@ -55,16 +55,13 @@ const SOURCES: readonly ((topics: Topics) => Promise<readonly Goal[]>)[] = [
   ),
 ]
 
-/**
- * In `ottla dev`, the first request starts the registry or Connect. So the palette asks a service only if its topic
- * exists.
- */
+/** In `ottla dev`, a request would start the registry or Connect, so query a service only if its topic exists. */
 function ifUsed(topic: string, load: () => Promise<readonly Goal[]>): (topics: Topics) => Promise<readonly Goal[]> {
   return async (topics) => ((await topics).some(({ name }) => name === topic) ? await load() : [])
 }
 
 const isOpen = signal(false)
-/** An address in each line. The palette shows only those that are among the goals of this user. */
+/** Recent selections, one URL per line. Only those that match an item of the current user are shown. */
 const choices = savedForCluster('recent')
 const HINTS = { '>': 'commands', '#': 'topics', '@': 'groups', '=': 'times' }
 
@@ -72,7 +69,7 @@ export function openPalette(): void {
   isOpen.value = true
 }
 
-/** The goals so far, and whether the topics and groups are among them. */
+/** The items loaded so far, and whether they include the topics and groups. */
 function useGoals(): { readonly goals: readonly Goal[]; readonly hasNames: boolean } {
   const loaded = useSignal(SOURCES.map((): readonly Goal[] | null => null))
   useLayoutEffect(() => {
@@ -142,7 +139,7 @@ function OpenPalette(): VNode {
     if (goal === KEYS) openKeyList()
     else go(goal.href)
   }
-  // An ordinary effect runs later. Then the first letters of a fast typist would go to the page.
+  // A passive effect would run too late, and the first keystrokes would go to the page.
   useLayoutEffect(() => dialog.current!.showModal(), [])
   const onKeyDown = (event: KeyboardEvent): void => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key]

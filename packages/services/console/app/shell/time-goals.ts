@@ -7,7 +7,7 @@ const MAX_SECONDS = 1e11
 /** The year 10000. */
 const MAX_MS = 253_402_300_800_000
 
-/** NaN if the text is no time. A time without a zone is in the zone of the pages. */
+/** NaN for invalid input. A time without a zone uses the console's selected zone. */
 function timeOf(text: string, now: number): number {
   if (text === '' || text === 'now') return now
   if (/^\d+$/.test(text)) return Number(text) < MAX_SECONDS ? Number(text) * 1000 : Number(text)

@@ -9,7 +9,7 @@ zone.subscribe((chosen) => {
   isUtc.value = chosen === 'utc'
 })
 
-/** The time that all times of the console refer to, with the choice of its zone. */
+/** The console's clock, with the time zone selector. */
 export function Time(): VNode {
   const now = useSignal(Date.now())
   useEffect(() => {

@@ -2,7 +2,7 @@ import type { VNode } from 'preact'
 import { timeOfDay } from '../format.ts'
 import { overview } from '../state/overview.ts'
 
-/** Warns that the numbers of a page are old or incomplete, because brokers do not respond. */
+/** Warns that the page is stale or incomplete because brokers are unresponsive. */
 export function Trouble(): VNode | null {
   const { outage = null, silent = [], hasAllGroups } = overview.value.data ?? {}
   if (outage === null && silent.length === 0) return null

@@ -3,10 +3,10 @@ import { type Signal, signal } from '@preact/signals'
 import type { ApiFailure } from '../../src/api-types.ts'
 import { inCluster } from './cluster.ts'
 
-/** What went wrong, in words for the user. */
+/** A failed API call, with a message for the user. */
 export class CallError extends Error {
   override name = 'CallError'
-  /** The code of the API. '' if it did not respond. */
+  /** The API's error code. Empty if there was no response. */
   readonly code: string
 
   constructor(message: string, code = '') {
@@ -38,7 +38,7 @@ export async function call<T>(path: string, options: CallOptions = {}): Promise<
   return answer
 }
 
-/** Resolves to the response when it begins. Rejects with a CallError if the API refuses the call. */
+/** Resolves when the response headers arrive. Rejects with CallError for an error response. */
 export async function connect(path: string, options: CallOptions): Promise<Response> {
   const { body, ...rest } = options
   const sent = body === undefined ? {} : { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } }

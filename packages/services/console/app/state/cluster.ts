@@ -1,6 +1,6 @@
 /**
- * The cluster of this page, if the console has several. The code of the pages uses paths without it. Another cluster
- * needs a new page load, so no data of one cluster stays in memory for the next.
+ * The current cluster of a multi-cluster console. Screens use paths without the cluster prefix. Switching clusters
+ * reloads the page, so that no data carries over.
  */
 import { options } from 'preact'
 import { clusterPath, splitPath } from '../../src/http/cluster-path.ts'
@@ -8,7 +8,7 @@ import { clusterPath, splitPath } from '../../src/http/cluster-path.ts'
 /** null if the console has only one. */
 export const cluster: string | null = splitPath(window.location.pathname).cluster
 
-/** The address that the browser needs for a path of a page or of the API. Other addresses stay as they are. */
+/** Adds the cluster prefix to a page or API path. Other URLs are unchanged. */
 export function inCluster(href: string): string {
   const isOwnPath = /^\/(?!\/)/.test(href) && splitPath(href).cluster === null
   return cluster !== null && isOwnPath ? clusterPath(cluster) + href : href

@@ -1,8 +1,8 @@
-/** Reads a long response of the API, which has a JSON value in each line. */
+/** Reads a streamed API response of newline-delimited JSON. */
 import type { ApiFailure } from '../../src/api-types.ts'
 import { CallError, type CallOptions, connect } from './api.ts'
 
-/** Rejects with a CallError. After its signal, it resolves. */
+/** Rejects with CallError. Resolves if the signal aborts. */
 export async function readLines<T extends object>(
   path: string,
   options: CallOptions & { readonly signal: AbortSignal },
@@ -25,7 +25,7 @@ export async function readLines<T extends object>(
   }
 }
 
-/** After the first line, a failure can only be a line of its own. */
+/** Once the stream has begun, an error arrives as a line. */
 function valueOf<T extends object>(line: string): T {
   const value = JSON.parse(line) as T | ApiFailure
   if ('error' in value && !('records' in value)) throw new CallError((value as ApiFailure).error.message)

@@ -1,4 +1,4 @@
-/** Data that is loaded again and again while a page shows it. */
+/** Polls API data while a page shows it. */
 import { type ReadonlySignal, useSignal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { call, changes, errorCodeOf } from './api.ts'
@@ -13,7 +13,7 @@ export interface Live<T> {
 }
 
 const INTERVAL_MS = 2000
-/** A large response is loaded less often. */
+/** The maximum fraction of time spent loading, so slow responses are polled less often. */
 const MAX_SHARE = 0.1
 const MAX_INTERVAL_MS = 10_000
 
@@ -57,7 +57,7 @@ async function pause(ms: number, signal: AbortSignal): Promise<void> {
   })
 }
 
-/** The last responses, so that a page that was open before shows them at once. */
+/** Cached responses, so that a revisited page renders immediately. */
 const known = new Map<string, unknown>()
 const MAX_KNOWN = 20
 

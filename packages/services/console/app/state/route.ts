@@ -1,9 +1,9 @@
-/** The address of the page holds all of its state, so that every view can be shared and the back button works. */
+/** The URL holds all page state, so that every view can be shared and the back button works. */
 import { type Signal, signal } from '@preact/signals'
 import { splitPath } from '../../src/http/cluster-path.ts'
 import { inCluster } from './cluster.ts'
 
-/** Its path does not have the cluster. */
+/** The current URL, without the cluster prefix. */
 export const address: Signal<URL> = signal(withoutCluster(new URL(window.location.href)))
 
 function withoutCluster(url: URL): URL {
@@ -11,15 +11,12 @@ function withoutCluster(url: URL): URL {
   return url
 }
 
-/** The address of this page, as the browser shows it. */
+/** The URL as the browser shows it. */
 export function fullAddress({ origin, pathname, search, hash }: URL = address.value): string {
   return origin + inCluster(pathname) + search + hash
 }
 
-/**
- * A change of the browser's history takes longer than drawing the page. So while the user types, it waits for a pause
- * of this length in ms.
- */
+/** Updating the browser history is slower than rendering, so it is debounced while the user types. */
 const PAUSE_MS = 300
 let waiting: ReturnType<typeof setTimeout> | undefined
 
@@ -29,7 +26,7 @@ function writeAddress(): void {
   waiting = undefined
 }
 
-/** Shows another address of the console. `replace` keeps the back button short, for example while the user types. */
+/** Navigates within the console. `replace` avoids a new history entry, for example while the user types. */
 export function go(href: string, replace = false): void {
   const next = withoutCluster(new URL(href, address.value))
   if (next.href === address.value.href) return
@@ -53,7 +50,7 @@ export function query(name: string): string {
   return address.value.searchParams.get(name) ?? ''
 }
 
-/** This page with other parameters. '' removes one. */
+/** The current URL with changed query parameters. An empty value removes a parameter. */
 export function withQuery(changes: Readonly<Record<string, string>>): string {
   const { pathname, searchParams } = address.value
   const next = new URLSearchParams(searchParams)
@@ -64,7 +61,7 @@ export function withQuery(changes: Readonly<Record<string, string>>): string {
   return next.size === 0 ? pathname : `${pathname}?${next.toString()}`
 }
 
-/** Links are ordinary links. A click on one changes the page without loading it again. */
+/** Intercepts clicks on ordinary links for client-side navigation. */
 export function followLinks(): void {
   window.addEventListener('popstate', () => {
     address.value = withoutCluster(new URL(window.location.href))

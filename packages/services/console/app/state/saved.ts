@@ -1,8 +1,8 @@
-/** What this browser remembers. */
+/** Signals that are persisted in the browser's storage. */
 import { type Signal, signal } from '@preact/signals'
 import { cluster } from './cluster.ts'
 
-/** For names of topics and groups, and all else that belongs to one cluster. */
+/** For cluster-specific values, such as topic and group names. */
 export function savedForCluster(name: string): Signal<string> {
   return saved(cluster === null ? name : `${name} ${cluster}`)
 }
@@ -13,7 +13,7 @@ export function saved(name: string): Signal<string> {
   return value
 }
 
-// A browser may refuse to store anything. Then a choice is only kept until the page is closed.
+// If storage is unavailable, a value lasts only until the page is closed.
 function read(name: string): string {
   try {
     return localStorage.getItem(name) ?? ''

@@ -1,4 +1,4 @@
-/** The login of the person who looks at the pages. Only brokers whose users have passwords ask for one. */
+/** The user's session. Only brokers with password authentication require one. */
 import { call, needsLogin } from './api.ts'
 import { inCluster } from './cluster.ts'
 
@@ -10,6 +10,6 @@ export async function logIn(name: string, password: string): Promise<void> {
 
 export async function logOut(): Promise<void> {
   await call('/api/session', { method: 'DELETE' })
-  // A new page has none of the data that this user has seen.
+  // A full page load discards the data that this user has seen.
   window.location.assign(inCluster('/'))
 }

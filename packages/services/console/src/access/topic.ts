@@ -22,7 +22,7 @@ export function topicAccess(
   const named = [...byUser.keys()].filter((principal) => principal !== EVERYBODY).sort()
   const users = [...new Set([...(settings?.superUsers ?? []), ...named, EVERYBODY])].flatMap((principal) => {
     const own = [...new Set([principal, EVERYBODY])].flatMap((one) => byUser.get(one) ?? [])
-    // A rule about another user closes the topic for this one, too.
+    // Any ACL on the topic, even for another user, disables `allow.everyone.if.no.acl.found`.
     const known = settings && { ...settings, allowsWithoutAcl: settings.allowsWithoutAcl && rules.length === 0 }
     const from = (host: string): UserAccess => {
       const may = (operation: Acl['operation']): Verdict =>

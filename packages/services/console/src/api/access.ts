@@ -1,4 +1,4 @@
-/** The calls about users and their permissions. */
+/** Routes for users and ACLs. */
 
 import { parseIpNetwork } from '@ottla/base'
 import { type Acl, KafkaError } from '@ottla/client'
@@ -144,7 +144,7 @@ async function check(call: Call): Promise<AccessResponse> {
   })
   const own = answerTo(question)
   if (own.isAllowed || resource !== 'topic' || operation !== 'create') return own
-  // A user with CREATE for the cluster may create every topic, also against a rule about the topic.
+  // CREATE on the cluster allows creating any topic, even if a topic ACL denies it.
   const wider = answerTo({ ...question, resource: 'cluster', name: 'kafka-cluster' })
   return wider.isAllowed ? wider : own
 }

@@ -6,7 +6,7 @@ import { ownBroker } from './clients.ts'
 
 const OWN_PATH = '/api/broker/audit'
 const MAX_ENTRIES = 5000
-/** After this time in ms, the response has what was read so far, and a warning. */
+/** After this timeout, the response contains partial results and a warning. */
 const USAGE_MS = 25_000
 
 export const auditRoutes: readonly Route[] = [

@@ -1,4 +1,4 @@
-/** The calls about the owners, descriptions and tags of topics. */
+/** Routes for the owners, descriptions and tags of topics. */
 import { KafkaError } from '@ottla/client'
 import { topicRights } from '@ottla/client/internal'
 import { checked, jsonObject } from '@ottla/http'

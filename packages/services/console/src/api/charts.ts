@@ -15,7 +15,7 @@ const SPANS_MS: Readonly<Record<string, number>> = {
   '24h': 86_400_000,
 }
 const SPAN = '`10m` (the default), `1h`, `6h` or `24h`'
-/** A sum of these would mean nothing. */
+/** Series that are aggregated by maximum, because their sum is meaningless. */
 const HIGHEST: ReadonlySet<string> = new Set<keyof BrokerSeries>(['writeMs', 'slowWriteMs', 'busy'])
 
 export const chartRoutes: readonly Route[] = [

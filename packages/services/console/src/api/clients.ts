@@ -1,4 +1,4 @@
-/** Who is connected. */
+/** Routes for connected clients. */
 import type { BrokerFacts, ClientList, ClientRow } from '../api-types.ts'
 import type { AllBrokers } from '../brokers/others.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
@@ -29,7 +29,7 @@ export const clientRoutes: readonly Route[] = [
   },
 ]
 
-/** For the calls with which brokers ask each other. */
+/** For the routes that brokers call on each other. */
 export async function ownBroker({ kafka, brokers }: Call): Promise<[brokers: AllBrokers, clusterId: string]> {
   if (brokers !== null) return [brokers, (await kafka.admin().cluster.describe()).clusterId]
   const message = 'this needs a console inside a broker, and the permission DESCRIBE for the cluster'

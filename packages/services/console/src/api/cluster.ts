@@ -6,12 +6,9 @@ import type { Call, Route } from '../http/route.ts'
 import type { Round } from '../watch/round.ts'
 import { sum } from '../watch/watcher.ts'
 
-/** The rest of the page does not wait longer for the controllers. */
+/** After this timeout, the page is served without the controllers' data. */
 const WAIT_MS = 3000
-/**
- * A broker passes some requests on to the controller. If that one hangs, they must not block the connection that all
- * pages use.
- */
+/** Brokers forward these requests to the controller. If it hangs, they must not block the shared connection. */
 export const TO_CONTROLLER = { lane: 'console-controller' } as const
 
 export const clusterRoutes: readonly Route[] = [
@@ -51,7 +48,7 @@ async function clusterPage({ watcher, kafka, signal, clock }: Call): Promise<Clu
   }
 }
 
-/** An older cluster does not have it, or the user may not see it. The rest of the page is still useful. */
+/** The cluster is too old, or the user is not authorized. The rest of the page is still useful. */
 export function notAvailable(error: unknown): null {
   if (error instanceof KafkaError && /UNSUPPORTED_VERSION|AUTHORIZATION_FAILED/.test(error.code)) return null
   throw error

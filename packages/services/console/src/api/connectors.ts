@@ -1,4 +1,4 @@
-/** The calls about Kafka Connect. */
+/** Routes for Kafka Connect. */
 
 import { isSecretName } from '@ottla/base'
 import { checked, jsonObject } from '@ottla/http'
@@ -162,7 +162,7 @@ async function list(call: Call): Promise<ConnectorList> {
   return { time: round.time, connectors: connectors.sort((a, b) => (a.name < b.name ? -1 : 1)) }
 }
 
-/** A sink names its topics. For a source, the worker remembers them, unless its administrator has switched that off. */
+/** A sink's config lists its topics. For a source, the worker tracks them, unless topic tracking is disabled. */
 export async function topicsOf(call: Call, name: string, { info, status }: Expanded): Promise<readonly string[]> {
   const named = info.config['topics'] ?? ''
   if (status.type === 'sink' && named !== '') return named.split(',').map((topic) => topic.trim())
@@ -197,7 +197,7 @@ async function page(call: Call): Promise<ConnectorPage> {
   }
 }
 
-/** Workers before Kafka 3.6 do not tell them. The position of a sink is that of its consumer group. */
+/** Workers before Kafka 3.6 do not report offsets. A sink's offsets are those of its consumer group. */
 async function positionsOf(call: Call, type: string): Promise<ConnectorPage['positions']> {
   if (type !== 'source') return null
   const found = await workerOf(call)

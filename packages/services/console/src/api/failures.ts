@@ -1,4 +1,4 @@
-/** The calls about dead letter topics. */
+/** Routes for dead letter topics. */
 
 import { checked, jsonObject } from '@ottla/http'
 import * as v from 'valibot'

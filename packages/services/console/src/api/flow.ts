@@ -1,4 +1,4 @@
-/** Where records go. */
+/** Routes for the data flow graph. */
 
 import { topicPolicy } from '@ottla/base/system-topics'
 import { ledgerTopicOf } from '@ottla/client/dead-letter-headers'
@@ -19,9 +19,9 @@ import { topicsOf } from './connectors.ts'
 import { exported } from './records.ts'
 import { groupRow } from './rows.ts'
 
-/** The group of a `create` of SQL has the name of its topic, and a checksum. */
+/** The group id of a persistent SQL query consists of its sink topic and a checksum. */
 const OF_SQL = /^sql-(.+)-[0-9a-f]{8}$/
-/** The page shows the rest if a worker or a topic needs longer. */
+/** After this timeout, the graph is returned without the slow worker or topic. */
 const WAIT_MS = 10_000
 
 export const flowRoutes: readonly Route[] = [
@@ -96,7 +96,7 @@ async function flow(given: Call): Promise<Flow> {
       connector: connect.sinks.get(id) ?? null,
       writes: shown(byGroup.get(id)!),
     })),
-    // A client that writes only hidden topics would have no arrow. The schema registry is such a client.
+    // A client that writes only hidden topics, such as the schema registry, would have no edge.
     producers: producers
       .map((one) => ({ ...one, writes: shown(one.writes) }))
       .filter(({ kind, writes }) => kind === 'connector' || writes.length > 0)

@@ -16,7 +16,7 @@ it('refuses an offset that it could only round', async () => {
   expect(await kafka.admin().groups.list()).toEqual([])
 })
 
-it('does not count the records that a move skips as read', async () => {
+it('does not count records skipped by an offset reset as consumed', async () => {
   const { url, kafka } = await openConsole(['orders'])
   await kafka.producer().sendBatch('orders', [
     { value: 'a', partition: 0 },

@@ -121,7 +121,7 @@ export const groupRoutes: readonly Route[] = [
   },
 ]
 
-/** What members of a share group have and did not finish, and where its failed records go. */
+/** A share group's in-flight records and dead letter topic. */
 interface ShareWork {
   readonly inFlight: readonly InFlight[] | null
   readonly deadLetters: string | null
@@ -137,7 +137,7 @@ async function work({ brokers, kafka, path, signal }: Call, round: Round): Promi
       .catch(notAvailable),
   ])
   const inFlight = facts?.known.flatMap((one) => one.inFlight.filter((part) => part.group === group)) ?? null
-  // The leader of a partition knows its records, so one silent broker makes the numbers incomplete.
+  // Only partition leaders know the in-flight records, so one unresponsive broker makes the counts incomplete.
   return {
     inFlight: facts?.silent.length === 0 ? inFlight : null,
     deadLetters: described?.[0]?.entries[0]?.value || null,
@@ -158,7 +158,7 @@ function inText({ topic, partition, before, offset }: PlannedOffset): ResetPlan[
 }
 
 function targetOf({ time, offset, shift, to }: v.InferOutput<typeof Reset>): ResetTarget {
-  // In Kafka's request, negative times have other meanings.
+  // Negative timestamps are sentinels in ListOffsets.
   if (time !== null) return { to: Math.max(0, time) }
   if (offset !== null) return { offset }
   if (shift !== null) return { shift }

@@ -1,4 +1,4 @@
-/** Partitions on their way to other brokers. */
+/** Routes for partition reassignments. */
 
 import { partial } from '@ottla/client'
 import { type Move, nameOf, placedPartitions, planDrain, planRebalance } from '@ottla/client/moves'
@@ -75,7 +75,7 @@ export const moveRoutes: readonly Route[] = [
     run: async (call) => {
       const { replicas } = call.kafka.admin()
       await call.mover.stop()
-      // Others may have started moves, too. Some of them may be complete by now.
+      // Other clients may have started reassignments too, and some may have completed by now.
       const others = (await replicas.reassignments()).map((one) => ({ ...one, replicas: null }))
       if (others.length > 0) await partial(replicas.reassign(others))
       return await done(call, 'moves stopped', {})

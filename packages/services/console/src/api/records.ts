@@ -1,4 +1,4 @@
-/** The calls about the records of a topic. */
+/** Routes for reading records. */
 
 import { columnsOf } from '../filter/columns.ts'
 import { FilterError } from '../filter/expression.ts'
@@ -84,7 +84,7 @@ export const recordRoutes: readonly Route[] = [
   },
 ]
 
-/** The whole records of a search, without masks. They are for the console itself, and not for the user. */
+/** Yields complete, unmasked records. They are for internal use, and must not reach the user. */
 export function exported(call: Call): AsyncGenerator<RecordRow> {
   return wholeRecords(call, true)
 }

@@ -1,4 +1,4 @@
-/** All calls of the API. */
+/** The API's route table. */
 import type { Overview } from '../api-types.ts'
 import type { Route } from '../http/route.ts'
 import { withoutTeamTopic } from '../team/guard.ts'
@@ -36,7 +36,7 @@ export const routes: readonly Route[] = [
     answer: 'Overview',
     run: async ({ watcher, failedConnectors, isAdministrator, bootstrap, command, user, demo }): Promise<Overview> => {
       const round = await watcher.latest()
-      // The first request to the worker of `ottla dev` starts it. So the overview asks only if somebody uses Connect.
+      // In `ottla dev`, a request would start the worker, so query it only if the cluster uses Connect.
       const connectors = isAdministrator && round.hasConnect ? (failedConnectors?.problems() ?? []) : []
       return overview(round, watcher, connectors, {
         bootstrap,

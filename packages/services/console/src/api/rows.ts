@@ -1,4 +1,4 @@
-/** Turns what the watcher has seen into the rows of tables. */
+/** Converts cluster snapshots to table rows. */
 import type { GroupRow, TopicRow } from '../api-types.ts'
 import { lateMsOf, statusOf, timeLagOf, unreadOf } from '../watch/group-status.ts'
 import type { GroupState, Round, TopicState } from '../watch/round.ts'
@@ -62,7 +62,7 @@ function healthOf({ info: { partitions } }: TopicState): TopicRow['health'] {
   return partitions.some(({ isr, replicas }) => isr.length < replicas.length) ? 'missing replicas' : 'ok'
 }
 
-/** The size of the largest copy of each partition, added up for each topic. */
+/** Sums the largest replica of each partition, by topic. */
 function sizesOf({ slow }: Round): Map<string, number> {
   const largest = new Map<string, number[]>()
   for (const { topic, partition, bytes } of slow.directories.flatMap(({ replicas }) => replicas)) {
@@ -89,10 +89,10 @@ function readersOf({ groups }: Round): Map<string, { count: number; lagMs: numbe
   return readers
 }
 
-/** Below this time, the order of groups would change with each round. */
+/** Smaller time lags count as equal. Otherwise the order would change with every poll. */
 const CLOSE_MS = 5000
 
-/** The groups that are furthest behind come first. Those that are close to the end follow by name. */
+/** Sorted by descending lag. Groups that are nearly caught up follow by name. */
 export function groupRows(round: Round, watcher: Watcher): GroupRow[] {
   const distance = ({ lagMs }: GroupRow): number => (lagMs === null ? -1 : lagMs < CLOSE_MS ? 0 : lagMs)
   return Array.from(round.groups.values(), (group) => groupRow(group, round, watcher)).sort(

@@ -1,4 +1,4 @@
-/** The calls about the schemas in a registry. */
+/** Routes for the schema registry. */
 
 import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import { topicRights } from '@ottla/client/internal'
@@ -126,18 +126,14 @@ export const schemaRoutes: readonly Route[] = [
   },
 ]
 
-/**
- * The registry does not know who looks at the console. So the console asks a broker for the permission of this user.
- */
+/** The registry does not know the console's user, so the user's permissions are checked with a broker. */
 export async function schemaRights(call: Call): Promise<{ mayRead: boolean; mayWrite: boolean }> {
   if (call.isAdministrator) return { mayRead: true, mayWrite: true }
   const { mayRead, mayWrite } = await topicRights(call.kafka.engine, SCHEMAS_TOPIC)
   return { mayRead, mayWrite }
 }
 
-/**
- * Rejects if the user does not have the permission. Otherwise it resolves to true if the user may also change schemas.
- */
+/** Rejects if the user lacks the permission. Resolves to whether the user may also change schemas. */
 export async function checkSchemaRight(call: Call, permission: Permission): Promise<boolean> {
   const { mayRead, mayWrite } = await schemaRights(call)
   if (permission === 'READ' ? mayRead : mayWrite) return mayWrite

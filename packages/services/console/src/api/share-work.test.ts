@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import type { GroupState } from '../watch/round.ts'
 import { withRecordsInFlight } from './share-work.ts'
 
-it('counts the records in work as not done, also if they are newer than the lag', () => {
+it('counts in-flight records as lag, even if they are newer than the lag snapshot', () => {
   const lag = [0, 1].map((partition) => ({ topic: 'jobs', partition, committed: 10, end: 13, lag: 3 }))
   const inFlight = [2, 4].map((acquired, partition) => ({
     group: 'workers',

@@ -1,12 +1,9 @@
-/** Joins the records that members of a share group have with the lag of this group. */
+/** Combines a share group's in-flight records with its lag. */
 import type { Deliveries, InFlight } from '../api-types.ts'
 import type { GroupState } from '../watch/round.ts'
 import { sum } from '../watch/watcher.ts'
 
-/**
- * The lag is up to some seconds older than `inFlight`. So it may not count all records that members have now, and this
- * function adds them.
- */
+/** The lag can be seconds older than `inFlight`, so this adds the in-flight records that it misses. */
 export function withRecordsInFlight(group: GroupState, inFlight: readonly InFlight[]): GroupState {
   const lag = group.lag?.map((one) => {
     const open = sum(deliveriesOf(inFlight, one).map(({ acquired, waiting }) => acquired + waiting))

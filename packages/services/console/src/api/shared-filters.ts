@@ -1,4 +1,4 @@
-/** The calls about the filters that all users of a cluster share. */
+/** Routes for shared filters. */
 
 import { CONSOLE_TOPIC } from '@ottla/base/system-topics'
 import { TopicStore, topicRights } from '@ottla/client/internal'

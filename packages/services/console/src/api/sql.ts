@@ -1,4 +1,4 @@
-/** The calls about SQL. A SQL server does the work, and checks the permissions of the user. */
+/** Routes for SQL. The SQL server executes and authorizes the statements. */
 import { checked, jsonObject } from '@ottla/http'
 import { type Entity, SqlClient, SqlServerError } from '@ottla/sql/client'
 import * as v from 'valibot'
@@ -108,7 +108,7 @@ async function* run(call: Call): AsyncGenerator<SqlProgress, void> {
       if (statement.value === null) delete properties[statement.name]
       else properties[statement.name] = statement.value
     } else if (entity?.rows === undefined) {
-      // The text is not logged, because it can have the values of records.
+      // The statement is not logged, because it may contain record values.
       logger.log('info', 'console: SQL statement run', { statement: statement.type })
       watcher.outdate()
     }

@@ -96,7 +96,7 @@ export const topicRoutes: readonly Route[] = [
       const topic = call.path['topic']!
       const given = checked(RecordsToDelete, call.body)
       if (given.partition !== null || given.before !== null) return await deleteOldRecords(call, topic)
-      // The newest round may not have all partitions yet.
+      // The latest snapshot may lack new partitions.
       await call.watcher.refresh()
       const { info } = find(await call.watcher.latest(), topic)
       const all = info.partitions.map(({ index: partition }) => ({ topic, partition, offset: -1 }))
@@ -121,7 +121,7 @@ async function deleteOldRecords(call: Call, topic: string): Promise<object> {
   return await done(call, 'records deleted', { topic, partition, before: offset })
 }
 
-/** Writes the change to the log, and looks at the cluster, so that the next response contains the change. */
+/** Logs a change and refreshes the snapshot, so that the next response reflects it. */
 export async function done(
   { watcher, logger }: Call,
   what: string,
@@ -132,10 +132,7 @@ export async function done(
   return {}
 }
 
-/**
- * Asks for the offsets again, because the page of a topic shows records that are newer than the last round. If a leader
- * is slow, the old offsets stay.
- */
+/** Refreshes the offsets, because the page shows records newer than the snapshot. A slow leader keeps old ones. */
 async function withNewOffsets({ kafka, watcher }: Call, round: Round, topic: TopicState): Promise<TopicState> {
   if (watcher.outage !== null || round.silent.size > 0) return topic
   const asked = offsetsOf(kafka.admin(), [topic.info], ({ partition }) => topic.ends.has(partition))
@@ -169,7 +166,7 @@ async function topicPage(call: Call): Promise<TopicPage> {
 function loadOf(topic: TopicState, { time }: Round, { history, partitionWrites }: Watcher): TopicLoad {
   const rates = (kind: string): TopicLoad['read'] => {
     const series = `${kind} ${topic.info.name}`
-    // The page shows the last part as "now". It must be the same speed as in the head of the page.
+    // The last bucket is shown as "now", so it must match the rate in the page header.
     return history.rates(series, time, undefined, CHART_PARTS).with(-1, history.speed(series, time))
   }
   return { written: rates('written'), read: rates('consumed'), ...partitionWrites.of(topic) }

@@ -10,12 +10,9 @@ import { encodedValues, madeUpExample, newestSchema, type WantedValue } from '..
 import { checkSchemaRight } from './schemas.ts'
 
 const MAX_RECORDS = 10_000
-/** The console may run inside a broker. It makes all copies before the cluster checks any permission. */
+/** Bounds memory: all copies are built before the cluster checks any permission. */
 const MAX_BYTES = 32 * 1024 * 1024
-/**
- * For the headers and placeholders of all records together. Each takes about a microsecond, and the broker waits
- * meanwhile.
- */
+/** The total number of headers and placeholders. Each blocks the event loop for about a microsecond. */
 const MAX_PARTS = 200_000
 
 const WriteBody = jsonObject({
@@ -64,7 +61,7 @@ export const writeRoutes: readonly Route[] = [
   },
 ]
 
-/** Asks a broker, so it also rejects if the user may not see the topic. */
+/** Queries a broker, so it also rejects if the user may not describe the topic. */
 async function existingTopic({ kafka, path, signal }: Call): Promise<string> {
   const topic = path['topic']!
   const { failed } = await partial(kafka.admin().topics.describe(topic, { signal }))
@@ -147,7 +144,7 @@ function linesOf(text: string): WantedValue[] {
   return values
 }
 
-/** All values are encoded before the first is written. So one wrong line stops all of them. */
+/** Encodes all values before producing any, so that one invalid line fails the whole request. */
 async function withSchema(
   call: Call,
   body: Body,
@@ -156,7 +153,7 @@ async function withSchema(
 ): Promise<readonly ProducerRecord[]> {
   // Bytes and missing values need no schema.
   if (!body.madeUp && typeof records[0]!.value !== 'string') return records
-  // Made-up values and errors show the fields of the schema.
+  // Sample values and errors reveal the schema's fields.
   await checkSchemaRight(call, 'READ')
   const wanted = values.map(({ name }, at) => ({ name, text: records[at]!.value as string | null }))
   const encoded: ProducerRecord[] = []
@@ -195,7 +192,7 @@ function recordOf(body: Body, value: string | null, number: number, now: number)
   }
 }
 
-/** Node leaves out the characters that it does not know, so the record would get other bytes. */
+/** Node silently skips invalid base64 characters, which would corrupt the record. */
 function fromBase64(field: string, text: string): Buffer {
   if (/^[\w+/-]*={0,2}$/.test(text.replace(/\s/g, ''))) return Buffer.from(text, 'base64')
   throw invalid(`\`${field}\` is not base64`)

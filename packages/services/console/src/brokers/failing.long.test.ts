@@ -86,7 +86,7 @@ it('says why it cannot open a record while its broker hangs', async () => {
   await expect.poll(() => get('/topics/single/records/2/0'), POLL).toMatchObject({ offset: '0' })
 })
 
-it('ends the walk through a partition that loses its leader', async () => {
+it('ends the scan of a partition that loses its leader', async () => {
   const { server, kafka } = await scene()
   const clock = kafka.engine.world.clock
   const leaders = new Leaders(kafka, new LivenessProbe(kafka.engine, clock))

@@ -1,14 +1,14 @@
-/** Finds out which brokers do not respond. The controller needs much longer to notice a broker that hangs. */
+/** Detects unresponsive brokers, long before the controller fences them. */
 import type { Clock } from '@ottla/base'
 import { broker, type Engine } from '@ottla/client/internal'
 import { ApiVersionsRequestType } from '@ottla/protocol'
 
-/** The question has its own connection, so that it does not wait behind a slow request. */
+/** Probes use their own connection, so that they do not queue behind slow requests. */
 const QUESTION = { lane: 'console-pulse', timeoutMs: 2500, totalTimeoutMs: 3000 } as const
 const LAST_CHANCE_MS = 200
-/** For this time after a failed question, nobody waits for the next one. */
+/** For this long after a failed probe, callers do not wait for the next probe. */
 const KNOWN_MS = 10_000
-/** If work takes longer, the console checks whether its brokers still answer. */
+/** When an operation takes longer than this, its brokers are probed. */
 const SLOW_MS = 500
 
 export interface Silence {
@@ -28,15 +28,12 @@ export class LivenessProbe {
     this.#clock = clock
   }
 
-  /** True if the broker did not answer its last question. */
+  /** True if the broker failed its last probe. */
   isSilent(id: number): boolean {
     return this.#silent.has(id)
   }
 
-  /**
-   * Asks these brokers, and resolves to those that do not respond. Only with `isPatient`, it waits for brokers that
-   * were silent a moment ago.
-   */
+  /** Probes the brokers, and returns the unresponsive ones. Waits for recently failed ones only with `isPatient`. */
   async silentOf(ids: readonly number[], isPatient = false): Promise<Map<number, Silence>> {
     const now = this.#clock.monotonic()
     await Promise.all(
@@ -49,7 +46,7 @@ export class LivenessProbe {
     return new Map([...this.#silent].filter(([id]) => ids.includes(id)))
   }
 
-  /** Waits for `work`. Resolves to null as soon as one of these brokers stops answering. */
+  /** Waits for `work`. Resolves to null as soon as one of these brokers stops responding. */
   async whileAnswering<T>(ids: readonly number[], work: Promise<T>): Promise<T | null> {
     const lost = new Error('a broker does not respond')
     try {
@@ -62,7 +59,7 @@ export class LivenessProbe {
     }
   }
 
-  /** Waits for `work`, and calls `check` again and again while it is slow. Rejects if `check` does. */
+  /** Calls `check` periodically until `work` settles. Rejects if `check` does. */
   checking<T>(work: Promise<T>, check: () => Promise<void>): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>()
     let isOver = false
@@ -79,7 +76,7 @@ export class LivenessProbe {
     })
   }
 
-  /** Call it for a broker that the controller has fenced. When it comes back, its old silence does not count. */
+  /** Clears the state of a fenced broker, so that old failures do not count when it returns. */
   forget(id: number): void {
     this.#silent.delete(id)
   }
@@ -93,8 +90,7 @@ export class LivenessProbe {
       this.#silent.delete(id)
     } catch (error) {
       if (!this.#silent.has(id)) {
-        // This timeout closes the usual connection to the broker. So the requests that wait there go to other brokers,
-        // if they can.
+        // Timing out closes the main connection, so its queued requests fail over to other brokers where possible.
         this.#engine.attempt(type, body, broker(id), { timeoutMs: LAST_CHANCE_MS }).catch(() => {})
       }
       this.#silent.set(id, { since, error: error as Error, failedAt: this.#clock.monotonic() })

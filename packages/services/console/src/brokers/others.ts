@@ -1,4 +1,4 @@
-/** Asks the consoles of all brokers for what only they know. */
+/** Gathers broker-local state from the consoles of all brokers. */
 
 import type { Clock } from '@ottla/base'
 import { parseJson, responseText } from '@ottla/base'
@@ -12,19 +12,16 @@ const START_MS = 5000
 /** A change may wait for the cluster. */
 const CHANGE_MS = 60_000
 const ADDRESS_TIMEOUT_MS = 2000
-/** Addresses only change when a broker starts again. */
+/** Addresses change only when a broker restarts. */
 const KEPT_MS = 30_000
-/** A broker that is not at its address is looked up again, at most once in this time. */
+/** The minimum interval between address lookups for an unreachable broker. */
 const LOOKUP_MS = 1000
-/**
- * A busy broker may miss one question. Its last response counts for this time in ms, so that its clients do not vanish
- * from the pages.
- */
+/** A busy broker may miss a poll. Its last response is reused this long, so that its clients do not vanish. */
 const LAST_MS = 10_000
 const ADDRESS = 'ottla.http.address'
 const LOOPBACK = /^(?:127\.\d+\.\d+\.\d+|localhost|\[::1\]|)$/
 
-/** Each response says whose it is. */
+/** Identifies the sender of a response. */
 type Signed = Pick<BrokerFacts, 'broker' | 'clusterId'>
 
 export interface AllResponses<T> {
@@ -62,7 +59,7 @@ export class AllBrokers {
     return await this.gather(cluster, '/api/broker', await this.own(cluster.clusterId), signal)
   }
 
-  /** Asks the consoles of the other brokers for `path`. `own` is the response of this broker. */
+  /** Requests `path` from the other brokers' consoles. `own` is this broker's response. */
   async gather<T extends Signed>(
     cluster: ClusterDescription,
     path: string,
@@ -159,20 +156,19 @@ export class AllBrokers {
         this.#admin.configs.describe({ type: 'broker', name: String(id) }, options).catch(() => null),
       ),
     )
-    // A broker that is down or hangs now may answer the next time at its old address.
+    // Keep the old addresses of unreachable brokers, which may recover.
     const found = new Map(this.#addresses)
     for (const [at, { id, host }] of others.entries()) {
       const described = responses[at]
       if (described == null) continue
       found.delete(id)
       const entry = described[0]?.entries[0]
-      // Only the file of the broker is trusted. Otherwise somebody who may change configs could get the passwords of
-      // others.
+      // Trust only static configs. Otherwise a user who may alter configs could capture other users' passwords.
       if (entry?.source !== 'static-broker') continue
       const [, name, port] = /^(.*):(\d+)$/.exec(entry.value ?? '') ?? []
       if (name === undefined) continue
       const isOnlyThere = LOOPBACK.test(name)
-      // Only a broker on the same machine can be reached there. Another one must not get the password.
+      // Only a broker on this machine is reachable on loopback. No other process may receive the password.
       if (isOnlyThere && host !== own?.host) continue
       const target = name === '0.0.0.0' || name === '[::]' ? host : name || '127.0.0.1'
       const { authorization, allowPlaintextPasswords = false } = this.self

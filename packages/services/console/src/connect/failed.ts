@@ -18,7 +18,7 @@ export class FailedConnectors {
     this.#clock = clock
   }
 
-  /** Returns what the worker has said last, and asks it again if that is some seconds ago. */
+  /** Returns the cached result, and refreshes it in the background if it is stale. */
   problems(): readonly Problem[] {
     if (this.#clock.monotonic() >= this.#nextLookMs) void this.#look()
     return this.#problems
@@ -41,8 +41,7 @@ export class FailedConnectors {
         return [{ kind: 'connector', isBad: false, subject, text, since: null }]
       })
     } catch {
-      // The workers of the cluster may have an address that nobody has told the console. The page of the connectors
-      // shows the error.
+      // The workers may be at an address unknown to the console. The connectors page reports the error.
       this.#problems = []
     }
     this.#nextLookMs = this.#clock.monotonic() + PAUSE_MS

@@ -1,6 +1,6 @@
 /** Finds the reason in the stack trace of a failed connector. */
 
-/** A trace of Java names the first cause last. The rest only says who has passed it on. */
+/** A Java stack trace lists the root cause last. */
 export function reasonOf(trace: string | undefined): string | null {
   if (trace === undefined || trace === '') return null
   const lines = trace.split('\n')

@@ -1,4 +1,4 @@
-/** Turns the responses of a worker into what the pages show. */
+/** Converts a worker's responses to API rows. */
 
 import type { ConnectorStatus } from '@ottla/client/connect-rest'
 import type { ConnectorRow, ConnectorStatusWord, FormField } from '../api-types.ts'
@@ -19,7 +19,7 @@ export function connectorRow(
   const failed = [status.connector, ...tasks].filter(({ state }) => state === 'FAILED')
   const groupId = sinkGroup(name, config)
   const group = type === 'sink' ? round.groups.get(groupId) : undefined
-  // Before its first commit, nobody knows how far the sink is.
+  // A sink's lag is unknown before its first commit.
   const unread = group === undefined || group.lag?.length === 0 ? null : unreadOf(group)
   const speeds =
     type === 'sink'

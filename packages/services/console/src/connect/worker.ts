@@ -1,4 +1,4 @@
-/** Talks to a worker of Kafka Connect: of Ottla, or of Apache Kafka. */
+/** A client for a Kafka Connect worker, either Ottla's or Apache Kafka's. */
 import { type ConnectFailure, type ConnectorStatus, connectRequest } from '@ottla/client/connect-rest'
 import { ApiError } from '../http/route.ts'
 

@@ -2,7 +2,7 @@ import type { Clock, Logger } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { Shop } from './shop.ts'
 
-/** The demo runs at most once. */
+/** Ensures that at most one demo runs at a time. */
 export class Demo {
   readonly #connect: (clientId: string) => Kafka
   readonly #clock: Clock

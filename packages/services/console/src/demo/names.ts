@@ -5,7 +5,7 @@ export const GROUPS = {
   analytics: 'demo-analytics',
   /** A share group. */
   labels: 'demo-labels',
-  /** It has positions and no members, so that people can move it. */
+  /** Has committed offsets but no members, so that users can try an offset reset. */
   reports: 'demo-reports',
 } as const
 

@@ -22,7 +22,7 @@ const FIRST_FIELDS = [
 /** The new field has a default, so the second version can read the records of the first. */
 const SECOND_FIELDS = [...FIRST_FIELDS, { name: 'comment', type: ['null', 'string'], default: null }]
 const COMMENTS = ['It broke in a week.', 'Too loud.', null, 'Good for its price.', 'I use it every day.']
-/** So many records have the first version. */
+/** The number of records written with the first schema version. */
 const OLD_RECORDS = 20
 const REVIEW_EVERY_MS = 1000
 
@@ -30,7 +30,7 @@ export class Reviews {
   readonly #registry: RegistryClient
   readonly #clock: Clock
   readonly #logger: Logger
-  /** null until the registry has answered. Before that, there is nothing to delete. */
+  /** null until the registry has responded. Before that, there is nothing to delete. */
   #prepared: Promise<unknown> | null = null
 
   constructor(registry: string, clock: Clock, logger: Logger) {
@@ -72,7 +72,7 @@ export class Reviews {
   async remove(): Promise<string[]> {
     if (this.#prepared === null) return []
     await Promise.allSettled([this.#prepared])
-    // A registry forgets a subject only after both steps. Otherwise the next demo would begin with version 3.
+    // Soft-delete, then hard-delete. Otherwise the next demo would begin at version 3.
     for (const step of ['', '?permanent=true']) {
       await this.#registry.call('DELETE', `/subjects/${SUBJECT}${step}`).catch((error: SchemaError) => {
         if (error.status === NOT_FOUND) return

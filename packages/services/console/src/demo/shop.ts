@@ -31,10 +31,7 @@ const PARTITIONS = 6
 const START = { autoOffsetReset: 'latest', autoCommitIntervalMs: 1000 } as const
 
 const ORDER_EVERY_MS = 60
-/**
- * Billing needs longer for a payment than the shop for an order, and works fast in between. So it falls behind and
- * catches up.
- */
+/** Billing alternates between slow and fast phases, so it falls behind and catches up. */
 const SLOW_MS = 90
 const SLOW_PHASE_MS = 120_000
 const FAST_PHASE_MS = 40_000
@@ -46,9 +43,7 @@ const FOR_REDRIVES = [ledgerTopicOf(FAILED), ...Object.values(GROUPS).map(redriv
 const FAILED_EVERY = 20
 const MACHINE_EVERY = 7
 const MACHINE_PRICE = 1200
-/**
- * The printer is slow and often jams. So the share group always has records in work, and some get a second delivery.
- */
+/** The printer is slow and often jams, so the share group always has in-flight and redelivered records. */
 const PRINT_MS = 400
 const JAM_SHARE = 0.2
 
@@ -67,7 +62,7 @@ export class Shop {
     this.#logger = logger
   }
 
-  /** `connect` makes a client with this name. Without the URL of a `registry`, the shop has no schemas. */
+  /** Without a `registry` URL, the shop uses no schemas. */
   static async open(
     connect: (clientId: string) => Kafka,
     clock: Clock,
@@ -188,7 +183,7 @@ export class Shop {
       const { order } = JSON.parse(String(value)) as Partial<Payment>
       if (typeof order === 'string') return order
     } catch {
-      // The line below is for this case too.
+      // Logged below.
     }
     this.#logger.log('warn', 'console: the demo skips a record that is not a payment', {
       topic: name,
@@ -227,7 +222,7 @@ export class Shop {
     this.#run(this.#reviews.run(client.admin(), client.producer(), this.#end.signal))
   }
 
-  /** The cluster may stop, or somebody may delete the topics. Then this part of the shop ends. */
+  /** Runs a background task, which ends if the cluster stops or its topics are deleted. */
   #run(work: Promise<unknown>): void {
     work.catch((error: unknown) => {
       if (this.#end.signal.aborted) return

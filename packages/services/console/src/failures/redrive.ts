@@ -12,7 +12,7 @@ interface Choice {
   readonly only: Pick<FailureReason, 'group' | 'origin' | 'reason'> | null
   readonly toOriginal: string | null
   readonly perSecond: number | null
-  /** Deletes the records afterwards. This is only possible if none of them waits any more. */
+  /** Deletes the records afterwards, provided that all of them have been redriven. */
   readonly delete: boolean
 }
 
@@ -40,7 +40,7 @@ export async function* redrive(call: Call, topic: string, choice: Choice): Async
       },
       signal,
     })
-    // This also runs after the caller has left.
+    // This also runs if the caller disconnects.
     .finally(() => {
       isRunning = false
       logger.log('info', 'console: dead letters redriven', { topic, records: result.redriven })

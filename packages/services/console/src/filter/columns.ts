@@ -1,4 +1,4 @@
-/** Fields of records as columns: `customer.city`. They are written like in filters. */
+/** Extracts record fields as columns. Paths such as `customer.city` use the filter syntax. */
 import { jsonNumber } from '@ottla/base'
 import { checked } from './expression.ts'
 import { type Candidate, Fields } from './fields.ts'

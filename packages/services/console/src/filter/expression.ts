@@ -1,4 +1,4 @@
-/** The language of filters and columns is that of SQL's `where`. The text of a user never runs as code. */
+/** Filters and columns use the syntax of SQL's `where`. User input is never executed as code. */
 
 import {
   type Expression,
@@ -16,19 +16,19 @@ export class FilterError extends Error {
 }
 
 export interface Checked {
-  /** null also if a value of the record has a type that does not fit. */
+  /** Also returns null on a type mismatch. */
   readonly read: (row: Row) => Value
-  /** Texts that a fitting record must contain in its value. With them, most records are rejected without decoding. */
+  /** Substrings that a matching value must contain. They reject most records without decoding. */
   readonly needles: readonly string[]
-  /** True if it has a number that needs exact digits. */
+  /** True if the expression contains a number that needs exact arithmetic. */
   readonly isExact: boolean
 }
 
-/** A search can run in the process of a broker. These functions can make much from little. */
+/** Functions that are forbidden because they can turn small inputs into huge outputs. */
 const GROWING =
   'lambda generate_series lpad rpad replace regexp_replace to_json_string encode from_bytes array map struct'.split(' ')
 const COMPARISONS = ['=', '<>', '<', '<=', '>', '>=', 'in', 'like', 'ilike', 'is distinct']
-/** Only texts that JSON writes as they are. Equal times can have different texts. */
+/** Only strings that JSON does not escape. Timestamps are excluded, because they have several spellings. */
 const PLAIN = /^(?!\d{4}-)[\w .:@+-]{3,}$/
 
 /** Throws a FilterError. */
@@ -64,7 +64,7 @@ function partsOf(tree: Expression): Expression[] {
   return all
 }
 
-/** These mistakes would otherwise only find nothing. */
+/** Reports mistakes that would otherwise silently match nothing. */
 function check(part: Expression): void {
   if (part.type !== 'call') return
   if (GROWING.includes(part.name)) throw new SqlError(`a filter cannot have ${part.name}. \`ottla sql\` can`)

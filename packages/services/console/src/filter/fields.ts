@@ -12,10 +12,7 @@ export interface Candidate {
   readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[]
 }
 
-/**
- * Numbers with more than 15 digits may lose some. A filter with such a number needs the exact ones of the record, which
- * takes longer.
- */
+/** Doubles lose precision beyond 15 digits. `isExact` selects slower, exact parsing for filters that need it. */
 export class Fields implements Row {
   readonly id = null
   readonly #isExact: boolean
@@ -26,7 +23,7 @@ export class Fields implements Row {
     this.#isExact = isExact
   }
 
-  /** Begins with another record. */
+  /** Switches to another record. */
   set(record: Candidate): void {
     this.#record = record
     this.#value = undefined
@@ -76,12 +73,12 @@ function decoded(bytes: Buffer | null, isExact: boolean): unknown {
   }
 }
 
-/** Node gives the source text of each value to this function. */
+/** A `JSON.parse` reviver, which receives the source text of each value. */
 function exactNumber(this: unknown, _: string, value: unknown, context?: { readonly source?: string }): unknown {
   return typeof value === 'number' && context?.source !== undefined ? exactly(context.source) : value
 }
 
-/** A number if that keeps all digits. */
+/** Returns a plain number if that is lossless. */
 function exactly(text: string): number | bigint | Decimal {
   const number = Number(text)
   if (!mayLoseDigits(text)) return number

@@ -55,7 +55,7 @@ it.each([
   'c-48213',
   'x-source',
   '"status\\":"',
-])('a record fits %s', (filter) => {
+])('a record matches %s', (filter) => {
   expect(filterOf(filter)(order)).toBe(true)
 })
 
@@ -77,7 +77,7 @@ it.each([
   'status:"failed" country:"FR"',
   '"paid" and total > 1000',
   '"total > 1000"',
-])('a record does not fit %s', (filter) => {
+])('a record does not match %s', (filter) => {
   expect(filterOf(filter)(order)).toBe(false)
 })
 

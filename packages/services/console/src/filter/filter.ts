@@ -6,7 +6,7 @@ import { partsOf, withoutStrings } from './wording.ts'
 
 export type Filter = (record: Candidate) => boolean
 
-/** Throws a FilterError if the text has a condition with a mistake. */
+/** Throws FilterError for an invalid condition. */
 export function filterOf(filter: string): Filter {
   const { text, condition } = partsOf(filter)
   const has = text === '' ? () => true : containing(text)
@@ -23,7 +23,7 @@ function fitting(condition: string): Filter {
   const bytes = needles.map((needle) => Buffer.from(needle))
   return (record) => {
     const { value } = record
-    // A backslash may hide the text.
+    // A JSON escape may hide the substring.
     if (bytes.length > 0 && (value === null || bytes.some((one) => !value.includes(one))) && !value?.includes(0x5c)) {
       return false
     }

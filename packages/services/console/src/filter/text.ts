@@ -1,4 +1,4 @@
-/** Searches for a string in the key, the value and the headers. Upper and lower case are the same. */
+/** Case-insensitive substring search in the key, value and headers. */
 import type { Candidate } from './fields.ts'
 
 export function containing(text: string): (record: Candidate) => boolean {
@@ -20,7 +20,7 @@ const PIECE_LENGTH = 64 * 1024
 function readable(bytes: Buffer): string {
   const text = bytes.toString()
   if (!text.includes('\\u')) return text
-  // `replace` holds all matches at once, so it gets the string in pieces. None ends inside an escape.
+  // `replace` keeps all matches in memory, so process the string in chunks. No chunk ends inside an escape.
   const pieces: string[] = []
   for (let at = 0; at < text.length; ) {
     const next = text.indexOf('\\u', at + PIECE_LENGTH)
@@ -37,8 +37,8 @@ function readable(bytes: Buffer): string {
 const PAIR = /[\s,{}[\]]*(?:"([^"]*)"|([\p{L}\p{N}_$-]+))\s*:\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,"{}[\]]+)|(?=[{[]))/guy
 
 /**
- * People copy `id:7 currency:"EUR"` from the list, or `"currency": "EUR"` from JSON. Returns a pattern for each such
- * field, which fits JSON with any spaces. Returns none if the text has something else, too.
+ * Users paste `id:7 currency:"EUR"` from the list, or `"currency": "EUR"` from JSON. Returns a whitespace-tolerant
+ * pattern for each pair, or none if the text contains anything else.
  */
 function pairsOf(text: string): RegExp[] {
   if (!/^[\s,{}[\]]*$/.test(text.replace(PAIR, ''))) return []

@@ -7,7 +7,7 @@ import { exceedsJsonLength, hasMoreJsonValues } from '@ottla/base'
 
 /** In bytes or characters. */
 export const MAX_DECODED: number = 16 * 1024 * 1024
-/** A part is an object, a list, or one of their entries. */
+/** Counts objects, arrays and their entries. */
 const MAX_PARTS = 250_000
 
 const BEGINS_WITH_BRACKET = /^\s*(?:[[{]|$)/

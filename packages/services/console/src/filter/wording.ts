@@ -1,9 +1,9 @@
-/** What the text of a filter means, and how to add to it. The pages use this file, too. */
+/** Parses and extends filter text. Shared with the browser application. */
 
 /** A filter with one of these is a condition. All others are strings to search for. */
 const OPERATORS =
   /[<>]|[!=]=|\s=\s|=\s*""|&&|\si?like\s+""|\sis\s+(?:not\s+)?(?:null|distinct)\b|\sin\s*\(|\sbetween\s+[\d"-]|\b(?:starts_with|array_contains)\(/i
-/** A string to search for has the escapes of JSON. */
+/** Search strings use JSON escapes. */
 const SEARCH = /^("(?:[^"\\]|\\.)*")(?:\s+and\s+(.+))?$/is
 const QUOTED = /"(?:[^"\\]|\\.)*"|'(?:[^']|'')*'|`[^`]*`/g
 
@@ -29,7 +29,7 @@ function unquoted(text: string): string {
   }
 }
 
-/** A filter for the records that fit `filter` and also the comparison. */
+/** Returns the conjunction of `filter` and `comparison`. */
 export function narrowed(filter: string, comparison: string): string {
   const { text, condition } = partsOf(filter)
   let outside = withoutStrings(condition)
@@ -42,11 +42,11 @@ export function sqlString(text: string): string {
   return `'${text.replaceAll("'", "''")}'`
 }
 
-/** Words of SQL, and the names of what each record has. */
+/** SQL keywords and built-in record columns. */
 const RESERVED =
   /^(?:_.*|row(?:time|partition|offset)|window(?:start|end)|and|array|as|by|case|else|end|false|from|in|interval|is|not|null|on|or|select|then|true|when|where)$/i
 
-/** The way to an item, whose `name` counts from 0, or to a field. `path` is empty for the value itself. */
+/** The path of a field, or of an array item whose `name` is its zero-based index. The root `path` is empty. */
 export function pathTo(path: string, name: string, isItem: boolean): string {
   const start = path === '' ? '_value' : path
   if (isItem) return `${start}[${Number(name) + 1}]`

@@ -1,12 +1,12 @@
 /**
- * Decides who writes which topic. A client id does not tell that a group writes: unrelated consumers and producers
- * often share one client, or the default id.
+ * Infers who produces to which topic. A matching client id does not prove that a group produces: unrelated consumers
+ * and producers often share a client, or the default id.
  */
 import type { FlowProducer } from '../api-types.ts'
 
 export interface GroupFacts {
   readonly id: string
-  /** Those of its members. */
+  /** The client ids of its members. */
   readonly clientIds: readonly string[]
   readonly reads: readonly string[]
   /** The topics that its topology, its connector or its dead letters name. */

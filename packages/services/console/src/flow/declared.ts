@@ -1,4 +1,4 @@
-/** What the records of the cluster tell about groups: the topologies of Streams, and whose dead letters a topic has. */
+/** Derives the topics that groups use from Streams topology reports and from dead letters. */
 import { failureOf } from '@ottla/client/dead-letter-headers'
 import type { RecordRow } from '../record-types.ts'
 import { reportTopic, topologyOf } from '../streams/reports.ts'

@@ -2,7 +2,7 @@ import { type ClassifiedField, classifiedFields, RegistryClient, SchemaError, ty
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 import type { TopicField } from './tags.ts'
 
-/** The tagged fields in the latest schemas of topics. */
+/** The classified fields in the latest schemas of topics. */
 export class TaggedTopics {
   /** By subject. A schema is parsed again only if its id has changed. */
   readonly #parsed = new Map<string, { readonly id: number; readonly fields: readonly ClassifiedField[] }>()

@@ -1,6 +1,6 @@
 /**
- * Follows tagged fields through the flow. A schema says what a topic has, and a group gets whole records. But nothing
- * says what an application copies into the topics that it writes, so that is only possible.
+ * Traces classified fields through the flow. A topic's schema confirms them, and its consumers receive whole records.
+ * What an application copies to its output is unknown, so everything downstream is only "possible".
  */
 import type { Flow } from '../api-types.ts'
 import type { TagField, TagPath, TagStop } from '../flow-types.ts'

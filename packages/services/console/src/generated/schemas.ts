@@ -56,7 +56,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "$ref": "#/components/schemas/Problem"
         },
-        "description": "What a person should look at, the worst first."
+        "description": "Most severe first."
       },
       "readers": {
         "type": "array",
@@ -70,7 +70,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "$ref": "#/components/schemas/ClusterEvent"
         },
-        "description": "The newest event is the first."
+        "description": "Newest first."
       },
       "load": {
         "$ref": "#/components/schemas/Load"
@@ -80,7 +80,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "type": "number"
         },
-        "description": "Ids of brokers that do not respond, although the controller has not fenced them. The numbers leave out what only they know."
+        "description": "Ids of brokers that are unresponsive but not fenced. Their data is missing from the totals."
       },
       "outage": {
         "anyOf": [
@@ -91,7 +91,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "null if the brokers answer. Otherwise everything else is as old as `since`."
+        "description": "null while the cluster is reachable. Otherwise all other fields date from `since`."
       }
     },
     "required": [
@@ -258,7 +258,7 @@ export const schemas: Readonly<Record<string, object>> = {
         }
       ]
     },
-    "description": "The last ten minutes in 30 equal parts, the newest last. null means unknown."
+    "description": "The last ten minutes in 30 equal buckets, newest last. null means unknown."
   },
   "Load": {
     "type": "object",
@@ -272,7 +272,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "unread": {
         "$ref": "#/components/schemas/Recent",
-        "description": "Records that groups have not read yet."
+        "description": "The total consumer lag, in records."
       },
       "stored": {
         "$ref": "#/components/schemas/Recent",
@@ -284,7 +284,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "latencyMs": {
         "$ref": "#/components/schemas/Recent",
-        "description": "How long a broker needs to answer a small request, in ms."
+        "description": "The round-trip time of a small request, in ms."
       }
     },
     "required": [
@@ -307,7 +307,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "isDeadLetter": {
         "type": "boolean",
-        "description": "True if the name says that the topic has failed records."
+        "description": "True for a dead letter topic."
       },
       "mirror": {
         "anyOf": [
@@ -346,7 +346,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The size of one copy of each partition."
+        "description": "The size without replication."
       },
       "written": {
         "anyOf": [
@@ -424,7 +424,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The time of the slowest group that has members."
+        "description": "The largest time lag among groups that have members."
       },
       "health": {
         "anyOf": [
@@ -549,7 +549,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "lateMs": {
         "type": "number",
-        "description": "The group counts as behind from this age of its oldest unread record on. Groups that commit seldom get more time."
+        "description": "The time lag at which the group counts as behind. It is higher for groups that commit infrequently."
       },
       "trend": {
         "anyOf": [
@@ -566,7 +566,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "How the number of unread records changes. null while the console has too few values."
+        "description": "The direction of the lag. null until there are enough samples."
       },
       "recent": {
         "$ref": "#/components/schemas/Recent",
@@ -661,7 +661,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The newest backup that has this topic. null if none has left a note that the user may read."
+        "description": "The latest backup that contains this topic. null if the user can read no such backup report."
       }
     },
     "required": [
@@ -681,7 +681,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "atMs": {
         "type": "number",
-        "description": "The time of its state, in ms since 1970."
+        "description": "The point in time that the backup captures, in ms since 1970."
       }
     },
     "required": [
@@ -694,7 +694,7 @@ export const schemas: Readonly<Record<string, object>> = {
     "properties": {
       "written": {
         "$ref": "#/components/schemas/Recent",
-        "description": "Records per second, for the last ten minutes in 120 parts. `read` adds up the commits of all groups."
+        "description": "Records per second over the last ten minutes, in 120 buckets. `read` sums the commits of all groups."
       },
       "read": {
         "$ref": "#/components/schemas/Recent"
@@ -711,7 +711,7 @@ export const schemas: Readonly<Record<string, object>> = {
             }
           ]
         },
-        "description": "The records that each partition has got since `since`. null if its leader did not respond."
+        "description": "The records appended to each partition since `since`. null if its leader did not respond."
       },
       "since": {
         "type": "number"
@@ -753,7 +753,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "type": "number"
         },
-        "description": "The replicas that have all acknowledged records."
+        "description": "The in-sync replicas (ISR)."
       },
       "start": {
         "anyOf": [
@@ -897,7 +897,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "state": {
         "type": "string",
-        "description": "The state in Kafka's words."
+        "description": "The group state as Kafka reports it."
       },
       "assignor": {
         "type": "string"
@@ -956,7 +956,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "In how many ms the group has read everything, at its current speed. null if it does not get nearer."
+        "description": "The estimated time until the lag is zero. null if the lag is not shrinking."
       },
       "expiresInMs": {
         "anyOf": [
@@ -971,7 +971,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "behind": {
         "$ref": "#/components/schemas/Recent",
-        "description": "The last ten minutes in 120 parts."
+        "description": "The last ten minutes in 120 buckets."
       },
       "written": {
         "$ref": "#/components/schemas/Recent"
@@ -1021,7 +1021,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "tasks",
       "steps"
     ],
-    "description": "The steps of a streams application, with the numbers of all its threads."
+    "description": "The processor nodes of a Streams application, with metrics summed over its threads."
   },
   "Step": {
     "type": "object",
@@ -1176,7 +1176,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "$ref": "#/components/schemas/Rebalance"
         },
-        "description": "The newest one is the first."
+        "description": "Newest first."
       }
     },
     "required": [
@@ -1198,7 +1198,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "atLeastMs": {
         "type": "number",
-        "description": "The console looks only now and then, so it knows only limits for the duration. `atMostMs` is null if it has not seen both ends."
+        "description": "The console polls, so it knows only bounds on the duration. `atMostMs` is null unless it observed both ends."
       },
       "atMostMs": {
         "anyOf": [
@@ -1229,7 +1229,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The number of partitions that have other members than before. null if the console has not seen both ends."
+        "description": "The number of reassigned partitions. null unless the console observed both ends."
       }
     },
     "required": [
@@ -1307,7 +1307,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "Records that members of a share group have and did not finish. null if unknown."
+        "description": "Records that share group members have acquired but not acknowledged. null if unknown."
       },
       "memberId": {
         "anyOf": [
@@ -1397,7 +1397,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "$ref": "#/components/schemas/DirectoryRow"
         },
-        "description": "The log directories of the brokers that answer. Empty without the permission."
+        "description": "The log directories of the responsive brokers. Empty if the user is not authorized."
       },
       "quorum": {
         "anyOf": [
@@ -1509,7 +1509,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "type": "string"
         },
-        "description": "Paths of directories that do not work."
+        "description": "The paths of offline log directories."
       }
     },
     "required": [
@@ -1562,7 +1562,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "Free bytes on its disk, and how full the disk is, from 0 to 1. null if the broker does not tell it."
+        "description": "The disk's free bytes, and its usage from 0 to 1. null if the broker does not report them."
       },
       "disk": {
         "anyOf": [
@@ -1618,7 +1618,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "missing": {
         "$ref": "#/components/schemas/Int64",
-        "description": "Records of the metadata log that it does not have yet."
+        "description": "The node's lag in the metadata log, in records."
       },
       "caughtUpMs": {
         "anyOf": [
@@ -1629,7 +1629,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "How long ago it had all records. null if unknown."
+        "description": "The time since the node was last caught up. null if unknown."
       },
       "isCaughtUp": {
         "type": "boolean"
@@ -1690,7 +1690,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "connections",
       "inFlight"
     ],
-    "description": "What only a broker knows about itself."
+    "description": "Broker-local state that the Kafka protocol does not expose."
   },
   "OpenConnection": {
     "type": "object",
@@ -1789,7 +1789,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "partition",
       "deliveries"
     ],
-    "description": "Records of a partition that consumers of a share group have and did not finish."
+    "description": "The records of a partition that a share group has acquired but not acknowledged."
   },
   "Deliveries": {
     "type": "object",
@@ -1799,11 +1799,11 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "acquired": {
         "type": "number",
-        "description": "A member has them now."
+        "description": "Currently acquired by a member."
       },
       "waiting": {
         "type": "number",
-        "description": "They wait for the next delivery."
+        "description": "Awaiting redelivery."
       }
     },
     "required": [
@@ -1811,7 +1811,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "acquired",
       "waiting"
     ],
-    "description": "Unfinished records that the members of a share group have got equally often."
+    "description": "A share group's unacknowledged records with the same delivery count."
   },
   "ConnectorList": {
     "type": "object",
@@ -1987,7 +1987,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "How far a source has read the other system. null if the worker does not tell it, and for sinks."
+        "description": "The source offsets. null for sinks, and if the worker does not report them."
       }
     },
     "required": [
@@ -2053,7 +2053,7 @@ export const schemas: Readonly<Record<string, object>> = {
     "properties": {
       "part": {
         "type": "string",
-        "description": "A part of the other system, for example a table."
+        "description": "The source partition, such as a table."
       },
       "position": {
         "type": "string"
@@ -2212,14 +2212,14 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "null if the console is not inside a broker, or if the user may not see them. Kafka's brokers tell nobody who is connected."
+        "description": "null if the console is not embedded in a broker, or the user is not authorized. Kafka has no API for this."
       },
       "silent": {
         "type": "array",
         "items": {
           "type": "number"
         },
-        "description": "Ids of brokers that did not tell their clients."
+        "description": "Ids of brokers that did not report their clients."
       }
     },
     "required": [
@@ -2238,7 +2238,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "software": {
         "type": "string",
-        "description": "The name and version of its library. '' if it does not say them."
+        "description": "The name and version of the client library. Empty if it reports none."
       },
       "host": {
         "type": "string"
@@ -2277,7 +2277,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "One entry for each topic and connection. null if no connection has a speed yet: ask again after a second."
+        "description": "One entry per topic and connection. null until a rate has been measured: poll again after a second."
       },
       "groups": {
         "type": "array",
@@ -2335,7 +2335,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "type": "string"
         },
-        "description": "Sentences about what the flow lacks at the moment."
+        "description": "Warnings about data that is currently missing from the flow."
       }
     },
     "required": [
@@ -2546,7 +2546,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "pattern",
       "name"
     ],
-    "description": "A rule, in the words of Kafka's ACLs."
+    "description": "An ACL binding."
   },
   "AccessResponse": {
     "type": "object",
@@ -2611,7 +2611,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The rules that are about the topic. null if the cluster has no authorizer, so that everybody may do everything."
+        "description": "The ACLs that apply to the topic. null if the cluster has no authorizer, so everything is allowed."
       },
       "users": {
         "type": "array",
@@ -2803,7 +2803,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The copied part, from 0 to 1. null if there is nothing to copy."
+        "description": "The fraction copied, from 0 to 1. null if there is nothing to copy."
       }
     },
     "required": [
@@ -3036,7 +3036,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "size": {
         "type": "number",
-        "description": "The bytes of the value."
+        "description": "The size of the value, in bytes."
       },
       "headers": {
         "type": "number"
@@ -3053,7 +3053,7 @@ export const schemas: Readonly<Record<string, object>> = {
             }
           ]
         },
-        "description": "The values of the wanted `columns`. null if the record does not have the field."
+        "description": "The values of the requested `columns`. null if the record lacks the field."
       },
       "allHeaders": {
         "type": "array",
@@ -3094,7 +3094,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "isMasked": {
         "type": "boolean",
-        "description": "True if tagged fields of the key or the value are replaced by `<MASKED>`."
+        "description": "True if classified fields of the key or the value are replaced by `<MASKED>`."
       },
       "transaction": {
         "$ref": "#/components/schemas/TransactionState",
@@ -3130,7 +3130,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "offset",
       "transaction"
     ],
-    "description": "A record that a live search has sent with an open transaction. This transaction has ended now."
+    "description": "The outcome for a record that a live search sent while its transaction was open."
   },
   "FoundRecords": {
     "type": "object",
@@ -3195,7 +3195,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "next": {
         "type": "string",
-        "description": "A search with `after` and this text continues here. '' if nothing is left."
+        "description": "The continuation cursor, to be passed as `after`. Empty when the search is complete."
       }
     },
     "required": [
@@ -3208,7 +3208,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "undecoded",
       "next"
     ],
-    "description": "A search responds with many of these, one in each line. The numbers are totals since the search began."
+    "description": "One line of a search response. The counts are cumulative."
   },
   "LeftOut": {
     "type": "object",
@@ -3277,7 +3277,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "isMasked": {
         "type": "boolean",
-        "description": "True if tagged fields are replaced by `<MASKED>`. Then `size` and `base64` are those of the masked text."
+        "description": "True if classified fields are replaced by `<MASKED>`. Then `size` and `base64` are those of the masked text."
       }
     },
     "required": [
@@ -3410,11 +3410,11 @@ export const schemas: Readonly<Record<string, object>> = {
     "properties": {
       "from": {
         "type": "number",
-        "description": "The begin of the first bar, in ms since 1970."
+        "description": "The start of the first bar, in ms since 1970."
       },
       "barMs": {
         "type": "number",
-        "description": "The length of a bar."
+        "description": "The duration of a bar."
       },
       "bars": {
         "type": "array",
@@ -3429,7 +3429,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "barMs",
       "bars"
     ],
-    "description": "How many records a topic got over time."
+    "description": "A histogram of a topic's records over time."
   },
   "TopicSchema": {
     "type": "object",
@@ -3487,7 +3487,7 @@ export const schemas: Readonly<Record<string, object>> = {
     "properties": {
       "partition": {
         "type": "number",
-        "description": "The place of the first record. The offset is null if the broker does not say it."
+        "description": "The position of the first record. The offset is null if the broker does not report it."
       },
       "offset": {
         "anyOf": [
@@ -3507,7 +3507,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "notStored": {
         "type": "string",
-        "description": "Why the cluster does not remember that a failed record was redriven."
+        "description": "Why the dead letter could not be marked as redriven."
       }
     },
     "required": [
@@ -3544,7 +3544,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The group that failed. null if the headers do not say it."
+        "description": "The group that failed. null if no header names it."
       },
       "origin": {
         "anyOf": [
@@ -3555,7 +3555,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The topic that the records came from. null if their headers do not say it."
+        "description": "The original topic. null if no header names it."
       },
       "reason": {
         "anyOf": [
@@ -3566,7 +3566,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "Numbers and ids in it are replaced by `…`. null if the headers do not say it."
+        "description": "The error, with numbers and ids replaced by `…`. null if no header contains it."
       },
       "waiting": {
         "type": "number"
@@ -3676,7 +3676,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "type": "number"
         },
-        "description": "Ids of brokers that did not tell their metrics."
+        "description": "Ids of brokers that did not report their metrics."
       }
     },
     "required": [
@@ -3686,7 +3686,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "brokers",
       "silent"
     ],
-    "description": "Metrics over time. Each series has equal parts of `spanMs`, the newest last."
+    "description": "Metrics over time. Each series divides `spanMs` into equal buckets, newest last."
   },
   "BrokerSeries": {
     "type": "object",
@@ -3703,7 +3703,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "failedWrites": {
         "$ref": "#/components/schemas/Recent",
-        "description": "Parts of requests that failed, per second."
+        "description": "Failures within produce and fetch requests, per second."
       },
       "failedReads": {
         "$ref": "#/components/schemas/Recent"
@@ -3735,7 +3735,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "busy": {
         "$ref": "#/components/schemas/Recent",
-        "description": "The part of the time in which the main thread works, from 0 to 1."
+        "description": "Event loop utilization, from 0 to 1."
       },
       "memory": {
         "$ref": "#/components/schemas/Recent",
@@ -3791,7 +3791,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "afterMs": {
         "type": "number",
-        "description": "Only problems count that stayed for this time."
+        "description": "Only problems that lasted at least this long are included."
       },
       "rules": {
         "type": "array",
@@ -3804,7 +3804,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "$ref": "#/components/schemas/AlertRow"
         },
-        "description": "Those that are not over come first, then the newest."
+        "description": "Active alerts first, then newest first."
       }
     },
     "required": [
@@ -3876,7 +3876,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "active": {
         "type": "number",
-        "description": "Alerts that are not over."
+        "description": "The number of unresolved alerts."
       },
       "fired": {
         "type": "number",
@@ -3915,7 +3915,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "null if it is not over."
+        "description": "null while the alert is active."
       }
     },
     "required": [
@@ -3944,7 +3944,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The newest entry is the first. null if the console is not inside a broker."
+        "description": "Newest first. null if the console is not embedded in a broker."
       },
       "topic": {
         "anyOf": [
@@ -3962,7 +3962,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "type": "number"
         },
-        "description": "Ids of brokers that did not tell their events."
+        "description": "Ids of brokers that did not report their events."
       }
     },
     "required": [
@@ -4025,7 +4025,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "const": "dropped"
       }
     ],
-    "description": "`checked` means that the client only asked whether the change is possible."
+    "description": "`checked` is a validate-only request."
   },
   "AuditEntry": {
     "type": "object",
@@ -4036,11 +4036,11 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "id": {
         "type": "number",
-        "description": "Unique for one broker until it starts again."
+        "description": "Unique per broker until it restarts."
       },
       "time": {
         "type": "number",
-        "description": "Equal requests that did not change anything are one entry. These are the times of the last and of the first one."
+        "description": "Identical requests that changed nothing are merged. These are the times of the last and the first."
       },
       "firstTime": {
         "type": "number"
@@ -4214,7 +4214,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "const": "PROTOBUF"
       }
     ],
-    "description": "What the API answers about the schemas in a registry. This file must not import anything except other types of the API."
+    "description": "API types for the schema registry. This file may import only other API types."
   },
   "SubjectList": {
     "type": "object",
@@ -4370,7 +4370,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "text": {
         "type": "string",
-        "description": "With lines and indentation."
+        "description": "Pretty-printed."
       },
       "references": {
         "type": "array",
@@ -4530,7 +4530,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "Why the text is not a schema. null if it is one."
+        "description": "The parse error. null if the schema is valid."
       },
       "problems": {
         "type": "array",
@@ -4571,7 +4571,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "name",
       "filter"
     ],
-    "description": "The responses of the API about shared filters and the catalog. This file must not import anything except other types of the API."
+    "description": "API types for shared filters and the catalog. This file may import only other API types."
   },
   "SharedFilters": {
     "type": "object",
@@ -4685,7 +4685,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "$ref": "#/components/schemas/TagStop"
         },
-        "description": "The known ones come first."
+        "description": "Confirmed nodes first."
       }
     },
     "required": [
@@ -4719,7 +4719,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "$ref": "#/components/schemas/TagField"
         },
-        "description": "For a topic that is known to have them."
+        "description": "The classified fields, for a confirmed topic."
       },
       "from": {
         "type": "array",
@@ -4803,7 +4803,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The time since the mirror last had all records. null if it never had them."
+        "description": "The time since the mirror was last caught up. null if it never was."
       },
       "lastContactMs": {
         "anyOf": [
@@ -5060,7 +5060,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The records that it reads."
+        "description": "The input rate, in records per second."
       }
     },
     "required": [
@@ -5115,11 +5115,11 @@ export const schemas: Readonly<Record<string, object>> = {
     "properties": {
       "result": {
         "$ref": "#/components/schemas/SqlResult",
-        "description": "If it is there, it replaces the earlier result."
+        "description": "Replaces the previous result."
       },
       "note": {
         "type": "string",
-        "description": "What a statement has done, a skipped record, or a hint at masks."
+        "description": "A statement's outcome, a skipped record, or a masking notice."
       }
     },
     "required": [],

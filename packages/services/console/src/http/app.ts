@@ -21,7 +21,7 @@ import { ApiError, type Call, type Route } from './route.ts'
 
 export type Surroundings = Omit<Call, 'path' | 'query' | 'body' | 'signal'>
 
-/** What the sender of a request may do with the things that no broker checks, because they are not Kafka's requests. */
+/** Permissions for operations that are not Kafka requests, and that no broker therefore authorizes. */
 export interface Rights {
   /** For the clients and the metrics of the brokers. */
   readonly maySeeCluster: boolean
@@ -30,7 +30,7 @@ export interface Rights {
 }
 
 type Bindings = {
-  /** Without it, a request may do everything. */
+  /** Default: everything is allowed. */
   readonly rights?: Rights
   /** Called when an export begins, or fails with `error` before its first record. */
   readonly onExport?: (topic: string, query: Readonly<Record<string, string>>, error: string | null) => void
@@ -49,7 +49,7 @@ export function consoleApp(routes: readonly Route[], surroundings: (rights: Righ
     c.env.onExport?.(c.req.param('topic'), c.req.query(), error)
   })
   for (const { method, path, run } of routes) {
-    // The table has the notation of OpenAPI.
+    // The route table uses OpenAPI's path syntax.
     app.on(method, path.replace(/\{(\w+)\}/g, ':$1'), async (c) => {
       const result = run({
         ...surroundings(c.env.rights ?? ALL_RIGHTS),
@@ -69,7 +69,7 @@ export function consoleApp(routes: readonly Route[], surroundings: (rights: Righ
   return app
 }
 
-/** Unlike the signal of the request, it also stops the work that is left after a complete response. */
+/** Unlike the request's signal, this also aborts leftover work after a complete response. */
 function untilClosed({ env: { outgoing } }: Context<Bindings>): AbortSignal {
   const closed = new AbortController()
   if (outgoing.closed) closed.abort()
@@ -86,9 +86,7 @@ function json(status: number, value: object): Response {
   return jsonResponse(status, value, SECURITY_HEADERS)
 }
 
-/**
- * Waits for the first line, so that an early error gets its status. Later lines are read only as fast as they are sent.
- */
+/** Awaits the first line, so that an early error sets the status. Later lines are subject to backpressure. */
 async function streamOf(lines: AsyncIterator<object | string>): Promise<Response> {
   const first = await lines.next()
   const bytesOf = (line: object | string): Buffer =>
@@ -115,6 +113,6 @@ function failureOf(error: unknown): [number, ApiFailure] {
   const message = error instanceof Error ? error.message : String(error)
   if (error instanceof HttpError) return [error.status, { error: { code: error.code, message } }]
   if (!(error instanceof KafkaError)) return [502, { error: { code: 'UNAVAILABLE', message } }]
-  // An error that stays the same after a new attempt is in the request.
+  // A non-retriable error is attributed to the request.
   return [error.retriable ? 502 : 400, { error: { code: error.code, message } }]
 }

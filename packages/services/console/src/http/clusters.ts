@@ -21,7 +21,7 @@ export function clustersApp(consoles: ReadonlyMap<string, Pick<App, 'fetch'>>): 
       const { method, headers } = req.raw
       return await shown.fetch(new Request(url, { method, headers }), env)
     }
-    // A call of the API never goes to a cluster that it has not named.
+    // API requests are never redirected to a default cluster.
     if (cluster === null && !rest.startsWith('/api/')) {
       return respond(302, 'text/plain', '', { location: clusterPath(clusters[0]!) + rest + url.search })
     }

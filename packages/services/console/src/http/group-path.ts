@@ -3,12 +3,12 @@
  * names get a `~` in front. Names such as `~.` also get one more, so that each name has its own path.
  */
 
-/** The part of a path that names this group, in the pages and in the API. */
+/** Encodes a group id as a path segment. */
 export function groupPart(id: string): string {
   return encodeURIComponent(/^~*\.\.?$/.test(id) ? `~${id}` : id)
 }
 
-/** The address of something that may be a group. `start` is the address up to its name. */
+/** The URL of a resource that may be a group. `start` is the prefix before its name. */
 export function hrefOf(start: string, name: string): string {
   return start + (start === '/groups/' ? groupPart(name) : encodeURIComponent(name))
 }

@@ -1,4 +1,4 @@
-/** How an API is declared. The same table answers requests and describes the API. */
+/** Route declarations. The same table serves requests and documents the API. */
 
 import type { Clock, Logger } from '@ottla/base'
 import type { Kafka, Producer } from '@ottla/client'
@@ -47,7 +47,7 @@ export interface Call {
   /** null if the console is not inside a broker, or if the sender of this request may not see the cluster. */
   readonly brokers: AllBrokers | null
   readonly clock: Clock
-  /** Each change is written to it. */
+  /** Logs every change. */
   readonly logger: Logger
   /** `host:port` for clients. */
   readonly bootstrap: string
@@ -57,12 +57,12 @@ export interface Call {
   readonly registry: string | null
   /** The URL of a SQL server, with the login of the user. null if the cluster has none. */
   readonly sql: string | null
-  /** The parts of the path in braces. */
+  /** The path parameters. */
   readonly path: Readonly<Record<string, string>>
   readonly query: URLSearchParams
   /** The JSON of the request. undefined for GET. */
   readonly body: unknown
-  /** Aborted when the reader has left. */
+  /** Aborted when the client disconnects. */
   readonly signal: AbortSignal
 }
 
@@ -78,7 +78,7 @@ interface RouteDefinition extends RouteSpec {
   readonly answer: string
   /** True if `run` returns an async iterable. */
   readonly isStream?: boolean
-  /** An async iterable is sent as lines of JSON, each as soon as it is there. Texts in it are lines of CSV. */
+  /** An async iterable is streamed as NDJSON. Its string items are sent verbatim, as CSV lines. */
   readonly run: (call: Call) => Promise<object> | AsyncIterable<object | string>
 }
 

@@ -3,7 +3,7 @@ import type { Admin } from '@ottla/client'
 import { copiedBytes, type Move, runMoves } from '@ottla/client/moves'
 import type { MoveJob } from '../api-types.ts'
 
-/** Runs the moves of one plan at a time. */
+/** Executes one reassignment plan at a time. */
 export class Mover {
   readonly #admin: Admin
   readonly #clock: Clock
@@ -32,7 +32,7 @@ export class Mover {
     return true
   }
 
-  /** Partitions that have not arrived yet stay on their old brokers. */
+  /** Partitions whose reassignment is incomplete keep their old replicas. */
   async stop(): Promise<void> {
     this.#running?.stop.abort()
     await this.#running?.end

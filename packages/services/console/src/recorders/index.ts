@@ -1,6 +1,3 @@
-/**
- * What a broker records for its console from its start on. The rest of the console is only loaded when somebody opens
- * it.
- */
+/** Recorders that run from broker startup. The rest of the console is loaded on first use. */
 export { MetricHistory } from './metric-history.ts'
 export { RecentAudit } from './recent-audit.ts'

@@ -13,7 +13,7 @@ type Reader = (seconds: number) => number | null
 
 interface Series {
   readonly read: Reader
-  /** How several values become one. A peak must not vanish in a mean. */
+  /** How samples are aggregated into a bucket. Peaks must not be averaged away. */
   readonly shows: 'mean' | 'peak'
   readonly values: Float32Array
 }
@@ -22,7 +22,7 @@ export class MetricHistory {
   readonly #clock: Clock
   readonly #makeSeries: () => Record<keyof BrokerSeries, Series>
   #series: readonly (readonly [name: string, series: Series])[] = []
-  /** Each place of the values has the number of its step since 1970. */
+  /** For each ring buffer slot, the number of its sampling interval since 1970. */
   readonly #steps = new Uint32Array(STEPS)
   #newest = 0
   #readAtMs = 0
@@ -44,10 +44,7 @@ export class MetricHistory {
     this.#timer?.cancel()
   }
 
-  /**
-   * The last `spanMs` in `PARTS` equal parts. The parts keep their borders, so a line does not change its shape while
-   * it moves.
-   */
+  /** The last `spanMs` in `PARTS` buckets. Their boundaries are fixed, so a chart keeps its shape as it scrolls. */
   last(spanMs: number): BrokerSeries {
     const width = Math.max(1, Math.round(spanMs / PARTS / STEP_MS))
     const first = (Math.floor(this.#newest / width) - PARTS + 1) * width
@@ -66,10 +63,10 @@ export class MetricHistory {
     return Object.fromEntries(this.#series.map(([name, series]) => [name, partsOf(series)])) as unknown as BrokerSeries
   }
 
-  /** All brokers read at the same times of the day, so that their values can be added. */
+  /** Sampling is aligned to the wall clock, so that the values of all brokers can be summed. */
   #schedule(): void {
     const now = this.#clock.now()
-    // A timer may end a moment early. The next step is then nearly two borders away.
+    // Round, because a timer may fire slightly before the boundary.
     const step = Math.round(now / STEP_MS) + 1
     this.#timer = this.#clock.schedule(step * STEP_MS - now, () => {
       this.#read(step)

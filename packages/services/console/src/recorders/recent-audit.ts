@@ -3,7 +3,7 @@
 import { topicPolicy } from '@ottla/base/system-topics'
 import type { AuditEntry, AuditResult } from '../operation-types.ts'
 
-/** An event as the audit topic has it. */
+/** An event as stored in the audit topic. */
 interface AuditEvent extends Pick<AuditEntry, 'time' | 'principal' | 'host' | 'api' | 'errors' | 'count'> {
   readonly event: 'change' | Exclude<AuditResult, 'done' | 'checked' | 'failed'>
   readonly resource: { readonly type: string; readonly name: string } | null
@@ -12,22 +12,22 @@ interface AuditEvent extends Pick<AuditEntry, 'time' | 'principal' | 'host' | 'a
 
 export type OwnEntry = Omit<AuditEntry, 'broker'>
 
-/** For each result. So somebody who guesses passwords cannot push the changes out of the list. */
+/** Per result type, so that password guessing cannot evict the entries for changes. */
 const MAX_BYTES = 256 * 1024
-/** What an entry counts besides its strings. */
+/** The estimated overhead of an entry, excluding its strings. */
 const ENTRY_BYTES = 200
 const MAX_DETAILS = 2000
-/** Fields of the details that name something else than the resource. */
+/** Detail fields that name something other than the resource. */
 const NAMING = ['topic', 'principal', 'principalFilter']
 
-/** The entries of one sender with one result. The newest is the last. */
+/** One sender's entries with one result type, oldest first. */
 interface Share {
   readonly entries: Map<string, OwnEntry>
   bytes: number
 }
 
 interface Pool {
-  /** By sender. The one with the newest entry is the last. */
+  /** By sender, least recently active first. */
   readonly shares: Map<string, Share>
   bytes: number
 }
@@ -46,8 +46,8 @@ export class RecentAudit {
     const id = ++this.#lastId
     const pool = this.#pools.get(result) ?? { shares: new Map<string, Share>(), bytes: 0 }
     const share = pool.shares.get(sender) ?? { entries: new Map<string, OwnEntry>(), bytes: 0 }
-    // Clients repeat a request that fails. That is one entry. Each change has its own, except when a streams
-    // application cleans its repartition topics. It does that twice a minute, which would soon fill the list.
+    // Retries of a failed request merge into one entry. Changes do not, except for Streams purging its repartition
+    // topics, which happens twice a minute and would fill the list.
     const names = namesOf(event)
     const isCleanup = api === 'DeleteRecords' && topicPolicy(names[0] ?? '').isPurged
     const same = JSON.stringify([principal, host, api, errors, names, isCleanup ? '' : details])

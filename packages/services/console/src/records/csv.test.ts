@@ -2,7 +2,7 @@ import { Readable } from 'node:stream'
 import { expect, it } from 'vitest'
 import { csvLines } from './csv.ts'
 
-it('quotes cells, and keeps a spreadsheet from running them', async () => {
+it('quotes cells, and prevents formula injection', async () => {
   const record = {
     partition: 1,
     offset: '7',

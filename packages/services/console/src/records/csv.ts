@@ -1,8 +1,8 @@
 import type { RecordRow } from '../record-types.ts'
 
-/** The lines of a table with these records. `columns` names their `fields`. */
+/** Formats records as CSV. `columns` names their `fields`. */
 export async function* csvLines(records: AsyncIterable<RecordRow>, columns: readonly string[]): AsyncGenerator<string> {
-  // The head waits for the first record, so that a wrong search still gets the status of an error.
+  // The header is delayed until the first record, so that an invalid search still gets an error status.
   let head = lineOf(['partition', 'offset', 'time', 'key', ...columns, 'value', 'headers', 'problem', 'transaction'])
   for await (const {
     partition,

@@ -80,10 +80,7 @@ export class Leaders {
     return await this.#pulse.checking(work(), () => this.#check(topic, partitions))
   }
 
-  /**
-   * Passes on what a search finds. Throws an `ApiError` instead as soon as another topic has the name, because its
-   * offsets mean other records.
-   */
+  /** Relays search results. Throws `ApiError` if the topic is recreated, which invalidates the offsets. */
   async *whileSameTopic(topic: string, found: AsyncIterable<FoundRecords>): AsyncGenerator<FoundRecords> {
     let first = await this.#idOf(topic)
     const check = async (): Promise<void> => {
@@ -104,7 +101,7 @@ export class Leaders {
     }
   }
 
-  /** Somebody may have added the partition a moment ago, so this asks the cluster before it throws. */
+  /** The partition may be new, so refresh the metadata before throwing. */
   async #checkPartition(topic: string, partition: number): Promise<void> {
     await this.#refresh(topic)
     const last = (this.#kafka.engine.metadata.topic(topic)?.partitions.length ?? Infinity) - 1
@@ -130,9 +127,9 @@ export class Leaders {
     const { engine } = this.#kafka
     const ids = new Set(this.#leadersOf(topic, partitions).filter((id): id is number => id !== undefined && id >= 0))
     const silent = await this.#pulse.silentOf([...ids])
-    // Another broker may lead by now. Without new metadata, the known leaders count.
+    // Leadership may have moved. If the refresh fails, the cached leaders are used.
     await this.#refresh(topic)
-    // Otherwise the client would wait a minute for the topic, and other searches would wait for their turn meanwhile.
+    // Otherwise the client would wait a minute for the topic, blocking other searches.
     if (engine.metadata.topicError(topic) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
       throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `the topic "${topic}" has been deleted`)
     const leftOut = this.#leadersOf(topic, partitions).flatMap((id, at): LeftOut[] => {

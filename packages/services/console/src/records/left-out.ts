@@ -1,7 +1,7 @@
 /** Partitions that a search could not read. The pages use this file, too. */
 import type { LeftOut } from '../record-types.ts'
 
-/** Each partition once, in the order of their numbers. The last reason counts. */
+/** Deduplicates and sorts by partition. The last reason wins. */
 export function joined(...lists: readonly (readonly LeftOut[])[]): LeftOut[] {
   return [...new Map(lists.flat().map((one) => [one.partition, one])).values()].sort(
     (a, b) => a.partition - b.partition,

@@ -1,4 +1,4 @@
-/** Shows new records soon after they are written. */
+/** Tails a topic. */
 import { type Clock, sleep } from '@ottla/base'
 import type { FoundRecords, RecordRow } from '../record-types.ts'
 import type { Leaders } from './leaders.ts'
@@ -7,7 +7,7 @@ import { Undecided } from './undecided.ts'
 import { PartitionWalk, type WalkOptions } from './walk.ts'
 
 const PAUSE_MS = 250
-/** More than this in one partition and one round is too much for a reader. Then only the newest ones are searched. */
+/** The limit per partition and poll. Beyond it, only the newest records are searched. */
 const MAX_RECORDS = 2000
 
 export async function* follow(
@@ -61,7 +61,7 @@ export async function* follow(
   }
 }
 
-/** The newest one is the last. */
+/** Oldest first. */
 function byTime(a: RecordRow, b: RecordRow): number {
   return (a.time ?? 0) - (b.time ?? 0)
 }

@@ -1,4 +1,4 @@
-/** Merges the records of all partitions by time, while the walks through the partitions go on. */
+/** Merges concurrent partition scans by timestamp. */
 import type { Clock } from '@ottla/base'
 import type { FoundRecords, LeftOut, RecordRow } from '../record-types.ts'
 import { joined } from './left-out.ts'
@@ -7,7 +7,7 @@ import type { PartitionWalk } from './walk.ts'
 const PARALLEL = 6
 const REPORT_MS = 250
 
-/** Ends after `limit` records, or when all walks have ended. `leftOut` has the partitions without a walk. */
+/** Ends after `limit` records, or when all scans are done. `leftOut` lists the partitions without a scan. */
 export async function* merge(
   walks: readonly PartitionWalk[],
   leftOut: readonly LeftOut[],
@@ -16,14 +16,14 @@ export async function* merge(
   clock: Clock,
 ): AsyncGenerator<FoundRecords> {
   const sign = isBackwards ? -1 : 1
-  /** How early the walk shows a time. */
+  /** The sort key of a timestamp in the scan direction. */
   const rank = (time: number | null): number => (time === null ? -Infinity : time * sign)
   const records: RecordRow[] = []
   let left = limit
   let reported = clock.monotonic()
   for (;;) {
     const open = walks.filter(({ isDone }) => !isDone).sort((a, b) => rank(a.reached) - rank(b.reached))
-    // A later record may still come from the walk that is the least far.
+    // Records can be emitted only up to the position of the slowest scan.
     const safe = open[0] === undefined ? Infinity : rank(open[0].reached)
     for (; left > 0; left--) {
       const first = firstOf(walks, rank)
@@ -33,14 +33,13 @@ export async function* merge(
     const isEnd = left === 0 || open.length === 0
     if (isEnd || records.length > 0 || clock.monotonic() - reported > REPORT_MS) {
       reported = clock.monotonic()
-      // The walks may be further than the limit. But the user sees no match after the last record.
+      // The scans may have passed the limit, but the user sees no match after the last record.
       const isCut = left === 0 && walks.some(({ next }) => next !== null)
       const reached = isCut ? records.at(-1)!.time : (open[0]?.reached ?? null)
       yield report(walks, leftOut, records.splice(0), reached)
     }
     if (isEnd) return
-    // Only the half that is behind goes on. Otherwise a small partition would be searched years back while a large one
-    // is still at today.
+    // Advance only the slower half. Otherwise a small partition would be scanned years ahead of a large one.
     const behind = Math.min(PARALLEL, Math.ceil(open.length / 2))
     await Promise.all(open.slice(0, behind).map((walk) => walk.read()))
   }

@@ -12,7 +12,7 @@ interface Place {
   readonly offset: number
 }
 
-/** The page shows so much at once. The rest can be loaded. */
+/** The preview size. The rest is loaded on request. */
 const SHOWN_BYTES = 64 * 1024
 
 /** Throws `Unreadable` as soon as the partition has no leader that responds. */

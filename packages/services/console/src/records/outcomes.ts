@@ -8,8 +8,8 @@ export interface Batches {
 }
 
 /**
- * Only a fetch of committed records names the aborted transactions. It gets nothing from the first open transaction on.
- * Then this returns null, and a plain read must follow.
+ * Only a read_committed fetch lists aborted transactions, but it stops at the last stable offset. Beyond that offset,
+ * this returns null and the caller must fetch with read_uncommitted.
  */
 export function committedBatches({ bytes, aborted }: FetchedBatches): Batches | null {
   return nextBatch(bytes, 0) > 0 ? { bytes, outcomes: aborted } : null

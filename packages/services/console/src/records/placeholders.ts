@@ -1,4 +1,4 @@
-/** Fills in texts that differ in each of several equal records. */
+/** Expands the placeholders of a record template. */
 import { randomUUID } from 'node:crypto'
 
 const PLACEHOLDER = /\{\{\s*(seq|uuid|now|random)\s*\}\}/g

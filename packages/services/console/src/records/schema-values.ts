@@ -1,26 +1,23 @@
-/**
- * Encodes and makes up values with a schema. This runs in the thread of the console, because large schemas and many
- * values take time.
- */
+/** Encodes and generates values for a schema. This can be slow, so it runs in the worker thread. */
 import { NO_REGISTRY } from '../schemas/no-registry.ts'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 
 export interface ValuesJob {
   readonly topic: string
   readonly schemaId: number
-  /** The JSON of each value. For null, a value is made up. */
+  /** The JSON of each value. null generates a sample. */
   readonly texts: readonly (string | null)[]
-  /** True if a person will edit the made-up value. */
+  /** True if the user will edit the sample. */
   readonly isExample: boolean
   readonly now: number
 }
 
 export interface ValuesResult {
-  /** The first values of the job. Another job must ask for the others. */
+  /** A prefix of the requested values. The rest needs another job. */
   readonly values: readonly Uint8Array[]
-  /** The JSON of the last made-up value. */
+  /** The JSON of the last generated sample. */
   readonly text: string
-  /** Why the next value is missing. null if the job only has ended early. */
+  /** Why the next value failed. null if the job merely reached its limit. */
   readonly problem: string | null
 }
 
@@ -47,9 +44,9 @@ export async function schemaValues(job: ValuesJob, registry: string | null): Pro
         given === null
           ? makeUp({ random: Math.random, now, isComplete: isExample })
           : { text: '', unsent: encodeJsonText(given, schemaId, known) }
-      // An example is not sent, and a person can still make it fit the rules.
+      // An example is not produced, and the user can still edit it to satisfy the rules.
       const bytes = isExample ? Buffer.alloc(0) : await bytesToSend(client, value.unsent, { topic, part: 'value' })
-      // A small Buffer is a part of a large one, and a message would copy all of that.
+      // A small Buffer is a view of a pool, which `postMessage` would copy in full.
       values.push(new Uint8Array(bytes))
       text = value.text
       size += bytes.length

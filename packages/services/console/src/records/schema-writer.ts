@@ -21,7 +21,7 @@ export async function newestSchema(registry: string | null, topic: string): Prom
   }
 }
 
-/** Makes up an example for the newest schema of a topic. Throws an ApiError that says why there is none. */
+/** Generates a sample for the topic's latest schema. Throws ApiError if that is impossible. */
 export async function madeUpExample({ registry, thread, clock }: Call, topic: string): Promise<SampleValue> {
   const { id: schemaId, problem: missing } = await newestSchema(registry, topic)
   if (schemaId === null) throw new ApiError(404, 'NO_SCHEMA', `Made-up values need a schema, but ${missing!}`)
@@ -31,16 +31,15 @@ export async function madeUpExample({ registry, thread, clock }: Call, topic: st
 }
 
 export interface WantedValue {
-  /** JSON. For null, a value is made up. */
+  /** JSON. null generates a sample. */
   readonly text: string | null
-  /** The beginning of a message about this value: `Line 3`. */
+  /** The prefix for error messages, such as `Line 3`. */
   readonly name: string
 }
 
-/** The thread gets at most so many values at a time. */
 const PIECE = 2000
 
-/** Throws an ApiError that names the field which does not fit. */
+/** Throws an ApiError that names the invalid field. */
 export async function* encodedValues(
   { thread, clock, signal }: Call,
   topic: string,

@@ -101,7 +101,7 @@ it('lists records while the registry is silent, says so in their place, and deco
   await expect.poll(() => list('filter=total>1'), { timeout: 50_000 }).toMatchObject([{ value: '{"total":5}' }])
 })
 
-it('names the reason at the first look if no registry runs', async () => {
+it('reports the reason on the first request if no registry is running', async () => {
   const { url, kafka } = await openConsole(['orders'])
   await kafka.producer().send('orders', { value: Buffer.from('00000000070a', 'hex') })
   const { value } = (await (await fetch(`${url}/api/topics/orders/records/0/0`)).json()) as WholeRecord

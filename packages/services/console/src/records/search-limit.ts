@@ -4,8 +4,8 @@ import { type Clock, sleep, TokenBucket } from '@ottla/base'
 const BURST_MS = 100
 
 /**
- * One rate limit for all searches of a process in one cluster, whoever has started them. The size of a fetch is known
- * only afterwards. So a fetch waits until all earlier ones are paid for, and only those in flight can exceed the limit.
+ * One rate limit for all searches of a cluster in this process. The size of a fetch is known only afterwards, so each
+ * fetch waits off the debt of earlier ones, and only those in flight can exceed the limit.
  */
 export class SearchLimit {
   readonly #clock: Clock

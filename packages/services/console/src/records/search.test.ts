@@ -10,7 +10,7 @@ async function search(url: string): Promise<{ records: RecordRow[]; last: FoundR
 
 const keys = (records: readonly RecordRow[]): (string | null)[] => records.map(({ key }) => key)
 
-it('searches records of all partitions by time, newest first, and goes on where it stopped', async () => {
+it('merges all partitions by time, newest first, and resumes where it stopped', async () => {
   const { url, kafka } = await openConsole([{ name: 'orders', partitions: 3 }])
   const begin = Date.now() - 1_000_000
   const producer = kafka.producer()

@@ -7,7 +7,7 @@ import { joined } from './left-out.ts'
 
 export interface Range {
   readonly partition: number
-  /** The first offset for a search forwards. The one after the first record for a search backwards. */
+  /** The start offset: inclusive for a forward search, exclusive for a backward search. */
   readonly position: number
   readonly end: number
 }
@@ -47,7 +47,7 @@ export async function rangesOf(
     const inside = Math.max(first, Math.min(position, end))
     return [{ partition: one, position: inside, end: isBackwards ? first : end }]
   })
-  // A search that goes on does not need the partitions that it has finished.
+  // A resumed search does not need the partitions that it has finished.
   return { ranges, leftOut: leftOut.filter((one) => after === '' || positions(one.partition) !== null) }
 
   async function positionsOf(): Promise<(partition: number) => number | null> {

@@ -50,7 +50,7 @@ function expectMarked(records: readonly RecordRow[], count: number): void {
   expect(records).toHaveLength(count)
 }
 
-it('marks the records of transactions in each kind of walk', async () => {
+it('marks transactional records in every kind of scan', async () => {
   const { kafka } = await openConsole(ORDERS)
   await writeMixed(kafka)
   for (const isCommitted of [false, true]) {

@@ -1,17 +1,17 @@
-/** Remembers the records that a live search has sent with an open transaction, and finds out later how it has ended. */
+/** Tracks records that a live search sent while their transaction was open, and resolves the outcome later. */
 import type { DecidedRecord, RecordRow } from '../record-types.ts'
 import type { Leaders } from './leaders.ts'
 import { PartitionWalk, type WalkOptions } from './walk.ts'
 
-/** In each partition. The page does not keep more records. */
+/** Per partition. The page retains no more than this. */
 const MAX_KEPT = 50_000
-/** In one partition and one round. */
+/** Per partition and poll. */
 const MAX_OFFSETS = 4000
 
 export class Undecided {
   readonly #leaders: Leaders
   readonly #options: WalkOptions
-  /** Rising offsets by partition. No list is empty. */
+  /** Ascending offsets by partition. No list is empty. */
   readonly #offsets = new Map<number, number[]>()
 
   constructor(leaders: Leaders, options: WalkOptions) {
@@ -25,7 +25,7 @@ export class Undecided {
       this.#offsets.set(partition, [...(this.#offsets.get(partition) ?? []), ...open].slice(-MAX_KEPT))
   }
 
-  /** Returns each record once. Asks no broker while no record waits. */
+  /** Returns each outcome once. Sends no request while nothing is pending. */
   async decide(partition: number | null): Promise<DecidedRecord[]> {
     if (this.#offsets.size === 0) return []
     const { offsets: ends } = await this.#leaders.offsets(this.#options.topic, partition, 'end', true)
@@ -38,7 +38,7 @@ export class Undecided {
     const end = Math.min(stableEnd, offsets[0]! + MAX_OFFSETS, offsets.at(-1)! + 1)
     const walk = new PartitionWalk(this.#options, partition, offsets[0]!, end)
     const records = await walk.readAll()
-    // A new leader may not know the end of a transaction yet. Then the next round tries again.
+    // A new leader may not know the outcome yet. The next poll retries.
     if (walk.leftOut.length > 0 || records.some(({ transaction }) => transaction === 'open')) return []
     const rest = offsets.filter((offset) => offset >= end)
     if (rest.length === 0) this.#offsets.delete(partition)

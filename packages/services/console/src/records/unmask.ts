@@ -6,10 +6,10 @@ export const UNMASK: Readonly<Record<string, string>> = {
   unmask: '1 shows tagged fields. It needs the permission ALTER_CONFIGS for the topic name `_unmask.TOPIC`',
 }
 
-/** How the jobs of a call mask. Rejects if the user asks for tagged fields, and may not see them. */
+/** The masking options for a request. Rejects if the user requests unmasking without permission. */
 export async function maskingOf({ kafka, logger, path, query, user }: Call): Promise<Omit<MaskJob, 'topic'>> {
   const wish = query.get('unmask')
-  // With a login, the question could be refused, and would fill the audit log.
+  // Skip the check for authenticated users, because denials would fill the audit log.
   if (wish === null) return { hasNoSchemas: user === null && (await hasNoSchemas(kafka.engine)) }
   if (wish !== '1') throw new ApiError(400, 'INVALID_REQUEST', '`unmask` must be 1')
   const topic = path['topic']!

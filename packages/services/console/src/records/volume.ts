@@ -1,6 +1,4 @@
-/**
- * How many records were written when. Brokers know the first offset since each time, so nobody has to read the records.
- */
+/** Builds a histogram of records over time from ListOffsets timestamp lookups, without fetching records. */
 
 import { LruCache } from '@ottla/base'
 import type { Volume } from '../record-types.ts'
@@ -9,7 +7,7 @@ import type { Leaders } from './leaders.ts'
 
 const MINUTE = 60_000
 const BARS = 60
-/** The length of a bar. */
+/** The available bar durations. */
 const SIZES = [
   10_000,
   30_000,
@@ -25,14 +23,14 @@ const MAX_REMEMBERED = 5000
 
 export class Volumes {
   readonly #leaders: Leaders
-  /** The past does not change, so the offsets at a time are asked only once. */
+  /** The offsets for a past timestamp do not change, so they are cached. */
   readonly #known = new LruCache<string, Promise<ReadonlyMap<number, number>>>({ maxSize: MAX_REMEMBERED })
 
   constructor(leaders: Leaders) {
     this.#leaders = leaders
   }
 
-  /** Chooses a length of the bars that shows at least `since`, or else most of the records. */
+  /** Selects a bar duration that covers `since`, or else most of the records. */
   async of(topic: string, now: number, since: number | null): Promise<Volume> {
     const ends = await this.#ask(topic, 'end')
     const barMs = since === null ? await this.#usefulSize(topic, now, ends) : sizeFor(now - since)
@@ -47,7 +45,7 @@ export class Volumes {
     return { from, barMs, bars: times.map((_, at) => between(offsets[at]!, offsets[at + 1]!)) }
   }
 
-  /** The shortest time that has a tenth of the records. */
+  /** The shortest time span that contains a tenth of the records. */
   async #usefulSize(topic: string, now: number, ends: ReadonlyMap<number, number>): Promise<number> {
     const all = between(await this.#ask(topic, 'start'), ends)
     for (const size of SIZES) {
@@ -62,7 +60,7 @@ export class Volumes {
     const known = this.#known.get(name)
     if (known !== undefined) return known
     const asked = this.#leaders.offsets(topic, null, new Date(time)).then(({ offsets, leftOut }) => {
-      // The missing partitions may answer the next time.
+      // Do not cache an incomplete result.
       if (leftOut.length > 0) this.#known.delete(name)
       return offsets
     })
@@ -80,7 +78,7 @@ function sizeFor(ms: number): number {
   return SIZES.find((size) => size * (BARS - 1) >= ms) ?? SIZES.at(-1)!
 }
 
-/** Partitions that did not answer count as empty. */
+/** Unavailable partitions count as empty. */
 function between(from: ReadonlyMap<number, number>, to: ReadonlyMap<number, number>): number {
   return sum(Array.from(to, ([partition, end]) => Math.max(0, end - (from.get(partition) ?? end))))
 }

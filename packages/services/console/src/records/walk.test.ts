@@ -6,7 +6,7 @@ import { Leaders } from './leaders.ts'
 import { walkOptions } from './walk.test-support.ts'
 import { PartitionWalk } from './walk.ts'
 
-it.each([false, true])('goes on when the oldest records are deleted, backwards: %s', async (isBackwards) => {
+it.each([false, true])('continues when the oldest records are deleted, backwards: %s', async (isBackwards) => {
   const { kafka } = await openConsole([{ name: 'orders', partitions: 1 }])
   const [admin, producer] = [kafka.admin(), kafka.producer()]
   for (let n = 0; n < 8; n++) await producer.send('orders', { value: 'a book' })

@@ -1,4 +1,4 @@
-/** Walks through one partition, from the newest record to the oldest or the other way round. */
+/** Scans one partition, forwards or backwards. */
 import { sleep } from '@ottla/base'
 import { KafkaError } from '@ottla/client'
 import { type Engine, type FetchedBatches, fetchBatches } from '@ottla/client/internal'
@@ -12,14 +12,14 @@ export interface WalkOptions {
   readonly engine: Engine
   readonly leaders: Pick<Leaders, 'guard'>
   readonly search: (job: SearchJob) => Promise<SearchResult>
-  /** The oldest offset that a partition has now. */
+  /** Returns the current log start offset. */
   readonly startOf: (partition: number) => Promise<number>
   readonly topic: string
   readonly filter: string
   readonly columns: readonly string[]
   readonly isWhole: boolean
   readonly isBackwards: boolean
-  /** Skips the records of aborted transactions. The walk must end before the first open transaction. */
+  /** Skips aborted records. The scan must end at or before the last stable offset. */
   readonly isCommitted: boolean
   readonly searchLimit: Pick<SearchLimit, 'read'>
   readonly signal: AbortSignal
@@ -36,35 +36,30 @@ const LANE = 'console-records'
 
 export class PartitionWalk {
   readonly partition: number
-  /** Found records that are not shown yet. The next one is the first. */
+  /** Matches that have not been emitted yet, in scan order. */
   found: RecordRow[] = []
   searched = 0
   bytes = 0
   /** The time of the last record that was searched. */
   reached: number | null = null
-  /** Has this partition if the walk has ended early, because it lost the leader. */
+  /** Contains this partition if the scan ended early because the leader was lost. */
   leftOut: readonly LeftOut[] = []
   /** Why the filter saw only the bytes of a value that names a schema. */
   undecoded: string | null = null
   /** True if a searched record has masked fields. */
   isMasked = false
   readonly #options: WalkOptions
-  /** The next offset. A walk backwards has already searched this one. */
+  /** The next offset. Exclusive for a backward scan. */
   #position: number
   #end: number
-  /**
-   * Kafka reads only forwards. So a walk backwards jumps back by this number of offsets, and reads up to its last
-   * position.
-   */
+  /** Kafka reads only forwards, so a backward scan jumps back this many offsets and reads up to its last position. */
   #window = FIRST_WINDOW
-  /** True if the last window had too much for one job. */
+  /** True if the last window exceeded the limits of one job. */
   #wasCut = false
   #readBytes = FIRST_READ_BYTES
-  /**
-   * True if the last read has found records of transactions. Only then, the next read asks how transactions have ended.
-   */
+  /** True if the last fetch found transactional records. Only then does the next fetch request their outcomes. */
   #hasTransactions = false
-  /** For each found record: how many records the walk has passed before it. */
+  /** For each match, the number of records scanned before it. */
   readonly #ranks = new WeakMap<RecordRow, number>()
 
   constructor(options: WalkOptions, partition: number, position: number, end: number) {
@@ -79,19 +74,19 @@ export class PartitionWalk {
     return this.#options.isBackwards ? this.#position <= this.#end : this.#position >= this.#end
   }
 
-  /** The next offset. A walk backwards has already searched this one. */
+  /** The next offset. Exclusive for a backward scan. */
   get position(): number {
     return this.#position
   }
 
-  /** The offset at which another walk continues after the records that were shown. null if nothing is left. */
+  /** The offset at which a new scan resumes after the emitted records. null if nothing is left. */
   get next(): number | null {
     const [first] = this.found
     if (first !== undefined) return Number(first.offset) + (this.#options.isBackwards ? 1 : 0)
     return this.isDone ? null : this.#position
   }
 
-  /** The number of searched records before `next`. Another walk that continues there searches the others again. */
+  /** The number of records scanned before `next`. A resumed scan repeats the others. */
   get passed(): number {
     const [first] = this.found
     return first === undefined ? this.searched : this.#ranks.get(first)!
@@ -106,7 +101,7 @@ export class PartitionWalk {
         return
       }
       if (!(error instanceof KafkaError) || error.code !== 'OFFSET_OUT_OF_RANGE') throw error
-      // Retention may have deleted the oldest records in the meantime. The walk goes on with the others.
+      // Retention may have deleted the oldest records. Continue with the rest.
       const start = await this.#options.startOf(this.partition)
       if (start <= (this.#options.isBackwards ? this.#end : this.#position)) throw error
       if (this.#options.isBackwards) this.#end = start
@@ -135,8 +130,7 @@ export class PartitionWalk {
     let begin = from
     let oldest = Infinity
     const { searched } = this
-    // The first batch may begin before the wanted offset. Its other records are searched now, so that nobody reads it
-    // again.
+    // The first batch may begin before the requested offset. Search all of it now, to avoid fetching it twice.
     const lowest = this.#wasCut ? from : this.#end
     for (let at: number | null = from; at !== null && at < to; ) {
       const result: SearchResult = await this.#searchAt(at, at === from ? lowest : at, to)
@@ -157,7 +151,7 @@ export class PartitionWalk {
     this.found = this.found.concat(found.reverse())
     if (oldest !== Infinity) this.reached = oldest
     this.#position = begin
-    // The window is a little smaller than a read. Otherwise its last records would often need a second one.
+    // Keep the window slightly smaller than a fetch, or its last records would often need a second fetch.
     const wanted = (WINDOW_SHARE * this.#readBytes * (to - begin)) / Math.max(1, usedBytes)
     this.#window = Math.max(1, Math.min(Math.round(wanted), this.#window * MAX_GROWTH))
   }

@@ -1,2 +1,2 @@
-/** With several clusters, each has only the registry that the user has named for it. */
+/** In a multi-cluster console, each cluster's registry must be configured explicitly. */
 export const NO_REGISTRY = 'this cluster has no schema registry: start the console with --registry NAME=URL'

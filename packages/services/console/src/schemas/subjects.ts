@@ -36,10 +36,7 @@ interface CompatibilityResponse {
 const NOT_FOUND = 404
 const INVALID = 422
 
-/**
- * Use it for one request only, because it keeps the schemas that it has parsed. All methods may reject with a
- * SchemaError.
- */
+/** Create one per request, because it caches parsed schemas. All methods may reject with SchemaError. */
 export class Subjects {
   readonly #registry: RegistryClient
   readonly #hasTopic: (name: string) => boolean

@@ -1,4 +1,4 @@
-/** Reads the records in the bytes of a partition, and keeps those that fit a filter. */
+/** Decodes fetched record batches and applies a filter. */
 
 import { isUtf8 } from 'node:buffer'
 import type { DeadLetter } from '@ottla/client'
@@ -21,14 +21,14 @@ export interface SearchJob extends MaskJob {
   /** Skips the records of aborted transactions. */
   readonly isCommitted: boolean
   readonly partition: number
-  /** Offsets from `from` on and before `to` count. */
+  /** The offset range: `from` is inclusive, and `to` exclusive. */
   readonly from: number
   readonly to: number
   readonly filter: string
   readonly columns: readonly string[]
-  /** True for whole keys, values and headers. Otherwise the records have only the beginning. */
+  /** True for complete keys, values and headers. Otherwise they are truncated. */
   readonly isWhole: boolean
-  /** With this, the result has `deadLetters`, and `records` has only the damaged batches. */
+  /** If set, the result contains `deadLetters`, and `records` lists only corrupt batches. */
   readonly deadLetters?: DeadLetterJob
 }
 
@@ -42,24 +42,18 @@ export interface SearchResult {
   readonly usedBytes: number
   /** The first offset of the first batch. null if there is no complete batch. */
   readonly first: number | null
-  /**
-   * After the last complete batch, or the first record that a cut search has left out. null if there is no complete
-   * batch.
-   */
+  /** The offset after the last complete batch, or where a truncated search stopped. null without a complete batch. */
   readonly next: number | null
-  /**
-   * True if the search has stopped early, because the bytes hold too much for one job. It has searched at least one
-   * record.
-   */
+  /** True if the job stopped at its limits. It always searches at least one record. */
   readonly isCut: boolean
-  /** The smallest and the largest timestamp. null if no record counts. */
+  /** The timestamp range. null if no record was in the offset range. */
   readonly oldest: number | null
   readonly newest: number | null
   /** True if the result depends on `outcomes`: a found or skipped record belongs to a transaction. */
   readonly hasTransactions: boolean
   /** Why the filter saw only the bytes of a value that names a schema. */
   readonly undecoded: string | null
-  /** True if a searched record has tagged fields that are masked. */
+  /** True if a searched record has masked fields. */
   readonly isMasked: boolean
   readonly deadLetters?: readonly DeadLetter[]
 }
@@ -123,7 +117,7 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
     const last = lastOffsetOf(buffer, at)
     first ??= Math.min(batchBaseOffset(buffer, at), last)
     next = last + 1
-    // Only batches of format 2 say where they begin.
+    // Only v2 batches store their base offset.
     if (batchMagic(buffer, at) >= 2 && batchBaseOffset(buffer, at) >= to) break
     usedBytes += size
     transaction = stateOf(buffer, at)
@@ -132,7 +126,7 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
       continue
     }
     const problem = eachRecord(buffer.subarray(at, at + size), { partition, from, to }, visit)
-    // A damaged batch is shown in its place. The others can still be read.
+    // A corrupt batch becomes an error row, and the search continues.
     if (problem !== null && last >= from && last < to) keep(damaged(partition, last, problem), searched)
   }
   const times = { oldest: finite(oldest), newest: finite(newest) }
@@ -141,7 +135,7 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
   return letters === null ? result : { ...result, deadLetters: letters.found }
 }
 
-/** The returned function gives null for a record that does not fit the filter. */
+/** The returned function returns null for a record that does not match the filter. */
 function rowMaker({ filter, columns, isWhole }: SearchJob): (raw: ReadRecord, record: Decoded) => RecordRow | null {
   const fits = filterOf(filter)
   const fieldsOf = columns.length === 0 ? null : columnsOf(columns)
@@ -149,7 +143,7 @@ function rowMaker({ filter, columns, isWhole }: SearchJob): (raw: ReadRecord, re
     let problem = headerProblem(raw) ?? record.problem ?? null
     let fields: readonly (string | null)[] | undefined
     try {
-      // The filter cannot see the headers or the fields of a record with a problem. So every search shows it.
+      // An unreadable record cannot be filtered, so every search shows it.
       if (problem === null && !fits(record)) return null
       fields = fieldsOf?.(record)
     } catch (error) {
@@ -190,7 +184,7 @@ function withTexts(topic: string, record: Candidate, texts: SchemaTexts): Decode
   return isUndecoded(valueText) ? { ...decoded, undecoded: valueText.problem } : decoded
 }
 
-/** The part without tags is decoded as usual. */
+/** A key or value without classified fields is decoded as usual. */
 function withMaskedTexts(topic: string, raw: Candidate, masked: MaskedRecord, texts: SchemaTexts): Decoded {
   const others = { ...raw, key: masked.key === null ? raw.key : null, value: masked.value === null ? raw.value : null }
   const record = { ...withMasks(withTexts(topic, others, texts), masked), isMasked: true }
@@ -208,7 +202,7 @@ function finite(time: number): number | null {
   return Number.isFinite(time) ? time : null
 }
 
-/** About the memory of a row. */
+/** Estimates the memory of a row. */
 function bytesOf({ key, value, fields = [], allHeaders = [] }: RecordRow): number {
   let bytes = OBJECT_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
   for (const field of fields) bytes += field?.length ?? 0

@@ -4,11 +4,11 @@ import { failureOf } from '@ottla/client/dead-letter-headers'
 import { headerProblem, type ReadRecord } from './each-record.ts'
 
 export interface DeadLetterJob {
-  /** Without it, the dead letters have no key, value and headers. */
+  /** Includes the key, value and headers. */
   readonly isCopying: boolean
 }
 
-/** About the memory of a dead letter or of a header, without the bytes. */
+/** The estimated overhead of a dead letter or header. */
 const OBJECT_BYTES = 300
 
 export class DeadLetters {
@@ -19,14 +19,14 @@ export class DeadLetters {
     this.#job = job
   }
 
-  /** Returns about how much memory the record adds. The reason comes from `shown`. A copy has no masks. */
+  /** Returns the estimated memory added. The failure reason comes from `shown`. Copies are not masked. */
   add(record: ReadRecord, shown: ReadRecord['headers'] = record.headers): number {
     const { partition, offset, timestamp } = record
     const problem = headerProblem(record)
     const failure = failureOf(shown)
     const bare = { partition, offset, timestamp, ...failure, key: null, value: null, headers: [] }
     let bytes = OBJECT_BYTES + Object.values(failure).join().length
-    // A message to another thread would contain the whole batch that a part of it belongs to.
+    // Posting a view to another thread would copy its whole batch.
     const copyOf = (part: Buffer | null, name = ''): Uint8Array | null => {
       bytes += OBJECT_BYTES + name.length + (part?.length ?? 0)
       return part === null ? null : new Uint8Array(part)

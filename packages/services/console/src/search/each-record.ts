@@ -15,14 +15,14 @@ export interface ReadRecord extends Candidate {
 
 interface Wanted {
   readonly partition: number
-  /** Offsets from `from` on and before `to` count. */
+  /** The offset range: `from` is inclusive, and `to` exclusive. */
   readonly from: number
   readonly to: number
 }
 
 const cursor = new RecordCursor()
 
-/** Calls `visit` for the wanted records until it returns false. Returns what is wrong with the batch, or null. */
+/** Visits the records in the range until `visit` returns false. Returns the batch's decoding error, or null. */
 export function eachRecord(
   batch: Buffer,
   { partition, from, to }: Wanted,

@@ -1,4 +1,4 @@
-/** Masks the tagged fields of a record before a filter, a column or a page sees it. */
+/** Masks the classified fields of a record before a filter, a column or a page sees it. */
 
 import { parseJson } from '@ottla/base'
 import { originOf, quotesRecord } from '@ottla/client/dead-letter-headers'
@@ -10,9 +10,9 @@ import { checkJson } from '../filter/too-large.ts'
 import type { SchemaText } from '../record-types.ts'
 import { isUndecoded, type SchemaTexts, schemaHeader, type Undecoded } from './schema-texts.ts'
 
-/** A search waits so long for each response about tags. */
+/** The timeout for each tag lookup. */
 const TIMEOUT_MS = 8000
-/** Any producer can forge headers and ids. The registry must not be asked about all of them. */
+/** Producers can forge headers and ids, so the number of registry lookups is bounded. */
 const MAX_SOURCES = 100
 
 /** A key or value whose bytes must not be shown. */
@@ -23,7 +23,7 @@ export interface MaskedPart {
   readonly undecoded: Undecoded | null
 }
 
-/** What is null has no tags, and stays as it is. */
+/** A null key or value has no classified fields, and is shown unchanged. */
 export interface MaskedRecord {
   readonly key: MaskedPart | null
   readonly value: MaskedPart | null
@@ -32,7 +32,7 @@ export interface MaskedRecord {
 
 export interface MaskJob {
   readonly topic: string
-  /** Shows tagged fields. */
+  /** Reveals classified fields. */
   readonly isUnmasked?: boolean
   /** See `MaskSource`. */
   readonly hasNoSchemas?: boolean
@@ -51,7 +51,7 @@ export async function maskTools(registry: string): Promise<MaskTools> {
   }
 }
 
-/** For one job. As with `SchemaTexts`, the first look finds out what must be loaded. */
+/** The masks of one job. As with `SchemaTexts`, the first pass discovers what must be loaded. */
 export class Masking {
   readonly #tools: MaskTools
   readonly #texts: SchemaTexts
@@ -65,7 +65,7 @@ export class Masking {
     this.#job = job
   }
 
-  /** Resolves to true if another look shows more. */
+  /** Resolves to true if another pass would reveal more. */
   async load(): Promise<boolean> {
     const missing = [...this.#masks.values()].filter(({ mask }) => mask === null)
     await Promise.all(

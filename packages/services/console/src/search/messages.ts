@@ -3,13 +3,13 @@ import type { ValuesJob } from '../records/schema-values.ts'
 import type { SearchJob } from './batches.ts'
 import type { RecordJob } from './one-record.ts'
 
-/** In the package, the build puts the code of the worker beside this file. */
+/** In the published package, the worker's bundle is next to this file. */
 export const WORKER_CODE: URL = new URL(
   import.meta.url.endsWith('.ts') ? './worker.ts' : './console-search.js',
   import.meta.url,
 )
 export const MAX_HEAP_MB = 256
-/** A job has about a megabyte, which takes milliseconds. The rest is for a slow start. */
+/** A job of about a megabyte takes milliseconds. The margin allows for slow thread startup. */
 export const JOB_TIMEOUT_MS = 20_000
 
 export interface Question {
@@ -19,5 +19,5 @@ export interface Question {
   readonly registry: string | null
 }
 
-/** `id` is that of the question. */
+/** `id` matches the request. */
 export type Reply = { readonly id: number } & ({ readonly result: unknown } | { readonly error: string })

@@ -13,7 +13,7 @@ export interface RecordJob extends MaskJob {
   readonly outcomes: Outcomes
   readonly partition: number
   readonly offset: number
-  /** The most bytes of a key, a value or a header. */
+  /** Keys, values and headers are truncated to this many bytes. */
   readonly limit: number
 }
 

@@ -9,9 +9,9 @@ import type { SchemaText } from '../record-types.ts'
 import { NO_REGISTRY } from '../schemas/no-registry.ts'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 
-/** Bytes may look as if they had a schema. The registry must not be asked about all of them. */
+/** Arbitrary bytes can resemble a schema id, so the number of registry lookups is bounded. */
 const MAX_WANTED = 20
-/** A search waits so long for the registry. Then it goes on without the schemas. */
+/** After this timeout, the search continues without the schemas. */
 const WAIT_MS = 2000
 const SILENT = 'the schema registry does not respond'
 const TOO_LARGE = 'the record is too large to decode'

@@ -13,7 +13,7 @@ interface Waiting {
   readonly timer: Timer
 }
 
-/** Searches in a thread of its own. It starts with the first job. */
+/** Runs searches in a worker thread, which starts with the first job. */
 export class SearchThread {
   readonly #clock: Clock
   readonly #registry: string | null
@@ -39,7 +39,7 @@ export class SearchThread {
     return (await this.#send(job)) as ValuesResult
   }
 
-  /** The memory of `job.bytes` goes to the thread, so it must be a copy. */
+  /** `job.bytes` is transferred to the thread, so it must be a copy. */
   async #send(job: Question['job']): Promise<unknown> {
     if (this.#isClosed) throw new Error(CLOSED)
     const worker = (this.#worker ??= this.#start())

@@ -1,17 +1,11 @@
-/** Tells for each batch how its transaction has ended. */
+/** Determines the transaction outcome of each batch. */
 import { AbortedBatches, type AbortedTransaction, batchMagic, isControlBatch, isTransactional } from '@ottla/protocol'
 import type { TransactionState } from '../record-types.ts'
 
-/**
- * The aborted transactions in some bytes. All others there are committed. `open` if the bytes may come after the begin
- * of an open transaction.
- */
+/** The aborted transactions of a fetch; the rest committed. `open` if it may lie beyond the last stable offset. */
 export type Outcomes = readonly AbortedTransaction[] | 'open'
 
-/**
- * Call the returned function for each batch in their order. It returns null for markers, and for batches without a
- * transaction.
- */
+/** Call the returned function for each batch in order. It returns null for control and non-transactional batches. */
 export function transactionStates(outcomes: Outcomes): (bytes: Buffer, at: number) => TransactionState | null {
   const aborted = outcomes === 'open' ? null : new AbortedBatches(outcomes)
   return (bytes, at) => {

@@ -10,7 +10,7 @@ import type { Question, Reply } from './messages.ts'
 import { findRecord, type RecordJob, type RecordResult } from './one-record.ts'
 import { SchemaTexts } from './schema-texts.ts'
 
-/** With a lower priority, a search would hardly move on a busy machine. */
+/** Any lower, and searches would starve on a busy machine. */
 const LOW_PRIORITY = 10
 
 let texts: SchemaTexts | null = null
@@ -24,7 +24,7 @@ async function search(job: SearchJob | RecordJob, registry: string | null): Prom
   const look = (): SearchResult | RecordResult =>
     'offset' in job ? findRecord(job, known, masking) : searchBatches(job, known, masking)
   let result = look()
-  // The first look finds out which schemas are needed.
+  // The first pass discovers which schemas are needed.
   while ((await Promise.all([known.load(), masking?.load()])).includes(true)) result = look()
   return result
 }

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import type { SqlResult } from '../sql-types.ts'
 import { progressOf } from './results.ts'
 
-it('many events become one picture, which has the newest row with all its digits', async () => {
+it('coalesces events into one snapshot, whose newest row keeps all its digits', async () => {
   const clock = new SimClock({ barrier: () => new Promise((resolve) => setImmediate(resolve)) })
   async function* events(): AsyncGenerator<QueryEvent> {
     yield { type: 'columns', queryId: 'q', columns: [], ends: false }

@@ -4,7 +4,7 @@ import type { QueryEvent, Row } from '@ottla/sql/client'
 import type { SqlProgress, SqlResult } from '../sql-types.ts'
 
 const MAX_ROWS = 1000
-/** Of a stream that goes on. */
+/** The number of rows retained for an unbounded stream. */
 const NEWEST_ROWS = 200
 const MAX_COLUMNS = 100
 const MAX_CELL_CHARS = 300
@@ -43,7 +43,7 @@ export async function* progressOf(events: AsyncGenerator<QueryEvent>, clock: Clo
   yield { result: { ...state, isCaughtUp: true, ...tableOf(rows, declared) } }
 }
 
-/** Passes all items on at once, and adds `picture` a moment after the first of several. */
+/** Relays items immediately, and emits a `picture` marker shortly after the first of each burst. */
 async function* withPictures<T>(items: AsyncGenerator<T>, clock: Clock): AsyncGenerator<T | 'picture'> {
   let dueAt = Infinity
   try {
@@ -59,7 +59,7 @@ async function* withPictures<T>(items: AsyncGenerator<T>, clock: Clock): AsyncGe
       dueAt = Math.min(dueAt, clock.monotonic() + PICTURE_MS)
       yield item.value
       next = items.next()
-      // It can fail while a picture is sent. The loop gets the error later.
+      // It may reject while a snapshot is being sent. The loop receives the error later.
       next.catch(() => {})
     }
   } finally {

@@ -1,6 +1,4 @@
-/**
- * Each thread of an application of `ottla/streams` writes its steps and their numbers to a topic, every few seconds.
- */
+/** Every few seconds, each `ottla/streams` thread reports its topology and metrics to this topic. */
 import type { Step, Topology } from '../api-types.ts'
 import type { RecordRow } from '../record-types.ts'
 
@@ -14,15 +12,13 @@ interface Report {
   readonly steps: readonly Step[]
 }
 
-/** A thread counts as dead after it has missed so many reports. */
+/** A thread counts as dead after missing this many reports. */
 const MISSED_REPORTS = 3
 const MAX_RECORDS = 500
-/**
- * For all reports together. The console may run inside a broker, and a small compressed record can have a long text.
- */
+/** The total for all reports, because a small compressed record can expand to a long text. */
 const MAX_CHARACTERS = 16 * 1024 * 1024
 
-/** `records` has the newest record first. This function reads only as many as it needs. */
+/** `records` must be newest first, and is consumed only as far as necessary. */
 export async function topologyOf(records: AsyncIterable<RecordRow>, now: number): Promise<Topology> {
   const threads = new Set<string | null>()
   const running: Report[] = []
@@ -36,7 +32,7 @@ export async function topologyOf(records: AsyncIterable<RecordRow>, now: number)
     newest ??= report
     if (++count > MAX_RECORDS || (report !== null && now - (time ?? 0) > MISSED_REPORTS * report.intervalMs)) break
     if (report !== null && !threads.has(key)) running.push(report)
-    // A thread that stops writes no value.
+    // A stopping thread writes a tombstone.
     threads.add(key)
   }
   const byName = running.map(({ steps }) => new Map(steps.map((step) => [step.name, step])))
@@ -48,7 +44,7 @@ export async function topologyOf(records: AsyncIterable<RecordRow>, now: number)
   return { threads: running.length, tasks: new Set(running.flatMap(({ tasks }) => tasks)).size, steps }
 }
 
-/** Anybody who may write the topic can put something else there. */
+/** Validates the report, because any producer can write arbitrary data to the topic. */
 function reportOf(value: string | null): Report | null {
   try {
     const report = JSON.parse(value ?? '') as Report & { readonly version: unknown }

@@ -1,10 +1,7 @@
 import { CATALOG_TOPIC, CONSOLE_TOPIC } from '@ottla/base/system-topics'
 import { ApiError, type Route } from '../http/route.ts'
 
-/**
- * The shared topics have entries about all topics, also about those that a user may not see. So only administrators get
- * their records.
- */
+/** Only administrators may read the shared topics, whose entries also cover topics hidden from other users. */
 export function withoutTeamTopic(route: Route): Route {
   const run: Route['run'] = (call) => {
     const { topic } = call.path

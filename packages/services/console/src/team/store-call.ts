@@ -3,7 +3,7 @@ import { ApiError, type Call } from '../http/route.ts'
 
 const TIMEOUT_MS = 10_000
 
-/** Runs an operation on a shared topic with a time limit, and words its errors for a page. */
+/** Runs an operation on a shared topic with a timeout, and converts its errors for the API. */
 export async function storeCall<T>({ kafka }: Call, operation: (options: AdminCallOptions) => Promise<T>): Promise<T> {
   const controller = new AbortController()
   const timeout = (): Error => new ApiError(503, 'UNAVAILABLE', 'The topic with the shared entries does not respond.')

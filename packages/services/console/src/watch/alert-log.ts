@@ -1,7 +1,4 @@
-/**
- * The messages that `ottla watch` would have sent since the console began to watch, for some values of its option
- * `--after`.
- */
+/** The alerts that `ottla watch` would have sent since monitoring began, for several values of `--after`. */
 import type { AlertKind, AlertList, AlertRow } from '../operation-types.ts'
 import { AlertChanges, type Finding, findingsOf } from './alerts.ts'
 import { CONDITIONS } from './problems.ts'
@@ -14,7 +11,7 @@ export class AlertLog {
   readonly #logs = new Map(AFTER_MS.map((ms) => [ms, new SettledAlerts(ms)]))
   #since: number | null = null
 
-  /** Call it after each look of the watcher. */
+  /** Call this after each poll. */
   update(watcher: Watcher, now: number): void {
     this.#since ??= now
     const findings = findingsOf(watcher, now)
@@ -30,7 +27,7 @@ export class AlertLog {
 export class SettledAlerts {
   readonly #changes: AlertChanges
   readonly #active = new Map<string, { row: AlertRow; lastSeen: number }>()
-  /** The newest one is the first. */
+  /** Newest first. */
   readonly #over: AlertRow[] = []
   readonly #fired = new Map<AlertKind, number>()
 

@@ -1,4 +1,4 @@
-/** Says when a problem of a cluster begins, and when it is over. Works without a browser. */
+/** Reports when cluster problems begin and resolve. Works without a browser. */
 import type { Clock } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { AlertKind } from '../operation-types.ts'
@@ -20,7 +20,7 @@ export interface Alert {
 export type Finding = Omit<Alert, 'isOver'>
 
 interface Known extends Finding {
-  /** When the problem was there for the last time. */
+  /** When the problem was last observed. */
   lastSeen: number
   isReported: boolean
 }
@@ -47,14 +47,14 @@ export class Alerts {
   readonly #clock: Clock
   readonly #changes: AlertChanges
 
-  /** A problem is reported if it stays for `settleMs`, and is over if it stays away for as long. */
+  /** An alert fires after a problem has lasted `settleMs`, and resolves after it has been absent as long. */
   constructor(kafka: Kafka, clock: Clock, settleMs: number) {
     this.#watcher = new Watcher(kafka, clock)
     this.#clock = clock
     this.#changes = new AlertChanges(settleMs)
   }
 
-  /** Looks at the cluster, and resolves to what has changed since the last look. */
+  /** Polls the cluster, and returns the alerts that have fired or resolved since the last poll. */
   async look(): Promise<Alert[]> {
     await this.#watcher.refresh()
     const now = this.#clock.now()
@@ -66,7 +66,7 @@ export class Alerts {
   }
 }
 
-/** The problems that the last look of the watcher has found. */
+/** The problems found by the latest poll. */
 export function findingsOf(watcher: Watcher, now: number): Finding[] {
   const { outage, round } = watcher
   if (outage !== null) {
@@ -80,7 +80,7 @@ export function findingsOf(watcher: Watcher, now: number): Finding[] {
   }))
 }
 
-/** Decides when a problem has stayed long enough, and when it is over. */
+/** Debounces problems into alerts. */
 export class AlertChanges {
   readonly #settleMs: number
   readonly #known = new Map<string, Known>()
@@ -89,7 +89,7 @@ export class AlertChanges {
     this.#settleMs = settleMs
   }
 
-  /** Returns what has begun or ended with these findings. */
+  /** Returns the alerts that these findings fire or resolve. */
   after(findings: readonly Finding[], now: number): Alert[] {
     for (const found of findings) this.#saw(found, now)
     return [...this.#changes(now, findings[0]?.kind === 'outage')]
@@ -109,7 +109,7 @@ export class AlertChanges {
         known.isReported = true
         yield { ...alert, isOver: false }
       } else if (isOutage) {
-        // Nobody knows whether this problem is still there.
+        // During an outage, it is unknown whether the problem persists.
         known.lastSeen = Math.max(lastSeen, now - 1)
       } else if (now - lastSeen >= this.#settleMs || !isReported) {
         this.#known.delete(key)

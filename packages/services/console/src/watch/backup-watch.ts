@@ -1,4 +1,4 @@
-/** Reads the notes of backups beside the rounds, when there is a new one. */
+/** Reads new backup reports in the background. */
 import { BACKUPS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka, TopicInfo } from '@ottla/client'
 import { type BackupReport, readBackups } from '@ottla/platform'
@@ -7,7 +7,7 @@ import type { Round } from './round.ts'
 export class BackupWatch {
   readonly #kafka: Kafka
   #backupsOf: (topic: TopicInfo) => BackupReport[] = () => []
-  /** The end of the topic at the last read. */
+  /** The topic's end offset at the last read. */
   #end: number | undefined
   #isAsking = false
 
@@ -19,7 +19,7 @@ export class BackupWatch {
     return this.#backupsOf(topic)[0] ?? null
   }
 
-  /** Does not reject. After a failure, the last notes stay. */
+  /** Never rejects. After a failure, the previous reports remain. */
   async ask({ topics }: Round): Promise<void> {
     const end = topics.get(BACKUPS_TOPIC)?.ends.get(0)
     if (this.#isAsking || end === undefined || end === this.#end) return
@@ -28,7 +28,7 @@ export class BackupWatch {
       this.#backupsOf = await readBackups(this.#kafka)
       this.#end = end
     } catch {
-      // The next round tries again.
+      // The next poll retries.
     }
     this.#isAsking = false
   }

@@ -1,4 +1,4 @@
-/** Finds the dead letter topics, and counts the records that wait in them. It works beside the rounds. */
+/** Detects dead letter topics and counts their pending records, in the background. */
 
 import { isRedriveHelper } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
@@ -6,7 +6,7 @@ import { isDeadLetterTopic, ledgerTopicOf } from '@ottla/client/dead-letter-head
 import { beginsWithDeadLetter, countWaiting, Ledger, type Range } from '@ottla/client/internal'
 import { CALL, type Round, type TopicState } from './round.ts'
 
-/** So many topics with other names are looked at after one round. Each is looked at once. */
+/** Topics without a dead letter name are sampled once each, this many per poll. */
 const LOOKS_IN_ROUND = 20
 const OPTIONS = { ...CALL, lane: 'console-dead-letters' }
 
@@ -26,7 +26,7 @@ export class DeadLetterWatch {
     return this.#counts.get(info.id)?.waiting ?? 0
   }
 
-  /** Does not reject. After a retriable error, the next round tries again. */
+  /** Never rejects. After a retriable error, the next poll retries. */
   async ask(kafka: Kafka, round: Round): Promise<void> {
     if (this.#isBusy) return
     this.#isBusy = true

@@ -1,12 +1,12 @@
-/** Finds the newest timestamp of each topic, for topics that get no records while the console looks. */
+/** Finds the latest timestamp of topics that have been idle since monitoring began. */
 import { type Kafka, partial } from '@ottla/client'
 import { CALL, type Round } from './round.ts'
 
-/** A broker reads a batch for each partition. So a large cluster needs several rounds. */
+/** The broker reads one batch per partition, so large clusters are spread over several polls. */
 const PARTITIONS_IN_ROUND = 500
 
 export class EarlierWrites {
-  /** By topic id. null if the brokers cannot tell it. */
+  /** By topic id. null if the brokers cannot report it. */
   readonly #times = new Map<string, number | null>()
   #isBusy = false
 
@@ -15,7 +15,7 @@ export class EarlierWrites {
     return this.#times.get(topicId) ?? null
   }
 
-  /** Does not reject. After a retriable error, the next round tries again. */
+  /** Never rejects. After a retriable error, the next poll retries. */
   async ask(kafka: Kafka, round: Round): Promise<void> {
     if (this.#isBusy) return
     const ids = new Set(Array.from(round.topics.values(), ({ info }) => info.id))

@@ -1,4 +1,4 @@
-/** Finds out what has happened between two rounds. */
+/** Derives events from two consecutive snapshots. */
 import type { ClusterEvent } from '../api-types.ts'
 import { lateMsOf, timeLagOf } from './group-status.ts'
 import type { GroupState, Round } from './round.ts'
@@ -29,7 +29,7 @@ function diffTopics(before: Round, after: Round, add: AddEvent): void {
 
 function diffGroups(before: Round, after: Round, add: AddEvent): void {
   for (const [id, group] of after.groups) {
-    // The group may have been on a silent broker, so it may not be new.
+    // The group's coordinator may have been unresponsive, so the group may not be new.
     if (!before.hasAllGroups && !before.groups.has(id)) continue
     const text = groupChange(before.groups.get(id), group)
     if (text !== null) add('group', id, text)

@@ -1,19 +1,17 @@
-/** Says in one word how a group is doing. */
+/** Classifies the health of a group. */
 import type { GroupStatus } from '../api-types.ts'
 import type { GroupState } from './round.ts'
 
 /** Many consumers commit every five seconds, so a healthy group can be some seconds behind. */
 export const LATE_MS = 15_000
 
-/**
- * Streams applications commit every 30 seconds, and sinks of Kafka Connect once a minute. They get this time on top.
- */
+/** Adds the commit interval of Streams applications (30 s) and of Connect sinks (60 s). */
 export function lateMsOf({ groupId, type, assignor }: Pick<GroupState, 'groupId' | 'type' | 'assignor'>): number {
   if (type === 'streams' || assignor === 'stream') return LATE_MS + 30_000
   return groupId.startsWith('connect-') ? LATE_MS + 60_000 : LATE_MS
 }
 
-/** The number of records that the group has not read. null if the broker does not know it. */
+/** The group's lag, in records. null if unknown. */
 export function unreadOf({ lag }: GroupState): number | null {
   return lag === null ? null : lag.reduce((sum, one) => sum + one.lag, 0)
 }

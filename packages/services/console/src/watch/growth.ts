@@ -1,7 +1,7 @@
-/** How many records were written and read between two rounds. Positions that jump are not progress. */
+/** Counts the records produced and consumed between two snapshots. Offset jumps do not count as progress. */
 import type { GroupState, Round, TopicState } from './round.ts'
 
-/** `before` is null in the first round. Then nobody knows when the records were written. */
+/** `before` is null on the first poll, when the age of the existing records is unknown. */
 export function writtenSince(before: Round | null, { info, starts, ends }: TopicState): number {
   if (before === null) return 0
   const old = before.topics.get(info.name)
@@ -20,7 +20,7 @@ interface Progress {
   readonly readByTopic: Map<string, number>
 }
 
-/** Only partitions whose position was known in both rounds count. */
+/** Counts only partitions whose offset is known in both snapshots. */
 export function progressSince(before: Round | null, { groupId, lag }: GroupState): Progress {
   const progress: Progress = { read: 0, written: 0, readByTopic: new Map() }
   const old = new Map((before?.groups.get(groupId)?.lag ?? []).map((one) => [`${one.topic} ${one.partition}`, one]))

@@ -1,11 +1,11 @@
-/** The measured values of the last minutes. All series share the times of the rounds. */
+/** Ring buffers of recent samples. All series share the poll timestamps. */
 import type { Recent } from '../api-types.ts'
 
-/** Ten minutes, if a round begins every two seconds. */
+/** Ten minutes at one poll every two seconds. */
 const ROUNDS = 300
 const RECENT_MS = 600_000
 const PARTS = 30
-/** A large chart has more parts than the small ones in tables. */
+/** Full-size charts have more buckets than sparklines. */
 export const CHART_PARTS = 120
 
 export class History {
@@ -13,7 +13,7 @@ export class History {
   readonly #series = new Map<string, Float64Array>()
   #round = -1
 
-  /** Begins a round. `set` then adds its values. */
+  /** Starts a sample, whose values `set` then adds. */
   begin(time: number): void {
     this.#round++
     const at = this.#round % ROUNDS
@@ -35,8 +35,8 @@ export class History {
   }
 
   /**
-   * The highest value in each part of the last ten minutes. The last part has the newest value, because pages show it
-   * as "now". It is null if the last round has no value.
+   * The maximum in each bucket of the last ten minutes. The last bucket is shown as "now", so it holds the latest
+   * sample, or null if that is missing.
    */
   levels(name: string, now: number, parts: number = PARTS): Recent {
     const highest = Array.from({ length: parts }, (): number | null => null)
@@ -48,7 +48,7 @@ export class History {
     return highest
   }
 
-  /** How fast a counter grew in each part of the last ten minutes, per second. */
+  /** A counter's rate per second in each bucket of the last ten minutes. */
   rates(name: string, now: number, spanMs: number = RECENT_MS, parts: number = PARTS): Recent {
     const width = spanMs / parts
     const grown = new Float64Array(parts)
@@ -70,7 +70,7 @@ export class History {
     return Array.from(known, (share, at) => (share === 0 ? null : (grown[at]! / share / width) * 1000))
   }
 
-  /** The current speed of a counter, per second. null before the second round. */
+  /** A counter's current rate per second. null before the second sample. */
   speed(name: string, now: number): number | null {
     return this.rates(name, now, SPEED_MS, 1)[0]!
   }

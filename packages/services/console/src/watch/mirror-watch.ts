@@ -1,4 +1,4 @@
-/** Asks for the status of the mirrors beside the rounds, and finds their problems. */
+/** Polls mirror status in the background, and detects mirror problems. */
 import { MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
 import { type Admin, type Kafka, KafkaError } from '@ottla/client'
 import type { MirrorRow } from '../mirror-types.ts'
@@ -12,7 +12,7 @@ const OPTIONS = { ...CALL, lane: 'console-mirrors' }
 export class MirrorWatch {
   /** The problems at the time of the last response. */
   problems: readonly ClusterProblem[] = []
-  /** It follows the reports of the brokers, so one object serves all calls. */
+  /** Reused across calls, because it tails the brokers' status reports. */
   readonly #admin: Admin
   /** The name of the mirror, for each topic that is read-only. */
   #byTopic: ReadonlyMap<string, string> = new Map()
@@ -52,7 +52,7 @@ export class MirrorWatch {
     }
   }
 
-  /** Does not reject. After a failure, the last status stays. */
+  /** Never rejects. After a failure, the previous status remains. */
   async ask({ topics, time }: Round): Promise<void> {
     if (this.#isAsking) return
     this.#isAsking = true

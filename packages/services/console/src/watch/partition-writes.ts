@@ -1,13 +1,11 @@
-/**
- * How many records each partition has got in the last minutes. A history for each partition would need too much memory.
- */
+/** Counts recent records per partition. A full history for each partition would need too much memory. */
 import type { Round, TopicState } from './round.ts'
 
 const STEP_MS = 300_000
 
 type Mark = Pick<Round, 'time' | 'topics'>
 
-/** Keeps two old rounds. The counts begin at the older one, which is five to ten minutes old. */
+/** Keeps two snapshots, and counts from the older one, which is five to ten minutes old. */
 export class PartitionWrites {
   #older: Mark | null = null
   #newer: Mark | null = null

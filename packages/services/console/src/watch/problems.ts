@@ -1,4 +1,4 @@
-/** Decides what a person should look at. */
+/** Detects cluster problems that need an operator's attention. */
 import { directoryProblems, type HealthProblem, offlineReplicasText } from '@ottla/client/internal'
 import type { Problem } from '../api-types.ts'
 import { LATE_MS, lateMsOf, statusOf, timeLagOf, unreadOf } from './group-status.ts'
@@ -7,14 +7,14 @@ import type { GroupState, Round, TopicState } from './round.ts'
 import { UPLOAD_MS } from './tier-watch.ts'
 import { fullestDisk, type Watcher } from './watcher.ts'
 
-/** A problem that the brokers show. Only a worker of Connect knows the others. */
+/** A problem that is visible through the brokers. Connector problems come from a Connect worker. */
 export interface ClusterProblem extends Problem {
   readonly kind: Exclude<Problem['kind'], 'connector'>
 }
 
 const FULL_DISK = 0.9
 
-/** When the functions below find a problem, in words. */
+/** The user-facing description of each rule below. */
 export const CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>> = {
   broker: 'A broker does not respond, or the controller has fenced it',
   controller: 'The quorum has no leader, a voter is missing, or a controller does not vote',
@@ -32,7 +32,7 @@ export const CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>> = {
   'mirror-contact': `The source of a mirror has not responded for ${MIRROR_CONTACT_MS / 1000} s`,
 }
 
-/** The worst first. */
+/** Most severe first. */
 export function problemsOf(round: Round, watcher: Watcher): ClusterProblem[] {
   const found = [
     ...round.cluster.brokers.filter(({ isFenced }) => isFenced).map(({ id }) => deadBroker(id)),

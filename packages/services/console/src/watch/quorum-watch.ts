@@ -1,4 +1,4 @@
-/** Asks for the quorum beside the rounds. Without a controller the response is late, and no page should wait for it. */
+/** Polls the quorum in the background, because the request is slow without a controller and must not delay pages. */
 import { type Kafka, KafkaError } from '@ottla/client'
 import { type HealthProblem, NO_CONTROLLER, quorumProblems } from '@ottla/client/internal'
 import type { Round } from './round.ts'

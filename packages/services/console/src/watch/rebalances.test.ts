@@ -24,7 +24,7 @@ const ALONE = group('Stable', member('a', 0, 1))
 const BOTH = group('Stable', member('a', 0), member('b', 1))
 const PREPARING = group('PreparingRebalance', member('a'), member('b'))
 
-it('makes one entry of a rebalance that takes several rounds', () => {
+it('records one entry for a rebalance that spans several polls', () => {
   expect(watch(ALONE, PREPARING).of('billing').rebalances).toMatchObject([{ isOver: false, atMostMs: null }])
   expect(watch(ALONE, ALONE, PREPARING, PREPARING, BOTH, BOTH).of('billing')).toEqual({
     since: 0,
@@ -43,14 +43,14 @@ it('makes one entry of a rebalance that takes several rounds', () => {
   })
 })
 
-it('finds a rebalance between two rounds by its result', () => {
+it('detects a rebalance between two polls by its result', () => {
   expect(watch(new Map(), BOTH, ALONE).of('billing').rebalances).toMatchObject([
     { left: { names: ['b'] }, atLeastMs: 0, atMostMs: 1000, moved: 1 },
     { joined: { names: ['a', 'b'] }, moved: 2 },
   ])
 })
 
-it('does not guess the beginning of a rebalance that ran in the first round', () => {
+it('does not guess the start of a rebalance that was running at the first poll', () => {
   expect(watch(PREPARING, BOTH).of('billing').rebalances).toMatchObject([{ isOver: true, atMostMs: null, moved: null }])
 })
 

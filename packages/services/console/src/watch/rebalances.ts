@@ -1,7 +1,4 @@
-/**
- * Finds rebalances by comparing the rounds. A rebalance between two rounds is found only if it has changed members or
- * partitions.
- */
+/** Detects rebalances by comparing snapshots. One between two polls shows only if members or assignments changed. */
 import type { GroupMember } from '@ottla/client'
 import type { Rebalance, RebalanceList, SomeMembers } from '../api-types.ts'
 import { isRebalancing } from './group-status.ts'
@@ -19,21 +16,21 @@ type Seen = Pick<GroupState, 'state' | 'members' | 'isDescribed'>
 
 interface Watched {
   since: number
-  /** The members in the last round that described the group. */
+  /** The members when the group was last described. */
   members: Members
-  /** The last round without a rebalance. null if the console has seen none yet. */
+  /** The last stable state. null if none has been observed. */
   calm: { readonly members: Members; readonly time: number } | null
   running: Rebalance | null
-  /** The oldest one is the first. */
+  /** Completed rebalances, oldest first. */
   readonly over: Rebalance[]
   missingSince: number | null
 }
 
 export class RebalanceLog {
   readonly #groups = new Map<string, Watched>()
-  /** The group of each rebalance that is over, the oldest first. */
+  /** The group of each completed rebalance, oldest first. */
   readonly #owners = new Map<Rebalance, Watched>()
-  /** The time of the last round, if all brokers have listed their groups in it. */
+  /** The time of the last poll, if every broker listed its groups. */
   #listedAt: number | null = null
 
   update({ time, groups, silent }: Pick<Round, 'time' | 'silent'> & { groups: ReadonlyMap<string, Seen> }): void {
@@ -102,12 +99,12 @@ export class RebalanceLog {
   }
 }
 
-/** A member with an instance id gets a new member id when it starts again, but the group does not rebalance. */
+/** A static member gets a new member id when it restarts, without a rebalance. */
 function idOf({ instanceId, memberId }: GroupMember): string {
   return instanceId ?? memberId
 }
 
-/** The quick response for the usual round, in which nothing has changed. */
+/** A fast path for the common case that nothing has changed. */
 function isSame(before: Members, after: Members): boolean {
   const isEqual = ({ memberId, assignment }: GroupMember, at: number): boolean => {
     const old = before[at]!

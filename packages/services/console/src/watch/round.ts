@@ -1,4 +1,4 @@
-/** Asks the cluster for everything that the pages show all the time. */
+/** Takes a snapshot of the cluster state that the pages display. */
 
 import type { Clock } from '@ottla/base'
 import { CONNECT_CONFIG_TOPIC, isRedriveHelper, topicPolicy } from '@ottla/base/system-topics'
@@ -20,30 +20,27 @@ import type { LivenessProbe, Silence } from '../brokers/liveness-probe.ts'
 
 export interface Round {
   readonly time: number
-  /** How long a broker needed for a small request. */
+  /** The round-trip time of a small request. */
   readonly latencyMs: number
-  /** How long the round took, without the wait for brokers that do not respond. */
+  /** The duration of the poll, excluding waits for unresponsive brokers. */
   readonly workMs: number
   readonly cluster: ClusterDescription
-  /**
-   * Brokers that do not respond, although the controller has not fenced them. The round has nothing that only they
-   * know.
-   */
+  /** Brokers that are unresponsive but not fenced. Their data is missing from the snapshot. */
   readonly silent: ReadonlyMap<number, Silence>
-  /** By name, in the order of the names. */
+  /** Sorted by name. */
   readonly topics: ReadonlyMap<string, TopicState>
   readonly groups: ReadonlyMap<string, GroupState>
-  /** False until all brokers have listed their groups in one round. Before that, groups may be missing. */
+  /** False until all brokers have listed their groups in one poll. Before that, groups may be missing. */
   readonly hasAllGroups: boolean
   readonly slow: SlowFacts
   /** True if the cluster has a group or the usual topic of Kafka Connect. */
   readonly hasConnect: boolean
 }
 
-/** Disks and settings change slowly, so only some rounds ask for them. */
+/** Log directories and configs change slowly, so only some polls refresh them. */
 export interface SlowFacts {
   readonly time: number
-  /** The ids of the brokers that were asked. */
+  /** The ids of the brokers that were queried. */
   readonly brokers: readonly number[]
   readonly directories: readonly LogDirectory[]
   readonly configs: ReadonlyMap<string, TopicConfigs>
@@ -51,7 +48,7 @@ export interface SlowFacts {
 
 export interface TopicState {
   readonly info: TopicInfo
-  /** Offsets of all partitions that have answered. */
+  /** The offsets of the partitions whose leaders responded. */
   readonly starts: ReadonlyMap<number, number>
   readonly ends: ReadonlyMap<number, number>
 }
@@ -59,7 +56,7 @@ export interface TopicState {
 export interface GroupState extends ListedGroup {
   readonly members: readonly GroupMember[]
   readonly assignor: string
-  /** False if the coordinator did not describe the group in this round. Then `members` is old or empty. */
+  /** False if the coordinator did not describe the group in this poll. `members` is then stale or empty. */
   readonly isDescribed: boolean
   /** null if the broker does not know offsets of this type of group, or if it does not respond. */
   readonly lag: readonly PartitionLag[] | null
@@ -75,14 +72,11 @@ export interface TopicConfigs {
 }
 
 export const CALL = { totalTimeoutMs: 10_000 } as const
-/**
- * A coordinator may answer only when all replicas have its last commits. That must not block the connection that all
- * pages use.
- */
+/** A coordinator may wait for its commits to replicate, which must not block the shared connection. */
 const GROUP_CALL = { ...CALL, lane: 'console-groups' } as const
-/** For a share group, the coordinator asks another broker. If that one hangs, the other groups must not wait. */
+/** A share group's coordinator queries another broker. If that broker hangs, other groups must not wait. */
 const SHARE_CALL = { ...CALL, lane: 'console-share-groups' } as const
-/** While a broker is silent, a round waits only so long for the groups. */
+/** The timeout for group requests while a broker is unresponsive. */
 const GROUPS_MS = 1000
 const SLOW_MS = 10_000
 /** Registries and workers of Kafka Connect find each other in groups with these protocols. They are not consumers. */
@@ -90,7 +84,7 @@ const SERVICE_GROUPS: ReadonlySet<string> = new Set(['sr', 'connect'])
 const TOPICS_IN_REQUEST = 500
 const GROUPS_AT_ONCE = 8
 
-/** Rejects if no broker responds. With `wantsAll`, the round also asks for the slow facts. */
+/** Rejects if no broker responds. `wantsAll` forces a refresh of log directories and configs. */
 export async function lookAround(
   kafka: Kafka,
   pulse: LivenessProbe,
@@ -133,7 +127,7 @@ function runningOf({ brokers }: ClusterDescription): number[] {
   return brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id)
 }
 
-/** Asks only `brokers`. */
+/** Queries only `brokers`. */
 async function contentOf(
   kafka: Kafka,
   clock: Clock,
@@ -156,7 +150,7 @@ async function contentOf(
     before.slow.brokers.join() === brokers.join() &&
     clock.now() - before.slow.time < SLOW_MS
   const asked = groupsOf(admin, brokers, isLed).catch((error: unknown) => {
-    // A slow coordinator must not look like an outage of the cluster. The known groups stay, without their numbers.
+    // A slow coordinator must not look like a cluster outage. Known groups remain, with unknown lag.
     if (before !== null && error instanceof KafkaError && error.retriable) return null
     throw error
   })
@@ -279,7 +273,7 @@ async function stateOf(admin: Admin, listed: ListedGroup, isLed: IsLed): Promise
   const isUnknown = lag === null || (lag.succeeded.length === 0 && leftOut.length > 0)
   const isDescribed = described.succeeded.length > 0
   const topics = [...new Set([...(lag?.succeeded ?? []), ...leftOut].map(({ topic }) => topic))]
-  // Pages that have room for only one topic must show the one that the group is about.
+  // Sort redrive topics last, for pages that show only the first topic.
   topics.sort((a, b) => Number(isRedriveHelper(a)) - Number(isRedriveHelper(b)))
   return { ...listed, state, members, assignor, isDescribed, topics, lag: isUnknown ? null : lag.succeeded }
 }

@@ -1,4 +1,4 @@
-/** Follows what tiered topics have in the object store, and finds uploads that do not end. */
+/** Tracks the remote storage of tiered topics, and detects stalled uploads. */
 import type { Kafka } from '@ottla/client'
 import { type RemotePartition, RemoteUsage } from '@ottla/platform'
 import type { ClusterProblem } from './problems.ts'
@@ -8,7 +8,7 @@ export const UPLOAD_MS = 600_000
 
 export class TierWatch {
   readonly #usage: RemoteUsage
-  /** null before the first response. Each refusal is in the audit log, so it is not repeated. */
+  /** null before the first response. Denials are audited, so a denied request is not repeated. */
   #isAllowed: boolean | null = null
   #isAsking = false
 
@@ -16,7 +16,7 @@ export class TierWatch {
     this.#usage = new RemoteUsage(kafka)
   }
 
-  /** Does not reject. After a failure, the last values stay. */
+  /** Never rejects. After a failure, the previous values remain. */
   async ask({ slow }: Round): Promise<void> {
     if (this.#isAsking || this.#isAllowed === false) return
     if (![...slow.configs.values()].some(({ isTiered }) => isTiered)) return

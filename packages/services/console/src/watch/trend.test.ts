@@ -26,7 +26,7 @@ it('sees a slow growth of a late group', () => {
   expect(trendOf(unread, 100, 15_000, true)).toEqual({ word: 'grows', perSecond: 3 })
 })
 
-it('does not guess after two looks', () => {
+it('reports no trend after only two samples', () => {
   const unread = looks(4, (second) => 5 * second)
   expect(trendOf(unread, 0, 15_000, false).word).toBeNull()
 })

@@ -1,4 +1,4 @@
-/** Looks at the cluster again and again while the process runs, so that the pages have a history. */
+/** Polls the cluster for as long as the process runs, to build the history that the pages show. */
 import { type Clock, settledWithin, type Timer } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { ClusterEvent, Outage } from '../api-types.ts'
@@ -18,10 +18,10 @@ import { lacksGroupNumbers, lookAround, type Round } from './round.ts'
 import { TierWatch } from './tier-watch.ts'
 
 const INTERVAL_MS = 2000
-/** Without a reader, the history needs fewer points. */
+/** Poll less often while no page is open. */
 const IDLE_INTERVAL_MS = 10_000
 const IDLE_AFTER_MS = 30_000
-/** The watcher works at most this part of the time. So a large cluster is asked less often. */
+/** The maximum fraction of time spent polling, so large clusters are polled less often. */
 const MAX_SHARE = 0.1
 const MAX_INTERVAL_MS = 30_000
 const EXTRAS_MS = 250
@@ -29,13 +29,13 @@ const MAX_EVENTS = 100
 
 export class Watcher {
   readonly history: History = new History()
-  /** The newest event is the first. */
+  /** Newest first. */
   readonly events: ClusterEvent[] = []
-  /** The groups whose positions a user is moving. Skipped records must not count as read. */
+  /** Groups whose offsets are being reset. Skipped records must not count as consumed. */
   readonly moving: Set<string> = new Set<string>()
-  /** Groups that had members since the first round. */
+  /** Groups that have had members since the first poll. */
   readonly active: Set<string> = new Set()
-  /** When the newest record of a topic was written, for topics that grew since the first round. */
+  /** The time of the last write, for topics that have grown since the first poll. */
   readonly lastWrites: Map<string, number> = new Map()
   readonly earlierWrites: EarlierWrites = new EarlierWrites()
   readonly partitionWrites: PartitionWrites = new PartitionWrites()
@@ -47,7 +47,7 @@ export class Watcher {
   readonly backups: BackupWatch
   readonly pulse: LivenessProbe
   outage: Outage | null = null
-  /** Records that were written and read since the first round. */
+  /** Records produced and consumed since the first poll. */
   readonly #totals = new Map<string, number>()
   readonly #kafka: Kafka
   readonly #clock: Clock
@@ -57,13 +57,13 @@ export class Watcher {
   #timer: Timer | null = null
   #lastReader = 0
   #lastWorkMs = Infinity
-  /** So many of the next rounds ask for the settings, even if the known ones are new. */
+  /** The number of upcoming polls that must refresh configs, even if they are fresh. */
   #fullRounds = 0
-  /** The number of calls of `outdate`, and how many of them came before the last look. */
+  /** The number of `outdate` calls, and how many of them preceded the last poll. */
   readonly #outdated = { calls: 0, seen: 0 }
   #isClosed = false
 
-  /** `looked` is called after each look at the cluster, also if no broker has responded. */
+  /** `looked` is called after each poll, even if no broker responded. */
   constructor(kafka: Kafka, clock: Clock, looked: () => void = () => {}) {
     this.#looked = looked
     this.#kafka = kafka
@@ -74,12 +74,12 @@ export class Watcher {
     this.#clock = clock
   }
 
-  /** The newest round, without a new look. null if no broker has ever answered. */
+  /** The latest snapshot, without polling. null if no broker has ever responded. */
   get round(): Round | null {
     return this.#latest
   }
 
-  /** Resolves to the newest round. Begins to watch at the first call. Rejects if no broker has ever answered. */
+  /** Resolves to the latest snapshot. The first call starts polling. Rejects if no broker has ever responded. */
   async latest(): Promise<Round> {
     const wasIdle = this.#clock.now() - this.#lastReader > IDLE_AFTER_MS
     this.#lastReader = this.#clock.now()
@@ -88,9 +88,9 @@ export class Watcher {
     return this.#latest
   }
 
-  /** Looks at the cluster now, for example after a change. */
+  /** Polls immediately, for example after a change. */
   async refresh(): Promise<void> {
-    // A round that has already begun may have missed the change.
+    // A poll in progress may have missed the change.
     await this.#running
     this.#running ??= this.#look().finally(() => {
       this.#running = null
@@ -98,18 +98,12 @@ export class Watcher {
     await this.#running
   }
 
-  /**
-   * Call it after a change of settings. Two rounds ask for them, because the first one may ask a broker that does not
-   * have the change yet.
-   */
+  /** Call this after altering configs. Two polls refresh them, because the first may reach a stale broker. */
   forgetSettings(): void {
     this.#fullRounds = 2
   }
 
-  /**
-   * Call it after a write of records. The next reader gets a new round with new sizes, so the writer does not have to
-   * wait for one.
-   */
+  /** Call this after producing. The next reader triggers a fresh snapshot, so the producer need not wait for one. */
   outdate(): void {
     this.#outdated.calls++
     this.#fullRounds = Math.max(1, this.#fullRounds)
@@ -134,7 +128,7 @@ export class Watcher {
       this.#latest = round
       this.outage = null
       void this.quorum.ask(this.#kafka, round)
-      // The first page must have these, but a slow topic must not delay it.
+      // The first page should include these results, but a slow topic must not delay it.
       const extras = Promise.all([
         this.deadLetters.ask(this.#kafka, round),
         this.earlierWrites.ask(this.#kafka, round),
@@ -151,7 +145,7 @@ export class Watcher {
     if (this.#isClosed) return
     this.#looked()
     const isRead = this.#clock.now() - this.#lastReader < IDLE_AFTER_MS
-    // A single slow round does not mean that the cluster is large. It may have waited for a broker.
+    // One slow poll does not imply a large cluster: it may have waited for a broker.
     const rest = Math.min(workMs, this.#lastWorkMs) * (1 / MAX_SHARE - 1)
     this.#lastWorkMs = workMs
     const pause = Math.max(isRead ? INTERVAL_MS : IDLE_INTERVAL_MS, Math.min(MAX_INTERVAL_MS, rest))
@@ -186,7 +180,7 @@ export class Watcher {
       this.#count(`written for ${id}`, written)
       readByAll += share * read
     }
-    // If the numbers of a group are missing, the sums would be too low. So they stay unknown.
+    // If a group's lag is missing, the totals would be too low, so they stay unknown.
     if (!lacksGroupNumbers(round)) {
       this.#count('read', readByAll)
       history.set('unread', sum(Array.from(round.groups.values(), (group) => unreadOf(group) ?? 0)))

@@ -76,7 +76,7 @@ it('has metrics', async () => {
   ])
 })
 
-it('does not start with settings that would let strangers in', async () => {
+it('refuses to start with insecure settings', async () => {
   const { cluster, another } = await setUp()
   await expect(another({ host: '0.0.0.0' })).rejects.toThrow('only on loopback')
   await expect(another({ cluster: { brokers: cluster.brokers, tls: { cert: 'x' } } })).rejects.toThrow('certificate')

@@ -1,4 +1,4 @@
-/** What happens to each request: CORS, authentication, audit, limits, its route, and the response. */
+/** The request pipeline: CORS, authentication, audit, limits, routing and the response. */
 import {
   type App,
   audit,
@@ -58,7 +58,7 @@ export function gatewayApp(routes: readonly Route[], options: AppOptions): App<o
   ] as const
   // It has no body, so all requests can share it.
   const sent = alreadySent()
-  // The guard of the port has refused the other origins.
+  // The port's guard has already rejected other origins.
   app.use(async ({ env: { incoming, outgoing } }, next) => {
     const { origin } = incoming.headers
     if (origin === undefined || !options.allowedOrigins.includes(origin)) return await next()

@@ -13,14 +13,14 @@ import { FORMAT_QUERY, formatsOf, keysOf, RECORD_EXAMPLE } from './formats.ts'
 import { topicName } from './parameters.ts'
 import { fields, list, type Reply, type Route, reply, topicField, whole } from './route.ts'
 
-/** Proxies close connections that are silent for long. */
+/** Proxies close idle connections. */
 const HEARTBEAT_MS = 15_000
-/** A listener that takes no bytes for so many heartbeats loses its connection. */
+/** A client that reads nothing for this many heartbeats is disconnected. */
 const MAX_STALLED = 4
 const STREAM_HEADERS = {
   ...SAFE_HEADERS,
   'content-type': 'text/event-stream',
-  // These ask proxies not to collect or compress the events.
+  // Prevents proxies from buffering or compressing events.
   'cache-control': 'no-store, no-transform',
   'x-accel-buffering': 'no',
 }
@@ -40,11 +40,11 @@ export function eventRoutes(live: Live, tokens: Tokens): Route[] {
       summary: 'Sends the records of one topic, or of several with commas between them, as server-sent events',
       query: {
         from: 'latest (default), earliest, state, or a time such as 2026-01-31T12:00:00Z.',
-        cursor: 'The id of an event. The stream goes on after it.',
+        cursor: 'The id of an event. The stream resumes after it.',
         key: 'Only records with this key. May be repeated.',
         ...FORMAT_QUERY,
       },
-      headers: { 'Last-Event-ID': 'As `cursor`, and counts before it.' },
+      headers: { 'Last-Event-ID': 'Like `cursor`, and takes precedence over it.' },
       type: 'text/event-stream',
       example: `id: orders~Ab3xQ9:8\ndata: ${JSON.stringify(RECORD_EXAMPLE)}\n\n`,
       takesTokens: true,
@@ -53,7 +53,7 @@ export function eventRoutes(live: Live, tokens: Tokens): Route[] {
     {
       method: 'POST',
       path: '/tokens',
-      summary: 'Makes a token with a part of your rights: some topics and keys, for a short time',
+      summary: 'Issues a short-lived token that is limited to some of your topics and keys',
       body: NewToken,
       isAudited: true,
       example: { token: 'ottla_…', expiresAt: 1_700_000_300_000 },
@@ -90,11 +90,11 @@ async function stream(exchange: Exchange, live: Live): Promise<null> {
     keys: grantedKeys(grant, keysOf(exchange)),
     ...formatsOf(exchange),
   })
-  // Node keeps the text of the headers. Sent alone, its many pieces become one string.
+  // Node retains the header text. Flushing it separately flattens it into one string.
   outgoing.writeHead(200, STREAM_HEADERS).flushHeaders()
-  // A listener that loses its connection before the first record goes on at this id.
+  // A client that disconnects before the first record resumes from this id.
   outgoing.write(`retry: 1000\nid: ${listener.cursor}\n\n`)
-  // The request ends here, so that an open stream keeps less memory.
+  // Return from the handler, so that an open stream retains less memory.
   void send(listener, outgoing, clock, grant?.expiresAt ?? null, exchange.shared.meters.streamed)
   return null
 }

@@ -18,7 +18,7 @@ function send(url: string, text: string): Socket {
 
 const head = (request: string, more = ''): string => `${request} HTTP/1.1\r\nHost: localhost\r\n${more}\r\n`
 
-it('a token has 100 streams, however it is written', async () => {
+it('a token is limited to 100 streams, however it is encoded', async () => {
   const { url } = await setUp({ topics: ['a'] })
   const eventsUrl = async (): Promise<string> =>
     `${url}/topics/a/events?token=${(await ask(`POST ${url}/tokens`, { read: ['a'] })).json.token}`

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import { GatewayError } from '../errors.ts'
 
 export const TOPIC_NAME: RegExp = /^[\w.-]{1,249}$/
-/** Kafka's strings have a length of 16 bits. */
+/** Kafka strings have a 16-bit length. */
 const MAX_PARAMETER_LENGTH = 2500
 
 export function queryOf({ url = '' }: IncomingMessage): URLSearchParams {

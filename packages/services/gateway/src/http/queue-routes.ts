@@ -7,7 +7,7 @@ import type { Exchange } from './exchange.ts'
 import { FORMAT_QUERY, formatsOf, RECORD_EXAMPLE } from './formats.ts'
 import { fields, int32, list, MAX_RECORDS, type Reply, type Route, topicField, whole } from './route.ts'
 
-/** After so many characters, a response has no more decoded records. */
+/** Once a response has this many characters, the remaining records are not decoded. */
 const MAX_LENGTH = 32 * 1024 * 1024
 const AS_BYTES = { key: 'binary', value: 'binary', decrypts: false } as const
 
@@ -56,7 +56,7 @@ async function receive(exchange: Exchange, queues: Queues): Promise<Reply | null
   const view = { ...formatsOf(exchange), decrypts: await mayDecrypt(caller, body.topic) }
   const received = await queues.receive(caller, { ...body, group, isGone: () => exchange.isGone })
   if (received === null) return { json: '{"records":[],"receipt":null}' }
-  // Others need not wait for the end of the locks if the records do not reach this caller.
+  // If the records never reach this caller, release them instead of letting their locks expire.
   const release = (): void =>
     void queues.acknowledge(caller, group, decided(received.receipt, 'release', [])).catch(() => {})
   const records: string[] = []

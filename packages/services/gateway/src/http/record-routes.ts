@@ -1,4 +1,4 @@
-/** Write records, and read them by offset. Each gateway can answer each of these calls. */
+/** Stateless routes that produce records and read them by offset. Any gateway can serve them. */
 
 import { sleep, stringifyJson } from '@ottla/base'
 import { anyObject } from '@ottla/http'
@@ -16,7 +16,7 @@ import { produceRecords } from './produce.ts'
 import { fields, IDEMPOTENCY, int32, list, MAX_RECORDS, type Reply, type Route, whole } from './route.ts'
 
 const FETCH_BYTES = 1024 * 1024
-/** A response gets no more records after so many characters. */
+/** A response accepts no further records after this many characters. */
 const MAX_LENGTH = 4 * 1024 * 1024
 const POLL_MS = 200
 
@@ -51,7 +51,7 @@ export const recordRoutes: readonly Route[] = [
     path: '/topics/:topic/partitions/:partition/records',
     summary: 'Reads committed records from an offset on',
     query: {
-      offset: 'A number, earliest (default) or latest. Go on with `next` of the response.',
+      offset: 'A number, earliest (default) or latest. Continue with `next` from the response.',
       limit: 'The maximum number of records. Default 100.',
       waitMs: 'How long to wait for a first record. Default 0.',
       key: 'Only records with this key. May be repeated.',
@@ -69,7 +69,7 @@ async function produce(exchange: Exchange): Promise<Reply> {
   const formats = formatsOf(exchange)
   const { records } = await exchange.json(NewRecords)
   if (grant?.keys != null) {
-    // Another format would make other bytes of the same JSON.
+    // Another format would encode the same JSON key as different bytes.
     if (formats.key === 'json' || records.some(({ partition }) => partition !== undefined)) {
       throw new GatewayError(40_301, 'A token with keys allows neither `partition` nor keyFormat=json')
     }

@@ -1,4 +1,4 @@
-/** A route has its code and its description in one place, so the OpenAPI document cannot miss one. */
+/** A route declares its handler and documentation together, so the OpenAPI document is always complete. */
 
 import type { RouteSpec } from '@ottla/http'
 import * as v from 'valibot'
@@ -16,7 +16,7 @@ export interface Route extends RouteSpec {
   readonly summary: string
   /** True for a change that the brokers' audit log cannot see. */
   readonly isAudited?: boolean
-  /** A response as an example. Missing: 204. */
+  /** An example response. Omit it for 204. */
   readonly example?: unknown
   /** The media type of the response. Default: `application/json`. */
   readonly type?: string

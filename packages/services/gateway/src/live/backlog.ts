@@ -1,30 +1,30 @@
-/** The reads of listeners that are behind the shared records. Each reads with its own client. */
+/** Catch-up reads for listeners that have fallen behind the shared buffer. Each uses its own client. */
 import type { TopicPartition } from '@ottla/client'
 import type { Caller } from '@ottla/service-kit'
 import { readAt } from '../records/read.ts'
 import { Entry } from './entry.ts'
 
 const FETCH_BYTES = 512 * 1024
-/** The state has each key only once in a piece of this size. */
+/** A snapshot deduplicates keys within chunks of this size. */
 const STATE_BYTES = 16 * 1024 * 1024
-/** The memory for all pieces. The oldest one is dropped for a new one, and its listener reads it again. */
+/** The memory limit for all chunks. The oldest is evicted, and its listener fetches it again. */
 const MAX_BYTES = 128 * 1024 * 1024
 const READS_PER_CALLER = 4
 
 /** Records of one partition that a listener has read, but not sent yet. */
 export interface Piece {
-  /** null after it was dropped. */
+  /** null after eviction. */
   entries: readonly Entry[] | null
-  /** The offset after the piece. */
+  /** The offset after the chunk. */
   readonly next: number
   readonly gap: string | null
   readonly size: number
 }
 
-/** For the state of a compacted topic. */
+/** For the snapshot of a compacted topic. */
 export interface StateRange {
   readonly until: number
-  /** False if the listener cannot have the keys that they delete. */
+  /** False if the listener cannot have received the deleted keys. */
   readonly needsTombstones: boolean
 }
 
@@ -33,7 +33,7 @@ export class Backlog {
   #size = 0
   readonly #lanes = new WeakMap<Caller, Promise<unknown>[]>()
 
-  /** Call `drop` after its use. If `isWanted` is false at its turn, the piece is empty. */
+  /** Call `drop` after use. The chunk is empty if `isWanted` returns false when the read is dequeued. */
   read(
     caller: Caller,
     place: TopicPartition & { readonly offset: number },
@@ -74,7 +74,7 @@ async function readPiece({ kafka }: Caller, place: TopicPartition & { readonly o
   return { entries, next, gap, size: entries.reduce((sum, { size }) => sum + size, 0) }
 }
 
-/** Keeps the last record of each key, in the order of the offsets. So a cursor can point into the state. */
+/** Keeps the last record per key in offset order, so that a cursor can point into the snapshot. */
 async function readState(
   caller: Caller,
   place: TopicPartition & { readonly offset: number },

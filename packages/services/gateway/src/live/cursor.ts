@@ -1,7 +1,7 @@
 /**
- * A cursor is the place of a listener in all its partitions, as text: `orders~Ab3xQ9:12,0,7;users~k0Zp_w:3`. After each
- * name come the first characters of the topic's id, and the next offset of each partition. `!` in front means that the
- * state of a compacted topic is not complete yet.
+ * A cursor encodes a listener's position in all its partitions: `orders~Ab3xQ9:12,0,7;users~k0Zp_w:3`. Each topic name
+ * is followed by a prefix of the topic id and the next offset of each partition. A leading `!` means that the snapshot
+ * of a compacted topic is still incomplete.
  */
 import type { TopicInfo } from '@ottla/client'
 import { GatewayError } from '../errors.ts'
@@ -21,7 +21,7 @@ export interface Cursor {
   readonly topics: readonly TopicCursor[]
 }
 
-/** Tells a topic from an earlier one with the same name. */
+/** Distinguishes a recreated topic from its predecessor. */
 export function shortId({ id }: TopicInfo): string {
   return id.slice(0, 6)
 }

@@ -3,13 +3,13 @@ import type { Caller } from '@ottla/service-kit'
 import { sizeOf } from '../records/read.ts'
 import { partJson, recordJson, type Shown, type View } from '../records/to-json.ts'
 
-/** An entry keeps JSON up to so many times its size. Many views, or the names of a schema, could make much more. */
+/** Cached JSON is limited to this multiple of the record size. Many views or long field names could exceed it. */
 const MAX_GROWTH = 4
 
 /** A record with its JSON. All listeners with the same view share one encoding. */
 export class Entry {
   readonly record: ConsumerRecord
-  /** About its memory with one encoding, in bytes. */
+  /** The estimated memory with one encoding, in bytes. */
   readonly size: number
   #length = 0
   readonly #shown = new Map<string, Shown | Promise<Shown>>()
@@ -19,7 +19,7 @@ export class Entry {
     this.size = 2 * sizeOf(record)
   }
 
-  /** The JSON of the record. Rejects if the registry is away. */
+  /** Rejects if the registry is unavailable. */
   json(caller: Caller, view: View): string | Promise<string> {
     return this.#shared(`${view.key} ${view.value} ${view.decrypts}`, () => recordJson(caller, this.record, view))
   }

@@ -14,7 +14,7 @@ const TAIL_BYTES = 8 * 1024 * 1024
 const WAKE_AT_ONCE = 200
 const MIB = 1024 * 1024
 
-/** The records of a partition from offset `from` until before `to`, as they were fetched. */
+/** A partition's buffered batches, from offset `from` (inclusive) to `to` (exclusive). */
 export interface Tail {
   from: number
   to: number
@@ -52,7 +52,7 @@ export class Feed {
   #size = 0
   #waking: Subscriber[] | null = null
   #wakeAgain = false
-  /** The gateway has no rights of its own, so the consumer belongs to one of the listeners. */
+  /** The gateway has no permissions of its own, so the consumer uses one listener's credentials. */
   #reader: { readonly caller: Caller; readonly consumer: Consumer } | null = null
   #timer: Timer | null = null
   #checkAtMs: number | null = null
@@ -103,7 +103,7 @@ export class Feed {
       fetchMaxBytes: MIB,
       bufferBytes: 4 * MIB,
       isTraced: false,
-      // Listeners that read this place themselves report the gap.
+      // Listeners report the gap when they fetch this offset themselves.
       onOversizedBatch: ({ partition, nextOffset }) => this.#skip(partition, nextOffset),
     })
     this.#reader = { caller, consumer }
@@ -112,7 +112,7 @@ export class Feed {
       .run({ eachBatch: ({ records }) => this.#reader?.consumer === consumer && this.#add(records) })
       .catch((error: unknown) => {
         if (this.#reader?.consumer !== consumer) return
-        // When the listeners come back, each finds out what has become of its own offsets.
+        // On reconnecting, each listener validates its own offsets.
         const isLost = error instanceof KafkaError && error.code === 'OFFSET_OUT_OF_RANGE'
         this.#end(caller, isLost ? new GatewayError(503, error.message) : gatewayError(error))
       })
@@ -143,7 +143,7 @@ export class Feed {
     this.#wake()
   }
 
-  /** In slices, so that the bytes for some listeners have left before those for the next are made. */
+  /** Wakes listeners in slices, so that one slice's output is flushed before the next is encoded. */
   #wake(): void {
     this.#wakeAgain = this.#waking !== null
     if (this.#waking !== null) return
@@ -167,7 +167,7 @@ export class Feed {
     )
   }
 
-  /** The time counts from the last check, also if the reader has changed since. */
+  /** The interval runs from the last check, even if the consumer has been replaced since. */
   #checkLater({ kafka }: Caller): void {
     const { clock } = kafka.engine.world
     this.#checkAtMs ??= clock.monotonic() + this.#checkMs
@@ -187,7 +187,7 @@ export class Feed {
       if (now.id === id) return this.#grow(now.partitions.length)
       for (const one of this.#audiences.keys()) this.#end(one, madeAgain(name))
     } catch (error) {
-      // Also if no broker responds: the records of others must not reach a caller whose rights are unknown.
+      // Fail closed, even if no broker responds: a caller with unknown permissions must receive no records.
       this.#end(caller, gatewayError(error))
     }
   }

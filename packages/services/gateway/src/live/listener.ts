@@ -7,10 +7,10 @@ import { cursorText, type TopicCursor } from './cursor.ts'
 import type { Entry } from './entry.ts'
 import type { Feed, Subscriber, Tail } from './feed.ts'
 
-/** One call of `next` returns about so many characters, and looks at so many records. */
+/** Approximate limits per call of `next`: characters returned, and records scanned. */
 const TURN_LENGTH = 32 * 1024
 const TURN_RECORDS = 1000
-/** With more partitions, only the last event of a turn has a cursor, because it is longer than most records. */
+/** With more partitions, the cursor is longer than most records, so only a batch's last event carries it. */
 const FEW_PARTITIONS = 64
 const RETRY_MS = 200
 
@@ -18,15 +18,15 @@ export interface LiveEvent {
   /** `ready` follows the state of a compacted topic. `gap` has `topic`, `partition`, `from`, `to` and `reason`. */
   readonly type: 'record' | 'ready' | 'gap'
   readonly json: string
-  /** The place after this event. */
+  /** The position after this event. */
   readonly cursor: string | null
 }
 
 export interface Followed extends TopicCursor {
   readonly feed: Feed
-  /** Where the state ends, by partition. Empty if the listener wants none. */
+  /** The end offsets of the snapshot, by partition. Empty if none was requested. */
   readonly stateEnds: readonly number[]
-  /** The offsets of a listener that has nothing yet. Empty after a cursor. */
+  /** The initial offsets of a new listener. Empty when resuming from a cursor. */
   readonly starts: readonly number[]
 }
 
@@ -35,17 +35,17 @@ export interface Wish extends Pick<View, 'key' | 'value'> {
   readonly keys: ReadonlySet<string> | null
 }
 
-/** Follows topics from its own offsets. It has no queue, so one that is not asked for events costs no memory. */
+/** Follows topics from its own offsets. It has no queue, so a slow client accumulates no memory. */
 export class Listener implements Subscriber {
   readonly caller: Caller
-  /** Called once, also if nobody waits for `next`. */
+  /** Called once, even if no `next` is pending. */
   onEnd: ((reason: GatewayError) => void) | null = null
   readonly #topics: readonly Followed[]
   readonly #wish: Wish
   readonly #backlog: Backlog
   #isInState: boolean
   #piece: { readonly piece: Piece; readonly topic: Followed; readonly partition: number } | null = null
-  /** Partitions take turns. */
+  /** The round-robin position among the partitions. */
   #turn = 0
   #wake: (() => void) | null = null
   #reason: GatewayError | null = null
@@ -59,12 +59,12 @@ export class Listener implements Subscriber {
     caller.onEnd.add(this.end)
   }
 
-  /** The place after the events that `next` has returned. */
+  /** The position after the events that `next` has returned. */
   get cursor(): string {
     return cursorText({ isInState: this.#isInState, topics: this.#topics })
   }
 
-  /** Resolves to one or more events, or to null after the end. Call it again only after that. */
+  /** Resolves to one or more events, or to null after the end. Calls must not overlap. */
   async next(): Promise<LiveEvent[] | null> {
     try {
       while (this.#reason === null) {
@@ -94,7 +94,7 @@ export class Listener implements Subscriber {
     this.onEnd?.(reason)
   }
 
-  /** Looks for work and begins to wait in the same turn of the event loop, so it misses no `wake`. */
+  /** Checks for work and starts waiting synchronously, so that no `wake` is lost. */
   #step(): Promise<LiveEvent[]> {
     if (this.#piece !== null) return this.#fromPiece()
     const count = this.#topics.reduce((sum, { feed }) => sum + feed.tails.length, 0)
@@ -124,7 +124,7 @@ export class Listener implements Subscriber {
     const piece = await this.#backlog.read(this.caller, place, state, () => this.#reason === null)
     this.#piece = { piece, topic, partition }
     if (this.#reason !== null) this.#dropPiece()
-    // A new leader may not know yet how far the records are committed.
+    // A new leader's high watermark may still lag.
     else if (piece.next === offset) await sleep(this.caller.kafka.engine.world.clock, RETRY_MS)
     return this.#piece === null ? [] : await this.#fromPiece()
   }
@@ -182,7 +182,7 @@ export class Listener implements Subscriber {
   }
 }
 
-const CLOSED: GatewayError = new GatewayError(499, 'The listener has gone')
+const CLOSED: GatewayError = new GatewayError(499, 'The listener has disconnected')
 
 function batchAt({ batches }: Tail, offset: number): readonly Entry[] {
   return batches[firstAt(batches, offset, (batch) => batch.at(-1)!)]!

@@ -1,4 +1,4 @@
-/** Live records for many listeners. It knows nothing of HTTP. */
+/** Fans out live records to many listeners, independently of the transport. */
 import type { Kafka, OffsetPosition, TopicInfo } from '@ottla/client'
 import { Quota } from '@ottla/http/light'
 import type { Caller } from '@ottla/service-kit'
@@ -12,14 +12,14 @@ import { type Followed, Listener, type Wish } from './listener.ts'
 const MAX_TOPICS = 10
 /** The cursor must fit into a header. */
 const MAX_PARTITIONS = 500
-/** Each has its own connections and memory. */
+/** Each feed has its own connections and buffer. */
 const MAX_FEEDS = 200
 
 export interface ListenOptions extends Wish {
   readonly topics: readonly string[]
   /** `state`: the last record of each key, then `ready`, then the changes. */
   readonly from: 'earliest' | 'latest' | 'state' | Date
-  /** It takes the place of `from`. */
+  /** Overrides `from`. */
   readonly cursor: string | null
 }
 
@@ -36,7 +36,7 @@ export class Live {
   readonly #backlog = new Backlog()
   readonly #checkMs: number
 
-  /** The rights of each listener are checked again after `checkMs`. */
+  /** Each listener's permissions are revalidated every `checkMs`. */
   constructor(checkMs: number) {
     this.#checkMs = checkMs
   }
@@ -46,7 +46,7 @@ export class Live {
     return [...this.#feeds.values()].reduce((sum, feed) => sum + feed.listeners, 0)
   }
 
-  /** Call `end` of the listener after its use. Rejects with GatewayError or a KafkaError. */
+  /** Call the listener's `end` after use. Rejects with GatewayError or KafkaError. */
   async listen(caller: Caller, options: ListenOptions): Promise<Listener> {
     const names = [...new Set(options.topics)]
     if (names.length > MAX_TOPICS) throw new GatewayError(400, `One stream has at most ${MAX_TOPICS} topics`)
@@ -69,7 +69,7 @@ export class Live {
     return listener
   }
 
-  /** A feed counts for the user who has begun it. */
+  /** A feed is charged to the user who created it. */
   #feedOf({ principal }: Caller, topic: TopicInfo, ends: readonly number[]): Feed {
     const key = keyOf(topic)
     const known = this.#feeds.get(key)

@@ -14,22 +14,22 @@ import type { Routes } from './routes.ts'
 import type { Warnings } from './warnings.ts'
 import { Gone, type Wire } from './wire.ts'
 
-/** For TLS and CONNECT, in ms. */
+/** Covers the TLS handshake and CONNECT. */
 const CONNECT_MS = 10_000
-/** For the rest of a packet that has begun, in ms. */
+/** For the remainder of a partially received packet. */
 const PACKET_MS = 60_000
-/** It can have a will and a long password. */
+/** Allows for a will and a long password. */
 const MAX_CONNECT_BYTES = 16 * 1024
-/** The unacknowledged bytes of one connection. A message counts with OVERHEAD_BYTES more. */
+/** The limit on unacknowledged bytes per connection. Each message is charged OVERHEAD_BYTES extra. */
 const DEVICE_BYTES = 1024 * 1024
 const OVERHEAD_BYTES = 2048
-/** Each connection may read one packet of this size without a budget. The buffer of its socket is larger. */
+/** A connection may read one packet of this size without permits. Its socket buffer is larger anyway. */
 const SMALL_BYTES = 16 * 1024
-/** Packets that have arrived need no waiting. So after this many, the other connections get a turn. */
+/** Buffered packets never block, so yield to the event loop after this many. */
 const TURN_PACKETS = 64
 const MAX_REASON_LENGTH = 200
 
-/** A device that stops inside a packet holds only `arriving`. So it does not hold up the small packets of others. */
+/** A device that stalls mid-packet holds only `arriving` permits, so it cannot block others' small packets. */
 export interface Budgets {
   readonly unacknowledged: ByteSemaphore
   /** For packets above SMALL_BYTES that are not complete yet. */
@@ -90,7 +90,7 @@ export class Device {
     this.#caller?.release()
   }
 
-  /** Tells the device the reason if its version of MQTT can, and writes its will. Later calls do nothing. */
+  /** Sends the reason if the MQTT version supports that, and produces the will. Idempotent. */
   end(refusal: Refusal | null): void {
     if (this.#isEnded) return
     this.#isEnded = true
@@ -169,7 +169,7 @@ export class Device {
   #respond(packet: Packet): boolean {
     const { messageId = 0 } = packet
     if (packet.cmd === 'disconnect') {
-      // Any other reason asks for the will.
+      // Any other reason code triggers the will.
       if ((packet.reasonCode ?? 0) === 0) this.#will = null
       return false
     }
@@ -184,13 +184,13 @@ export class Device {
     return true
   }
 
-  /** Resolves when the producer has the message, so the next one cannot overtake it. */
+  /** Resolves once the message is queued in the producer, which preserves the order. */
   async #publish(packet: IPublishPacket): Promise<void> {
     const { qos, messageId = 0 } = packet
     if (qos === 2) throw new Refusal(Reason.badQos, 'Use QoS 1. The gateway keeps no sessions, which QoS 2 needs')
     if (packet.properties?.topicAlias !== undefined) throw new Refusal(Reason.badAlias, 'Use no topic alias')
     if (qos === 1 && messageId === 0) throw new Refusal(Reason.protocolError, 'QoS 1 needs a packet id')
-    // With a PUBACK, the device forgets the message. So it gets one only if sending again cannot help.
+    // A PUBACK makes the device discard the message, so it is sent only for non-retriable errors.
     const isTold = ({ reason }: Refusal): boolean => qos === 1 && this.#wire.version === 5 && reason !== Reason.busy
     const outgoing = await this.#outgoing(packet).catch(refusalOf)
     if (this.#isEnded) return
@@ -206,7 +206,7 @@ export class Device {
     })
   }
 
-  /** The topic must exist. Otherwise each typing error in a device would create one. */
+  /** The topic must exist. Otherwise every typo in a device would create one. */
   async #outgoing(message: Message): Promise<Outgoing> {
     const topic = this.#host.routes.topicOf(message.topic)
     const { engine } = this.#caller!.kafka
@@ -214,7 +214,7 @@ export class Device {
     return { topic, record: recordOf(message, this.#clientId) }
   }
 
-  /** Resolves to null when Kafka has the record. */
+  /** Resolves to null when Kafka acknowledges the record. */
   async #write({ topic, record }: Outgoing): Promise<Refusal | null> {
     try {
       await this.#caller!.producer.send(topic, record)
@@ -231,7 +231,7 @@ export class Device {
     if (this.#wire.version === null) return
     if (!this.#isAccepted) this.#wire.send({ cmd: 'connack', sessionPresent: false, returnCode, ...told })
     else if (this.#wire.version === 5) this.#wire.send({ cmd: 'disconnect', ...told })
-    // MQTT 3.1.1 cannot tell the reason, so the log must.
+    // MQTT 3.1.1 cannot convey the reason, so log it.
     if (reasonCode !== Reason.stopping) this.#log('the gateway ends the connection of a device', refusal)
   }
 

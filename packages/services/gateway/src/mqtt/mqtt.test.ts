@@ -232,7 +232,7 @@ it('devices that stop inside large packets do not hold up the others of their us
   expect(stalled.flatMap(({ got }) => got)).toEqual([])
 })
 
-it('a flood of pings leaves turns for the rest of the process', async () => {
+it('a flood of pings does not starve the event loop', async () => {
   await using cluster = await startKafka({ mqtt: true })
   const device = new Probe(cluster.mqttUrl)
   await device.connect()
@@ -273,7 +273,7 @@ it('survives hostile bytes, and refuses a large packet before it arrives', { tag
   expect(await good.next()).toMatchObject({ cmd: 'puback', reasonCode: 0 })
 })
 
-it('at the limit of connections, a stranger makes room, and a device that has logged in does not', async () => {
+it('at the connection limit, only unauthenticated connections are evicted', async () => {
   await using cluster = await startKafka()
   const url = await gatewayOf(cluster, { maxConnections: 2 })
   const first = new Probe(url)
@@ -308,7 +308,7 @@ it('the first route that matches chooses the topic', () => {
   for (const route of ['a', '#/a=b', 'a+=b', 'a=b c', '=a']) expect(() => new Routes([route])).toThrow('is no route')
 })
 
-it('a budget lends in order, and also asks the one above it', async () => {
+it('a byte semaphore grants permits in order, and also acquires them from its parent', async () => {
   const all = new ByteSemaphore(10)
   const [one, other] = [new ByteSemaphore(8, all), new ByteSemaphore(8, all)]
   const lent: number[] = []

@@ -27,7 +27,7 @@ export function recordOf(message: Message, clientId: string): ProducerRecord {
     const value = properties[name]
     return [header, typeof value === 'number' ? String(value) : value!] as const
   })
-  // The library returns null for a property that is cut off, and a list for one that is repeated.
+  // The library returns null for a truncated property, and an array for a repeated one.
   if (
     ![...values, ...known.map(([, value]) => value)].every((one) => typeof one === 'string' || Buffer.isBuffer(one))
   ) {

@@ -31,7 +31,7 @@ export class Refusal extends Error {
     this.reason = reason
   }
 
-  /** The code of a CONNACK of MQTT 3.1.1. */
+  /** The MQTT 3.1.1 CONNACK return code. */
   get returnCode(): number {
     return RETURN_CODES[this.reason] ?? 5
   }
@@ -52,7 +52,7 @@ const BY_STATUS: Readonly<Record<number, number>> = {
   422: Reason.badPayload,
 }
 
-/** Any error that does not blame the message means `busy`, so that the device sends it again. */
+/** Errors not caused by the message map to `busy`, so that the device retries. */
 export function refusalOf(error: unknown): Refusal {
   if (error instanceof Refusal) return error
   const { status, message } = gatewayError(error)

@@ -1,4 +1,4 @@
-/** Chooses the topic of Kafka for a topic of MQTT. */
+/** Maps MQTT topics to Kafka topics. */
 import { GatewayError } from '../errors.ts'
 import { Reason, Refusal } from './refusal.ts'
 
@@ -21,7 +21,7 @@ export class Routes {
 
   /** The first route that matches decides. Without routes, the first level of the name does. Throws a Refusal. */
   topicOf(name: string): string {
-    // The last character stands for bytes that are not UTF-8.
+    // U+FFFD indicates invalid UTF-8.
     if (name === '' || /[+#\uFFFD]/.test(name) || name.includes('\0')) {
       throw new Refusal(Reason.badTopic, 'A topic of MQTT is UTF-8, is not empty, and has no + or #')
     }
@@ -37,7 +37,7 @@ export class Routes {
 }
 
 function matches(filter: readonly string[], levels: readonly string[]): boolean {
-  // MQTT keeps wildcards away from names such as `$SYS`.
+  // In MQTT, wildcards do not match names such as `$SYS`.
   if (levels[0]!.startsWith('$') && filter[0] !== levels[0]) return false
   for (const [at, wanted] of filter.entries()) {
     if (wanted === '#') return true

@@ -13,10 +13,10 @@ import { Warnings } from './warnings.ts'
 import { Wire } from './wire.ts'
 
 const MIB = 1024 * 1024
-/** The unacknowledged bytes of all devices, and of those of one user. Incomplete packets have as many. */
+/** Limits on unacknowledged bytes, in total and per user. Incomplete packets have separate, equal limits. */
 const TOTAL_BYTES = 64 * MIB
 const USER_BYTES = 16 * MIB
-/** The system finds a device that has vanished, also if the device has switched off the keep alive of MQTT. */
+/** Detects vanished devices even if they have disabled the MQTT keep-alive. */
 const TCP_KEEP_ALIVE_MS = 300_000
 const BACKLOG = 4096
 
@@ -26,7 +26,7 @@ export interface MqttOptions {
   readonly port: number
   /** The certificate and its private key as PEM. Missing: no TLS. */
   readonly tls?: { readonly cert: string | Buffer; readonly key: string | Buffer } | undefined
-  /** Each is `FILTER=TOPIC`. Default: the first level of a topic of MQTT names the topic of Kafka. */
+  /** Each is `FILTER=TOPIC`. Default: the first level of the MQTT topic is the Kafka topic. */
   readonly routes?: readonly string[] | undefined
   /** Default 256 KiB. */
   readonly maxPacketBytes?: number | undefined
@@ -49,7 +49,7 @@ export class MqttServer {
   readonly #budget = new ByteSemaphore(TOTAL_BYTES)
   readonly #arriving = new ByteSemaphore(TOTAL_BYTES)
   readonly #users = new Map<string, User>()
-  /** With the address of each. */
+  /** Maps each socket to its remote address. */
   readonly #sockets = new Map<Socket, string>()
   /** The sockets that have not logged in, oldest first. */
   readonly #strangers = new ByAddress<Socket>()
@@ -87,7 +87,7 @@ export class MqttServer {
   /** Devices send their unacknowledged messages again, to this gateway or to another. */
   async close(): Promise<void> {
     const closed = new Promise((resolve) => this.#server.close(resolve))
-    for (const device of this.#devices) device.end(new Refusal(Reason.stopping, 'This gateway stops'))
+    for (const device of this.#devices) device.end(new Refusal(Reason.stopping, 'This gateway is shutting down'))
     for (const socket of this.#sockets.keys()) socket.destroy()
     await closed
   }
@@ -132,7 +132,7 @@ export class MqttServer {
     })
   }
 
-  /** Strangers cannot keep devices out: the address with the most of them loses its oldest. */
+  /** Evicts the oldest unauthenticated connection of the address with the most, so they cannot lock devices out. */
   #makeRoom(): boolean {
     if (this.#strangers.size === 0) return false
     const [oldest] = this.#strangers.busiest()

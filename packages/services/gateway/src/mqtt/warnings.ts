@@ -2,7 +2,7 @@ import type { Clock, Logger } from '@ottla/base'
 
 const PER_MINUTE = 60
 
-/** Devices that connect again and again must not fill the log. The next line says how many were left out. */
+/** Rate-limits warnings, so that reconnecting devices cannot flood the log. Reports the suppressed count. */
 export class Warnings {
   readonly #clock: Clock
   #minuteEndsAt = -Infinity

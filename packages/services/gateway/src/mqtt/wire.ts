@@ -1,4 +1,4 @@
-/** Packets on a socket. The library gets only whole packets whose length was checked, because it has no limits. */
+/** MQTT framing. The parser library has no limits, so it receives only complete, length-checked packets. */
 import type { Socket } from 'node:net'
 import type { Clock } from '@ottla/base'
 import { generate, type Packet, parser } from 'mqtt-packet'
@@ -6,7 +6,7 @@ import { Reason, Refusal } from './refusal.ts'
 
 /** A device that does not read its responses loses its connection. */
 const MAX_UNSENT_BYTES = 64 * 1024
-/** After the last packet, the device has this time in ms to read it. */
+/** How long a device has to read the final packet. */
 const LINGER_MS = 5000
 
 export class Wire {
@@ -28,7 +28,7 @@ export class Wire {
     for (const event of ['readable', 'end', 'error', 'close']) socket.on(event, () => this.#wake())
   }
 
-  /** Resolves to the bytes of the next packet, with its header. Each read rejects with a Gone after the end. */
+  /** Resolves to the next packet's size, including its header. Reads reject with `Gone` after the close. */
   async nextSize(): Promise<number> {
     let length = 0
     for (let at = 1; at <= 4; at++) {
@@ -91,5 +91,4 @@ export class Wire {
   }
 }
 
-/** The connection has ended. */
 export class Gone extends Error {}

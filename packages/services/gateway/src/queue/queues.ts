@@ -1,7 +1,7 @@
 /**
- * Receive and acknowledge on a share group (KIP-932). Each receive is a member with a session of its own at one broker.
- * The receipt names that session, so any gateway can acknowledge. But a session ends with the connection that has begun
- * it. So the receiving gateway keeps that open, and if it dies, the broker delivers the records again.
+ * Receives and acknowledges through a share group (KIP-932). Each receive is a member with its own share session on one
+ * broker. The receipt identifies that session, so any gateway can acknowledge. A session ends with its connection, so
+ * the receiving gateway keeps the connection open. If it dies, the broker redelivers the records.
  */
 import { randomUuid, sleep, type Timer, type Uuid } from '@ottla/base'
 import { type ConsumerRecord, KafkaError, type TopicInfo } from '@ottla/client'
@@ -13,17 +13,17 @@ import { GatewayError, gatewayError } from '../errors.ts'
 import { topicNow } from '../records/read.ts'
 import { addOffset, endSession, type Receipt } from './receipt.ts'
 
-/** Each has a connection to a broker. */
+/** Each session holds a broker connection. */
 const MAX_SESSIONS = 500
 const MAX_MEMBERS = 1000
 const MEMBER_IDLE_MS = 60_000
 const MAX_BYTES = 4 * 1024 * 1024
-/** The wait at one broker, before the next one has its turn. */
+/** How long to wait at one broker before trying the next. */
 const TURN_MS = 250
-/** How often to ask whether another gateway has ended a session. */
+/** How often to check whether another gateway has closed a session. */
 const WATCH_MS = 1000
 const FIRST_EPOCH = 0
-/** No session gets so far. The broker's error shows whether the session exists, and changes nothing. */
+/** An epoch that no session reaches. The broker's error reveals whether the session exists, without side effects. */
 const WRONG_EPOCH = 1_000_000
 /** The broker must not send more than `maxRecords` (KIP-1206). */
 const STRICT = 1
@@ -31,7 +31,7 @@ const STRICT = 1
 export interface Received {
   readonly records: readonly { readonly record: ConsumerRecord; readonly deliveryCount: number }[]
   readonly receipt: Receipt
-  /** The time for the acknowledgement, in ms. */
+  /** The acquisition lock timeout. */
   readonly lockMs: number
 }
 
@@ -108,7 +108,7 @@ export class Queues {
       }
       if (membership.error !== null) throw membership.error
       if (clock.monotonic() >= untilMs || options.isGone()) return null
-      // A partition that the group has not begun yet responds at once.
+      // A fetch from a share partition that is not initialized yet returns immediately.
       if (clock.monotonic() - beganMs < TURN_MS / 2) await sleep(clock, TURN_MS / 2)
     }
   }
@@ -146,7 +146,7 @@ export class Queues {
     return membership
   }
 
-  /** Resolves when the session has ended, or when its locks have. */
+  /** Resolves when the session is closed or its locks expire. */
   async #watch(caller: Caller, groupId: string, { receipt, lockMs }: Received): Promise<void> {
     const { engine } = caller.kafka
     const { clock } = engine.world

@@ -1,4 +1,4 @@
-/** A receipt needs no signature: nobody can guess its member, and the broker checks the rights of its user. */
+/** A receipt needs no signature: its member id is unguessable, and the broker authorizes the user. */
 import { parseUuid, type Uuid } from '@ottla/base'
 import type { AcknowledgeType } from '@ottla/client'
 import { Acknowledge, broker, brokerError, type Engine } from '@ottla/client/internal'
@@ -47,7 +47,7 @@ export interface Verdict {
   readonly action: AcknowledgeType
 }
 
-/** Returns the receipt with what is to happen to each record. Throws GatewayError 400 for a record that it lacks. */
+/** Applies acknowledgement types to the receipt. Throws GatewayError 400 for a record that it does not cover. */
 export function decided(receipt: Receipt, action: AcknowledgeType, exceptions: readonly Verdict[]): Receipt {
   const left = new Map(exceptions.map((one) => [`${one.partition}-${one.offset}`, one.action]))
   const ranges: Receipt['ranges'] = []

@@ -1,4 +1,4 @@
-/** Makes the bytes of keys and values from the JSON of a request. */
+/** Serializes keys and values from the JSON of a request. */
 import { hash } from 'node:crypto'
 import { stringifyJson } from '@ottla/base'
 import {
@@ -29,10 +29,10 @@ export interface Writer {
   readonly known: KnownSchema
 }
 
-/** Without any of the last three, it is the latest version. */
+/** Without `text`, `id` or `version`, selects the latest version. */
 export interface SchemaChoice {
   readonly subject: string
-  /** As the registry calls it. Only `text` needs it. */
+  /** The registry's schema type. Required only with `text`. */
   readonly type?: string | undefined
   readonly text?: string | undefined
   readonly id?: number | undefined
@@ -107,7 +107,7 @@ export function plainBytes(value: unknown, format: Format, name: string): Buffer
   if (format === 'json') return jsonBytes(value)
   if (isObject(value) && Object.keys(value).length === 1 && 'base64' in value) return base64Bytes(value['base64'], name)
   if (typeof value === 'string' && format !== 'binary') {
-    // UTF-8 would get U+FFFD in its place, so different keys would become the same.
+    // A lone surrogate would be encoded as U+FFFD, so distinct keys could collide.
     if (!value.isWellFormed()) throw new GatewayError(42_203, `${name} has half of a surrogate pair, so it is no text`)
     return Buffer.from(value)
   }
@@ -123,7 +123,7 @@ export function jsonBytes(value: unknown): Buffer {
   }
 }
 
-/** Node would skip the characters that base64 does not have. Throws GatewayError 400. */
+/** Strict, because Node silently skips invalid base64 characters. Throws GatewayError 400. */
 export function base64Bytes(value: unknown, name: string): Buffer {
   if (typeof value === 'string' && /^[A-Za-z0-9+/]*={0,2}$/.test(value) && value.length % 4 === 0) {
     return Buffer.from(value, 'base64')

@@ -4,14 +4,14 @@ import { BatchReader, fetchBatches } from '@ottla/client/internal'
 import { GatewayError } from '../errors.ts'
 
 const MAX_RECORDS = 10_000
-/** The memory for a record besides its bytes. */
+/** The estimated overhead per record. */
 const RECORD_BYTES = 200
 
 export interface Read {
   readonly records: readonly ConsumerRecord[]
-  /** Where to go on. */
+  /** The next offset to read. */
   readonly next: number
-  /** Why the offsets before `next` have no records, although they once had some. */
+  /** Why records before `next` are missing. */
   readonly gap: string | null
 }
 
@@ -45,13 +45,13 @@ export async function readAt(kafka: Kafka, place: TopicPartition, offset: number
   return { records, next: reader.position, gap: error }
 }
 
-/** Asks a broker, so it knows new partitions. Rejects with a KafkaError. */
+/** Fetches fresh metadata, which includes new partitions. Rejects with KafkaError. */
 export async function topicNow(kafka: Kafka, name: string): Promise<TopicInfo> {
   await kafka.engine.refresh([name])
   return (await kafka.engine.topics([name]))[0]!
 }
 
-/** The same from the client's cache, unless that lacks the partition. Also rejects with GatewayError 40402. */
+/** Uses cached metadata, unless it lacks the partition. Also rejects with GatewayError 40402. */
 export async function topicWith(kafka: Kafka, name: string, partition: number): Promise<TopicInfo> {
   const known = kafka.engine.metadata.topic(name)
   const topic = known !== null && partition < known.partitions.length ? known : await topicNow(kafka, name)
@@ -59,7 +59,7 @@ export async function topicWith(kafka: Kafka, name: string, partition: number): 
   throw new GatewayError(40_402, `The topic ${name} has no partition ${partition}`)
 }
 
-/** About the memory of a record, in bytes. */
+/** Estimates the memory of a record, in bytes. */
 export function sizeOf({ key, value, headers }: ConsumerRecord): number {
   let size = RECORD_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
   for (const name in headers) {

@@ -1,4 +1,4 @@
-/** Records as JSON text. It is put together from strings, so that numbers keep all their digits. */
+/** Renders records as JSON by concatenating strings, so that numbers keep all their digits. */
 import { isUtf8 } from 'node:buffer'
 import { checkJsonSize, exceedsJsonLength } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
@@ -17,7 +17,7 @@ import {
 } from '@ottla/schema'
 import type { Caller } from '@ottla/service-kit'
 
-/** What the names in a schema may add to one record, in characters. */
+/** The maximum number of characters that a schema's field names may add to one record. */
 const MAX_NAMES_LENGTH = 16 * 1024 * 1024
 
 export type Part = 'key' | 'value'
@@ -40,9 +40,9 @@ export interface View {
 
 export interface Shown {
   readonly json: string
-  /** Why the bytes are shown as they are. */
+  /** Why the bytes could not be decoded. */
   readonly error?: string
-  /** True if the registry has refused this caller, so that others may see more. */
+  /** True if the registry denied this caller, so the result must not be shared with others. */
   readonly isPersonal?: boolean
 }
 
@@ -51,7 +51,7 @@ export async function mayDecrypt({ kafka, registry }: Caller, topic: string): Pr
   return registry !== null && (await unmaskRefusal(kafka.engine, topic)) === null
 }
 
-/** `more` is JSON for more fields, with a comma in front. Rejects only if the registry or a KMS is away. */
+/** `more` is extra JSON fields, with a leading comma. Rejects only if the registry or a KMS is unavailable. */
 export async function recordJson(caller: Caller, record: ConsumerRecord, view: View, more = ''): Promise<Shown> {
   const { topic, partition, offset, timestamp } = record
   const key = await partJson(caller, record, 'key', view)
@@ -111,7 +111,7 @@ export function decodedJson(plain: Framed): string {
   return typeof value === 'string' ? JSON.stringify(value) : readableText(value)
 }
 
-/** The message of a SchemaError has the address of the registry. */
+/** Avoids the message of a SchemaError, which reveals the registry's address. */
 export function reasonOf(error: unknown): string {
   return error instanceof SchemaError ? error.reason : (error as Error).message
 }
@@ -136,7 +136,7 @@ function binaryJson(bytes: Buffer): string {
 
 function textJson(bytes: Buffer | null): string {
   if (bytes === null) return 'null'
-  // Text has no byte 0, but numbers and the ids of schemas do.
+  // A leading zero byte indicates a number or a schema id rather than text.
   return isUtf8(bytes) && bytes[0] !== 0 ? JSON.stringify(bytes.toString()) : binaryJson(bytes)
 }
 

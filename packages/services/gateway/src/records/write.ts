@@ -11,7 +11,7 @@ import { topicNow, topicWith } from './read.ts'
 const TIMEOUT_MS = 15_000
 const CREATION_LOOKS = 10
 const CREATION_POLL_INTERVAL_MS = 100
-/** Brokers count their producer ids up from 0, and those of a mirror from at most 2^52. */
+/** Above the ids that brokers allocate, which count up from 0, or from at most 2^52 on a mirror. */
 const FIRST_PRODUCER_ID = 3n * 2n ** 51n
 const PRODUCER_IDS = 2n ** 51n
 const UNKNOWN_ID = new GatewayError(503, 'The broker does not know the id of the topic')
@@ -27,7 +27,7 @@ export interface Outgoing {
 
 export type Written = { readonly partition: number; readonly offset: number } | GatewayError
 
-/** The same for the same request of the same user, on each gateway. */
+/** Deterministic for the same user and request, on every gateway. */
 export function fingerprintOf(caller: Caller, idempotencyKey: string, request: string, body: Buffer): Buffer {
   return createHash('sha256')
     .update(JSON.stringify([caller.id, idempotencyKey, request]))
@@ -36,8 +36,8 @@ export function fingerprintOf(caller: Caller, idempotencyKey: string, request: s
 }
 
 /**
- * Has one result for each record. Rejects before it sends any if the topic or a partition is missing, or if
- * `onProducers` throws. That gets the number of partitions that will remember the fingerprint.
+ * Returns one result per record. Rejects before sending if the topic or a partition is missing, or if `onProducers`
+ * throws. It receives the number of partitions that will hold producer state for the fingerprint.
  */
 export async function write(
   caller: Caller,
@@ -53,7 +53,7 @@ export async function write(
   if (fingerprint !== null) {
     const results = await writeOnce(caller, info, records, fingerprint, { onProducers, doubtsId: true })
     if (!results.includes(UNKNOWN_ID)) return results
-    // Either the topic was created again, or a broker does not know it yet. It is harmless to send all again.
+    // Either the topic was recreated, or a broker has stale metadata. Resending everything is harmless.
     const isSame = (await topicNow(kafka, topic)).id === info.id
     const now = isSame ? info : await topicWith(kafka, topic, highest)
     return await writeOnce(caller, now, records, fingerprint, { onProducers: () => {}, doubtsId: false })
@@ -80,10 +80,10 @@ export async function ensureTopic({ kafka: { engine } }: Caller, topic: string):
 }
 
 /**
- * The request becomes a producer of its own, whose id follows from the fingerprint, and sends one batch with sequence
- * 0 to each partition. A broker that knows this batch returns its first offsets and stores nothing. So no gateway has
- * to remember the key. The epoch has 14 more bits of the fingerprint, in case two requests get the same id.
- * With `doubtsId`, a record gets UNKNOWN_ID at once if its broker does not know the id of the topic.
+ * Each request acts as an idempotent producer whose id derives from the fingerprint, and sends one batch with sequence
+ * 0 per partition. The broker deduplicates a retry and returns the original offsets, so gateways keep no state. The
+ * epoch carries 14 more fingerprint bits against id collisions. With `doubtsId`, a record fails immediately with
+ * UNKNOWN_ID if its broker does not know the topic id.
  */
 async function writeOnce(
   { kafka: { engine } }: Caller,

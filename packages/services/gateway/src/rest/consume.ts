@@ -14,10 +14,10 @@ import type { Instance } from './instance.ts'
 import { checkAccept, type Embedded, SCHEMA_TYPES, typeOf } from './media-types.ts'
 
 export const MAX_TIMEOUT_MS = 60_000
-/** A response gets no more records after so many characters. */
+/** A response accepts no further records after this many characters. */
 const MAX_LENGTH = 16 * 1024 * 1024
 
-/** Records count as delivered only when their response has left. */
+/** Records count as delivered only once their response has been sent. */
 export async function consume(exchange: Exchange, instance: Instance): Promise<null> {
   const { format, timeoutMs } = instance.settings
   const { outgoing, caller } = exchange
@@ -46,7 +46,7 @@ export async function consume(exchange: Exchange, instance: Instance): Promise<n
   }
 }
 
-/** Stops before the first value that does not have the format. Rejects if the registry is away. */
+/** Stops before the first value that is not in the format. Rejects if the registry is unavailable. */
 async function show(
   caller: Caller,
   records: readonly ConsumerRecord[],
@@ -95,7 +95,7 @@ async function jsonOf(
     })
     return json ?? { problem: `its ${part} names no schema` }
   } catch (error) {
-    // A login or a permission that the registry refuses would skip all records.
+    // Otherwise an authentication or authorization failure at the registry would skip every record.
     if (error instanceof SchemaError && (error.retriable || error.status === 401 || error.status === 403)) throw error
     return { problem: `its ${part} cannot be decoded: ${reasonOf(error)}` }
   }

@@ -13,7 +13,7 @@ import { EMBEDDED } from './media-types.ts'
 const PATH = '/consumers/:group/instances/:instance'
 const MAX_PARTITIONS = 10_000
 
-/** Java's parser takes a number in a string, too. */
+/** Confluent's parser also accepts numeric strings. */
 const setting = (min: number, max: number): v.GenericSchema<unknown, number> =>
   v.pipe(
     v.union([v.number(), v.string()]),
@@ -140,7 +140,7 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
   },
 ]
 
-/** `ownUrl` reaches this gateway and no other. null: the address that the caller has used. */
+/** `ownUrl` is the advertised URL of this instance. null: the URL that the caller used. */
 export function consumerRoutes(instances: Instances, ownUrl: string | null): Route[] {
   const ofInstance = ({ path, handle, ...described }: InstanceRoute): Route => ({
     ...described,

@@ -8,18 +8,18 @@ import { sizeOf, topicWith } from '../records/read.ts'
 import type { Embedded } from './media-types.ts'
 
 const MIB = 1024 * 1024
-/** The memory for records that wait for a read. */
+/** The memory limit for prefetched records. */
 const WAITING_BYTES = 4 * MIB
-/** `subscribe` waits so long for the first assignment, so that the first read is not empty. */
+/** How long `subscribe` waits for the first assignment, so that the first read is not empty. */
 const JOIN_MS = 10_000
 
 export interface InstanceSettings {
   readonly format: Embedded
   readonly autoOffsetReset: 'earliest' | 'latest' | 'none'
   readonly autoCommit: boolean
-  /** A read waits for so many bytes of keys and values. */
+  /** A read waits for this many bytes of keys and values. */
   readonly minBytes: number
-  /** The default for the time of a read. */
+  /** The default read timeout. */
   readonly timeoutMs: number
 }
 
@@ -35,7 +35,7 @@ export class Instance {
   #failure: Error | null = null
   /** At most one batch of each partition. The partition is paused until it is taken. */
   readonly #waiting = new Map<string, { readonly records: readonly ConsumerRecord[]; at: number; size: number }>()
-  /** The places after the records that the caller has got, and that are not committed. */
+  /** Offsets that have been delivered but not committed. */
   readonly #delivered = new Map<string, OffsetAndMetadata>()
   #wake: (() => void) | null = null
   readonly #mutex = new Mutex()
@@ -47,7 +47,6 @@ export class Instance {
     this.#clock = caller.kafka.engine.world.clock
   }
 
-  /** Runs the calls of an instance one after the other. */
   runExclusive<T>(work: () => Promise<T>): Promise<T> {
     return this.#mutex.runExclusive(work)
   }
@@ -101,15 +100,15 @@ export class Instance {
     this.#consumer!.seek(place, to)
   }
 
-  /** Waits for records until the time is over, also during a rebalance. Call `settle` with them. */
+  /** Waits for records until the timeout, even during a rebalance. Pass the result to `settle`. */
   async take(timeoutMs: number, maxBytes: number, isGone: () => boolean): Promise<ConsumerRecord[]> {
     if (this.#consumer === null) throw new GatewayError(40_903, 'Subscribe to topics or assign partitions first')
     const untilMs = this.#clock.monotonic() + timeoutMs
-    // A later commit covers one that fails, unless the caller may not commit.
+    // A later commit supersedes a failed one, unless the caller is not authorized.
     const onCommitError = (error: unknown): void => {
       if (gatewayError(error).status === 403) this.#failure ??= error as Error
     }
-    // This call shows that the caller is done with the last one.
+    // A new read implies that the caller has processed the previous records.
     if (this.settings.autoCommit) await settledWithin(this.#clock, timeoutMs, this.commit().catch(onCommitError))
     const taken: ConsumerRecord[] = []
     let [bytes, memory] = [0, 0]
@@ -147,7 +146,7 @@ export class Instance {
     }
   }
 
-  /** By default, it commits what the caller has got. */
+  /** By default, commits the delivered offsets. */
   async commit(offsets: readonly OffsetAndMetadata[] | null = null): Promise<void> {
     const chosen = offsets ?? [...this.#delivered.values()]
     if (chosen.length === 0) return
@@ -162,7 +161,7 @@ export class Instance {
     return (await this.caller.kafka.admin().groups.committed(this.#groupId)).filter((one) => wanted.has(keyOf(one)))
   }
 
-  /** Leaves the group. `isAsked` is false if the caller may have died with its last records. */
+  /** Leaves the group. `isAsked` is false if the caller may have crashed before processing its last records. */
   async stop(isAsked = true): Promise<void> {
     try {
       if (isAsked && this.settings.autoCommit) await this.commit()

@@ -4,7 +4,7 @@ import { GatewayError } from '../errors.ts'
 const [QUOTE, BACKSLASH, OPEN, CLOSE] = [0x22, 0x5c, 0x7b, 0x7d]
 const SPACES = [0x20, 0x09, 0x0a, 0x0d]
 
-/** Finds the ends of JSON objects that follow each other. It does not check what is inside them. */
+/** Splits a stream of concatenated JSON objects, without validating them. */
 export class JsonObjects {
   #parts: Buffer[] = []
   #size = 0

@@ -30,7 +30,7 @@ export function sentFormat({ incoming }: Exchange): Embedded {
   return (match[1] ?? 'binary') as Embedded
 }
 
-/** Throws GatewayError 406 unless the caller takes JSON, and records in this format if one is given. */
+/** Throws GatewayError 406 unless the caller accepts JSON, and `format` if it is given. */
 export function checkAccept({ incoming }: Exchange, format: Embedded | null): void {
   const types = (incoming.headers.accept ?? '*/*').split(',').map(bare)
   if (types.some((type) => ANY_JSON.test(type))) return

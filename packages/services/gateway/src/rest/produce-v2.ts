@@ -10,7 +10,7 @@ import type { Part } from '../records/to-json.ts'
 import { ensureTopic, type Outgoing } from '../records/write.ts'
 import { EMBEDDED, type Embedded, SCHEMA_TYPES, sentFormat, typeOf } from './media-types.ts'
 
-/** Java's parser takes a number in a string, too. */
+/** Confluent's parser also accepts numeric strings. */
 const schemaId = v.nullish(v.union([int32, v.pipe(v.string(), v.regex(/^\d{1,9}$/), v.transform(Number))]))
 const Produce = fields({
   records: list(
@@ -85,7 +85,7 @@ async function produce(exchange: Exchange, inPath: number | null): Promise<Reply
   )
   const answer = { offsets, key_schema_id: writers.key?.id ?? null, value_schema_id: writers.value?.id ?? null }
   if (!results.every((one) => one instanceof GatewayError)) return { json: JSON.stringify(answer) }
-  // Many programs look only at the status.
+  // Many clients check only the HTTP status.
   const { status, code, message } = results[0]!
   return { status, json: JSON.stringify({ ...answer, error_code: code, message }) }
 }

@@ -24,10 +24,10 @@ import { ensureTopic } from '../records/write.ts'
 import { JsonObjects } from './json-stream.ts'
 import { SCHEMA_TYPES } from './media-types.ts'
 
-/** The stream is not read while so many records or bytes wait for their results. */
+/** Backpressure: reading pauses while this many records or bytes await their results. */
 const MAX_WAITING = 1000
 const MAX_WAITING_BYTES = 4 * 1024 * 1024
-/** A stream ends after this time in ms without a complete record. */
+/** A stream is closed after this long without a complete record. */
 const IDLE_MS = 60_000
 
 const Data = fields({
@@ -108,12 +108,12 @@ async function stream(exchange: Exchange): Promise<null> {
           waitingBytes -= size
           exchange.memory.reserve(-size)
         })
-        // With a key, each record is a producer of its own. Only waiting keeps their order.
+        // With an idempotency key, each record is a separate producer, so only waiting preserves the order.
         if (fingerprint !== null || waiting >= MAX_WAITING || waitingBytes >= MAX_WAITING_BYTES)
           await drained(responses)
         await waitForDrain(outgoing)
       }
-      // The spaces between the objects.
+      // Release the whitespace between objects.
       exchange.memory.reserve(inRecords + objects.size - before - chunk.length)
     }
     if (objects.size > 0 || count === 0) throw new GatewayError(400, 'The body ends before a record does')
@@ -128,7 +128,7 @@ async function stream(exchange: Exchange): Promise<null> {
   return null
 }
 
-/** Resolves when the record has its place in the order. `result` is its line, and the exchange holds `size` for it. */
+/** Resolves once the record is queued. `result` is its response line, and `size` the memory reserved for it. */
 async function send(
   exchange: Exchange,
   bytes: Buffer,

@@ -93,7 +93,7 @@ export const clusterTools: readonly Tool[] = [
   ),
 ]
 
-/** The error of a connector can quote a tagged field. */
+/** A connector's error message can quote a classified field. */
 function withoutQuote(problem: Problem): Problem {
   return problem.kind === 'connector' ? { ...problem, text: 'has failed. See describe_connector' } : problem
 }

@@ -2,7 +2,7 @@
 import * as v from 'valibot'
 import { CONTAINS, integer, type Tool, text, tool } from './tool.ts'
 
-/** An error can quote a record, and a position can be the key of one. */
+/** An error can quote a record, and a source offset can contain a record key. */
 const HIDDEN = '<MASKED>, because a topic of this connector has tagged fields. A person can see it in the console'
 
 export const CONNECTOR: v.GenericSchema<string> = text('The name of a connector')

@@ -20,7 +20,7 @@ export interface Cluster {
     text: string,
     options: { readonly limit: number; readonly signal: AbortSignal; readonly checkTopic: (topic: string) => void },
   ) => Promise<SqlRows>
-  /** True if the keys or values of one of the topics have tagged fields, or if that is not known. */
+  /** True if any of the topics has classified fields, or if that is unknown. */
   readonly hasTags: (topics: readonly string[]) => Promise<boolean>
 }
 
@@ -73,7 +73,7 @@ export function withoutCharts<T extends { readonly recent: unknown }>(row: T): o
   return { ...row, recent: undefined }
 }
 
-/** For a part of a result that may be missing, such as the schemas of a topic. The agent gets the reason. */
+/** Replaces a failed optional lookup, such as a topic's schemas, with the reason for its failure. */
 export function orReason<T>(part: Promise<T>): Promise<T | { readonly unavailable: string }> {
   return part.catch((error: unknown) => ({ unavailable: (error as Error).message }))
 }

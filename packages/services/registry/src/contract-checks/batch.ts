@@ -1,22 +1,22 @@
 /**
- * Checks the records of one batch against their contracts. A condition can take long and cannot pause, so it runs in a
- * thread. The thread starts with the first batch.
+ * Validates a batch against its data contracts. Conditions can be slow and cannot yield, so they run in a worker
+ * thread, which starts with the first batch.
  */
 import { Worker } from 'node:worker_threads'
 import type { Job, Verdict } from './thread.ts'
 
-/** In the package, the build puts the code of the thread beside this file. */
+/** In the published package, the worker's bundle is next to this file. */
 const CODE = new URL(import.meta.url.endsWith('.ts') ? './thread.ts' : './contract-thread.js', import.meta.url)
 const MAX_HEAP_MB = 512
-/** Other batches wait for the thread. */
+/** Bounds how long one batch can block the others. */
 const MAX_BATCH_MS = 2000
-/** A budget only estimates the time of a rule. After this time the thread is replaced. */
+/** Work budgets only estimate a rule's duration. After this timeout, the thread is replaced. */
 const STUCK_MS = 5000
 /** The time is counted in ticks, so that a pause of the whole process does not count. */
 const TICK_MS = 250
 const MAX_VALUES = 200_000
 
-/** The records with one version of a subject. */
+/** The contract of one subject version. */
 export interface Contract {
   /** Throws an error if a reference is missing. */
   readonly versions: () => Job['versions']

@@ -1,4 +1,4 @@
-/** Says which rules a record must obey, for each version of a subject. */
+/** Determines the rules that apply to each version of a subject. */
 import { enabledRules, sortedJson } from '@ottla/schema'
 import type { Content, Version } from '../entities.ts'
 import type { Schemas } from '../schemas.ts'
@@ -19,14 +19,14 @@ function definitionOf(version: Version, schemas: Schemas): Definition {
   return { token, schemaType, text, needed, metadata: metadata ?? undefined, ruleSet: ruleSet ?? undefined }
 }
 
-/** `versions` has the latest first. `refused` begins each message. */
+/** `versions` is sorted newest first. `refused` is the prefix of error messages. */
 export function contractsOf(versions: readonly Version[], schemas: Schemas, refused: string): Map<Version, Contract> {
   const contracts = new Map<Version, Contract>()
   const migrationOf = (one: Version): string => sortedJson(enabledRules(one.ruleSet ?? undefined, 'migrationRules'))
   const latest = versions[0]!
   let alike = latest
   for (const [at, own] of versions.entries()) {
-    // Later versions inherit migration rules, so only new ones begin another shape.
+    // Later versions inherit migration rules, so only new rules indicate a change of structure.
     const after = at === 0 ? '[]' : migrationOf(versions[at - 1]!)
     if (after !== '[]' && after !== migrationOf(own)) alike = own
     const lastAlike = alike

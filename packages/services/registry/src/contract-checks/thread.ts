@@ -4,7 +4,7 @@ import { formats, framed, type KnownSchema, type NamedSchema, namedSchema, Schem
 import { compileStoredCheck, type Versions } from '@ottla/schema/stored-check'
 
 export interface Definition extends Pick<KnownSchema, 'schemaType' | 'metadata' | 'ruleSet'> {
-  /** Equal for equal definitions. */
+  /** A cache key, equal for equal definitions. */
   readonly token: number
   readonly text: string
   readonly needed: readonly NamedSchema[]
@@ -16,7 +16,7 @@ export interface Job {
   /** For each record the header that names its schema, which may be empty, and then its key or value. */
   readonly bytes: Uint8Array
   readonly lengths: readonly number[]
-  /** No further record is begun after this time. */
+  /** No further record is started after this duration. */
   readonly maxMs: number
 }
 
@@ -30,7 +30,7 @@ export interface Verdict {
 type Check = (bytes: Buffer, header: Buffer) => string | null
 
 const MAX_ERRORS = 100
-/** The characters of all schemas whose checks are kept. Each check counts as `CHECK_LENGTH` more. */
+/** The cache limit, in schema characters. Each entry is charged `CHECK_LENGTH` extra. */
 const MAX_CACHED_LENGTH = 4_000_000
 const CHECK_LENGTH = 4000
 

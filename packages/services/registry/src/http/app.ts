@@ -1,4 +1,4 @@
-/** Answers HTTP requests of clients of the registry. */
+/** The registry's HTTP API. */
 
 import { KafkaError } from '@ottla/client'
 import {
@@ -37,7 +37,7 @@ const routes: readonly Route[] = [
 ]
 
 type Bindings = {
-  /** Without it, a request may do everything. */
+  /** Default: everything is allowed. */
   readonly rights?: Rights
 }
 export type RegistryApp = App<Bindings>
@@ -51,7 +51,7 @@ export function registryApp(
   keyRoutes: readonly Route[],
 ): RegistryApp {
   const app = createApi<Bindings>({ onError })
-  // Says to which cluster the ids of this registry belong.
+  // Identifies the cluster that scopes this registry's ids.
   const about: Route = {
     method: 'GET',
     path: '/v1/metadata/id',
@@ -66,7 +66,7 @@ export function registryApp(
     const paths = [route.path, `/contexts/:context${route.path === '/' ? '' : route.path}`]
     app.on(route.method, paths, async (c) => {
       const type = responseType(c.req.header('accept'))
-      // A request with a ticket is not checked here. The registry that has forwarded it reports it, with its user.
+      // A request with a ticket has already been authorized and audited by the forwarding registry.
       const check = (body: Buffer): Promise<Enforcing> => {
         const call = callOf(c, registry, route, body)
         if (route.changes === true) {
@@ -90,7 +90,7 @@ export function registryApp(
       if (route.changes !== true) return await here()
       return await peers.election.change(here, async (primary) => {
         const { status, text } = await forwardToPrimary(peers, primary, c.req.raw, bytes, enforcing)
-        // The client may ask this registry for the result next.
+        // Read-your-writes: the client may query this registry next.
         await registry.catchUp()
         return status === 204 ? new Response(null, { status }) : respond(status, type, text)
       })

@@ -5,7 +5,7 @@ import type { Enforcing } from '../rules.ts'
 /** A request, as the routes see it. */
 export interface Call {
   readonly registry: Registry
-  /** The parameters of the path. Subjects have their context. */
+  /** The path parameters. Subjects are qualified with their context. */
   readonly path: Readonly<Record<string, string>>
   readonly query: URLSearchParams
   readonly body: unknown
@@ -14,7 +14,7 @@ export interface Call {
 }
 
 export interface Route extends RouteSpec {
-  /** True if only the primary registry may answer. */
+  /** True for writes, which only the primary may handle. */
   readonly changes?: boolean
   /** Permissions for one of these subjects are enough. Missing: the user needs those for all subjects. */
   readonly subjects?: (call: Call) => readonly string[]
@@ -22,13 +22,13 @@ export interface Route extends RouteSpec {
   readonly isForAllUsers?: boolean
   /** True if `subjects` needs the body. Otherwise the body of a user without permissions is not read. */
   readonly hasSubjectInBody?: boolean
-  /** True if the body is a schema without JSON around it. Then `Call.body` is its text. */
+  /** True if the body is raw schema text, which `Call.body` then contains. */
   readonly isText?: boolean
   /** Returns the JSON of the response, `PlainText`, or undefined for an empty response. */
   readonly run: (call: Call) => unknown
 }
 
-/** A schema without JSON around it. */
+/** A response of raw schema text. */
 export class PlainText {
   readonly text: string
 

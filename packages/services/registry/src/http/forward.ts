@@ -1,6 +1,6 @@
 /**
- * Sends changes on to the primary registry. The password of the user never goes along. The first registry checks the
- * user, and proves to the primary that it has done so.
+ * Forwards writes to the primary, without the user's password. The forwarding registry authorizes the user, and proves
+ * that to the primary with a ticket.
  */
 
 import { responseText } from '@ottla/base'
@@ -10,12 +10,9 @@ import type { Election, Primary } from '../election.ts'
 import { RegistryError } from '../errors.ts'
 import type { Enforcing } from '../rules.ts'
 
-/**
- * Says that another registry has sent the request on. It must not go further, because two registries could send it to
- * each other forever.
- */
+/** Marks a forwarded request, which is never forwarded again, to prevent loops. */
 const FORWARDED = 'x-forward'
-/** A random ticket that takes the place of the password. It is valid for one request to one registry. */
+/** A random ticket that replaces the password. It is valid for one request to one registry. */
 export const TICKET = 'ottla-ticket'
 const TIMEOUT_MS = 60_000
 const PASSED: readonly string[] = ['accept', 'content-type']
@@ -60,8 +57,8 @@ export async function forwardToPrimary(
 }
 
 /**
- * If a peer has sent the request, it has checked the user, and the ticket says what this user may do with enforcement.
- * null for the request of a client. Rejects with RegistryError for a wrong ticket.
+ * Redeems a peer's ticket, and returns the user's enforcement permission. Returns null for a direct client request.
+ * Rejects with RegistryError for an invalid ticket.
  */
 export async function ticketOf({ election, tickets }: Peers, request: Request): Promise<Enforcing | null> {
   const ticket = request.headers.get(TICKET)

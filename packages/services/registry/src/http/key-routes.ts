@@ -1,4 +1,4 @@
-/** Confluent's DEK registry, and the keys of persons. The registry sees only wrapped keys. */
+/** Confluent's DEK registry API, and per-person keys. The registry sees only wrapped keys. */
 import { checked, jsonObject } from '@ottla/http'
 import * as v from 'valibot'
 import { RegistryError } from '../errors.ts'
@@ -32,7 +32,7 @@ const PersonKeyBody = jsonObject({ encryptedKeyMaterial: material(200) })
 const invalid = (message: string): RegistryError => new RegistryError(42271, `Invalid key: ${message}`)
 const subjects = ({ path }: Call): string[] => [path['subject']!]
 
-/** `GET` needs the newest keys. A change gets them itself. */
+/** Makes GET routes catch up with the key topic first. Writes do so themselves. */
 function routesOf({ topic }: DataKeys | PersonKeys, routes: readonly Route[]): Route[] {
   return routes.map((route) => {
     if (route.method !== 'GET') return { ...route, changes: true }
@@ -123,7 +123,7 @@ export function personKeyRoutes(keys: PersonKeys): Route[] {
     kekName: call.path['kek']!,
     subject: call.path['subject']!,
   })
-  // A missing key is no 404. Otherwise a registry without these routes would make all fields look erased.
+  // A missing key is not a 404. Otherwise a registry without these routes would make all fields look erased.
   const shown = (key: PersonKey | undefined): object => ({
     keyId: key?.keyId,
     encryptedKeyMaterial: key?.encryptedKeyMaterial,

@@ -1,4 +1,4 @@
-/** The registry's own media types, and how clients choose one. */
+/** Content negotiation. */
 import { RegistryError } from '../errors.ts'
 
 const OWN = [

@@ -1,6 +1,6 @@
 /**
- * Who may do what. The permissions for the topic of the schemas apply to all subjects. A user without them has the
- * permissions of a topic for its subjects `TOPIC-key` and `TOPIC-value`.
+ * Authorization. ACLs on the schemas topic apply to all subjects. Otherwise, a topic's ACLs apply to its subjects
+ * `TOPIC-key` and `TOPIC-value`.
  */
 import type { TopicRights } from '@ottla/client/internal'
 import { topicOf } from '../enforcement.ts'
@@ -12,7 +12,7 @@ import type { Call, Route } from './call.ts'
 export interface Rights {
   readonly mayRead: boolean
   readonly mayChange: boolean
-  /** Asks the cluster. Missing if the user is not one of the cluster. Then `mayChange` also allows enforcement. */
+  /** Queries the cluster's ACLs. Absent for users from a file, for whom `mayChange` also allows enforcement. */
   readonly ofTopics?: (topics: readonly string[]) => Promise<readonly TopicRights[]>
 }
 

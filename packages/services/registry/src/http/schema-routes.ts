@@ -11,7 +11,7 @@ function versionsOf({ registry, path, query }: Call): readonly Version[] {
   return registry.catalog.byId(Number(id), query.get('subject'))
 }
 
-/** The versions with an id that the request wants. */
+/** The versions that use the schema id and match the request's filters. */
 function usesOf(call: Call): readonly Version[] {
   const subject = call.query.get('subject')
   return versionsOf(call).filter(

@@ -18,7 +18,7 @@ export function shownVersion(call: Call, one: Version): object {
   return { subject, version, id, guid, ...shownContent(call, one), ts: timestamp, ...(deleted ? { deleted } : {}) }
 }
 
-/** Requests name the level `compatibility`, and answers to GET `compatibilityLevel`. */
+/** Requests call the level `compatibility`, and GET responses call it `compatibilityLevel`. */
 export function echoedSettings({ compatibilityLevel, ...others }: Settings): object {
   return { ...(compatibilityLevel === undefined ? {} : { compatibility: compatibilityLevel }), ...others }
 }

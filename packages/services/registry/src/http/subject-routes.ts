@@ -66,8 +66,7 @@ const routes: readonly Route[] = [
         flag(call, 'normalize'),
         call.enforcing,
       )
-      // Clients keep the text that they have sent. With a string in the response, they would keep that one, which may
-      // have another format.
+      // Omit the schema text. Clients would cache it instead of their own, and its format may differ.
       return { id: found.id, version: found.version, guid: found.guid }
     },
   },

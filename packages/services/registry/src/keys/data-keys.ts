@@ -64,7 +64,7 @@ export class DataKeys {
     return found as Stored<Kek>
   }
 
-  /** The DEKs that have these properties, by their versions. */
+  /** The matching DEKs, sorted by version. */
   deks(wanted: Partial<DekName>, deleted: boolean): Stored<Dek>[] {
     const parts = Object.entries(wanted) as [keyof DekName, unknown][]
     return [...this.#all.values()]

@@ -5,7 +5,7 @@ import { TopicLog } from '@ottla/client/internal'
 type Options = Parameters<typeof TopicLog.open>[1]
 type Records = Parameters<TopicLog['append']>[0]
 
-/** A topic with keys. Most clusters encrypt nothing, so it is created and read at its first use. */
+/** A topic that stores encryption keys. Most clusters need none, so it is created and read on first use. */
 export class KeyTopic {
   readonly #kafka: Kafka
   readonly #options: Options
@@ -21,7 +21,7 @@ export class KeyTopic {
     return this.#options.topic
   }
 
-  /** Call it before each answer: another registry may have made or destroyed a key. */
+  /** Call this before each read, because another registry may have created or destroyed a key. */
   async catchUp(): Promise<TopicLog> {
     this.#log ??= TopicLog.open(this.#kafka, this.#options).catch((error: unknown) => {
       this.#log = null
@@ -32,7 +32,7 @@ export class KeyTopic {
     return log
   }
 
-  /** One change runs at a time, with all earlier records. `append` resolves when the state has the new ones. */
+  /** Serializes writes, and catches up before each. `append` resolves once its records are applied. */
   change<T>(work: (append: (records: Records) => Promise<void>) => Promise<T>): Promise<T> {
     return this.#mutex.runExclusive(async () => {
       const log = await this.catchUp()

@@ -1,6 +1,6 @@
 /**
- * The wrapped keys of persons, one for each person, KEK and subject. A ciphertext names the id of its key, and ids are
- * random and never used again. So a new key for the same person opens none of the old records.
+ * Wrapped per-person keys, one per person, KEK and subject. A ciphertext names its key id, which is random and never
+ * reused, so a new key for the same person decrypts no old records.
  */
 import { randomBytes } from 'node:crypto'
 import { getHeapStatistics } from 'node:v8'
@@ -24,7 +24,7 @@ export interface PersonKey extends PersonKeyName {
 
 type KeyUse = Pick<PersonKey, 'kekName' | 'subject' | 'keyId'>
 
-/** A registry that dies of its keys would die again after each restart. So each needs this many bytes of the heap. */
+/** The heap budget per key. Running out of memory on stored keys would cause a crash loop. */
 const KEY_BYTES = 1000
 
 const keyOf = ({ person, kekName, subject }: PersonKeyName): string => JSON.stringify({ person, kekName, subject })
@@ -73,7 +73,7 @@ export class PersonKeys {
     })
   }
 
-  /** What the keys of a person are for. */
+  /** Lists the KEKs and subjects for which a person has keys. */
   list(person: string): KeyUse[] {
     return (this.#byPerson.get(person) ?? []).map(({ kekName, subject, keyId }) => ({ kekName, subject, keyId }))
   }

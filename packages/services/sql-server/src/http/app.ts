@@ -28,10 +28,10 @@ import { insertStream, Target } from './inserts.ts'
 import { outputFor, typeFor } from './outputs.ts'
 import { bodyOf, Properties, prepared, type SqlContext, Variables, withCall } from './requests.ts'
 
-/** The version of ksqlDB whose API this is. Clients choose their requests by it. */
+/** The emulated ksqlDB version, which clients use to select their requests. */
 const API_VERSION = '0.29.0'
 const SERVICE_ID = 'default_'
-/** A query that is starting is looked at again after this time, in ms. */
+/** The poll interval while a query is starting. */
 const START_MS = 50
 
 const Statements = jsonObject({ ksql: v.string(), streamsProperties: Properties, sessionVariables: Variables })
@@ -151,7 +151,7 @@ async function select(path: '/query' | '/query-stream', c: SqlContext, call: Cal
   return alreadySent()
 }
 
-/** Resolves to false if the queries need more time than a request should take. Rejects if one of them has failed. */
+/** Resolves to false if the queries do not catch up within the timeout. Rejects if one of them has failed. */
 async function caughtUp({ server, caller, signal }: Call): Promise<boolean> {
   const { log, runners, options, limits } = server
   await log.catchUp()

@@ -3,10 +3,10 @@ import { Socket } from 'node:net'
 import type { Clock } from '@ottla/base'
 import { SAFE_HEADERS, waitForDrain } from '@ottla/http'
 
-/** An idle connection is probed after this time in ms, so the query of a vanished client ends. */
+/** The TCP keep-alive delay, which ends the query of a client that has vanished. */
 const PROBE_MS = 30_000
 
-/** Writes a response in parts, as fast as the client reads it. */
+/** Streams a response with backpressure. */
 export class BodyWriter {
   readonly #outgoing: ServerResponse
   readonly #type: string

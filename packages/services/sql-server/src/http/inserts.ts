@@ -74,7 +74,7 @@ function objectOf(line: string): JsonObject {
   throw new ServerError(41_300, `a line has more than ${MAX_BODY_BYTES} characters`)
 }
 
-/** Yields the lines that are not empty, as they arrive. It ends with a line that is too long. */
+/** Yields non-empty lines as they arrive. Ends after an oversized line. */
 async function* linesOf(chunks: AsyncIterable<Buffer>): AsyncGenerator<string[]> {
   const decoder = new TextDecoder()
   let rest = ''

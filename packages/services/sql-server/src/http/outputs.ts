@@ -7,7 +7,7 @@ import type { BodyWriter } from './body-writer.ts'
 
 export const DELIMITED_TYPE = 'application/vnd.ksqlapi.delimited.v1'
 export const V1_TYPE = 'application/vnd.ksql.v1+json'
-/** Rows are written in parts of about so many characters. */
+/** Rows are written in chunks of about this many characters. */
 const PART_LENGTH = 64 * 1024
 const MAX_TABLE_ROWS = 1000
 const MAX_TABLE_LENGTH = 1024 * 1024
@@ -18,7 +18,7 @@ export interface FailingOutput extends Output {
   readonly fail: (error: ServerError) => Promise<void>
 }
 
-/** The type of the response for a header `Accept`. */
+/** Negotiates the response type from the `Accept` header. */
 export function typeFor(path: '/query' | '/query-stream', accept: string): string {
   if (path === '/query-stream' && accept.includes(EVENTS_TYPE)) return EVENTS_TYPE
   if (accept.includes(DELIMITED_TYPE)) return DELIMITED_TYPE
@@ -31,7 +31,7 @@ export function outputFor(path: '/query' | '/query-stream', type: string, writer
   return ksql(writer, path === '/query' || type === V1_TYPE ? FIRST_API : SECOND_API, type !== DELIMITED_TYPE)
 }
 
-/** How one of ksqlDB's APIs writes each part. */
+/** The message formats of one ksqlDB query API. */
 interface Shapes {
   readonly header: (queryId: string, columns: readonly Column[], ends: boolean) => object
   readonly row: (values: unknown[], isDeleted: boolean) => object
@@ -64,7 +64,7 @@ const SECOND_API: Shapes = {
 
 function ksql(writer: BodyWriter, shapes: Shapes, isArray: boolean): FailingOutput {
   let columns: readonly Column[] = []
-  // Clients of an array read it line by line, so each line must be complete at once: with its comma.
+  // Clients parse the array line by line, so each line must be written together with its comma.
   const endsLines = !isArray || shapes === FIRST_API
   const item = (value: object): string =>
     endsLines ? `${ksqlText(value)}${isArray ? ',' : ''}\n` : `,\n${ksqlText(value)}`

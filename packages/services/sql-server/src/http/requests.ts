@@ -40,7 +40,7 @@ export async function bodyOf<T>(c: SqlContext, { server }: Call, schema: v.Gener
 }
 
 export const Properties: v.GenericSchema<unknown, Readonly<Record<string, unknown>>> = v.nullish(anyObject, {})
-/** As `parseScript` takes them. */
+/** In the form that `parseScript` expects. */
 export const Variables: v.GenericSchema<unknown, Map<string, string>> = v.pipe(
   Properties,
   v.check(
@@ -50,7 +50,7 @@ export const Variables: v.GenericSchema<unknown, Map<string, string>> = v.pipe(
   v.transform((all) => new Map(Object.entries(all).map(([name, value]) => [name.toUpperCase(), String(value)]))),
 )
 
-/** The call with these settings, and with the newest catalog. */
+/** Returns the request context with these settings and the latest catalog. */
 export async function prepared(call: Call, properties: Readonly<Record<string, unknown>>): Promise<Call> {
   let environment: Environment = call.environment
   for (const [name, value] of Object.entries(properties))

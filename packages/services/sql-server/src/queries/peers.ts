@@ -35,7 +35,7 @@ export class Peers {
     await this.#log.notePeer(this.address, { url: this.#url })
   }
 
-  /** Resolves to null if the server does not respond. A member of the group that is no peer is never asked. */
+  /** Resolves to null if the server does not respond. Group members that are not peers are never contacted. */
   async ask(address: string, queryId: string, path: string): Promise<{ status: number; text: string } | null> {
     const peer = this.#log.peers.get(address)
     if (peer === undefined) return null

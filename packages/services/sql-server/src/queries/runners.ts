@@ -11,7 +11,7 @@ const KEPT_PROBLEMS = 10
 const MAX_MESSAGE_LENGTH = 2000
 
 export interface RunnersOptions {
-  /** Returns the clients of the server itself. */
+  /** Returns the server's own clients. */
   readonly environment: () => Omit<Environment, 'onProblem'>
   readonly log: CommandLog
   readonly peers: Peers
@@ -20,7 +20,7 @@ export interface RunnersOptions {
 
 class Runner {
   running: RunningQuery | null = null
-  /** It stays until the query has passed the records that it has failed at. */
+  /** Cleared only once the query has passed the records on which it failed. */
   error: string | null = null
   readonly problems: string[] = []
   readonly #options: RunnersOptions
@@ -67,7 +67,7 @@ class Runner {
     const onProblem = (message: string): void => {
       if (this.problems.push(message.slice(0, MAX_MESSAGE_LENGTH)) > KEPT_PROBLEMS) this.problems.shift()
     }
-    // Readers of the results wait for the open transaction of a dead server.
+    // Kept short, because a dead server's open transaction blocks consumers of the results.
     const transactionTimeoutMs = sessionTimeoutMs + (query.commitIntervalMs ?? 0)
     await peers.announce()
     const running = await RunningQuery.open(
@@ -104,7 +104,7 @@ export class Runners {
     this.#options = options
   }
 
-  /** Starts and stops queries, so that those of the catalog run. */
+  /** Starts and stops queries to match the catalog. */
   follow(): void {
     const queries = this.#isClosed ? new Map<string, PersistentQuery>() : this.#options.log.catalog.queries
     for (const [id, runner] of this.#runners) {
@@ -125,8 +125,8 @@ export class Runners {
   }
 
   /**
-   * Deletes the state of ended queries. That fails until all servers have stopped them, so it tries for `limitMs`.
-   * What remains is tried again before the next change.
+   * Deletes the state of terminated queries. This fails until every server has stopped them, so it retries for
+   * `limitMs`, and again before the next change.
    */
   async cleanUp(limitMs: number): Promise<void> {
     const { environment, log } = this.#options

@@ -1,4 +1,4 @@
-/** The running `select`s of a server. They have the rights of their callers. */
+/** The transient queries of a server. They run with their callers' permissions. */
 
 import { randomUuid, sleep } from '@ottla/base'
 import { KafkaError } from '@ottla/client'
@@ -11,7 +11,7 @@ import { Rights } from '../statements/rights.ts'
 
 type Select = Extract<Statement, { type: 'select' }>
 
-/** A changing table is sent at most once in this time, in ms. */
+/** The minimum interval between snapshots of a changing table. */
 const TABLE_MS = 250
 
 /** A format of the response. */
@@ -22,7 +22,7 @@ export interface Output {
   readonly table?: (rows: readonly JsonObject[]) => Promise<void>
   readonly caughtUp?: (progress: Progress) => Promise<void>
   readonly note?: (message: string) => void
-  /** `isAtLimit` is true if a query that would go on has ended. */
+  /** `isAtLimit` is true if an unbounded query has ended. */
   readonly end: (isAtLimit: boolean) => Promise<void>
 }
 

@@ -30,7 +30,7 @@ export async function change(statement: Change, call: Call): Promise<EntityBody>
   throw new ServerError(50_300, 'other statements change the catalog all the time. Try again')
 }
 
-/** It comes before anything changes in the cluster. */
+/** Authorizes the command and checks limits, before anything changes in the cluster. */
 async function check(command: Command, catalog: Catalog, { caller, server }: Call): Promise<void> {
   const { limits, log } = server
   const after = catalog.with(command)

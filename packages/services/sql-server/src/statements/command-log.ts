@@ -1,4 +1,4 @@
-/** The topic that all servers of a cluster share. Each command has a key of its own, so compaction keeps all. */
+/** The command topic that all servers share. Each command has a unique key, so compaction retains them all. */
 
 import { randomUuid, type Timer } from '@ottla/base'
 import { SQL_COMMANDS_TOPIC } from '@ottla/base/system-topics'
@@ -8,7 +8,7 @@ import { PeerAuthenticator } from '@ottla/service-kit'
 import { Catalog, type Command } from '@ottla/sql'
 import type { CommandStatus } from '@ottla/sql/client'
 
-/** While the topic is missing, a server looks for it after each such time in ms. */
+/** How often to check for the topic while it does not exist. */
 const POLL_INTERVAL_MS = 2000
 const PROOF_PREFIX = 'proof '
 
@@ -18,7 +18,7 @@ export interface Entry {
   readonly commandId: string
   /** The id of the caller. Empty without a login. */
   readonly author: string
-  /** If the catalog has another version, the command does not count, because its permissions were checked for this. */
+  /** The catalog version against which the command was authorized. At any other version, it is ignored. */
   readonly version: number | null
 }
 
@@ -30,7 +30,7 @@ export class CommandLog {
   catalog: Catalog = Catalog.EMPTY
   /** Who has declared each source. */
   readonly authors: Map<string, string> = new Map()
-  /** By the ids of commands. */
+  /** By command id. */
   readonly statuses: Map<string, CommandStatus> = new Map()
   /** The application ids of ended queries whose state is not deleted yet. */
   readonly leftovers: Set<string> = new Set()
@@ -40,10 +40,10 @@ export class CommandLog {
     write: async (hashes) => await (await this.#open()).append(hashes.map((hash) => [PROOF_PREFIX + hash, null])),
     catchUp: () => this.catchUp(),
   })
-  /** Called after changes of the catalog, but not for those of the past. */
+  /** Called after catalog changes, except during the initial replay. */
   onChange: () => void = () => {}
   readonly #kafka: Kafka
-  /** The commands of this server that are on their way, with their offset once they count. */
+  /** This server's in-flight commands, with their offsets once they are applied. */
   readonly #sent = new Map<string, number | null>()
   #log: Promise<TopicLog> | null = null
   #isOpen = false
@@ -65,7 +65,7 @@ export class CommandLog {
     await (await this.#open()).catchUp()
   }
 
-  /** Resolves to the offset of the command, or to null if another one was faster and stands in its way. */
+  /** Resolves to the command's offset, or to null if a conflicting command was applied first. */
   async append(entry: Entry): Promise<number | null> {
     const key = `command ${randomUuid(this.#kafka.engine.world.random)}`
     this.#sent.set(key, null)
@@ -96,7 +96,7 @@ export class CommandLog {
   }
 
   #open(): Promise<TopicLog> {
-    if (this.#isClosed) return Promise.reject(new Error('this server stops'))
+    if (this.#isClosed) return Promise.reject(new Error('this server is shutting down'))
     const apply = (key: string, value: string | null, { offset }: { offset: number }): void => {
       if (key.startsWith(PROOF_PREFIX)) this.authenticator.add(key.slice(PROOF_PREFIX.length))
       else if (value !== null) this.#apply(key, JSON.parse(value), offset)
@@ -118,7 +118,7 @@ export class CommandLog {
 
   #lookLater(): void {
     if (this.#isOpen || this.#isClosed) return
-    // The next request reports an error that lasts.
+    // The next request reports a persistent error.
     const look = (): Promise<void> => this.catchUp().catch(() => {})
     this.#timer = this.#kafka.engine.world.clock.schedule(
       POLL_INTERVAL_MS,

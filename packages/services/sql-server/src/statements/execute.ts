@@ -18,7 +18,7 @@ export function statementsOf(script: string, variables: Map<string, string>): St
   }
 }
 
-/** Runs the statements of `POST /ksql`. A failure has the results of the statements before it. */
+/** Runs the statements of `POST /ksql`. An error includes the results of the preceding statements. */
 export async function execute(script: string, variables: Map<string, string>, given: Call): Promise<Entity[]> {
   const statements = statementsOf(script, variables)
   const select = statements.find(({ type }) => type === 'select')

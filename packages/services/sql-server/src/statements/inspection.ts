@@ -23,12 +23,12 @@ export async function inspectionResponse(question: Question, call: Call): Promis
   const infoOf = (query: PersistentQuery): QueryInfo => {
     const { id, statement, sink, sources, applicationId } = query
     const { error: failure, problems } = runners.stateOf(id)
-    // The query itself only waits for such a topic.
+    // The query does not fail on a missing topic: it waits.
     const missing = sources.find(({ topic }) => rights.isMissing(topic))?.topic
     const error =
       failure ?? (missing === undefined ? null : `the topic ${missing} is deleted. Create it again, or end the query`)
     const state = error === null ? 'RUNNING' : 'ERROR'
-    // Messages can have values of records.
+    // Error messages can contain record values.
     const mayKnow = !query.unmask && sources.every(({ topic }) => rights.mayRead(topic))
     const isHidden = !mayKnow && call.caller.id !== ''
     return {

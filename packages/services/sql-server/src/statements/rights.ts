@@ -1,7 +1,4 @@
-/**
- * Persistent queries run with the account of the server. So the server asks the brokers what the caller may do, before
- * it does something for the caller.
- */
+/** Persistent queries run under the server's account, so the server first checks the caller's ACLs with the brokers. */
 import type { Kafka } from '@ottla/client'
 import { rightsOfTopics, type TopicRights } from '@ottla/client/internal'
 import type { PersistentQuery } from '@ottla/sql'
@@ -44,7 +41,7 @@ export class Rights {
     throw new ServerError(FORBIDDEN, `you need the permission ${operation} for the topic ${topic}`)
   }
 
-  /** To start or to end a query. Throws ServerError. */
+  /** Requires the permissions to start or terminate a query. Throws ServerError. */
   needQuery({ sources, sink }: PersistentQuery): void {
     for (const { topic } of sources) this.need('READ', topic)
     this.need('WRITE', sink.topic)

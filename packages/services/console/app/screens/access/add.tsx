@@ -1,4 +1,4 @@
-/** Adds permissions. The address has all choices, so a colleague can check them before the change. */
+/** Adds ACLs. The form state is in the URL, so a colleague can review it before the change. */
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import type { AclRow } from '../../../src/api-types.ts'
@@ -19,7 +19,7 @@ const purposes: readonly Purpose[] = [
   { id: 'other', label: 'Something else', explanation: 'One permission of your choice.' },
 ]
 
-/** The rules for the choices in the address. */
+/** The ACLs that the URL describes. */
 function wanted(): AclRow[] {
   const principal = `User:${query('user') || '…'}`
   const pattern = query('begins') === '' ? 'literal' : 'prefixed'
@@ -103,7 +103,7 @@ export function AddRules(): VNode {
   )
 }
 
-/** The choices for a single rule. */
+/** The form fields for a custom ACL. */
 function Other({ resource }: { readonly resource: string }): VNode {
   return (
     <>

@@ -1,4 +1,4 @@
-/** Who may do what. */
+/** The list of ACLs. */
 import type { VNode } from 'preact'
 import type { AclList, AclRow } from '../../../src/api-types.ts'
 import { Action } from '../../parts/action.tsx'
@@ -45,7 +45,7 @@ export function Rules(): VNode {
   const acls = data?.acls ?? null
   const isWanted = filterOfPage()
   const fitting = acls?.filter((acl) => isWanted(sentence(acl))) ?? null
-  // The rules of a user stand together.
+  // Group the ACLs by user.
   const shown = fitting?.toSorted((a, b) => (user(a) + what(a) < user(b) + what(b) ? -1 : 1)) ?? null
   return (
     <>

@@ -1,4 +1,4 @@
-/** The users with passwords in the cluster. */
+/** The cluster's SCRAM users. */
 import type { VNode } from 'preact'
 import type { UserList, UserRow } from '../../../src/api-types.ts'
 import { Action } from '../../parts/action.tsx'

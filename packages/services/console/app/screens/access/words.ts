@@ -11,7 +11,7 @@ const COMMON: Words = [
   ['all', 'do everything with'],
 ]
 
-/** What somebody may do with each kind of resource. */
+/** The operations of each resource type. */
 export const OPERATIONS: Readonly<Record<string, Words>> = {
   topic: [
     ['read', 'read'],
@@ -42,7 +42,7 @@ export function kind(resource: string): string {
   return KINDS[resource] ?? resource
 }
 
-/** Keeps the permission in the address if the new kind has it, too. */
+/** Keeps the selected operation if the new resource type supports it. */
 export function changeKind({ currentTarget: { value } }: { readonly currentTarget: HTMLSelectElement }): void {
   const operation = query('operation')
   const isKept = OPERATIONS[value]!.some(([one]) => one === operation)

@@ -1,4 +1,4 @@
-/** Who has logged in, who has changed or exported what, and who was refused. */
+/** The audit log: logins, changes, exports and denied requests. */
 import type { VNode } from 'preact'
 import type { AuditEntry, AuditList } from '../../../src/operation-types.ts'
 import { count, moment, plural, UNKNOWN } from '../../format.ts'
@@ -55,7 +55,7 @@ const KINDS = [
   { id: 'login failed', label: 'Failed logins' },
 ]
 
-/** The results that are in the tab of another name. */
+/** Results that are listed under a tab with a different name. */
 const TABS: Readonly<Record<string, string>> = { access: 'read', export: 'read', dropped: 'failed' }
 
 export function Audit(): VNode {
@@ -193,7 +193,7 @@ function Empty({ title, text }: { readonly title: string; readonly text: string 
   )
 }
 
-/** One entry in each line. */
+/** Downloads the entries, one per line. */
 function download(entries: readonly AuditEntry[]): void {
   const link = document.createElement('a')
   link.href = URL.createObjectURL(new Blob(entries.map((entry) => `${JSON.stringify(entry)}\n`)))

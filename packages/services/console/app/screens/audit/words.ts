@@ -46,7 +46,7 @@ export function actionOf({ api }: AuditEntry): string {
   return ACTIONS[api] ?? api.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)
 }
 
-/** '' before the login. */
+/** Empty for an unauthenticated request. */
 export function userOf({ principal }: AuditEntry): string {
   return principal.replace(/^User:/, '')
 }

@@ -1,4 +1,4 @@
-/** Metrics over time, without a Prometheus. */
+/** Metrics over time, without requiring Prometheus. */
 import { type Signal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import type { Recent } from '../../../src/api-types.ts'
@@ -20,7 +20,7 @@ const SPANS = [
   { id: '24h', label: '24 hours' },
 ]
 const TEN_MINUTES = 600_000
-/** A key moves the mark by this part of the span. */
+/** An arrow key moves the cursor by this fraction of the span. */
 const KEY_STEP = 1 / 119
 
 export function Charts(): VNode {
@@ -94,7 +94,7 @@ interface PanelsProps<T> {
   readonly spanMs: number
 }
 
-/** The pointer or the arrow keys mark a time in all charts at once. */
+/** The pointer or the arrow keys move a time cursor that all charts share. */
 function Panels<T extends Record<keyof T, Recent>>({ panels, ...rest }: PanelsProps<T>): VNode {
   const mark = useSignal<number | null>(null)
   const onKeyDown = ({ key }: KeyboardEvent): void => {
@@ -133,7 +133,7 @@ function Chart<T extends Record<keyof T, Recent>>({ panel, series, now, spanMs, 
   })
   const marked = mark.value === null ? null : Math.round(mark.value * (lines[0]!.values.length - 1))
   const valueOf = (values: Recent): string => {
-    // The newest part may have no value yet.
+    // The newest bucket may still be empty.
     const value = marked === null ? (values.at(-1) ?? values.at(-2)) : values[marked]
     return value === null || value === undefined ? UNKNOWN : words(value)
   }

@@ -1,14 +1,14 @@
-/** What the charts show. */
+/** The chart definitions. */
 import type { Load } from '../../../src/api-types.ts'
 import type { BrokerSeries } from '../../../src/operation-types.ts'
 import { bytes, count, rate } from '../../format.ts'
 
 export interface Panel<T> {
   readonly title: string
-  /** One or two series with their names. The first one has the colour. */
+  /** One or two series with their labels. The first is drawn in colour. */
   readonly lines: readonly (readonly [series: keyof T, name: string])[]
   readonly words: (value: number) => string
-  /** The scale reaches at least this value. */
+  /** The minimum upper bound of the y-axis. */
   readonly least: number
   /** True if each value above 0 needs attention. */
   readonly isTrouble?: boolean
@@ -71,7 +71,7 @@ export const brokerPanels: readonly Panel<BrokerSeries>[] = [
   { title: 'Memory', lines: [['memory', 'resident']], ...size },
 ]
 
-/** What every client can find out. */
+/** Metrics that are available through the Kafka protocol. */
 export const clientPanels: readonly Panel<Load>[] = [
   {
     title: 'Throughput in records',

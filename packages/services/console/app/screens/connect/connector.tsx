@@ -1,4 +1,4 @@
-/** One connector: what its tasks do, why they have failed, and how far it is. */
+/** One connector: its tasks, failures and offsets. */
 import type { ComponentChildren, VNode } from 'preact'
 import type { ConnectorPage, ConnectorPart, ConnectorPosition, ConnectorRow } from '../../../src/api-types.ts'
 import { capitalized, count, exact, rate } from '../../format.ts'

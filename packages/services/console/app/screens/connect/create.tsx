@@ -1,4 +1,4 @@
-/** Creates a connector: first its kind, then a form that the worker describes and checks. */
+/** Creates a connector: the user selects a plugin, then fills in a form that the worker defines and validates. */
 import type { VNode } from 'preact'
 import type { ConnectorKind, ConnectorKinds } from '../../../src/api-types.ts'
 import { Filter, filterOfPage } from '../../parts/filter.tsx'

@@ -12,7 +12,6 @@ import { ConnectFailure } from './failure.tsx'
 import { explanationOf } from './kinds.ts'
 import { MoreSettings, settingsIn } from './more-settings.tsx'
 
-/** The user has finished a word. */
 const CHECK_MS = 300
 
 const TEXT = { type: 'text', autocomplete: 'off' } as const
@@ -89,7 +88,7 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
     isSent.value = true
     error.value = null
     try {
-      // The user may be faster than the check of the last letter.
+      // The debounced validation may not have seen the last keystroke yet.
       await createIfValid(kind, values.value, await check(new AbortController().signal))
     } catch (failure) {
       error.value = failure as Error
@@ -174,7 +173,7 @@ function isMain({ name, isRequired, isImportant, errors, warning }: FormField): 
 interface FieldProps {
   readonly of: FormField
   readonly value: string
-  /** Nobody has done anything wrong before the first letter. */
+  /** Hides validation errors until the field is edited or the form is submitted. */
   readonly isQuiet: boolean
   readonly set: (name: string, value: string) => void
 }
@@ -222,7 +221,7 @@ function Field({ of: field, value, isQuiet, set }: FieldProps): VNode {
   )
 }
 
-/** `Invalid value x for configuration tasks.max: Not a number` is below the field, so its beginning is not needed. */
+/** Strips `Invalid value x for configuration tasks.max: `, which is redundant below the field. */
 function withoutName(text: string, name: string): string {
   const start = `for configuration ${name}: `
   const at = text.indexOf(start)
@@ -238,7 +237,7 @@ function commandFor(kind: string, { name = 'NAME', ...settings }: Values, fields
   })
   return [
     `${overview.value.data?.command ?? 'ottla'} connect create ${name}`,
-    // The short name of Debezium's JDBC sink means Confluent's.
+    // The short name of Debezium's JDBC sink would resolve to Confluent's.
     `connector.class=${kind.startsWith('io.debezium.connector.jdbc.') ? kind : shortClassName(kind)}`,
     ...words,
   ].join(' ')

@@ -1,4 +1,4 @@
-/** What well-known connectors do. Workers only tell the names. */
+/** Descriptions of well-known connectors. Workers report only class names. */
 const KINDS: readonly (readonly [pattern: RegExp, explanation: string])[] = [
   [/^FileStreamSource$/, 'A record for each line of a file'],
   [/^FileStreamSink$/, 'A line in a file for each record'],

@@ -1,4 +1,4 @@
-/** All connectors: whether they work, and how far they are. */
+/** All connectors, with their status and lag. */
 import type { VNode } from 'preact'
 import type { ConnectorList, ConnectorRow } from '../../../src/api-types.ts'
 import { plural, rate } from '../../format.ts'

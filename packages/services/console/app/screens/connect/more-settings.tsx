@@ -5,7 +5,7 @@ import type { FormField } from '../../../src/api-types.ts'
 
 interface MoreProps {
   readonly lines: Signal<string>
-  /** What the worker says about the settings in the lines. */
+  /** The worker's validation results for these settings. */
   readonly fields: readonly FormField[]
 }
 

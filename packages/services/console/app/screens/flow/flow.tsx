@@ -1,4 +1,4 @@
-/** Where records go, live. */
+/** The live data flow graph. */
 
 import type { VNode } from 'preact'
 import type { Flow as FlowData } from '../../../src/api-types.ts'

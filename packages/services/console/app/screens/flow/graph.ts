@@ -1,4 +1,4 @@
-/** The applications and topics of a cluster, and the part of them that the page shows. */
+/** The graph of a cluster's applications and topics, and the selection of a subgraph to display. */
 import type { Flow, FlowProducer } from '../../../src/api-types.ts'
 import { duration, rate } from '../../format.ts'
 
@@ -7,12 +7,12 @@ export interface Box {
   readonly key: string
   readonly kind: 'producer' | 'connector' | 'topic' | 'group'
   readonly name: string
-  /** How it is doing. */
+  /** A short status text. */
   readonly note: string
   readonly isBad: boolean
   /** Records per second, for a topic. */
   readonly speed: number
-  /** True if it may get tagged fields, but that is not known. */
+  /** True if it may receive classified fields, but this is unconfirmed. */
   readonly isPossible?: boolean
 }
 
@@ -27,7 +27,7 @@ export interface Graph {
   readonly edges: readonly Edge[]
 }
 
-/** With more boxes, people cannot follow the lines. */
+/** Larger graphs are unreadable. */
 export const MAX_BOXES = 36
 const NOTES = { consumer: '', sink: 'sink, ', streams: 'Streams, ', sql: 'SQL, ' } as const
 
@@ -69,18 +69,18 @@ function kindOf(kind: FlowProducer['kind']): Box['kind'] {
 }
 
 export interface Part extends Graph {
-  /** The boxes that the page leaves out because of the limit. */
+  /** The nodes omitted because of the limit. */
   readonly leftOut: readonly Box[]
 }
 
 /**
- * Returns the wanted boxes with everything upstream and downstream of them. Over the limit, groups in trouble come
- * first, then near boxes, and then topics that get records.
+ * Selects the matching nodes and everything upstream and downstream of them. Above the limit, unhealthy groups have
+ * priority, then nearby nodes, then active topics.
  */
 export function partOf(graph: Graph, isWanted: (box: Box) => boolean, limit: number): Part {
   const byKey = new Map(graph.boxes.map((box) => [box.key, box]))
   const linked = new Set(graph.edges.flatMap(({ from, to }) => [from, to]))
-  // The exact speed changes all the time, and the choice of boxes would change with it.
+  // Weighting by the exact rate would make the selection flicker.
   const weight = ({ key, kind, isBad, speed }: Box): number =>
     (isBad ? 8 : 0) + (linked.has(key) ? 4 : 0) + (kind === 'topic' ? 0 : 2) + (speed > 0 ? 1 : 0)
   const heavyFirst = (keys: readonly string[]): string[] =>
@@ -96,7 +96,7 @@ export function partOf(graph: Graph, isWanted: (box: Box) => boolean, limit: num
   })
   const around = (keys: readonly string[]): string[] => inTurn(sides.map((side) => reach(keys, side)))
   const wanted = heavyFirst(graph.boxes.filter(isWanted).map(({ key }) => key))
-  // The first wanted boxes leave room for their neighbours.
+  // Leave room for the neighbours of the first matches.
   const first = wanted.slice(0, Math.ceil(limit / 3))
   const all = [...new Set([...around(first), ...around(wanted)])]
   const shown = new Set(all.slice(0, limit))
@@ -107,7 +107,7 @@ export function partOf(graph: Graph, isWanted: (box: Box) => boolean, limit: num
   }
 }
 
-/** The keys, and all that can be reached from them. The nearest come first. */
+/** Returns the keys and everything reachable from them, in breadth-first order. */
 function reach(keys: readonly string[], next: ReadonlyMap<string, readonly string[]>): string[] {
   const found = new Set(keys)
   for (let level = keys; level.length > 0; ) {
@@ -117,22 +117,19 @@ function reach(keys: readonly string[], next: ReadonlyMap<string, readonly strin
   return [...found]
 }
 
-/** The first key of each list, then the second one of each, and so on. So one long list does not use up the limit. */
+/** Interleaves the lists round-robin, so that one long list cannot exhaust the limit. */
 function inTurn(lists: readonly (readonly string[])[]): string[] {
   const turns: string[][] = []
   for (const list of lists) for (const [at, key] of list.entries()) (turns[at] ??= []).push(key)
   return turns.flat()
 }
 
-/**
- * Splits a graph into parts without a line between them. The parts with the most applications come first, and single
- * boxes last.
- */
+/** Splits a graph into connected components: those with the most applications first, isolated nodes last. */
 export function islandsOf({ boxes, edges }: Graph): Graph[] {
   const ends = (key: string): string[] =>
     edges.flatMap(({ from, to }) => (from === key ? [to] : to === key ? [from] : []))
   const next = new Map(boxes.map(({ key }) => [key, ends(key)]))
-  // The lowest key of an island is its name. All single boxes share one island.
+  // A component is identified by its lowest key. All isolated nodes share one component.
   const islands = Map.groupBy(boxes, ({ key }) => (next.get(key)!.length === 0 ? '' : reach([key], next).sort()[0]!))
   const size = ([name, some]: [string, Box[]]): number =>
     name === '' ? 0 : some.filter(({ kind }) => kind !== 'topic').length

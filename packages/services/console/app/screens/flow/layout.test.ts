@@ -30,7 +30,7 @@ it('places each application after the topics that it reads', () => {
   expect(columns).toEqual({ shop: 0, orders: 1, billing: 2, audit: 2, payments: 3, failed: 3, shipping: 4 })
 })
 
-it('leads each line from its source to its target, and never behind a box, also with circles', () => {
+it('routes each edge from source to target and never behind a node, even with cycles', () => {
   const names = ['a', 'b', 'c', 'd', 'e', 'f']
   const some = fc.subarray(names, { maxLength: 3 })
   fc.assert(
@@ -73,7 +73,7 @@ it('does not let an application with 400 topics push the others over the limit',
   expect([boxes.length, leftOut.length]).toEqual([36, 367])
 })
 
-it('keeps flows apart that have no line between them', () => {
+it('separates disconnected flows', () => {
   const flow = flowOf(['x', 'a', 'b', 'y'], [group('one', ['a']), group('two', ['b']), group('three', ['b'])])
   const names = islandsOf(graphOf(flow)).map(({ boxes }) => boxes.map(({ name }) => name).join(' '))
   expect(names).toEqual(['b two three', 'a one', 'x y'])

@@ -1,6 +1,6 @@
 /**
- * Places boxes in columns, so that records flow from left to right. A line that crosses a column gets a lane of its own
- * there, and lines bend only between the columns. So no line passes behind a box.
+ * A layered graph layout in which records flow from left to right. An edge that crosses a column gets its own lane
+ * there, and edges bend only between columns, so no edge passes behind a node.
  */
 import type { Box, Edge, Graph } from './graph.ts'
 
@@ -9,7 +9,7 @@ const LANE_HEIGHT = 4
 const ROW_GAP = 16
 const MIN_GAP = 36
 const MAX_GAP = 120
-/** A line that goes back ends this far below the middle of a box, so that it does not hide a line that goes forward. */
+/** A back edge ends this far below a node's centre, so that it does not hide a forward edge. */
 const BACK = 12
 
 export interface Place {
@@ -37,7 +37,7 @@ export interface Layout {
   readonly height: number
 }
 
-/** The room of a box or of a lane in a column. */
+/** The space that a node or lane occupies in a column. */
 interface Slot {
   readonly box: Box | null
   readonly column: number
@@ -96,7 +96,7 @@ export function layoutOf(graph: Graph, widthOf: (box: Box) => number, space: num
   return { places, links, width: Math.max(0, xOf(columns.length) - gap), height }
 }
 
-/** Puts each slot as near to its neighbours on one side as the slots above it allow. So few lines cross. */
+/** Places each slot as close as possible to its neighbours on one side, to reduce edge crossings. */
 function stack(column: Slot[], side: 'left' | 'right'): void {
   for (const slot of column) {
     const others = slot[side]
@@ -114,7 +114,7 @@ function stack(column: Slot[], side: 'left' | 'right'): void {
   }
 }
 
-/** The length of the longest way to each box. In a circle, the edge that closes it does not count. */
+/** The length of the longest path to each node, ignoring edges that close a cycle. */
 function columnsOf({ boxes, edges }: Graph): ReadonlyMap<string, number> {
   const targets = Map.groupBy(edges, ({ from }) => from)
   const seen = new Set<string>()
@@ -126,7 +126,7 @@ function columnsOf({ boxes, edges }: Graph): ReadonlyMap<string, number> {
     order.unshift(key)
   }
   for (const { key } of boxes) visit(key)
-  // Topics without a known writer stand beside those with one.
+  // Topics without a known producer share a column with the other topics.
   const columns = new Map(boxes.map(({ key, kind }) => [key, ['topic', 'group'].indexOf(kind) + 1]))
   for (const [at, key] of order.entries()) {
     for (const { to } of targets.get(key) ?? []) {

@@ -1,11 +1,11 @@
-/** The flow in words, for a phone and for a screen reader. */
+/** The flow as text, for phones and screen readers. */
 import type { VNode } from 'preact'
 import { type Box, type Graph, islandsOf } from './graph.ts'
 import { layoutOf } from './layout.ts'
 import { focusOn } from './picture.tsx'
 
 export function FlowList({ graph, kind: classes }: { readonly graph: Graph; readonly kind: string }): VNode {
-  // The boxes have the same order as in the picture.
+  // Use the same order as the diagram.
   const boxes = islandsOf(graph).flatMap((island) => layoutOf(island, () => 0, 0).places.map(({ box }) => box))
   const linked = (from: string, to: string): boolean => graph.edges.some((one) => one.from === from && one.to === to)
   return (

@@ -3,18 +3,18 @@ import { query, withQuery } from '../../state/route.ts'
 import { type Box, type Graph, islandsOf } from './graph.ts'
 import { layoutOf, type Point } from './layout.ts'
 
-/** A note changes all the time. This width fits the usual ones, so the boxes do not move. */
+/** Wide enough for typical status texts, so that nodes do not move when the text changes. */
 const MIN_WIDTH = 120
 const MAX_WIDTH = 560
 /** The border and the padding of a box. */
 const PADDING = 22
-/** The rail and the margins. */
+/** The width of the sidebar and the margins. */
 const AROUND = 276
 const ARROW = 8
 
 const ruler = document.createElement('canvas').getContext('2d')!
 
-/** Each island has columns of its own, so its lines do not cross those of the others. */
+/** Each connected component has its own columns, so its edges do not cross those of the others. */
 export function Picture({ graph }: { readonly graph: Graph }): VNode {
   return (
     <div class="flow wide" role="region" aria-label="Picture of the flow" tabIndex={0}>
@@ -65,7 +65,7 @@ function Island({ graph }: { readonly graph: Graph }): VNode {
   )
 }
 
-/** The address of this page with only one box, and what is upstream and downstream of it. */
+/** The URL that shows only this node and what is upstream and downstream of it. */
 export function focusOn(key: string): string {
   return withQuery({ focus: key, filter: '', of: '', tag: '' })
 }

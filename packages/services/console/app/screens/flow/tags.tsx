@@ -1,4 +1,4 @@
-/** Where the fields with a tag go. */
+/** The lineage of classified fields. */
 import type { VNode } from 'preact'
 import type { FlowGroup } from '../../../src/api-types.ts'
 import type { TagFlow, TagStop } from '../../../src/flow-types.ts'

@@ -1,7 +1,7 @@
 import type { GroupRow } from '../../../src/api-types.ts'
 import { duration, UNKNOWN } from '../../format.ts'
 
-/** When the group will have no unread records. The text stands below "Catches up". */
+/** Describes when the group's lag will reach zero. Shown below "Catches up". */
 export function caughtUp(
   { unread, members, lagMs, trend }: Pick<GroupRow, 'unread' | 'members' | 'lagMs' | 'trend'>,
   inMs: number | null,

@@ -41,7 +41,7 @@ export function GroupSettings({ name }: TabProps): VNode {
 }
 
 export function GroupTopology({ name }: TabProps): VNode {
-  // The last report of an application stays when its group is gone.
+  // An application's last report outlives its group.
   return (
     <>
       <GroupFrame id={name} />

@@ -1,4 +1,4 @@
-/** The head of all pages about one group. */
+/** The header shared by all pages of a group. */
 
 import type { ComponentChildren, VNode } from 'preact'
 import type { GroupPage } from '../../../src/api-types.ts'

@@ -6,7 +6,7 @@ import { Plot } from '../../parts/plot.tsx'
 import { RecentCharts } from '../../parts/recent-charts.tsx'
 import { caughtUp } from './caught-up.ts'
 
-/** The response in one number, and how it came to that. */
+/** The current lag and its history. */
 export function GroupLag({ data }: { readonly data: GroupPage }): VNode {
   const { group } = data
   const [number, ...unit] = duration(group.lagMs).split(' ')

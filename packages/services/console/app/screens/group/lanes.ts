@@ -1,4 +1,4 @@
-/** Puts steps side by side like the branches in a picture of commits. Each step has a row of its own. */
+/** Assigns topology steps to lanes, like the branches of a commit graph. Each step has its own row. */
 import type { Step } from '../../../src/api-types.ts'
 
 /**

@@ -11,7 +11,7 @@ export function ranges(numbers: readonly number[]): string {
     .join('')
 }
 
-/** Brokers know the library of a connection, and not of a member. So several libraries can fit. '' if none does. */
+/** Brokers know the client library per connection, not per member, so several can match. Empty if none does. */
 export function libraryOf(
   { clientId, host }: Pick<MemberRow, 'clientId' | 'host'>,
   clients: readonly Pick<ClientRow, 'id' | 'host' | 'software'>[],
@@ -35,7 +35,7 @@ export function change({ joined, left }: Pick<Rebalance, 'joined' | 'left'>): st
   return [...some(joined, 'joined'), ...some(left, 'left')].join('; ') || 'The same members'
 }
 
-/** The limits are rounded outwards, so that they stay true. */
+/** The bounds are rounded outwards, so that they remain valid. */
 export function howLong({ isOver, atLeastMs, atMostMs }: Pick<Rebalance, 'isOver' | 'atLeastMs' | 'atMostMs'>): string {
   const least = atLeastMs < 1000 ? null : duration(Math.floor(atLeastMs / 1000) * 1000)
   if (!isOver) return least === null ? 'Running' : `Running for ${least}`

@@ -1,4 +1,4 @@
-/** The members of a group, with their programs and their partitions. */
+/** The members of a group, with their client libraries and assignments. */
 import type { VNode } from 'preact'
 import type { ClientList, ClientRow, GroupPage, MemberRow } from '../../../src/api-types.ts'
 import { UNKNOWN } from '../../format.ts'

@@ -1,4 +1,4 @@
-/** Where a group should continue. All choices are in the address, so a colleague can check them before the change. */
+/** The offset reset form. Its state is in the URL, so a colleague can review it before the change. */
 import type { VNode } from 'preact'
 import { timeOfField } from '../../format.ts'
 import { go, query, withQuery } from '../../state/route.ts'

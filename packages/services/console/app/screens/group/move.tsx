@@ -1,4 +1,4 @@
-/** Moves the positions of a group. The preview shows every partition before anything changes. */
+/** Resets a group's offsets, after a preview of every partition. */
 
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
@@ -41,7 +41,7 @@ export function MoveGroup({ name: id }: { readonly name: string }): VNode {
   const topics = query('topic') === '' ? data?.group.topics.join(' ') : query('topic')
   const isReady = topics !== undefined && isComplete()
   useEffect(() => {
-    // The button sends the plan, so the plan of an earlier choice must not stay.
+    // The button submits the plan, so a stale plan must be cleared.
     plan.value = null
     if (!isReady) return undefined
     const end = new AbortController()
@@ -50,7 +50,7 @@ export function MoveGroup({ name: id }: { readonly name: string }): VNode {
       plan.value = await call<ResetPlan>(`/api/groups/${path}/plan`, { method: 'POST', body, signal: end.signal })
       failure.value = null
     }
-    // While the user types, only the last value counts.
+    // Debounce the input.
     const timer = setTimeout(() => {
       preview().catch((error: Error) => {
         if (!end.signal.aborted) failure.value = error.message

@@ -1,4 +1,4 @@
-/** Where the group is in each partition, with the members that read them. */
+/** The group's committed offsets, by topic and member. */
 import type { VNode } from 'preact'
 import type { GroupPage, GroupPart, MemberRow } from '../../../src/api-types.ts'
 import { plural, UNKNOWN } from '../../format.ts'
@@ -72,7 +72,7 @@ function Topic({ topic, data }: TopicProps): VNode {
   )
 }
 
-/** Says where most of the lag is, if it is with one member. */
+/** Summarizes the lag, and names the member if one alone is responsible. */
 function summary(parts: readonly GroupPart[], members: readonly MemberRow[], lateMs: number): string {
   const late = parts.filter(({ lagMs }) => lagMs !== null && lagMs >= lateMs)
   const unread = parts.reduce((sum, one) => sum + Number(one.unread), 0)
@@ -93,7 +93,7 @@ interface ReaderProps {
   readonly parts: readonly GroupPart[]
 }
 
-/** How a member is doing in its partitions of one topic. */
+/** A member's status for its partitions of one topic. */
 function MemberState({ parts, lateMs, isGrowing }: Omit<ReaderProps, 'member'>): VNode {
   const hasLag = parts.some(({ unread }) => Number(unread) > 0)
   const isLate = parts.some(({ lagMs }) => lagMs !== null && lagMs >= lateMs)

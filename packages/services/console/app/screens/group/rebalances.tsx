@@ -1,4 +1,4 @@
-/** When the members of a group got other partitions, as far as the console has seen it. */
+/** The rebalances that the console has observed. */
 
 import type { VNode } from 'preact'
 import type { Rebalance, RebalanceList } from '../../../src/api-types.ts'

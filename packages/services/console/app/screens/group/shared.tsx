@@ -1,7 +1,4 @@
-/**
- * A share group is a work queue: its members share the records of each partition, so the page shows the work and not
- * who reads what.
- */
+/** The members of a share group share each partition, so this page shows deliveries instead of assignments. */
 import type { VNode } from 'preact'
 import type { Deliveries, GroupPage, GroupPart } from '../../../src/api-types.ts'
 import { count, plural, UNKNOWN } from '../../format.ts'

@@ -1,4 +1,4 @@
-/** Says in words what a step of a streams application does. */
+/** Human-readable labels for the processor nodes of a Streams topology. */
 
 /** By the middle part of the name that Kafka Streams generates. */
 const WORDS: Readonly<Record<string, string>> = {
@@ -36,14 +36,14 @@ const WORDS: Readonly<Record<string, string>> = {
   OUTEROTHER: 'Join the right side',
 }
 
-/** The three steps around an internal topic. */
+/** The three nodes of a repartition. */
 const REPARTITION: Readonly<Record<string, string>> = {
   filter: 'Drop records without a key',
   sink: 'Write',
   source: 'Read',
 }
 
-/** `KSTREAM-KEY-SELECT-0000000001` becomes `Choose a new key`. Names of the application's author stay. */
+/** `KSTREAM-KEY-SELECT-0000000001` becomes `Choose a new key`. User-defined names are unchanged. */
 export function stepName(name: string): string {
   const around = /-repartition-(filter|sink|source)$/.exec(name)?.[1]
   if (around !== undefined) return REPARTITION[around]!

@@ -1,4 +1,4 @@
-/** The steps of a streams application: how fast each one is, and where records wait. */
+/** A Streams topology, with the throughput and lag of each node. */
 
 import type { VNode } from 'preact'
 import type { Step, Topology as TopologyData } from '../../../src/api-types.ts'
@@ -11,7 +11,7 @@ import { stepName } from './step-name.ts'
 
 const ROW_PX = 34
 const LANE_PX = 16
-/** More waiting records than this many seconds of work need attention. */
+/** A backlog is highlighted if it exceeds this many seconds of work. */
 const LATE_SECONDS = 15
 
 export function Topology({ group }: { readonly group: string }): VNode {
@@ -120,7 +120,7 @@ function Uses({ step: { type, topics, stores } }: { readonly step: Step }): VNod
   )
 }
 
-/** The way of the records. A step that reads or writes a topic is a filled point. */
+/** Draws the edges. Sources and sinks are filled dots. */
 function Lines({ steps, width }: Omit<PartProps, 'isRunning'>): VNode {
   const lanes = lanesOf(steps)
   const point = (row: number): [x: number, y: number] => [(lanes[row]! + 0.5) * LANE_PX, (row + 0.5) * ROW_PX]

@@ -1,4 +1,4 @@
-/** The partitions that are on their way to other brokers. */
+/** The partition reassignments in progress. */
 import type { VNode } from 'preact'
 import type { MoveJob, MoveList, MovingPartition } from '../../../src/api-types.ts'
 import { bytes, exact, exactBytes, plural, UNKNOWN } from '../../format.ts'

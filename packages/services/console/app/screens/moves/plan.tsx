@@ -1,4 +1,4 @@
-/** Shows what a move of partitions would change, and starts it. */
+/** Previews and starts a partition reassignment. */
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'

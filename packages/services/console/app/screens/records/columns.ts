@@ -5,7 +5,7 @@ export function chosenColumns(): string[] {
   return query('columns').split(',').filter(Boolean)
 }
 
-/** This page with the column, or without it if it is shown now. */
+/** The current URL with this column toggled. */
 export function withColumn(path: string): string {
   const now = chosenColumns()
   const next = now.includes(path) ? now.filter((one) => one !== path) : [...now, path]

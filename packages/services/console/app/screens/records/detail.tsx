@@ -81,7 +81,7 @@ export function RecordDetail({ path, place, records }: DetailProps): VNode {
   )
 }
 
-/** The link of a record in the list, if the list draws its row. */
+/** A record's link in the list, if its row is rendered. */
 function linkOf(place: string): HTMLElement | undefined {
   const links = [...document.querySelectorAll<HTMLAnchorElement>('.records a.name')]
   return links.find(({ search }) => new URLSearchParams(search).get('record') === place)
@@ -90,7 +90,7 @@ function linkOf(place: string): HTMLElement | undefined {
 interface StepProps {
   readonly label: string
   readonly sign: string
-  /** The keys that press the button. */
+  /** Keyboard shortcuts. */
   readonly keys: string
   readonly href: string | undefined
 }
@@ -116,13 +116,13 @@ interface ContentProps {
   readonly wholeValue: () => Promise<string>
 }
 
-/** The filter is a part of the address, and servers refuse very long addresses. */
+/** The filter is part of the URL, whose length servers limit. */
 const MAX_KEY_LETTERS = 1000
 
 function SameKey({ payload }: { readonly payload: Payload }): VNode | null {
   const text = readable(payload, '0x')
   if (text.length > MAX_KEY_LETTERS) return null
-  // Bytes that are no text are shown in hex.
+  // Binary keys are shown in hex.
   const hex = readable(payload)
   const filter = `_key = ${text === hex ? sqlString(text) : `to_bytes('${hex}', 'hex')`}`
   return <a href={withQuery({ filter, start: '', at: '', partition: '', paused: '' })}>Same key</a>

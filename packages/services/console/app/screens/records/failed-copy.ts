@@ -5,12 +5,12 @@ import { readable } from './payload.tsx'
 export interface FailedCopy {
   /** The headers that the record had before it failed. */
   readonly headers: WholeRecord['headers']
-  /** The topic that the record came from. '' if no header says it. */
+  /** The original topic. Empty if no header names it. */
   readonly origin: string
   readonly place: Pick<WholeRecord, 'partition' | 'offset'> & { readonly topic: string }
 }
 
-/** Prepares a record for its way back. Returns null if the topic is no dead letter topic. */
+/** Prepares a dead letter for resending. Returns null unless the topic is a dead letter topic. */
 export function failedCopyOf(topic: string, { headers, partition, offset }: WholeRecord): FailedCopy | null {
   if (!isDeadLetterTopic(topic)) return null
   const texts = headers.map((header) => ({ key: header.name, value: header.value && readable(header.value), header }))

@@ -24,7 +24,7 @@ function Incomplete({ text }: { readonly text: string }): VNode {
   )
 }
 
-/** The parameter with which an export accepts that these partitions are missing. */
+/** The query parameter that lets an export omit these partitions. */
 export function without(leftOut: readonly LeftOut[]): string {
   return leftOut.length === 0 ? '' : `&without=${leftOut.map(({ partition }) => partition).join(',')}`
 }

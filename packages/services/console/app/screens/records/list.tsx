@@ -72,10 +72,7 @@ const NARROWEST_LETTER_PX = 7
 /** The least space that the frame and the other columns take, on a phone and on a wider screen. */
 const OTHER_PX = { narrow: 32, wide: 620 }
 
-/**
- * The browser also lays out the text that a cell hides, which slows down scrolling. So a value ends soon after its
- * cell.
- */
+/** Browsers also lay out clipped text, which slows scrolling, so values are truncated to about the cell width. */
 function lettersInCell(): number {
   return Math.ceil((window.innerWidth - (isPhone.value ? OTHER_PX.narrow : OTHER_PX.wide)) / NARROWEST_LETTER_PX)
 }
@@ -90,7 +87,7 @@ function Value({
   if (problem !== null) return <span class="is bad">{problem}</span>
   if (value === null) return <span class="dim">deletes the key</span>
   if (value === '') return <span class="dim">empty</span>
-  // Without its brace and quotes, an object that has no end would look correct.
+  // In the compact form, an unterminated object would look valid.
   const isBroken = size === value.length && !value.trimEnd().endsWith('}')
   const text = (isBroken ? value : inOneLine(value)).slice(0, letters)
   return !isBroken && /^\s*\{/.test(value) ? <Highlighted text={text} language="json" /> : <>{text}</>
@@ -100,7 +97,7 @@ interface ListProps {
   readonly control: SearchControl
   readonly isLive: boolean
   readonly chosen: string
-  /** The same search as a file. */
+  /** The export URL for this search. */
   readonly file: string
 }
 
@@ -155,9 +152,7 @@ function RecordTable({ records, isLive, chosen }: RecordTableProps): VNode {
   )
 }
 
-/**
- * A click anywhere in a row opens its record, unless the user selects a string. The keyboard uses the link in the row.
- */
+/** Clicking a row opens its record, unless the user is selecting text. Keyboard users follow the row's link. */
 function openRow({ target }: MouseEvent): void {
   const clicked = target as Element
   if (clicked.closest('a') !== null || window.getSelection()?.isCollapsed === false) return

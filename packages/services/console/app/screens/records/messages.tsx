@@ -1,4 +1,4 @@
-/** The records of a topic: a search, when they were written, and one of them in detail. */
+/** The record browser: search, volume chart and record details. */
 
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
@@ -15,7 +15,7 @@ import { useSearch } from './search.ts'
 import { VolumeChart } from './volume.tsx'
 
 const PARAMETERS = ['start', 'at', 'partition', 'filter', 'columns', 'isolation', 'unmask'] as const
-/** These starts need a value. */
+/** Prompts for the start positions that require a value. */
 const PROMPTS = new Map([
   ['time', ['Choose a time', 'Enter it above, or click into the chart.']],
   ['offset', ['Enter an offset', 'Without a partition, the list begins at this offset in each partition.']],
@@ -29,7 +29,7 @@ export function Messages({ name }: { readonly name: string }): VNode {
   const list = useRef<HTMLDivElement>(null)
   const isReading = (): boolean =>
     query('paused') !== '' || query('record') !== '' || (list.current?.getBoundingClientRect().top ?? 0) < 0
-  // A change of the parameters starts a new search, also if the user wants the same one again.
+  // Incremented to change the URL, which repeats the search.
   const again = useSignal(0)
   const searched = `${path}/records?${parameters.toString()}&again=${again.value}`
   const prompt = query('at') === '' ? PROMPTS.get(query('start')) : undefined

@@ -1,4 +1,4 @@
-/** The filters that only this browser keeps. */
+/** Saved filters that are local to this browser. */
 import type { NamedFilter } from '../../../src/team-types.ts'
 import { savedForCluster } from '../../state/saved.ts'
 

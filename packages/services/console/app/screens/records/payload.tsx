@@ -10,7 +10,7 @@ import { go, query, withQuery } from '../../state/route.ts'
 import { chosenColumns, withColumn } from './columns.ts'
 import { useUnpacked } from './unpacked.ts'
 
-/** True if the page has only the beginning of the bytes. */
+/** True if the payload is truncated. */
 export function isCut({ base64, size }: Payload): boolean {
   return atob(base64).length < size
 }
@@ -46,7 +46,7 @@ function parseContent(payload: Payload | null): Content {
   return { bytes, text, json: text === null ? null : parseJson(text) }
 }
 
-/** Shows the bytes in the best format that fits them. The user can choose another one. */
+/** Shows a payload in its most likely format, and lets the user select another. */
 export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode | null {
   const content = useMemo(() => parseContent(payload), [payload])
   const { bytes, text } = content

@@ -18,7 +18,7 @@ export function hasChart(): boolean {
   return query('chart') === '' ? query('start') === 'time' : query('chart') === 'on'
 }
 
-/** Decides what the page searches. The address holds all of it. */
+/** The search controls. All their state is stored in the URL. */
 export function QueryBar({ topic }: { readonly topic: string }): VNode {
   const start = query('start')
   const isLive = start === 'live'

@@ -1,4 +1,4 @@
-/** The saved filters of a topic: those of this browser, and those that the cluster keeps for everybody. */
+/** A topic's saved filters, both local and shared. */
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
@@ -25,7 +25,7 @@ export function SavedFilters({ topic }: { readonly topic: string }): VNode {
   const now = query('filter')
   const chosen = all.find(({ filter }) => filter === now)
   const save = async (added: NamedFilter, isShared: boolean): Promise<void> => {
-    // A filter that the user shares leaves the own list.
+    // Sharing a filter removes it from the local list.
     const others = own.filter(({ filter }) => filter !== now)
     if (isShared) shared.value = await call<SharedFilters>(path, { method: 'POST', body: added })
     else if (others.some(({ name }) => name === added.name)) {

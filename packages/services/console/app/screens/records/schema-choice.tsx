@@ -14,10 +14,7 @@ interface ChosenSchema {
   readonly choose: (isWanted: boolean) => Promise<void>
 }
 
-/**
- * `first` is the choice at the start. A new record begins with `newest`, because consumers that expect a schema fail
- * without it.
- */
+/** `first` is the initial selection. New records use `newest`, because consumers may require a schema. */
 export function useSchema(topic: string, first: number | null | 'newest'): ChosenSchema {
   const id = useSignal(first === 'newest' ? null : first)
   const found = useSignal<TopicSchema | null>(null)

@@ -1,4 +1,4 @@
-/** The search that the page shows. It goes on when the user scrolls to its end. */
+/** The state of a record search, which loads more as the user scrolls. */
 import { type ReadonlySignal, useSignal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
 import type { DecidedRecord, FoundRecords, LeftOut, RecordRow } from '../../../src/record-types.ts'
@@ -7,9 +7,9 @@ import type { CallError } from '../../state/api.ts'
 import { readLines } from '../../state/lines.ts'
 
 export interface Search {
-  /** In the order of the page. */
+  /** In display order. */
   readonly records: readonly RecordRow[]
-  /** Records that came while the user reads older ones. */
+  /** New records, held back while the user reads older ones. */
   readonly held: readonly RecordRow[]
   readonly isRunning: boolean
   readonly searched: number
@@ -21,7 +21,7 @@ export interface Search {
   readonly isMasked: boolean
   /** True if a found record belongs to a transaction. */
   readonly hasTransactions: boolean
-  /** Where the search can go on. '' if nothing is left. */
+  /** The continuation cursor. Empty when the search is complete. */
   readonly next: string
   readonly error: CallError | null
 }
@@ -52,14 +52,14 @@ const NOTHING: Search = {
   next: '',
   error: null,
 }
-/** The browser keeps this number of records of a live search. */
+/** The maximum number of records retained while tailing. */
 const MAX_LIVE = 50_000
 const FIRST_PART = 200
 const NEXT_PART = 5000
 
 /**
- * `path` has all parameters of the search except the position. Nothing is searched while it is null. `isReading` says
- * that new records must not move the page.
+ * `path` contains every search parameter except the cursor, and null disables the search. While `isReading` returns
+ * true, new records are held back so that the page does not move.
  */
 export function useSearch(path: string | null, isLive: boolean, isReading: () => boolean): SearchControl {
   const search = useSignal<Search>(NOTHING)

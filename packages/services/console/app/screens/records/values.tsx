@@ -1,4 +1,4 @@
-/** The part of the form for the value: one text, a string with many lines, or made-up values. */
+/** The value editors of the produce form: a single value, one value per line, or generated samples. */
 import { type Signal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
@@ -8,7 +8,7 @@ import { bytes } from '../../format.ts'
 import { Failure } from '../../parts/notice.tsx'
 import { call } from '../../state/api.ts'
 
-/** A request may have 8 MB, and JSON adds a character for each quote. */
+/** Requests are limited to 8 MB, and JSON escaping adds to the size. */
 const MAX_FILE_BYTES = 5_000_000
 
 interface ValueProps {

@@ -10,7 +10,7 @@ interface VolumeProps {
   readonly path: string
   readonly records: readonly RecordRow[]
   readonly reached: number | null
-  /** The place of the selected record. */
+  /** The selected record, as `partition:offset`. */
   readonly chosen: string
 }
 
@@ -20,9 +20,9 @@ const TICKS = 5
 const MAX_MARKS = 5
 const DAY_MS = 86_400_000
 
-/** Bars for all records over time, and marks for those that were found. */
+/** A histogram of records over time, with markers for the matches. */
 export function VolumeChart({ path, records, reached, chosen }: VolumeProps): VNode {
-  // When the search goes back before the first bar, the chart shows a longer time.
+  // The time range grows when the search passes the first bar.
   const since = useSignal<number | null>(null)
   const { data } = useLive<Volume>(`${path}/volume${since.value === null ? '' : `?since=${since.value}`}`).value
   useEffect(() => {
@@ -38,7 +38,7 @@ export function VolumeChart({ path, records, reached, chosen }: VolumeProps): VN
       ? ''
       : `M${at * BAR + 2} ${HEIGHT}v-${Math.max(1, (value / most) * (HEIGHT - 8)).toFixed(1)}h${BAR - 4}V${HEIGHT}z`
   const isFiltered = query('filter') !== ''
-  // Only a search that goes back from now has a part that is not searched yet.
+  // Only a backward search from the newest record shows an unsearched region.
   const isSearching = isFiltered && reached !== null && query('start') === ''
   const seenFrom = isSearching ? barAt(reached) : 0
   const record = chosen === '' ? undefined : records.find((one) => `${one.partition}:${one.offset}` === chosen)

@@ -1,4 +1,4 @@
-/** Writes one record or many. It can begin with an existing one. */
+/** Produces one or many records, optionally starting from a copy of an existing record. */
 
 import { type Signal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
@@ -27,7 +27,7 @@ interface Draft {
   readonly value: string
   readonly hasValue: boolean
   readonly headers: readonly Header[]
-  /** Fields whose bytes are not text, so the form has them in base64. */
+  /** Binary fields, which the form shows in base64. */
   readonly base64: readonly ('key' | 'value' | 'headers')[]
   /** For a copy whose value the form shows as JSON: its schema, and its bytes in base64. */
   readonly decoded: { readonly id: number; readonly base64: string } | null
@@ -136,7 +136,6 @@ interface FormProps {
   readonly isCopy: boolean
 }
 
-/** The input of the user for the value. */
 interface Entered {
   readonly source: Source
   /** null: the record has no value. */
@@ -144,13 +143,13 @@ interface Entered {
   readonly schemaId: number | null
 }
 
-/** The fields of the request for the value. `shown` is the text with which the form began. */
+/** The request fields for the value. `shown` is the form's initial text. */
 function valueFields({ source, text, schemaId }: Entered, first: Draft, shown: string): object {
   if (source === 'made-up') return { madeUp: true, schemaId }
   if (source === 'lines') return { eachLine: true, value: text, schemaId }
-  // A text field changes the ends of lines.
+  // A textarea normalizes line endings.
   if (text !== shown && text !== shown.replace(/\r\n?/g, '\n')) return { value: text, schemaId }
-  // A value that the user did not change keeps its bytes and its spaces.
+  // An unedited value keeps its exact bytes and whitespace.
   return first.decoded?.id === schemaId
     ? { value: first.decoded.base64, base64: [...first.base64, 'value'] }
     : { value: first.value, schemaId }
@@ -341,7 +340,7 @@ function ValueEditor({ topic, form, isBytes }: ValueEditorProps): VNode {
 
 function Result({ topic, result }: { readonly topic: string; readonly result: WrittenRecords | string | null }): VNode {
   const shown = useRef<HTMLSpanElement>(null)
-  // The button can be at the edge of the window, and then its response is below that edge.
+  // The result may appear below the edge of the viewport.
   useEffect(() => {
     if (result !== null) shown.current!.scrollIntoView({ block: 'nearest' })
   }, [result])
@@ -415,7 +414,7 @@ function Headers({ headers, isBytes, change }: HeadersProps): VNode {
   )
 }
 
-/** JSON without spaces is hard to edit. Numbers must keep their digits, so only simple JSON is changed. */
+/** Pretty-prints JSON for editing, but only if it round-trips, so that numbers keep their digits. */
 function pretty(text: string, isCopy: boolean): string {
   if (!isCopy || !/^\s*[{[]/.test(text)) return text
   try {

@@ -1,4 +1,4 @@
-/** Two versions of a subject: who can read whose records, and the lines that differ. */
+/** Compares two versions of a subject: compatibility in both directions, and a diff. */
 
 import type { VNode } from 'preact'
 import type { SchemaChanges, SchemaLine, SchemaProblem, SubjectPage } from '../../../src/schema-types.ts'
@@ -12,7 +12,6 @@ import { SubjectFrame } from './head.tsx'
 import { Problems } from './problems.tsx'
 import { chosenVersion, VersionChoice, versionPath } from './version.tsx'
 
-/** So many unchanged lines are shown before and after a change. */
 const NEAR_LINES = 6
 
 export function SchemaChangesPage({ name }: { readonly name: string }): VNode {

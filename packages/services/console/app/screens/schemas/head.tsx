@@ -1,4 +1,4 @@
-/** The head of all pages about one subject. */
+/** The header shared by all pages of a subject. */
 import type { ComponentChildren, VNode } from 'preact'
 import type { SubjectPage } from '../../../src/schema-types.ts'
 import { plural } from '../../format.ts'

@@ -1,4 +1,4 @@
-/** What the pages about schemas show if something is wrong. */
+/** The error states of the schema pages. */
 
 import type { VNode } from 'preact'
 import type { SchemaProblem } from '../../../src/schema-types.ts'
@@ -7,7 +7,7 @@ import { Command } from '../../parts/command.tsx'
 import { type FailedCall, Failure } from '../../parts/notice.tsx'
 import { overview } from '../../state/overview.ts'
 
-/** The broken rules of compatibility, each with its place. */
+/** Compatibility violations, each with its location in the schema. */
 export function Problems({ problems }: { readonly problems: readonly SchemaProblem[] }): VNode {
   return (
     <ul class="problems">

@@ -1,4 +1,4 @@
-/** Writes a schema. The registry checks it while the user types. */
+/** The schema editor. The registry validates the schema while the user types. */
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren, VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
@@ -96,11 +96,11 @@ function FromVersion({ page }: { readonly page: SubjectPage }): VNode | null {
 interface EditorProps {
   readonly subject: string
   readonly type: SchemaType
-  /** The text until the user changes it. */
+  /** The initial text. */
   readonly start: string
   readonly references: readonly SchemaReference[]
   readonly mayChange: boolean
-  /** If this changes, the registry may have another verdict about the same text. */
+  /** A change of this value triggers revalidation. */
   readonly rules?: string
   readonly children?: ComponentChildren
 }
@@ -115,7 +115,7 @@ function Editor({ subject, type, start, references, mayChange, rules = '', child
     const end = new AbortController()
     const check = async (): Promise<void> => {
       try {
-        // `call` would load the whole page again, as after a change.
+        // `call` would treat the POST as a change, and reload the page's data.
         const response = await connect(`${path}/check`, { method: 'POST', body, signal: end.signal })
         verdict.value = (await response.json()) as SchemaVerdict
         error.value = null

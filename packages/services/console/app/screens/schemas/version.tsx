@@ -18,7 +18,7 @@ export function SchemaTypes({ name }: { readonly name: string }): VNode {
   return <SubjectFrame name={name}>{(page) => <Types page={page} />}</SubjectFrame>
 }
 
-/** The version in the address, or the newest one. */
+/** The version in the URL, or the latest. */
 export function chosenVersion({ subject }: SubjectPage): number {
   return Number(query('version')) || subject.version
 }
@@ -29,7 +29,7 @@ export function versionPath(page: SubjectPage): string {
 
 interface ChoiceProps {
   readonly label: string
-  /** The parameter of the address that holds the choice. */
+  /** The query parameter that stores the selection. */
   readonly name: string
   readonly value: number
   readonly versions: readonly number[]

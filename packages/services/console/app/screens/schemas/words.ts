@@ -2,7 +2,7 @@ import type { SchemaType } from '../../../src/schema-types.ts'
 
 export const TYPES: Readonly<Record<SchemaType, string>> = { AVRO: 'Avro', JSON: 'JSON Schema', PROTOBUF: 'Protobuf' }
 
-/** What each compatibility level asks of a new version. */
+/** What each compatibility level requires of a new version. */
 export const LEVELS: Readonly<Record<string, string>> = {
   BACKWARD: 'A new version must read the records of the last one. Update the consumers first.',
   BACKWARD_TRANSITIVE: 'A new version must read the records of all earlier ones.',

@@ -1,6 +1,6 @@
-/** Sorts the settings of topics and brokers into areas, by their names. */
+/** Groups topic and broker configs into categories by name. */
 
-/** The first area that fits gets a setting. */
+/** The first matching category wins. */
 const AREAS: readonly (readonly [title: string, names: RegExp])[] = [
   ['Remote storage', /remote\.|local\.retention|tiered/],
   ['Security', /^(ssl|sasl|security|delegation|principal|authorizer)\.|authentication|reauth|policy\.class/],
@@ -16,7 +16,7 @@ const AREAS: readonly (readonly [title: string, names: RegExp])[] = [
   ['Network', /listener|connection|socket|request|fetch|network|quota/],
 ]
 const REST = 'Other'
-/** People look for the first ones most often. */
+/** Most frequently used first. */
 const ORDER = [
   'Retention',
   'Topics',
@@ -37,7 +37,7 @@ export function areaOf(name: string): string {
   return AREAS.find(([, names]) => names.test(name))?.[0] ?? REST
 }
 
-/** Leaves out the areas that have none of the settings. */
+/** Omits empty categories. */
 export function byArea<T extends { readonly name: string }>(settings: readonly T[]): [area: string, settings: T[]][] {
   const areas = new Map(ORDER.map((title): [string, T[]] => [title, []]))
   for (const setting of settings) areas.get(areaOf(setting.name))!.push(setting)

@@ -13,9 +13,7 @@ const ORIGINS: Readonly<Record<string, string>> = {
   default: 'default',
 }
 
-/**
- * A new cluster stores `min.insync.replicas` for all brokers by itself. Brokers report that like a change by a user.
- */
+/** A new cluster sets a cluster-wide `min.insync.replicas` itself, which brokers report as a dynamic config. */
 function isStoredByCluster({ name, origin }: Entry): boolean {
   return name === 'min.insync.replicas' && origin === 'dynamic-default-broker'
 }

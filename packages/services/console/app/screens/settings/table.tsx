@@ -16,11 +16,11 @@ import { isChanged, originOf } from './origin.ts'
 import { fromWords, inWords, unitsHint } from './units.ts'
 
 interface SettingsProps {
-  /** The address of the settings in the API. */
+  /** The API path. */
   readonly path: string
-  /** Only Kafka's own settings can be sorted into areas. */
+  /** Groups the rows by category, which works only for Kafka's own configs. */
   readonly hasAreas?: boolean
-  /** Leaves out the settings with other names. */
+  /** Shows only the configs whose names match. */
   readonly only?: RegExp
 }
 

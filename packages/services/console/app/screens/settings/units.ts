@@ -18,15 +18,12 @@ export function inWords(name: string, value: string): string | null {
   return name.endsWith('.bytes') ? bytes(value) : null
 }
 
-/**
- * `3 days` in a setting that ends with `.ms` is `259200000`. Throws if a number has a unit that does not fit. Other
- * texts stay as they are.
- */
+/** Converts `3 days` to `259200000` for a `.ms` config. Throws for an invalid unit. Other text is unchanged. */
 export function fromWords(name: string, text: string): string {
   return configValueOf(name, text)
 }
 
-/** Reads lines of the form `name=value`. Throws at another line. */
+/** Parses `name=value` lines. Throws for any other line. */
 export function settingsIn(lines: string): Record<string, string> {
   const settings = lines.split('\n').flatMap((line) => {
     if (line.trim() === '') return []

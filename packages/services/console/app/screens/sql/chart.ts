@@ -1,4 +1,4 @@
-/** Decides which chart fits a result. */
+/** Selects the chart type for a query result. */
 import type { SqlResult } from '../../../src/sql-types.ts'
 
 const BARS = 12
@@ -46,7 +46,7 @@ export function chartOf(result: SqlResult, measure: string): Chart {
   return { isLine: true, points: withGaps(points.toSorted((a, b) => (a.label < b.label ? -1 : 1))) }
 }
 
-/** A window without records has no row. Without a place for it, the axis of the time would be uneven. */
+/** Empty windows have no row. Inserting gaps for them keeps the time axis linear. */
 function withGaps(points: Chart['points']): Chart['points'] {
   const times = points.map(({ label }) => Date.parse(label))
   const span = times.at(-1)! - times[0]!

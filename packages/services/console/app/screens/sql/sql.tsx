@@ -13,7 +13,7 @@ import { go, query, withQuery } from '../../state/route.ts'
 import { Queries, Sources } from './catalog.tsx'
 import { Result } from './result.tsx'
 
-/** A longer address would not fit into a request. */
+/** A longer URL would exceed the server's request limit. */
 const MAX_ADDRESS_CHARS = 2000
 const NOTES = 8
 
@@ -67,7 +67,7 @@ function useExecution(text: ReadonlySignal<string>, unmask: ReadonlySignal<boole
 
 export function Sql(): VNode {
   const { data, error } = useLive<SqlPage>('/api/sql').value
-  // A link only fills the editor. Otherwise it could drop a table.
+  // A link only fills the editor. Running it automatically could drop a table.
   const text = useSignal(query('q'))
   const unmask = useSignal(false)
   const { run, start, stop } = useExecution(text, unmask)
@@ -135,7 +135,7 @@ function ConfirmDeletion({ warning, confirm }: { readonly warning: string; reado
   )
 }
 
-/** They use the topic that was written last, so that they have a result. */
+/** The examples query the most recently written topic, so that they return rows. */
 function Examples({ tryOut }: { readonly tryOut: (statement: string) => void }): VNode | null {
   const topics = useLive<TopicList>('/api/topics').value.data?.topics
   const chosen = useRef<string | undefined>(undefined)

@@ -1,4 +1,4 @@
-/** The head of all pages about one topic. */
+/** The header shared by all pages of a topic. */
 import type { ComponentChildren, VNode } from 'preact'
 import type { TopicPage, TopicRow } from '../../../src/api-types.ts'
 import { bytes, count, exact, exactBytes, plural, rate } from '../../format.ts'

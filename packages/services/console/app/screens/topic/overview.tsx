@@ -43,7 +43,7 @@ function Overview({ page }: { readonly page: TopicPage }): VNode {
   )
 }
 
-/** The head of the page has the other facts. */
+/** The statistics that the page header does not show. */
 function Facts({ page: { topic, parts, time, backup } }: { readonly page: TopicPage }): VNode {
   const sum = (name: 'remoteBytes' | 'uploadLag'): number => parts.reduce((all, part) => all + Number(part[name]), 0)
   const isTiered = parts.some(({ remoteBytes }) => remoteBytes !== null)

@@ -1,8 +1,8 @@
-/** Says whether the partitions of a topic have the same load. */
+/** Detects load skew among a topic's partitions. */
 
-/** With fewer records or bytes, chance decides which partition has the most. */
+/** With fewer records or bytes, differences are noise. */
 const ENOUGH = 100
-/** A partition is hot from this multiple of the average of the others on. */
+/** A partition is hot at this multiple of the other partitions' average. */
 const HOT = 2
 
 interface Skew {

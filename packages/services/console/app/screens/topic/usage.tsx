@@ -39,7 +39,7 @@ function Uses({ topic }: { readonly topic: string }): VNode {
   const days = useSignal(7)
   const loaded = useSignal<Live<Usage>>({ data: null, error: null })
   const path = `/api/topics/${encodeURIComponent(topic)}/usage?days=${days.value}`
-  // It reads days of events, so it is not loaded again and again.
+  // This request scans days of events, so it is not polled.
   useEffect(() => {
     const end = new AbortController()
     loaded.value = { data: null, error: null }

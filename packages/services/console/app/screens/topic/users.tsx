@@ -1,4 +1,4 @@
-/** The first writers and readers of a topic. Their own tabs have all of them, with more facts. */
+/** A preview of a topic's producers and consumers. Their tabs show the full lists. */
 
 import type { ComponentChildren, VNode } from 'preact'
 import type { ClientList, GroupRow, TopicPage } from '../../../src/api-types.ts'
@@ -35,7 +35,7 @@ export function Writers({ topic, path }: { readonly topic: string; readonly path
 }
 
 export function Readers({ page, path }: { readonly page: TopicPage; readonly path: string }): VNode {
-  // The order must not change with each new number.
+  // Rank coarsely, so that the order is stable across refreshes.
   const rank = ({ status, members }: GroupRow): number =>
     status === 'behind' || status === 'stopped' ? 0 : members > 0 ? 1 : 2
   const rows = page.readers
@@ -59,7 +59,7 @@ export function Readers({ page, path }: { readonly page: TopicPage; readonly pat
 interface SomeProps {
   readonly title: string
   readonly rows: readonly VNode[]
-  /** The address of the whole list. */
+  /** The URL of the full list. */
   readonly all: string
   /** The text for an empty list. */
   readonly nobody: string
