@@ -4,7 +4,7 @@
  * fast.
  */
 import * as nodeModule from 'node:module'
-import { errorText, watchOutput } from '@ottla/host/process'
+import { errorText, handleOutputErrors } from '@ottla/host/process'
 import { exitCodeOf } from './exit-codes.ts'
 
 /** By this time, V8 has compiled all of a node's startup code. */
@@ -14,7 +14,7 @@ const SAVE_CODE_AFTER_MS = 2000
 // pool.
 process.env['UV_THREADPOOL_SIZE'] ??= '16'
 
-watchOutput()
+handleOutputErrors()
 // Node writes its compile cache only on normal exit, but the process may be killed. Node 20 lacks this function.
 setTimeout(() => nodeModule.flushCompileCache?.(), SAVE_CODE_AFTER_MS).unref()
 

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { Decimal, parseJson } from '@ottla/base'
 import { Kafka, string, topic } from '@ottla/client'
 import { converterOf } from '@ottla/connect'
-import { listenerOf } from '@ottla/http'
+import { toRequestListener } from '@ottla/http'
 import { SchemaRegistry } from '@ottla/registry'
 import { encodeJsonText, RegistryClient } from '@ottla/schema'
 import { avro, json, protobuf, type SchemaSerde } from '@ottla/schema/serdes'
@@ -23,7 +23,7 @@ beforeAll(async () => {
   const broker = await startKafka()
   const connect = (): Kafka => new Kafka({ brokers: broker.brokers, logger: 'error' })
   kafka = connect()
-  const server = createServer((request, response) => listenerOf(served.app)(request, response))
+  const server = createServer((request, response) => toRequestListener(served.app)(request, response))
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const { port } = server.address() as AddressInfo
   const served = await SchemaRegistry.open(connect(), { address: { host: '127.0.0.1', port } })

@@ -9,10 +9,10 @@ import {
 import { LeaveGroupRequestType } from '@ottla/protocol'
 import type { PeerAuthenticator } from './peer-authenticator.ts'
 
-const RETRY_MS = 1000
+const RETRY_BACKOFF_MS = 1000
 
 type Protocols = ReturnType<RebalanceHandler['protocols']>
-type Joined = Parameters<RebalanceHandler['assign']>[0]
+type JoinResult = Parameters<RebalanceHandler['assign']>[0]
 
 /**
  * The group membership of a service instance, such as a registry or a Connect worker. It rejoins after errors.
@@ -77,12 +77,12 @@ export class PeerGroup implements RebalanceHandler {
     return this.#protocols
   }
 
-  async assign(joined: Joined): ReturnType<RebalanceHandler['assign']> {
+  async assign(joined: JoinResult): ReturnType<RebalanceHandler['assign']> {
     if (this.#peers === null) return await this.#handler.assign(joined)
     const { members: all, generationId } = joined
     const isPeer = await this.#peers.verify(all.map((one) => statement('member', one.memberId, one.metadata)))
-    const stranger = all.find((_, at) => !isPeer[at])
-    if (stranger !== undefined) this.#warn('a member of the group is not a peer, and gets no work', stranger.memberId)
+    const nonPeer = all.find((_, at) => !isPeer[at])
+    if (nonPeer !== undefined) this.#warn('a member of the group is not a peer, and gets no work', nonPeer.memberId)
     const assignments = await this.#handler.assign({ ...joined, members: all.filter((_, at) => isPeer[at]) })
     await this.#peers.attest(
       assignments.map(({ memberId, assignment }) => statement(`assignment ${generationId}`, memberId, assignment)),
@@ -118,7 +118,7 @@ export class PeerGroup implements RebalanceHandler {
     if (this.#hasLeft) return
     this.problem = `it cannot join the group ${this.#options.groupId}: ${error.message}`
     this.#handler.failed(error)
-    this.#retry = this.#engine.world.clock.schedule(RETRY_MS, () => {
+    this.#retry = this.#engine.world.clock.schedule(RETRY_BACKOFF_MS, () => {
       this.#rebalancer = new ClassicRebalancer(this.#engine, this.#options, this)
       this.#rebalancer.start()
     })

@@ -7,7 +7,16 @@ import { SimClock } from '@ottla/io-sim'
 import * as v from 'valibot'
 import { beforeAll, expect, it } from 'vitest'
 import type { Exchange } from './forward.ts'
-import { checked, createApi, type HttpError, jsonObject, listenerOf, readBody, respond, verbatim } from './index.ts'
+import {
+  createApi,
+  type HttpError,
+  jsonObject,
+  readBody,
+  respond,
+  toRequestListener,
+  validateInput,
+  verbatim,
+} from './index.ts'
 
 const globals = [Request, Response]
 let port: number
@@ -16,7 +25,7 @@ beforeAll(async () => {
   const app = createApi({ onError: (error) => respond((error as HttpError).status, 'text/plain', error.message) })
   app.get('/names/:name', ({ req }) => respond(200, 'text/plain', req.param('name')))
   app.post('/size', async (c) => respond(200, 'text/plain', String((await readBody(c.env, { maxBytes: 10 })).length)))
-  const server = createServer(listenerOf(app)).listen(0, '127.0.0.1')
+  const server = createServer(toRequestListener(app)).listen(0, '127.0.0.1')
   await once(server, 'listening')
   port = (server.address() as AddressInfo).port
   return () => server.close().closeAllConnections()
@@ -92,10 +101,10 @@ it.each([
   [{ users: [{ role: 'secret' }] }, '`users.0.role` must be one of reader, writer'],
 ])('names the wrong field of %j', (body, message) => {
   const schema = jsonObject({ users: v.array(jsonObject({ role: v.picklist(['reader', 'writer']) })) })
-  expect(() => checked(schema, body)).toThrow(expect.objectContaining({ status: 400, message }) as Error)
+  expect(() => validateInput(schema, body)).toThrow(expect.objectContaining({ status: 400, message }) as Error)
 })
 
 it('prefixes a message with its field unless it is verbatim, whatever its wording', () => {
-  expect(() => checked(jsonObject({ id: v.string('is invalid') }), { id: 1 })).toThrow(/^`id` is invalid$/)
-  expect(() => checked(jsonObject({ id: v.string(verbatim('must do')) }), { id: 1 })).toThrow(/^must do$/)
+  expect(() => validateInput(jsonObject({ id: v.string('is invalid') }), { id: 1 })).toThrow(/^`id` is invalid$/)
+  expect(() => validateInput(jsonObject({ id: v.string(verbatim('must do')) }), { id: 1 })).toThrow(/^must do$/)
 })

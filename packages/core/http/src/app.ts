@@ -57,7 +57,7 @@ export const checkPath: MiddlewareHandler = async (c, next) => {
 }
 
 /** Returns a request listener for Node's `createServer`. */
-export function listenerOf(app: Pick<App, 'fetch'>): RequestListener {
+export function toRequestListener(app: Pick<App, 'fetch'>): RequestListener {
   const listener = getRequestListener((request, env) => app.fetch(request, env), {
     // The process may also run connectors and other code of the user, which expects Node's `Request` and `Response`.
     overrideGlobalObjects: false,

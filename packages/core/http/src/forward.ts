@@ -81,7 +81,7 @@ export async function forward(upstream: Upstream, request: ForwardedRequest): Pr
     throw new HttpError(400, `the request cannot be forwarded: ${(error as Error).message}`)
   }
   try {
-    return validated(await transmit(sent, request))
+    return validateResponse(await transmit(sent, request))
   } catch (error) {
     sent.destroy()
     throw new HttpError(502, `no valid response from the upstream server: ${(error as Error).message}`)
@@ -161,7 +161,7 @@ function transmit(sent: ClientRequest, { body, signal }: ForwardedRequest): Prom
   })
 }
 
-function validated(response: IncomingMessage): UpstreamResponse {
+function validateResponse(response: IncomingMessage): UpstreamResponse {
   const { statusCode: status = 0 } = response
   if (status < 200 || status > 599) throw new Error(`the status is ${status}`)
   checkTransferCoding(response.headers)

@@ -1,4 +1,4 @@
-export { type App, type Context, checkPath, createApi, createApp, listenerOf, type Middleware } from './app.ts'
+export { type App, type Context, checkPath, createApi, createApp, type Middleware, toRequestListener } from './app.ts'
 export { sessionEndpoint } from './auth/session-endpoint.ts'
 export {
   bodyTooLarge,
@@ -9,8 +9,8 @@ export {
   readBody,
   requireJsonType,
 } from './body.ts'
-export { anyObject, checked, jsonObject, verbatim } from './checked.ts'
 export { HttpError } from './http-error.ts'
 export { type AuditSink, audit, authenticate, limitRequests } from './middleware.ts'
 export { openApiDocument, type RouteSpec } from './openapi.ts'
 export { jsonResponse, respond, SAFE_HEADERS, waitForDrain } from './respond.ts'
+export { anyObject, jsonObject, validateInput, verbatim } from './validate.ts'

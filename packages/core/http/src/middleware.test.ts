@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer, get, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, it, onTestFinished } from 'vitest'
-import { authenticate, createApp, limitRequests, listenerOf } from './index.ts'
+import { authenticate, createApp, limitRequests, toRequestListener } from './index.ts'
 import { Quota } from './quota.ts'
 
 it('holds the user and its quota until the handler returns, even if the client disconnects', async () => {
@@ -20,7 +20,7 @@ it('holds the user and its quota until the handler returns, even if the client d
       return result.promise
     },
   )
-  const server = createServer(listenerOf(app))
+  const server = createServer(toRequestListener(app))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => server.close().closeAllConnections())
   const request = get(`http://127.0.0.1:${(server.address() as AddressInfo).port}`).on('error', () => {})

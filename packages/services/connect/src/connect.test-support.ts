@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Logger, LogLevels } from '@ottla/base'
 import { Kafka } from '@ottla/client'
-import { listenerOf } from '@ottla/http'
+import { toRequestListener } from '@ottla/http'
 import { type Faults, startKafka } from '@ottla/testing'
 import { onTestFinished } from 'vitest'
 import type { Props } from './config/read.ts'
@@ -48,7 +48,7 @@ export async function startConnect(settings: Props = {}, others: readonly Connec
   const start = (): Promise<Worker> =>
     Worker.start({ kafka, props: { ...SETTINGS, ...settings }, plugins: new Plugins(others), address: 'here:8083' })
   let worker = await start()
-  const server = createServer((request, response) => listenerOf(connectApp(worker))(request, response))
+  const server = createServer((request, response) => toRequestListener(connectApp(worker))(request, response))
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const { port } = server.address() as AddressInfo
   onTestFinished(async () => {

@@ -16,7 +16,7 @@ export function count(value: Int64 | number | null): string {
   const number = Number(value)
   if (number < 1e6) return WHOLE.format(number)
   const [size, unit] = number < 1e9 ? [1e6, 'M'] : number < 1e12 ? [1e9, 'B'] : [1e12, 'T']
-  return `${short(number / size)} ${unit}`
+  return `${threeDigits(number / size)} ${unit}`
 }
 
 export function exact(value: Int64 | number | null): string {
@@ -34,14 +34,14 @@ export function bytes(value: Int64 | number | null): string {
   const units = ['B', 'KB', 'MB', 'GB', 'TB', 'PB']
   let unit = 0
   for (; number >= 999.5 && unit < units.length - 1; unit++) number /= 1000
-  return `${unit === 0 ? number : short(number)} ${units[unit]!}`
+  return `${unit === 0 ? number : threeDigits(number)} ${units[unit]!}`
 }
 
 /** `0.3`, `142` */
 export function rate(perSecond: number | null): string {
   if (perSecond === null) return UNKNOWN
   if (perSecond === 0) return '0'
-  return perSecond < 0.05 ? '<0.1' : perSecond < 10 ? short(perSecond) : count(perSecond)
+  return perSecond < 0.05 ? '<0.1' : perSecond < 10 ? threeDigits(perSecond) : count(perSecond)
 }
 
 /** `0.4 s`, `38 s`, `5 min`, `7 days` */
@@ -85,12 +85,12 @@ function inZone(time: number): Date {
 }
 
 /** `2026-02-14T12:03:44`, the value format of a date-time input. */
-export function fieldTime(time: number): string {
+export function toDateTimeInput(time: number): string {
   return inZone(time).toISOString().slice(0, 19)
 }
 
-/** The inverse of `fieldTime`. NaN for invalid input. */
-export function timeOfField(text: string): number {
+/** The inverse of `toDateTimeInput`. NaN for invalid input. */
+export function parseDateTimeInput(text: string): number {
   return new Date(isUtc.value ? `${text}Z` : text).getTime()
 }
 
@@ -102,7 +102,7 @@ export function timeOfDay(time: number, hasSeconds = false): string {
 }
 
 /** `12:03:44.300`, or `14 Feb 12:03:44` if it was not today. */
-export function moment(time: number | null): string {
+export function formatTimestamp(time: number | null): string {
   if (time === null) return UNKNOWN
   const date = inZone(time)
   // A record's timestamp can exceed the range of `Date`.
@@ -125,7 +125,7 @@ export function plural(amount: number, one: string, many: string = `${one}s`): s
 }
 
 /** Three digits: `1.71`, `86.1`, `248`. */
-function short(value: number): string {
+function threeDigits(value: number): string {
   const digits = value < 9.995 ? (value < 1 ? 1 : 2) : value < 99.95 ? 1 : 0
   return value
     .toFixed(digits)
@@ -133,6 +133,6 @@ function short(value: number): string {
     .replace(/\.0$/, '')
 }
 
-export function capitalized(text: string): string {
+export function capitalize(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1)
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { inOneLine, parseJson } from './json.ts'
+import { compactPreview, parseJson } from './json.ts'
 
 it('keeps all digits of numbers', () => {
   expect(parseJson(' {"id": 9007199254740993, "total": 1.50, "tags": ["a\\"b", null, {}], "": -1e3}')).toEqual({
@@ -30,5 +30,5 @@ it.each([
   ['{"id": 7, "note": "cut in the mid', 'id:7 note:"cut in the mid'],
   ['plain text, with "quotes"', 'plain text, with "quotes"'],
 ])('%s in one line', (text, line) => {
-  expect(inOneLine(text)).toBe(line)
+  expect(compactPreview(text)).toBe(line)
 })

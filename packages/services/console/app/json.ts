@@ -42,7 +42,7 @@ export function parseJson(text: string): Json | null {
 }
 
 /** Previews an object compactly, as `id:7 status:"failed"`. Other text is unchanged. */
-export function inOneLine(text: string): string {
+export function compactPreview(text: string): string {
   if (!/^\s*\{/.test(text)) return text
   return text
     .replace(/^\s*\{\s*/, '')

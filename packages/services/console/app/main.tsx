@@ -5,11 +5,11 @@ import { Frame } from './shell/frame.tsx'
 import { listenToKeys } from './shell/keys.ts'
 import { nameClusterInLinks } from './state/cluster.ts'
 import { followOverview } from './state/overview.ts'
-import { followLinks } from './state/route.ts'
+import { interceptLinks } from './state/route.ts'
 
 nameClusterInLinks()
 void loadClusters()
-followLinks()
+interceptLinks()
 listenToKeys()
 followOverview()
 render(<Frame />, document.body)

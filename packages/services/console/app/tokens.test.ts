@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { languageOf, tokensOf } from './tokens.ts'
+import { detectLanguage, tokenize } from './tokens.ts'
 
 it.each([
   ['{"a": "http://b\\"", "c": [-1e+3, null]}', 'key "a"|string "http://b\\""|key "c"|number -1e+3|keyword null'],
@@ -10,12 +10,12 @@ it.each([
     "comment /** a */|keyword export|keyword type|type A|key type|string 'b'",
   ],
 ])('colours %s', (text, expected) => {
-  const tokens = tokensOf(text, languageOf(text)).filter(({ kind }) => kind !== null)
+  const tokens = tokenize(text, detectLanguage(text)).filter(({ kind }) => kind !== null)
   expect(tokens.map((token) => `${token.kind!} ${token.text}`).join('|')).toBe(expected)
 })
 
 it('loses no character', () => {
   const texts = fc.string({ unit: fc.constantFrom(...'"\'\\/*:a1-\n {'.split('')), maxLength: 30 })
-  const joined = (text: string): string => tokensOf(text, 'code').reduce((all, token) => all + token.text, '')
+  const joined = (text: string): string => tokenize(text, 'code').reduce((all, token) => all + token.text, '')
   fc.assert(fc.property(texts, (text) => joined(text) === text))
 })

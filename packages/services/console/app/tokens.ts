@@ -19,12 +19,12 @@ const TYPE =
   /^(?:[A-Z].*|string|bytes|bool|boolean|number|bigint|unknown|never|double|float|[su]?(?:int|fixed)(?:32|64))$/
 
 /** Avro and JSON Schema are JSON. */
-export function languageOf(text: string): Language {
+export function detectLanguage(text: string): Language {
   return /^\s*[{["]/.test(text) ? 'json' : 'code'
 }
 
 /** The tokens concatenate to `text`. */
-export function tokensOf(text: string, language: Language): Token[] {
+export function tokenize(text: string, language: Language): Token[] {
   const tokens: Token[] = []
   let end = 0
   for (const { 0: word, index } of text.length > MAX_LENGTH ? [] : text.matchAll(TOKEN)) {

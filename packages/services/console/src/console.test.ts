@@ -53,10 +53,10 @@ it('says what is wrong with a request', async () => {
   expect(await get(`${base}/api/nothing`)).toMatchObject({ error: { code: 'NOT_FOUND' } })
 })
 
-async function send(method: string, url: string, body: object): Promise<{ status: number; answer: unknown }> {
+async function send(method: string, url: string, body: object): Promise<{ status: number; result: unknown }> {
   const headers = { 'content-type': 'application/json' }
   const response = await fetch(url, { method, headers, body: JSON.stringify(body) })
-  return { status: response.status, answer: await response.json() }
+  return { status: response.status, result: await response.json() }
 }
 
 it('creates, changes and deletes a topic', async () => {
@@ -66,12 +66,12 @@ it('creates, changes and deletes a topic', async () => {
   expect(await send('POST', `${base}/api/topics`, topic)).toMatchObject({ status: 200 })
   expect(await send('POST', `${base}/api/topics`, topic)).toMatchObject({
     status: 400,
-    answer: { error: { code: 'TOPIC_ALREADY_EXISTS' } },
+    result: { error: { code: 'TOPIC_ALREADY_EXISTS' } },
   })
   await send('PATCH', `${base}/api/topics/orders`, { partitions: 3 })
   const changes = { set: { 'max.message.bytes': '2000' }, reset: ['retention.ms'] }
-  const { answer } = await send('PATCH', `${base}/api/topics/orders/settings`, changes)
-  const { entries } = answer as Settings
+  const { result } = await send('PATCH', `${base}/api/topics/orders/settings`, changes)
+  const { entries } = result as Settings
   expect(entries.find(({ name }) => name === 'max.message.bytes')).toMatchObject({ value: '2000', origin: 'topic' })
   expect(entries.find(({ name }) => name === 'retention.ms')).toMatchObject({ origin: 'default' })
   const page = await get<TopicPage>(`${base}/api/topics/orders`)
@@ -102,8 +102,8 @@ it('deletes the old records of one partition, and nothing after a wrong request'
 
 it('says at once that there is no such broker', async () => {
   await using server = await startKafka()
-  const answer = await fetch(`${await serveConsole(server.bootstrapServers)}/api/brokers/9/settings`)
-  expect(answer.status).toBe(404)
+  const result = await fetch(`${await serveConsole(server.bootstrapServers)}/api/brokers/9/settings`)
+  expect(result.status).toBe(404)
 })
 
 it('describes its API', async () => {
@@ -153,16 +153,16 @@ it('plans a reset before it moves a group', async () => {
   for (const value of ['a', 'b', 'c']) await kafka.producer().send('orders', { value })
   await kafka.admin().groups.commit('billing', { topic: 'orders', partition: 0, offset: 3 })
   const base = await serveConsole(server.bootstrapServers)
-  const { answer } = await send('POST', `${base}/api/groups/billing/plan`, { topics: ['orders'], shift: '-2' })
-  expect(answer).toEqual({ offsets: [{ topic: 'orders', partition: 0, before: '3', offset: '1' }] })
+  const { result } = await send('POST', `${base}/api/groups/billing/plan`, { topics: ['orders'], shift: '-2' })
+  expect(result).toEqual({ offsets: [{ topic: 'orders', partition: 0, before: '3', offset: '1' }] })
   expect(await get(`${base}/api/groups/billing`)).toMatchObject({ parts: [{ committed: '3' }] })
-  await send('POST', `${base}/api/groups/billing/offsets`, answer as object)
+  await send('POST', `${base}/api/groups/billing/offsets`, result as object)
   expect(await get(`${base}/api/groups/billing`)).toMatchObject({ parts: [{ committed: '1', unread: '2' }] })
   expect(await send('POST', `${base}/api/groups/billing/plan`, { to: 'nowhere' })).toMatchObject({ status: 400 })
   await kafka.admin().groups.commit('audit', { topic: 'orders', partition: 0, offset: 2 })
   const like = async (group: string): Promise<unknown> =>
     await send('POST', `${base}/api/groups/billing/plan`, { topics: ['orders'], group })
-  expect(await like('audit')).toMatchObject({ answer: { offsets: [{ before: '1', offset: '2' }] } })
+  expect(await like('audit')).toMatchObject({ result: { offsets: [{ before: '1', offset: '2' }] } })
   expect(await like('nobody')).toMatchObject({ status: 400 })
 })
 
@@ -176,9 +176,9 @@ it('shows the state of a share group, and moves its positions', async () => {
   await kafka.producer().send('jobs', { value: 'job' })
   await kafka.close()
   await running
-  const { answer } = await send('POST', `${base}/api/groups/workers/plan`, { topics: ['jobs'], to: 'end' })
-  expect(answer).toMatchObject({ offsets: [{ topic: 'jobs', partition: 0, offset: '1' }] })
-  await send('POST', `${base}/api/groups/workers/offsets`, answer as object)
+  const { result } = await send('POST', `${base}/api/groups/workers/plan`, { topics: ['jobs'], to: 'end' })
+  expect(result).toMatchObject({ offsets: [{ topic: 'jobs', partition: 0, offset: '1' }] })
+  await send('POST', `${base}/api/groups/workers/offsets`, result as object)
   expect(await get(`${base}/api/groups/workers`)).toMatchObject({ parts: [{ committed: '1', unread: '0' }] })
 })
 

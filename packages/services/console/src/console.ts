@@ -4,18 +4,18 @@ import { TopicCatalog } from '@ottla/platform'
 import type { AuthorizerSettings } from '@ottla/protocol'
 import { ReadinessProbe } from '@ottla/service-kit'
 import { routes } from './api/routes.ts'
-import type { OwnBroker } from './brokers/facts.ts'
-import { AllBrokers } from './brokers/others.ts'
+import { AllBrokers } from './brokers/all-brokers.ts'
+import type { OwnBroker } from './brokers/own-broker.ts'
 import { FailedConnectors } from './connect/failed.ts'
 import { ConnectWorker } from './connect/worker.ts'
 import { Demo } from './demo/demo.ts'
 import { DeclaredTopics } from './flow/declared.ts'
 import { TaggedTopics } from './flow/tagged-topics.ts'
-import { ALL_RIGHTS, type ConsoleApp, consoleApp, type Rights, type Surroundings } from './http/app.ts'
-import { groupPart } from './http/group-path.ts'
+import { ALL_RIGHTS, type ConsoleApp, type ConsoleContext, consoleApp, type Rights } from './http/app.ts'
+import { encodeGroupSegment } from './http/group-path.ts'
 import type { OperationResult, Operations } from './http/operations.ts'
 import type { Call } from './http/route.ts'
-import { Mover } from './moves/mover.ts'
+import { ReassignmentRunner } from './moves/runner.ts'
 import { Leaders } from './records/leaders.ts'
 import type { SearchLimit } from './records/search-limit.ts'
 import { Volumes } from './records/volume.ts'
@@ -77,7 +77,7 @@ export class Console {
     | 'tagged'
     | 'catalog'
     | 'demo'
-    | 'mover'
+    | 'reassigner'
     | 'brokers'
     | 'connectWorker'
     | 'failedConnectors'
@@ -90,7 +90,7 @@ export class Console {
     this.notReady = new ReadinessProbe(kafka).notReady
     const alerts = new AlertLog()
     const watcher: Watcher = new Watcher(kafka, clock, () => alerts.update(watcher, clock.now()))
-    const leaders = new Leaders(kafka, watcher.pulse)
+    const leaders = new Leaders(kafka, watcher.probe)
     const connectWorker = worker === null ? null : new ConnectWorker(worker)
     this.#tools = {
       kafka,
@@ -107,9 +107,9 @@ export class Console {
       catalog: new TopicCatalog(kafka),
       demo: new Demo(connect, clock, logger),
       brokers: own === undefined ? null : new AllBrokers(kafka.admin(), clock, own),
-      mover: new Mover(kafka.admin(), clock, logger),
+      reassigner: new ReassignmentRunner(kafka.admin(), clock, logger),
     }
-    this.app = consoleApp(routes, (rights) => this.#surroundings(rights))
+    this.app = consoleApp(routes, (rights) => this.#createContext(rights))
   }
 
   /** Calls the API without HTTP. Rejects with the error that the API would send. */
@@ -117,12 +117,12 @@ export class Console {
     const { query = {}, body, signal } = request
     const path: Call['path'] = request.path
     const route = routes.find((candidate) => candidate.operationId === operationId)!
-    const named = 'group' in path ? { ...path, group: decodeURIComponent(groupPart(path['group'])) } : path
-    const call = { ...this.#surroundings(ALL_RIGHTS), path: named, query: new URLSearchParams(query), body, signal }
+    const named = 'group' in path ? { ...path, group: decodeURIComponent(encodeGroupSegment(path['group'])) } : path
+    const call = { ...this.#createContext(ALL_RIGHTS), path: named, query: new URLSearchParams(query), body, signal }
     return (await route.run(call)) as OperationResult<Id>
   }
 
-  #surroundings(rights: Rights): Surroundings {
+  #createContext(rights: Rights): ConsoleContext {
     const options = this.#options
     return {
       ...options,
@@ -137,13 +137,13 @@ export class Console {
 
   /** Resolves when the reassignments started through this console have ended. */
   async movesEnded(): Promise<void> {
-    await this.#tools.mover.ended()
+    await this.#tools.reassigner.ended()
   }
 
   /** Also cancels running reassignments. */
   async close(): Promise<void> {
-    const { watcher, thread, demo, mover, failedConnectors, kafka } = this.#tools
-    await mover.stop()
+    const { watcher, thread, demo, reassigner, failedConnectors, kafka } = this.#tools
+    await reassigner.stop()
     watcher.close()
     thread.close()
     failedConnectors?.close()

@@ -5,7 +5,7 @@ import { gatewayApp } from './http/app.ts'
 import { eventRoutes } from './http/event-routes.ts'
 import { queueRoutes } from './http/queue-routes.ts'
 import { recordRoutes } from './http/record-routes.ts'
-import { Live } from './live/live.ts'
+import { FeedManager } from './live/live.ts'
 import { Meters, metricId } from './meters.ts'
 import type { MqttOptions, MqttServer } from './mqtt/server.ts'
 import { Queues } from './queue/queues.ts'
@@ -36,7 +36,7 @@ export class Gateway {
   constructor(options: GatewayOptions) {
     this.#options = options
     const tokens = new Tokens(options.secret)
-    const live = new Live(options.clients.revalidationIntervalMs)
+    const live = new FeedManager(options.clients.revalidationIntervalMs)
     this.#meters = new Meters(options.metrics)
     options.metrics.gauge(metricId('Listeners'), () => live.listeners)
     const routes = [

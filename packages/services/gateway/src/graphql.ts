@@ -6,10 +6,10 @@ import { deserialize } from '@ottla/client/internal'
 import { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from './errors.ts'
 import type { Listener, LiveEvent } from './live/listener.ts'
-import { Live } from './live/live.ts'
+import { FeedManager } from './live/live.ts'
 
 /** How often subscriptions check for new partitions and revoked permissions. */
-const CHECK_MS = 30_000
+const REVALIDATION_MS = 30_000
 
 /** A record, and the cursor after it. */
 export interface TopicEvent<K, V> extends ConsumerRecord<K, V> {
@@ -53,7 +53,7 @@ export class SubscriptionError extends Error {
  */
 export class Subscriptions {
   readonly #caller: Caller
-  readonly #live = new Live(CHECK_MS)
+  readonly #live = new FeedManager(REVALIDATION_MS)
   readonly #open = new Set<() => void>()
   #isClosed = false
 
@@ -110,8 +110,15 @@ export class Subscriptions {
     { after = null, from = 'latest', filter }: SubscribeOptions<K, V>,
     { signal }: AbortController,
   ): AsyncGenerator<TopicEvent<K, V>, void> {
-    const wish = { topics: [topic.name], from, cursor: after, key: 'binary', value: 'binary', keys: null } as const
-    const listener = await this.#live.listen(this.#caller, wish).catch((error: unknown) => {
+    const listenerView = {
+      topics: [topic.name],
+      from,
+      cursor: after,
+      key: 'binary',
+      value: 'binary',
+      keys: null,
+    } as const
+    const listener = await this.#live.listen(this.#caller, listenerView).catch((error: unknown) => {
       throw errorOf(gatewayError(error), after !== null)
     })
     let reason = STOPPING
@@ -169,7 +176,7 @@ function errorOf({ status, message }: GatewayError, hasCursor: boolean): Subscri
 }
 
 type Bytes = string | { readonly base64: string } | null
-type Shown = Omit<ConsumerRecord, 'key' | 'value' | 'headers'> & {
+type Rendered = Omit<ConsumerRecord, 'key' | 'value' | 'headers'> & {
   readonly key: Bytes
   readonly value: Bytes
   readonly headers: Readonly<Record<string, Bytes | Bytes[]>>
@@ -179,9 +186,9 @@ type Shown = Omit<ConsumerRecord, 'key' | 'value' | 'headers'> & {
 function recordOf(json: string): ConsumerRecord {
   const bytesOf = (shown: Bytes): Buffer | null =>
     shown === null ? null : typeof shown === 'string' ? Buffer.from(shown) : Buffer.from(shown.base64, 'base64')
-  const { key, value, headers, ...place } = JSON.parse(json) as Shown
+  const { key, value, headers, ...location } = JSON.parse(json) as Rendered
   const all = Object.entries(headers).map(
     ([name, one]) => [name, Array.isArray(one) ? one.map(bytesOf) : bytesOf(one)] as const,
   )
-  return { ...place, key: bytesOf(key), value: bytesOf(value), headers: Object.fromEntries(all) }
+  return { ...location, key: bytesOf(key), value: bytesOf(value), headers: Object.fromEntries(all) }
 }

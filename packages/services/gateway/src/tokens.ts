@@ -15,8 +15,8 @@ const ALGORITHMS = { keyManagementAlgorithms: ['dir'], contentEncryptionAlgorith
 const MAX_CACHED_TOKENS = 1000
 
 /** A token's limit on producer states created by idempotency keys: this burst, plus one per second. */
-const PRODUCERS_AT_ONCE = 500
-const PRODUCER_MS = 1000
+const PRODUCER_BURST = 500
+const PRODUCER_REFILL_MS = 1000
 const MAX_COUNTED_TOKENS = 100_000
 
 export interface Grant {
@@ -57,7 +57,7 @@ export class Tokens {
   async open(token: string, nowMs: number): Promise<Grant> {
     const cacheKey = credentialsKey({ bearer: token })
     const grant = this.#decrypted.get(cacheKey) ?? (await this.#decrypt(token))
-    if (nowMs >= grant.expiresAt) throw expired()
+    if (nowMs >= grant.expiresAt) throw tokenExpiredError()
     this.#decrypted.set(cacheKey, grant)
     return grant
   }
@@ -80,17 +80,17 @@ export class TokenProducers {
 
   /** Throws GatewayError 429, or 413 for a count that is never allowed. */
   take({ id }: Grant, count: number, nowMs: number): void {
-    const limit = { perSecond: 1000 / PRODUCER_MS, burst: PRODUCERS_AT_ONCE }
+    const limit = { perSecond: 1000 / PRODUCER_REFILL_MS, burst: PRODUCER_BURST }
     const bucket = this.#buckets.getOrCompute(id, () => new TokenBucket(limit))
     if (bucket.available(nowMs) < count) {
       const message = 'This token has used too many idempotency keys. Wait, and write to fewer partitions at once'
-      throw new GatewayError(count > PRODUCERS_AT_ONCE ? 413 : 429, message)
+      throw new GatewayError(count > PRODUCER_BURST ? 413 : 429, message)
     }
     bucket.take(count, nowMs)
   }
 }
 
-export function expired(): GatewayError {
+export function tokenExpiredError(): GatewayError {
   return new GatewayError(40_102, 'The token has expired. Get a new one')
 }
 
@@ -101,10 +101,10 @@ export function checkGrant(grant: Grant | null, right: 'read' | 'write', topic: 
 }
 
 /** Returns the keys that a request is limited to, as JSON. null: all. Throws GatewayError 403. */
-export function grantedKeys(grant: Grant | null, wanted: readonly string[]): ReadonlySet<string> | null {
+export function grantedKeys(grant: Grant | null, requested: readonly string[]): ReadonlySet<string> | null {
   const allowed = grant?.keys ?? null
-  if (wanted.length === 0) return allowed && new Set(allowed)
-  const other = allowed === null ? undefined : wanted.find((key) => !allowed.includes(key))
-  if (other === undefined) return new Set(wanted)
+  if (requested.length === 0) return allowed && new Set(allowed)
+  const other = allowed === null ? undefined : requested.find((key) => !allowed.includes(key))
+  if (other === undefined) return new Set(requested)
   throw new GatewayError(40_301, `The token does not allow the key ${other.slice(0, 100)}`)
 }

@@ -12,19 +12,19 @@ export function resultText(result: object, maxBytes: number): string {
     for (let items = maxBytes >> 4; items >= 1; items = Math.floor(items * 0.75)) {
       // Shorten strings before making lists very short, so that one long string does not displace its siblings.
       if (items < 10 && chars >= 400) break
-      const text = JSON.stringify({ truncated: ADVICE, ...(shortened(plain, items, chars) as object) })
+      const text = JSON.stringify({ truncated: ADVICE, ...(truncate(plain, items, chars) as object) })
       if (Buffer.byteLength(text) <= maxBytes) return text
     }
   }
   return JSON.stringify({ truncated: ADVICE })
 }
 
-function shortened(value: unknown, items: number, chars: number): unknown {
+function truncate(value: unknown, items: number, chars: number): unknown {
   if (typeof value === 'string')
     return value.length <= chars ? value : `${value.slice(0, chars)}… (${value.length - chars} more characters)`
   if (typeof value !== 'object' || value === null) return value
   if (!Array.isArray(value))
-    return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, shortened(one, items, chars)]))
-  const kept = value.slice(0, items).map((one) => shortened(one, items, chars))
+    return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, truncate(one, items, chars)]))
+  const kept = value.slice(0, items).map((one) => truncate(one, items, chars))
   return value.length <= items ? kept : [...kept, `… (${value.length - items} more entries)`]
 }

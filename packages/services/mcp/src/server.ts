@@ -67,9 +67,12 @@ async function callTool(
   const { console, sql, hasTags, timeoutMs, maxResultBytes } = options
   const ended = new AbortController()
   const signal = AbortSignal.any([cancelled, ended.signal])
-  const late = new Error(`The call has not ended within ${timeoutMs} ms. Ask for less, or check cluster_health`)
+  const timeoutError = new Error(`The call has not ended within ${timeoutMs} ms. Ask for less, or check cluster_health`)
   const givenUp = Promise.withResolvers<never>()
-  const timers = [setTimeout(() => ended.abort(late), timeoutMs), setTimeout(givenUp.reject, timeoutMs + GRACE_MS)]
+  const timers = [
+    setTimeout(() => ended.abort(timeoutError), timeoutMs),
+    setTimeout(givenUp.reject, timeoutMs + GRACE_MS),
+  ]
   const get: ToolCall['get'] = (operationId, path) => console.call(operationId, { path, signal })
   try {
     const result = await Promise.race([
@@ -79,7 +82,9 @@ async function callTool(
     return { content: [resultText(result, maxResultBytes), NOTICE].map((text) => ({ type: 'text', text })) }
   } catch (error) {
     if (!ended.signal.aborted) return failure((error as Error).message)
-    return failure(writeTools.includes(tool) ? `${late.message}. The change may have been made` : late.message)
+    return failure(
+      writeTools.includes(tool) ? `${timeoutError.message}. The change may have been made` : timeoutError.message,
+    )
   } finally {
     for (const timer of timers) clearTimeout(timer)
     ended.abort()

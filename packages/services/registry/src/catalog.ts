@@ -6,12 +6,12 @@ import type { State } from './state.ts'
 import { DEFAULT_CONTEXT, parseSubject, subjectText } from './subject-name.ts'
 
 /** Whether a request includes soft-deleted versions. */
-export interface Deleted {
+export interface DeletedFilter {
   readonly deleted?: boolean
   readonly deletedOnly?: boolean
 }
 
-export function isWanted(version: Version, { deleted = false, deletedOnly = false }: Deleted): boolean {
+export function matchesFilter(version: Version, { deleted = false, deletedOnly = false }: DeletedFilter): boolean {
   return deletedOnly ? version.deleted : deleted || !version.deleted
 }
 
@@ -29,21 +29,21 @@ export class Catalog {
   }
 
   /** In ascending order. */
-  versions(subject: string, wanted: Deleted = {}): Version[] {
-    return [...(this.state.subjects.get(subject)?.values() ?? [])].filter((one) => isWanted(one, wanted))
+  versions(subject: string, requested: DeletedFilter = {}): Version[] {
+    return [...(this.state.subjects.get(subject)?.values() ?? [])].filter((one) => matchesFilter(one, requested))
   }
 
-  subjects(prefix: string, wanted: Deleted): string[] {
+  subjects(prefix: string, requested: DeletedFilter): string[] {
     const isEverywhere = prefix.startsWith(':*:')
     const start = isEverywhere ? prefix.slice(3) : prefix
     return [...this.state.subjects.keys()].filter((subject) => {
       const name = isEverywhere ? parseSubject(subject).name : subject
-      return name.startsWith(start) && this.versions(subject, wanted).length > 0
+      return name.startsWith(start) && this.versions(subject, requested).length > 0
     })
   }
 
   /** `version` is a number, `latest` or -1. Throws RegistryError. */
-  version(subject: string, version: string, wanted: Deleted = {}): Version {
+  version(subject: string, version: string, requested: DeletedFilter = {}): Version {
     const isLatest = version === 'latest' || version === '-1'
     const number = Number(version)
     if (!isLatest && (!/^\d+$/.test(version) || number < 1 || number > 0x7f_ff_ff_ff)) {
@@ -52,7 +52,7 @@ export class Catalog {
         `The specified version '${version}' is not a valid version id. Allowed values are between [1, 2^31-1] and the string "latest"`,
       )
     }
-    const versions = this.versions(subject, wanted)
+    const versions = this.versions(subject, requested)
     if (versions.length === 0 && this.versions(subject, { deleted: true }).length === 0) throw noSubject(subject)
     const found = isLatest ? versions.at(-1) : versions.find((one) => one.version === number)
     if (found === undefined) throw isLatest ? noSubject(subject) : noVersion(version)
@@ -74,7 +74,7 @@ export class Catalog {
   }
 
   /** Finds a version with the same content. A request without metadata also matches a version that has some. */
-  same(subject: string, content: Content, options: Deleted & { readonly normalize: boolean }): Version | null {
+  same(subject: string, content: Content, options: DeletedFilter & { readonly normalize: boolean }): Version | null {
     const parsed = this.schemas.parse(content, subject)
     const text = options.normalize ? parsed.normalized : parsed.identity
     const versions = this.versions(subject, options).toReversed()
@@ -102,8 +102,8 @@ export class Catalog {
   }
 
   /** The newest version whose metadata have these properties. Throws RegistryError. */
-  withProperties(subject: string, properties: Readonly<Record<string, string>>, wanted: Deleted): Version {
-    const versions = this.versions(subject, wanted)
+  withProperties(subject: string, properties: Readonly<Record<string, string>>, requested: DeletedFilter): Version {
+    const versions = this.versions(subject, requested)
     if (versions.length === 0) throw noSubject(subject)
     const found = versions.findLast(({ metadata }) =>
       Object.entries(properties).every(([key, value]) => metadata?.properties?.[key] === value),
@@ -113,11 +113,11 @@ export class Catalog {
   }
 
   /** The versions that refer to this one. */
-  referencing(version: Version, wanted: Deleted = {}): Version[] {
+  referencing(version: Version, requested: DeletedFilter = {}): Version[] {
     return [...this.state.subjects.values()].flatMap((versions) =>
       [...versions.values()].filter(
         (one) =>
-          isWanted(one, wanted) &&
+          matchesFilter(one, requested) &&
           one.references.some(
             (reference) =>
               reference.version === version.version && this.#targetName(reference.subject, one) === version.subject,
@@ -142,7 +142,7 @@ export class Catalog {
   }
 
   /** Resolves a subject alias. */
-  aliased(subject: string): string {
+  resolveAlias(subject: string): string {
     return this.state.settingsOf(subject)?.alias ?? subject
   }
 
@@ -156,26 +156,29 @@ function contextOf(subject: string): string {
   return `:${parseSubject(subject).context}:`
 }
 
-function hasSameExtras(one: Version, wanted: Content): boolean {
+function hasSameExtras(one: Version, requested: Content): boolean {
   const references = (list: Content['references']): string =>
     JSON.stringify(list.map(({ name, subject, version }) => [name, subject, version]))
   return (
-    references(one.references) === references(wanted.references) &&
-    isSame(one.metadata, wanted.metadata) &&
-    isSame(one.ruleSet, wanted.ruleSet)
+    references(one.references) === references(requested.references) &&
+    isSame(one.metadata, requested.metadata) &&
+    isSame(one.ruleSet, requested.ruleSet)
   )
 }
 
-function isSame(one: Metadata | Content['ruleSet'], wanted: Metadata | Content['ruleSet']): boolean {
-  return wanted === null || (one !== null && JSON.stringify(essenceOf(one)) === JSON.stringify(essenceOf(wanted)))
+function isSame(one: Metadata | Content['ruleSet'], requested: Metadata | Content['ruleSet']): boolean {
+  return (
+    requested === null ||
+    (one !== null && JSON.stringify(normalizeRules(one)) === JSON.stringify(normalizeRules(requested)))
+  )
 }
 
 /** Normalizes rules, because clients reorder properties, and add or drop those that are null, false or empty. */
-function essenceOf(value: unknown, depth = 0): unknown {
+function normalizeRules(value: unknown, depth = 0): unknown {
   if (typeof value !== 'object' || value === null) return value === false ? null : value
   if (depth > MAX_RULE_DEPTH) return value
   const entries = Object.entries(value)
-    .map(([name, one]) => [name, essenceOf(one, depth + 1)] as const)
+    .map(([name, one]) => [name, normalizeRules(one, depth + 1)] as const)
     .filter(([, one]) => one !== null && one !== undefined)
   return entries.length === 0 ? null : entries.sort(([a], [b]) => (a < b ? -1 : 1))
 }

@@ -47,7 +47,7 @@ const MEMBER = {
   // A new registry waits until all others have sent a heartbeat.
   heartbeatIntervalMs: 1000,
 } as const
-const WAIT_MS = 20_000
+const ELECTION_TIMEOUT_MS = 20_000
 
 type JoinGroupResponse = Parameters<RebalanceHandler['assign']>[0]
 
@@ -57,7 +57,7 @@ export class Election implements RebalanceHandler {
   readonly #self: MemberData
   readonly #group: PeerGroup
   /** null during an election. */
-  #chosen: Primary | null = null
+  #primary: Primary | null = null
   #waiting: (() => void)[] = []
   /** This registry's in-flight writes as the primary. */
   readonly #changes = new Set<Promise<unknown>>()
@@ -82,11 +82,11 @@ export class Election implements RebalanceHandler {
     this.#group.start()
   }
 
-  /** Runs `here` on the primary, and `there` elsewhere. Rejects if no primary is elected in time. */
-  async change<T>(here: () => Promise<T>, there: (primary: Primary) => Promise<T>): Promise<T> {
+  /** Runs `runLocally` on the primary, and `forward` elsewhere. Rejects if no primary is elected in time. */
+  async change<T>(runLocally: () => Promise<T>, forward: (primary: Primary) => Promise<T>): Promise<T> {
     const { clock } = this.#kafka.engine.world
-    const endMs = clock.monotonic() + WAIT_MS
-    while (this.#chosen === null) {
+    const endMs = clock.monotonic() + ELECTION_TIMEOUT_MS
+    while (this.#primary === null) {
       const leftMs = endMs - clock.monotonic()
       if (leftMs <= 0 || this.#isClosed) {
         const { problem } = this.#group
@@ -101,21 +101,21 @@ export class Election implements RebalanceHandler {
         })
       })
     }
-    if (this.#chosen.url !== null) return await there(this.#chosen)
-    const change = here()
+    if (this.#primary.url !== null) return await forward(this.#primary)
+    const change = runLocally()
     this.#changes.add(change)
     return await change.finally(() => this.#changes.delete(change))
   }
 
   async close(): Promise<void> {
     this.#isClosed = true
-    this.#choose(null)
+    this.#setPrimary(null)
     await this.#group.leave()
   }
 
   /** Delays the rebalance until in-flight writes finish. Otherwise the next primary could assign the same ids. */
   async prepare(): Promise<void> {
-    this.#choose(null)
+    this.#setPrimary(null)
     await Promise.allSettled(this.#changes)
   }
 
@@ -129,8 +129,8 @@ export class Election implements RebalanceHandler {
 
   async take(assignment: Buffer): Promise<boolean> {
     const { master, master_identity: found } = v.parse(Assignment, JSON.parse(assignment.toString()))
-    if (master == null || found == null) this.#choose(null)
-    else this.#choose({ memberId: master, url: master === this.memberId ? null : urlOf(found) })
+    if (master == null || found == null) this.#setPrimary(null)
+    else this.#setPrimary({ memberId: master, url: master === this.memberId ? null : urlOf(found) })
     return false
   }
 
@@ -139,7 +139,7 @@ export class Election implements RebalanceHandler {
   }
 
   async lost(): Promise<void> {
-    this.#choose(null)
+    this.#setPrimary(null)
   }
 
   /** The registry still serves reads. */
@@ -147,8 +147,8 @@ export class Election implements RebalanceHandler {
     this.#kafka.engine.world.logger.log('warn', 'the registry cannot join its group', { error: error.message })
   }
 
-  #choose(chosen: Primary | null): void {
-    this.#chosen = chosen
+  #setPrimary(chosen: Primary | null): void {
+    this.#primary = chosen
     for (const resolve of this.#waiting.splice(0)) resolve()
   }
 }

@@ -7,18 +7,18 @@ export const MARKER = '"ottla.enforce"'
 /** Brokers ignore records with a longer key. */
 export const MAX_KEY_LENGTH = 4096
 /** The subject prefix of ticket records, by which a registry attests that it has authorized a request. */
-export const TICKETS = 'ottla.ticket.'
+export const TICKET_PREFIX = 'ottla.ticket.'
 
 type Rules = Pick<SchemaRules, 'apply' | 'checkOf' | 'checkedTopics' | 'hasRule'>
 
 /** Streams joins write several schemas to one internal topic. The additional subjects have these suffixes. */
-const OF_A_JOIN = /^(.*subscription.*-(?:topic|changelog))-(?:pk|fk|vh)$|^(.*-store-changelog)-right$/i
+const JOIN_SUBJECT = /^(.*subscription.*-(?:topic|changelog))-(?:pk|fk|vh)$|^(.*-store-changelog)-right$/i
 
 /** The topic of the subject `TOPIC-key` or `TOPIC-value`, otherwise null. */
 export function topicOf(subject: string): string | null {
   const name = /^([\w.-]{1,249})-(?:key|value)$/.exec(subject)?.[1]
   if (name === undefined) return null
-  const [, foreignKeyJoin, outerJoin] = OF_A_JOIN.exec(name) ?? []
+  const [, foreignKeyJoin, outerJoin] = JOIN_SUBJECT.exec(name) ?? []
   return foreignKeyJoin ?? outerJoin ?? name
 }
 
@@ -40,7 +40,7 @@ function configuredBy(key: Buffer, value: Buffer | null, hasRule: (topic: string
   if (key.length > MAX_KEY_LENGTH) return null
   const { keytype, subject } = fieldsOf(key.toString())
   if (typeof subject !== 'string') return null
-  if (keytype === 'NOOP') return subject.startsWith(TICKETS) ? SCHEMAS_TOPIC : null
+  if (keytype === 'NOOP') return subject.startsWith(TICKET_PREFIX) ? SCHEMAS_TOPIC : null
   const topic = keytype === 'SCHEMA' || keytype === 'DELETE_SUBJECT' ? topicOf(subject) : null
   return topic !== null && (value?.includes(MARKER) === true || hasRule(topic)) ? topic : null
 }

@@ -60,7 +60,7 @@ const PROOF = /^\{"keytype":"NOOP","subject":"(ottla\.[a-z]+\.)([\da-f]{64})","m
 export const proofKey = (kind: string, hash: string): string => JSON.stringify(settingKey('NOOP', kind + hash))
 
 /** Empty if the key is not that of a proof. */
-export const proofIn = (key: string): [kind?: string, hash?: string] =>
+export const parseProofKey = (key: string): [kind?: string, hash?: string] =>
   (PROOF.exec(key)?.slice(1) ?? []) as [string?, string?]
 
 export const contextRecord = (context: string): SchemaRecord => ({

@@ -19,7 +19,7 @@ import {
   schemaRecord,
 } from './records.ts'
 import { changedSettings, type SchemaRequest, type SettingsRequest } from './requests.ts'
-import { checkEnforcement, checkEnforcing, type Enforcing, levelOf } from './rules.ts'
+import { authorizeEnforcement, checkEnforcement, type EnforcementPermission, levelOf } from './rules.ts'
 import { Schemas } from './schemas.ts'
 import type { State } from './state.ts'
 import { parseSubject } from './subject-name.ts'
@@ -54,7 +54,12 @@ export class Registry {
     await this.#log.catchUp()
   }
 
-  async register(subject: string, request: SchemaRequest, normalize: boolean, may: Enforcing): Promise<Version> {
+  async register(
+    subject: string,
+    request: SchemaRequest,
+    normalize: boolean,
+    permission: EnforcementPermission,
+  ): Promise<Version> {
     return await this.#exclusive(async () => {
       const mode = this.#checkWritable(subject)
       const content = this.#contentOf(subject, request, normalize)
@@ -67,13 +72,13 @@ export class Registry {
       // Inherited metadata is checked only for a new version, so that producers can still re-register an existing one.
       this.#checkEnforceable(content)
       // An import can replace any version.
-      if (isImport) this.#checkNotEnforced(subject, may)
+      if (isImport) this.#checkNotEnforced(subject, permission)
       const latest = isImport ? undefined : this.catalog.versions(subject).at(-1)
       // Even a version with the same rules can disable them, by omitting a tag.
       const hasContract = levelOf(latest) === 'value' && [latest, content].some(hasWriteRules)
-      if (hasContract || levelOf(content) !== levelOf(latest)) checkEnforcing(may, subject, content)
-      if (may !== 'any' && latest !== undefined && this.#changesEncryption(latest, content))
-        checkEnforcing(may, subject, undefined, 'has in plain text')
+      if (hasContract || levelOf(content) !== levelOf(latest)) authorizeEnforcement(permission, subject, content)
+      if (permission !== 'any' && latest !== undefined && this.#changesEncryption(latest, content))
+        authorizeEnforcement(permission, subject, undefined, 'has in plain text')
       if (!isImport) this.#checkCompatible(subject, content)
       const version = this.#nextVersion(subject, request, isImport)
       const { context } = parseSubject(subject)
@@ -93,7 +98,7 @@ export class Registry {
     const normalize = options.normalize || this.catalog.settings(subject).normalize === true
     const found = this.catalog.same(
       subject,
-      { ...request, references: this.#exact(request, subject) },
+      { ...request, references: this.#resolveReferences(request, subject) },
       { ...options, normalize },
     )
     if (found === null) throw new RegistryError(40403, 'Schema not found')
@@ -103,21 +108,21 @@ export class Registry {
   /** Returns the incompatibilities. With a null `version`, applies the same check as registration. */
   check(subject: string, request: SchemaRequest, version: string | null): Incompatibility[] {
     const { compatibilityLevel, compatibilityGroup } = this.catalog.settings(subject)
-    const references = this.#exact(request, subject)
+    const references = this.#resolveReferences(request, subject)
     const schema = this.#schemas.parse({ ...request, references }, subject)
     const versions =
       version === null
         ? this.#comparable(subject, request.metadata, compatibilityGroup)
-        : this.#compared(subject, version)
+        : this.#versionsToCompare(subject, version)
     return incompatibilities({ schemaType: request.schemaType, schema }, versions, compatibilityLevel, (one) =>
       this.#schemas.stored(one),
     )
   }
 
   /** Returns the numbers of the deleted versions. */
-  async deleteSubject(subject: string, isPermanent: boolean, may: Enforcing): Promise<number[]> {
+  async deleteSubject(subject: string, isPermanent: boolean, permission: EnforcementPermission): Promise<number[]> {
     return await this.#exclusive(async () => {
-      this.#checkNotEnforced(subject, may)
+      this.#checkNotEnforced(subject, permission)
       this.#checkWritable(subject)
       const all = this.catalog.versions(subject, { deleted: true })
       const live = all.filter(({ deleted }) => !deleted)
@@ -145,13 +150,18 @@ export class Registry {
     })
   }
 
-  async deleteVersion(subject: string, wanted: string, isPermanent: boolean, may: Enforcing): Promise<number> {
+  async deleteVersion(
+    subject: string,
+    requested: string,
+    isPermanent: boolean,
+    permission: EnforcementPermission,
+  ): Promise<number> {
     return await this.#exclusive(async () => {
-      this.#checkNotEnforced(subject, may)
+      this.#checkNotEnforced(subject, permission)
       this.#checkWritable(subject)
       // The latest version is one that is not deleted yet. A number may also name a deleted one.
-      const isNumber = /^\d+$/.test(wanted)
-      const found = this.catalog.version(subject, wanted, { deleted: isNumber || isPermanent })
+      const isNumber = /^\d+$/.test(requested)
+      const found = this.catalog.version(subject, requested, { deleted: isNumber || isPermanent })
       const { version, deleted } = found
       if (!deleted && isPermanent) {
         throw new RegistryError(
@@ -220,8 +230,8 @@ export class Registry {
   }
 
   /** Once a version is removed, brokers may reject its records or enforce an older version's rule. */
-  #checkNotEnforced(subject: string, may: Enforcing): void {
-    if (this.catalog.versions(subject).some(levelOf)) checkEnforcing(may, subject, undefined)
+  #checkNotEnforced(subject: string, permission: EnforcementPermission): void {
+    if (this.catalog.versions(subject).some(levelOf)) authorizeEnforcement(permission, subject, undefined)
   }
 
   /** Other producers follow a new version. Even an added rule can leak a value, by copying it to another field. */
@@ -259,13 +269,13 @@ export class Registry {
   #contentOf(subject: string, request: SchemaRequest, normalize: boolean): Content {
     const settings = this.catalog.settings(subject)
     const previous = this.catalog.versions(subject).at(-1)
-    const references = this.#exact(request, subject)
+    const references = this.#resolveReferences(request, subject)
     const parsed = this.#schemas.parse({ ...request, references }, subject)
     const schema = normalize || settings.normalize === true ? parsed.normalized : parsed.text
     if (schema.length > MAX_SCHEMA_LENGTH) {
       throw new RegistryError(42209, `the schema has more than ${MAX_SCHEMA_LENGTH} characters`)
     }
-    const metadata = mergedMetadata([
+    const metadata = mergeMetadata([
       settings.defaultMetadata,
       request.metadata ?? previous?.metadata,
       settings.overrideMetadata,
@@ -276,7 +286,7 @@ export class Registry {
     } catch (error) {
       throw invalidSchema((error as Error).message)
     }
-    const ruleSet = mergedRules([
+    const ruleSet = mergeRules([
       settings.defaultRuleSet,
       request.ruleSet ?? previous?.ruleSet,
       settings.overrideRuleSet,
@@ -285,7 +295,7 @@ export class Registry {
   }
 
   /** Resolves reference version -1 to the latest version. */
-  #exact({ references }: SchemaRequest, subject: string): Reference[] {
+  #resolveReferences({ references }: SchemaRequest, subject: string): Reference[] {
     return references.map((one) => ({ ...one, version: this.#schemas.target(one, subject).version }))
   }
 
@@ -297,7 +307,7 @@ export class Registry {
   }
 
   /** A subject without versions has no latest one, so every schema is compatible with it. */
-  #compared(subject: string, version: string): Version[] {
+  #versionsToCompare(subject: string, version: string): Version[] {
     const versions = this.catalog.versions(subject)
     if (versions.length > 0) return [this.catalog.version(subject, version)]
     if (version === 'latest' || version === '-1') return []
@@ -321,13 +331,13 @@ export class Registry {
     throw new RegistryError(42202, `the next version of "${subject}" is ${next}, not ${version}`)
   }
 
-  #idFor(context: string, content: Content, { id: wanted }: SchemaRequest): number {
-    if (wanted === null) {
+  #idFor(context: string, content: Content, { id: requested }: SchemaRequest): number {
+    if (requested === null) {
       return this.#state.idOf(context, guidOf(content)) ?? (this.#state.contexts.get(context)?.lastId ?? 0) + 1
     }
-    const [other] = this.#state.contexts.get(context)?.byId.get(wanted) ?? []
-    if (other === undefined || other.guid === guidOf(content)) return wanted
-    throw new RegistryError(42207, `the id ${wanted} belongs to another schema, of "${other.subject}"`)
+    const [other] = this.#state.contexts.get(context)?.byId.get(requested) ?? []
+    if (other === undefined || other.guid === guidOf(content)) return requested
+    throw new RegistryError(42207, `the id ${requested} belongs to another schema, of "${other.subject}"`)
   }
 
   /**
@@ -350,7 +360,7 @@ export class Registry {
   }
 }
 
-function mergedMetadata(parts: readonly (Metadata | null | undefined)[]): Metadata | null {
+function mergeMetadata(parts: readonly (Metadata | null | undefined)[]): Metadata | null {
   const given = parts.filter((one) => one !== null && one !== undefined)
   if (given.length === 0) return null
   const tags = Object.fromEntries(given.flatMap((one) => Object.entries(one.tags ?? {})))
@@ -364,7 +374,7 @@ function mergedMetadata(parts: readonly (Metadata | null | undefined)[]): Metada
 }
 
 /** A later rule replaces an earlier one with the same name. */
-function mergedRules(parts: readonly (RuleSet | null | undefined)[]): RuleSet | null {
+function mergeRules(parts: readonly (RuleSet | null | undefined)[]): RuleSet | null {
   const given = parts.filter((one) => one !== null && one !== undefined)
   if (given.length <= 1) return given[0] ?? null
   const merged: Record<string, unknown> = {}

@@ -1,5 +1,5 @@
 /** Reads the bodies of requests. */
-import { anyObject, checked, jsonObject } from '@ottla/http'
+import { anyObject, jsonObject, validateInput } from '@ottla/http'
 import type { JsonObject } from '@ottla/schema'
 import * as v from 'valibot'
 import {
@@ -59,11 +59,15 @@ const RuleSetBody = jsonObject({ migrationRules: Rules, domainRules: Rules, enco
 const unprocessable = (message: string): RegistryError => new RegistryError(422, message)
 
 export function schemaRequest(body: unknown): SchemaRequest {
-  const request = checked(SchemaBody, body, (message, field) =>
+  const request = validateInput(SchemaBody, body, (message, field) =>
     field.startsWith('references.') ? invalidSchema(message) : unprocessable(message),
   )
   // The rules are stored as the client has sent them.
-  checked(RuleSetBody, request.ruleSet ?? {}, (message) => new RegistryError(42210, `Invalid ruleset: ${message}`))
+  validateInput(
+    RuleSetBody,
+    request.ruleSet ?? {},
+    (message) => new RegistryError(42210, `Invalid ruleset: ${message}`),
+  )
   return request
 }
 
@@ -94,11 +98,11 @@ export const SettingsBody: v.GenericSchema = jsonObject({
 })
 
 export function settingsRequest(body: unknown): SettingsRequest {
-  checked(SettingsBody, body, unprocessable)
+  validateInput(SettingsBody, body, unprocessable)
   // Settings that this registry does not know are stored, too.
   const { compatibility, compatibilityLevel, ...others } = body as JsonObject
-  const wanted = compatibility ?? compatibilityLevel
-  const level = checked(v.optional(oneOf(LEVELS)), wanted, () => new RegistryError(42203, WRONG_LEVEL))
+  const requested = compatibility ?? compatibilityLevel
+  const level = validateInput(v.optional(oneOf(LEVELS)), requested, () => new RegistryError(42203, WRONG_LEVEL))
   return { others, level: level ?? null }
 }
 
@@ -111,5 +115,5 @@ export const ModeBody: v.GenericSchema<unknown, { mode: Mode }> = jsonObject({ m
 
 export function modeRequest(body: unknown): Mode {
   const wrongMode = (): Error => new RegistryError(42204, `Invalid mode. Valid values are ${MODES.join(', ')}`)
-  return checked(ModeBody, body, wrongMode).mode
+  return validateInput(ModeBody, body, wrongMode).mode
 }

@@ -17,7 +17,7 @@ const MAX_BYTES = 128 * MIB
 const RESERVED_BYTES = 64 * MIB
 const MAX_VERSIONS = 10_000
 
-export interface KeptVersion extends Version {
+export interface CachedVersion extends Version {
   /** True if its record has the property `ottla.enforce`. */
   readonly isMarked: boolean
   /** An estimate of its memory. */
@@ -26,7 +26,7 @@ export interface KeptVersion extends Version {
 
 export class RuleState {
   /** The versions are in no order. */
-  readonly subjects: Map<string, Map<number, KeptVersion>> = new Map()
+  readonly subjects: Map<string, Map<number, CachedVersion>> = new Map()
   #bytes = 0
 
   /** Returns the subject that has changed, or null. Throws an error for a record that is damaged or not kept. */
@@ -49,7 +49,7 @@ export class RuleState {
   }
 
   #put(subject: string, version: number, text: string | null, timestamp: number): void {
-    const versions = this.subjects.get(subject) ?? new Map<number, KeptVersion>()
+    const versions = this.subjects.get(subject) ?? new Map<number, CachedVersion>()
     const freed = versions.get(version)?.bytes ?? 0
     if (text === null) {
       this.#bytes -= freed
@@ -57,7 +57,7 @@ export class RuleState {
       if (versions.size === 0) this.subjects.delete(subject)
       return
     }
-    const [isMarked, bytes] = [text.includes(MARKER), memoryOf(subject, text)]
+    const [isMarked, bytes] = [text.includes(MARKER), estimateMemory(subject, text)]
     const isFull = this.#bytes - freed + bytes > MAX_BYTES + (isMarked ? RESERVED_BYTES : 0)
     if (isFull || (freed === 0 && versions.size >= MAX_VERSIONS)) {
       throw new Error('this broker has no room for more schemas, and ignores it. Delete schemas permanently')
@@ -79,7 +79,7 @@ function objectOf(text: string): Parameters<typeof contentOf>[0] {
 }
 
 /** Each bracket or comma can become an object, also inside the schema when it is parsed. */
-function memoryOf(subject: string, text: string): number {
+function estimateMemory(subject: string, text: string): number {
   let objects = 0
   for (let at = 0; at < text.length; at++) {
     const char = text[at]

@@ -1,7 +1,7 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { Kafka, topic } from '@ottla/client'
-import { listenerOf } from '@ottla/http'
+import { toRequestListener } from '@ottla/http'
 import { avro } from '@ottla/schema/serdes'
 import { startKafka } from '@ottla/testing'
 import { expect, it, vi } from 'vitest'
@@ -13,7 +13,7 @@ it('every broker refuses records that break the rule of a schema, and accepts ne
   await using server = await startKafka({ brokers: 2, topics: ['orders', 'free'] })
   await using kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
   let registry: SchemaRegistry | null = null
-  const http = createServer((request, response) => listenerOf(registry!.app)(request, response))
+  const http = createServer((request, response) => toRequestListener(registry!.app)(request, response))
   await new Promise<void>((resolve) => http.listen(0, '127.0.0.1', resolve))
   const address = { host: '127.0.0.1', port: (http.address() as AddressInfo).port }
   registry = await SchemaRegistry.open(new Kafka({ brokers: server.brokers, logger: 'error' }), { address })

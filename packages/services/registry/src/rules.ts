@@ -14,7 +14,7 @@ import { contractsOf, hasWriteRules } from './contract-checks/subject.ts'
 import { topicOf } from './enforcement.ts'
 import type { Metadata, Version } from './entities.ts'
 import { RegistryError } from './errors.ts'
-import { type KeptVersion, RuleState } from './rule-state.ts'
+import { type CachedVersion, RuleState } from './rule-state.ts'
 import { Schemas } from './schemas.ts'
 
 const ENFORCE = 'ottla.enforce'
@@ -28,7 +28,7 @@ export function checkEnforcement(metadata: Metadata | null): void {
 }
 
 /** How a user may change a subject's enforcement. `off`: only disable it, because its topic was deleted. */
-export type Enforcing = 'any' | 'off' | 'none'
+export type EnforcementPermission = 'any' | 'off' | 'none'
 
 type WithMetadata = Pick<Version, 'metadata'> | undefined
 
@@ -39,9 +39,14 @@ export function levelOf(version: WithMetadata): string | null {
 }
 
 /** Authorizes a change that affects which records brokers reject. Throws RegistryError. */
-export function checkEnforcing(may: Enforcing, subject: string, added: WithMetadata, change = 'accepts'): void {
+export function authorizeEnforcement(
+  permission: EnforcementPermission,
+  subject: string,
+  added: WithMetadata,
+  change = 'accepts',
+): void {
   const topic = topicOf(subject)
-  if (topic === null || may === 'any' || (may === 'off' && levelOf(added) === null)) return
+  if (topic === null || permission === 'any' || (permission === 'off' && levelOf(added) === null)) return
   const what = `This changes which records the topic ${topic} ${change}`
   throw new RegistryError(
     40301,
@@ -77,13 +82,13 @@ export class SchemaRules {
   readonly #checks = new Map<string, readonly PartCheck[]>()
   readonly #enforced = new Set<string>()
   /** Caches parse errors, so that parsing is not retried for every record. */
-  #broken = new WeakMap<Version, string>()
+  #parseErrors = new WeakMap<Version, string>()
 
   apply(key: string, value: string | null, timestamp: number): void {
     const subject = this.#state.apply(key, value, timestamp)
     if (subject === null) return
     this.#checks.delete(topicOf(subject) ?? '')
-    this.#broken = new WeakMap()
+    this.#parseErrors = new WeakMap()
     if (value?.includes(ENFORCE) !== true) return
     this.#enforced.add(subject)
     checkEnforcement((JSON.parse(value) as Version).metadata)
@@ -101,7 +106,7 @@ export class SchemaRules {
     return [...topics].filter((topic) => this.#checksOf(topic).length > 0)
   }
 
-  #versionsOf(subject: string): KeptVersion[] {
+  #versionsOf(subject: string): CachedVersion[] {
     return [...(this.#state.subjects.get(subject)?.values() ?? [])].filter(({ deleted }) => !deleted)
   }
 
@@ -164,18 +169,18 @@ export class SchemaRules {
 
   #mismatch(named: NonNullable<ReturnType<typeof namedSchema>>, version: Version): string | null {
     const { schemaType } = version
-    const known = this.#broken.get(version)
+    const known = this.#parseErrors.get(version)
     if (known !== undefined) return known
     try {
       return mismatch(framed(named, { schemaType, schema: this.#schemas.stored(version) }))
     } catch (error) {
-      if (error instanceof RegistryError) this.#broken.set(version, error.message)
+      if (error instanceof RegistryError) this.#parseErrors.set(version, error.message)
       return (error as Error).message
     }
   }
 }
 
-function ruleOf(version: KeptVersion | undefined): string | null {
+function ruleOf(version: CachedVersion | undefined): string | null {
   return version?.isMarked === true ? levelOf(version) : null
 }
 

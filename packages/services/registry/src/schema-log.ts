@@ -3,8 +3,8 @@
 import type { Kafka } from '@ottla/client'
 import { TopicLog } from '@ottla/client/internal'
 import { PeerAuthenticator } from '@ottla/service-kit'
-import { TICKETS } from './enforcement.ts'
-import { proofIn, proofKey, type SchemaRecord } from './records.ts'
+import { TICKET_PREFIX } from './enforcement.ts'
+import { parseProofKey, proofKey, type SchemaRecord } from './records.ts'
 import type { State } from './state.ts'
 
 const MEMBERS = 'ottla.member.'
@@ -28,13 +28,13 @@ export class SchemaLog {
         write: (hashes) => log.append(hashes.map((hash) => [proofKey(kind, hash), null])),
         catchUp: () => log.catchUp(),
       })
-    const proofs = { members: proofsOf(MEMBERS), tickets: proofsOf(TICKETS) }
+    const proofs = { members: proofsOf(MEMBERS), tickets: proofsOf(TICKET_PREFIX) }
     const log: TopicLog = await TopicLog.open(kafka, {
       topic,
       apply: (key, value, { timestamp }) => {
-        const [kind, hash] = proofIn(key)
+        const [kind, hash] = parseProofKey(key)
         if (kind === MEMBERS) proofs.members.add(hash!)
-        if (kind === TICKETS) proofs.tickets.add(hash!)
+        if (kind === TICKET_PREFIX) proofs.tickets.add(hash!)
         state.apply(key, value, timestamp)
       },
     })

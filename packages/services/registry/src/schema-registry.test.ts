@@ -1,7 +1,7 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { Kafka } from '@ottla/client'
-import { listenerOf } from '@ottla/http'
+import { toRequestListener } from '@ottla/http'
 import { startKafka } from '@ottla/testing'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { SchemaRegistry } from './schema-registry.ts'
@@ -19,7 +19,7 @@ type Call = (method: string, path: string, body?: unknown) => Promise<{ status: 
 /** Serves a registry until the test ends. */
 async function serve(topic: string): Promise<Call> {
   let registry: SchemaRegistry | null = null
-  const server = createServer((request, response) => listenerOf(registry!.app)(request, response))
+  const server = createServer((request, response) => toRequestListener(registry!.app)(request, response))
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const { port } = server.address() as AddressInfo
   const kafka = new Kafka({ brokers: [...brokers], logger: 'error' })

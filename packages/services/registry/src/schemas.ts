@@ -2,7 +2,7 @@
 import { formats, type NamedSchema, type Schema, SchemaError } from '@ottla/schema'
 import type { Reference, Version } from './entities.ts'
 import { invalidSchema, RegistryError } from './errors.ts'
-import { parseSubject, subjectIn } from './subject-name.ts'
+import { parseSubject, qualifySubject } from './subject-name.ts'
 
 type Parsable = Pick<Version, 'schema' | 'schemaType' | 'references'>
 type Versions = { readonly subjects: ReadonlyMap<string, ReadonlyMap<number, Version>> }
@@ -59,7 +59,7 @@ export class Schemas {
 
   /** Resolves a reference. Version -1 is the latest. */
   target({ subject, version }: Reference, from: string): Version {
-    const name = subjectIn(parseSubject(from).context, subject)
+    const name = qualifySubject(parseSubject(from).context, subject)
     const versions = this.#state.subjects.get(name)
     const found =
       version === -1 ? [...(versions?.values() ?? [])].findLast((one) => !one.deleted) : versions?.get(version)

@@ -1,7 +1,7 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { Kafka } from '@ottla/client'
-import { listenerOf } from '@ottla/http'
+import { toRequestListener } from '@ottla/http'
 import { SchemaRegistry } from './schema-registry.ts'
 
 export interface Served {
@@ -18,7 +18,7 @@ export async function serveRegistry(brokers: readonly string[], topic = '_schema
   const server = createServer((request, response) => {
     served.authorization = request.headers.authorization
     if (served.failures-- > 0) response.writeHead(503).end()
-    else listenerOf(registry.app)(request, response)
+    else toRequestListener(registry.app)(request, response)
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port }

@@ -6,7 +6,7 @@ import { guidOf } from './guid.ts'
 import { DEFAULT_CONTEXT, parseSubject } from './subject-name.ts'
 
 /** The key for settings of the whole registry. No subject has an empty name. */
-const EVERYTHING = ''
+const GLOBAL = ''
 
 interface Context {
   readonly byId: Map<number, Version[]>
@@ -27,7 +27,7 @@ export class State {
 
   /** Returns the existing spelling of an equivalent key, so that compaction matches it. */
   keyText(key: JsonObject): string {
-    return this.#writtenKeys.get(meaningOf(key)) ?? JSON.stringify(key)
+    return this.#writtenKeys.get(canonicalKey(key)) ?? JSON.stringify(key)
   }
 
   /** Ignores records of kinds that it does not know. Throws SyntaxError if a record is not JSON. */
@@ -37,8 +37,8 @@ export class State {
     const key = JSON.parse(keyText) as unknown
     const value = valueText === null ? null : (JSON.parse(valueText) as unknown)
     if (!isObject(key) || key['keytype'] === 'NOOP' || (value !== null && !isObject(value))) return
-    const subject = typeof key['subject'] === 'string' ? key['subject'] : EVERYTHING
-    this.#writtenKeys.set(meaningOf(key), keyText)
+    const subject = typeof key['subject'] === 'string' ? key['subject'] : GLOBAL
+    this.#writtenKeys.set(canonicalKey(key), keyText)
     switch (key['keytype']) {
       case 'SCHEMA':
         this.#putSchema(subject, Number(key['version']), value, timestamp)
@@ -60,11 +60,11 @@ export class State {
 
   /** null: the whole registry. */
   settingsOf(subject: string | null): Settings | null {
-    return this.#settings.get(subject ?? EVERYTHING) ?? null
+    return this.#settings.get(subject ?? GLOBAL) ?? null
   }
 
   modeOf(subject: string | null): Mode | null {
-    return this.#modes.get(subject ?? EVERYTHING) ?? null
+    return this.#modes.get(subject ?? GLOBAL) ?? null
   }
 
   /** Finds the id of a schema with the same content in a context. */
@@ -123,7 +123,7 @@ export class State {
  * Some registries write `"subject":null` for the whole registry, others leave it out. The order of the properties may
  * differ too.
  */
-function meaningOf(key: JsonObject): string {
+function canonicalKey(key: JsonObject): string {
   const { subject, ...others } = key
   return sortedJson(subject === null ? others : key)
 }

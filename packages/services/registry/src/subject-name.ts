@@ -16,6 +16,6 @@ export function subjectText({ context, name }: SubjectName): string {
 }
 
 /** Qualifies a subject name relative to this context. */
-export function subjectIn(context: string, text: string): string {
+export function qualifySubject(context: string, text: string): string {
   return text.startsWith(':.') ? subjectText(parseSubject(text)) : subjectText({ context, name: text })
 }

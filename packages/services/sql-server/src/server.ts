@@ -5,7 +5,7 @@ import { sqlApp } from './http/app.ts'
 import { DEFAULT_LIMITS, type Limits } from './limits.ts'
 import { Peers } from './queries/peers.ts'
 import { Runners } from './queries/runners.ts'
-import { Selects } from './queries/selects.ts'
+import { TransientQueries } from './queries/transient-queries.ts'
 import { CommandLog } from './statements/command-log.ts'
 
 const SESSION_TIMEOUT_MS = 10_000
@@ -29,7 +29,7 @@ export class SqlServer {
   readonly log: CommandLog
   readonly peers: Peers
   readonly runners: Runners
-  readonly selects: Selects
+  readonly selects: TransientQueries
   #health: Promise<boolean> | null = null
 
   /** Resolves when the stored queries have been started. Rejects with KafkaError. */
@@ -56,9 +56,9 @@ export class SqlServer {
     this.log = log
     this.peers = new Peers(ownUrl, log, clock)
     this.runners = new Runners({ environment, log, peers: this.peers, sessionTimeoutMs })
-    this.selects = new Selects(this.limits)
+    this.selects = new TransientQueries(this.limits)
     this.app = sqlApp(this)
-    log.onChange = () => this.runners.follow()
+    log.onChange = () => this.runners.reconcile()
   }
 
   /** True if the cluster and the command topic are reachable. Concurrent calls share one check. */

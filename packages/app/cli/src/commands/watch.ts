@@ -50,7 +50,7 @@ async function run(options: WatchOptions): Promise<void> {
       isOver = true
     })
     while (!isOver) {
-      const news = await alerts.look()
+      const news = await alerts.poll()
       for (const alert of news) print(`${new Date(clock.now()).toISOString()} ${messageOf(alert)}\n`)
       await webhook?.send(news.map((alert) => ({ ...alert, text: messageOf(alert) })))
       await settledWithin(clock, everyMs, stop.wanted)

@@ -15,15 +15,15 @@ import { openChannel, type Remote } from './channel.ts'
 import { type ChildFunctions, HEARTBEAT_MS, SENDER_HEADER, type ServiceName, TOKEN_HEADER } from './messages.ts'
 
 /** In the published package, the child's bundle is next to this file. */
-const CODE = new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './service.js', import.meta.url)
+const ENTRY_POINT = new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './service.js', import.meta.url)
 /** Missed heartbeats before a child counts as hung. Counting ticks tolerates a suspended machine. */
-const MAX_MISSED = 20
-const FIRST_RESTART_MS = 500
-const LAST_RESTART_MS = 30_000
+const MAX_MISSED_HEARTBEATS = 20
+const INITIAL_BACKOFF_MS = 500
+const MAX_BACKOFF_MS = 30_000
 /** The restart backoff resets after the child has run this long. */
-const STABLE_MS = 60_000
+const BACKOFF_RESET_MS = 60_000
 /** Allows for the 5 s that connector tasks get to stop. */
-const STOP_MS = 10_000
+const SHUTDOWN_TIMEOUT_MS = 10_000
 
 const agent = new Agent({ keepAlive: true, maxFreeSockets: 8 })
 
@@ -52,7 +52,7 @@ export class ChildService {
   readonly #options: ChildOptions
   #child: Child | null = null
   #notReady: string | null = null
-  #missed = 0
+  #missedHeartbeats = 0
   #restart: Timer | null = null
   /** null until the first successful start. Before that, errors go to the caller and are not retried. */
   #restarts: number | null = null
@@ -93,7 +93,7 @@ export class ChildService {
     if (child === null) return
     await settledWithin(
       this.#options.clock,
-      STOP_MS,
+      SHUTDOWN_TIMEOUT_MS,
       child.remote.close().catch(() => {}),
     )
     child.process.kill('SIGKILL')
@@ -107,11 +107,11 @@ export class ChildService {
   }
 
   #start(): Child {
-    const { name, settings, functions, code = CODE } = this.#options
+    const { name, settings, functions, code = ENTRY_POINT } = this.#options
     const given = settings()
     this.#restart?.cancel()
     this.#notReady = 'starting'
-    this.#missed = 0
+    this.#missedHeartbeats = 0
     const cache = nodeModule.getCompileCacheDir?.()
     const child = fork(code, [name, String(process.pid)], {
       // Options such as --inspect are for the broker.
@@ -125,7 +125,7 @@ export class ChildService {
       child.once('exit', (status, signal) => resolve(signal ?? `exit code ${status}`))
       child.on('error', (error) => resolve(error.message))
     })
-    const remote = openChannel<ChildFunctions>(child, { ...functions, heartbeat: () => (this.#missed = 0) })
+    const remote = openChannel<ChildFunctions>(child, { ...functions, heartbeat: () => (this.#missedHeartbeats = 0) })
     const token = randomUUID()
     const port = remote.open(token, given)
     port.then(
@@ -138,8 +138,10 @@ export class ChildService {
     void this.#watch(child, ended)
     const explained = port.catch(async (error: unknown) => {
       // The next use must not find this child.
-      const how = await ended
-      throw how === 'SIGKILL' ? error : new CliError(`the process of the ${name} service has ended (${how})`)
+      const exitReason = await ended
+      throw exitReason === 'SIGKILL'
+        ? error
+        : new CliError(`the process of the ${name} service has ended (${exitReason})`)
     })
     explained.catch(() => {})
     return { process: child, remote, token, port: explained, ended }
@@ -149,17 +151,17 @@ export class ChildService {
     const { name, clock, logger } = this.#options
     const startedAtMs = clock.monotonic()
     const tick = (): void => {
-      if (++this.#missed === MAX_MISSED) child.kill('SIGKILL')
+      if (++this.#missedHeartbeats === MAX_MISSED_HEARTBEATS) child.kill('SIGKILL')
       timer = clock.schedule(HEARTBEAT_MS, tick)
     }
     let timer = clock.schedule(HEARTBEAT_MS, tick)
-    const how = await ended
+    const exitReason = await ended
     timer.cancel()
     this.#child = null
     if (this.#isClosed || this.#restarts === null) return
-    if (clock.monotonic() - startedAtMs > STABLE_MS) this.#restarts = 0
-    const delayMs = backoffMs(this.#restarts++, FIRST_RESTART_MS, LAST_RESTART_MS)
-    const what = this.#missed >= MAX_MISSED ? 'hung, and was killed' : `has ended (${how})`
+    if (clock.monotonic() - startedAtMs > BACKOFF_RESET_MS) this.#restarts = 0
+    const delayMs = backoffMs(this.#restarts++, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS)
+    const what = this.#missedHeartbeats >= MAX_MISSED_HEARTBEATS ? 'hung, and was killed' : `has ended (${exitReason})`
     this.#notReady = `the process of the ${name} service ${what}`
     const advice = name === 'connect' ? { advice: 'if a connector is the cause, start with --no-connectors' } : {}
     logger.log('warn', `${this.#notReady}; it starts again`, { delayMs, ...advice })

@@ -27,7 +27,7 @@ export interface DevChildSettings {
 }
 
 export async function openDevRegistry({ address, brokers }: DevChildSettings, parent: Parent): Promise<Service> {
-  return audited(await openRegistry({ connect: clientOf(brokers, 'ottla-registry') }, address), parent)
+  return withAudit(await openRegistry({ connect: clientFactory(brokers, 'ottla-registry') }, address), parent)
 }
 
 export async function openDevGateway({ brokers, registry, allowedOrigins }: DevChildSettings): Promise<Service> {
@@ -39,21 +39,24 @@ export async function openDevConnect(
   parent: Parent,
 ): Promise<Service> {
   const connect = async (): Promise<Kafka> => {
-    const kafka = await clientOf(brokers, 'ottla-connect')()
+    const kafka = await clientFactory(brokers, 'ottla-connect')()
     // Show connector warnings, but not the client's warnings during broker shutdown.
     kafka.engine.world.logger.levels?.set('kafka.connect', 'WARN')
     return kafka
   }
-  return audited(await openConnect({ connectors, runsConnectors, connect, props: DEV_CONNECT_PROPS }, address), parent)
+  return withAudit(
+    await openConnect({ connectors, runsConnectors, connect, props: DEV_CONNECT_PROPS }, address),
+    parent,
+  )
 }
 
 export async function openDevSql({ address, brokers, registry }: DevChildSettings, parent: Parent): Promise<Service> {
   const ownUrl = `http://${formatAddress(address)}`
-  return audited(await openSql({ cluster: { brokers, logger: 'error' }, registry, ownUrl }), parent)
+  return withAudit(await openSql({ cluster: { brokers, logger: 'error' }, registry, ownUrl }), parent)
 }
 
 /** Sends changes to a broker's audit log. These services have no users, and only this machine reaches them. */
-function audited(service: Service, parent: Parent): Service {
+function withAudit(service: Service, parent: Parent): Service {
   const sender = { principal: 'User:ANONYMOUS', host: '127.0.0.1' }
   const record: AuditSink = (event) => void parent.record({ ...event, ...sender }).catch(() => {})
   const app = protectedApp('*', () => ({ principal: '' }), record)
@@ -64,6 +67,6 @@ function audited(service: Service, parent: Parent): Service {
   }
 }
 
-function clientOf(brokers: readonly string[], clientId: string): () => Promise<Kafka> {
+function clientFactory(brokers: readonly string[], clientId: string): () => Promise<Kafka> {
   return async () => new Kafka({ brokers, clientId, logger: 'error' })
 }

@@ -7,9 +7,9 @@ import { createServer } from 'node:http'
 import { flushCompileCache } from 'node:module'
 import type { AddressInfo } from 'node:net'
 import { Worker } from 'node:worker_threads'
-import { listenerOf } from '@ottla/http'
+import { toRequestListener } from '@ottla/http'
 import type { ConsoleParentFunctions } from '../console/user-consoles.ts'
-import { outliveOutput, watchOutput } from '../process/output.ts'
+import { handleOutputErrors, ignoreOutputErrors } from '../process/output.ts'
 import type { Service } from '../services/lazy-service.ts'
 import { openChannel, type Remote } from './channel.ts'
 import { type ChildFunctions, HEARTBEAT_MS, type ServiceName, TOKEN_HEADER } from './messages.ts'
@@ -35,7 +35,7 @@ let service: Service | null = null
 
 async function open(token: string, settings: object): Promise<number> {
   service = await (await SERVICES[name]())(settings as never, parent)
-  const listener = listenerOf(service.app)
+  const listener = toRequestListener(service.app)
   const expected = Buffer.from(token)
   const limits = { maxHeaderSize: MAX_HEADER_BYTES, keepAliveTimeout: 0, requestTimeout: 0 }
   const server = createServer(limits, (request, response) => {
@@ -61,7 +61,7 @@ new Worker(ORPHAN_WATCH, { eval: true, workerData: Number(parentId) }).unref()
 // A terminal or systemd sends its signal to all processes. The parent then stops them in the right order. Without a
 // listener, SIGUSR1 opens the debugger.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGUSR1']) process.on(signal, () => {})
-watchOutput()
-outliveOutput()
+handleOutputErrors()
+ignoreOutputErrors()
 // If memory runs out, Linux kills this process and not the broker. Other systems have no such file.
 writeFile('/proc/self/oom_score_adj', '1000').catch(() => {})

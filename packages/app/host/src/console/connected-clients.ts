@@ -4,10 +4,10 @@ import type { OpenConnection } from '@ottla/console'
 import type { ConnectedClient } from '@ottla/dispatch'
 
 /** Rates are averaged between polls, so they cost nothing while unobserved. These bound the usable interval. */
-const SHORTEST_MS = 1000
-const LONGEST_MS = 30_000
+const MIN_RATE_WINDOW_MS = 1000
+const MAX_RATE_WINDOW_MS = 30_000
 
-interface Watched {
+interface ConnectionStats {
   readonly since: number
   /** Monotonic ms. */
   countedAt: number
@@ -17,7 +17,7 @@ interface Watched {
 
 export class ConnectedClients {
   readonly #clock: Clock
-  readonly #clients = new Map<ConnectedClient, Watched>()
+  readonly #clients = new Map<ConnectedClient, ConnectionStats>()
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -38,19 +38,19 @@ export class ConnectedClients {
 
   list(): OpenConnection[] {
     const now = this.#clock.monotonic()
-    return Array.from(this.#clients, ([client, watched]) => {
-      if (now - watched.countedAt >= SHORTEST_MS) count(client, watched, now)
-      return { ...client, since: watched.since, writes: [...client.writes.keys()], rates: watched.rates }
+    return Array.from(this.#clients, ([client, stats]) => {
+      if (now - stats.countedAt >= MIN_RATE_WINDOW_MS) updateRates(client, stats, now)
+      return { ...client, since: stats.since, writes: [...client.writes.keys()], rates: stats.rates }
     })
   }
 }
 
-function count({ writes }: ConnectedClient, watched: Watched, now: number): void {
-  const ms = now - watched.countedAt
+function updateRates({ writes }: ConnectedClient, stats: ConnectionStats, now: number): void {
+  const ms = now - stats.countedAt
   const rates = Array.from(writes, ([topic, records]) => {
-    return { topic, perSecond: ((records - (watched.counted.get(topic) ?? 0)) * 1000) / ms }
+    return { topic, perSecond: ((records - (stats.counted.get(topic) ?? 0)) * 1000) / ms }
   })
-  watched.rates = ms > LONGEST_MS ? null : rates
-  watched.counted = new Map(writes)
-  watched.countedAt = now
+  stats.rates = ms > MAX_RATE_WINDOW_MS ? null : rates
+  stats.counted = new Map(writes)
+  stats.countedAt = now
 }

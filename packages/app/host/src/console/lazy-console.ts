@@ -62,7 +62,7 @@ export class LazyConsole {
     const { node, clock, hasLogin, metrics } = options
     this.#clients = new ConnectedClients(clock)
     this.#history = new MetricHistory(clock, metrics, () => this.#clients.size)
-    this.login = hasLogin ? new NodeLogin(node, (user) => this.#leave(user), clock) : null
+    this.login = hasLogin ? new NodeLogin(node, (user) => this.#endSession(user), clock) : null
   }
 
   /** Starts sampling metrics for the charts. */
@@ -135,7 +135,7 @@ export class LazyConsole {
     return await this.#child!.serve(exchange, sender)
   }
 
-  #leave(user: KnownUser): void {
+  #endSession(user: KnownUser): void {
     for (const response of this.#sessions.get(user) ?? []) response.destroy()
     if (!this.#sessions.delete(user)) return
     const key = JSON.stringify(user)
@@ -146,12 +146,16 @@ export class LazyConsole {
     const node = this.#options.node()!
     return {
       broker: user === null ? this.#options.address(node) : ownListener(node, user.listener!),
-      registry: isNamed('OTTLA_REGISTRY') ? withLogin(this.registry, user) : this.registry,
+      registry: isConfigured('OTTLA_REGISTRY') ? withCredentials(this.registry, user) : this.registry,
       // A worker may be unauthenticated and can read local files, so a secured node must configure it explicitly.
-      worker: user === null || isNamed('OTTLA_CONNECT') ? withLogin(this.worker, user) : null,
+      worker: user === null || isConfigured('OTTLA_CONNECT') ? withCredentials(this.worker, user) : null,
       // With a login in the URL, all users would read the topics as that account.
       sql:
-        user === null ? this.sql : isNamed('OTTLA_SQL') ? withLogin(this.sql.replace(/\/\/[^/]*@/, '//'), user) : null,
+        user === null
+          ? this.sql
+          : isConfigured('OTTLA_SQL')
+            ? withCredentials(this.sql.replace(/\/\/[^/]*@/, '//'), user)
+            : null,
     }
   }
 }
@@ -169,7 +173,7 @@ function settingsOf({ nodeId, config }: KafkaNode): ConsolesSettings {
 }
 
 /** Any local process could listen on a default address, so only configured addresses receive passwords. */
-function isNamed(variable: string): boolean {
+function isConfigured(variable: string): boolean {
   return process.env[variable] !== undefined
 }
 
@@ -177,7 +181,7 @@ function isNamed(variable: string): boolean {
  * Adds the user's credentials to a service URL, unless it already contains some or the password would cross the network
  * without TLS.
  */
-function withLogin(address: string, user: KnownUser | null): string {
+function withCredentials(address: string, user: KnownUser | null): string {
   const url = URL.parse(address)
   if (user === null || url === null || url.username !== '' || !('password' in user.sasl)) return address
   if (url.protocol !== 'https:' && !isLoopback(url.hostname.replace(/^\[(.*)\]$/, '$1'))) return address

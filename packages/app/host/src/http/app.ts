@@ -1,10 +1,10 @@
 /** The routes common to all ports, and the guard that protects the other routes. */
 
 import type { RequestListener } from 'node:http'
-import { createApp, listenerOf, respond } from '@ottla/http'
+import { createApp, respond, toRequestListener } from '@ottla/http'
 import { errorResponse, HttpError } from '@ottla/http/light'
 import { isLoopback, PROMETHEUS_CONTENT_TYPE, prometheusText } from '@ottla/server'
-import { metricsRefusal, refusal } from './guard.ts'
+import { metricsRejectionReason, rejectionReason } from './guard.ts'
 import type { HttpOptions } from './server.ts'
 
 const text = (status: number, line: string): Response => respond(status, 'text/plain', `${line}\n`)
@@ -16,7 +16,7 @@ export function serverListener(options: HttpOptions): RequestListener {
   const app = createApp()
   app.onError((error) => (error instanceof HttpError ? errorResponse(error) : text(500, 'the request has failed')))
   app.get('/metrics', async ({ env: { incoming } }) => {
-    const refused = isOnlyHere ? metricsRefusal(incoming) : null
+    const refused = isOnlyHere ? metricsRejectionReason(incoming) : null
     if (refused !== null) return text(403, refused)
     return (await checkReader?.(incoming)) ?? respond(200, PROMETHEUS_CONTENT_TYPE, prometheusText(metrics))
   })
@@ -34,9 +34,9 @@ export function serverListener(options: HttpOptions): RequestListener {
   } else {
     for (const path of ['/metrics', '/healthz', '/readyz']) app.all(path, onlyGet)
     app.notFound(async ({ req, env }) => {
-      const refused = refusal(env.incoming, isOnlyHere, options.allowedOrigins)
+      const refused = rejectionReason(env.incoming, isOnlyHere, options.allowedOrigins)
       return refused === null ? await (await others()).fetch(req.raw, env) : text(403, refused)
     })
   }
-  return listenerOf(app)
+  return toRequestListener(app)
 }

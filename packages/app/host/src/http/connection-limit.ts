@@ -5,7 +5,7 @@ import { connectionKey } from '@ottla/io-node'
 
 const MAX_CONNECTIONS = 200
 /** This many of an address's newest connections are assumed to be still sending their first request. */
-const NEWEST = 20
+const GRACE_CONNECTIONS = 20
 /** The maximum number of queued requests per connection. */
 const MAX_PIPELINED = 256
 
@@ -27,7 +27,7 @@ export function limitConnections(server: Server, maxConnections: number = MAX_CO
   server.prependListener('connection', (socket: Socket) => {
     if (byAddress.size >= maxConnections) {
       const busiest = [...byAddress.busiest()]
-      const spare = busiest.slice(0, -NEWEST).find((one) => !isServed(one)) ?? busiest[0]!
+      const spare = busiest.slice(0, -GRACE_CONNECTIONS).find((one) => !isServed(one)) ?? busiest[0]!
       spare.forget()
       spare.socket.destroy()
     }
@@ -51,7 +51,7 @@ export function limitConnections(server: Server, maxConnections: number = MAX_CO
  * Lets a pipelined request begin only when the response before it has ended. Otherwise one connection could have any
  * number of open requests. And Node never closes a response that still waits for its socket, so it would leak.
  */
-export function oneAtATime(listener: RequestListener): RequestListener {
+export function serializePipelined(listener: RequestListener): RequestListener {
   const waiting = new WeakMap<Socket, number>()
   return (request, response) => {
     if (response.socket !== null) return listener(request, response)

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { expect, it } from 'vitest'
-import { refusal } from './guard.ts'
+import { rejectionReason } from './guard.ts'
 
 it.each([
   ['127.0.0.1:8080', true],
@@ -12,6 +12,6 @@ it.each([
   ['192.168.0.7:8080', false],
   ['', false],
 ])('S57: the host %j is allowed: %s', (host, isAllowed) => {
-  expect(refusal({ headers: { host } } as IncomingMessage, true) === null).toBe(isAllowed)
-  expect(refusal({ headers: { host } } as IncomingMessage, false)).toBeNull()
+  expect(rejectionReason({ headers: { host } } as IncomingMessage, true) === null).toBe(isAllowed)
+  expect(rejectionReason({ headers: { host } } as IncomingMessage, false)).toBeNull()
 })

@@ -9,13 +9,13 @@ const PRIVATE_HOST =
   /^(?:\d+(?:\.\d+){3}|\[[\da-f:.]+\]|[\w-]*|[\w.-]+\.(?:localhost|local|internal|svc)\.?)(?::\d+)?$/i
 
 /** Returns the reason for rejecting a request, or null. */
-export function refusal(
+export function rejectionReason(
   { headers }: IncomingMessage,
-  isOnlyHere: boolean,
+  isLoopbackOnly: boolean,
   allowedOrigins?: readonly string[],
 ): string | null {
   const { host = '' } = headers
-  if (isOnlyHere && !LOOPBACK.test(host)) {
+  if (isLoopbackOnly && !LOOPBACK.test(host)) {
     return `This page is for this machine only. Open it as http://127.0.0.1 and not as http://${host.slice(0, 100)}. A broker with a login behind a proxy needs ottla.http.trusted.proxies`
   }
   if (allowedOrigins?.includes(headers.origin ?? '') === true || !isCrossSite({ headers })) return null
@@ -24,7 +24,7 @@ export function refusal(
 }
 
 /** The check for `/metrics` on a loopback port, where Prometheus may use a machine or container name. */
-export function metricsRefusal({ headers: { host = '' } }: IncomingMessage): string | null {
+export function metricsRejectionReason({ headers: { host = '' } }: IncomingMessage): string | null {
   if (PRIVATE_HOST.test(host)) return null
   return `The metrics are for this machine only. Ask for them at http://127.0.0.1 and not at http://${host.slice(0, 100)}`
 }

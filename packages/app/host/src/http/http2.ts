@@ -15,7 +15,7 @@ const SETTINGS = { maxConcurrentStreams: 100, maxHeaderListSize: 16 * 1024 }
 const REFUSED_STREAM = 7
 const MAX_STREAMS = 1000
 /** The keep-alive delay, which ends the streams of a client that has vanished. */
-const PROBE_MS = 30_000
+const KEEP_ALIVE_DELAY_MS = 30_000
 
 /** `event` is the server's connection event. Returns a function that closes all connections. */
 export function addHttp2(
@@ -41,7 +41,7 @@ export function addHttp2(
         http2Server ??= bridge(onRequest)
         // An HTTP/1 server accepts half-open sockets, on which a session would never notice that its client has left.
         socket.allowHalfOpen = false
-        http2Server.emit('connection', socket.setKeepAlive(true, PROBE_MS))
+        http2Server.emit('connection', socket.setKeepAlive(true, KEEP_ALIVE_DELAY_MS))
       } else serveHttp1.call(server, socket)
     })
   })

@@ -4,7 +4,7 @@ import { createServer as createSecureServer } from 'node:https'
 import type { Duplex } from 'node:stream'
 import { type Address, type MetricRegistry, NetworkError } from '@ottla/base'
 import type { App } from '@ottla/http'
-import { limitConnections, oneAtATime } from './connection-limit.ts'
+import { limitConnections, serializePipelined } from './connection-limit.ts'
 import { addHttp2 } from './http2.ts'
 
 const MAX_HEADER_BYTES = 16 * 1024
@@ -15,11 +15,11 @@ const TIMEOUT_CHECK_MS = 5000
  * If the port is in use, the search for a free one begins here. 8081 to 8083 belong to the Schema Registry, the
  * gateway and Connect.
  */
-const FIRST_OTHER_PORT = 8090
-const OTHER_PORTS = 100
+const FIRST_FALLBACK_PORT = 8090
+const FALLBACK_PORT_COUNT = 100
 
 /** What the server needs of a Hono app. */
-export type Served = Pick<App, 'fetch'>
+export type FetchHandler = Pick<App, 'fetch'>
 /** null if the process is ready, otherwise the reason why it is not. */
 export type Readiness = string | null | Promise<string | null>
 
@@ -52,7 +52,7 @@ export interface HttpOptions {
   /** True if clients may also speak HTTP/2. */
   readonly hasHttp2?: boolean
   /** Returns the app for all other paths. It is called for each request, so it can load the app with the first one. */
-  readonly others?: () => Served | Promise<Served>
+  readonly others?: () => FetchHandler | Promise<FetchHandler>
   /** Called once, when the first Kafka client connects to this port by mistake. */
   readonly onKafkaClient?: (port: number) => void
 }
@@ -73,7 +73,7 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
   }
   // Hono and Node's `Response` take tens of ms to load, so they must not delay the start of a broker.
   let listener: Promise<RequestListener> | null = null
-  const onRequest = oneAtATime((request, response) => {
+  const onRequest = serializePipelined((request, response) => {
     listener ??= import('./app.ts').then(({ serverListener }) => serverListener(options))
     listener.then((handle) => handle(request, response)).catch(() => response.destroy())
   })
@@ -96,7 +96,7 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
     }
     refuse(socket, error)
   })
-  await listenSomewhere(server, options)
+  await listenWithFallback(server, options)
   // A failed accept, for example for lack of file descriptors, loses one connection. The server keeps listening.
   server.on('error', () => {})
   const address = server.address()
@@ -112,8 +112,11 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
   }
 }
 
-async function listenSomewhere(server: Server, { host, port, avoid, mayUseOtherPort }: HttpOptions): Promise<void> {
-  const others = Array.from({ length: mayUseOtherPort === true ? OTHER_PORTS : 0 }, (_, n) => FIRST_OTHER_PORT + n)
+async function listenWithFallback(server: Server, { host, port, avoid, mayUseOtherPort }: HttpOptions): Promise<void> {
+  const others = Array.from(
+    { length: mayUseOtherPort === true ? FALLBACK_PORT_COUNT : 0 },
+    (_, n) => FIRST_FALLBACK_PORT + n,
+  )
   for (const one of [port, ...others]) {
     if (one !== 0 && avoid?.has(one) === true) continue
     try {
@@ -153,7 +156,7 @@ function isFromKafkaClient({ rawPacket }: ClientError): boolean {
   return rawPacket?.[0] === 0
 }
 
-const REFUSALS: Readonly<Record<string, string>> = {
+const STATUS_BY_ERROR: Readonly<Record<string, string>> = {
   HPE_HEADER_OVERFLOW: '431 Request Header Fields Too Large',
   ERR_HTTP_REQUEST_TIMEOUT: '408 Request Timeout',
 }
@@ -163,7 +166,7 @@ function refuse(socket: Duplex, { code }: ClientError): void {
     socket.destroy()
     return
   }
-  socket.end(`HTTP/1.1 ${REFUSALS[code ?? ''] ?? '400 Bad Request'}\r\nConnection: close\r\n\r\n`)
+  socket.end(`HTTP/1.1 ${STATUS_BY_ERROR[code ?? ''] ?? '400 Bad Request'}\r\nConnection: close\r\n\r\n`)
   // A client need not close its side.
   setTimeout(() => socket.destroy(), TIMEOUT_CHECK_MS).unref()
 }

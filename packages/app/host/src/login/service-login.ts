@@ -12,7 +12,7 @@ import { HttpError, jsonResponse } from '@ottla/http'
 import { Authenticator, type Credentials, principalOf, type Verify } from '@ottla/http/auth'
 import { NodeClock, networksOf } from '@ottla/server'
 import { ClientPool, unlessRejected } from '@ottla/service-kit'
-import type { Served } from '../http/server.ts'
+import type { FetchHandler } from '../http/server.ts'
 import { CliError } from '../process/cli-error.ts'
 import { hasCredentials, type ListedUser, readUsers, type ServiceUser, verifyAmong } from './listed-users.ts'
 import { protectedApp, protectedConsole } from './protected-app.ts'
@@ -77,13 +77,13 @@ export class ServiceLogin {
     }
   }
 
-  protectConsole(webConsole: Served): Served {
+  protectConsole(webConsole: FetchHandler): FetchHandler {
     const app = protectedConsole(this.#authenticator, this.#audit.sink(this.#authenticator))
     return app.all('*', ({ req, env }) => webConsole.fetch(req.raw, env))
   }
 
   /** The registry authorizes requests itself, because only it knows which subjects they concern. */
-  protectRegistry(registry: Served, ticketHeader: string): Served {
+  protectRegistry(registry: FetchHandler, ticketHeader: string): FetchHandler {
     const source = this.#source
     const identify = (request: IncomingMessage) =>
       ticketHeader in request.headers ? PEER : this.#authenticator.identify(request)
@@ -95,7 +95,7 @@ export class ServiceLogin {
     })
   }
 
-  protectConnect(connect: Served): Served {
+  protectConnect(connect: FetchHandler): FetchHandler {
     return protectedApp('*', this.#authenticator.identify, this.#audit.sink(this.#authenticator)).all('*', (c) => {
       const { principal, mayRead, mayChange } = c.get('user')
       const isRead = c.req.method === 'GET'

@@ -31,10 +31,10 @@ import {
 } from '@ottla/server'
 import { LazyConsole } from '../console/lazy-console.ts'
 import { plaintextRefusal, plaintextWarning } from '../http/plaintext-passwords.ts'
-import { type HttpServer, type Served, startHttp } from '../http/server.ts'
+import { type FetchHandler, type HttpServer, startHttp } from '../http/server.ts'
 import { otlpSettings } from '../otlp/settings.ts'
 import { CliError, errorText } from '../process/cli-error.ts'
-import { outliveOutput } from '../process/output.ts'
+import { ignoreOutputErrors } from '../process/output.ts'
 import { ShutdownSignal } from '../process/shutdown-signal.ts'
 import type { DevServices } from '../services/dev-services.ts'
 import type { LazyService } from '../services/lazy-service.ts'
@@ -98,7 +98,7 @@ export class RunningNode {
 
   /** Binds all ports before it changes anything on disk. Throws errors that `errorText` explains in one line. */
   static async start(options: RunOptions): Promise<RunningNode> {
-    outliveOutput()
+    ignoreOutputErrors()
     let node: KafkaNode | null = null
     let onFatal: (error: Error) => void = () => {}
     const fatal = new Promise<Error>((resolve) => {
@@ -153,7 +153,7 @@ export class RunningNode {
       }
       throw withRemedy(error, options)
     }
-    keepRequestsYoung()
+    disablePretenuring()
     avoidNeedlessFullCollections()
     if (config.properties.has('ottla.remote.storage') || config.text(PLUGIN) !== null) collectBuffersLate()
     if (http !== null && config.isBroker) webConsole.recordMetrics()
@@ -203,7 +203,7 @@ export class RunningNode {
  * and every scavenge must copy it: with 1,000 delayed fetches, pauses were four times as long. Call this after startup,
  * because V8 discards code cached under other flags.
  */
-function keepRequestsYoung(): void {
+function disablePretenuring(): void {
   setFlagsFromString('--no-allocation-site-pretenuring')
 }
 
@@ -269,7 +269,7 @@ async function openHttp(
     const { allowPlaintextPasswords } = nodeSettingsOf(config)
     if (login !== null && !isLoopback(http.host)) logger.log('warn', plaintextWarning(allowPlaintextPasswords))
     const refusal = login === null || allowPlaintextPasswords ? () => null : plaintextRefusal
-    const others = async (): Promise<Served> => {
+    const others = async (): Promise<FetchHandler> => {
       const app = await webConsole.app()
       return { fetch: (request, env) => refusal((env as Exchange).incoming) ?? app.fetch(request, env) }
     }

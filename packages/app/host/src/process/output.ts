@@ -6,7 +6,7 @@ let runsServer = false
  * Watches both streams. In `ottla debug log FILE | head`, the command ends when `head` has ended, because nobody reads
  * its output. A server continues without a log.
  */
-export function watchOutput(): void {
+export function handleOutputErrors(): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (runsServer) return
     if (error.code !== 'EPIPE') throw error
@@ -16,6 +16,6 @@ export function watchOutput(): void {
 }
 
 /** Marks this process as a server, which must survive a closed pipe or terminal, or a full log disk. */
-export function outliveOutput(): void {
+export function ignoreOutputErrors(): void {
   runsServer = true
 }

@@ -2,26 +2,26 @@
 import { isatty } from 'node:tty'
 
 /** After Ctrl-C, both the terminal and the parent send a signal. Signals within this window count as one. */
-const SAME_SIGNAL_MS = 500
+const DUPLICATE_SIGNAL_WINDOW_MS = 500
 const PARENT_POLL_MS = 250
 
 export class ShutdownSignal {
   /** Resolves to the reason when shutdown is requested. */
   readonly wanted: Promise<string>
-  #wish: (why: string) => void = () => {}
+  #request: (why: string) => void = () => {}
   #parentPoll: NodeJS.Timeout | null = null
   readonly #stopListening: () => void
 
   /** The first signal requests a graceful shutdown. A second one exits immediately. */
   constructor() {
     this.wanted = new Promise((resolve) => {
-      this.#wish = resolve
+      this.#request = resolve
     })
-    let askedAt = Number.POSITIVE_INFINITY
+    let requestedAt = Number.POSITIVE_INFINITY
     const onSignal = (signal: string): void => {
-      if (performance.now() - askedAt > SAME_SIGNAL_MS) process.exit(1)
-      askedAt = Math.min(askedAt, performance.now())
-      this.#wish(signal)
+      if (performance.now() - requestedAt > DUPLICATE_SIGNAL_WINDOW_MS) process.exit(1)
+      requestedAt = Math.min(requestedAt, performance.now())
+      this.#request(signal)
     }
     process.on('SIGINT', onSignal)
     process.on('SIGTERM', onSignal)
@@ -31,7 +31,7 @@ export class ShutdownSignal {
     process.on('SIGHUP', onHangUp)
     this.#stopListening = () => {
       // A duplicate signal from the same Ctrl-C may still arrive, and must not kill the process during shutdown.
-      if (askedAt !== Number.POSITIVE_INFINITY) return
+      if (requestedAt !== Number.POSITIVE_INFINITY) return
       process.removeListener('SIGINT', onSignal)
       process.removeListener('SIGTERM', onSignal)
       process.removeListener('SIGHUP', onHangUp)
@@ -55,7 +55,7 @@ export class ShutdownSignal {
     this.#parentPoll = setInterval(() => {
       missing = isGone() ? missing + 1 : 0
       // Check twice, because a SIGHUP that ended the parent may still be on its way to this process.
-      if (missing === 2) this.#wish('the parent process is gone')
+      if (missing === 2) this.#request('the parent process is gone')
     }, PARENT_POLL_MS)
     this.#parentPoll.unref()
   }

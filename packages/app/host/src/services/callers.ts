@@ -25,15 +25,17 @@ export interface CallerSettings {
 export function checkCallers(service: string, host: string, cluster: KafkaOptions): void {
   if (cluster.sasl !== undefined) return
   if (hasCredentials(cluster))
-    throw wrong('every caller would have the rights of the client certificate: use a listener with SASL')
+    throw usageError('every caller would have the rights of the client certificate: use a listener with SASL')
   if (!isLoopback(host))
-    throw wrong(`without authentication, ${service} listens only on loopback, not on ${host}: use a listener with SASL`)
+    throw usageError(
+      `without authentication, ${service} listens only on loopback, not on ${host}: use a listener with SASL`,
+    )
 }
 
 export function checkUrls(...urls: readonly (string | undefined)[]): void {
   for (const url of urls) {
     if (url === undefined || /^https?:$/.test(URL.parse(url)?.protocol ?? '')) continue
-    throw wrong('a URL must begin with http:// or https://')
+    throw usageError('a URL must begin with http:// or https://')
   }
 }
 
@@ -72,6 +74,6 @@ export async function impersonationOptions(settings: CallerSettings, clientId: s
   }
 }
 
-export function wrong(message: string): CliError {
+export function usageError(message: string): CliError {
   return new CliError(message, { exitCode: 2 })
 }

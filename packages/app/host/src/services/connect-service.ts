@@ -6,12 +6,12 @@ import type { Kafka } from '@ottla/client'
 import type { Connector } from '@ottla/connect'
 import type { ServiceLogin } from '../login/service-login.ts'
 import { CliError } from '../process/cli-error.ts'
-import { advertised, LazyService, type LazyServiceOptions, type Service } from './lazy-service.ts'
+import { defaultAdvertisedHost, LazyService, type LazyServiceOptions, type Service } from './lazy-service.ts'
 
 export interface ConnectServerOptions {
   readonly host: string
   readonly port: number
-  /** The host name advertised to other workers. Default: see `advertised`. */
+  /** The host name advertised to other workers. Default: see `defaultAdvertisedHost`. */
   readonly advertisedHost?: string | undefined
   /** Default: the port on which it listens. */
   readonly advertisedPort?: number | undefined
@@ -61,7 +61,7 @@ export async function openConnect(
       plugins,
       runsConnectors,
       address: formatAddress({
-        host: options.advertisedHost ?? advertised(host),
+        host: options.advertisedHost ?? defaultAdvertisedHost(host),
         port: options.advertisedPort ?? port,
       }),
       hasTls: options.tls !== undefined,

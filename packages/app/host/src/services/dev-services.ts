@@ -9,7 +9,7 @@ import type { DevChildSettings } from '../children/dev-children.ts'
 import type { AuditFunctions } from '../children/messages.ts'
 import { errorText } from '../process/cli-error.ts'
 import { CONNECT_PORT, GATEWAY_PORT, REGISTRY_PORT, SQL_PORT, SQL_PORT_OPTIONS } from './addresses.ts'
-import { gatewayPort as portOfGateway } from './gateway-port.ts'
+import { gatewayPortOptions as portOfGateway } from './gateway-port.ts'
 import { LazyService } from './lazy-service.ts'
 
 const HOST = '127.0.0.1'
@@ -44,7 +44,7 @@ export async function startDevServices(
   {
     httpPort,
     registryPort,
-    gatewayPort,
+    gatewayPort: gatewayPortOptions,
     connectPort,
     sqlPort,
     connector,
@@ -82,7 +82,7 @@ export async function startDevServices(
   const defaultPort = (port: number): number => (httpPort === 0 ? 0 : port)
   const registry: LazyService = await start('registry', registryPort ?? defaultPort(REGISTRY_PORT))
   const connect = await start('connect', connectPort ?? defaultPort(CONNECT_PORT))
-  const gateway = await start('gateway', gatewayPort ?? defaultPort(GATEWAY_PORT), ofGateway)
+  const gateway = await start('gateway', gatewayPortOptions ?? defaultPort(GATEWAY_PORT), ofGateway)
   const sql = await start('sql', sqlPort ?? defaultPort(SQL_PORT), SQL_PORT_OPTIONS)
   const services: DevServices = { registry, gateway, connect, sql, audit: null }
   return services

@@ -5,7 +5,7 @@ import type { LazyServiceOptions } from './lazy-service.ts'
 const MAX_CONNECTIONS = 20_000
 
 /** The gateway's HTTP server options. Throws CliError for an invalid origin. */
-export function gatewayPort(allowedOrigins: readonly string[] = []): Omit<LazyServiceOptions, 'host' | 'port'> {
+export function gatewayPortOptions(allowedOrigins: readonly string[] = []): Omit<LazyServiceOptions, 'host' | 'port'> {
   for (const origin of allowedOrigins) {
     if (origin !== 'null' && URL.parse(origin)?.origin === origin) continue
     throw new CliError(`"${origin}" is no origin: write it like https://shop.example or http://localhost:3000`, {

@@ -1,8 +1,15 @@
 /** A gateway on its own HTTP port. */
 import { MetricRegistry } from '@ottla/base'
 import type { Gateway } from '@ottla/gateway'
-import { type CallerSettings, checkCallers, checkUrls, impersonationOptions, proxyOptions, wrong } from './callers.ts'
-import { gatewayPort } from './gateway-port.ts'
+import {
+  type CallerSettings,
+  checkCallers,
+  checkUrls,
+  impersonationOptions,
+  proxyOptions,
+  usageError,
+} from './callers.ts'
+import { gatewayPortOptions } from './gateway-port.ts'
 import { LazyService, type LazyServiceOptions } from './lazy-service.ts'
 
 const MIN_SECRET_LENGTH = 32
@@ -24,10 +31,12 @@ export async function startGateway(options: GatewayServerOptions): Promise<LazyS
   const { host, port, tls, keepAlive, cluster, secret } = options
   checkCallers('the gateway', host, cluster)
   if (secret !== undefined && secret.length < MIN_SECRET_LENGTH) {
-    throw wrong(`the secret for tokens needs ${MIN_SECRET_LENGTH} characters or more: try \`openssl rand -hex 32\``)
+    throw usageError(
+      `the secret for tokens needs ${MIN_SECRET_LENGTH} characters or more: try \`openssl rand -hex 32\``,
+    )
   }
   checkUrls(options.registry, options.ownUrl)
-  const served = { ...gatewayPort(options.allowedOrigins), host, port, keepAlive, ...(tls && { tls }) }
+  const served = { ...gatewayPortOptions(options.allowedOrigins), host, port, keepAlive, ...(tls && { tls }) }
   const metrics = new MetricRegistry()
   return await LazyService.start({ ...served, ...proxyOptions(options), metrics }, () => openGateway(options, metrics))
 }

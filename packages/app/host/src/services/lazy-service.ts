@@ -4,10 +4,10 @@ import { hostname } from 'node:os'
 import { type Address, formatAddress, MetricRegistry } from '@ottla/base'
 import { HttpError, respond } from '@ottla/http/light'
 import type { KnownUser } from '@ottla/server'
-import { type HttpOptions, type HttpServer, type Readiness, type Served, startHttp } from '../http/server.ts'
+import { type FetchHandler, type HttpOptions, type HttpServer, type Readiness, startHttp } from '../http/server.ts'
 
 export interface Service {
-  readonly app: Served
+  readonly app: FetchHandler
   /** Default: always ready. */
   notReady?(): Readiness
   /** For the console: the last session of this user has ended. */
@@ -38,7 +38,7 @@ export interface LazyServiceOptions extends Pick<HttpOptions, PortOptions> {
 }
 
 /** The host name that a service listening on `host` advertises to its peers. */
-export function advertised(host: string): string {
+export function defaultAdvertisedHost(host: string): string {
   return host === '0.0.0.0' || host === '::' ? hostname() : host
 }
 
@@ -105,7 +105,7 @@ export class LazyService<S extends Service = Service> {
     return this.#opened.notReady?.() ?? null
   }
 
-  async #fetch(...args: Parameters<Served['fetch']>): Promise<Response> {
+  async #fetch(...args: Parameters<FetchHandler['fetch']>): Promise<Response> {
     try {
       return await (await this.open()).app.fetch(...args)
     } catch (error) {

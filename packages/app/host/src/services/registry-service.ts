@@ -2,7 +2,7 @@
 import type { Address } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { ServiceLogin } from '../login/service-login.ts'
-import { advertised, LazyService, type LazyServiceOptions, type Service } from './lazy-service.ts'
+import { defaultAdvertisedHost, LazyService, type LazyServiceOptions, type Service } from './lazy-service.ts'
 
 /** "Error in the backend data store", as in Confluent's registry. */
 const STORE_ERROR = 50_001
@@ -46,7 +46,7 @@ export async function openRegistry(
   const kafka = await connect()
   try {
     const registry = await Opened.open(kafka, {
-      address: { ...address, host: advertised(address.host) },
+      address: { ...address, host: defaultAdvertisedHost(address.host) },
       ...(tls === undefined ? {} : { tls: { ca: tls.ca } }),
       checksPeers: login !== null,
       ...(topic === undefined ? {} : { topic }),

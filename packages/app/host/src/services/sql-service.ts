@@ -4,7 +4,7 @@ import { Kafka, type KafkaOptions } from '@ottla/client'
 import type { SqlServer, SqlServerOptions } from '@ottla/sql-server'
 import { defaultRegistry, SQL_PORT_OPTIONS } from './addresses.ts'
 import { type CallerSettings, checkCallers, checkUrls, impersonationOptions, proxyOptions } from './callers.ts'
-import { advertised, LazyService, type LazyServiceOptions } from './lazy-service.ts'
+import { defaultAdvertisedHost, LazyService, type LazyServiceOptions } from './lazy-service.ts'
 
 export interface SqlSettings extends CallerSettings, Pick<SqlServerOptions, 'limits' | 'sessionTimeoutMs'> {
   /** Where other servers reach this one. Default: its host and its port. */
@@ -22,7 +22,7 @@ export async function startSql(options: SqlServiceOptions): Promise<LazyService<
   checkUrls(options.registry, options.ownUrl)
   const served = { ...SQL_PORT_OPTIONS, ...proxyOptions(options), host, port, keepAlive, tls }
   return await LazyService.start(served, (address) => {
-    const own = formatAddress({ host: advertised(host), port: address.port })
+    const own = formatAddress({ host: defaultAdvertisedHost(host), port: address.port })
     return openSql({ ...options, ownUrl: options.ownUrl ?? `${tls === undefined ? 'http' : 'https'}://${own}` })
   })
 }

@@ -1,6 +1,6 @@
 import { type RegistryConnection, sleep } from '@ottla/base'
 import { type GroupDescription, type Kafka, KafkaError, partitionOfKey, type SerdeContext } from '@ottla/client'
-import { ask } from '@ottla/http/light'
+import { tryGet } from '@ottla/http/light'
 import { decodeSubscriptionInfo } from '../cluster/member-info.ts'
 import type { KafkaStreamsOptions } from '../cluster/options.ts'
 import type { OtherThread } from '../cluster/threads.ts'
@@ -169,7 +169,7 @@ export class Queries {
     const { key, limit, fromMs, toMs } = question
     const rest = `?limit=${limit}&fromMs=${fromMs}&toMs=${toMs}${key === null ? '' : `&key=${key}`}`
     const path = `/stores/${encodeURIComponent(store)}/partitions/${partition}${rest}`
-    const response = await (this.#options.askServer?.(server, path) ?? ask(`http://${server}${path}`))
+    const response = await (this.#options.askServer?.(server, path) ?? tryGet(`http://${server}${path}`))
     return response?.status === 200 ? (JSON.parse(response.text) as SentResponse) : undefined
   }
 

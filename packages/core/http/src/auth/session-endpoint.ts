@@ -1,10 +1,10 @@
 import * as v from 'valibot'
 import type { Middleware } from '../app.ts'
 import { parseJsonBody, readBody, requireJsonType } from '../body.ts'
-import { checked, jsonObject } from '../checked.ts'
 import type { Exchange } from '../forward.ts'
 import { HttpError } from '../http-error.ts'
 import { jsonResponse } from '../respond.ts'
+import { jsonObject, validateInput } from '../validate.ts'
 import type { Authenticator } from './authenticator.ts'
 import type { Credentials, User } from './credentials.ts'
 
@@ -27,7 +27,7 @@ export function sessionEndpoint<U extends User>(authenticator: Authenticator<U>)
 async function readCredentials(exchange: Exchange): Promise<Credentials> {
   try {
     requireJsonType(exchange)
-    return checked(LoginBody, parseJsonBody(await readBody(exchange, { maxBytes: 10_000 })))
+    return validateInput(LoginBody, parseJsonBody(await readBody(exchange, { maxBytes: 10_000 })))
   } catch (error) {
     throw new HttpError(400, `send JSON with \`name\` and \`password\`: ${(error as Error).message}`)
   }

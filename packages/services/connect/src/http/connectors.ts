@@ -1,7 +1,7 @@
 /** The connector operations of the REST API, with Apache Kafka's names and messages. */
 
 import { HIDDEN } from '@ottla/base'
-import { anyObject, checked, HttpError } from '@ottla/http'
+import { anyObject, HttpError, validateInput } from '@ottla/http'
 import type { Props } from '../config/read.ts'
 import { settingsOf } from '../data/values.ts'
 import { ConfigError } from '../errors.ts'
@@ -91,14 +91,14 @@ export class Connectors {
 
   /** null removes a setting. */
   async patch(name: string, change: unknown): Promise<void> {
-    const changed = checked(anyObject, change)
+    const changed = validateInput(anyObject, change)
     await this.put(name, settingsOf({ ...this.#get(name).config, ...changed }), null, true)
   }
 
   /** Apache Kafka workers send the tasks of their connectors to the leader of the group. */
   async putTasks(name: string, given: unknown): Promise<void> {
     this.#get(name)
-    const tasks = checked(TaskConfigs, given).map((config, task) => ({
+    const tasks = validateInput(TaskConfigs, given).map((config, task) => ({
       type: 'task' as const,
       connector: name,
       task,
@@ -164,7 +164,7 @@ export class Connectors {
   /** A null offset resets its partition. */
   async alterOffsets(name: string, given: unknown): Promise<void> {
     this.#checkStopped(name)
-    const { offsets } = checked(Offsets, given)
+    const { offsets } = validateInput(Offsets, given)
     const { host } = this.#worker
     const config = await this.#resolved(name)
     if (this.#typeOf(config) === 'source') {
@@ -173,10 +173,10 @@ export class Connectors {
     }
     const { groups } = host.kafka.admin()
     const set = offsets.flatMap(({ partition, offset }) =>
-      offset === null ? [] : [{ ...checked(SinkPartition, partition), offset: Number(offset['kafka_offset']) }],
+      offset === null ? [] : [{ ...validateInput(SinkPartition, partition), offset: Number(offset['kafka_offset']) }],
     )
     const removed = offsets.flatMap(({ partition, offset }) =>
-      offset === null ? [checked(SinkPartition, partition)] : [],
+      offset === null ? [validateInput(SinkPartition, partition)] : [],
     )
     if (set.length > 0) await groups.commit(groupOf(host, config), set)
     if (removed.length > 0) await groups.deleteOffsets(groupOf(host, config), removed)

@@ -1,6 +1,6 @@
 /** `/admin/loggers`: changes log levels at runtime (KIP-495, KIP-976). */
 import { LogLevels } from '@ottla/base'
-import { checked, HttpError, jsonObject, verbatim } from '@ottla/http'
+import { HttpError, jsonObject, validateInput, verbatim } from '@ottla/http'
 import * as v from 'valibot'
 import type { Call, Route } from './routes.ts'
 
@@ -25,7 +25,7 @@ export const loggerRoutes: readonly Route[] = [
     path: '/admin/loggers/:logger',
     body: NewLevel,
     run: async ({ worker, path, query, body }) => {
-      const level = checked(NewLevel, body ?? {}).level?.toUpperCase()
+      const level = validateInput(NewLevel, body ?? {}).level?.toUpperCase()
       if (level === undefined) throw new HttpError(400, NO_LEVEL)
       if (!LogLevels.isLevel(level)) throw new HttpError(404, `invalid log level '${level}'.`)
       const logger = path['logger']!

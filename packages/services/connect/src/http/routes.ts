@@ -1,5 +1,5 @@
 import { jsonNumber } from '@ottla/base'
-import { checked, HttpError, type RouteSpec, respond } from '@ottla/http'
+import { HttpError, type RouteSpec, respond, validateInput } from '@ottla/http'
 import { findPlugin } from '../config/plugin.ts'
 import { converters } from '../converters/types.ts'
 import { transformations } from '../transforms/index.ts'
@@ -57,7 +57,7 @@ const connectorRoutes: readonly Route[] = [
     path: '/connectors',
     body: NewConnector,
     run: async (call) => {
-      const { name: connector, config, initial_state: state = null } = checked(NewConnector, call.body)
+      const { name: connector, config, initial_state: state = null } = validateInput(NewConnector, call.body)
       return created(call, connector, await call.connectors.put(connector, config, state, false))
     },
   },
@@ -69,7 +69,7 @@ const connectorRoutes: readonly Route[] = [
     path: '/connectors/:connector/config',
     body: Config,
     run: async (call) =>
-      created(call, name(call), await call.connectors.put(name(call), checked(Config, call.body), null, true)),
+      created(call, name(call), await call.connectors.put(name(call), validateInput(Config, call.body), null, true)),
   },
   {
     method: 'PATCH',
@@ -202,7 +202,7 @@ const pluginRoutes: readonly Route[] = [
     path: '/connector-plugins/:plugin/config/validate',
     body: Config,
     run: async ({ worker, connectors, path, body }) => {
-      const props = checked(Config, body ?? {})
+      const props = validateInput(Config, body ?? {})
       const requested = worker.plugins.connector(path['plugin']!)
       const named = props['connector.class']
       if (named !== undefined && worker.plugins.connector(named) !== requested) {

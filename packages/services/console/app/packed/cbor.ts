@@ -14,23 +14,23 @@ export function readCbor(bytes: Uint8Array): Json {
     if (tokens.done()) throw new Error('the bytes end too early')
     const { type, value } = tokens.next() as { type: Type; value: unknown }
     if (type === Type.break) return null
-    if (type === Type.tag) return { kind: 'object', entries: [[`tag ${String(value)}`, needed(next(depth + 1))]] }
+    if (type === Type.tag) return { kind: 'object', entries: [[`tag ${String(value)}`, requireValue(next(depth + 1))]] }
     if (type !== Type.array && type !== Type.map) return leafOf(value)
     const entries: [string, Json][] = []
     while (entries.length < Number(value)) {
       const first = next(depth + 1)
       if (first === null && value === Infinity) break
-      const item = needed(first)
-      entries.push(type === Type.array ? [String(entries.length), item] : [nameOf(item), needed(next(depth + 1))])
+      const item = requireValue(first)
+      entries.push(type === Type.array ? [String(entries.length), item] : [nameOf(item), requireValue(next(depth + 1))])
     }
     return { kind: type === Type.array ? 'array' : 'object', entries }
   }
-  const json = needed(next(0))
+  const json = requireValue(next(0))
   if (!tokens.done()) throw new Error(`the value ends after ${tokens.pos()} of ${bytes.length} bytes`)
   return json
 }
 
-function needed(value: Json | null): Json {
+function requireValue(value: Json | null): Json {
   if (value === null) throw new Error('an end mark is in the place of a value')
   return value
 }

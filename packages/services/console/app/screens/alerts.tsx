@@ -3,30 +3,30 @@
 import type { VNode } from 'preact'
 import { hrefOf } from '../../src/http/group-path.ts'
 import type { AlertKind, AlertList, AlertRow, AlertRule } from '../../src/operation-types.ts'
+import { Choice } from '../components/choice.tsx'
+import { Command } from '../components/command.tsx'
+import { Duration } from '../components/duration.tsx'
+import { Failure } from '../components/notice.tsx'
+import { type Column, Table } from '../components/table.tsx'
 import { count, day, duration, plural, timeOfDay } from '../format.ts'
-import { Choice } from '../parts/choice.tsx'
-import { Command } from '../parts/command.tsx'
-import { Duration } from '../parts/duration.tsx'
-import { Failure } from '../parts/notice.tsx'
-import { type Column, Table } from '../parts/table.tsx'
 import { useLive } from '../state/live.ts'
 import { overview } from '../state/overview.ts'
 import { query } from '../state/route.ts'
 import { KINDS } from './problem-kinds.ts'
 
 /** Each id is a value for `ottla watch --after`. */
-const WAITS = [
+const ALERT_DELAYS = [
   { id: '', label: 'at once', ms: 0 },
   { id: '30s', label: 'after 30 s', ms: 30_000 },
   { id: '5m', label: 'after 5 min', ms: 300_000 },
 ]
 
 /** Problems that block clients are errors. The others are warnings. */
-function shapeOf(kind: AlertKind): string {
+function severityClass(kind: AlertKind): string {
   return kind === 'outage' || kind === 'offline' || kind === 'broker' || kind === 'mirror-failed' ? 'bad' : 'warn'
 }
 
-function when(time: number, now: number): string {
+function formatTime(time: number, now: number): string {
   return day(time) === day(now) ? timeOfDay(time, true) : `${day(time)} ${timeOfDay(time)}`
 }
 
@@ -36,7 +36,7 @@ const columnsAt = (now: number): readonly Column<AlertRow>[] => [
     head: 'State',
     kind: 'state',
     cell: ({ kind, until }) =>
-      until === null ? <span class={`is ${shapeOf(kind)}`}>Active</span> : <span class="is ok">Over</span>,
+      until === null ? <span class={`is ${severityClass(kind)}`}>Active</span> : <span class="is ok">Over</span>,
   },
   {
     id: 'text',
@@ -48,7 +48,13 @@ const columnsAt = (now: number): readonly Column<AlertRow>[] => [
       </a>
     ),
   },
-  { id: 'since', head: 'Began', kind: 'n soft wide', by: ({ since }) => since, cell: ({ since }) => when(since, now) },
+  {
+    id: 'since',
+    head: 'Began',
+    kind: 'n soft wide',
+    by: ({ since }) => since,
+    cell: ({ since }) => formatTime(since, now),
+  },
   {
     id: 'for',
     head: 'For',
@@ -64,7 +70,11 @@ const ruleColumns: readonly Column<AlertRule>[] = [
     head: 'State',
     kind: 'state',
     cell: ({ kind, active }) =>
-      active > 0 ? <span class={`is ${shapeOf(kind)}`}>{count(active)} active</span> : <span class="is ok">Quiet</span>,
+      active > 0 ? (
+        <span class={`is ${severityClass(kind)}`}>{count(active)} active</span>
+      ) : (
+        <span class="is ok">Quiet</span>
+      ),
   },
   { id: 'rule', head: 'Rule', kind: 'rule wide', cell: ({ kind }) => <span class="name">{KINDS[kind][0]}</span> },
   { id: 'condition', head: 'Condition', kind: 'text soft', cell: ({ condition }) => condition },
@@ -77,17 +87,17 @@ const ruleColumns: readonly Column<AlertRule>[] = [
 ]
 
 export function Alerts(): VNode {
-  const wait = WAITS.find(({ id }) => id === query('after')) ?? WAITS[0]!
+  const wait = ALERT_DELAYS.find(({ id }) => id === query('after')) ?? ALERT_DELAYS[0]!
   const { data, error } = useLive<AlertList>(`/api/alerts?after=${wait.ms}`).value
   return (
     <>
       <div class="head">
         <h1>Alerts</h1>
       </div>
-      <Facts data={data} />
+      <Summary data={data} />
       <div class="bar tools">
         <span class="soft">Alert</span>
-        <Choice label="When a problem becomes an alert" name="after" options={WAITS} />
+        <Choice label="When a problem becomes an alert" name="after" options={ALERT_DELAYS} />
       </div>
       {error !== null && <Failure text={error} />}
       {data?.alerts.length === 0 ? (
@@ -95,7 +105,7 @@ export function Alerts(): VNode {
           <h2>No alerts</h2>
           <p>
             {data.afterMs === 0 ? 'No rule has found a problem' : `No problem has stayed for ${duration(data.afterMs)}`}{' '}
-            since {when(data.since, data.time)}.
+            since {formatTime(data.since, data.time)}.
           </p>
         </section>
       ) : (
@@ -135,7 +145,7 @@ function WebhookHelp({ after }: { readonly after: string }): VNode {
   )
 }
 
-function Facts({ data }: { readonly data: AlertList | null }): VNode {
+function Summary({ data }: { readonly data: AlertList | null }): VNode {
   if (data === null) return <p class="facts" />
   const active = data.rules.reduce((total, rule) => total + rule.active, 0)
   const fired = data.rules.reduce((total, rule) => total + rule.fired, 0)
@@ -143,7 +153,7 @@ function Facts({ data }: { readonly data: AlertList | null }): VNode {
     <p class="facts">
       <span class={active > 0 ? 'warn-text' : ''}>{active === 0 ? 'No problem' : plural(active, 'problem')} now</span>
       <span>
-        {plural(fired, 'alert')} since the console was opened at {when(data.since, data.time)}
+        {plural(fired, 'alert')} since the console was opened at {formatTime(data.since, data.time)}
       </span>
     </p>
   )

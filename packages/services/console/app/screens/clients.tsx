@@ -1,15 +1,15 @@
 import type { VNode } from 'preact'
 import type { ClientList, ClientRow } from '../../src/api-types.ts'
+import { Ago } from '../components/duration.tsx'
+import { Filter, filterOfPage } from '../components/filter.tsx'
+import { Failure } from '../components/notice.tsx'
+import { type Column, Table } from '../components/table.tsx'
 import { plural, rate, UNKNOWN } from '../format.ts'
-import { Ago } from '../parts/duration.tsx'
-import { Filter, filterOfPage } from '../parts/filter.tsx'
-import { Failure } from '../parts/notice.tsx'
-import { Silent } from '../parts/silent.tsx'
-import { type Column, Table } from '../parts/table.tsx'
+import { UnresponsiveBrokers } from '../parts/unresponsive-brokers.tsx'
 import { useLive } from '../state/live.ts'
 import { overview } from '../state/overview.ts'
 import { query, withQuery } from '../state/route.ts'
-import { topicsInWords } from './overview.tsx'
+import { summarizeTopics } from './overview.tsx'
 
 /** Records per second, to one topic or to all. */
 function writeRate({ rates }: ClientRow, only?: string): number | null {
@@ -33,8 +33,8 @@ export const clientColumns = (now: number, topic?: string): readonly Column<Clie
   { id: 'software', head: 'Library', by: ({ software }) => software, cell: ({ software }) => software || UNKNOWN },
   { id: 'host', head: 'Address', kind: 'data wide', by: ({ host }) => host, cell: ({ host }) => host },
   { id: 'user', head: 'User', kind: 'soft wide', cell: ({ principal }) => principal.replace('User:', '') },
-  { id: 'reads', head: 'Member of', kind: 'wide', cell: ({ groups }) => topicsInWords(groups) || UNKNOWN },
-  { id: 'writes', head: 'Writes', kind: 'wide', cell: ({ writes }) => topicsInWords(writes) || UNKNOWN },
+  { id: 'reads', head: 'Member of', kind: 'wide', cell: ({ groups }) => summarizeTopics(groups) || UNKNOWN },
+  { id: 'writes', head: 'Writes', kind: 'wide', cell: ({ writes }) => summarizeTopics(writes) || UNKNOWN },
   {
     id: 'rate',
     head: 'Records/s',
@@ -69,8 +69,8 @@ export function Clients(): VNode {
   const clients = data?.clients ?? null
   const areNodesShown = query('nodes') !== ''
   const wanted = clients?.filter((client) => areNodesShown || !isNode(client)) ?? null
-  const isWanted = filterOfPage()
-  const shown = wanted?.filter(({ id, software, host }) => isWanted(id, software, host)) ?? null
+  const isSelected = filterOfPage()
+  const shown = wanted?.filter(({ id, software, host }) => isSelected(id, software, host)) ?? null
   return (
     <>
       <div class="head">
@@ -78,7 +78,7 @@ export function Clients(): VNode {
       </div>
       <p class="facts">
         {wanted !== null && <span>{plural(wanted.length, 'client')}</span>}
-        <Silent brokers={data?.silent ?? []} />
+        <UnresponsiveBrokers brokers={data?.silent ?? []} />
       </p>
       {error !== null && <Failure text={error} />}
       {data !== null && clients === null ? (

@@ -1,13 +1,13 @@
 import type { VNode } from 'preact'
 import type { BrokerRow, ClusterPage, DirectoryRow, QuorumNode, QuorumState } from '../../src/api-types.ts'
+import { Count, Size } from '../components/amount.tsx'
+import { Duration } from '../components/duration.tsx'
+import { Failure } from '../components/notice.tsx'
+import { type Column, Table } from '../components/table.tsx'
 import { count, UNKNOWN } from '../format.ts'
-import { Count, Size } from '../parts/amount.tsx'
-import { Duration } from '../parts/duration.tsx'
-import { Failure } from '../parts/notice.tsx'
-import { type Column, Table } from '../parts/table.tsx'
 import { useLive } from '../state/live.ts'
-import { Moving } from './moves/moving.tsx'
-import { reserve } from './quorum.ts'
+import { Reassignments } from './moves/progress.tsx'
+import { describeFaultTolerance } from './quorum.ts'
 
 const percent = (share: number | null): string => (share === null ? UNKNOWN : `${Math.round(share * 100)} %`)
 
@@ -104,7 +104,7 @@ export function Cluster(): VNode {
         )}
       </p>
       {error !== null && <Failure text={error} />}
-      <Moving />
+      <Reassignments />
       <section aria-labelledby="brokers">
         <h2 id="brokers">Brokers</h2>
         <Table
@@ -198,7 +198,7 @@ function Quorum({ quorum }: { readonly quorum: QuorumState }): VNode {
       <div class="bar">
         <h2 id="quorum">Controllers</h2>
         <span class="soft">
-          Node {quorum.leader} leads (epoch {quorum.epoch}). {reserve(quorum)}
+          Node {quorum.leader} leads (epoch {quorum.epoch}). {describeFaultTolerance(quorum)}
         </span>
       </div>
       <Table

@@ -1,14 +1,14 @@
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import { Command, quoted } from '../parts/command.tsx'
-import { Failure } from '../parts/notice.tsx'
+import { Command, shellQuote } from '../components/command.tsx'
+import { Failure } from '../components/notice.tsx'
 import { call } from '../state/api.ts'
 import { overview } from '../state/overview.ts'
-import { go, query, withQuery } from '../state/route.ts'
-import { settingsIn } from './settings/units.ts'
+import { navigate, query, withQuery } from '../state/route.ts'
+import { parseSettings } from './settings/units.ts'
 
-interface Purpose {
+interface Preset {
   readonly id: string
   readonly label: string
   readonly explanation: string
@@ -17,7 +17,7 @@ interface Purpose {
 
 const DAY_MS = 86_400_000
 
-const purposes: readonly Purpose[] = [
+const presets: readonly Preset[] = [
   { id: '', label: 'Events', explanation: 'Kept as long as the broker says by default, mostly 7 days.', settings: {} },
   {
     id: 'table',
@@ -40,9 +40,9 @@ const purposes: readonly Purpose[] = [
 ]
 
 /** Explicit settings override those of the preset. */
-function chosenSettings({ settings }: Purpose): { settings: Purpose['settings']; problem: string | null } {
+function chosenSettings({ settings }: Preset): { settings: Preset['settings']; problem: string | null } {
   try {
-    return { settings: { ...settings, ...settingsIn(query('settings')) }, problem: null }
+    return { settings: { ...settings, ...parseSettings(query('settings')) }, problem: null }
   } catch (failure) {
     return { settings, problem: (failure as Error).message }
   }
@@ -50,16 +50,16 @@ function chosenSettings({ settings }: Purpose): { settings: Purpose['settings'];
 
 /** Returns an input handler that stores the field in the URL. */
 function set(field: string): (event: { currentTarget: HTMLInputElement | HTMLTextAreaElement }) => void {
-  return ({ currentTarget }) => go(withQuery({ [field]: currentTarget.value }), true)
+  return ({ currentTarget }) => navigate(withQuery({ [field]: currentTarget.value }), true)
 }
 
 export function CreateTopic(): VNode {
   const error = useSignal<string | null>(null)
-  const purpose = purposes.find(({ id }) => id === query('for')) ?? purposes[0]!
+  const preset = presets.find(({ id }) => id === query('for')) ?? presets[0]!
   const name = query('name')
   const partitions = query('partitions') || '6'
   const replicas = query('replicas')
-  const { settings, problem } = chosenSettings(purpose)
+  const { settings, problem } = chosenSettings(preset)
   const create = async (event: Event): Promise<void> => {
     event.preventDefault()
     error.value = problem
@@ -69,16 +69,16 @@ export function CreateTopic(): VNode {
         method: 'POST',
         body: { name, partitions, settings, ...(replicas === '' ? {} : { replicas }) },
       })
-      go(`/topics/${encodeURIComponent(name)}`)
+      navigate(`/topics/${encodeURIComponent(name)}`)
     } catch (failure) {
       error.value = (failure as Error).message
     }
   }
   const { command = 'ottla', bootstrap = '' } = overview.value.data ?? {}
   const options = [
-    `-p ${quoted(partitions)}`,
-    ...(replicas === '' ? [] : [`-r ${quoted(replicas)}`]),
-    ...Object.entries(settings).map(([key, value]) => `-c ${key}=${quoted(value)}`),
+    `-p ${shellQuote(partitions)}`,
+    ...(replicas === '' ? [] : [`-r ${shellQuote(replicas)}`]),
+    ...Object.entries(settings).map(([key, value]) => `-c ${key}=${shellQuote(value)}`),
   ]
   return (
     <>
@@ -95,9 +95,9 @@ export function CreateTopic(): VNode {
         </label>
         <fieldset>
           <legend>What is it for?</legend>
-          {purposes.map(({ id, label, explanation }) => (
+          {presets.map(({ id, label, explanation }) => (
             <label key={id} class="option">
-              <input type="radio" name="for" value={id} checked={id === purpose.id} onInput={set('for')} />
+              <input type="radio" name="for" value={id} checked={id === preset.id} onInput={set('for')} />
               <b>{label}</b>
               <span class="soft">{explanation}</span>
             </label>
@@ -112,7 +112,7 @@ export function CreateTopic(): VNode {
         </p>
       </form>
       <p class="soft">The same in a terminal:</p>
-      <Command text={`${command} topic create ${quoted(name || 'NAME')} ${options.join(' ')} -b ${bootstrap}`} />
+      <Command text={`${command} topic create ${shellQuote(name || 'NAME')} ${options.join(' ')} -b ${bootstrap}`} />
     </>
   )
 }

@@ -1,7 +1,7 @@
 /** The demo: a small shop, so that every page has something to show. */
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
-import { Action } from '../parts/action.tsx'
+import { Action } from '../components/action.tsx'
 import { call } from '../state/api.ts'
 import { overview } from '../state/overview.ts'
 

@@ -1,19 +1,19 @@
 import type { VNode } from 'preact'
 import type { GroupList, GroupRow } from '../../src/api-types.ts'
-import { groupPart } from '../../src/http/group-path.ts'
+import { encodeGroupSegment } from '../../src/http/group-path.ts'
+import { Count } from '../components/amount.tsx'
+import { Filter, filterOfPage } from '../components/filter.tsx'
+import { Axis, LagBar, TimeLag } from '../components/lag.tsx'
+import { Failure } from '../components/notice.tsx'
+import { GroupState } from '../components/status.tsx'
+import { type Column, Table } from '../components/table.tsx'
 import { plural, UNKNOWN } from '../format.ts'
-import { Count } from '../parts/amount.tsx'
-import { Filter, filterOfPage } from '../parts/filter.tsx'
-import { Axis, LagBar, TimeLag } from '../parts/lag.tsx'
-import { Failure } from '../parts/notice.tsx'
-import { coarser, Spark } from '../parts/spark.tsx'
-import { GroupState } from '../parts/status.tsx'
-import { type Column, Table } from '../parts/table.tsx'
+import { downsample, Sparkline } from '../parts/sparkline.tsx'
 import { useLive } from '../state/live.ts'
 import { overview } from '../state/overview.ts'
-import { topicsInWords } from './overview.tsx'
+import { summarizeTopics } from './overview.tsx'
 
-const MARKS = [300_000, 60_000, 10_000, 1000]
+const AXIS_TICKS_MS = [300_000, 60_000, 10_000, 1000]
 const TRENDS = { grows: '↑ grows', shrinks: '↓ shrinks', steady: 'steady' } as const
 
 export const groupColumns: readonly Column<GroupRow>[] = [
@@ -23,7 +23,7 @@ export const groupColumns: readonly Column<GroupRow>[] = [
     kind: 'group-name',
     by: ({ id }) => id,
     cell: ({ id }) => (
-      <a class="name" title={id} href={`/groups/${groupPart(id)}`}>
+      <a class="name" title={id} href={`/groups/${encodeGroupSegment(id)}`}>
         {id}
       </a>
     ),
@@ -41,7 +41,7 @@ export const groupColumns: readonly Column<GroupRow>[] = [
     id: 'reads',
     head: 'Reads',
     kind: 'soft wide cut',
-    cell: ({ topics }) => <span title={topics.join(', ')}>{topicsInWords(topics)}</span>,
+    cell: ({ topics }) => <span title={topics.join(', ')}>{summarizeTopics(topics)}</span>,
   },
   {
     id: 'records',
@@ -64,13 +64,13 @@ export const groupColumns: readonly Column<GroupRow>[] = [
     by: ({ trend }) => trend,
     cell: ({ trend, recent }) => (
       <>
-        <Spark values={coarser(recent, 15)} width={45} height={14} /> {trend === null ? UNKNOWN : TRENDS[trend]}
+        <Sparkline values={downsample(recent, 15)} width={45} height={14} /> {trend === null ? UNKNOWN : TRENDS[trend]}
       </>
     ),
   },
   {
     id: 'distance',
-    head: <Axis marks={MARKS} />,
+    head: <Axis marks={AXIS_TICKS_MS} />,
     kind: 'dist wide',
     cell: ({ lagMs, lateMs, members }) => <LagBar ms={members === 0 ? null : lagMs} lateMs={lateMs} />,
   },
@@ -80,8 +80,8 @@ export function Groups(): VNode {
   const { data, error } = useLive<GroupList>('/api/groups').value
   const groups = data?.groups ?? null
   const hasAll = overview.value.data?.hasAllGroups !== false
-  const isWanted = filterOfPage()
-  const shown = groups?.filter(({ id, type, topics }) => isWanted(id, type, ...topics)) ?? null
+  const isSelected = filterOfPage()
+  const shown = groups?.filter(({ id, type, topics }) => isSelected(id, type, ...topics)) ?? null
   return (
     <>
       <div class="head">

@@ -1,8 +1,8 @@
 /** The routing table. The first screen whose path matches the URL is shown. */
 
 import type { ComponentType } from 'preact'
-import { groupOfPart } from '../../src/http/group-path.ts'
-import { lazy } from '../parts/lazy.tsx'
+import { decodeGroupSegment } from '../../src/http/group-path.ts'
+import { lazy } from '../components/lazy.tsx'
 import { AddRules } from './access/add.tsx'
 import { CheckAccess } from './access/check.tsx'
 import { Rules } from './access/rules.tsx'
@@ -18,10 +18,10 @@ import { Connectors } from './connect/list.tsx'
 import { CreateTopic } from './create-topic.tsx'
 import { DemoPage } from './demo.tsx'
 import type * as GroupPages from './group/group.tsx'
-import { MoveGroup } from './group/move.tsx'
+import { ResetOffsets } from './group/reset-offsets.tsx'
 import { Groups } from './groups.tsx'
-import { PlanMoves } from './moves/plan.tsx'
 import { Overview } from './overview.tsx'
+import { PlanReassignment } from './reassignments/plan.tsx'
 import type * as SchemaPages from './schemas/index.ts'
 import { BrokerSettings } from './settings/broker.tsx'
 import { TopicConsumers } from './topic/consumers.tsx'
@@ -68,7 +68,7 @@ export const screens: readonly Screen[] = [
   { path: '/access/users', title: 'Users', show: Users },
   { path: '/access/check', title: 'Check access', show: CheckAccess },
   { path: '/access/add', title: 'Add a permission', show: AddRules },
-  { path: '/move-partitions', title: 'Move partitions', show: PlanMoves, within: '/cluster' },
+  { path: '/move-partitions', title: 'Move partitions', show: PlanReassignment, within: '/cluster' },
   { path: '/demo', title: 'Start the demo', show: DemoPage, within: '/' },
   { path: '/create-topic', title: 'Create a topic', show: CreateTopic, within: '/topics' },
   { path: '/create-connector', title: 'Create a connector', show: CreateConnector, within: '/connectors' },
@@ -111,7 +111,7 @@ export const screens: readonly Screen[] = [
   { path: '/groups/{name}/rebalances', title: 'Rebalances of a group', show: groupPage('GroupRebalances') },
   { path: '/groups/{name}/settings', title: 'Settings of a group', show: groupPage('GroupSettings') },
   { path: '/groups/{name}/topology', title: 'Topology of an application', show: groupPage('GroupTopology') },
-  { path: '/groups/{name}/move', title: 'Reset offsets', show: MoveGroup },
+  { path: '/groups/{name}/move', title: 'Reset offsets', show: ResetOffsets },
   { path: '/cluster/{name}', title: 'Broker', show: BrokerSettings, within: '/settings' },
 ]
 
@@ -124,7 +124,7 @@ export function screenAt(pathname: string): { screen: Screen; name: string } | n
     if (!isFitting) continue
     try {
       const name = decodeURIComponent(parts[pattern.indexOf('{name}')] ?? '')
-      return { screen, name: parts[1] === 'groups' ? groupOfPart(name) : name }
+      return { screen, name: parts[1] === 'groups' ? decodeGroupSegment(name) : name }
     } catch {
       // The URL contains an invalid percent-encoding.
       return null

@@ -1,11 +1,11 @@
 /** The mirrors that copy topics of other clusters into this one. */
 import type { VNode } from 'preact'
 import type { MirrorList, MirrorPartitionRow, MirrorRow } from '../../src/mirror-types.ts'
-import { capitalized, count, plural } from '../format.ts'
-import { Command } from '../parts/command.tsx'
-import { Ago, Duration } from '../parts/duration.tsx'
-import { Failure } from '../parts/notice.tsx'
-import { type Column, Table } from '../parts/table.tsx'
+import { Command } from '../components/command.tsx'
+import { Ago, Duration } from '../components/duration.tsx'
+import { Failure } from '../components/notice.tsx'
+import { type Column, Table } from '../components/table.tsx'
+import { capitalize, count, plural } from '../format.ts'
 import { useLive } from '../state/live.ts'
 import { overview } from '../state/overview.ts'
 
@@ -14,7 +14,7 @@ type State = MirrorRow['state'] | MirrorPartitionRow['state']
 const SHAPES: Readonly<Partial<Record<State, string>>> = { mirroring: 'ok', waiting: 'warn', failed: 'bad' }
 
 function Status({ state }: { readonly state: State }): VNode {
-  return <span class={`is ${SHAPES[state] ?? 'idle'}`}>{capitalized(state)}</span>
+  return <span class={`is ${SHAPES[state] ?? 'idle'}`}>{capitalize(state)}</span>
 }
 
 const columns = (now: number): readonly Column<MirrorPartitionRow>[] => [

@@ -1,16 +1,16 @@
 import { topicPolicy } from '@ottla/base/system-topics'
 import type { VNode } from 'preact'
 import type { ClusterEvent, GroupRow, Overview as OverviewData } from '../../src/api-types.ts'
-import { groupPart, hrefOf } from '../../src/http/group-path.ts'
+import { encodeGroupSegment, hrefOf } from '../../src/http/group-path.ts'
+import { Count } from '../components/amount.tsx'
+import { Duration } from '../components/duration.tsx'
+import { Axis, LagBar, TimeLag } from '../components/lag.tsx'
+import { Failure } from '../components/notice.tsx'
+import { type Column, Table } from '../components/table.tsx'
 import { count, plural, timeOfDay } from '../format.ts'
-import { Count } from '../parts/amount.tsx'
-import { Duration } from '../parts/duration.tsx'
-import { Axis, LagBar, TimeLag } from '../parts/lag.tsx'
-import { Failure } from '../parts/notice.tsx'
-import { type Column, Table } from '../parts/table.tsx'
 import { overview } from '../state/overview.ts'
 import { DemoRuns, OfferDemo } from './demo.tsx'
-import { FirstMinute } from './first-minute.tsx'
+import { GettingStarted } from './getting-started.tsx'
 import { LoadTiles } from './load.tsx'
 import { KINDS } from './problem-kinds.ts'
 
@@ -22,7 +22,7 @@ export function Overview(): VNode {
   return (
     <>
       {error !== null && <Failure text={error} />}
-      <Sentence data={data} />
+      <HealthSummary data={data} />
       {/* The data decide which sections exist. Placeholders would jump when the data arrive. */}
       {data !== null && <Sections data={data} />}
     </>
@@ -35,9 +35,9 @@ function Sections({ data }: { readonly data: OverviewData }): VNode {
     <>
       {data.isDemoRunning && <DemoRuns />}
       {offersDemo && data.topics < FEW_TOPICS && <OfferDemo />}
-      {data.problems.length > 0 && <Attention data={data} />}
+      {data.problems.length > 0 && <ProblemList data={data} />}
       {data.topics === 0 ? (
-        <FirstMinute data={data} />
+        <GettingStarted data={data} />
       ) : (
         <>
           <div class="split">
@@ -53,7 +53,7 @@ function Sections({ data }: { readonly data: OverviewData }): VNode {
 }
 
 /** Summarizes the cluster's health in one sentence. */
-function Sentence({ data }: { readonly data: OverviewData | null }): VNode {
+function HealthSummary({ data }: { readonly data: OverviewData | null }): VNode {
   if (data === null) return <h1 class="sentence dim">Looking at the cluster …</h1>
   const { brokers, topics, problems, outage } = data
   if (outage !== null) {
@@ -122,7 +122,7 @@ function Readiness({ data: { problems, silent, groups: all } }: { readonly data:
 
 const SHOWN_PROBLEMS = 5
 
-function Attention({ data: { problems, time } }: { readonly data: OverviewData }): VNode {
+function ProblemList({ data: { problems, time } }: { readonly data: OverviewData }): VNode {
   const hidden = problems.length - SHOWN_PROBLEMS
   return (
     <section aria-labelledby="attention">
@@ -161,22 +161,22 @@ function Attention({ data: { problems, time } }: { readonly data: OverviewData }
   )
 }
 
-const MARKS = [300_000, 60_000, 10_000, 1000]
+const AXIS_TICKS_MS = [300_000, 60_000, 10_000, 1000]
 
 const readerColumns: readonly Column<GroupRow>[] = [
   {
     id: 'group',
     head: 'Consumer group',
     cell: ({ id }) => (
-      <a class="name" href={`/groups/${groupPart(id)}`}>
+      <a class="name" href={`/groups/${encodeGroupSegment(id)}`}>
         {id}
       </a>
     ),
   },
-  { id: 'reads', head: 'Reads', kind: 'soft wide cut', cell: ({ topics }) => topicsInWords(topics) },
+  { id: 'reads', head: 'Reads', kind: 'soft wide cut', cell: ({ topics }) => summarizeTopics(topics) },
   {
     id: 'distance',
-    head: <Axis marks={MARKS} />,
+    head: <Axis marks={AXIS_TICKS_MS} />,
     kind: 'dist',
     cell: ({ lagMs, lateMs, members }) => <LagBar ms={members === 0 ? null : lagMs} lateMs={lateMs} />,
   },
@@ -189,11 +189,11 @@ const readerColumns: readonly Column<GroupRow>[] = [
   },
 ]
 
-export function topicsInWords(topics: readonly string[]): string {
+export function summarizeTopics(topics: readonly string[]): string {
   // List user topics before the internal topics of Streams.
-  const isMade = (name: string): number => Number(topicPolicy(name).isPurged)
+  const internalRank = (name: string): number => Number(topicPolicy(name).isPurged)
   const shown = topics
-    .toSorted((a, b) => isMade(a) - isMade(b))
+    .toSorted((a, b) => internalRank(a) - internalRank(b))
     .slice(0, 2)
     .join(', ')
   return topics.length > 2 ? `${shown}, ${topics.length - 2} more` : shown

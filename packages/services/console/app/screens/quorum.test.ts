@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { reserve } from './quorum.ts'
+import { describeFaultTolerance } from './quorum.ts'
 
 it.each([
   [[0], ''],
@@ -16,5 +16,5 @@ it.each([
     isCaughtUp: (caughtUpMs ?? Infinity) < 3000,
   }))
   const observer = { id: 9, isVoter: false, missing: '0', caughtUpMs: 0, isCaughtUp: true }
-  expect(reserve({ leader: 0, epoch: 1, nodes: [...nodes, observer] })).toBe(words)
+  expect(describeFaultTolerance({ leader: 0, epoch: 1, nodes: [...nodes, observer] })).toBe(words)
 })

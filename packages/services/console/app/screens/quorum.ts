@@ -3,7 +3,7 @@ import type { QuorumState } from '../../src/api-types.ts'
 import { plural } from '../format.ts'
 
 /** The quorum needs a majority of all voters, including those that are down. */
-export function reserve(quorum: QuorumState): string {
+export function describeFaultTolerance(quorum: QuorumState): string {
   const voters = quorum.nodes.filter(({ isVoter }) => isVoter)
   if (voters.length < 2) return ''
   const live = voters.filter((node) => node.isCaughtUp).length

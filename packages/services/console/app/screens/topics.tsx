@@ -2,19 +2,19 @@ import type { VNode } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { TopicList, TopicRow } from '../../src/api-types.ts'
 import type { Catalog, TopicEntry } from '../../src/team-types.ts'
+import { Count, Size } from '../components/amount.tsx'
+import { Choice } from '../components/choice.tsx'
+import { Ago } from '../components/duration.tsx'
+import { Filter, filterOfPage } from '../components/filter.tsx'
+import { Axis, LagBar, TimeLag } from '../components/lag.tsx'
+import { Failure } from '../components/notice.tsx'
+import { isStarred, Star } from '../components/star.tsx'
+import { type Column, Table } from '../components/table.tsx'
 import { plural, rate, UNKNOWN } from '../format.ts'
-import { Count, Size } from '../parts/amount.tsx'
-import { Choice } from '../parts/choice.tsx'
-import { Ago } from '../parts/duration.tsx'
-import { Filter, filterOfPage } from '../parts/filter.tsx'
-import { Axis, LagBar, TimeLag } from '../parts/lag.tsx'
-import { Failure } from '../parts/notice.tsx'
-import { coarser, Spark } from '../parts/spark.tsx'
-import { isStarred, Star } from '../parts/star.tsx'
-import { type Column, Table } from '../parts/table.tsx'
+import { downsample, Sparkline } from '../parts/sparkline.tsx'
 import { useLive } from '../state/live.ts'
 import { query, withQuery } from '../state/route.ts'
-import { keptFor } from './kept-for.ts'
+import { describeRetention } from './retention.ts'
 
 type Entries = ReadonlyMap<string, TopicEntry>
 
@@ -33,7 +33,7 @@ const ownerColumn = (entries: Entries): Column<TopicRow> => ({
   },
 })
 
-const DISTANCE: Column<TopicRow> = {
+const LAG_BAR_COLUMN: Column<TopicRow> = {
   id: 'distance',
   head: <Axis marks={[60_000]} />,
   kind: 'dist',
@@ -57,7 +57,7 @@ const THROUGHPUT_COLUMNS: readonly Column<TopicRow>[] = [
     id: 'recent',
     head: 'Last 10 min',
     kind: 'wide recent',
-    cell: ({ recent }) => <Spark values={coarser(recent, 10)} width={60} height={18} />,
+    cell: ({ recent }) => <Sparkline values={downsample(recent, 10)} width={60} height={18} />,
   },
 ]
 
@@ -87,7 +87,7 @@ const STORAGE_COLUMNS: readonly Column<TopicRow>[] = [
     id: 'kept',
     head: 'Retention',
     kind: 'wide soft kept',
-    cell: (topic) => <span title={keptFor(topic, true)}>{keptFor(topic)}</span>,
+    cell: (topic) => <span title={describeRetention(topic, true)}>{describeRetention(topic)}</span>,
   },
 ]
 
@@ -119,18 +119,18 @@ const columnsAt = (now: number, entries: Entries): readonly Column<TopicRow>[] =
     cell: ({ lagMs }) => <TimeLag ms={lagMs} />,
   },
   // With both this column and the owners, the names would have no room.
-  ...(entries.size === 0 ? [DISTANCE] : []),
+  ...(entries.size === 0 ? [LAG_BAR_COLUMN] : []),
 ]
 
 const LONG_NAME = 24
-const KEPT_END = 8
+const SUFFIX_LENGTH = 8
 
 /** Long names often differ only at their end, for example in a version. So the middle is cut if there is no room. */
 function LongName({ name }: { readonly name: string }): VNode {
   return (
     <span class="long">
-      <span>{name.slice(0, -KEPT_END)}</span>
-      {name.slice(-KEPT_END)}
+      <span>{name.slice(0, -SUFFIX_LENGTH)}</span>
+      {name.slice(-SUFFIX_LENGTH)}
     </span>
   )
 }
@@ -169,12 +169,12 @@ export function Topics(): VNode {
     () => data?.topics.filter(({ isInternal }) => isInternalShown || !isInternal) ?? null,
     [data, isInternalShown],
   )
-  const facts = useMemo(() => <Facts topics={topics} />, [topics])
+  const facts = useMemo(() => <Summary topics={topics} />, [topics])
   const kinds = useMemo(() => <Kinds topics={topics} />, [topics])
   const choice = choices.find(({ id }) => id === query('show')) ?? choices[0]!
-  const isWanted = filterOfPage()
+  const isSelected = filterOfPage()
   const shown =
-    topics?.filter((topic) => choice.fits(topic) && isWanted(topic.name, ...textsOf(entries.get(topic.name)))) ?? null
+    topics?.filter((topic) => choice.fits(topic) && isSelected(topic.name, ...textsOf(entries.get(topic.name)))) ?? null
   return (
     <>
       <div class="head">
@@ -203,7 +203,7 @@ export function Topics(): VNode {
         keyOf={({ name }) => name}
         reusesRows
       />
-      {shown?.length === 0 && <NothingShown all={topics!.length} />}
+      {shown?.length === 0 && <EmptyState all={topics!.length} />}
     </>
   )
 }
@@ -213,7 +213,7 @@ function Kinds({ topics }: { readonly topics: readonly TopicRow[] | null }): VNo
   return <Choice label="Kind of topics" name="show" options={options} />
 }
 
-function Facts({ topics }: { readonly topics: readonly TopicRow[] | null }): VNode {
+function Summary({ topics }: { readonly topics: readonly TopicRow[] | null }): VNode {
   if (topics === null) return <p class="facts" />
   const total = (value: (topic: TopicRow) => number): number => topics.reduce((sum, topic) => sum + value(topic), 0)
   return (
@@ -232,7 +232,7 @@ function Facts({ topics }: { readonly topics: readonly TopicRow[] | null }): VNo
   )
 }
 
-function NothingShown({ all }: { readonly all: number }): VNode {
+function EmptyState({ all }: { readonly all: number }): VNode {
   if (all === 0) {
     return (
       <section class="empty">

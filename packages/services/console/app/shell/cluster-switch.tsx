@@ -4,7 +4,7 @@ import { CLUSTERS_PATH, clusterPath } from '../../src/http/cluster-path.ts'
 import { screens } from '../screens/index.ts'
 import { call } from '../state/api.ts'
 import { cluster } from '../state/cluster.ts'
-import { address } from '../state/route.ts'
+import { currentUrl } from '../state/route.ts'
 
 const names = signal(cluster === null ? [] : [cluster])
 
@@ -17,7 +17,7 @@ export async function loadClusters(): Promise<void> {
 
 /** Opens the same section in another cluster, which may lack the current topic or group. */
 function switchTo(name: string): void {
-  const section = `/${address.value.pathname.split('/')[1]!}`
+  const section = `/${currentUrl.value.pathname.split('/')[1]!}`
   window.location.assign(clusterPath(name) + (screens.some(({ path }) => path === section) ? section : '/'))
 }
 

@@ -6,15 +6,15 @@ import { screenAt, screens } from '../screens/index.ts'
 import { needsLogin } from '../state/api.ts'
 import { cluster } from '../state/cluster.ts'
 import { overview } from '../state/overview.ts'
-import { address } from '../state/route.ts'
+import { currentUrl } from '../state/route.ts'
 import { ClusterSwitch } from './cluster-switch.tsx'
 import { KeyList } from './key-list.tsx'
 import { Login } from './login.tsx'
 import { Logo } from './logo.tsx'
+import { OutageBanner } from './outage-banner.tsx'
 import { openPalette, Palette } from './palette.tsx'
 import { Theme } from './theme.tsx'
 import { Time } from './time.tsx'
-import { Trouble } from './trouble.tsx'
 import { User } from './user.tsx'
 
 export function Frame(): VNode {
@@ -22,14 +22,14 @@ export function Frame(): VNode {
 }
 
 function Page(): VNode {
-  const found = screenAt(address.value.pathname)
+  const found = screenAt(currentUrl.value.pathname)
   document.title = `${found?.name || found?.screen.title || 'Not found'} · ${cluster ?? 'Ottla'}`
   return (
     <div class="frame">
       <a class="skip button" href="#main" onClick={skip}>
         Skip to the page
       </a>
-      <Rail />
+      <Sidebar />
       <div>
         <header class="top">
           <button class="jump" type="button" onClick={openPalette}>
@@ -44,8 +44,8 @@ function Page(): VNode {
         </header>
         <main id="main" tabIndex={-1}>
           {/* The overview says the same in its heading. */}
-          {address.value.pathname !== '/' && <Trouble />}
-          {found === null ? <NotFound /> : <found.screen.show key={address.value.pathname} name={found.name} />}
+          {currentUrl.value.pathname !== '/' && <OutageBanner />}
+          {found === null ? <NotFound /> : <found.screen.show key={currentUrl.value.pathname} name={found.name} />}
         </main>
       </div>
       <Palette />
@@ -61,9 +61,9 @@ function skip(event: Event): void {
   document.querySelector('main')!.focus()
 }
 
-function Rail(): VNode {
+function Sidebar(): VNode {
   const { data } = overview.value
-  const { pathname } = address.value
+  const { pathname } = currentUrl.value
   const here = screenAt(pathname)?.screen.within ?? pathname
   const links = useRef<HTMLElement>(null)
   // On a phone, the links do not all fit.

@@ -1,10 +1,10 @@
 /** Global keyboard shortcuts. */
 import { screens } from '../screens/index.ts'
-import { go } from '../state/route.ts'
+import { navigate } from '../state/route.ts'
 import { openKeyList } from './key-list.tsx'
 import { openPalette } from './palette.tsx'
 
-const TOGETHER_MS = 1000
+const KEY_SEQUENCE_TIMEOUT_MS = 1000
 
 export function listenToKeys(): void {
   let wentAt = Number.NEGATIVE_INFINITY
@@ -22,10 +22,11 @@ export function listenToKeys(): void {
     }
     const isTyping = (event.target as Element).closest('input, textarea, select, dialog') !== null
     if (isTyping || event.metaKey || event.ctrlKey || event.altKey) return
-    const page = event.timeStamp - wentAt < TOGETHER_MS ? screens.find(({ key }) => key === event.key) : undefined
+    const page =
+      event.timeStamp - wentAt < KEY_SEQUENCE_TIMEOUT_MS ? screens.find(({ key }) => key === event.key) : undefined
     wentAt = event.key === 'g' ? event.timeStamp : Number.NEGATIVE_INFINITY
     const button = buttonFor(event)
-    if (page !== undefined) go(page.path)
+    if (page !== undefined) navigate(page.path)
     else if (button !== undefined) button.click()
     else if (event.key === '?') openKeyList()
     else if (event.key === '/') focus('.filter')

@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
-import { Failure } from '../parts/notice.tsx'
+import { Failure } from '../components/notice.tsx'
 import { logIn } from '../state/session.ts'
 import { ClusterSwitch } from './cluster-switch.tsx'
 import { Logo } from './logo.tsx'

@@ -8,61 +8,64 @@ import type { SubjectList } from '../../src/schema-types.ts'
 import type { Catalog } from '../../src/team-types.ts'
 import { screenAt, screens } from '../screens/index.ts'
 import { call } from '../state/api.ts'
-import { address, go } from '../state/route.ts'
-import { savedForCluster } from '../state/saved.ts'
-import {
-  brokerGoal,
-  findGoals,
-  type Goal,
-  groupGoals,
-  namedGoal,
-  pageGoal,
-  settingsSearch,
-  topicGoals,
-  withChoice,
-} from './goals.ts'
+import { currentUrl, navigate } from '../state/route.ts'
+import { persistedClusterSignal } from '../state/saved.ts'
 import { openKeyList } from './key-list.tsx'
-import { timeGoals } from './time-goals.ts'
+import {
+  addRecent,
+  brokerItem,
+  groupItems,
+  type PaletteItem,
+  pageItem,
+  resourceItem,
+  searchItems,
+  settingsSearch,
+  topicItems,
+} from './palette-items.ts'
+import { timeItems } from './time-items.ts'
 
-const KEYS: Goal = { name: 'Keys', kind: '?', href: '#keys', words: ' keyboard shortcuts help' }
+const KEYS: PaletteItem = { name: 'Keys', kind: '?', href: '#keys', words: ' keyboard shortcuts help' }
 
 /** After this timeout, the palette matches topics by name only. */
-const CATALOG_MS = 5000
+const CATALOG_TIMEOUT_MS = 5000
 
 type Topics = Promise<TopicList['topics']>
 
-async function withEntries(topics: Topics): Promise<readonly Goal[]> {
-  const slow = AbortSignal.timeout(CATALOG_MS)
+async function withEntries(topics: Topics): Promise<readonly PaletteItem[]> {
+  const slow = AbortSignal.timeout(CATALOG_TIMEOUT_MS)
   const [all, catalog] = await Promise.all([topics, call<Catalog>('/api/catalog', { signal: slow }).catch(() => null)])
   const entries = new Map(catalog?.entries.map((entry) => [entry.topic, entry]))
   return all
     .toSorted((a, b) => Number(a.isInternal) - Number(b.isInternal))
-    .flatMap((topic) => topicGoals({ ...topic, entry: entries.get(topic.name) }))
+    .flatMap((topic) => topicItems({ ...topic, entry: entries.get(topic.name) }))
 }
 
 /** Each source is loaded on its own, so that a slow one does not hold up the others. */
-const SOURCES: readonly ((topics: Topics) => Promise<readonly Goal[]>)[] = [
+const SOURCES: readonly ((topics: Topics) => Promise<readonly PaletteItem[]>)[] = [
   withEntries,
-  async () => (await call<GroupList>('/api/groups')).groups.flatMap(groupGoals),
-  async () => (await call<ClusterPage>('/api/cluster')).brokers.map(brokerGoal),
+  async () => (await call<GroupList>('/api/groups')).groups.flatMap(groupItems),
+  async () => (await call<ClusterPage>('/api/cluster')).brokers.map(brokerItem),
   ifUsed(SCHEMAS_TOPIC, async () =>
-    (await call<SubjectList>('/api/schemas')).subjects.map(({ name }) => namedGoal('schema', '/schemas', name)),
+    (await call<SubjectList>('/api/schemas')).subjects.map(({ name }) => resourceItem('schema', '/schemas', name)),
   ),
   ifUsed(CONNECT_CONFIG_TOPIC, async () =>
     (await call<ConnectorList>('/api/connectors')).connectors.map(({ name }) =>
-      namedGoal('connector', '/connectors', name),
+      resourceItem('connector', '/connectors', name),
     ),
   ),
 ]
 
 /** In `ottla dev`, a request would start the registry or Connect, so query a service only if its topic exists. */
-function ifUsed(topic: string, load: () => Promise<readonly Goal[]>): (topics: Topics) => Promise<readonly Goal[]> {
+function ifUsed(
+  topic: string,
+  load: () => Promise<readonly PaletteItem[]>,
+): (topics: Topics) => Promise<readonly PaletteItem[]> {
   return async (topics) => ((await topics).some(({ name }) => name === topic) ? await load() : [])
 }
 
 const isOpen = signal(false)
 /** Recent selections, one URL per line. Only those that match an item of the current user are shown. */
-const choices = savedForCluster('recent')
+const recentSelections = persistedClusterSignal('recent')
 const HINTS = { '>': 'commands', '#': 'topics', '@': 'groups', '=': 'times' }
 
 export function openPalette(): void {
@@ -70,29 +73,29 @@ export function openPalette(): void {
 }
 
 /** The items loaded so far, and whether they include the topics and groups. */
-function useGoals(): { readonly goals: readonly Goal[]; readonly hasNames: boolean } {
-  const loaded = useSignal(SOURCES.map((): readonly Goal[] | null => null))
+function useItems(): { readonly items: readonly PaletteItem[]; readonly hasNames: boolean } {
+  const loaded = useSignal(SOURCES.map((): readonly PaletteItem[] | null => null))
   useLayoutEffect(() => {
     const topics = call<TopicList>('/api/topics').then((list) => list.topics)
     const add = async (at: number): Promise<void> => {
       // Many clusters have no registry or no Connect, and a user may not be allowed to see everything.
-      const goals = await SOURCES[at]!(topics).catch(() => [])
-      loaded.value = loaded.value.with(at, goals)
+      const items = await SOURCES[at]!(topics).catch(() => [])
+      loaded.value = loaded.value.with(at, items)
     }
     for (const at of SOURCES.keys()) void add(at)
   }, [])
   return useMemo(() => {
-    const pages = screens.filter(({ path }) => !path.includes('{')).map(pageGoal)
+    const pages = screens.filter(({ path }) => !path.includes('{')).map(pageItem)
     const [topics, groups] = loaded.value
     return {
-      goals: [...pages, KEYS, ...loaded.value.flatMap((one) => one ?? [])],
+      items: [...pages, KEYS, ...loaded.value.flatMap((one) => one ?? [])],
       hasNames: topics !== null && groups !== null,
     }
   }, [loaded.value])
 }
 
-function openTopic(): string | null {
-  const found = screenAt(address.value.pathname)
+function currentTopic(): string | null {
+  const found = screenAt(currentUrl.value.pathname)
   return found?.screen.path.startsWith('/topics/') === true ? found.name : null
 }
 
@@ -113,31 +116,31 @@ function OpenPalette(): VNode {
   const dialog = useRef<HTMLDialogElement>(null)
   const text = useSignal('')
   const chosen = useSignal(0)
-  const { goals, hasNames } = useGoals()
+  const { items, hasNames } = useItems()
   const copied = useSignal('')
-  const recent = choices.value.split('\n').filter(Boolean)
+  const recent = recentSelections.value.split('\n').filter(Boolean)
   const typed = text.value.trim()
   const isTime = typed.startsWith('=')
   const found = useMemo(
     () =>
       isTime
-        ? timeGoals(typed.slice(1), Date.now(), openTopic())
-        : [...findGoals(goals, typed, recent), ...(hasNames ? settingsSearch(typed) : [])],
-    [goals, typed],
+        ? timeItems(typed.slice(1), Date.now(), currentTopic())
+        : [...searchItems(items, typed, recent), ...(hasNames ? settingsSearch(typed) : [])],
+    [items, typed],
   )
   const close = (): void => {
     isOpen.value = false
   }
-  const open = (goal: Goal | undefined): void => {
-    if (goal === undefined) return
-    if (goal.isCopied === true) {
-      void copy(goal.name).then((result) => (copied.value = result))
+  const open = (item: PaletteItem | undefined): void => {
+    if (item === undefined) return
+    if (item.isCopied === true) {
+      void copy(item.name).then((result) => (copied.value = result))
       return
     }
-    if (goal.kind !== 'search') choices.value = withChoice(recent, goal.href).join('\n')
+    if (item.kind !== 'search') recentSelections.value = addRecent(recent, item.href).join('\n')
     close()
-    if (goal === KEYS) openKeyList()
-    else go(goal.href)
+    if (item === KEYS) openKeyList()
+    else navigate(item.href)
   }
   // A passive effect would run too late, and the first keystrokes would go to the page.
   useLayoutEffect(() => dialog.current!.showModal(), [])
@@ -193,10 +196,10 @@ function PrefixHints(): VNode {
 }
 
 interface MatchesProps {
-  readonly found: readonly Goal[]
+  readonly found: readonly PaletteItem[]
   readonly selected: number
   readonly recent: readonly string[]
-  readonly open: (goal: Goal) => void
+  readonly open: (item: PaletteItem) => void
 }
 
 function Matches({ found, selected, recent, open }: MatchesProps): VNode {
@@ -206,12 +209,12 @@ function Matches({ found, selected, recent, open }: MatchesProps): VNode {
   }, [selected])
   return (
     <ul ref={list} id="goals" role="listbox" aria-label="Found">
-      {found.map((goal, at) => (
-        <li key={goal.href} id={`goal-${at}`} role="option" aria-selected={at === selected} onClick={() => open(goal)}>
-          <span>{goal.name}</span>
+      {found.map((item, at) => (
+        <li key={item.href} id={`goal-${at}`} role="option" aria-selected={at === selected} onClick={() => open(item)}>
+          <span>{item.name}</span>
           <span class="dim end">
-            {recent.includes(goal.href) && 'recent · '}
-            {goal.kind}
+            {recent.includes(item.href) && 'recent · '}
+            {item.kind}
           </span>
         </li>
       ))}

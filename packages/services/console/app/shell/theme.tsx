@@ -1,7 +1,7 @@
 import type { VNode } from 'preact'
-import { saved } from '../state/saved.ts'
+import { persistedSignal } from '../state/saved.ts'
 
-const theme = saved('theme')
+const theme = persistedSignal('theme')
 theme.subscribe((chosen) => {
   document.documentElement.dataset.theme = chosen
 })

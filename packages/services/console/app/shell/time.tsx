@@ -2,9 +2,9 @@ import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { isUtc, timeOfDay } from '../format.ts'
-import { saved } from '../state/saved.ts'
+import { persistedSignal } from '../state/saved.ts'
 
-const zone = saved('zone')
+const zone = persistedSignal('zone')
 zone.subscribe((chosen) => {
   isUtc.value = chosen === 'utc'
 })

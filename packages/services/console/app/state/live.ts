@@ -14,11 +14,11 @@ export interface Live<T> {
 
 const INTERVAL_MS = 2000
 /** The maximum fraction of time spent loading, so slow responses are polled less often. */
-const MAX_SHARE = 0.1
+const MAX_DUTY_CYCLE = 0.1
 const MAX_INTERVAL_MS = 10_000
 
 /** Loads `path` until the returned function is called. Waits while the page is hidden. */
-export function follow<T>(path: string, update: (change: Partial<Live<T>>) => void): () => void {
+export function poll<T>(path: string, update: (change: Partial<Live<T>>) => void): () => void {
   const end = new AbortController()
   const load = async (): Promise<void> => {
     while (!end.signal.aborted) {
@@ -29,7 +29,7 @@ export function follow<T>(path: string, update: (change: Partial<Live<T>>) => vo
         if (end.signal.aborted) return
         update({ error: (error as Error).message, errorCode: errorCodeOf(error) })
       }
-      const rest = (performance.now() - begin) / MAX_SHARE
+      const rest = (performance.now() - begin) / MAX_DUTY_CYCLE
       await pause(Math.max(INTERVAL_MS, Math.min(MAX_INTERVAL_MS, rest)), end.signal)
     }
   }
@@ -58,18 +58,18 @@ async function pause(ms: number, signal: AbortSignal): Promise<void> {
 }
 
 /** Cached responses, so that a revisited page renders immediately. */
-const known = new Map<string, unknown>()
-const MAX_KNOWN = 20
+const cache = new Map<string, unknown>()
+const MAX_CACHED = 20
 
 export function useLive<T>(path: string): ReadonlySignal<Live<T>> {
-  const live = useSignal<Live<T>>({ data: (known.get(path) ?? null) as T | null, error: null })
+  const live = useSignal<Live<T>>({ data: (cache.get(path) ?? null) as T | null, error: null })
   useEffect(
     () =>
-      follow<T>(path, (change) => {
+      poll<T>(path, (change) => {
         live.value = { ...live.value, ...change }
-        known.delete(path)
-        known.set(path, live.value.data)
-        if (known.size > MAX_KNOWN) known.delete(known.keys().next().value!)
+        cache.delete(path)
+        cache.set(path, live.value.data)
+        if (cache.size > MAX_CACHED) cache.delete(cache.keys().next().value!)
       }),
     [path],
   )

@@ -4,7 +4,7 @@ import { splitPath } from '../../src/http/cluster-path.ts'
 import { inCluster } from './cluster.ts'
 
 /** The current URL, without the cluster prefix. */
-export const address: Signal<URL> = signal(withoutCluster(new URL(window.location.href)))
+export const currentUrl: Signal<URL> = signal(withoutCluster(new URL(window.location.href)))
 
 function withoutCluster(url: URL): URL {
   url.pathname = splitPath(url.pathname).rest
@@ -12,33 +12,33 @@ function withoutCluster(url: URL): URL {
 }
 
 /** The URL as the browser shows it. */
-export function fullAddress({ origin, pathname, search, hash }: URL = address.value): string {
+export function fullUrl({ origin, pathname, search, hash }: URL = currentUrl.value): string {
   return origin + inCluster(pathname) + search + hash
 }
 
 /** Updating the browser history is slower than rendering, so it is debounced while the user types. */
-const PAUSE_MS = 300
+const DEBOUNCE_MS = 300
 let waiting: ReturnType<typeof setTimeout> | undefined
 
-function writeAddress(): void {
+function writeHistory(): void {
   clearTimeout(waiting)
-  if (waiting !== undefined) window.history.replaceState(null, '', fullAddress())
+  if (waiting !== undefined) window.history.replaceState(null, '', fullUrl())
   waiting = undefined
 }
 
 /** Navigates within the console. `replace` avoids a new history entry, for example while the user types. */
-export function go(href: string, replace = false): void {
-  const next = withoutCluster(new URL(href, address.value))
-  if (next.href === address.value.href) return
-  const isNewPage = next.pathname !== address.value.pathname
+export function navigate(href: string, replace = false): void {
+  const next = withoutCluster(new URL(href, currentUrl.value))
+  if (next.href === currentUrl.value.href) return
+  const isNewPage = next.pathname !== currentUrl.value.pathname
   if (replace && !isNewPage) {
     clearTimeout(waiting)
-    waiting = setTimeout(writeAddress, PAUSE_MS)
+    waiting = setTimeout(writeHistory, DEBOUNCE_MS)
   } else {
-    writeAddress()
-    window.history[replace ? 'replaceState' : 'pushState'](null, '', fullAddress(next))
+    writeHistory()
+    window.history[replace ? 'replaceState' : 'pushState'](null, '', fullUrl(next))
   }
-  address.value = next
+  currentUrl.value = next
   if (!isNewPage) return
   window.scrollTo(0, 0)
   // A screen reader continues at the new page.
@@ -47,12 +47,12 @@ export function go(href: string, replace = false): void {
 
 /** The value of a parameter, or ''. */
 export function query(name: string): string {
-  return address.value.searchParams.get(name) ?? ''
+  return currentUrl.value.searchParams.get(name) ?? ''
 }
 
 /** The current URL with changed query parameters. An empty value removes a parameter. */
 export function withQuery(changes: Readonly<Record<string, string>>): string {
-  const { pathname, searchParams } = address.value
+  const { pathname, searchParams } = currentUrl.value
   const next = new URLSearchParams(searchParams)
   for (const [name, value] of Object.entries(changes)) {
     if (value === '') next.delete(name)
@@ -62,9 +62,9 @@ export function withQuery(changes: Readonly<Record<string, string>>): string {
 }
 
 /** Intercepts clicks on ordinary links for client-side navigation. */
-export function followLinks(): void {
+export function interceptLinks(): void {
   window.addEventListener('popstate', () => {
-    address.value = withoutCluster(new URL(window.location.href))
+    currentUrl.value = withoutCluster(new URL(window.location.href))
   })
   document.addEventListener('click', (event) => {
     const link = (event.target as Element).closest('a')
@@ -72,6 +72,6 @@ export function followLinks(): void {
     if (link === null || !isPlain || event.defaultPrevented) return
     if (link.origin !== window.location.origin || link.target !== '' || link.hasAttribute('download')) return
     event.preventDefault()
-    go(link.href)
+    navigate(link.href)
   })
 }

@@ -3,11 +3,11 @@ import { type Signal, signal } from '@preact/signals'
 import { cluster } from './cluster.ts'
 
 /** For cluster-specific values, such as topic and group names. */
-export function savedForCluster(name: string): Signal<string> {
-  return saved(cluster === null ? name : `${name} ${cluster}`)
+export function persistedClusterSignal(name: string): Signal<string> {
+  return persistedSignal(cluster === null ? name : `${name} ${cluster}`)
 }
 
-export function saved(name: string): Signal<string> {
+export function persistedSignal(name: string): Signal<string> {
   const value = signal(read(name))
   value.subscribe((now) => write(name, now))
   return value

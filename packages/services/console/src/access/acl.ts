@@ -39,6 +39,6 @@ export const AclBody: v.GenericSchema<unknown, Acl> = jsonObject({
 })
 
 /** For the log. */
-export function inWords({ permission, principal, operation, resource, pattern, name }: Acl): string {
+export function formatAcl({ permission, principal, operation, resource, pattern, name }: Acl): string {
   return `${permission} ${principal} ${operation} ${resource} ${name}${pattern === 'prefixed' ? '*' : ''}`
 }

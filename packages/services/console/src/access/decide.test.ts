@@ -1,6 +1,6 @@
 import type { Acl } from '@ottla/client'
 import { expect, it } from 'vitest'
-import { verdictOf } from './decide.ts'
+import { explainDecision } from './decide.ts'
 
 const rule = (operation: Acl['operation'], more: Partial<Acl> = {}): Acl => ({
   resource: 'topic',
@@ -29,7 +29,7 @@ it.each<[string, Acl[], number | null]>([
   ['a rule that denies only reading', [rule('read', { permission: 'deny' }), rule('write')], 1],
   ['rules for others', [rule('read', { principal: 'User:bob' }), rule('read', { host: '10.0.0.1' })], null],
 ])('%s decides', (_, acls, index) => {
-  expect(verdictOf(acls, null, question).rule).toBe(index === null ? null : acls[index])
+  expect(explainDecision(acls, null, question).rule).toBe(index === null ? null : acls[index])
 })
 
 it.each([
@@ -39,5 +39,5 @@ it.each([
   ['11.0.0.1', 'allow'],
 ])('with a rule that denies the network 10.0.0.0/8, %s gets %s', (host, permission) => {
   const acls = [rule('all'), rule('all', { host: '10.0.0.0/8', permission: 'deny' })]
-  expect(verdictOf(acls, null, { ...question, host }).rule?.permission).toBe(permission)
+  expect(explainDecision(acls, null, { ...question, host }).rule?.permission).toBe(permission)
 })

@@ -5,19 +5,19 @@ import { bindingOf } from '@ottla/client/internal'
 import { type AclBinding, AclIndex, type AuthorizerSettings, isAllowed, ResourceType } from '@ottla/protocol'
 import type { Verdict } from '../api-types.ts'
 
-export interface AccessQuestion extends Pick<Acl, 'principal' | 'operation' | 'resource' | 'name'> {
+export interface AccessRequest extends Pick<Acl, 'principal' | 'operation' | 'resource' | 'name'> {
   /** The address of the client, or a network of clients. null means any address. */
   readonly host: string | null
 }
 
 /** `settings` is null if they are unknown, because no client can read them. */
-export function verdictOf(
+export function explainDecision(
   acls: readonly Acl[],
   settings: AuthorizerSettings | null,
-  question: AccessQuestion,
+  request: AccessRequest,
 ): Verdict {
-  const { principal, host, name } = question
-  const { operation, resourceType } = bindingOf({ ...question, host: '*', pattern: 'literal', permission: 'allow' })
+  const { principal, host, name } = request
+  const { operation, resourceType } = bindingOf({ ...request, host: '*', pattern: 'literal', permission: 'allow' })
   const decision = indexOf(acls, settings).decide({ principal, clientHost: host ?? '*' }, operation, resourceType, name)
   if (typeof decision === 'string') return { isAllowed: isAllowed(decision), reason: decision, rule: null }
   return { isAllowed: isAllowed(decision), reason: 'rule', rule: decision.acl }

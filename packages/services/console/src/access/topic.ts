@@ -2,7 +2,7 @@
 import type { Acl } from '@ottla/client'
 import { type AuthorizerSettings } from '@ottla/protocol'
 import type { TopicAccess, UserAccess, Verdict } from '../api-types.ts'
-import { aclsOfTopic, verdictOf } from './decide.ts'
+import { aclsOfTopic, explainDecision } from './decide.ts'
 
 const EVERYBODY = 'User:*'
 
@@ -26,7 +26,7 @@ export function topicAccess(
     const known = settings && { ...settings, allowsWithoutAcl: settings.allowsWithoutAcl && rules.length === 0 }
     const from = (host: string): UserAccess => {
       const may = (operation: Acl['operation']): Verdict =>
-        verdictOf(own, known, { ...topic, principal, host, operation })
+        explainDecision(own, known, { ...topic, principal, host, operation })
       return {
         principal,
         host,

@@ -2,35 +2,35 @@
 
 import { parseIpNetwork } from '@ottla/base'
 import { type Acl, KafkaError } from '@ottla/client'
-import { checked, jsonObject } from '@ottla/http'
+import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
-import { AclBody, inWords } from '../access/acl.ts'
-import { type AccessQuestion, verdictOf } from '../access/decide.ts'
+import { AclBody, formatAcl } from '../access/acl.ts'
+import { type AccessRequest, explainDecision } from '../access/decide.ts'
 import { topicAccess } from '../access/topic.ts'
 import type { AccessResponse, AclList, TopicAccess, UserList } from '../api-types.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
-import { done } from './topics.ts'
+import { completeChange } from './topics.ts'
 
 const NewAcls = jsonObject({ acls: v.array(AclBody) })
-const filled = v.pipe(v.string(), v.nonEmpty('must not be empty'))
-const NewUser = jsonObject({ name: filled, password: filled })
+const nonEmptyString = v.pipe(v.string(), v.nonEmpty('must not be empty'))
+const NewUser = jsonObject({ name: nonEmptyString, password: nonEmptyString })
 
 export const accessRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/acls',
     summary: 'Who may do what',
-    answer: 'AclList',
+    responseType: 'AclList',
     run: async (call): Promise<AclList> => ({ acls: await aclsOf(call) }),
   },
   {
     method: 'POST',
     path: '/api/acls',
     summary: 'Adds rules. `acls` is a list like the one of the response to GET',
-    answer: 'Done',
+    responseType: 'Done',
     body: NewAcls,
     run: async (call) => {
-      const { acls } = checked(NewAcls, call.body)
+      const { acls } = validateInput(NewAcls, call.body)
       // Brokers store an ACL with a host name, but it matches no client. So it would deny nothing.
       const named = acls.find(({ host }) => host !== '*' && parseIpNetwork(host) === null)
       if (named !== undefined) {
@@ -38,19 +38,19 @@ export const accessRoutes: readonly Route[] = [
         throw new ApiError(400, 'INVALID_REQUEST', `the host ${named.host} would match no client. ${advice}`)
       }
       await call.kafka.admin().acls.create(acls)
-      return await done(call, 'permissions added', { acls: acls.map(inWords).join(', ') })
+      return await completeChange(call, 'permissions added', { acls: acls.map(formatAcl).join(', ') })
     },
   },
   {
     method: 'DELETE',
     path: '/api/acls',
     summary: 'Deletes one rule. The body is an entry of the list',
-    answer: 'Done',
+    responseType: 'Done',
     body: AclBody,
     run: async (call) => {
-      const acl = checked(AclBody, call.body)
+      const acl = validateInput(AclBody, call.body)
       await call.kafka.admin().acls.delete(acl)
-      return await done(call, 'permission deleted', { acl: inWords(acl) })
+      return await completeChange(call, 'permission deleted', { acl: formatAcl(acl) })
     },
   },
   {
@@ -64,21 +64,21 @@ export const accessRoutes: readonly Route[] = [
       name: 'the name of the topic, group or transactional id. The name of the cluster is kafka-cluster',
       host: 'the address of the client. Default: any address',
     },
-    answer: 'AccessResponse',
+    responseType: 'AccessResponse',
     run: check,
   },
   {
     method: 'GET',
     path: '/api/topics/{topic}/access',
     summary: 'Who may read, write and change a topic, and the rules that decide',
-    answer: 'TopicAccess',
+    responseType: 'TopicAccess',
     run: async (call): Promise<TopicAccess> => topicAccess(await aclsOf(call), call.authorizer, call.path['topic']!),
   },
   {
     method: 'GET',
     path: '/api/users',
     summary: 'The users with SCRAM passwords',
-    answer: 'UserList',
+    responseType: 'UserList',
     run: async ({ kafka, signal }): Promise<UserList> => {
       const users = await kafka.admin().users.list({ signal })
       return {
@@ -93,30 +93,30 @@ export const accessRoutes: readonly Route[] = [
     method: 'POST',
     path: '/api/users',
     summary: 'Adds the user `name` with `password`, or changes the password',
-    answer: 'Done',
+    responseType: 'Done',
     body: NewUser,
     run: async (call) => {
-      const { name, password } = checked(NewUser, call.body)
+      const { name, password } = validateInput(NewUser, call.body)
       const { users } = call.kafka.admin()
       const old = (await users.list()).find((user) => user.name === name)?.credentials ?? []
       // Clients choose the mechanism, so the old password must not stay valid for one of them.
       const mechanisms = new Set([...old.map(({ mechanism }) => mechanism), 'scram-sha-512' as const])
       for (const mechanism of mechanisms) await users.setPassword(name, { password, mechanism })
-      return await done(call, 'password set', { name })
+      return await completeChange(call, 'password set', { name })
     },
   },
   {
     method: 'DELETE',
     path: '/api/users/{user}',
     summary: 'Deletes a user with all passwords. The rules about the user stay',
-    answer: 'Done',
+    responseType: 'Done',
     run: async (call) => {
       const name = call.path['user']!
       const { users } = call.kafka.admin()
       const found = (await users.list()).find((user) => user.name === name)
       if (found === undefined) throw new ApiError(404, 'RESOURCE_NOT_FOUND', `there is no user "${name}"`)
       for (const { mechanism } of found.credentials) await users.delete(name, mechanism)
-      return await done(call, 'user deleted', { name })
+      return await completeChange(call, 'user deleted', { name })
     },
   },
 ]
@@ -133,18 +133,18 @@ async function aclsOf({ kafka, signal }: Pick<Call, 'kafka' | 'signal'>): Promis
 
 async function check(call: Call): Promise<AccessResponse> {
   const { query, authorizer } = call
-  const { principal, operation, resource, name } = checked(AclBody, Object.fromEntries(query))
-  const question: AccessQuestion = { principal, operation, resource, name, host: query.get('host') }
+  const { principal, operation, resource, name } = validateInput(AclBody, Object.fromEntries(query))
+  const question: AccessRequest = { principal, operation, resource, name, host: query.get('host') }
   const acls = await aclsOf(call)
   const knowsSuperUsers = authorizer !== null
   if (acls === null) return { isAllowed: true, reason: 'no authorizer', rule: null, knowsSuperUsers }
-  const answerTo = (asked: AccessQuestion): AccessResponse => ({
-    ...verdictOf(acls, authorizer, asked),
+  const decide = (asked: AccessRequest): AccessResponse => ({
+    ...explainDecision(acls, authorizer, asked),
     knowsSuperUsers,
   })
-  const own = answerTo(question)
+  const own = decide(question)
   if (own.isAllowed || resource !== 'topic' || operation !== 'create') return own
   // CREATE on the cluster allows creating any topic, even if a topic ACL denies it.
-  const wider = answerTo({ ...question, resource: 'cluster', name: 'kafka-cluster' })
+  const wider = decide({ ...question, resource: 'cluster', name: 'kafka-cluster' })
   return wider.isAllowed ? wider : own
 }

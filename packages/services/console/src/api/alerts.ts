@@ -8,7 +8,7 @@ export const alertRoutes: readonly Route[] = [
     path: '/api/alerts',
     summary: 'The rules of `ottla watch`, and the problems that they have found since the console was opened',
     query: { after: `Only problems that stayed for so many ms: ${AFTER_MS.join(', ')}. Default 0` },
-    answer: 'AlertList',
+    responseType: 'AlertList',
     run: async ({ watcher, alerts, clock, query }): Promise<AlertList> => {
       const afterMs = Number(query.get('after') ?? 0)
       if (!AFTER_MS.includes(afterMs)) {

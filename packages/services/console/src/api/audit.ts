@@ -1,5 +1,5 @@
 import { auditTopicOf, readUses } from '@ottla/client/internal'
-import type { AllBrokers } from '../brokers/others.ts'
+import type { AllBrokers } from '../brokers/all-brokers.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { AuditEntry, AuditList, OwnAudit, TopicUsage } from '../operation-types.ts'
 import { ownBroker } from './clients.ts'
@@ -7,14 +7,14 @@ import { ownBroker } from './clients.ts'
 const OWN_PATH = '/api/broker/audit'
 const MAX_ENTRIES = 5000
 /** After this timeout, the response contains partial results and a warning. */
-const USAGE_MS = 25_000
+const USAGE_TIMEOUT_MS = 25_000
 
 export const auditRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/audit',
     summary: 'The newest events of the audit logs of all brokers',
-    answer: 'AuditList',
+    responseType: 'AuditList',
     run: async (call): Promise<AuditList> => {
       checkRights(call)
       const { watcher, brokers, clock, signal } = call
@@ -35,7 +35,7 @@ export const auditRoutes: readonly Route[] = [
     path: '/api/topics/{topic}/usage',
     summary: 'Who has produced and consumed the records of a topic. It needs READ for the audit topic',
     query: { days: 'How far it looks back. Default: 7' },
-    answer: 'TopicUsage',
+    responseType: 'TopicUsage',
     run: async ({ kafka, brokers, clock, path, query, signal }): Promise<TopicUsage> => {
       const days = Number(query.get('days') ?? 7)
       if (!(days > 0 && days <= 3660))
@@ -43,7 +43,7 @@ export const auditRoutes: readonly Route[] = [
       const auditTopic = brokers === null ? await auditTopicOf(kafka) : brokers.self.auditTopic
       if (auditTopic === null) return { uses: null, warnings: [] }
       const sinceMs = Math.floor(clock.now() - days * 86_400_000)
-      const limit = AbortSignal.any([signal, AbortSignal.timeout(USAGE_MS)])
+      const limit = AbortSignal.any([signal, AbortSignal.timeout(USAGE_TIMEOUT_MS)])
       return await readUses(kafka, { auditTopic, topic: path['topic'], sinceMs, signal: limit })
     },
   },
@@ -51,7 +51,7 @@ export const auditRoutes: readonly Route[] = [
     method: 'GET',
     path: OWN_PATH,
     summary: 'The newest events of the audit log of only this broker',
-    answer: 'OwnAudit',
+    responseType: 'OwnAudit',
     run: async (call): Promise<OwnAudit> => {
       checkRights(call)
       return await ownAudit(...(await ownBroker(call)))

@@ -1,7 +1,7 @@
 /** Routes for the owners, descriptions and tags of topics. */
 import { KafkaError } from '@ottla/client'
 import { topicRights } from '@ottla/client/internal'
-import { checked, jsonObject } from '@ottla/http'
+import { jsonObject, validateInput } from '@ottla/http'
 import { type CatalogEntry, checkedEntry, writeCatalog } from '@ottla/platform'
 import * as v from 'valibot'
 import { ApiError, type Route } from '../http/route.ts'
@@ -16,7 +16,7 @@ export const catalogRoutes: readonly Route[] = [
     path: '/api/catalog',
     operationId: 'getCatalog',
     summary: 'The owners, descriptions and tags of the topics that the user may describe',
-    answer: 'Catalog',
+    responseType: 'Catalog',
     run: async (call): Promise<Catalog> => {
       const { topics } = await call.watcher.latest()
       try {
@@ -33,7 +33,7 @@ export const catalogRoutes: readonly Route[] = [
     method: 'POST',
     path: '/api/topics/{topic}/catalog',
     summary: 'Replaces the `owner`, the `description` and the `tags` of a topic',
-    answer: 'TopicEntry',
+    responseType: 'TopicEntry',
     body: EntryBody,
     run: async ({ kafka, path, body, logger }): Promise<TopicEntry> => {
       const [topic, entry] = [path['topic']!, entryOf(body)]
@@ -48,7 +48,7 @@ export const catalogRoutes: readonly Route[] = [
 
 function entryOf(body: unknown): CatalogEntry {
   try {
-    return checkedEntry(checked(EntryBody, body))
+    return checkedEntry(validateInput(EntryBody, body))
   } catch (error) {
     throw error instanceof KafkaError ? new ApiError(400, 'INVALID_REQUEST', error.message) : error
   }

@@ -1,9 +1,9 @@
 import type { Recent } from '../api-types.ts'
-import type { AllBrokers } from '../brokers/others.ts'
+import type { AllBrokers } from '../brokers/all-brokers.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { BrokerSeries, Charts, OwnCharts } from '../operation-types.ts'
-import { PARTS } from '../recorders/metric-history.ts'
-import { numberOf } from '../records/starts.ts'
+import { BUCKETS } from '../recorders/metric-history.ts'
+import { parseNumber } from '../records/ranges.ts'
 import { sum } from '../watch/watcher.ts'
 import { ownBroker } from './clients.ts'
 
@@ -16,7 +16,7 @@ const SPANS_MS: Readonly<Record<string, number>> = {
 }
 const SPAN = '`10m` (the default), `1h`, `6h` or `24h`'
 /** Series that are aggregated by maximum, because their sum is meaningless. */
-const HIGHEST: ReadonlySet<string> = new Set<keyof BrokerSeries>(['writeMs', 'slowWriteMs', 'busy'])
+const MAX_AGGREGATED: ReadonlySet<string> = new Set<keyof BrokerSeries>(['writeMs', 'slowWriteMs', 'busy'])
 
 export const chartRoutes: readonly Route[] = [
   {
@@ -24,7 +24,7 @@ export const chartRoutes: readonly Route[] = [
     path: '/api/charts',
     summary: 'Metrics of the brokers over time',
     query: { span: SPAN, broker: 'Only the broker with this id' },
-    answer: 'Charts',
+    responseType: 'Charts',
     run: charts,
   },
   {
@@ -32,7 +32,7 @@ export const chartRoutes: readonly Route[] = [
     path: OWN_PATH,
     summary: 'Metrics of only this broker over time',
     query: { span: SPAN },
-    answer: 'OwnCharts',
+    responseType: 'OwnCharts',
     run: async (call): Promise<OwnCharts> => await ownCharts(...(await ownBroker(call)), SPANS_MS[spanOf(call)]!),
   },
 ]
@@ -45,21 +45,21 @@ async function charts(call: Call): Promise<Charts> {
   const ids = cluster.brokers.map(({ id }) => id)
   const base = { time: clock.now(), spanMs, brokers: ids }
   if (brokers === null) return { ...base, series: null, silent: [] }
-  const chosen = query.has('broker') ? numberOf(query.get('broker')!, 'the id of a broker') : null
+  const chosen = query.has('broker') ? parseNumber(query.get('broker')!, 'the id of a broker') : null
   if (chosen !== null && !ids.includes(chosen)) throw new ApiError(404, 'NOT_FOUND', `there is no broker ${chosen}`)
   const own = await ownCharts(brokers, cluster.clusterId, spanMs)
   const { known } = await brokers.gather(cluster, `${OWN_PATH}?span=${span}`, own, signal)
-  const wanted = chosen === null ? ids : [chosen]
-  const all = known.filter(({ broker }) => wanted.includes(broker))
+  const requested = chosen === null ? ids : [chosen]
+  const all = known.filter(({ broker }) => requested.includes(broker))
   const names = Object.keys(own.series) as (keyof BrokerSeries)[]
   const joined = names.map((name) => [
     name,
-    together(
+    aggregate(
       all.map(({ series }) => series[name]),
-      HIGHEST.has(name),
+      MAX_AGGREGATED.has(name),
     ),
   ])
-  const silent = wanted.filter((id) => !all.some(({ broker }) => broker === id))
+  const silent = requested.filter((id) => !all.some(({ broker }) => broker === id))
   return { ...base, series: Object.fromEntries(joined) as BrokerSeries, silent }
 }
 
@@ -73,8 +73,8 @@ async function ownCharts({ self: { id, history } }: AllBrokers, clusterId: strin
   return { broker: id, clusterId, series: await history(spanMs) }
 }
 
-function together(all: readonly Recent[], isHighest: boolean): Recent {
-  return Array.from({ length: PARTS }, (_, at) => {
+function aggregate(all: readonly Recent[], isHighest: boolean): Recent {
+  return Array.from({ length: BUCKETS }, (_, at) => {
     const values = all.flatMap((one) => one[at] ?? [])
     return values.length === 0 ? null : isHighest ? Math.max(...values) : sum(values)
   })

@@ -1,27 +1,27 @@
 /** Routes for connected clients. */
 import type { BrokerFacts, ClientList, ClientRow } from '../api-types.ts'
-import type { AllBrokers } from '../brokers/others.ts'
+import type { AllBrokers } from '../brokers/all-brokers.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
-import type { Round } from '../watch/round.ts'
+import type { ClusterSnapshot } from '../watch/snapshot.ts'
 
 export const clientRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/clients',
     summary: 'The clients that are connected to the brokers',
-    answer: 'ClientList',
+    responseType: 'ClientList',
     run: async (call): Promise<ClientList> => {
-      const round = await call.watcher.latest()
-      const facts = await call.brokers?.ask(round.cluster, call.signal)
-      if (facts == null) return { time: round.time, clients: null, silent: [] }
-      return { time: round.time, clients: clientRows(facts.known, round), silent: facts.silent }
+      const snapshot = await call.watcher.latest()
+      const facts = await call.brokers?.gatherState(snapshot.cluster, call.signal)
+      if (facts == null) return { time: snapshot.time, clients: null, silent: [] }
+      return { time: snapshot.time, clients: clientRows(facts.known, snapshot), silent: facts.silent }
     },
   },
   {
     method: 'GET',
     path: '/api/broker',
     summary: 'What only this broker knows: its open connections, and the records that share groups are working on',
-    answer: 'BrokerFacts',
+    responseType: 'BrokerFacts',
     run: async (call): Promise<BrokerFacts> => {
       const [brokers, clusterId] = await ownBroker(call)
       return await brokers.own(clusterId)
@@ -37,7 +37,7 @@ export async function ownBroker({ kafka, brokers }: Call): Promise<[brokers: All
 }
 
 /** One row for all connections of a client from one address. */
-function clientRows(facts: readonly BrokerFacts[], { groups }: Round): ClientRow[] {
+function clientRows(facts: readonly BrokerFacts[], { groups }: ClusterSnapshot): ClientRow[] {
   const rows = new Map<string, ClientRow>()
   const all = facts.flatMap(({ broker, connections }) => connections.map((one) => ({ ...one, broker })))
   for (const { id, software, version, host, principal, since, writes, rates, broker } of all) {
@@ -59,7 +59,7 @@ function clientRows(facts: readonly BrokerFacts[], { groups }: Round): ClientRow
   return [...rows.values()].sort((a, b) => (a.id < b.id ? -1 : 1))
 }
 
-function groupsOf(clientId: string, groups: Round['groups']): string[] {
+function groupsOf(clientId: string, groups: ClusterSnapshot['groups']): string[] {
   return Array.from(groups.values())
     .filter(({ members }) => members.some((member) => member.clientId === clientId))
     .map(({ groupId }) => groupId)

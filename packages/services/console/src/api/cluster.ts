@@ -3,7 +3,7 @@ import { KafkaError, type LogDirectory, type Quorum } from '@ottla/client'
 import { isCaughtUp } from '@ottla/client/internal'
 import type { BrokerRow, ClusterPage, DirectoryRow, QuorumState } from '../api-types.ts'
 import type { Call, Route } from '../http/route.ts'
-import type { Round } from '../watch/round.ts'
+import type { ClusterSnapshot } from '../watch/snapshot.ts'
 import { sum } from '../watch/watcher.ts'
 
 /** After this timeout, the page is served without the controllers' data. */
@@ -17,13 +17,13 @@ export const clusterRoutes: readonly Route[] = [
     path: '/api/cluster',
     operationId: 'getCluster',
     summary: 'The brokers, the controllers, and the features of the cluster',
-    answer: 'ClusterPage',
+    responseType: 'ClusterPage',
     run: clusterPage,
   },
 ]
 
 async function clusterPage({ watcher, kafka, signal, clock }: Call): Promise<ClusterPage> {
-  const round = await watcher.latest()
+  const snapshot = await watcher.latest()
   const admin = kafka.admin()
   const options = { signal, totalTimeoutMs: WAIT_MS }
   const [quorum, features] = await Promise.all([
@@ -34,10 +34,10 @@ async function clusterPage({ watcher, kafka, signal, clock }: Call): Promise<Clu
     admin.cluster.features(options).catch(notAvailable).catch(noResponse),
   ])
   return {
-    time: round.time,
-    clusterId: round.cluster.clusterId,
-    brokers: brokerRows(round),
-    directories: round.slow.directories.map(directoryRow),
+    time: snapshot.time,
+    clusterId: snapshot.cluster.clusterId,
+    brokers: brokerRows(snapshot),
+    directories: snapshot.slow.directories.map(directoryRow),
     quorum: quorum === null || quorum instanceof KafkaError ? null : quorumState(quorum, clock.now()),
     quorumFailure: quorum instanceof KafkaError ? quorum.message : null,
     features: (Array.isArray(features) ? features : []).map(({ name, level, supported }) => ({
@@ -80,7 +80,7 @@ function directoryRow(directory: LogDirectory): DirectoryRow {
   }
 }
 
-function brokerRows({ cluster, silent, topics, slow }: Round): BrokerRow[] {
+function brokerRows({ cluster, silent, topics, slow }: ClusterSnapshot): BrokerRow[] {
   const measured = new Set(slow.directories.map(({ brokerId }) => brokerId))
   const average = bytesOf(slow.directories) / measured.size
   const partitions = Array.from(topics.values(), ({ info }) => info.partitions).flat()

@@ -1,15 +1,15 @@
 /** Routes for Kafka Connect. */
 
 import { isSecretName } from '@ottla/base'
-import { checked, jsonObject } from '@ottla/http'
+import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
 import type { ConnectorForm, ConnectorKinds, ConnectorList, ConnectorPage, Settings } from '../api-types.ts'
-import { reasonOf } from '../connect/reason.ts'
+import { rootCause } from '../connect/reason.ts'
 import { connectorRow, formField, shortName, warningOf } from '../connect/rows.ts'
-import type { ConfigInfo, ConnectWorker, Expanded } from '../connect/worker.ts'
+import type { ConfigInfo, ConnectWorker, ExpandedConnector } from '../connect/worker.ts'
 import { SettingsChange, stringMap } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
-import { done } from './topics.ts'
+import { completeChange } from './topics.ts'
 
 type Config = Readonly<Record<string, string>>
 
@@ -31,19 +31,19 @@ export const connectorRoutes: readonly Route[] = [
     path: '/api/connectors',
     operationId: 'listConnectors',
     summary: 'All connectors, with their states and their lag',
-    answer: 'ConnectorList',
+    responseType: 'ConnectorList',
     run: list,
   },
   {
     method: 'POST',
     path: '/api/connectors',
     summary: 'Creates the connector `name` with `settings`',
-    answer: 'Done',
+    responseType: 'Done',
     body: NewConnector,
     run: async (call) => {
-      const { name, settings: config } = checked(NewConnector, call.body)
-      await workerOf(call).ask('/connectors', { body: { name, config }, signal: call.signal })
-      return await done(call, 'connector created', { connector: name })
+      const { name, settings: config } = validateInput(NewConnector, call.body)
+      await workerOf(call).request('/connectors', { body: { name, config }, signal: call.signal })
+      return await completeChange(call, 'connector created', { connector: name })
     },
   },
   {
@@ -51,7 +51,7 @@ export const connectorRoutes: readonly Route[] = [
     path: '/api/connectors/{connector}',
     operationId: 'getConnector',
     summary: 'One connector with its tasks and its position',
-    answer: 'ConnectorPage',
+    responseType: 'ConnectorPage',
     run: page,
   },
   {
@@ -59,30 +59,30 @@ export const connectorRoutes: readonly Route[] = [
     path: '/api/connectors/{connector}',
     operationId: 'controlConnector',
     summary: 'Changes the state of a connector. `do` is pause, resume or restart',
-    answer: 'Done',
+    responseType: 'Done',
     body: Action,
     run: async (call) => {
-      const wish = checked(Action, call.body).do
+      const wish = validateInput(Action, call.body).do
       const [method, path] = ACTIONS[wish]!
-      await workerOf(call).ask(`${pathOf(call)}/${path}`, { method, signal: call.signal })
-      return await done(call, `connector: ${wish}`, { connector: call.path['connector']! })
+      await workerOf(call).request(`${pathOf(call)}/${path}`, { method, signal: call.signal })
+      return await completeChange(call, `connector: ${wish}`, { connector: call.path['connector']! })
     },
   },
   {
     method: 'DELETE',
     path: '/api/connectors/{connector}',
     summary: 'Deletes a connector. Its topics stay',
-    answer: 'Done',
+    responseType: 'Done',
     run: async (call) => {
-      await workerOf(call).ask(pathOf(call), { method: 'DELETE', signal: call.signal })
-      return await done(call, 'connector deleted', { connector: call.path['connector']! })
+      await workerOf(call).request(pathOf(call), { method: 'DELETE', signal: call.signal })
+      return await completeChange(call, 'connector deleted', { connector: call.path['connector']! })
     },
   },
   {
     method: 'GET',
     path: '/api/connectors/{connector}/settings',
     summary: 'All settings of a connector, with an explanation',
-    answer: 'Settings',
+    responseType: 'Settings',
     run: settings,
   },
   {
@@ -90,15 +90,15 @@ export const connectorRoutes: readonly Route[] = [
     path: '/api/connectors/{connector}/settings',
     summary:
       'Changes settings of a connector: `set` has new values, `reset` names settings that get their default. It starts again',
-    answer: 'Settings',
+    responseType: 'Settings',
     body: SettingsChange,
     run: async (call) => {
-      const { set, reset } = checked(SettingsChange, call.body)
+      const { set, reset } = validateInput(SettingsChange, call.body)
       const old = Object.entries(await configOf(call)).filter(([name]) => !reset.includes(name))
       const config = { ...Object.fromEntries(old), ...set }
-      await workerOf(call).ask(`${pathOf(call)}/config`, { method: 'PUT', body: config, signal: call.signal })
+      await workerOf(call).request(`${pathOf(call)}/config`, { method: 'PUT', body: config, signal: call.signal })
       const changes = [...Object.keys(set), ...reset].join(', ')
-      await done(call, 'settings changed', { connector: call.path['connector']!, changes })
+      await completeChange(call, 'settings changed', { connector: call.path['connector']!, changes })
       return await settings(call)
     },
   },
@@ -106,7 +106,7 @@ export const connectorRoutes: readonly Route[] = [
     method: 'GET',
     path: '/api/connector-kinds',
     summary: 'The connectors that the worker has',
-    answer: 'ConnectorKinds',
+    responseType: 'ConnectorKinds',
     run: async (call): Promise<ConnectorKinds> => {
       const found = await workerOf(call).get<{ class: string; type: string }[]>('/connector-plugins', call.signal)
       const kinds = found.map(({ class: type, type: direction }) => ({
@@ -121,10 +121,10 @@ export const connectorRoutes: readonly Route[] = [
     method: 'POST',
     path: '/api/connector-kinds/{kind}/check',
     summary: 'The settings of a kind of connector, and what is wrong with the given `settings`. Nothing changes',
-    answer: 'ConnectorForm',
+    responseType: 'ConnectorForm',
     body: SettingsToCheck,
     run: async (call): Promise<ConnectorForm> => {
-      const fields = await check(call, call.path['kind']!, checked(SettingsToCheck, call.body).settings)
+      const fields = await check(call, call.path['kind']!, validateInput(SettingsToCheck, call.body).settings)
       return { fields: fields.filter(({ value }) => value.visible).map(formField) }
     },
   },
@@ -151,19 +151,23 @@ async function configOf(call: Call): Promise<Config> {
 }
 
 async function list(call: Call): Promise<ConnectorList> {
-  const [found, round] = await Promise.all([
-    workerOf(call).get<Record<string, Expanded>>('/connectors?expand=status&expand=info', call.signal),
+  const [found, snapshot] = await Promise.all([
+    workerOf(call).get<Record<string, ExpandedConnector>>('/connectors?expand=status&expand=info', call.signal),
     call.watcher.latest(),
   ])
   const rows = Object.entries(found).map(async ([name, one]) =>
-    connectorRow(name, one, await topicsOf(call, name, one), round, call.watcher),
+    connectorRow(name, one, await topicsOf(call, name, one), snapshot, call.watcher),
   )
   const connectors = await Promise.all(rows)
-  return { time: round.time, connectors: connectors.sort((a, b) => (a.name < b.name ? -1 : 1)) }
+  return { time: snapshot.time, connectors: connectors.sort((a, b) => (a.name < b.name ? -1 : 1)) }
 }
 
 /** A sink's config lists its topics. For a source, the worker tracks them, unless topic tracking is disabled. */
-export async function topicsOf(call: Call, name: string, { info, status }: Expanded): Promise<readonly string[]> {
+export async function topicsOf(
+  call: Call,
+  name: string,
+  { info, status }: ExpandedConnector,
+): Promise<readonly string[]> {
   const named = info.config['topics'] ?? ''
   if (status.type === 'sink' && named !== '') return named.split(',').map((topic) => topic.trim())
   const path = `/connectors/${encodeURIComponent(name)}/topics`
@@ -176,21 +180,21 @@ export async function topicsOf(call: Call, name: string, { info, status }: Expan
 async function page(call: Call): Promise<ConnectorPage> {
   const name = call.path['connector']!
   const worker = workerOf(call)
-  const [status, config, round] = await Promise.all([
-    worker.get<Expanded['status']>(`${pathOf(call)}/status`, call.signal),
+  const [status, config, snapshot] = await Promise.all([
+    worker.get<ExpandedConnector['status']>(`${pathOf(call)}/status`, call.signal),
     configOf(call),
     call.watcher.latest(),
   ])
-  const one: Expanded = { status, info: { config } }
+  const one: ExpandedConnector = { status, info: { config } }
   const [topics, positions] = await Promise.all([topicsOf(call, name, one), positionsOf(call, status.type)])
   return {
-    time: round.time,
-    connector: connectorRow(name, one, topics, round, call.watcher),
+    time: snapshot.time,
+    connector: connectorRow(name, one, topics, snapshot, call.watcher),
     parts: [{ id: null, ...status.connector }, ...status.tasks].map(({ id, state, worker_id: at, trace }) => ({
       id,
       state: state.toLowerCase(),
       worker: at,
-      reason: reasonOf(trace),
+      reason: rootCause(trace),
       trace: trace ?? null,
     })),
     positions,
@@ -204,13 +208,15 @@ async function positionsOf(call: Call, type: string): Promise<ConnectorPage['pos
     .get<{ offsets: { partition: object; offset: object | null }[] }>(`${pathOf(call)}/offsets`, call.signal)
     .catch(() => null)
   return (
-    found?.offsets.map(({ partition, offset }) => ({ part: inWords(partition), position: inWords(offset ?? {}) })) ??
-    null
+    found?.offsets.map(({ partition, offset }) => ({
+      part: formatFields(partition),
+      position: formatFields(offset ?? {}),
+    })) ?? null
   )
 }
 
 /** `{"table":"orders"}` is `table orders`. */
-function inWords(fields: object): string {
+function formatFields(fields: object): string {
   const texts = Object.entries(fields).map(([name, value]) => {
     return `${name} ${typeof value === 'string' ? value : JSON.stringify(value)}`
   })
@@ -220,7 +226,7 @@ function inWords(fields: object): string {
 async function check(call: Call, kind: string, config: Config): Promise<readonly ConfigInfo[]> {
   const path = `/connector-plugins/${encodeURIComponent(kind)}/config/validate`
   const body = { 'connector.class': kind, ...config }
-  const { configs } = await workerOf(call).ask<{ configs: ConfigInfo[] }>(path, {
+  const { configs } = await workerOf(call).request<{ configs: ConfigInfo[] }>(path, {
     method: 'PUT',
     body,
     signal: call.signal,

@@ -1,6 +1,6 @@
 /** Routes for dead letter topics. */
 
-import { checked, jsonObject } from '@ottla/http'
+import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
 import { letterSource } from '../failures/read.ts'
 import { redrive } from '../failures/redrive.ts'
@@ -22,7 +22,7 @@ export const failureRoutes: readonly Route[] = [
     path: '/api/topics/{topic}/failures',
     summary: 'Why the records of a dead letter topic have failed, and how many of them wait',
     query: UNMASK,
-    answer: 'Failures',
+    responseType: 'Failures',
     run: async (call): Promise<Failures> => {
       const options = { source: await letterSource(call, { isCopying: false }), signal: call.signal }
       return { reasons: await call.kafka.admin().deadLetters.summarize(call.path['topic']!, options) }
@@ -32,7 +32,7 @@ export const failureRoutes: readonly Route[] = [
     method: 'GET',
     path: '/api/topics/{topic}/readers',
     summary: 'The groups that would get a record again if it is redriven to this original topic',
-    answer: 'TopicReaders',
+    responseType: 'TopicReaders',
     run: async ({ kafka, path, signal }): Promise<TopicReaders> => ({
       groups: await kafka.admin().deadLetters.groupsOf(path['topic']!, { signal }),
     }),
@@ -45,11 +45,11 @@ export const failureRoutes: readonly Route[] = [
       'With `toOriginal`, the records of that original topic are written to it instead, and all its groups get them again. ' +
       'With `delete`, the records are deleted afterwards. Ends when the caller leaves. Each line has the progress',
     query: UNMASK,
-    answer: 'RedriveProgress',
+    responseType: 'RedriveProgress',
     run,
   },
 ]
 
 async function* run(call: Call): AsyncGenerator<RedriveProgress> {
-  yield* redrive(call, call.path['topic']!, checked(RedriveBody, call.body))
+  yield* redrive(call, call.path['topic']!, validateInput(RedriveBody, call.body))
 }

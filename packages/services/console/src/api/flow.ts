@@ -4,9 +4,9 @@ import { topicPolicy } from '@ottla/base/system-topics'
 import { ledgerTopicOf } from '@ottla/client/dead-letter-headers'
 import type { Flow, FlowGroup } from '../api-types.ts'
 import { sinkGroup } from '../connect/rows.ts'
-import type { Expanded } from '../connect/worker.ts'
-import { type Writer, writersOf } from '../flow/arrows.ts'
+import type { ExpandedConnector } from '../connect/worker.ts'
 import type { Use } from '../flow/declared.ts'
+import { inferProducers, type Writer } from '../flow/producers.ts'
 import { tagPaths } from '../flow/tags.ts'
 import type { TagFlow } from '../flow-types.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
@@ -14,13 +14,13 @@ import { NO_REGISTRY } from '../schemas/no-registry.ts'
 import { asApiError } from '../schemas/subjects.ts'
 import { reportTopic } from '../streams/reports.ts'
 import { timeLagOf } from '../watch/group-status.ts'
-import type { GroupState, Round, TopicState } from '../watch/round.ts'
+import type { ClusterSnapshot, GroupState, TopicState } from '../watch/snapshot.ts'
 import { topicsOf } from './connectors.ts'
-import { exported } from './records.ts'
+import { unmaskedRecords } from './records.ts'
 import { groupRow } from './rows.ts'
 
 /** The group id of a persistent SQL query consists of its sink topic and a checksum. */
-const OF_SQL = /^sql-(.+)-[0-9a-f]{8}$/
+const SQL_GROUP_ID = /^sql-(.+)-[0-9a-f]{8}$/
 /** After this timeout, the graph is returned without the slow worker or topic. */
 const WAIT_MS = 10_000
 
@@ -29,14 +29,14 @@ export const flowRoutes: readonly Route[] = [
     method: 'GET',
     path: '/api/flow',
     summary: 'Which clients, connectors and groups write which topics, and which groups read them',
-    answer: 'Flow',
+    responseType: 'Flow',
     run: flow,
   },
   {
     method: 'GET',
     path: '/api/flow/tags',
     summary: 'For each tag of a field: the topics and groups that get such fields, and those that possibly do',
-    answer: 'TagFlow',
+    responseType: 'TagFlow',
     run: tagFlow,
   },
 ]
@@ -56,42 +56,42 @@ async function tagFlow(call: Call): Promise<TagFlow> {
 
 async function flow(given: Call): Promise<Flow> {
   const { watcher, brokers, declared } = given
-  const round = await watcher.latest()
+  const snapshot = await watcher.latest()
   const call = { ...given, signal: AbortSignal.any([given.signal, AbortSignal.timeout(WAIT_MS)]) }
   const [facts, connect, found] = await Promise.all([
-    brokers?.ask(round.cluster, given.signal),
-    connectorsOf(call, round),
+    brokers?.gatherState(snapshot.cluster, given.signal),
+    connectorsOf(call, snapshot),
     declared.of({
-      round,
+      snapshot,
       isDeadLetter: (topic) => watcher.deadLetters.isDeadLetter(topic),
       newest: (topic, limit) =>
-        exported({ ...call, path: { topic }, query: new URLSearchParams({ limit: `${limit}` }) }),
+        unmaskedRecords({ ...call, path: { topic }, query: new URLSearchParams({ limit: `${limit}` }) }),
     }),
   ])
   const uses = Map.groupBy([...found.uses, ...connect.uses], ({ group, does }) => `${does} ${group}`)
   const used = (does: Use['does'], group: string): string[] =>
     (uses.get(`${does} ${group}`) ?? []).map(({ topic }) => topic)
-  const groups = Array.from(round.groups.values(), (group) => ({
+  const groups = Array.from(snapshot.groups.values(), (group) => ({
     id: group.groupId,
     clientIds: group.members.map(({ clientId }) => clientId),
     reads: [...readsOf(group), ...used('reads', group.groupId)],
-    declared: [...used('writes', group.groupId), ...(OF_SQL.exec(group.groupId)?.slice(1) ?? [])],
+    declared: [...used('writes', group.groupId), ...(SQL_GROUP_ID.exec(group.groupId)?.slice(1) ?? [])],
   }))
-  const { byGroup, producers } = writersOf(
+  const { byGroup, producers } = inferProducers(
     groups,
     connect.sources,
     facts?.known.flatMap((one) => one.connections) ?? [],
   )
-  const names = new Set([...round.topics.values()].filter(isShown).map(({ info }) => info.name))
+  const names = new Set([...snapshot.topics.values()].filter(isShown).map(({ info }) => info.name))
   const shown = (topics: Iterable<string>): string[] => [...new Set(topics)].filter((name) => names.has(name)).sort()
   return {
-    time: round.time,
-    topics: Array.from(names, (name) => ({ name, perSecond: watcher.history.speed(`written ${name}`, round.time) })),
+    time: snapshot.time,
+    topics: Array.from(names, (name) => ({ name, perSecond: watcher.history.speed(`written ${name}`, snapshot.time) })),
     groups: groups.map(({ id, reads }) => ({
       id,
-      kind: connect.sinks.has(id) ? 'sink' : kindOf(round.groups.get(id)!, round),
-      status: groupRow(round.groups.get(id)!, round, watcher).status,
-      lagMs: timeLagOf(round.groups.get(id)!),
+      kind: connect.sinks.has(id) ? 'sink' : kindOf(snapshot.groups.get(id)!, snapshot),
+      status: groupRow(snapshot.groups.get(id)!, snapshot, watcher).status,
+      lagMs: timeLagOf(snapshot.groups.get(id)!),
       reads: shown(reads),
       connector: connect.sinks.get(id) ?? null,
       writes: shown(byGroup.get(id)!),
@@ -114,8 +114,8 @@ async function flow(given: Call): Promise<Flow> {
   }
 }
 
-function kindOf({ groupId, type, members }: GroupState, { topics }: Round): FlowGroup['kind'] {
-  if (OF_SQL.test(groupId)) return 'sql'
+function kindOf({ groupId, type, members }: GroupState, { topics }: ClusterSnapshot): FlowGroup['kind'] {
+  if (SQL_GROUP_ID.test(groupId)) return 'sql'
   const hasThreads = members.some(({ clientId }) => clientId.includes('-StreamThread-'))
   return type === 'streams' || hasThreads || topics.has(reportTopic(groupId)) ? 'streams' : 'consumer'
 }
@@ -142,11 +142,11 @@ interface Connectors {
   readonly gaps: string[]
 }
 
-async function connectorsOf(call: Call, { hasConnect }: Round): Promise<Connectors> {
+async function connectorsOf(call: Call, { hasConnect }: ClusterSnapshot): Promise<Connectors> {
   const found: Connectors = { sources: [], sinks: new Map(), uses: [], gaps: [] }
   // In `ottla dev`, a request would start the worker.
   if (!hasConnect || call.connectWorker === null || !call.isAdministrator) return found
-  const add = async ([name, one]: [string, Expanded]): Promise<void> => {
+  const add = async ([name, one]: [string, ExpandedConnector]): Promise<void> => {
     const topics = await topicsOf(call, name, one)
     if (one.status.type !== 'sink') return void found.sources.push({ id: name, writes: topics })
     const group = sinkGroup(name, one.info.config)
@@ -157,7 +157,7 @@ async function connectorsOf(call: Call, { hasConnect }: Round): Promise<Connecto
   try {
     const path = '/connectors?expand=status&expand=info'
     await Promise.all(
-      Object.entries(await call.connectWorker.get<Record<string, Expanded>>(path, call.signal)).map(add),
+      Object.entries(await call.connectWorker.get<Record<string, ExpandedConnector>>(path, call.signal)).map(add),
     )
   } catch (error) {
     found.gaps.push(`The source connectors are missing: ${(error as Error).message}.`)

@@ -1,19 +1,19 @@
 import type { PlannedOffset, ResetTarget } from '@ottla/client'
-import { checked, jsonObject } from '@ottla/http'
+import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
 import type { GroupList, GroupPage, InFlight, RebalanceList, ResetPlan } from '../api-types.ts'
 import { integer, optionalInteger, optionalString, strings } from '../http/fields.ts'
-import { groupOfPart } from '../http/group-path.ts'
+import { decodeGroupSegment } from '../http/group-path.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { reportTopic } from '../streams/reports.ts'
-import { unreadOf } from '../watch/group-status.ts'
-import { CHART_PARTS } from '../watch/history.ts'
-import type { GroupState, Round } from '../watch/round.ts'
+import { totalLag } from '../watch/group-status.ts'
+import { CHART_BUCKETS } from '../watch/history.ts'
+import type { ClusterSnapshot, GroupState } from '../watch/snapshot.ts'
 import { sum, type Watcher } from '../watch/watcher.ts'
 import { notAvailable } from './cluster.ts'
 import { groupRow, groupRows, groupTrend } from './rows.ts'
 import { byCount, deliveriesOf, withRecordsInFlight } from './share-work.ts'
-import { done } from './topics.ts'
+import { completeChange } from './topics.ts'
 
 const Reset = jsonObject({
   topics: strings,
@@ -33,10 +33,10 @@ export const groupRoutes: readonly Route[] = [
     path: '/api/groups',
     operationId: 'listGroups',
     summary: 'All groups with their lag',
-    answer: 'GroupList',
+    responseType: 'GroupList',
     run: async ({ watcher }): Promise<GroupList> => {
-      const round = await watcher.latest()
-      return { time: round.time, groups: groupRows(round, watcher) }
+      const snapshot = await watcher.latest()
+      return { time: snapshot.time, groups: groupRows(snapshot, watcher) }
     },
   },
   {
@@ -44,15 +44,15 @@ export const groupRoutes: readonly Route[] = [
     path: '/api/groups/{group}',
     operationId: 'getGroup',
     summary: 'One group with its members, its positions and the last ten minutes',
-    answer: 'GroupPage',
+    responseType: 'GroupPage',
     run: async (call) => {
-      const round = await call.watcher.latest()
-      const group = find(round, groupOfPart(call.path['group']!))
+      const snapshot = await call.watcher.latest()
+      const group = find(snapshot, decodeGroupSegment(call.path['group']!))
       return groupPage(
         group,
-        round,
+        snapshot,
         call.watcher,
-        group.type.toLowerCase() === 'share' ? await work(call, round) : null,
+        group.type.toLowerCase() === 'share' ? await fetchShareState(call, snapshot) : null,
       )
     },
   },
@@ -60,21 +60,24 @@ export const groupRoutes: readonly Route[] = [
     method: 'GET',
     path: '/api/groups/{group}/rebalances',
     summary: 'The rebalances of a group that this console has seen',
-    answer: 'RebalanceList',
+    responseType: 'RebalanceList',
     run: async ({ watcher, path }): Promise<RebalanceList> => {
-      const round = await watcher.latest()
-      return { time: round.time, ...watcher.rebalances.of(find(round, groupOfPart(path['group']!)).groupId) }
+      const snapshot = await watcher.latest()
+      return {
+        time: snapshot.time,
+        ...watcher.rebalances.of(find(snapshot, decodeGroupSegment(path['group']!)).groupId),
+      }
     },
   },
   {
     method: 'DELETE',
     path: '/api/groups/{group}',
     summary: 'Deletes a group without members, with its positions',
-    answer: 'Done',
+    responseType: 'Done',
     run: async (call) => {
-      const group = groupOfPart(call.path['group']!)
+      const group = decodeGroupSegment(call.path['group']!)
       await call.kafka.admin().groups.delete(group)
-      return await done(call, 'group deleted', { group })
+      return await completeChange(call, 'group deleted', { group })
     },
   },
   {
@@ -82,14 +85,14 @@ export const groupRoutes: readonly Route[] = [
     path: '/api/groups/{group}/plan',
     summary:
       'Shows what a reset would change. `topics` names the topics, and one of `to` (start or end), `time` (ms), `offset`, `shift` and `group` (another one) the new position',
-    answer: 'ResetPlan',
+    responseType: 'ResetPlan',
     body: Reset,
     run: async ({ kafka, path, body }): Promise<ResetPlan> => {
-      const fields = checked(Reset, body)
+      const fields = validateInput(Reset, body)
       const { groups } = kafka.admin()
-      const [group, topics] = [groupOfPart(path['group']!), fields.topics]
+      const [group, topics] = [decodeGroupSegment(path['group']!), fields.topics]
       if (fields.group === null)
-        return { offsets: (await groups.planReset(group, topics, targetOf(fields))).map(inText) }
+        return { offsets: (await groups.planReset(group, topics, targetOf(fields))).map(toPlannedPosition) }
       const other = fields.group
       const [own, theirs] = await Promise.all([group, other].map((id) => groups.planReset(id, topics, { shift: 0 })))
       // A partition stays as it is if the other group has no committed offset in it.
@@ -97,7 +100,7 @@ export const groupRoutes: readonly Route[] = [
         const found = theirs!.find(({ topic, partition }) => topic === one.topic && partition === one.partition)
         return found === undefined || found.before === null ? [] : [{ ...one, offset: found.offset }]
       })
-      if (plan.length > 0) return { offsets: plan.map(inText) }
+      if (plan.length > 0) return { offsets: plan.map(toPlannedPosition) }
       throw new ApiError(400, 'INVALID_REQUEST', `the group "${other}" has no committed offset in ${topics.join(', ')}`)
     },
   },
@@ -105,15 +108,15 @@ export const groupRoutes: readonly Route[] = [
     method: 'POST',
     path: '/api/groups/{group}/offsets',
     summary: 'Moves the positions of a group without members. `offsets` is the list of a plan',
-    answer: 'Done',
+    responseType: 'Done',
     body: NewOffsets,
     run: async (call) => {
-      const group = groupOfPart(call.path['group']!)
-      const { offsets } = checked(NewOffsets, call.body)
+      const group = decodeGroupSegment(call.path['group']!)
+      const { offsets } = validateInput(NewOffsets, call.body)
       call.watcher.moving.add(group)
       try {
         await call.kafka.admin().groups.commit(group, offsets)
-        return await done(call, 'positions moved', { group, partitions: offsets.length })
+        return await completeChange(call, 'positions moved', { group, partitions: offsets.length })
       } finally {
         call.watcher.moving.delete(group)
       }
@@ -122,15 +125,15 @@ export const groupRoutes: readonly Route[] = [
 ]
 
 /** A share group's in-flight records and dead letter topic. */
-interface ShareWork {
+interface ShareState {
   readonly inFlight: readonly InFlight[] | null
   readonly deadLetters: string | null
 }
 
-async function work({ brokers, kafka, path, signal }: Call, round: Round): Promise<ShareWork> {
-  const group = groupOfPart(path['group']!)
+async function fetchShareState({ brokers, kafka, path, signal }: Call, snapshot: ClusterSnapshot): Promise<ShareState> {
+  const group = decodeGroupSegment(path['group']!)
   const [facts, described] = await Promise.all([
-    brokers?.ask(round.cluster, signal),
+    brokers?.gatherState(snapshot.cluster, signal),
     kafka
       .admin()
       .configs.describe({ type: 'group', name: group }, { keys: [DEAD_LETTERS], signal })
@@ -146,14 +149,14 @@ async function work({ brokers, kafka, path, signal }: Call, round: Round): Promi
 
 const DEAD_LETTERS = 'errors.deadletterqueue.topic.name'
 
-function find(round: Round, id: string): GroupState {
-  const group = round.groups.get(id)
+function find(snapshot: ClusterSnapshot, id: string): GroupState {
+  const group = snapshot.groups.get(id)
   if (group !== undefined) return group
-  if (round.hasAllGroups) throw new ApiError(404, 'GROUP_ID_NOT_FOUND', `there is no group "${id}"`)
+  if (snapshot.hasAllGroups) throw new ApiError(404, 'GROUP_ID_NOT_FOUND', `there is no group "${id}"`)
   throw new ApiError(503, 'COORDINATOR_NOT_AVAILABLE', `the group "${id}" may be on a broker that does not respond`)
 }
 
-function inText({ topic, partition, before, offset }: PlannedOffset): ResetPlan['offsets'][number] {
+function toPlannedPosition({ topic, partition, before, offset }: PlannedOffset): ResetPlan['offsets'][number] {
   return { topic, partition, before: before === null ? null : String(before), offset: String(offset) }
 }
 
@@ -166,16 +169,21 @@ function targetOf({ time, offset, shift, to }: v.InferOutput<typeof Reset>): Res
   throw new ApiError(400, 'INVALID_REQUEST', '`to` must be start or end')
 }
 
-function groupPage(state: GroupState, round: Round, watcher: Watcher, share: ShareWork | null): GroupPage {
+function groupPage(
+  state: GroupState,
+  snapshot: ClusterSnapshot,
+  watcher: Watcher,
+  share: ShareState | null,
+): GroupPage {
   const group = withRecordsInFlight(state, share?.inFlight ?? [])
   const { groupId: id, members, lag } = group
-  const { time } = round
+  const { time } = snapshot
   const { history } = watcher
   const gain = -groupTrend(group, time, history).perSecond
-  const unread = unreadOf(group)
+  const unread = totalLag(group)
   return {
     time,
-    group: groupRow(group, round, watcher),
+    group: groupRow(group, snapshot, watcher),
     state: group.state,
     assignor: group.assignor,
     coordinator: group.coordinator,
@@ -202,17 +210,17 @@ function groupPage(state: GroupState, round: Round, watcher: Watcher, share: Sha
     })),
     deadLetters: share?.deadLetters ?? null,
     deliveries: share?.inFlight == null ? null : byCount(share.inFlight),
-    hasTopology: round.topics.has(reportTopic(id)),
+    hasTopology: snapshot.topics.has(reportTopic(id)),
     caughtUpInMs: unread === null || gain <= 0 ? null : (unread / gain) * 1000,
-    expiresInMs: expiry(group, round),
-    behind: history.levels(`behind ${id}`, time, CHART_PARTS),
-    written: history.rates(`written for ${id}`, time, undefined, CHART_PARTS),
-    read: history.rates(`read ${id}`, time, undefined, CHART_PARTS),
+    expiresInMs: expiry(group, snapshot),
+    behind: history.levels(`behind ${id}`, time, CHART_BUCKETS),
+    written: history.rates(`written for ${id}`, time, undefined, CHART_BUCKETS),
+    read: history.rates(`read ${id}`, time, undefined, CHART_BUCKETS),
   }
 }
 
 /** When retention removes the first record that the group has not read. */
-function expiry({ lag }: GroupState, { slow }: Round): number | null {
+function expiry({ lag }: GroupState, { slow }: ClusterSnapshot): number | null {
   const times = (lag ?? []).flatMap(({ topic, lagMs, lag: unread }) => {
     const { cleanup, retentionMs } = slow.configs.get(topic) ?? { cleanup: null, retentionMs: null }
     const isKept = cleanup?.includes('delete') !== true || retentionMs === null || retentionMs === '-1'

@@ -6,7 +6,7 @@ export const mirrorRoutes: readonly Route[] = [
     method: 'GET',
     path: '/api/mirrors',
     summary: 'The mirrors that copy topics into this cluster, with the state and the lag of each partition',
-    answer: 'MirrorList',
+    responseType: 'MirrorList',
     run: async ({ watcher, clock }): Promise<MirrorList> => ({
       mirrors: await watcher.mirrors.list(),
       time: clock.now(),

@@ -15,10 +15,13 @@ export function openApi(routes: readonly Route[]): Promise<object> {
     schemas: { ...schemas, Done: DONE, Description: { type: 'object' } },
     errorSchema: { $ref: '#/components/schemas/ApiFailure' },
     authSchemes: ['basic'],
-    responses: ({ answer, isStream = false }) => {
+    responses: ({ responseType, isStream = false }) => {
       const type = isStream ? 'application/x-ndjson' : 'application/json'
       return {
-        200: { description: 'Success', content: { [type]: { schema: { $ref: `#/components/schemas/${answer}` } } } },
+        200: {
+          description: 'Success',
+          content: { [type]: { schema: { $ref: `#/components/schemas/${responseType}` } } },
+        },
       }
     },
   })

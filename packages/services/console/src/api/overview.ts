@@ -1,6 +1,6 @@
 import type { Overview, Problem } from '../api-types.ts'
-import { problemsOf } from '../watch/problems.ts'
-import type { Round } from '../watch/round.ts'
+import { detectProblems } from '../watch/problems.ts'
+import type { ClusterSnapshot } from '../watch/snapshot.ts'
 import type { Watcher } from '../watch/watcher.ts'
 import { groupRows } from './rows.ts'
 
@@ -8,14 +8,14 @@ const SHOWN_READERS = 6
 const SHOWN_EVENTS = 8
 
 export function overview(
-  round: Round,
+  snapshot: ClusterSnapshot,
   watcher: Watcher,
   connectors: readonly Problem[],
   more: Pick<Overview, 'bootstrap' | 'command' | 'user' | 'isDemoRunning'>,
 ): Overview {
   const { history, events, outage } = watcher
-  const { cluster, groups, time } = round
-  const topics = Array.from(round.topics.values(), ({ info }) => info).filter(({ isInternal }) => !isInternal)
+  const { cluster, groups, time } = snapshot
+  const topics = Array.from(snapshot.topics.values(), ({ info }) => info).filter(({ isInternal }) => !isInternal)
   return {
     time,
     clusterId: cluster.clusterId,
@@ -24,9 +24,9 @@ export function overview(
     topics: topics.length,
     partitions: topics.reduce((total, { partitions }) => total + partitions.length, 0),
     groups: groups.size,
-    hasAllGroups: round.hasAllGroups,
-    problems: [...connectors, ...problemsOf(round, watcher)].sort((a, b) => Number(b.isBad) - Number(a.isBad)),
-    readers: groupRows(round, watcher).slice(0, SHOWN_READERS),
+    hasAllGroups: snapshot.hasAllGroups,
+    problems: [...connectors, ...detectProblems(snapshot, watcher)].sort((a, b) => Number(b.isBad) - Number(a.isBad)),
+    readers: groupRows(snapshot, watcher).slice(0, SHOWN_READERS),
     events: events.slice(0, SHOWN_EVENTS),
     load: {
       written: history.rates('written', time),
@@ -36,7 +36,7 @@ export function overview(
       disk: history.levels('disk', time),
       latencyMs: history.levels('latency', time),
     },
-    silent: [...round.silent.keys()],
+    silent: [...snapshot.silent.keys()],
     outage,
   }
 }

@@ -1,18 +1,18 @@
 /** Routes for reading records. */
 
-import { columnsOf } from '../filter/columns.ts'
+import { compileColumns } from '../filter/columns.ts'
 import { FilterError } from '../filter/expression.ts'
-import { filterOf } from '../filter/filter.ts'
+import { compileFilter } from '../filter/filter.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { FoundRecords, RecordRow, Volume, WholeRecord } from '../record-types.ts'
 import { csvLines } from '../records/csv.ts'
-import { Unreadable } from '../records/leaders.ts'
-import { follow } from '../records/live.ts'
+import { UnreadableError } from '../records/leaders.ts'
+import { tail } from '../records/live.ts'
 import { merge } from '../records/merge.ts'
-import { wholeRecord } from '../records/one.ts'
-import { numberOf, rangesOf } from '../records/starts.ts'
+import { parseNumber, rangesOf } from '../records/ranges.ts'
+import { PartitionScan } from '../records/scan.ts'
+import { wholeRecord } from '../records/single-record.ts'
 import { maskingOf, UNMASK } from '../records/unmask.ts'
-import { PartitionWalk } from '../records/walk.ts'
 import type { SearchJob } from '../search/batches.ts'
 
 const DEFAULT_LIMIT = 500
@@ -38,7 +38,7 @@ export const recordRoutes: readonly Route[] = [
     operationId: 'searchRecords',
     summary: 'Searches records. Each line has the new ones and the progress',
     query: SEARCH,
-    answer: 'FoundRecords',
+    responseType: 'FoundRecords',
     isStream: true,
     run: (call) => search(call, false),
   },
@@ -52,7 +52,7 @@ export const recordRoutes: readonly Route[] = [
       without:
         'Partitions that may be missing, for example `2,5`. If another one cannot be read, the export ends with an error',
     },
-    answer: 'RecordRow',
+    responseType: 'RecordRow',
     isStream: true,
     run: (call) =>
       call.query.get('format') === 'csv' ? csvLines(wholeRecords(call), columnNames(call)) : wholeRecords(call),
@@ -63,11 +63,11 @@ export const recordRoutes: readonly Route[] = [
     operationId: 'getRecord',
     summary: 'One record, and which groups are past it',
     query: { whole: '1 returns all bytes of large values', ...UNMASK },
-    answer: 'WholeRecord',
+    responseType: 'WholeRecord',
     run: async (call): Promise<WholeRecord> => {
       const { path, query } = call
-      const partition = numberOf(path['partition']!, 'a partition')
-      const offset = numberOf(path['offset']!, 'an offset')
+      const partition = parseNumber(path['partition']!, 'a partition')
+      const offset = parseNumber(path['offset']!, 'an offset')
       return await wholeRecord(call, { topic: path['topic']!, partition, offset }, query.get('whole') === '1')
     },
   },
@@ -76,16 +76,16 @@ export const recordRoutes: readonly Route[] = [
     path: '/api/topics/{topic}/volume',
     summary: 'How many records were written when',
     query: { since: 'Only records from this time on, in ms since 1970' },
-    answer: 'Volume',
+    responseType: 'Volume',
     run: async ({ volumes, clock, path, query }): Promise<Volume> => {
       const since = query.get('since')
-      return await volumes.of(path['topic']!, clock.now(), since === null ? null : numberOf(since, 'a time'))
+      return await volumes.of(path['topic']!, clock.now(), since === null ? null : parseNumber(since, 'a time'))
     },
   },
 ]
 
 /** Yields complete, unmasked records. They are for internal use, and must not reach the user. */
-export function exported(call: Call): AsyncGenerator<RecordRow> {
+export function unmaskedRecords(call: Call): AsyncGenerator<RecordRow> {
   return wholeRecords(call, true)
 }
 
@@ -94,7 +94,7 @@ async function* wholeRecords(call: Call, isOwn = false): AsyncGenerator<RecordRo
   for await (const { records, leftOut } of search(call, true, isOwn)) {
     if (leftOut.some(({ partition }) => !accepted.includes(String(partition)))) {
       const numbers = leftOut.map(({ partition }) => partition).join(',')
-      throw new Unreadable(leftOut, `An export with \`without=${numbers}\` has the other partitions.`)
+      throw new UnreadableError(leftOut, `An export with \`without=${numbers}\` has the other partitions.`)
     }
     yield* records
   }
@@ -111,9 +111,9 @@ async function* searchByName(call: Call, isWhole: boolean, isOwn: boolean): Asyn
   const columns = columnNames(call)
   checkFilter(filter, columns)
   const start = query.get('start') ?? 'newest'
-  const partition = query.has('partition') ? numberOf(query.get('partition')!, 'a partition') : null
+  const partition = query.has('partition') ? parseNumber(query.get('partition')!, 'a partition') : null
   const limit = query.has('limit')
-    ? numberOf(query.get('limit')!, 'a number of records')
+    ? parseNumber(query.get('limit')!, 'a number of records')
     : isWhole
       ? MAX_LIMIT
       : DEFAULT_LIMIT
@@ -139,13 +139,13 @@ async function* searchByName(call: Call, isWhole: boolean, isOwn: boolean): Asyn
     signal,
   }
   if (start === 'live') {
-    yield* follow(leaders, clock, options, partition)
+    yield* tail(leaders, clock, options, partition)
     return
   }
-  const wanted = { topic, start, at: query.get('at') ?? '', partition, after: query.get('after') ?? '', isCommitted }
-  const { ranges, leftOut } = await rangesOf(leaders, watcher, wanted)
-  const walks = ranges.map(({ partition: one, position, end }) => new PartitionWalk(options, one, position, end))
-  yield* merge(walks, leftOut, isBackwards, limit, clock)
+  const requested = { topic, start, at: query.get('at') ?? '', partition, after: query.get('after') ?? '', isCommitted }
+  const { ranges, leftOut } = await rangesOf(leaders, watcher, requested)
+  const scans = ranges.map(({ partition: one, position, end }) => new PartitionScan(options, one, position, end))
+  yield* merge(scans, leftOut, isBackwards, limit, clock)
 }
 
 function wantsCommitted({ query }: Call): boolean {
@@ -161,8 +161,8 @@ function columnNames({ query }: Call): string[] {
 
 export function checkFilter(filter: string, columns: readonly string[]): void {
   try {
-    filterOf(filter)
-    columnsOf(columns)
+    compileFilter(filter)
+    compileColumns(columns)
   } catch (error) {
     throw error instanceof FilterError ? new ApiError(400, 'INVALID_FILTER', error.message) : error
   }

@@ -15,9 +15,9 @@ import { failureRoutes } from './failures.ts'
 import { flowRoutes } from './flow.ts'
 import { groupRoutes } from './groups.ts'
 import { mirrorRoutes } from './mirrors.ts'
-import { moveRoutes } from './moves.ts'
 import { openApi } from './openapi.ts'
 import { overview } from './overview.ts'
+import { moveRoutes } from './reassignments.ts'
 import { recordRoutes } from './records.ts'
 import { schemaRoutes } from './schemas.ts'
 import { settingRoutes } from './settings.ts'
@@ -33,16 +33,16 @@ export const routes: readonly Route[] = [
     path: '/api/overview',
     operationId: 'getOverview',
     summary: 'How the cluster is, and what needs attention',
-    answer: 'Overview',
+    responseType: 'Overview',
     run: async ({ watcher, failedConnectors, isAdministrator, bootstrap, command, user, demo }): Promise<Overview> => {
-      const round = await watcher.latest()
+      const snapshot = await watcher.latest()
       // In `ottla dev`, a request would start the worker, so query it only if the cluster uses Connect.
-      const connectors = isAdministrator && round.hasConnect ? (failedConnectors?.problems() ?? []) : []
-      return overview(round, watcher, connectors, {
+      const connectors = isAdministrator && snapshot.hasConnect ? (failedConnectors?.problems() ?? []) : []
+      return overview(snapshot, watcher, connectors, {
         bootstrap,
         command,
         user,
-        isDemoRunning: demo.isRunning || hasDemo(round),
+        isDemoRunning: demo.isRunning || hasDemo(snapshot),
       })
     },
   },
@@ -50,7 +50,7 @@ export const routes: readonly Route[] = [
     method: 'GET',
     path: '/api/openapi.json',
     summary: 'This description',
-    answer: 'Description',
+    responseType: 'Description',
     run: () => openApi(routes),
   },
   ...flowRoutes,

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { History } from '../watch/history.ts'
-import type { GroupState, Round } from '../watch/round.ts'
+import type { ClusterSnapshot, GroupState } from '../watch/snapshot.ts'
 import type { Watcher } from '../watch/watcher.ts'
 import { groupRow } from './rows.ts'
 
@@ -10,12 +10,12 @@ it.each([
   [10, 20_000, 'grows', 'behind'],
 ])('a lag that changes by %i in each round and is %i ms old %s, and the group is: %s', (step, lagMs, trend, status) => {
   const history = new History()
-  for (let round = 0; round <= 20; round++) {
-    history.begin(round * 2000)
-    history.set('unread g', 5 + round * step)
+  for (let snapshot = 0; snapshot <= 20; snapshot++) {
+    history.begin(snapshot * 2000)
+    history.set('unread g', 5 + snapshot * step)
   }
   const group = { groupId: 'g', type: 'classic', state: 'Stable', members: [{}], lag: [{ lag: 5, lagMs }] }
   const watcher = { history, active: new Set() } as Watcher
-  const row = groupRow(group as unknown as GroupState, { time: 40_000 } as Round, watcher)
+  const row = groupRow(group as unknown as GroupState, { time: 40_000 } as ClusterSnapshot, watcher)
   expect(row).toMatchObject({ trend, status })
 })

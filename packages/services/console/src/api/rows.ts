@@ -1,29 +1,29 @@
 /** Converts cluster snapshots to table rows. */
 import type { GroupRow, TopicRow } from '../api-types.ts'
-import { lateMsOf, statusOf, timeLagOf, unreadOf } from '../watch/group-status.ts'
-import type { GroupState, Round, TopicState } from '../watch/round.ts'
+import { lagThresholdMs, statusOf, timeLagOf, totalLag } from '../watch/group-status.ts'
+import type { ClusterSnapshot, GroupState, TopicState } from '../watch/snapshot.ts'
 import { TREND_STEP_MS, type Trend, trendOf } from '../watch/trend.ts'
 import { sum, type Watcher } from '../watch/watcher.ts'
 
-export function topicRows(round: Round, watcher: Watcher): TopicRow[] {
-  const row = rowsOf(round, watcher)
-  return Array.from(round.topics.values(), row)
+export function topicRows(snapshot: ClusterSnapshot, watcher: Watcher): TopicRow[] {
+  const row = rowsOf(snapshot, watcher)
+  return Array.from(snapshot.topics.values(), row)
 }
 
-export function topicRow(topic: TopicState, round: Round, watcher: Watcher): TopicRow {
-  return rowsOf(round, watcher)(topic)
+export function topicRow(topic: TopicState, snapshot: ClusterSnapshot, watcher: Watcher): TopicRow {
+  return rowsOf(snapshot, watcher)(topic)
 }
 
 /** Sizes and readers are collected once for all topics. */
 function rowsOf(
-  round: Round,
+  snapshot: ClusterSnapshot,
   { deadLetters, history, lastWrites, earlierWrites, mirrors }: Watcher,
 ): (topic: TopicState) => TopicRow {
-  const sizes = sizesOf(round)
-  const readers = readersOf(round)
+  const sizes = sizesOf(snapshot)
+  const readers = readersOf(snapshot)
   const speeds = (series: string): Pick<TopicRow, 'written' | 'recent'> => ({
-    written: history.speed(series, round.time),
-    recent: history.rates(series, round.time),
+    written: history.speed(series, snapshot.time),
+    recent: history.rates(series, snapshot.time),
   })
   // In a large cluster, most topics get no records. They all share one result.
   const idle = speeds('nothing')
@@ -42,8 +42,8 @@ function rowsOf(
       bytes: size === undefined ? null : String(size),
       ...(lastWrites.has(name) ? speeds(`written ${name}`) : idle),
       lastWrite: lastWrites.get(name) ?? earlierWrites.of(topic.info.id),
-      ...(round.slow.configs.get(name) ?? UNKNOWN),
-      groups: round.hasAllGroups ? (groups?.count ?? 0) : null,
+      ...(snapshot.slow.configs.get(name) ?? UNKNOWN),
+      groups: snapshot.hasAllGroups ? (groups?.count ?? 0) : null,
       lagMs: groups?.lagMs ?? null,
       health: healthOf(topic),
     }
@@ -63,7 +63,7 @@ function healthOf({ info: { partitions } }: TopicState): TopicRow['health'] {
 }
 
 /** Sums the largest replica of each partition, by topic. */
-function sizesOf({ slow }: Round): Map<string, number> {
+function sizesOf({ slow }: ClusterSnapshot): Map<string, number> {
   const largest = new Map<string, number[]>()
   for (const { topic, partition, bytes } of slow.directories.flatMap(({ replicas }) => replicas)) {
     const sizes = largest.get(topic) ?? []
@@ -73,7 +73,7 @@ function sizesOf({ slow }: Round): Map<string, number> {
   return new Map(Array.from(largest, ([topic, sizes]) => [topic, sum(sizes.filter((bytes) => bytes !== undefined))]))
 }
 
-function readersOf({ groups }: Round): Map<string, { count: number; lagMs: number | null }> {
+function readersOf({ groups }: ClusterSnapshot): Map<string, { count: number; lagMs: number | null }> {
   const readers = new Map<string, { count: number; lagMs: number | null }>()
   for (const { lag, topics, members } of groups.values()) {
     for (const topic of topics) {
@@ -90,27 +90,27 @@ function readersOf({ groups }: Round): Map<string, { count: number; lagMs: numbe
 }
 
 /** Smaller time lags count as equal. Otherwise the order would change with every poll. */
-const CLOSE_MS = 5000
+const NEGLIGIBLE_LAG_MS = 5000
 
 /** Sorted by descending lag. Groups that are nearly caught up follow by name. */
-export function groupRows(round: Round, watcher: Watcher): GroupRow[] {
-  const distance = ({ lagMs }: GroupRow): number => (lagMs === null ? -1 : lagMs < CLOSE_MS ? 0 : lagMs)
-  return Array.from(round.groups.values(), (group) => groupRow(group, round, watcher)).sort(
+export function groupRows(snapshot: ClusterSnapshot, watcher: Watcher): GroupRow[] {
+  const distance = ({ lagMs }: GroupRow): number => (lagMs === null ? -1 : lagMs < NEGLIGIBLE_LAG_MS ? 0 : lagMs)
+  return Array.from(snapshot.groups.values(), (group) => groupRow(group, snapshot, watcher)).sort(
     (a, b) => Number(b.members > 0) - Number(a.members > 0) || distance(b) - distance(a) || a.id.localeCompare(b.id),
   )
 }
 
 export function groupTrend(group: GroupState, time: number, history: Watcher['history']): Trend {
-  if (unreadOf(group) === 0) return { word: 'steady', perSecond: 0 }
+  if (totalLag(group) === 0) return { word: 'steady', perSecond: 0 }
   const { groupId: id } = group
   const unread = history.levels(`unread ${id}`, time, 600_000 / TREND_STEP_MS)
-  const lateMs = lateMsOf(group)
+  const lateMs = lagThresholdMs(group)
   return trendOf(unread, history.speed(`written for ${id}`, time) ?? 0, lateMs, (timeLagOf(group) ?? 0) >= lateMs)
 }
 
-export function groupRow(group: GroupState, { time }: Round, { history, active }: Watcher): GroupRow {
+export function groupRow(group: GroupState, { time }: ClusterSnapshot, { history, active }: Watcher): GroupRow {
   const { groupId: id, type, topics, members } = group
-  const unread = unreadOf(group)
+  const unread = totalLag(group)
   const status = statusOf(group, active.has(id))
   const trend = groupTrend(group, time, history).word
   return {
@@ -121,7 +121,7 @@ export function groupRow(group: GroupState, { time }: Round, { history, active }
     topics,
     unread: unread === null ? null : String(unread),
     lagMs: timeLagOf(group),
-    lateMs: lateMsOf(group),
+    lateMs: lagThresholdMs(group),
     trend,
     recent: history.levels(`behind ${id}`, time),
   }

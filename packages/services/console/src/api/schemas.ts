@@ -2,14 +2,14 @@
 
 import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import { topicRights } from '@ottla/client/internal'
-import { checked, jsonObject } from '@ottla/http'
+import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
 import { integer, optionalString } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { SchemaTypeScript, SubjectList, SubjectPage, TopicSubjects } from '../schema-types.ts'
 import { NO_REGISTRY } from '../schemas/no-registry.ts'
 import type { NewSchema, Subjects } from '../schemas/subjects.ts'
-import { done } from './topics.ts'
+import { completeChange } from './topics.ts'
 
 const NEW_SCHEMA = 'the schema `text` with the `type` AVRO, JSON or PROTOBUF, and maybe with `references`'
 
@@ -28,8 +28,8 @@ export const schemaRoutes: readonly Route[] = [
     path: '/api/schemas',
     operationId: 'listSubjects',
     summary: 'All subjects of the schema registry, each with its newest version',
-    answer: 'SubjectList',
-    run: needing('READ', async (subjects, _, mayChange): Promise<SubjectList> => {
+    responseType: 'SubjectList',
+    run: withPermission('READ', async (subjects, _, mayChange): Promise<SubjectList> => {
       const [rows, defaultLevel] = await Promise.all([subjects.list(), subjects.defaultLevel()])
       return { subjects: rows, defaultLevel, mayChange }
     }),
@@ -39,8 +39,8 @@ export const schemaRoutes: readonly Route[] = [
     path: '/api/schemas/{subject}',
     operationId: 'getSubject',
     summary: 'One subject with its versions and its compatibility level',
-    answer: 'SubjectPage',
-    run: needing('READ', async (subjects, { path }, mayChange): Promise<SubjectPage> => {
+    responseType: 'SubjectPage',
+    run: withPermission('READ', async (subjects, { path }, mayChange): Promise<SubjectPage> => {
       return { ...(await subjects.page(path['subject']!)), mayChange }
     }),
   },
@@ -49,8 +49,8 @@ export const schemaRoutes: readonly Route[] = [
     path: '/api/topics/{topic}/subjects',
     operationId: 'getTopicSubjects',
     summary: 'The newest schemas for the keys and the values of a topic',
-    answer: 'TopicSubjects',
-    run: needing('READ', async (subjects, { path }, mayChange): Promise<TopicSubjects> => {
+    responseType: 'TopicSubjects',
+    run: withPermission('READ', async (subjects, { path }, mayChange): Promise<TopicSubjects> => {
       const topic = path['topic']!
       const [key, value] = await Promise.all([subjects.newest(`${topic}-key`), subjects.newest(`${topic}-value`)])
       return { key, value, mayChange }
@@ -60,41 +60,41 @@ export const schemaRoutes: readonly Route[] = [
     method: 'PATCH',
     path: '/api/schemas/{subject}',
     summary: 'Sets the compatibility `level` of a subject. With null, it gets the level of the registry',
-    answer: 'Done',
+    responseType: 'Done',
     body: NewLevel,
-    run: needing('WRITE', async (subjects, call) => {
-      const [subject, level] = [call.path['subject']!, checked(NewLevel, call.body).level]
+    run: withPermission('WRITE', async (subjects, call) => {
+      const [subject, level] = [call.path['subject']!, validateInput(NewLevel, call.body).level]
       await subjects.setLevel(subject, level)
-      return await done(call, 'compatibility changed', { subject, level: level ?? 'default' })
+      return await completeChange(call, 'compatibility changed', { subject, level: level ?? 'default' })
     }),
   },
   {
     method: 'DELETE',
     path: '/api/schemas/{subject}',
     summary: 'Deletes all versions of a subject. Their ids stay, so consumers can still read old records',
-    answer: 'Done',
-    run: needing('WRITE', async (subjects, call) => {
+    responseType: 'Done',
+    run: withPermission('WRITE', async (subjects, call) => {
       await subjects.delete(call.path['subject']!)
-      return await done(call, 'subject deleted', { subject: call.path['subject']! })
+      return await completeChange(call, 'subject deleted', { subject: call.path['subject']! })
     }),
   },
   {
     method: 'POST',
     path: '/api/schemas/{subject}/check',
     summary: `Says whether the registry would accept ${NEW_SCHEMA}. Nothing changes`,
-    answer: 'SchemaVerdict',
+    responseType: 'SchemaVerdict',
     body: SchemaBody,
-    run: needing('READ', (subjects, { path, body }) => subjects.check(path['subject']!, newSchema(body))),
+    run: withPermission('READ', (subjects, { path, body }) => subjects.check(path['subject']!, newSchema(body))),
   },
   {
     method: 'POST',
     path: '/api/schemas/{subject}/versions',
     summary: `Registers ${NEW_SCHEMA}`,
-    answer: 'Done',
+    responseType: 'Done',
     body: SchemaBody,
-    run: needing('WRITE', async (subjects, call) => {
+    run: withPermission('WRITE', async (subjects, call) => {
       await subjects.register(call.path['subject']!, newSchema(call.body))
-      return await done(call, 'schema registered', { subject: call.path['subject']! })
+      return await completeChange(call, 'schema registered', { subject: call.path['subject']! })
     }),
   },
   {
@@ -102,15 +102,15 @@ export const schemaRoutes: readonly Route[] = [
     path: '/api/schemas/{subject}/versions/{version}',
     operationId: 'getSchemaVersion',
     summary: 'One version of a subject. `version` is a number or `latest`',
-    answer: 'SchemaVersion',
-    run: needing('READ', (subjects, { path }) => subjects.version(path['subject']!, path['version']!)),
+    responseType: 'SchemaVersion',
+    run: withPermission('READ', (subjects, { path }) => subjects.version(path['subject']!, path['version']!)),
   },
   {
     method: 'GET',
     path: '/api/schemas/{subject}/versions/{version}/types',
     summary: 'A version as types of TypeScript',
-    answer: 'SchemaTypeScript',
-    run: needing('READ', async (subjects, { path }): Promise<SchemaTypeScript> => {
+    responseType: 'SchemaTypeScript',
+    run: withPermission('READ', async (subjects, { path }): Promise<SchemaTypeScript> => {
       return { text: await subjects.typeScript(path['subject']!, path['version']!) }
     }),
   },
@@ -119,8 +119,8 @@ export const schemaRoutes: readonly Route[] = [
     path: '/api/schemas/{subject}/versions/{version}/changes',
     summary: 'Compares a version with another one: their lines, and whether each can read the records of the other',
     query: { from: 'The other version. Default: the one before' },
-    answer: 'SchemaChanges',
-    run: needing('READ', (subjects, { path, query }) =>
+    responseType: 'SchemaChanges',
+    run: withPermission('READ', (subjects, { path, query }) =>
       subjects.changes(path['subject']!, query.get('from'), path['version']!),
     ),
   },
@@ -140,7 +140,7 @@ export async function checkSchemaRight(call: Call, permission: Permission): Prom
   throw new ApiError(403, 'NO_SCHEMAS', `You need the permission ${permission} for the topic ${SCHEMAS_TOPIC}`)
 }
 
-function needing<T>(
+function withPermission<T>(
   permission: Permission,
   run: (subjects: Subjects, call: Call, mayChange: boolean) => Promise<T>,
 ): (call: Call) => Promise<T> {
@@ -158,6 +158,6 @@ function needing<T>(
 }
 
 function newSchema(json: unknown): NewSchema {
-  const { type, text, references } = checked(SchemaBody, json)
+  const { type, text, references } = validateInput(SchemaBody, json)
   return { schemaType: type, schema: text, references }
 }

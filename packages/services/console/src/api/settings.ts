@@ -1,12 +1,12 @@
 /** The settings of topics, groups and brokers, with their origin. */
 
 import type { ConfigResource } from '@ottla/client'
-import { checked } from '@ottla/http'
+import { validateInput } from '@ottla/http'
 import type { Settings } from '../api-types.ts'
 import { SettingsChange } from '../http/fields.ts'
-import { groupOfPart } from '../http/group-path.ts'
+import { decodeGroupSegment } from '../http/group-path.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
-import { done } from './topics.ts'
+import { completeChange } from './topics.ts'
 
 /** A broker that hangs must not keep the page waiting. */
 const TIMEOUT_MS = 5000
@@ -14,7 +14,7 @@ const TIMEOUT_MS = 5000
 export const settingRoutes: readonly Route[] = (['topic', 'group', 'broker'] as const).flatMap((type): Route[] => {
   const resourceOf = ({ path }: Call): ConfigResource => ({
     type,
-    name: type === 'group' ? groupOfPart(path[type]!) : path[type]!,
+    name: type === 'group' ? decodeGroupSegment(path[type]!) : path[type]!,
   })
   return [
     {
@@ -22,22 +22,22 @@ export const settingRoutes: readonly Route[] = (['topic', 'group', 'broker'] as 
       path: `/api/${type}s/{${type}}/settings`,
       ...(type === 'topic' ? { operationId: 'getTopicSettings' as const } : {}),
       summary: `All settings of a ${type}, with their origin and an explanation`,
-      answer: 'Settings',
+      responseType: 'Settings',
       run: async (call) => await settingsOf(call, resourceOf(call)),
     },
     {
       method: 'PATCH',
       path: `/api/${type}s/{${type}}/settings`,
       summary: `Changes settings of a ${type}: \`set\` has new values, \`reset\` names settings that get their default`,
-      answer: 'Settings',
+      responseType: 'Settings',
       body: SettingsChange,
       run: async (call) => {
-        const { set, reset } = checked(SettingsChange, call.body)
+        const { set, reset } = validateInput(SettingsChange, call.body)
         await call.kafka.admin().configs.change(resourceOf(call), { set, reset })
         // Values may be passwords, so the log has only names.
         const changes = [...Object.keys(set), ...reset].join(', ')
-        call.watcher.forgetSettings()
-        await done(call, 'settings changed', { [type]: resourceOf(call).name, changes })
+        call.watcher.invalidateConfigs()
+        await completeChange(call, 'settings changed', { [type]: resourceOf(call).name, changes })
         return await settingsOf(call, resourceOf(call))
       },
     },

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { GroupState } from '../watch/round.ts'
+import type { GroupState } from '../watch/snapshot.ts'
 import { withRecordsInFlight } from './share-work.ts'
 
 it('counts in-flight records as lag, even if they are newer than the lag snapshot', () => {

@@ -1,6 +1,6 @@
 /** Combines a share group's in-flight records with its lag. */
 import type { Deliveries, InFlight } from '../api-types.ts'
-import type { GroupState } from '../watch/round.ts'
+import type { GroupState } from '../watch/snapshot.ts'
 import { sum } from '../watch/watcher.ts'
 
 /** The lag can be seconds older than `inFlight`, so this adds the in-flight records that it misses. */
@@ -14,10 +14,10 @@ export function withRecordsInFlight(group: GroupState, inFlight: readonly InFlig
 
 export function deliveriesOf(
   inFlight: readonly InFlight[],
-  place: Pick<InFlight, 'topic' | 'partition'>,
+  location: Pick<InFlight, 'topic' | 'partition'>,
 ): Deliveries[] {
   return inFlight
-    .filter(({ topic, partition }) => topic === place.topic && partition === place.partition)
+    .filter(({ topic, partition }) => topic === location.topic && partition === location.partition)
     .flatMap(({ deliveries }) => deliveries)
 }
 

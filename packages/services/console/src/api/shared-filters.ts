@@ -2,7 +2,7 @@
 
 import { CONSOLE_TOPIC } from '@ottla/base/system-topics'
 import { TopicStore, topicRights } from '@ottla/client/internal'
-import { checked, jsonObject, verbatim } from '@ottla/http'
+import { jsonObject, validateInput, verbatim } from '@ottla/http'
 import * as v from 'valibot'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { MAX_FILTER, MAX_FILTERS, MAX_NAME } from '../team/filter-limits.ts'
@@ -37,7 +37,7 @@ export const sharedFilterRoutes: readonly Route[] = [
     method: 'GET',
     path: PATH,
     summary: 'The filters that users have saved for everybody',
-    answer: 'SharedFilters',
+    responseType: 'SharedFilters',
     run: async (call): Promise<SharedFilters> => {
       const store = await storeOf(call)
       return await filtersOn(call, store).then(listOf, (error: Error) => ({ filters: [], problem: error.message }))
@@ -47,10 +47,10 @@ export const sharedFilterRoutes: readonly Route[] = [
     method: 'POST',
     path: PATH,
     summary: 'Saves `filter` with a `name` for everybody. Returns all filters of the topic',
-    answer: 'SharedFilters',
+    responseType: 'SharedFilters',
     body: FilterBody,
     run: async (call): Promise<SharedFilters> => {
-      const added = checked(FilterBody, call.body)
+      const added = validateInput(FilterBody, call.body)
       const { name } = added
       checkFilter(added.filter, [])
       const store = await storeOf(call)
@@ -70,10 +70,10 @@ export const sharedFilterRoutes: readonly Route[] = [
     method: 'DELETE',
     path: PATH,
     summary: 'Deletes the shared filter with this `name`. Returns the other filters of the topic',
-    answer: 'SharedFilters',
+    responseType: 'SharedFilters',
     body: FilterName,
     run: async (call): Promise<SharedFilters> => {
-      const { name } = checked(FilterName, call.body)
+      const { name } = validateInput(FilterName, call.body)
       const store = await storeOf(call)
       const filters = await filtersOn(call, store)
       // Somebody else may have deleted it already.

@@ -1,14 +1,14 @@
 /** Routes for SQL. The SQL server executes and authorizes the statements. */
-import { checked, jsonObject } from '@ottla/http'
+import { jsonObject, validateInput } from '@ottla/http'
 import { type Entity, SqlClient, SqlServerError } from '@ottla/sql/client'
 import * as v from 'valibot'
 import { flag } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { progressOf, tableOf } from '../sql/results.ts'
 import type { SqlPage, SqlProgress } from '../sql-types.ts'
-import { timeLagOf, unreadOf } from '../watch/group-status.ts'
+import { timeLagOf, totalLag } from '../watch/group-status.ts'
 
-const LIMIT_MS = 15_000
+const TIMEOUT_MS = 15_000
 const Script = jsonObject({ statements: v.pipe(v.string(), v.maxLength(100_000)), unmask: flag, mayDelete: flag })
 
 export const sqlRoutes: readonly Route[] = [
@@ -16,22 +16,22 @@ export const sqlRoutes: readonly Route[] = [
     method: 'GET',
     path: '/api/sql',
     summary: 'The persistent queries of the SQL server with their lag, and its streams and tables',
-    answer: 'SqlPage',
-    run: (call) => page(call).catch(explained),
+    responseType: 'SqlPage',
+    run: (call) => page(call).catch(rethrowAsApiError),
   },
   {
     method: 'POST',
     path: '/api/sql',
     summary:
       'Runs `statements`, of which only the last can be a select. `unmask` shows tagged fields. `drop ... delete topic` needs `mayDelete`',
-    answer: 'SqlProgress',
+    responseType: 'SqlProgress',
     isStream: true,
     body: Script,
     run: async function* (call) {
       try {
         yield* run(call)
       } catch (error) {
-        explained(error)
+        rethrowAsApiError(error)
       }
     },
   },
@@ -44,7 +44,7 @@ async function clientOf({ sql, authorizer, watcher }: Call): Promise<SqlClient> 
   throw new ApiError(404, 'NO_SQL_SERVER', `The console knows no SQL server for this cluster: ${advice}`)
 }
 
-function explained(error: unknown): never {
+function rethrowAsApiError(error: unknown): never {
   if (error instanceof SqlServerError && error.code === 0)
     throw new ApiError(502, 'NO_SQL_SERVER', `${error.message}. Start one with \`ottla sql server\``)
   const isRefusal = error instanceof SqlServerError || (error as Error).name === 'SqlError'
@@ -53,13 +53,13 @@ function explained(error: unknown): never {
 
 async function page(call: Call): Promise<SqlPage> {
   const client = await clientOf(call)
-  const signal = AbortSignal.any([call.signal, AbortSignal.timeout(LIMIT_MS)])
-  const [[answer], sources, round] = await Promise.all([
+  const signal = AbortSignal.any([call.signal, AbortSignal.timeout(TIMEOUT_MS)])
+  const [[response], sources, snapshot] = await Promise.all([
     client.execute('show queries;', { signal }),
     client.sources(signal),
     call.watcher.latest(),
   ])
-  const { queries } = answer as Extract<Entity, { '@type': 'queries' }>
+  const { queries } = response as Extract<Entity, { '@type': 'queries' }>
   return {
     sources: sources.map(({ name, kind, topic, columns }) => ({
       name,
@@ -68,8 +68,8 @@ async function page(call: Call): Promise<SqlPage> {
       columns: columns.map((one) => one.name),
     })),
     queries: queries.map(({ id, queryString, error, problems, sourceKafkaTopics, sinkKafkaTopics, applicationId }) => {
-      const group = round.groups.get(applicationId)
-      const unread = group === undefined || group.lag?.length === 0 ? null : unreadOf(group)
+      const group = snapshot.groups.get(applicationId)
+      const unread = group === undefined || group.lag?.length === 0 ? null : totalLag(group)
       return {
         id,
         statement: queryString,
@@ -80,7 +80,7 @@ async function page(call: Call): Promise<SqlPage> {
         group: applicationId,
         unread: unread === null ? null : String(unread),
         lagMs: group === undefined ? null : timeLagOf(group),
-        perSecond: call.watcher.history.speed(`read ${applicationId}`, round.time),
+        perSecond: call.watcher.history.speed(`read ${applicationId}`, snapshot.time),
       }
     }),
   }
@@ -88,7 +88,7 @@ async function page(call: Call): Promise<SqlPage> {
 
 async function* run(call: Call): AsyncGenerator<SqlProgress, void> {
   const { signal, logger, watcher, clock } = call
-  const { statements: script, unmask, mayDelete } = checked(Script, call.body)
+  const { statements: script, unmask, mayDelete } = validateInput(Script, call.body)
   const statements = (await import('@ottla/sql')).parseScript(script)
   if (statements.length === 0) throw new ApiError(400, 'INVALID_REQUEST', 'Write a statement, such as: show topics')
   if (statements.slice(0, -1).some(({ type }) => type === 'select'))
@@ -110,7 +110,7 @@ async function* run(call: Call): AsyncGenerator<SqlProgress, void> {
     } else if (entity?.rows === undefined) {
       // The statement is not logged, because it may contain record values.
       logger.log('info', 'console: SQL statement run', { statement: statement.type })
-      watcher.outdate()
+      watcher.invalidate()
     }
     yield progressOfEntity(entity)
   }

@@ -1,14 +1,14 @@
-import { checked, jsonObject } from '@ottla/http'
+import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
 import type { PartitionRow, TopicList, TopicLoad, TopicPage } from '../api-types.ts'
 import { integer, optionalInteger, stringMap } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
-import { CHART_PARTS } from '../watch/history.ts'
-import { offsetsOf, type Round, type TopicState } from '../watch/round.ts'
+import { CHART_BUCKETS } from '../watch/history.ts'
+import { type ClusterSnapshot, fetchOffsets, type TopicState } from '../watch/snapshot.ts'
 import type { Watcher } from '../watch/watcher.ts'
 import { groupRow, topicRow, topicRows } from './rows.ts'
 
-const OFFSETS_MS = 500
+const OFFSETS_TIMEOUT_MS = 500
 
 const NewTopic = jsonObject({
   name: v.string(),
@@ -30,10 +30,10 @@ export const topicRoutes: readonly Route[] = [
     path: '/api/topics',
     operationId: 'listTopics',
     summary: 'All topics with their size, throughput and consumers',
-    answer: 'TopicList',
+    responseType: 'TopicList',
     run: async ({ watcher }): Promise<TopicList> => {
-      const round = await watcher.latest()
-      return { time: round.time, topics: topicRows(round, watcher) }
+      const snapshot = await watcher.latest()
+      return { time: snapshot.time, topics: topicRows(snapshot, watcher) }
     },
   },
   {
@@ -41,17 +41,17 @@ export const topicRoutes: readonly Route[] = [
     path: '/api/topics',
     operationId: 'createTopic',
     summary: 'Creates a topic: `name`, and if you want `partitions`, `replicas` and `settings`',
-    answer: 'Done',
+    responseType: 'Done',
     body: NewTopic,
     run: async (call) => {
-      const { name, partitions, replicas, settings } = checked(NewTopic, call.body)
+      const { name, partitions, replicas, settings } = validateInput(NewTopic, call.body)
       await call.kafka.admin().topics.create({
         name,
         ...(partitions === null ? {} : { partitions }),
         ...(replicas === null ? {} : { replicationFactor: replicas }),
         configs: settings,
       })
-      return await done(call, 'topic created', { topic: name })
+      return await completeChange(call, 'topic created', { topic: name })
     },
   },
   {
@@ -59,55 +59,55 @@ export const topicRoutes: readonly Route[] = [
     path: '/api/topics/{topic}',
     operationId: 'getTopic',
     summary: 'One topic with its partitions, its load in the last ten minutes, and the groups that read it',
-    answer: 'TopicPage',
+    responseType: 'TopicPage',
     run: topicPage,
   },
   {
     method: 'PATCH',
     path: '/api/topics/{topic}',
     summary: 'Adds partitions until the topic has `partitions`',
-    answer: 'Done',
+    responseType: 'Done',
     body: MorePartitions,
     run: async (call) => {
       const topic = call.path['topic']!
-      const { partitions } = checked(MorePartitions, call.body)
+      const { partitions } = validateInput(MorePartitions, call.body)
       await call.kafka.admin().topics.addPartitions(topic, partitions)
-      return await done(call, 'partitions added', { topic, partitions })
+      return await completeChange(call, 'partitions added', { topic, partitions })
     },
   },
   {
     method: 'DELETE',
     path: '/api/topics/{topic}',
     summary: 'Deletes a topic with all its records',
-    answer: 'Done',
+    responseType: 'Done',
     run: async (call) => {
       const topic = call.path['topic']!
       await call.kafka.admin().topics.delete(topic)
-      return await done(call, 'topic deleted', { topic })
+      return await completeChange(call, 'topic deleted', { topic })
     },
   },
   {
     method: 'DELETE',
     path: '/api/topics/{topic}/records',
     summary: 'Deletes all records of a topic, or with `partition` and `before` those before an offset. The topic stays',
-    answer: 'Done',
+    responseType: 'Done',
     body: RecordsToDelete,
     run: async (call) => {
       const topic = call.path['topic']!
-      const given = checked(RecordsToDelete, call.body)
+      const given = validateInput(RecordsToDelete, call.body)
       if (given.partition !== null || given.before !== null) return await deleteOldRecords(call, topic)
       // The latest snapshot may lack new partitions.
       await call.watcher.refresh()
       const { info } = find(await call.watcher.latest(), topic)
       const all = info.partitions.map(({ index: partition }) => ({ topic, partition, offset: -1 }))
       await call.kafka.admin().topics.deleteRecords(all)
-      return await done(call, 'records deleted', { topic })
+      return await completeChange(call, 'records deleted', { topic })
     },
   },
 ]
 
 async function deleteOldRecords(call: Call, topic: string): Promise<object> {
-  const { partition, before: offset } = checked(OldRecords, call.body)
+  const { partition, before: offset } = validateInput(OldRecords, call.body)
   const admin = call.kafka.admin()
   const [end] = await admin.offsets.list({ topic, partition }, 'end')
   if (offset > end!.offset) {
@@ -118,11 +118,11 @@ async function deleteOldRecords(call: Call, topic: string): Promise<object> {
     )
   }
   await admin.topics.deleteRecords({ topic, partition, offset })
-  return await done(call, 'records deleted', { topic, partition, before: offset })
+  return await completeChange(call, 'records deleted', { topic, partition, before: offset })
 }
 
 /** Logs a change and refreshes the snapshot, so that the next response reflects it. */
-export async function done(
+export async function completeChange(
   { watcher, logger }: Call,
   what: string,
   details: Readonly<Record<string, string | number>>,
@@ -133,55 +133,59 @@ export async function done(
 }
 
 /** Refreshes the offsets, because the page shows records newer than the snapshot. A slow leader keeps old ones. */
-async function withNewOffsets({ kafka, watcher }: Call, round: Round, topic: TopicState): Promise<TopicState> {
-  if (watcher.outage !== null || round.silent.size > 0) return topic
-  const asked = offsetsOf(kafka.admin(), [topic.info], ({ partition }) => topic.ends.has(partition))
-  const answer = await kafka.engine
-    .deadline(OFFSETS_MS)
+async function withNewOffsets(
+  { kafka, watcher }: Call,
+  snapshot: ClusterSnapshot,
+  topic: TopicState,
+): Promise<TopicState> {
+  if (watcher.outage !== null || snapshot.silent.size > 0) return topic
+  const asked = fetchOffsets(kafka.admin(), [topic.info], ({ partition }) => topic.ends.has(partition))
+  const fetched = await kafka.engine
+    .deadline(OFFSETS_TIMEOUT_MS)
     .within(asked)
     .catch(() => null)
-  return { ...topic, ...answer?.(topic.info.name) }
+  return { ...topic, ...fetched?.(topic.info.name) }
 }
 
 async function topicPage(call: Call): Promise<TopicPage> {
   const { watcher, path } = call
-  const round = await watcher.latest()
-  const topic = await withNewOffsets(call, round, find(round, path['topic']!))
+  const snapshot = await watcher.latest()
+  const topic = await withNewOffsets(call, snapshot, find(snapshot, path['topic']!))
   const { name } = topic.info
-  const readers = [...round.groups.values()].flatMap((group) => {
+  const readers = [...snapshot.groups.values()].flatMap((group) => {
     if (!group.topics.includes(name)) return []
     const known = group.lag?.filter((one) => one.topic === name) ?? []
-    return [groupRow({ ...group, topics: [name], lag: known.length === 0 ? null : known }, round, watcher)]
+    return [groupRow({ ...group, topics: [name], lag: known.length === 0 ? null : known }, snapshot, watcher)]
   })
   return {
-    time: round.time,
-    topic: topicRow(topic, round, watcher),
-    parts: partitionRows(topic, round, watcher),
+    time: snapshot.time,
+    topic: topicRow(topic, snapshot, watcher),
+    parts: partitionRows(topic, snapshot, watcher),
     readers,
-    load: loadOf(topic, round, watcher),
+    load: loadOf(topic, snapshot, watcher),
     backup: watcher.backups.lastOf(topic.info),
   }
 }
 
-function loadOf(topic: TopicState, { time }: Round, { history, partitionWrites }: Watcher): TopicLoad {
+function loadOf(topic: TopicState, { time }: ClusterSnapshot, { history, partitionWrites }: Watcher): TopicLoad {
   const rates = (kind: string): TopicLoad['read'] => {
     const series = `${kind} ${topic.info.name}`
     // The last bucket is shown as "now", so it must match the rate in the page header.
-    return history.rates(series, time, undefined, CHART_PARTS).with(-1, history.speed(series, time))
+    return history.rates(series, time, undefined, CHART_BUCKETS).with(-1, history.speed(series, time))
   }
   return { written: rates('written'), read: rates('consumed'), ...partitionWrites.of(topic) }
 }
 
-export function find(round: Round, name: string): TopicState {
-  const topic = round.topics.get(name)
+export function find(snapshot: ClusterSnapshot, name: string): TopicState {
+  const topic = snapshot.topics.get(name)
   if (topic === undefined) throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `there is no topic "${name}"`)
   return topic
 }
 
-function partitionRows(state: TopicState, round: Round, { tiers }: Watcher): PartitionRow[] {
+function partitionRows(state: TopicState, snapshot: ClusterSnapshot, { tiers }: Watcher): PartitionRow[] {
   const { info, starts, ends } = state
   const sizes = new Map<number, number>()
-  for (const { topic, partition, bytes } of round.slow.directories.flatMap(({ replicas }) => replicas)) {
+  for (const { topic, partition, bytes } of snapshot.slow.directories.flatMap(({ replicas }) => replicas)) {
     if (topic === info.name) sizes.set(partition, Math.max(sizes.get(partition) ?? 0, bytes))
   }
   return info.partitions.map(({ index, leader, replicas, isr }) => ({
@@ -192,8 +196,8 @@ function partitionRows(state: TopicState, round: Round, { tiers }: Watcher): Par
     start: text(starts.get(index)),
     end: text(ends.get(index)),
     bytes: text(sizes.get(index)),
-    remoteBytes: text(tiers.of(state, index, round)?.remoteBytes),
-    uploadLag: text(tiers.of(state, index, round)?.uploadLag),
+    remoteBytes: text(tiers.of(state, index, snapshot)?.remoteBytes),
+    uploadLag: text(tiers.of(state, index, snapshot)?.uploadLag),
   }))
 }
 

@@ -1,22 +1,25 @@
 import type { Topology } from '../api-types.ts'
-import { groupOfPart } from '../http/group-path.ts'
+import { decodeGroupSegment } from '../http/group-path.ts'
 import { ApiError, type Route } from '../http/route.ts'
 import { reportTopic, topologyOf } from '../streams/reports.ts'
-import { exported } from './records.ts'
+import { unmaskedRecords } from './records.ts'
 
 export const topologyRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/groups/{group}/topology',
     summary: 'The steps of an application of ottla/streams, each with its throughput and its lag',
-    answer: 'Topology',
+    responseType: 'Topology',
     run: async (call): Promise<Topology> => {
-      const topic = reportTopic(groupOfPart(call.path['group']!))
+      const topic = reportTopic(decodeGroupSegment(call.path['group']!))
       if (!(await call.watcher.latest()).topics.has(topic)) {
         const message = `Only applications of ottla/streams report their steps. There is no topic ${topic}, or you may not see it`
         throw new ApiError(404, 'NOT_FOUND', message)
       }
-      return await topologyOf(exported({ ...call, path: { topic }, query: new URLSearchParams() }), call.clock.now())
+      return await topologyOf(
+        unmaskedRecords({ ...call, path: { topic }, query: new URLSearchParams() }),
+        call.clock.now(),
+      )
     },
   },
 ]

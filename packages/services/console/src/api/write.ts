@@ -1,12 +1,12 @@
 import { type ProducerRecord, partial } from '@ottla/client'
-import { checked, jsonObject } from '@ottla/http'
+import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
 import { flag, integer, optionalInteger, optionalString, strings } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { SampleValue, TopicSchema, WrittenRecords } from '../record-types.ts'
 import { MASKED } from '../records/masked.ts'
 import { fillIn, placeholdersIn } from '../records/placeholders.ts'
-import { encodedValues, madeUpExample, newestSchema, type WantedValue } from '../records/schema-writer.ts'
+import { encodedValues, generateSample, newestSchema, type ValueRequest } from '../records/schema-writer.ts'
 import { checkSchemaRight } from './schemas.ts'
 
 const MAX_RECORDS = 10_000
@@ -41,7 +41,7 @@ export const writeRoutes: readonly Route[] = [
       'With `schemaId`, the value is JSON, and is written with this schema of the registry. ' +
       'With `madeUp` and `schemaId`, each copy gets a new made-up value. With `eachLine`, each line of `value` is a record. The topic must exist. ' +
       '`failed` has the `topic`, `partition` and `offset` of a dead letter. It counts as redriven after the write',
-    answer: 'WrittenRecords',
+    responseType: 'WrittenRecords',
     body: WriteBody,
     run: write,
   },
@@ -49,15 +49,15 @@ export const writeRoutes: readonly Route[] = [
     method: 'GET',
     path: '/api/topics/{topic}/schema',
     summary: 'The newest schema of the subject TOPIC-value',
-    answer: 'TopicSchema',
+    responseType: 'TopicSchema',
     run: async (call): Promise<TopicSchema> => await newestSchema(call.registry, await topicForSchema(call)),
   },
   {
     method: 'GET',
     path: '/api/topics/{topic}/made-up-value',
     summary: 'Makes up a value that fits the newest schema of the subject TOPIC-value. Nothing is written',
-    answer: 'SampleValue',
-    run: async (call): Promise<SampleValue> => await madeUpExample(call, await topicForSchema(call)),
+    responseType: 'SampleValue',
+    run: async (call): Promise<SampleValue> => await generateSample(call, await topicForSchema(call)),
   },
 ]
 
@@ -79,7 +79,7 @@ async function topicForSchema(call: Call): Promise<string> {
 
 async function write(call: Call): Promise<WrittenRecords> {
   const { producer, clock, logger, signal } = call
-  const body = checked(WriteBody, call.body)
+  const body = validateInput(WriteBody, call.body)
   if ([body.key, body.value].some((text) => text?.includes(`"${MASKED}"`) === true || text === MASKED))
     throw invalid(`The record has ${MASKED} in place of a value. Unmask the original before you copy it`)
   const values = valuesOf(body, JSON.stringify(call.body).length)
@@ -89,7 +89,7 @@ async function write(call: Call): Promise<WrittenRecords> {
   const records = body.schemaId !== null ? await withSchema(call, body, plain, values) : plain
   const written = await producer.sendBatch(topic, records, { signal })
   const notStored = await markRedriven(call, body.failed)
-  call.watcher.outdate()
+  call.watcher.invalidate()
   const { partition, offset } = written[0]!
   logger.log('info', 'console: records written', { topic, records: records.length })
   const ms = clock.monotonic() - begin
@@ -107,7 +107,7 @@ async function markRedriven({ kafka }: Call, failed: Body['failed']): Promise<Pi
 }
 
 /** The value of each record. `size` is the size of the request. */
-function valuesOf(body: Body, size: number): WantedValue[] {
+function valuesOf(body: Body, size: number): ValueRequest[] {
   const copies = body.copies ?? 1
   if (copies < 1 || copies > MAX_RECORDS) throw invalid(`\`copies\` must be from 1 to ${MAX_RECORDS}`)
   if (body.madeUp && (body.schemaId === null || body.value !== null)) {
@@ -134,7 +134,7 @@ function partsOfCopy(body: Body, lines: number): number {
   return lines * ofLine + count(body.value)
 }
 
-function linesOf(text: string): WantedValue[] {
+function linesOf(text: string): ValueRequest[] {
   const lines = text.replace(/\r?\n$/, '').split(/\r?\n/, MAX_RECORDS + 1)
   if (lines.length > MAX_RECORDS) {
     throw invalid(`The text has more than ${MAX_RECORDS} lines. Split it, or write it with "ottla produce"`)
@@ -149,16 +149,16 @@ async function withSchema(
   call: Call,
   body: Body,
   records: readonly ProducerRecord[],
-  values: readonly WantedValue[],
+  values: readonly ValueRequest[],
 ): Promise<readonly ProducerRecord[]> {
   // Bytes and missing values need no schema.
   if (!body.madeUp && typeof records[0]!.value !== 'string') return records
   // Sample values and errors reveal the schema's fields.
   await checkSchemaRight(call, 'READ')
-  const wanted = values.map(({ name }, at) => ({ name, text: records[at]!.value as string | null }))
+  const requested = values.map(({ name }, at) => ({ name, text: records[at]!.value as string | null }))
   const encoded: ProducerRecord[] = []
   let size = 0
-  for await (const value of encodedValues(call, call.path['topic']!, body.schemaId!, wanted)) {
+  for await (const value of encodedValues(call, call.path['topic']!, body.schemaId!, requested)) {
     size += value.length
     if (size > MAX_BYTES) throw invalid(`These values are large. Write at most ${encoded.length} at a time`)
     encoded.push({ ...records[encoded.length]!, value })

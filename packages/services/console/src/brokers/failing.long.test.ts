@@ -8,9 +8,9 @@ import { serveConsole } from '../console.test-support.ts'
 import type { FoundRecords } from '../record-types.ts'
 import { Leaders } from '../records/leaders.ts'
 import { merge } from '../records/merge.ts'
+import { PartitionScan } from '../records/scan.ts'
 import { walkOptions } from '../records/walk.test-support.ts'
-import { PartitionWalk } from '../records/walk.ts'
-import { CALL, lookAround } from '../watch/round.ts'
+import { POLL_OPTIONS, takeSnapshot } from '../watch/snapshot.ts'
 import { FreezingNetwork } from './freezing-network.test-support.ts'
 import { LivenessProbe } from './liveness-probe.ts'
 
@@ -91,10 +91,10 @@ it('ends the scan of a partition that loses its leader', async () => {
   const clock = kafka.engine.world.clock
   const leaders = new Leaders(kafka, new LivenessProbe(kafka.engine, clock))
   const options = walkOptions(kafka.engine, { leaders, topic: 'single' })
-  const walks = [0, 1, 2].map((partition) => new PartitionWalk(options, partition, 0, 1))
+  const scans = [0, 1, 2].map((partition) => new PartitionScan(options, partition, 0, 1))
   await server.broker(3).kill()
   const lines: FoundRecords[] = []
-  for await (const line of merge(walks, [], false, 10, clock)) lines.push(line)
+  for await (const line of merge(scans, [], false, 10, clock)) lines.push(line)
   expect(lines.flatMap(({ records }) => records)).toHaveLength(2)
   expect(lines.at(-1)).toMatchObject({ leftOut: [{ partition: 2, reason: 'there is no leader' }], next: '' })
 })
@@ -150,8 +150,8 @@ it('keeps the groups and the other numbers if no list of groups comes in time', 
   const { kafka } = await scene()
   const { clock } = kafka.engine.world
   await kafka.admin().groups.commit('billing', [{ topic: 'single', partition: 0, offset: 0 }])
-  const pulse = new LivenessProbe(kafka.engine, clock)
-  const before = await lookAround(kafka, pulse, clock, null, false)
+  const probe = new LivenessProbe(kafka.engine, clock)
+  const before = await takeSnapshot(kafka, probe, clock, null, false)
   const late = new KafkaError('REQUEST_TIMED_OUT', 'no response in time', { retriable: true })
   const admin = kafka.admin()
   vi.spyOn(kafka, 'admin').mockReturnValue(admin)
@@ -159,13 +159,13 @@ it('keeps the groups and the other numbers if no list of groups comes in time', 
   // For the round, the call takes all of its time.
   const slowClock = {
     now: () => clock.now(),
-    monotonic: () => clock.monotonic() + list.mock.calls.length * CALL.totalTimeoutMs,
+    monotonic: () => clock.monotonic() + list.mock.calls.length * POLL_OPTIONS.totalTimeoutMs,
   } as Clock
-  const { groups, topics, workMs } = await lookAround(kafka, pulse, slowClock, before, false)
+  const { groups, topics, workMs } = await takeSnapshot(kafka, probe, slowClock, before, false)
   expect([...groups.values()]).toMatchObject([{ groupId: 'billing', topics: ['single'], lag: null }])
   expect(topics.get('single')!.ends.size).toBe(3)
   // Otherwise the watcher would take the cluster for a large one, and look less often.
-  expect(workMs).toBeLessThan(CALL.totalTimeoutMs)
+  expect(workMs).toBeLessThan(POLL_OPTIONS.totalTimeoutMs)
 })
 
 it('plans moves with the present leader, and only for a broker that exists', async () => {

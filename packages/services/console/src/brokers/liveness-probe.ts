@@ -4,14 +4,14 @@ import { broker, type Engine } from '@ottla/client/internal'
 import { ApiVersionsRequestType } from '@ottla/protocol'
 
 /** Probes use their own connection, so that they do not queue behind slow requests. */
-const QUESTION = { lane: 'console-pulse', timeoutMs: 2500, totalTimeoutMs: 3000 } as const
-const LAST_CHANCE_MS = 200
+const PROBE_OPTIONS = { lane: 'console-pulse', timeoutMs: 2500, totalTimeoutMs: 3000 } as const
+const DISCONNECT_TIMEOUT_MS = 200
 /** For this long after a failed probe, callers do not wait for the next probe. */
-const KNOWN_MS = 10_000
+const FAILURE_TTL_MS = 10_000
 /** When an operation takes longer than this, its brokers are probed. */
 const SLOW_MS = 500
 
-export interface Silence {
+export interface ProbeFailure {
   /** In ms since 1970. */
   readonly since: number
   readonly error: Error
@@ -20,8 +20,8 @@ export interface Silence {
 export class LivenessProbe {
   readonly #engine: Engine
   readonly #clock: Clock
-  readonly #silent = new Map<number, Silence & { readonly failedAt: number }>()
-  readonly #asking = new Map<number, Promise<void>>()
+  readonly #silent = new Map<number, ProbeFailure & { readonly failedAt: number }>()
+  readonly #inFlight = new Map<number, Promise<void>>()
 
   constructor(engine: Engine, clock: Clock) {
     this.#engine = engine
@@ -33,25 +33,27 @@ export class LivenessProbe {
     return this.#silent.has(id)
   }
 
-  /** Probes the brokers, and returns the unresponsive ones. Waits for recently failed ones only with `isPatient`. */
-  async silentOf(ids: readonly number[], isPatient = false): Promise<Map<number, Silence>> {
+  /**
+   * Probes the brokers, and returns the unresponsive ones. Waits for recently failed ones only with `waitsForFailed`.
+   */
+  async findUnresponsive(ids: readonly number[], waitsForFailed = false): Promise<Map<number, ProbeFailure>> {
     const now = this.#clock.monotonic()
     await Promise.all(
       ids.map(async (id) => {
-        const asked = this.#asking.get(id) ?? this.#ask(id).finally(() => this.#asking.delete(id))
-        this.#asking.set(id, asked)
-        if (isPatient || now - (this.#silent.get(id)?.failedAt ?? -Infinity) > KNOWN_MS) await asked
+        const asked = this.#inFlight.get(id) ?? this.#probe(id).finally(() => this.#inFlight.delete(id))
+        this.#inFlight.set(id, asked)
+        if (waitsForFailed || now - (this.#silent.get(id)?.failedAt ?? -Infinity) > FAILURE_TTL_MS) await asked
       }),
     )
     return new Map([...this.#silent].filter(([id]) => ids.includes(id)))
   }
 
   /** Waits for `work`. Resolves to null as soon as one of these brokers stops responding. */
-  async whileAnswering<T>(ids: readonly number[], work: Promise<T>): Promise<T | null> {
+  async whileResponsive<T>(ids: readonly number[], work: Promise<T>): Promise<T | null> {
     const lost = new Error('a broker does not respond')
     try {
       return await this.checking(work, async () => {
-        if ((await this.silentOf(ids)).size > 0) throw lost
+        if ((await this.findUnresponsive(ids)).size > 0) throw lost
       })
     } catch (error) {
       if (error !== lost) throw error
@@ -81,17 +83,17 @@ export class LivenessProbe {
     this.#silent.delete(id)
   }
 
-  async #ask(id: number): Promise<void> {
+  async #probe(id: number): Promise<void> {
     const type = ApiVersionsRequestType
     const body = type.create({ clientSoftwareName: 'ottla', clientSoftwareVersion: '0' })
     const since = this.#silent.get(id)?.since ?? this.#clock.now()
     try {
-      await this.#engine.call(type, body, broker(id), QUESTION)
+      await this.#engine.call(type, body, broker(id), PROBE_OPTIONS)
       this.#silent.delete(id)
     } catch (error) {
       if (!this.#silent.has(id)) {
         // Timing out closes the main connection, so its queued requests fail over to other brokers where possible.
-        this.#engine.attempt(type, body, broker(id), { timeoutMs: LAST_CHANCE_MS }).catch(() => {})
+        this.#engine.attempt(type, body, broker(id), { timeoutMs: DISCONNECT_TIMEOUT_MS }).catch(() => {})
       }
       this.#silent.set(id, { since, error: error as Error, failedAt: this.#clock.monotonic() })
     }

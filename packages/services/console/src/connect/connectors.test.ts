@@ -5,7 +5,7 @@ import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished } from 'vitest'
 import type { ConnectorList, Overview, Settings } from '../api-types.ts'
 import { serveConsole } from '../console.test-support.ts'
-import { reasonOf } from './reason.ts'
+import { rootCause } from './reason.ts'
 
 const TRACE = `org.apache.kafka.connect.errors.ConnectException: Tolerance exceeded in error handler
 \tat org.apache.kafka.connect.runtime.Worker.run(Worker.java:1)
@@ -13,9 +13,9 @@ Caused by: org.apache.kafka.connect.errors.DataException: no field id
 \t... 5 more`
 
 it('the reason of a failure is its first cause', () => {
-  expect(reasonOf(TRACE)).toBe('no field id')
-  expect(reasonOf('Error: the disk is full\n    at run (file.ts:1:1)')).toBe('the disk is full')
-  expect(reasonOf('')).toBe(null)
+  expect(rootCause(TRACE)).toBe('no field id')
+  expect(rootCause('Error: the disk is full\n    at run (file.ts:1:1)')).toBe('the disk is full')
+  expect(rootCause('')).toBe(null)
 })
 
 it('shows failed connectors, and no passwords', async () => {

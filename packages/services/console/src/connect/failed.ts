@@ -1,17 +1,17 @@
 /** The failed connectors for the overview. Every page loads the overview, so it never waits for the worker. */
 import type { Clock } from '@ottla/base'
 import type { Problem } from '../api-types.ts'
-import { reasonOf } from './reason.ts'
-import type { ConnectWorker, Expanded } from './worker.ts'
+import { rootCause } from './reason.ts'
+import type { ConnectWorker, ExpandedConnector } from './worker.ts'
 
-const PAUSE_MS = 5000
+const POLL_INTERVAL_MS = 5000
 
 export class FailedConnectors {
   readonly #worker: ConnectWorker
   readonly #clock: Clock
   readonly #closed = new AbortController()
   #problems: readonly Problem[] = []
-  #nextLookMs = -Infinity
+  #nextPollMs = -Infinity
 
   constructor(worker: ConnectWorker, clock: Clock) {
     this.#worker = worker
@@ -20,7 +20,7 @@ export class FailedConnectors {
 
   /** Returns the cached result, and refreshes it in the background if it is stale. */
   problems(): readonly Problem[] {
-    if (this.#clock.monotonic() >= this.#nextLookMs) void this.#look()
+    if (this.#clock.monotonic() >= this.#nextPollMs) void this.#poll()
     return this.#problems
   }
 
@@ -28,15 +28,15 @@ export class FailedConnectors {
     this.#closed.abort()
   }
 
-  async #look(): Promise<void> {
-    this.#nextLookMs = Infinity
+  async #poll(): Promise<void> {
+    this.#nextPollMs = Infinity
     try {
       const path = '/connectors?expand=status'
-      const found = await this.#worker.get<Record<string, Pick<Expanded, 'status'>>>(path, this.#closed.signal)
+      const found = await this.#worker.get<Record<string, Pick<ExpandedConnector, 'status'>>>(path, this.#closed.signal)
       this.#problems = Object.entries(found).flatMap(([subject, { status }]): Problem[] => {
         const failed = [status.connector, ...status.tasks].filter(({ state }) => state === 'FAILED')
         if (failed.length === 0) return []
-        const reason = reasonOf(failed.find(({ trace }) => (trace ?? '') !== '')?.trace)
+        const reason = rootCause(failed.find(({ trace }) => (trace ?? '') !== '')?.trace)
         const text = reason === null ? 'has failed.' : `has failed: ${reason}`
         return [{ kind: 'connector', isBad: false, subject, text, since: null }]
       })
@@ -44,6 +44,6 @@ export class FailedConnectors {
       // The workers may be at an address unknown to the console. The connectors page reports the error.
       this.#problems = []
     }
-    this.#nextLookMs = this.#clock.monotonic() + PAUSE_MS
+    this.#nextPollMs = this.#clock.monotonic() + POLL_INTERVAL_MS
   }
 }

@@ -1,7 +1,7 @@
 /** Finds the reason in the stack trace of a failed connector. */
 
 /** A Java stack trace lists the root cause last. */
-export function reasonOf(trace: string | undefined): string | null {
+export function rootCause(trace: string | undefined): string | null {
   if (trace === undefined || trace === '') return null
   const lines = trace.split('\n')
   const first = lines.findLast((line) => line.startsWith('Caused by: ')) ?? lines[0]!

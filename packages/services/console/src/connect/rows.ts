@@ -3,37 +3,37 @@
 import type { ConnectorStatus } from '@ottla/client/connect-rest'
 import type { ConnectorRow, ConnectorStatusWord, FormField } from '../api-types.ts'
 import type { Call } from '../http/route.ts'
-import { timeLagOf, unreadOf } from '../watch/group-status.ts'
-import type { Round } from '../watch/round.ts'
-import { reasonOf } from './reason.ts'
-import type { ConfigInfo, Expanded } from './worker.ts'
+import { timeLagOf, totalLag } from '../watch/group-status.ts'
+import type { ClusterSnapshot } from '../watch/snapshot.ts'
+import { rootCause } from './reason.ts'
+import type { ConfigInfo, ExpandedConnector } from './worker.ts'
 
 export function connectorRow(
   name: string,
-  { status, info: { config } }: Expanded,
+  { status, info: { config } }: ExpandedConnector,
   topics: readonly string[],
-  round: Round,
+  snapshot: ClusterSnapshot,
   { history }: Call['watcher'],
 ): ConnectorRow {
   const { tasks, type } = status
   const failed = [status.connector, ...tasks].filter(({ state }) => state === 'FAILED')
   const groupId = sinkGroup(name, config)
-  const group = type === 'sink' ? round.groups.get(groupId) : undefined
+  const group = type === 'sink' ? snapshot.groups.get(groupId) : undefined
   // A sink's lag is unknown before its first commit.
-  const unread = group === undefined || group.lag?.length === 0 ? null : unreadOf(group)
+  const unread = group === undefined || group.lag?.length === 0 ? null : totalLag(group)
   const speeds =
     type === 'sink'
-      ? [history.speed(`read ${groupId}`, round.time)]
-      : topics.map((topic) => history.speed(`written ${topic}`, round.time))
+      ? [history.speed(`read ${groupId}`, snapshot.time)]
+      : topics.map((topic) => history.speed(`written ${topic}`, snapshot.time))
   const known = speeds.filter((speed) => speed !== null)
   return {
     name,
     type,
     kind: shortName(config['connector.class'] ?? ''),
-    status: wordOf(status),
+    status: overallStatus(status),
     tasks: tasks.length,
     failedTasks: tasks.filter(({ state }) => state === 'FAILED').length,
-    reason: reasonOf(failed.find(({ trace }) => (trace ?? '') !== '')?.trace),
+    reason: rootCause(failed.find(({ trace }) => (trace ?? '') !== '')?.trace),
     topics,
     group: type === 'sink' ? groupId : null,
     perSecond: known.length === 0 ? null : known.reduce((total, speed) => total + speed, 0),
@@ -42,11 +42,11 @@ export function connectorRow(
   }
 }
 
-export function sinkGroup(name: string, config: Expanded['info']['config']): string {
+export function sinkGroup(name: string, config: ExpandedConnector['info']['config']): string {
   return config['consumer.override.group.id'] ?? `connect-${name}`
 }
 
-function wordOf({ connector, tasks }: ConnectorStatus): ConnectorStatusWord {
+function overallStatus({ connector, tasks }: ConnectorStatus): ConnectorStatusWord {
   const states = [connector, ...tasks].map(({ state }) => state)
   if (states.includes('FAILED')) return 'failed'
   if (connector.state === 'PAUSED') return 'paused'

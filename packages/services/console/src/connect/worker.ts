@@ -5,7 +5,7 @@ import { ApiError } from '../http/route.ts'
 const TIMEOUT_MS = 15_000
 
 /** What `?expand=status&expand=info` returns for each connector. */
-export interface Expanded {
+export interface ExpandedConnector {
   readonly status: ConnectorStatus
   readonly info: { readonly config: Readonly<Record<string, string>> }
 }
@@ -44,12 +44,12 @@ export class ConnectWorker {
   }
 
   /** Throws an ApiError with the reason of the worker. */
-  async ask<T>(path: string, { method = 'POST', body, signal }: Request): Promise<T> {
+  async request<T>(path: string, { method = 'POST', body, signal }: Request): Promise<T> {
     return await connectRequest(this.#address, { method, path, body, signal, timeoutMs: TIMEOUT_MS }, apiErrorOf)
   }
 
   async get<T>(path: string, signal: AbortSignal): Promise<T> {
-    return await this.ask(path, { method: 'GET', signal })
+    return await this.request(path, { method: 'GET', signal })
   }
 }
 

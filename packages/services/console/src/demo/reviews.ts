@@ -10,7 +10,7 @@ import { PRODUCTS } from './names.ts'
 const TOPIC = 'demo-reviews'
 const SUBJECT = `${TOPIC}-value`
 /** The `doc` of the schema. The demo deletes only a subject that has it. */
-const MARK = 'A review in the demo shop of Ottla'
+const SCHEMA_DOC = 'A review in the demo shop of Ottla'
 const NOT_FOUND = 404
 
 const FIRST_FIELDS = [
@@ -41,7 +41,7 @@ export class Reviews {
 
   /** Writes reviews until `end` is aborted. */
   async run(admin: Admin, producer: Producer, end: AbortSignal): Promise<void> {
-    const reason = await this.#obstacle()
+    const reason = await this.#unavailableReason()
     if (reason !== null) {
       this.#logger.log('info', 'console: the demo runs without schemas', { reason })
       return
@@ -84,11 +84,11 @@ export class Reviews {
   }
 
   /** Says why the demo must not use the registry, or resolves to null. */
-  async #obstacle(): Promise<string | null> {
+  async #unavailableReason(): Promise<string | null> {
     try {
       const { schema } = await this.#registry.call<StoredVersion>('GET', `/subjects/${SUBJECT}/versions/latest`)
       // An earlier demo may have had no time to delete its subject.
-      return schema.includes(MARK) ? null : `somebody else has registered ${SUBJECT}`
+      return schema.includes(SCHEMA_DOC) ? null : `somebody else has registered ${SUBJECT}`
     } catch (error) {
       const { status, message } = error as SchemaError
       return status === NOT_FOUND ? null : message
@@ -98,7 +98,7 @@ export class Reviews {
   /** Resolves to the ids of the two versions. */
   async #prepare(admin: Admin): Promise<[number, number]> {
     const register = async (fields: readonly object[]): Promise<number> => {
-      const schema = JSON.stringify({ type: 'record', name: 'Review', namespace: 'demo', doc: MARK, fields })
+      const schema = JSON.stringify({ type: 'record', name: 'Review', namespace: 'demo', doc: SCHEMA_DOC, fields })
       return (await this.#registry.register(SUBJECT, 'AVRO', schema, true)).id
     }
     const ids: [number, number] = [await register(FIRST_FIELDS), await register(SECOND_FIELDS)]

@@ -5,7 +5,7 @@ import { type Consumer, type ConsumerRecord, json, type Kafka, partial, string, 
 import { ledgerTopicOf, redriveTopicOf } from '@ottla/client/dead-letter-headers'
 import { GROUPS, PRODUCTS } from './names.ts'
 import { Reviews } from './reviews.ts'
-import { shareObstacle } from './share-obstacle.ts'
+import { shareGroupsUnavailableReason } from './share-support.ts'
 
 interface Order {
   readonly id: string
@@ -35,17 +35,17 @@ const ORDER_EVERY_MS = 60
 const SLOW_MS = 90
 const SLOW_PHASE_MS = 120_000
 const FAST_PHASE_MS = 40_000
-const FAILURE_SHARE = 0.01
+const FAILURE_RATE = 0.01
 /**
  * The example in the field for filters looks for failed orders with a total over 1000. The first order is one of them.
  */
-const FOR_REDRIVES = [ledgerTopicOf(FAILED), ...Object.values(GROUPS).map(redriveTopicOf)]
+const REDRIVE_TOPICS = [ledgerTopicOf(FAILED), ...Object.values(GROUPS).map(redriveTopicOf)]
 const FAILED_EVERY = 20
 const MACHINE_EVERY = 7
 const MACHINE_PRICE = 1200
 /** The printer is slow and often jams, so the share group always has in-flight and redelivered records. */
 const PRINT_MS = 400
-const JAM_SHARE = 0.2
+const JAM_RATE = 0.2
 
 export class Shop {
   readonly #clock: Clock
@@ -71,7 +71,7 @@ export class Shop {
   ): Promise<Shop> {
     const shop = new Shop(connect, clock, logger)
     const admin = shop.#client('demo-shop').admin()
-    const obstacle = await shareObstacle(admin)
+    const unavailableReason = await shareGroupsUnavailableReason(admin)
     const names = [orders.name, payments.name, shipments.name].map((name) => ({ name, partitions: PARTITIONS }))
     const { failed } = await partial(admin.topics.create([...names, { name: FAILED, partitions: 1 }]))
     for (const error of failed.values()) if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
@@ -79,8 +79,8 @@ export class Shop {
     shop.#bill()
     shop.#ship()
     shop.#analyse()
-    if (obstacle === null) shop.#label()
-    else logger.log('warn', 'console: the demo runs without its share group', { reason: obstacle })
+    if (unavailableReason === null) shop.#label()
+    else logger.log('warn', 'console: the demo runs without its share group', { reason: unavailableReason })
     shop.#report()
     if (registry !== null) shop.#review(registry)
     return shop
@@ -96,7 +96,7 @@ export class Shop {
     // Apache Kafka may fail to delete a share group while it still cleans up after the deletion of its topic.
     const groups = await partial(admin.groups.delete(Object.values(GROUPS)))
     const topics = await partial(
-      admin.topics.delete([orders.name, payments.name, shipments.name, FAILED, ...FOR_REDRIVES, ...withSchema]),
+      admin.topics.delete([orders.name, payments.name, shipments.name, FAILED, ...REDRIVE_TOPICS, ...withSchema]),
     )
     for (const [name, { code, message }] of [...topics.failed, ...groups.failed]) {
       if (code === 'GROUP_ID_NOT_FOUND' || code === 'UNKNOWN_TOPIC_OR_PARTITION') continue
@@ -159,7 +159,7 @@ export class Shop {
       const isSlow = this.#clock.now() % (SLOW_PHASE_MS + FAST_PHASE_MS) < SLOW_PHASE_MS
       if (isSlow) await sleep(this.#clock, SLOW_MS)
       if (value?.status === 'failed') return
-      if (Math.random() < FAILURE_SHARE) throw new Error('the bank refused the card: limit exceeded')
+      if (Math.random() < FAILURE_RATE) throw new Error('the bank refused the card: limit exceeded')
       const method = Math.random() < 0.8 ? 'card' : 'invoice'
       await producer.send(payments, { key: value!.id, value: { order: value!.id, amount: value!.total, method } })
     }
@@ -206,7 +206,7 @@ export class Shop {
     const worker = this.#client(GROUPS.labels).shareConsumer({ groupId: GROUPS.labels, topics: [shipments.name] })
     const eachRecord = async (): Promise<void> => {
       await sleep(this.#clock, PRINT_MS)
-      if (Math.random() < JAM_SHARE) throw new Error('the printer has jammed')
+      if (Math.random() < JAM_RATE) throw new Error('the printer has jammed')
     }
     this.#run(worker.run({ eachRecord, concurrency: 64 }))
   }

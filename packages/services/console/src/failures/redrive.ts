@@ -7,7 +7,7 @@ import type { Call } from '../http/route.ts'
 import type { FailureReason, RedriveProgress } from '../record-types.ts'
 import { letterSource } from './read.ts'
 
-interface Choice {
+interface RedriveRequest {
   /** null for all records. */
   readonly only: Pick<FailureReason, 'group' | 'origin' | 'reason'> | null
   readonly toOriginal: string | null
@@ -18,7 +18,7 @@ interface Choice {
 
 const REPORT_MS = 200
 
-export async function* redrive(call: Call, topic: string, choice: Choice): AsyncGenerator<RedriveProgress> {
+export async function* redrive(call: Call, topic: string, choice: RedriveRequest): AsyncGenerator<RedriveProgress> {
   const { kafka, clock, logger, signal } = call
   const { only, toOriginal, perSecond } = choice
   const isChosen = (letter: DeadLetter): boolean =>
@@ -44,7 +44,7 @@ export async function* redrive(call: Call, topic: string, choice: Choice): Async
     .finally(() => {
       isRunning = false
       logger.log('info', 'console: dead letters redriven', { topic, records: result.redriven })
-      call.watcher.outdate()
+      call.watcher.invalidate()
     })
   while (isRunning) {
     await settledWithin(clock, REPORT_MS, work)

@@ -1,15 +1,15 @@
 /** Extracts record fields as columns. Paths such as `customer.city` use the filter syntax. */
 import { jsonNumber } from '@ottla/base'
-import { checked } from './expression.ts'
+import { compileFilterExpression } from './expression.ts'
 import { type Candidate, Fields } from './fields.ts'
-import { MAX_DECODED, TooLarge } from './too-large.ts'
+import { MAX_DECODED, TooLargeError } from './too-large.ts'
 
-/** Returns the fields of a record as strings. null if the record does not have the field. Throws `TooLarge`. */
+/** Returns the fields of a record as strings. null if the record does not have the field. Throws `TooLargeError`. */
 export type Columns = (record: Candidate) => readonly (string | null)[]
 
 /** Throws a FilterError. */
-export function columnsOf(columns: readonly string[]): Columns {
-  const expressions = columns.map((column) => checked(column, false))
+export function compileColumns(columns: readonly string[]): Columns {
+  const expressions = columns.map((column) => compileFilterExpression(column, false))
   const fields = new Fields(true)
   return (record) => {
     fields.set(record)
@@ -18,7 +18,7 @@ export function columnsOf(columns: readonly string[]): Columns {
       const text = textOf(read(fields))
       // Many columns can name the same large field.
       characters += text?.length ?? 0
-      if (characters > MAX_DECODED) throw new TooLarge()
+      if (characters > MAX_DECODED) throw new TooLargeError()
       return text
     })
   }

@@ -8,14 +8,14 @@ import {
   type Value,
   WorkLimitError,
 } from '@ottla/sql/expression'
-import { TooLarge } from './too-large.ts'
+import { TooLargeError } from './too-large.ts'
 
 /** A filter that cannot be understood. The message is for the user. */
 export class FilterError extends Error {
   override name = 'FilterError'
 }
 
-export interface Checked {
+export interface CompiledExpression {
   /** Also returns null on a type mismatch. */
   readonly read: (row: Row) => Value
   /** Substrings that a matching value must contain. They reject most records without decoding. */
@@ -25,25 +25,25 @@ export interface Checked {
 }
 
 /** Functions that are forbidden because they can turn small inputs into huge outputs. */
-const GROWING =
+const FORBIDDEN_FUNCTIONS =
   'lambda generate_series lpad rpad replace regexp_replace to_json_string encode from_bytes array map struct'.split(' ')
 const COMPARISONS = ['=', '<>', '<', '<=', '>', '>=', 'in', 'like', 'ilike', 'is distinct']
 /** Only strings that JSON does not escape. Timestamps are excluded, because they have several spellings. */
 const PLAIN = /^(?!\d{4}-)[\w .:@+-]{3,}$/
 
 /** Throws a FilterError. */
-export function checked(text: string, isCondition: boolean): Checked {
+export function compileFilterExpression(text: string, isCondition: boolean): CompiledExpression {
   try {
     // All records of a batch see the same time.
     const now = Date.now()
     const { tree, evaluate } = recordExpression(text, { isCondition, now: () => now })
-    const parts = partsOf(tree)
+    const parts = subexpressions(tree)
     for (const part of parts) check(part)
     const read = (row: Row): Value => {
       try {
         return evaluate(row)
       } catch (error) {
-        if (error instanceof WorkLimitError) throw new TooLarge()
+        if (error instanceof WorkLimitError) throw new TooLargeError()
         if (error instanceof SqlError) return null
         throw error
       }
@@ -58,7 +58,7 @@ export function checked(text: string, isCondition: boolean): Checked {
   }
 }
 
-function partsOf(tree: Expression): Expression[] {
+function subexpressions(tree: Expression): Expression[] {
   const all = [tree]
   for (const part of all) if (part.type === 'call') for (const arg of part.args) all.push(arg)
   return all
@@ -67,7 +67,8 @@ function partsOf(tree: Expression): Expression[] {
 /** Reports mistakes that would otherwise silently match nothing. */
 function check(part: Expression): void {
   if (part.type !== 'call') return
-  if (GROWING.includes(part.name)) throw new SqlError(`a filter cannot have ${part.name}. \`ottla sql\` can`)
+  if (FORBIDDEN_FUNCTIONS.includes(part.name))
+    throw new SqlError(`a filter cannot have ${part.name}. \`ottla sql\` can`)
   if (!COMPARISONS.includes(part.name)) return
   const quoted = part.args.find((arg) => arg.type === 'column' && arg.text.startsWith('"'))?.text.slice(1, -1)
   if (quoted !== undefined)

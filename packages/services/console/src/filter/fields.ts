@@ -36,7 +36,7 @@ export class Fields implements Row {
   }
 
   get value(): Value {
-    if (this.#value === undefined) this.#value = decoded(this.#record.value, this.#isExact) as Value
+    if (this.#value === undefined) this.#value = decodeValue(this.#record.value, this.#isExact) as Value
     return this.#value
   }
 
@@ -62,7 +62,7 @@ export class Fields implements Row {
 }
 
 /** The JSON value, or the text if the bytes are not JSON. Throws `TooLarge`. */
-function decoded(bytes: Buffer | null, isExact: boolean): unknown {
+function decodeValue(bytes: Buffer | null, isExact: boolean): unknown {
   if (bytes === null) return null
   checkJson(bytes)
   const text = bytes.toString()
@@ -75,11 +75,11 @@ function decoded(bytes: Buffer | null, isExact: boolean): unknown {
 
 /** A `JSON.parse` reviver, which receives the source text of each value. */
 function exactNumber(this: unknown, _: string, value: unknown, context?: { readonly source?: string }): unknown {
-  return typeof value === 'number' && context?.source !== undefined ? exactly(context.source) : value
+  return typeof value === 'number' && context?.source !== undefined ? parseExactNumber(context.source) : value
 }
 
 /** Returns a plain number if that is lossless. */
-function exactly(text: string): number | bigint | Decimal {
+function parseExactNumber(text: string): number | bigint | Decimal {
   const number = Number(text)
   if (!mayLoseDigits(text)) return number
   if (/^-?\d+$/.test(text)) return Number.isSafeInteger(number) ? number : BigInt(text)

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { columnsOf } from './columns.ts'
+import { compileColumns } from './columns.ts'
 import { FilterError } from './expression.ts'
-import { filterOf } from './filter.ts'
+import { compileFilter } from './filter.ts'
 
 const order = {
   partition: 3,
@@ -56,7 +56,7 @@ it.each([
   'x-source',
   '"status\\":"',
 ])('a record matches %s', (filter) => {
-  expect(filterOf(filter)(order)).toBe(true)
+  expect(compileFilter(filter)(order)).toBe(true)
 })
 
 it.each([
@@ -78,7 +78,7 @@ it.each([
   '"paid" and total > 1000',
   '"total > 1000"',
 ])('a record does not match %s', (filter) => {
-  expect(filterOf(filter)(order)).toBe(false)
+  expect(compileFilter(filter)(order)).toBe(false)
 })
 
 it.each([
@@ -86,15 +86,15 @@ it.each([
   [`'{"id": 7}'`, Buffer.from('{"id": 7}')],
   ["to_bytes('000000000000002a', 'hex')", Buffer.from('000000000000002a', 'hex')],
 ])('finds the key %s', (text, key) => {
-  expect([key, order.key].map((one) => filterOf(`_key = ${text}`)({ ...order, key: one }))).toEqual([true, false])
-  expect(filterOf(`_key <> ${text}`)({ ...order, key })).toBe(false)
+  expect([key, order.key].map((one) => compileFilter(`_key = ${text}`)({ ...order, key: one }))).toEqual([true, false])
+  expect(compileFilter(`_key <> ${text}`)({ ...order, key })).toBe(false)
 })
 
 it('a value that is not JSON is a string', () => {
   const record = { ...order, value: Buffer.from('order 7 failed') }
-  expect(filterOf("_value like '%failed'")(record)).toBe(true)
-  expect(filterOf("status = 'failed'")(record)).toBe(false)
-  expect(filterOf('_value is null')({ ...order, value: null })).toBe(true)
+  expect(compileFilter("_value like '%failed'")(record)).toBe(true)
+  expect(compileFilter("status = 'failed'")(record)).toBe(false)
+  expect(compileFilter('_value is null')({ ...order, value: null })).toBe(true)
 })
 
 it.each([
@@ -111,17 +111,21 @@ it.each([
   [`${'('.repeat(10_000)}a > 1`, 'more than 100 levels'],
   [`${'not '.repeat(10_000)}a > 1`, 'more than 100 levels'],
 ])('says what is wrong with %s', (filter, message) => {
-  expect(() => filterOf(filter)).toThrow(FilterError)
-  expect(() => filterOf(filter)).toThrow(message)
+  expect(() => compileFilter(filter)).toThrow(FilterError)
+  expect(() => compileFilter(filter)).toThrow(message)
 })
 
 it.each(['process.exit(1) = 1', "_value.constructor.constructor('return 1')() = 1", 'constructor(1) = 1', 'a = 1; b'])(
   'S56: a filter cannot run code: %s',
   (filter) => {
-    expect(() => filterOf(filter)).toThrow(FilterError)
+    expect(() => compileFilter(filter)).toThrow(FilterError)
   },
 )
 
 it('shows all digits in columns', () => {
-  expect(columnsOf(['id', 'coins', 'coins.scale'])(order)).toEqual(['9007199254740993', '1.000000000000000001', null])
+  expect(compileColumns(['id', 'coins', 'coins.scale'])(order)).toEqual([
+    '9007199254740993',
+    '1.000000000000000001',
+    null,
+  ])
 })

@@ -1,24 +1,24 @@
 /** Decides which records a search shows. */
-import { checked, FilterError } from './expression.ts'
+import { compileFilterExpression, FilterError } from './expression.ts'
 import { type Candidate, Fields } from './fields.ts'
-import { containing } from './text.ts'
-import { partsOf, withoutStrings } from './wording.ts'
+import { splitFilter, withoutStrings } from './syntax.ts'
+import { substringFilter } from './text.ts'
 
 export type Filter = (record: Candidate) => boolean
 
 /** Throws FilterError for an invalid condition. */
-export function filterOf(filter: string): Filter {
-  const { text, condition } = partsOf(filter)
-  const has = text === '' ? () => true : containing(text)
+export function compileFilter(filter: string): Filter {
+  const { text, condition } = splitFilter(filter)
+  const has = text === '' ? () => true : substringFilter(text)
   if (condition === '') return has
-  const fits = fitting(condition)
+  const fits = compileCondition(condition)
   return (record) => has(record) && fits(record)
 }
 
-function fitting(condition: string): Filter {
+function compileCondition(condition: string): Filter {
   if (/==|&&/.test(withoutStrings(condition)))
     throw new FilterError("A filter is a condition of SQL. Write for example: status = 'failed' and total > 1000")
-  const { read, needles, isExact } = checked(condition, true)
+  const { read, needles, isExact } = compileFilterExpression(condition, true)
   const fields = new Fields(isExact)
   const bytes = needles.map((needle) => Buffer.from(needle))
   return (record) => {

@@ -1,36 +1,38 @@
 /** Case-insensitive substring search in the key, value and headers. */
 import type { Candidate } from './fields.ts'
 
-export function containing(text: string): (record: Candidate) => boolean {
-  const wanted = text.toLowerCase()
-  const pairs = pairsOf(wanted)
+export function substringFilter(text: string): (record: Candidate) => boolean {
+  const requested = text.toLowerCase()
+  const pairs = pairsOf(requested)
   const has = (bytes: Buffer | null): boolean => {
     if (bytes === null) return false
-    const all = readable(bytes).toLowerCase()
-    return all.includes(wanted) || (pairs.length > 0 && pairs.every((pair) => pair.test(all)))
+    const all = unescapeUnicode(bytes).toLowerCase()
+    return all.includes(requested) || (pairs.length > 0 && pairs.every((pair) => pair.test(all)))
   }
   return ({ key, value, headers }) =>
-    has(value) || has(key) || headers.some((header) => header.key.toLowerCase().includes(wanted) || has(header.value))
+    has(value) ||
+    has(key) ||
+    headers.some((header) => header.key.toLowerCase().includes(requested) || has(header.value))
 }
 
 const ESCAPE = /\\u([\da-f]{4})/gi
-const PIECE_LENGTH = 64 * 1024
+const CHUNK_LENGTH = 64 * 1024
 
 /** JSON may write a letter as `\u00fc`. */
-function readable(bytes: Buffer): string {
+function unescapeUnicode(bytes: Buffer): string {
   const text = bytes.toString()
   if (!text.includes('\\u')) return text
   // `replace` keeps all matches in memory, so process the string in chunks. No chunk ends inside an escape.
-  const pieces: string[] = []
+  const chunks: string[] = []
   for (let at = 0; at < text.length; ) {
-    const next = text.indexOf('\\u', at + PIECE_LENGTH)
+    const next = text.indexOf('\\u', at + CHUNK_LENGTH)
     const end = next < 0 ? text.length : next
-    pieces.push(
+    chunks.push(
       text.slice(at, end).replace(ESCAPE, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16))),
     )
     at = end
   }
-  return pieces.join('')
+  return chunks.join('')
 }
 
 /** A name, a colon and a value. An object or a list as the value has its own pairs. */
@@ -44,11 +46,11 @@ function pairsOf(text: string): RegExp[] {
   if (!/^[\s,{}[\]]*$/.test(text.replace(PAIR, ''))) return []
   return Array.from(text.matchAll(PAIR), ([, quotedName, name, quotedValue, word]) => {
     const value = quotedValue ?? word
-    const rest = value === undefined ? '[{[]' : `(?:"${escaped(value)}"|${escaped(value)}\\s*[,}])`
-    return new RegExp(`"${escaped(quotedName ?? name!)}"\\s*:\\s*${rest}`)
+    const rest = value === undefined ? '[{[]' : `(?:"${escapeRegExp(value)}"|${escapeRegExp(value)}\\s*[,}])`
+    return new RegExp(`"${escapeRegExp(quotedName ?? name!)}"\\s*:\\s*${rest}`)
   })
 }
 
-function escaped(text: string): string {
+function escapeRegExp(text: string): string {
   return text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
 }

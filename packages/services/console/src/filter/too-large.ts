@@ -8,11 +8,11 @@ import { exceedsJsonLength, hasMoreJsonValues } from '@ottla/base'
 /** In bytes or characters. */
 export const MAX_DECODED: number = 16 * 1024 * 1024
 /** Counts objects, arrays and their entries. */
-const MAX_PARTS = 250_000
+const MAX_VALUES = 250_000
 
 const BEGINS_WITH_BRACKET = /^\s*(?:[[{]|$)/
 
-export class TooLarge extends Error {
+export class TooLargeError extends Error {
   constructor() {
     super('This record is too large for the console to read its fields.')
   }
@@ -20,16 +20,16 @@ export class TooLarge extends Error {
 
 /** True if parsing the bytes as JSON may need too much memory. */
 export function isJsonTooLarge(bytes: Buffer): boolean {
-  if (bytes.length <= MAX_PARTS) return false
+  if (bytes.length <= MAX_VALUES) return false
   if (bytes.length > MAX_DECODED) return true
-  return BEGINS_WITH_BRACKET.test(bytes.toString('latin1', 0, 100)) && hasMoreJsonValues(bytes, MAX_PARTS)
+  return BEGINS_WITH_BRACKET.test(bytes.toString('latin1', 0, 100)) && hasMoreJsonValues(bytes, MAX_VALUES)
 }
 
 export function checkJson(bytes: Buffer): void {
-  if (isJsonTooLarge(bytes)) throw new TooLarge()
+  if (isJsonTooLarge(bytes)) throw new TooLargeError()
 }
 
-/** Throws `TooLarge` if the JSON of the value would be too long. */
+/** Throws `TooLargeError` if the JSON of the value would be too long. */
 export function checkText(value: unknown): void {
-  if (exceedsJsonLength(value, MAX_DECODED)) throw new TooLarge()
+  if (exceedsJsonLength(value, MAX_DECODED)) throw new TooLargeError()
 }

@@ -2,7 +2,7 @@
 import { failureOf } from '@ottla/client/dead-letter-headers'
 import type { RecordRow } from '../record-types.ts'
 import { reportTopic, topologyOf } from '../streams/reports.ts'
-import type { Round, TopicState } from '../watch/round.ts'
+import type { ClusterSnapshot, TopicState } from '../watch/snapshot.ts'
 
 export interface Use {
   readonly group: string
@@ -11,7 +11,7 @@ export interface Use {
 }
 
 export interface Sources {
-  readonly round: Round
+  readonly snapshot: ClusterSnapshot
   readonly isDeadLetter: (topic: TopicState) => boolean
   /** The newest record comes first. */
   readonly newest: (topic: string, limit: number) => AsyncIterable<RecordRow>
@@ -33,26 +33,26 @@ export class DeclaredTopics {
   readonly #read = new Map<string, Read>()
 
   /** `unread` has the topics that cannot be read at the moment. */
-  async of({ round, isDeadLetter, newest }: Sources): Promise<{ uses: Use[]; unread: string[] }> {
-    const ids = new Set(Array.from(round.topics.values(), ({ info }) => info.id))
+  async of({ snapshot, isDeadLetter, newest }: Sources): Promise<{ uses: Use[]; unread: string[] }> {
+    const ids = new Set(Array.from(snapshot.topics.values(), ({ info }) => info.id))
     for (const id of this.#read.keys()) if (!ids.has(id)) this.#read.delete(id)
-    const reporters = new Map(Array.from(round.groups.keys(), (group) => [reportTopic(group), group]))
+    const reporters = new Map(Array.from(snapshot.groups.keys(), (group) => [reportTopic(group), group]))
     const unread: string[] = []
-    for (const [name, topic] of round.topics) {
+    for (const [name, topic] of snapshot.topics) {
       const group = reporters.get(name)
       if (group === undefined && !isDeadLetter(topic)) continue
       const [old, ends] = [this.#read.get(topic.info.id), [...topic.ends].join()]
       const hasTopology = group !== undefined && old !== undefined && old.uses.length > 0
-      if (old?.ends === ends || (hasTopology && round.time - old.time < TOPOLOGY_MS)) continue
+      if (old?.ends === ends || (hasTopology && snapshot.time - old.time < TOPOLOGY_MS)) continue
       try {
         const uses = await (group === undefined
           ? failedGroups(
               name,
               newest(name, DEAD_LETTERS),
-              (old?.uses ?? []).filter((use) => round.groups.has(use.group)),
+              (old?.uses ?? []).filter((use) => snapshot.groups.has(use.group)),
             )
-          : endsOfTopology(group, newest(name, REPORTS), round.time))
-        this.#read.set(topic.info.id, { ends, time: round.time, uses })
+          : endsOfTopology(group, newest(name, REPORTS), snapshot.time))
+        this.#read.set(topic.info.id, { ends, time: snapshot.time, uses })
       } catch {
         unread.push(name)
       }

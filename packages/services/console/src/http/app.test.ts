@@ -1,15 +1,15 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { listenerOf } from '@ottla/http'
+import { toRequestListener } from '@ottla/http'
 import { expect, it, onTestFinished } from 'vitest'
 import { consoleApp } from './app.ts'
 import { ApiError, type Call, type Route } from './route.ts'
 
 /** Returns the URL of a route that runs `run`. */
 async function serve(run: Route['run']): Promise<string> {
-  const route: Route = { method: 'GET', path: '/api/lines', summary: '', answer: 'RecordRow', run }
-  const server = createServer(listenerOf(consoleApp([route], () => ({}) as Call))).listen(0, '127.0.0.1')
+  const route: Route = { method: 'GET', path: '/api/lines', summary: '', responseType: 'RecordRow', run }
+  const server = createServer(toRequestListener(consoleApp([route], () => ({}) as Call))).listen(0, '127.0.0.1')
   await once(server, 'listening')
   onTestFinished(() => server.close().closeAllConnections())
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}/api/lines`

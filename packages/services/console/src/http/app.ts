@@ -19,7 +19,7 @@ import { SECURITY_HEADERS } from './headers.ts'
 import { sendPage } from './pages.ts'
 import { ApiError, type Call, type Route } from './route.ts'
 
-export type Surroundings = Omit<Call, 'path' | 'query' | 'body' | 'signal'>
+export type ConsoleContext = Omit<Call, 'path' | 'query' | 'body' | 'signal'>
 
 /** Permissions for operations that are not Kafka requests, and that no broker therefore authorizes. */
 export interface Rights {
@@ -39,7 +39,7 @@ export type ConsoleApp = App<Bindings>
 
 export const ALL_RIGHTS: Rights = { maySeeCluster: true, isAdministrator: true }
 
-export function consoleApp(routes: readonly Route[], surroundings: (rights: Rights) => Surroundings): ConsoleApp {
+export function consoleApp(routes: readonly Route[], createContext: (rights: Rights) => ConsoleContext): ConsoleApp {
   const app = createApp<Bindings>()
   app.onError((error) => json(...failureOf(error)))
   app.use('/api/*', checkPath)
@@ -52,7 +52,7 @@ export function consoleApp(routes: readonly Route[], surroundings: (rights: Righ
     // The route table uses OpenAPI's path syntax.
     app.on(method, path.replace(/\{(\w+)\}/g, ':$1'), async (c) => {
       const result = run({
-        ...surroundings(c.env.rights ?? ALL_RIGHTS),
+        ...createContext(c.env.rights ?? ALL_RIGHTS),
         path: c.req.param(),
         query: new URL(c.req.url).searchParams,
         body: method === 'GET' ? undefined : await bodyOf(c),

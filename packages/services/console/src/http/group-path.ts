@@ -4,16 +4,16 @@
  */
 
 /** Encodes a group id as a path segment. */
-export function groupPart(id: string): string {
+export function encodeGroupSegment(id: string): string {
   return encodeURIComponent(/^~*\.\.?$/.test(id) ? `~${id}` : id)
 }
 
 /** The URL of a resource that may be a group. `start` is the prefix before its name. */
 export function hrefOf(start: string, name: string): string {
-  return start + (start === '/groups/' ? groupPart(name) : encodeURIComponent(name))
+  return start + (start === '/groups/' ? encodeGroupSegment(name) : encodeURIComponent(name))
 }
 
 /** `part` is already decoded. */
-export function groupOfPart(part: string): string {
+export function decodeGroupSegment(part: string): string {
   return /^~+\.\.?$/.test(part) ? part.slice(1) : part
 }

@@ -6,13 +6,13 @@ import type { RouteSpec } from '@ottla/http'
 import { HttpError } from '@ottla/http/light'
 import type { TopicCatalog } from '@ottla/platform'
 import type { AuthorizerSettings } from '@ottla/protocol'
-import type { AllBrokers } from '../brokers/others.ts'
+import type { AllBrokers } from '../brokers/all-brokers.ts'
 import type { FailedConnectors } from '../connect/failed.ts'
 import type { ConnectWorker } from '../connect/worker.ts'
 import type { Demo } from '../demo/demo.ts'
 import type { DeclaredTopics } from '../flow/declared.ts'
 import type { TaggedTopics } from '../flow/tagged-topics.ts'
-import type { Mover } from '../moves/mover.ts'
+import type { ReassignmentRunner } from '../moves/runner.ts'
 import type { Leaders } from '../records/leaders.ts'
 import type { SearchLimit } from '../records/search-limit.ts'
 import type { Volumes } from '../records/volume.ts'
@@ -34,7 +34,7 @@ export interface Call {
   readonly tagged: TaggedTopics
   readonly catalog: TopicCatalog
   readonly demo: Demo
-  readonly mover: Mover
+  readonly reassigner: ReassignmentRunner
   /** null if this console does not manage connectors. */
   readonly connectWorker: ConnectWorker | null
   readonly failedConnectors: FailedConnectors | null
@@ -75,7 +75,7 @@ type TypedOperation = {
 interface RouteDefinition extends RouteSpec {
   readonly summary: string
   /** The name of the type that it returns, from api-types.ts or another file whose name ends with -types.ts. */
-  readonly answer: string
+  readonly responseType: string
   /** True if `run` returns an async iterable. */
   readonly isStream?: boolean
   /** An async iterable is streamed as NDJSON. Its string items are sent verbatim, as CSV lines. */

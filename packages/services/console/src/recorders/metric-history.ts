@@ -3,10 +3,10 @@ import type { Clock, MetricId, MetricRegistry, Timer } from '@ottla/base'
 import type { Recent } from '../api-types.ts'
 import type { BrokerSeries } from '../operation-types.ts'
 
-const STEP_MS = 5000
-const STEPS = (24 * 3_600_000) / STEP_MS
+const SAMPLE_INTERVAL_MS = 5000
+const MAX_SAMPLES = (24 * 3_600_000) / SAMPLE_INTERVAL_MS
 /** The number of values in a response. */
-export const PARTS = 120
+export const BUCKETS = 120
 
 /** Returns the value for the seconds since the last call. null means unknown. */
 type Reader = (seconds: number) => number | null
@@ -23,7 +23,7 @@ export class MetricHistory {
   readonly #makeSeries: () => Record<keyof BrokerSeries, Series>
   #series: readonly (readonly [name: string, series: Series])[] = []
   /** For each ring buffer slot, the number of its sampling interval since 1970. */
-  readonly #steps = new Uint32Array(STEPS)
+  readonly #steps = new Uint32Array(MAX_SAMPLES)
   #newest = 0
   #readAtMs = 0
   #timer: Timer | null = null
@@ -44,15 +44,15 @@ export class MetricHistory {
     this.#timer?.cancel()
   }
 
-  /** The last `spanMs` in `PARTS` buckets. Their boundaries are fixed, so a chart keeps its shape as it scrolls. */
+  /** The last `spanMs` in `BUCKETS` buckets. Their boundaries are fixed, so a chart keeps its shape as it scrolls. */
   last(spanMs: number): BrokerSeries {
-    const width = Math.max(1, Math.round(spanMs / PARTS / STEP_MS))
-    const first = (Math.floor(this.#newest / width) - PARTS + 1) * width
+    const width = Math.max(1, Math.round(spanMs / BUCKETS / SAMPLE_INTERVAL_MS))
+    const first = (Math.floor(this.#newest / width) - BUCKETS + 1) * width
     const partsOf = ({ values, shows }: Series): Recent =>
-      Array.from({ length: PARTS }, (_, part) => {
+      Array.from({ length: BUCKETS }, (_, part) => {
         let [sum, peak, known] = [0, 0, 0]
         for (let step = first + part * width; step < first + (part + 1) * width; step++) {
-          const value = step > 0 && this.#steps[step % STEPS] === step ? values[step % STEPS]! : Number.NaN
+          const value = step > 0 && this.#steps[step % MAX_SAMPLES] === step ? values[step % MAX_SAMPLES]! : Number.NaN
           if (Number.isNaN(value)) continue
           sum += value
           peak = Math.max(peak, value)
@@ -67,8 +67,8 @@ export class MetricHistory {
   #schedule(): void {
     const now = this.#clock.now()
     // Round, because a timer may fire slightly before the boundary.
-    const step = Math.round(now / STEP_MS) + 1
-    this.#timer = this.#clock.schedule(step * STEP_MS - now, () => {
+    const step = Math.round(now / SAMPLE_INTERVAL_MS) + 1
+    this.#timer = this.#clock.schedule(step * SAMPLE_INTERVAL_MS - now, () => {
       this.#read(step)
       this.#schedule()
     })
@@ -79,13 +79,17 @@ export class MetricHistory {
     const seconds = (now - this.#readAtMs) / 1000
     this.#readAtMs = now
     this.#newest = step
-    this.#steps[step % STEPS] = step
-    for (const [, { read, values }] of this.#series) values[step % STEPS] = read(seconds) ?? Number.NaN
+    this.#steps[step % MAX_SAMPLES] = step
+    for (const [, { read, values }] of this.#series) values[step % MAX_SAMPLES] = read(seconds) ?? Number.NaN
   }
 }
 
 function seriesOf(metrics: MetricRegistry, connections: () => number): Record<keyof BrokerSeries, Series> {
-  const series = (shows: Series['shows'], read: Reader): Series => ({ read, shows, values: new Float32Array(STEPS) })
+  const series = (shows: Series['shows'], read: Reader): Series => ({
+    read,
+    shows,
+    values: new Float32Array(MAX_SAMPLES),
+  })
   const value = (id: MetricId): number | null => metrics.sample(id)?.value ?? null
   const ofTopics = (name: string): Series =>
     series(
@@ -96,14 +100,14 @@ function seriesOf(metrics: MetricRegistry, connections: () => number): Record<ke
     series('peak', () => value({ group: 'kafka.server', type: 'ReplicaManager', name }))
   const ofRepairs = (name: string): number => value({ group: 'ottla', type: 'Repair', name }) ?? 0
   const working = perSecond(() => performance.eventLoopUtilization().active / 1000)
-  const writeTime = (wanted: number): Reader => {
+  const writeTime = (requested: number): Reader => {
     const id = { group: 'kafka.network', type: 'RequestMetrics', name: 'TotalTimeMs', tags: { request: 'Produce' } }
     const requests = perSecond(() => value(id) ?? 0)
     // Without new requests, the histogram still has the times of old ones.
     return (seconds) =>
       requests(seconds) === 0
         ? null
-        : metrics.sample(id)!.summary!.quantiles.find(([quantile]) => quantile === wanted)![1]
+        : metrics.sample(id)!.summary!.quantiles.find(([quantile]) => quantile === requested)![1]
   }
   return {
     recordsIn: ofTopics('MessagesInPerSec'),

@@ -18,22 +18,22 @@ const MAX_BYTES = 256 * 1024
 const ENTRY_BYTES = 200
 const MAX_DETAILS = 2000
 /** Detail fields that name something other than the resource. */
-const NAMING = ['topic', 'principal', 'principalFilter']
+const NAME_FIELDS = ['topic', 'principal', 'principalFilter']
 
 /** One sender's entries with one result type, oldest first. */
-interface Share {
+interface SenderLog {
   readonly entries: Map<string, OwnEntry>
   bytes: number
 }
 
-interface Pool {
+interface ResultLog {
   /** By sender, least recently active first. */
-  readonly shares: Map<string, Share>
+  readonly bySender: Map<string, SenderLog>
   bytes: number
 }
 
 export class RecentAudit {
-  readonly #pools = new Map<AuditResult, Pool>()
+  readonly #byResult = new Map<AuditResult, ResultLog>()
   #lastId = 0
 
   /** If the list is full, the sender with the most bytes loses its oldest entry. */
@@ -44,42 +44,42 @@ export class RecentAudit {
     // A slice would keep the whole text in memory.
     const details = text.length > MAX_DETAILS ? `${structuredClone(text.slice(0, MAX_DETAILS))}…` : text
     const id = ++this.#lastId
-    const pool = this.#pools.get(result) ?? { shares: new Map<string, Share>(), bytes: 0 }
-    const share = pool.shares.get(sender) ?? { entries: new Map<string, OwnEntry>(), bytes: 0 }
+    const resultLog = this.#byResult.get(result) ?? { bySender: new Map<string, SenderLog>(), bytes: 0 }
+    const senderLog = resultLog.bySender.get(sender) ?? { entries: new Map<string, OwnEntry>(), bytes: 0 }
     // Retries of a failed request merge into one entry. Changes do not, except for Streams purging its repartition
     // topics, which happens twice a minute and would fill the list.
     const names = namesOf(event)
     const isCleanup = api === 'DeleteRecords' && topicPolicy(names[0] ?? '').isPurged
     const same = JSON.stringify([principal, host, api, errors, names, isCleanup ? '' : details])
     const key = (result === 'done' && !isCleanup) || result === 'export' ? String(id) : same
-    const first = remove(pool, share, key) ?? { id, firstTime: time, count: 0, names }
+    const first = remove(resultLog, senderLog, key) ?? { id, firstTime: time, count: 0, names }
     const entry = { ...first, count: first.count + event.count, time, principal, host, api, errors, result, details }
-    share.entries.set(key, entry)
-    share.bytes += bytesOf(entry)
-    pool.bytes += bytesOf(entry)
-    pool.shares.delete(sender)
-    this.#pools.set(result, pool)
-    pool.shares.set(sender, share)
-    while (pool.bytes > MAX_BYTES) {
-      const [name, largest] = [...pool.shares].reduce((a, b) => (b[1].bytes > a[1].bytes ? b : a))
-      remove(pool, largest, largest.entries.keys().next().value!)
-      if (largest.entries.size === 0) pool.shares.delete(name)
+    senderLog.entries.set(key, entry)
+    senderLog.bytes += bytesOf(entry)
+    resultLog.bytes += bytesOf(entry)
+    resultLog.bySender.delete(sender)
+    this.#byResult.set(result, resultLog)
+    resultLog.bySender.set(sender, senderLog)
+    while (resultLog.bytes > MAX_BYTES) {
+      const [name, largest] = [...resultLog.bySender].reduce((a, b) => (b[1].bytes > a[1].bytes ? b : a))
+      remove(resultLog, largest, largest.entries.keys().next().value!)
+      if (largest.entries.size === 0) resultLog.bySender.delete(name)
     }
   }
 
   entries(): OwnEntry[] {
-    return [...this.#pools.values()].flatMap(({ shares }) =>
-      [...shares.values()].flatMap((one) => [...one.entries.values()]),
+    return [...this.#byResult.values()].flatMap(({ bySender }) =>
+      [...bySender.values()].flatMap((one) => [...one.entries.values()]),
     )
   }
 }
 
-function remove(pool: Pool, share: Share, key: string): OwnEntry | undefined {
-  const entry = share.entries.get(key)
+function remove(resultLog: ResultLog, senderLog: SenderLog, key: string): OwnEntry | undefined {
+  const entry = senderLog.entries.get(key)
   if (entry === undefined) return undefined
-  share.entries.delete(key)
-  share.bytes -= bytesOf(entry)
-  pool.bytes -= bytesOf(entry)
+  senderLog.entries.delete(key)
+  senderLog.bytes -= bytesOf(entry)
+  resultLog.bytes -= bytesOf(entry)
   return entry
 }
 
@@ -94,6 +94,6 @@ function resultOf({ event, errors, details }: AuditEvent): AuditResult {
 }
 
 function namesOf({ resource, details }: AuditEvent): string[] {
-  const names = [resource?.name, ...NAMING.map((field) => (details as Readonly<Record<string, unknown>>)[field])]
+  const names = [resource?.name, ...NAME_FIELDS.map((field) => (details as Readonly<Record<string, unknown>>)[field])]
   return [...new Set(names.filter((name) => typeof name === 'string' && name !== '') as string[])]
 }

@@ -3,14 +3,14 @@ import { BatchBuilder, CompressionCodec } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import { openConsole } from '../console.test-support.ts'
 import type { FoundRecords } from '../record-types.ts'
+import { PartitionScan, type ScanOptions } from './scan.ts'
 import { walkOptions } from './walk.test-support.ts'
-import { PartitionWalk, type WalkOptions } from './walk.ts'
 
 /** Walks through a partition that has only one batch. */
-function walkThrough(batch: Buffer, count: number, options: Partial<WalkOptions>): PartitionWalk {
+function walkThrough(batch: Buffer, count: number, options: Partial<ScanOptions>): PartitionScan {
   const response = { responses: [{ partitions: [{ records: [batch] }] }] }
   const all = walkOptions({ call: () => Promise.resolve(response), deadline: () => null } as unknown as Engine, options)
-  return all.isBackwards ? new PartitionWalk(all, 0, count, 0) : new PartitionWalk(all, 0, 0, count)
+  return all.isBackwards ? new PartitionScan(all, 0, count, 0) : new PartitionScan(all, 0, 0, count)
 }
 
 function batchOf(count: number, value: Buffer | null): Buffer {
@@ -21,10 +21,10 @@ function batchOf(count: number, value: Buffer | null): Buffer {
 
 it.each([false, true])('lists a batch with 150,000 records, backwards: %s', async (isBackwards) => {
   const count = 150_000
-  const walk = walkThrough(batchOf(count, null), count, { isBackwards })
-  await walk.readAll()
-  expect([walk.found.length, walk.searched]).toEqual([count, count])
-  expect(walk.found.every(({ offset }, n) => Number(offset) === (isBackwards ? count - 1 - n : n))).toBe(true)
+  const scan = walkThrough(batchOf(count, null), count, { isBackwards })
+  await scan.readAll()
+  expect([scan.found.length, scan.searched]).toEqual([count, count])
+  expect(scan.found.every(({ offset }, n) => Number(offset) === (isBackwards ? count - 1 - n : n))).toBe(true)
 })
 
 it.each([
@@ -32,10 +32,10 @@ it.each([
   { isBackwards: true, isWhole: false, count: 150_000, size: 0 },
   { isBackwards: true, isWhole: true, count: 20, size: 1_000_000 },
 ])('holds only a part of a huge batch at a time: %o', async ({ count, size, ...options }) => {
-  const walk = walkThrough(batchOf(count, Buffer.alloc(size, 'x')), count, options)
-  while (walk.found.length === 0) await walk.read()
-  expect(walk.found[0]!.offset).toBe(String(options.isBackwards ? count - 1 : 0))
-  expect(walk.found.length).toBeLessThan(count / 2)
+  const scan = walkThrough(batchOf(count, Buffer.alloc(size, 'x')), count, options)
+  while (scan.found.length === 0) await scan.read()
+  expect(scan.found[0]!.offset).toBe(String(options.isBackwards ? count - 1 : 0))
+  expect(scan.found.length).toBeLessThan(count / 2)
 })
 
 it('shows a record with too many headers in its place', async () => {

@@ -5,15 +5,15 @@ import { ErrorCode } from '@ottla/protocol'
 import type { LivenessProbe } from '../brokers/liveness-probe.ts'
 import { ApiError } from '../http/route.ts'
 import type { FoundRecords, LeftOut } from '../record-types.ts'
-import { leftOutInWords } from './left-out.ts'
+import { describeSkipped } from './left-out.ts'
 
 const METADATA_MS = 1000
 
-export class Unreadable extends ApiError {
+export class UnreadableError extends ApiError {
   readonly leftOut: readonly LeftOut[]
 
   constructor(leftOut: readonly LeftOut[], advice = '') {
-    super(503, 'PARTITIONS_UNAVAILABLE', `${leftOutInWords(leftOut)} ${advice}`.trim())
+    super(503, 'PARTITIONS_UNAVAILABLE', `${describeSkipped(leftOut)} ${advice}`.trim())
     this.leftOut = leftOut
   }
 }
@@ -26,11 +26,11 @@ export interface FoundOffsets {
 
 export class Leaders {
   readonly #kafka: Kafka
-  readonly #pulse: LivenessProbe
+  readonly #probe: LivenessProbe
 
-  constructor(kafka: Kafka, pulse: LivenessProbe) {
+  constructor(kafka: Kafka, probe: LivenessProbe) {
     this.#kafka = kafka
-    this.#pulse = pulse
+    this.#probe = probe
   }
 
   /**
@@ -45,16 +45,16 @@ export class Leaders {
   ): Promise<FoundOffsets> {
     const [info] = await this.#kafka.engine.topics([topic])
     if (partition !== null && partition >= info!.partitions.length) await this.#checkPartition(topic, partition)
-    const wanted = partition === null ? info!.partitions.map(({ index }) => index) : [partition]
+    const requested = partition === null ? info!.partitions.map(({ index }) => index) : [partition]
     const isolation = isCommitted ? 'committed' : 'uncommitted'
     const leftOut: LeftOut[] = []
     for (;;) {
-      const asked = wanted.filter((one) => !leftOut.some((left) => left.partition === one))
-      const places = asked.map((one) => ({ topic, partition: one }))
+      const asked = requested.filter((one) => !leftOut.some((left) => left.partition === one))
+      const locations = asked.map((one) => ({ topic, partition: one }))
       const end = new AbortController()
       try {
         const { succeeded, failed } = await this.guard(topic, asked, () =>
-          partial(this.#kafka.admin().offsets.list(places, position, { isolation, signal: end.signal })),
+          partial(this.#kafka.admin().offsets.list(locations, position, { isolation, signal: end.signal })),
         )
         if (succeeded.length === 0 && failed.size > 0) throw [...failed.values()][0]!
         for (const one of asked) {
@@ -64,20 +64,20 @@ export class Leaders {
         return { offsets: new Map(succeeded.map((one) => [one.partition, one.offset])), leftOut }
       } catch (error) {
         end.abort()
-        if (!(error instanceof Unreadable)) throw error
+        if (!(error instanceof UnreadableError)) throw error
         leftOut.push(...error.leftOut)
       }
     }
   }
 
   /**
-   * Waits for `work`. Throws `Unreadable` as soon as one of the partitions has no leader that responds, and an
+   * Waits for `work`. Throws `UnreadableError` as soon as one of the partitions has no leader that responds, and an
    * `ApiError` if the topic is deleted.
    */
   async guard<T>(topic: string, partitions: readonly number[], work: () => Promise<T>): Promise<T> {
-    const isDoubtful = (id: number | undefined): boolean => id !== undefined && (id < 0 || this.#pulse.isSilent(id))
+    const isDoubtful = (id: number | undefined): boolean => id !== undefined && (id < 0 || this.#probe.isSilent(id))
     if (this.#leadersOf(topic, partitions).some(isDoubtful)) await this.#check(topic, partitions)
-    return await this.#pulse.checking(work(), () => this.#check(topic, partitions))
+    return await this.#probe.checking(work(), () => this.#check(topic, partitions))
   }
 
   /** Relays search results. Throws `ApiError` if the topic is recreated, which invalidates the offsets. */
@@ -126,7 +126,7 @@ export class Leaders {
   async #check(topic: string, partitions: readonly number[]): Promise<void> {
     const { engine } = this.#kafka
     const ids = new Set(this.#leadersOf(topic, partitions).filter((id): id is number => id !== undefined && id >= 0))
-    const silent = await this.#pulse.silentOf([...ids])
+    const silent = await this.#probe.findUnresponsive([...ids])
     // Leadership may have moved. If the refresh fails, the cached leaders are used.
     await this.#refresh(topic)
     // Otherwise the client would wait a minute for the topic, blocking other searches.
@@ -136,7 +136,7 @@ export class Leaders {
       if (id === undefined || (id >= 0 && !silent.has(id))) return []
       return [{ partition: partitions[at]!, reason: id < 0 ? 'there is no leader' : `broker ${id} does not respond` }]
     })
-    if (leftOut.length > 0) throw new Unreadable(leftOut)
+    if (leftOut.length > 0) throw new UnreadableError(leftOut)
   }
 
   /** -1 for a partition without a leader, and undefined for an unknown partition. */

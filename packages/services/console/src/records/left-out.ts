@@ -2,14 +2,14 @@
 import type { LeftOut } from '../record-types.ts'
 
 /** Deduplicates and sorts by partition. The last reason wins. */
-export function joined(...lists: readonly (readonly LeftOut[])[]): LeftOut[] {
+export function mergeSkipped(...lists: readonly (readonly LeftOut[])[]): LeftOut[] {
   return [...new Map(lists.flat().map((one) => [one.partition, one])).values()].sort(
     (a, b) => a.partition - b.partition,
   )
 }
 
 /** One sentence for each reason. */
-export function leftOutInWords(leftOut: readonly LeftOut[]): string {
+export function describeSkipped(leftOut: readonly LeftOut[]): string {
   return Array.from(new Set(leftOut.map(({ reason }) => reason)), (reason) => {
     const numbers = leftOut.filter((one) => one.reason === reason).map(({ partition }) => partition)
     return `${numbers.length === 1 ? 'Partition' : 'Partitions'} ${numbers.join(', ')} cannot be read: ${reason}.`

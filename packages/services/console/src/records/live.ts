@@ -2,46 +2,46 @@
 import { type Clock, sleep } from '@ottla/base'
 import type { FoundRecords, RecordRow } from '../record-types.ts'
 import type { Leaders } from './leaders.ts'
-import { joined } from './left-out.ts'
-import { Undecided } from './undecided.ts'
-import { PartitionWalk, type WalkOptions } from './walk.ts'
+import { mergeSkipped } from './left-out.ts'
+import { PendingOutcomes } from './pending-outcomes.ts'
+import { PartitionScan, type ScanOptions } from './scan.ts'
 
-const PAUSE_MS = 250
+const POLL_INTERVAL_MS = 250
 /** The limit per partition and poll. Beyond it, only the newest records are searched. */
 const MAX_RECORDS = 2000
 
-export async function* follow(
+export async function* tail(
   leaders: Leaders,
   clock: Clock,
-  options: WalkOptions,
+  options: ScanOptions,
   partition: number | null,
 ): AsyncGenerator<FoundRecords> {
   const { topic, isCommitted, signal } = options
   const positions = new Map<number, number>()
-  const undecided = new Undecided(leaders, options)
+  const undecided = new PendingOutcomes(leaders, options)
   let [searched, bytes, skipped] = [0, 0, 0]
   let undecoded: string | null = null
   while (!signal.aborted) {
     const decided = await undecided.decide(partition)
     const ends = await leaders.offsets(topic, partition, 'end', isCommitted)
-    const walks: PartitionWalk[] = []
+    const scans: PartitionScan[] = []
     for (const [one, end] of ends.offsets) {
       const position = positions.get(one) ?? end
       positions.set(one, end)
       const begin = Math.max(position, end - MAX_RECORDS)
       skipped += begin - position
-      if (begin < end) walks.push(new PartitionWalk(options, one, begin, end))
+      if (begin < end) scans.push(new PartitionScan(options, one, begin, end))
     }
-    await Promise.all(walks.map((walk) => walk.readAll()))
-    for (const walk of walks) {
-      searched += walk.searched
-      bytes += walk.bytes
-      undecoded ??= walk.undecoded
-      undecided.add(walk.partition, walk.found)
+    await Promise.all(scans.map((scan) => scan.readAll()))
+    for (const scan of scans) {
+      searched += scan.searched
+      bytes += scan.bytes
+      undecoded ??= scan.undecoded
+      undecided.add(scan.partition, scan.found)
       // The rest follows when the partition has a leader again.
-      if (walk.leftOut.length > 0) positions.set(walk.partition, walk.position)
+      if (scan.leftOut.length > 0) positions.set(scan.partition, scan.position)
     }
-    const records = walks.flatMap(({ found }) => found).sort(byTime)
+    const records = scans.flatMap(({ found }) => found).sort(byTime)
     yield {
       records,
       decided,
@@ -49,15 +49,15 @@ export async function* follow(
       bytes,
       reached: null,
       skipped,
-      leftOut: joined(
+      leftOut: mergeSkipped(
         ends.leftOut,
-        walks.flatMap(({ leftOut }) => leftOut),
+        scans.flatMap(({ leftOut }) => leftOut),
       ),
       undecoded,
-      ...(walks.some((walk) => walk.isMasked) && { isMasked: true }),
+      ...(scans.some((scan) => scan.isMasked) && { isMasked: true }),
       next: '',
     }
-    await sleep(clock, PAUSE_MS)
+    await sleep(clock, POLL_INTERVAL_MS)
   }
 }
 

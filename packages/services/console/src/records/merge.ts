@@ -1,15 +1,15 @@
 /** Merges concurrent partition scans by timestamp. */
 import type { Clock } from '@ottla/base'
 import type { FoundRecords, LeftOut, RecordRow } from '../record-types.ts'
-import { joined } from './left-out.ts'
-import type { PartitionWalk } from './walk.ts'
+import { mergeSkipped } from './left-out.ts'
+import type { PartitionScan } from './scan.ts'
 
-const PARALLEL = 6
+const CONCURRENCY = 6
 const REPORT_MS = 250
 
 /** Ends after `limit` records, or when all scans are done. `leftOut` lists the partitions without a scan. */
 export async function* merge(
-  walks: readonly PartitionWalk[],
+  scans: readonly PartitionScan[],
   leftOut: readonly LeftOut[],
   isBackwards: boolean,
   limit: number,
@@ -22,11 +22,11 @@ export async function* merge(
   let left = limit
   let reported = clock.monotonic()
   for (;;) {
-    const open = walks.filter(({ isDone }) => !isDone).sort((a, b) => rank(a.reached) - rank(b.reached))
+    const open = scans.filter(({ isDone }) => !isDone).sort((a, b) => rank(a.reached) - rank(b.reached))
     // Records can be emitted only up to the position of the slowest scan.
     const safe = open[0] === undefined ? Infinity : rank(open[0].reached)
     for (; left > 0; left--) {
-      const first = firstOf(walks, rank)
+      const first = firstOf(scans, rank)
       if (first === null || (rank(first.found[0]!.time) > safe && open.length > 0)) break
       records.push(first.found.shift()!)
     }
@@ -34,44 +34,44 @@ export async function* merge(
     if (isEnd || records.length > 0 || clock.monotonic() - reported > REPORT_MS) {
       reported = clock.monotonic()
       // The scans may have passed the limit, but the user sees no match after the last record.
-      const isCut = left === 0 && walks.some(({ next }) => next !== null)
-      const reached = isCut ? records.at(-1)!.time : (open[0]?.reached ?? null)
-      yield report(walks, leftOut, records.splice(0), reached)
+      const isTruncated = left === 0 && scans.some(({ next }) => next !== null)
+      const reached = isTruncated ? records.at(-1)!.time : (open[0]?.reached ?? null)
+      yield report(scans, leftOut, records.splice(0), reached)
     }
     if (isEnd) return
     // Advance only the slower half. Otherwise a small partition would be scanned years ahead of a large one.
-    const behind = Math.min(PARALLEL, Math.ceil(open.length / 2))
-    await Promise.all(open.slice(0, behind).map((walk) => walk.read()))
+    const behind = Math.min(CONCURRENCY, Math.ceil(open.length / 2))
+    await Promise.all(open.slice(0, behind).map((scan) => scan.read()))
   }
 }
 
-function firstOf(walks: readonly PartitionWalk[], rank: (time: number | null) => number): PartitionWalk | null {
-  let best: PartitionWalk | null = null
-  for (const walk of walks) {
-    const [record] = walk.found
-    if (record !== undefined && (best === null || rank(record.time) < rank(best.found[0]!.time))) best = walk
+function firstOf(scans: readonly PartitionScan[], rank: (time: number | null) => number): PartitionScan | null {
+  let best: PartitionScan | null = null
+  for (const scan of scans) {
+    const [record] = scan.found
+    if (record !== undefined && (best === null || rank(record.time) < rank(best.found[0]!.time))) best = scan
   }
   return best
 }
 
 function report(
-  walks: readonly PartitionWalk[],
+  scans: readonly PartitionScan[],
   atStart: readonly LeftOut[],
   records: readonly RecordRow[],
   reached: number | null,
 ): FoundRecords {
   let [searched, bytes] = [0, 0]
   const next: string[] = []
-  for (const walk of walks) {
-    searched += walk.passed
-    bytes += walk.bytes
-    if (walk.next !== null) next.push(`${walk.partition}:${walk.next}`)
+  for (const scan of scans) {
+    searched += scan.passed
+    bytes += scan.bytes
+    if (scan.next !== null) next.push(`${scan.partition}:${scan.next}`)
   }
-  const leftOut = joined(
+  const leftOut = mergeSkipped(
     atStart,
-    walks.flatMap((walk) => walk.leftOut),
+    scans.flatMap((scan) => scan.leftOut),
   )
-  const undecoded = walks.find((walk) => walk.undecoded !== null)?.undecoded ?? null
+  const undecoded = scans.find((scan) => scan.undecoded !== null)?.undecoded ?? null
   return {
     records,
     searched,
@@ -80,7 +80,7 @@ function report(
     skipped: 0,
     leftOut,
     undecoded,
-    ...(walks.some((walk) => walk.isMasked) && { isMasked: true }),
+    ...(scans.some((scan) => scan.isMasked) && { isMasked: true }),
     next: next.join(','),
   }
 }

@@ -1,7 +1,7 @@
 import { MetricRegistry } from '@ottla/base'
 import { startHttp } from '@ottla/host'
 import { expect, it, onTestFinished } from 'vitest'
-import { ask, openGuardedConsole } from '../team/team.test-support.ts'
+import { callApi, openGuardedConsole } from '../team/team.test-support.ts'
 
 it('shows and uses a schema only if the user may read schemas', async () => {
   const registry = await startHttp({
@@ -14,11 +14,11 @@ it('shows and uses a schema only if the user may read schemas', async () => {
   })
   onTestFinished(() => registry.close())
   const { url, allowOnly } = await openGuardedConsole(['orders'], `http://127.0.0.1:${registry.address.port}`)
-  const write = (body: object) => ask(url, 'orders/records', 'POST', { schemaId: 1, ...body })
+  const write = (body: object) => callApi(url, 'orders/records', 'POST', { schemaId: 1, ...body })
   const useSchema = () =>
     Promise.all([
-      ask(url, 'orders/schema'),
-      ask(url, 'orders/made-up-value'),
+      callApi(url, 'orders/schema'),
+      callApi(url, 'orders/made-up-value'),
       write({ madeUp: true }),
       write({ value: '"fits"' }),
       write({ value: '5', schemaId: 2 }),

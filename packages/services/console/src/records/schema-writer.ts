@@ -22,45 +22,45 @@ export async function newestSchema(registry: string | null, topic: string): Prom
 }
 
 /** Generates a sample for the topic's latest schema. Throws ApiError if that is impossible. */
-export async function madeUpExample({ registry, thread, clock }: Call, topic: string): Promise<SampleValue> {
+export async function generateSample({ registry, thread, clock }: Call, topic: string): Promise<SampleValue> {
   const { id: schemaId, problem: missing } = await newestSchema(registry, topic)
   if (schemaId === null) throw new ApiError(404, 'NO_SCHEMA', `Made-up values need a schema, but ${missing!}`)
   const { text, problem } = await thread.encode({ topic, schemaId, texts: [null], isExample: true, now: clock.now() })
-  if (problem !== null) throw notMadeUp(schemaId, problem)
+  if (problem !== null) throw sampleError(schemaId, problem)
   return { schemaId, text }
 }
 
-export interface WantedValue {
+export interface ValueRequest {
   /** JSON. null generates a sample. */
   readonly text: string | null
   /** The prefix for error messages, such as `Line 3`. */
   readonly name: string
 }
 
-const PIECE = 2000
+const VALUES_PER_JOB = 2000
 
 /** Throws an ApiError that names the invalid field. */
 export async function* encodedValues(
   { thread, clock, signal }: Call,
   topic: string,
   schemaId: number,
-  wanted: readonly WantedValue[],
+  requested: readonly ValueRequest[],
 ): AsyncGenerator<Buffer> {
-  for (let done = 0; done < wanted.length; ) {
+  for (let done = 0; done < requested.length; ) {
     signal.throwIfAborted()
-    const texts = wanted.slice(done, done + PIECE).map(({ text }) => text)
+    const texts = requested.slice(done, done + VALUES_PER_JOB).map(({ text }) => text)
     const { values, problem } = await thread.encode({ topic, schemaId, texts, isExample: false, now: clock.now() })
     done += values.length
     if (problem !== null) {
-      const { text, name } = wanted[done]!
-      if (text === null) throw notMadeUp(schemaId, problem)
+      const { text, name } = requested[done]!
+      if (text === null) throw sampleError(schemaId, problem)
       throw new ApiError(400, 'INVALID_RECORD', `${name} does not fit schema ${schemaId}: ${problem}`)
     }
     for (const value of values) yield Buffer.from(value.buffer, value.byteOffset, value.length)
   }
 }
 
-function notMadeUp(schemaId: number, problem: string): ApiError {
+function sampleError(schemaId: number, problem: string): ApiError {
   const message = `The console cannot make up a value for schema ${schemaId}: ${problem}. Write the value by hand`
   return new ApiError(400, 'NO_MADE_UP_VALUE', message)
 }

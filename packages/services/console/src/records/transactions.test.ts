@@ -2,8 +2,8 @@ import type { Kafka, Transaction } from '@ottla/client'
 import { expect, it, onTestFinished } from 'vitest'
 import { openConsole } from '../console.test-support.ts'
 import type { FoundRecords, RecordRow } from '../record-types.ts'
+import { PartitionScan, type ScanOptions } from './scan.ts'
 import { walkOptions } from './walk.test-support.ts'
-import { PartitionWalk, type WalkOptions } from './walk.ts'
 
 const ORDERS = [{ name: 'orders', partitions: 1 }]
 const POLL = { timeout: 20_000 }
@@ -57,9 +57,9 @@ it('marks transactional records in every kind of scan', async () => {
     const end = await endOf(kafka, isCommitted ? 'committed' : 'uncommitted')
     for (const isBackwards of [false, true]) {
       const options = walkOptions(kafka.engine, { isCommitted, isBackwards })
-      const walk = new PartitionWalk(options, 0, isBackwards ? end : 0, isBackwards ? 0 : end)
-      expectMarked(await walk.readAll(), isCommitted ? 25 : 68)
-      expect(walk.searched).toBe(walk.found.length)
+      const scan = new PartitionScan(options, 0, isBackwards ? end : 0, isBackwards ? 0 : end)
+      expectMarked(await scan.readAll(), isCommitted ? 25 : 68)
+      expect(scan.searched).toBe(scan.found.length)
     }
   }
 })
@@ -69,12 +69,12 @@ it('waits for a leader that does not know yet how a transaction has ended', asyn
   const transaction = await kafka.producer({ transactionalId: 'a' }).beginTransaction()
   await write(transaction, 'committed')
   let reads = 0
-  const search: WalkOptions['search'] = async (job) => {
+  const search: ScanOptions['search'] = async (job) => {
     if (++reads === 2) await transaction.commit()
     return await walkOptions(kafka.engine, {}).search(job)
   }
-  const walk = new PartitionWalk(walkOptions(kafka.engine, { isCommitted: true, search }), 0, 0, 1)
-  expectMarked(await walk.readAll(), 1)
+  const scan = new PartitionScan(walkOptions(kafka.engine, { isCommitted: true, search }), 0, 0, 1)
+  expectMarked(await scan.readAll(), 1)
 })
 
 it('marks or leaves out such records in lists and exports', async () => {

@@ -8,10 +8,10 @@ export const UNMASK: Readonly<Record<string, string>> = {
 
 /** The masking options for a request. Rejects if the user requests unmasking without permission. */
 export async function maskingOf({ kafka, logger, path, query, user }: Call): Promise<Omit<MaskJob, 'topic'>> {
-  const wish = query.get('unmask')
+  const parameter = query.get('unmask')
   // Skip the check for authenticated users, because denials would fill the audit log.
-  if (wish === null) return { hasNoSchemas: user === null && (await hasNoSchemas(kafka.engine)) }
-  if (wish !== '1') throw new ApiError(400, 'INVALID_REQUEST', '`unmask` must be 1')
+  if (parameter === null) return { hasNoSchemas: user === null && (await hasNoSchemas(kafka.engine)) }
+  if (parameter !== '1') throw new ApiError(400, 'INVALID_REQUEST', '`unmask` must be 1')
   const topic = path['topic']!
   const refusal = await unmaskRefusal(kafka.engine, topic, user?.replace(/^User:/, ''))
   if (refusal !== null) throw new ApiError(403, 'MASKED', `You may not see tagged fields: ${refusal}`)

@@ -8,7 +8,7 @@ import type { Leaders } from './leaders.ts'
 const MINUTE = 60_000
 const BARS = 60
 /** The available bar durations. */
-const SIZES = [
+const BAR_DURATIONS_MS = [
   10_000,
   30_000,
   2 * MINUTE,
@@ -18,13 +18,13 @@ const SIZES = [
   1440 * MINUTE,
   7 * 1440 * MINUTE,
 ] as const
-const PARALLEL = 8
-const MAX_REMEMBERED = 5000
+const CONCURRENCY = 8
+const MAX_CACHED = 5000
 
 export class Volumes {
   readonly #leaders: Leaders
   /** The offsets for a past timestamp do not change, so they are cached. */
-  readonly #known = new LruCache<string, Promise<ReadonlyMap<number, number>>>({ maxSize: MAX_REMEMBERED })
+  readonly #cache = new LruCache<string, Promise<ReadonlyMap<number, number>>>({ maxSize: MAX_CACHED })
 
   constructor(leaders: Leaders) {
     this.#leaders = leaders
@@ -32,14 +32,14 @@ export class Volumes {
 
   /** Selects a bar duration that covers `since`, or else most of the records. */
   async of(topic: string, now: number, since: number | null): Promise<Volume> {
-    const ends = await this.#ask(topic, 'end')
+    const ends = await this.#listOffsets(topic, 'end')
     const barMs = since === null ? await this.#usefulSize(topic, now, ends) : sizeFor(now - since)
     const to = Math.ceil(now / barMs) * barMs
     const from = to - BARS * barMs
     const times = Array.from({ length: BARS }, (_, at) => from + at * barMs)
     const offsets: ReadonlyMap<number, number>[] = []
-    for (let at = 0; at < times.length; at += PARALLEL) {
-      offsets.push(...(await Promise.all(times.slice(at, at + PARALLEL).map((time) => this.#at(topic, time)))))
+    for (let at = 0; at < times.length; at += CONCURRENCY) {
+      offsets.push(...(await Promise.all(times.slice(at, at + CONCURRENCY).map((time) => this.#at(topic, time)))))
     }
     offsets.push(ends)
     return { from, barMs, bars: times.map((_, at) => between(offsets[at]!, offsets[at + 1]!)) }
@@ -47,35 +47,35 @@ export class Volumes {
 
   /** The shortest time span that contains a tenth of the records. */
   async #usefulSize(topic: string, now: number, ends: ReadonlyMap<number, number>): Promise<number> {
-    const all = between(await this.#ask(topic, 'start'), ends)
-    for (const size of SIZES) {
+    const all = between(await this.#listOffsets(topic, 'start'), ends)
+    for (const size of BAR_DURATIONS_MS) {
       const begin = Math.ceil(now / size) * size - BARS * size
       if (between(await this.#at(topic, begin), ends) >= all / 10) return size
     }
-    return SIZES.at(-1)!
+    return BAR_DURATIONS_MS.at(-1)!
   }
 
   #at(topic: string, time: number): Promise<ReadonlyMap<number, number>> {
     const name = `${time} ${topic}`
-    const known = this.#known.get(name)
+    const known = this.#cache.get(name)
     if (known !== undefined) return known
     const asked = this.#leaders.offsets(topic, null, new Date(time)).then(({ offsets, leftOut }) => {
       // Do not cache an incomplete result.
-      if (leftOut.length > 0) this.#known.delete(name)
+      if (leftOut.length > 0) this.#cache.delete(name)
       return offsets
     })
-    this.#known.set(name, asked)
-    asked.catch(() => this.#known.delete(name))
+    this.#cache.set(name, asked)
+    asked.catch(() => this.#cache.delete(name))
     return asked
   }
 
-  async #ask(topic: string, position: 'start' | 'end'): Promise<ReadonlyMap<number, number>> {
+  async #listOffsets(topic: string, position: 'start' | 'end'): Promise<ReadonlyMap<number, number>> {
     return (await this.#leaders.offsets(topic, null, position)).offsets
   }
 }
 
 function sizeFor(ms: number): number {
-  return SIZES.find((size) => size * (BARS - 1) >= ms) ?? SIZES.at(-1)!
+  return BAR_DURATIONS_MS.find((size) => size * (BARS - 1) >= ms) ?? BAR_DURATIONS_MS.at(-1)!
 }
 
 /** Unavailable partitions count as empty. */

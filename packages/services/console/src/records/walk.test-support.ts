@@ -1,9 +1,9 @@
 import type { Engine } from '@ottla/client/internal'
 import { searchBatches } from '../search/batches.ts'
-import type { WalkOptions } from './walk.ts'
+import type { ScanOptions } from './scan.ts'
 
 /** For a walk forwards through the topic `orders`, without a filter and without a search thread. */
-export function walkOptions(engine: Engine, changes: Partial<WalkOptions>): WalkOptions {
+export function walkOptions(engine: Engine, changes: Partial<ScanOptions>): ScanOptions {
   return {
     engine,
     leaders: { guard: (_topic, _partitions, work) => work() },

@@ -65,9 +65,9 @@ export class Subjects {
     return { subject: this.#row(newest), versions, ownLevel: own?.compatibilityLevel ?? null, defaultLevel }
   }
 
-  /** `wanted` is a number or `latest`. */
-  async version(subject: string, wanted: string): Promise<SchemaVersion> {
-    return versionOf(await this.#stored(subject, wanted))
+  /** `requested` is a number or `latest`. */
+  async version(subject: string, requested: string): Promise<SchemaVersion> {
+    return versionOf(await this.#stored(subject, requested))
   }
 
   /** Resolves to null if the registry has no such subject. */

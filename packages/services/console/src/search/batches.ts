@@ -3,10 +3,10 @@
 import { isUtf8 } from 'node:buffer'
 import type { DeadLetter } from '@ottla/client'
 import { batchBaseOffset, batchMagic, lastOffsetOf, nextBatch } from '@ottla/protocol'
-import { columnsOf } from '../filter/columns.ts'
+import { compileColumns } from '../filter/columns.ts'
 import type { Candidate } from '../filter/fields.ts'
-import { filterOf } from '../filter/filter.ts'
-import { TooLarge } from '../filter/too-large.ts'
+import { compileFilter } from '../filter/filter.ts'
+import { TooLargeError } from '../filter/too-large.ts'
 import type { RecordRow, SchemaText, TransactionState } from '../record-types.ts'
 import { type DeadLetterJob, DeadLetters } from './dead-letters.ts'
 import { eachRecord, headerProblem, type ReadRecord } from './each-record.ts'
@@ -45,7 +45,7 @@ export interface SearchResult {
   /** The offset after the last complete batch, or where a truncated search stopped. null without a complete batch. */
   readonly next: number | null
   /** True if the job stopped at its limits. It always searches at least one record. */
-  readonly isCut: boolean
+  readonly isTruncated: boolean
   /** The timestamp range. null if no record was in the offset range. */
   readonly oldest: number | null
   readonly newest: number | null
@@ -58,7 +58,7 @@ export interface SearchResult {
   readonly deadLetters?: readonly DeadLetter[]
 }
 
-const SHOWN_BYTES = 400
+const PREVIEW_BYTES = 400
 /** Limits the time of a job. A step is a record, a header or a kilobyte. */
 const MAX_STEPS = 250_000
 /** Limits the memory of a job. */
@@ -78,7 +78,7 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
   let next: number | null = null
   let [oldest, newest] = [Infinity, -Infinity]
   let [steps, rowBytes] = [0, 0]
-  let [isCut, isMasked] = [false, false]
+  let [isTruncated, isMasked] = [false, false]
   const stateOf = transactionStates(job.outcomes)
   let transaction: TransactionState | null = null
   let hasTransactions = false
@@ -89,8 +89,8 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
     records.push(transaction === null ? row : { ...row, transaction })
   }
   const visit = (raw: ReadRecord): boolean => {
-    isCut = steps >= MAX_STEPS || rowBytes >= MAX_ROW_BYTES
-    if (isCut) {
+    isTruncated = steps >= MAX_STEPS || rowBytes >= MAX_ROW_BYTES
+    if (isTruncated) {
       next = raw.offset
       return false
     }
@@ -113,7 +113,7 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
     rowBytes += bytesOf(row)
     return true
   }
-  for (let at = 0, size = nextBatch(buffer, 0); size > 0 && !isCut; at += size, size = nextBatch(buffer, at)) {
+  for (let at = 0, size = nextBatch(buffer, 0); size > 0 && !isTruncated; at += size, size = nextBatch(buffer, at)) {
     const last = lastOffsetOf(buffer, at)
     first ??= Math.min(batchBaseOffset(buffer, at), last)
     next = last + 1
@@ -127,18 +127,18 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
     }
     const problem = eachRecord(buffer.subarray(at, at + size), { partition, from, to }, visit)
     // A corrupt batch becomes an error row, and the search continues.
-    if (problem !== null && last >= from && last < to) keep(damaged(partition, last, problem), searched)
+    if (problem !== null && last >= from && last < to) keep(corruptRow(partition, last, problem), searched)
   }
   const times = { oldest: finite(oldest), newest: finite(newest) }
-  const progress = { searched, usedBytes, first, next, isCut }
+  const progress = { searched, usedBytes, first, next, isTruncated }
   const result = { records, ranks, hasTransactions, undecoded, isMasked, ...progress, ...times }
   return letters === null ? result : { ...result, deadLetters: letters.found }
 }
 
 /** The returned function returns null for a record that does not match the filter. */
 function rowMaker({ filter, columns, isWhole }: SearchJob): (raw: ReadRecord, record: Decoded) => RecordRow | null {
-  const fits = filterOf(filter)
-  const fieldsOf = columns.length === 0 ? null : columnsOf(columns)
+  const fits = compileFilter(filter)
+  const fieldsOf = columns.length === 0 ? null : compileColumns(columns)
   return (raw, record) => {
     let problem = headerProblem(raw) ?? record.problem ?? null
     let fields: readonly (string | null)[] | undefined
@@ -147,11 +147,11 @@ function rowMaker({ filter, columns, isWhole }: SearchJob): (raw: ReadRecord, re
       if (problem === null && !fits(record)) return null
       fields = fieldsOf?.(record)
     } catch (error) {
-      if (!(error instanceof TooLarge)) throw error
+      if (!(error instanceof TooLargeError)) throw error
       problem ??= error.message
       if (fieldsOf !== null) fields = columns.map(() => null)
     }
-    const shown = isWhole ? wholeRow(record) : rowOf(record, SHOWN_BYTES)
+    const shown = isWhole ? wholeRow(record) : rowOf(record, PREVIEW_BYTES)
     const row = {
       ...shown,
       size: raw.value?.length ?? 0,
@@ -211,7 +211,7 @@ function bytesOf({ key, value, fields = [], allHeaders = [] }: RecordRow): numbe
 }
 
 function wholeRow(record: Candidate): RecordRow {
-  const allHeaders = record.headers.map(({ key, value }) => ({ name: key, value: beginningOf(value, Infinity) }))
+  const allHeaders = record.headers.map(({ key, value }) => ({ name: key, value: preview(value, Infinity) }))
   return { ...rowOf(record, Infinity), allHeaders }
 }
 
@@ -220,22 +220,22 @@ function rowOf({ partition, offset, timestamp, key, value, headers }: Candidate,
     partition,
     offset: String(offset),
     time: timestamp < 0 ? null : timestamp,
-    key: beginningOf(key, limit),
-    value: beginningOf(value, limit),
+    key: preview(key, limit),
+    value: preview(value, limit),
     size: value?.length ?? 0,
     headers: headers.length,
     problem: null,
   }
 }
 
-function damaged(partition: number, offset: number, problem: string): RecordRow {
+function corruptRow(partition: number, offset: number, problem: string): RecordRow {
   return { partition, offset: String(offset), time: null, key: null, value: null, size: 0, headers: 0, problem }
 }
 
 /** Control characters except tabs and new lines. */
 const NOT_TEXT = /[^\P{Cc}\t\n\f\r]/u
 
-function beginningOf(bytes: Buffer | null, limit: number): string | null {
+function preview(bytes: Buffer | null, limit: number): string | null {
   if (bytes === null) return null
   let end = Math.min(bytes.length, limit)
   // Do not cut a character in two.

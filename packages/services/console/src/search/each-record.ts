@@ -13,7 +13,7 @@ export interface ReadRecord extends Candidate {
   readonly headerCount: number
 }
 
-interface Wanted {
+interface OffsetRange {
   readonly partition: number
   /** The offset range: `from` is inclusive, and `to` exclusive. */
   readonly from: number
@@ -25,7 +25,7 @@ const cursor = new RecordCursor()
 /** Visits the records in the range until `visit` returns false. Returns the batch's decoding error, or null. */
 export function eachRecord(
   batch: Buffer,
-  { partition, from, to }: Wanted,
+  { partition, from, to }: OffsetRange,
   visit: (record: ReadRecord) => boolean,
 ): string | null {
   const problem = batchError(batch, 0, batch.length)

@@ -12,7 +12,7 @@ export const MAX_HEAP_MB = 256
 /** A job of about a megabyte takes milliseconds. The margin allows for slow thread startup. */
 export const JOB_TIMEOUT_MS = 20_000
 
-export interface Question {
+export interface WorkerRequest {
   readonly id: number
   readonly job: SearchJob | RecordJob | ValuesJob
   /** The URL of the schema registry. */
@@ -20,4 +20,4 @@ export interface Question {
 }
 
 /** `id` matches the request. */
-export type Reply = { readonly id: number } & ({ readonly result: unknown } | { readonly error: string })
+export type WorkerResponse = { readonly id: number } & ({ readonly result: unknown } | { readonly error: string })

@@ -4,13 +4,13 @@ import { setTimeout } from 'node:timers/promises'
 import type * as Library from '@ottla/schema'
 import type { DecodeResult, Framed, KnownSchema, RecordDecoder, SchemaError, SchemaPayload } from '@ottla/schema'
 import { detectSchema, headerName, mayBeLong, schemaKey } from '@ottla/schema/frame'
-import { checkText, isJsonTooLarge, MAX_DECODED, TooLarge } from '../filter/too-large.ts'
+import { checkText, isJsonTooLarge, MAX_DECODED, TooLargeError } from '../filter/too-large.ts'
 import type { SchemaText } from '../record-types.ts'
 import { NO_REGISTRY } from '../schemas/no-registry.ts'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 
 /** Arbitrary bytes can resemble a schema id, so the number of registry lookups is bounded. */
-const MAX_WANTED = 20
+const MAX_LOOKUPS = 20
 /** After this timeout, the search continues without the schemas. */
 const WAIT_MS = 2000
 const SILENT = 'the schema registry does not respond'
@@ -30,7 +30,7 @@ export class SchemaTexts {
   /** Loaded with the first record that seems to have a schema. */
   #library: typeof Library | null = null
   #decoder: RecordDecoder | null = null
-  readonly #wanted = new Map<string, { readonly named: SchemaPayload; readonly mayBeBinary: boolean }>()
+  readonly #queued = new Map<string, { readonly named: SchemaPayload; readonly mayBeBinary: boolean }>()
   /** The last failure of the registry, which also explains the schemas that were not requested. */
   #failure: string | null = null
   /** Batches of lookups that have exceeded `WAIT_MS` and are still in flight. */
@@ -72,7 +72,7 @@ export class SchemaTexts {
     if (result.kind === 'decoded')
       return { schema: `${NAMES[result.writer.known.schemaType]} schema ${id}`, text: result.value }
     const { kind, error } = result
-    if (error instanceof TooLarge) return failed(TOO_LARGE, true)
+    if (error instanceof TooLargeError) return failed(TOO_LARGE, true)
     if (kind === 'malformed') return failed(`do not fit it: ${error.message}`)
     if (kind === 'rule-failed') return failed(error.message)
     return error.status === 404
@@ -89,22 +89,22 @@ export class SchemaTexts {
 
   /** Loads the schemas that `read` lacked. Resolves to true if another pass shows a schema, or why it is missing. */
   async load(): Promise<boolean> {
-    const wanted = [...this.#wanted.values()]
-    this.#wanted.clear()
+    const queued = [...this.#queued.values()]
+    this.#queued.clear()
     // Otherwise each job of a search would wait again.
-    if (wanted.length === 0 || this.#overdue > 0 || this.#url === null) return false
+    if (queued.length === 0 || this.#overdue > 0 || this.#url === null) return false
     const library = (this.#library ??= await import('@ottla/schema'))
     const decoder = (this.#decoder ??= new library.RecordDecoder(
       new library.RegistryClient(this.#url, REGISTRY_TIMEOUT_MS),
       { monotonic: () => performance.now() },
     ))
     const lookups = Promise.all(
-      wanted.map(async ({ named, mayBeBinary }) => {
+      queued.map(async ({ named, mayBeBinary }) => {
         const isNew = decoder.cached(named) === undefined
         const result = await decoder.lookup(named)
         if (!(result instanceof Error)) return true
         // After a full batch, another pass would only bring more unknown ids.
-        if (result.status === 404) return isNew && !mayBeBinary && wanted.length < MAX_WANTED
+        if (result.status === 404) return isNew && !mayBeBinary && queued.length < MAX_LOOKUPS
         const isFirstFailure = this.#failure === null
         this.#failure = result.message
         return isFirstFailure
@@ -120,9 +120,9 @@ export class SchemaTexts {
   /** Queues a missing or expired lookup for `load`. Binary keys and retries may fill only half of the batch. */
   #lookup(named: SchemaPayload, mayBeBinary: boolean): KnownSchema | SchemaError | undefined {
     const cached = this.#decoder?.cached(named)
-    const limit = mayBeBinary || cached !== undefined ? MAX_WANTED / 2 : MAX_WANTED
-    if (cached?.isFresh !== true && this.#wanted.size < limit)
-      this.#wanted.set(`${schemaKey(named.frame.schema)} ${mayBeLong(named)}`, { named, mayBeBinary })
+    const limit = mayBeBinary || cached !== undefined ? MAX_LOOKUPS / 2 : MAX_LOOKUPS
+    if (cached?.isFresh !== true && this.#queued.size < limit)
+      this.#queued.set(`${schemaKey(named.frame.schema)} ${mayBeLong(named)}`, { named, mayBeBinary })
     return cached?.result
   }
 

@@ -2,12 +2,12 @@ import { Worker } from 'node:worker_threads'
 import type { Clock, Timer } from '@ottla/base'
 import type { ValuesJob, ValuesResult } from '../records/schema-values.ts'
 import type { SearchJob, SearchResult } from './batches.ts'
-import { JOB_TIMEOUT_MS, MAX_HEAP_MB, type Question, type Reply, WORKER_CODE } from './messages.ts'
+import { JOB_TIMEOUT_MS, MAX_HEAP_MB, WORKER_CODE, type WorkerRequest, type WorkerResponse } from './messages.ts'
 import type { RecordJob, RecordResult } from './one-record.ts'
 
 const CLOSED = 'The console has been closed'
 
-interface Waiting {
+interface PendingJob {
   readonly resolve: (result: unknown) => void
   readonly reject: (error: Error) => void
   readonly timer: Timer
@@ -17,7 +17,7 @@ interface Waiting {
 export class SearchThread {
   readonly #clock: Clock
   readonly #registry: string | null
-  readonly #waiting = new Map<number, Waiting>()
+  readonly #waiting = new Map<number, PendingJob>()
   #worker: Worker | null = null
   #lastId = 0
   #isClosed = false
@@ -40,7 +40,7 @@ export class SearchThread {
   }
 
   /** `job.bytes` is transferred to the thread, so it must be a copy. */
-  async #send(job: Question['job']): Promise<unknown> {
+  async #send(job: WorkerRequest['job']): Promise<unknown> {
     if (this.#isClosed) throw new Error(CLOSED)
     const worker = (this.#worker ??= this.#start())
     const id = ++this.#lastId
@@ -49,7 +49,7 @@ export class SearchThread {
         this.#stop('The search needs too long for these records'),
       )
       this.#waiting.set(id, { resolve, reject, timer })
-      const message: Question = { id, job, registry: this.#registry }
+      const message: WorkerRequest = { id, job, registry: this.#registry }
       worker.postMessage(message, 'bytes' in job ? [job.bytes.buffer as ArrayBuffer] : [])
     })
   }
@@ -62,7 +62,7 @@ export class SearchThread {
   #start(): Worker {
     const worker = new Worker(WORKER_CODE, { resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB } })
     worker.unref()
-    worker.on('message', (response: Reply) => {
+    worker.on('message', (response: WorkerResponse) => {
       const waiting = this.#waiting.get(response.id)
       if (waiting === undefined) return
       this.#waiting.delete(response.id)

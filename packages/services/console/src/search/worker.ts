@@ -6,7 +6,7 @@ import { parentPort } from 'node:worker_threads'
 import { schemaValues } from '../records/schema-values.ts'
 import { type SearchJob, type SearchResult, searchBatches } from './batches.ts'
 import { Masking, type MaskTools, maskTools } from './masking.ts'
-import type { Question, Reply } from './messages.ts'
+import type { WorkerRequest, WorkerResponse } from './messages.ts'
 import { findRecord, type RecordJob, type RecordResult } from './one-record.ts'
 import { SchemaTexts } from './schema-texts.ts'
 
@@ -21,15 +21,15 @@ async function search(job: SearchJob | RecordJob, registry: string | null): Prom
   // Without a registry, there are no tags.
   const masking =
     job.isUnmasked === true || registry === null ? null : new Masking(await (tools ??= maskTools(registry)), known, job)
-  const look = (): SearchResult | RecordResult =>
+  const runPass = (): SearchResult | RecordResult =>
     'offset' in job ? findRecord(job, known, masking) : searchBatches(job, known, masking)
-  let result = look()
+  let result = runPass()
   // The first pass discovers which schemas are needed.
-  while ((await Promise.all([known.load(), masking?.load()])).includes(true)) result = look()
+  while ((await Promise.all([known.load(), masking?.load()])).includes(true)) result = runPass()
   return result
 }
 
-async function answerTo({ id, job, registry }: Question): Promise<Reply> {
+async function handleRequest({ id, job, registry }: WorkerRequest): Promise<WorkerResponse> {
   try {
     return { id, result: await ('schemaId' in job ? schemaValues(job, registry) : search(job, registry)) }
   } catch (error) {
@@ -47,7 +47,7 @@ function lowerPriority(): void {
   }
 }
 
-parentPort!.on('message', (question: Question) => {
-  void answerTo(question).then((response) => parentPort!.postMessage(response))
+parentPort!.on('message', (request: WorkerRequest) => {
+  void handleRequest(request).then((response) => parentPort!.postMessage(response))
 })
 lowerPriority()

@@ -8,7 +8,7 @@ const MAX_ROWS = 1000
 const NEWEST_ROWS = 200
 const MAX_COLUMNS = 100
 const MAX_CELL_CHARS = 300
-const PICTURE_MS = 250
+const SNAPSHOT_INTERVAL_MS = 250
 
 type Declared = Extract<QueryEvent, { type: 'columns' }>['columns']
 
@@ -16,8 +16,8 @@ export async function* progressOf(events: AsyncGenerator<QueryEvent>, clock: Clo
   let declared: Declared = []
   let rows: readonly Row[] = []
   let state: Omit<SqlResult, 'columns' | 'rows'> = { total: 0, kind: 'whole', isCaughtUp: false }
-  for await (const event of withPictures(events, clock)) {
-    if (event === 'picture') {
+  for await (const event of withSnapshots(events, clock)) {
+    if (event === 'snapshot') {
       yield { result: { ...state, ...tableOf(rows, declared) } }
       continue
     }
@@ -43,20 +43,20 @@ export async function* progressOf(events: AsyncGenerator<QueryEvent>, clock: Clo
   yield { result: { ...state, isCaughtUp: true, ...tableOf(rows, declared) } }
 }
 
-/** Relays items immediately, and emits a `picture` marker shortly after the first of each burst. */
-async function* withPictures<T>(items: AsyncGenerator<T>, clock: Clock): AsyncGenerator<T | 'picture'> {
+/** Relays items immediately, and emits a `snapshot` marker shortly after the first of each burst. */
+async function* withSnapshots<T>(items: AsyncGenerator<T>, clock: Clock): AsyncGenerator<T | 'snapshot'> {
   let dueAt = Infinity
   try {
     for (let next = items.next(); ; ) {
       const restMs = dueAt - clock.monotonic()
-      const isDue = restMs <= 0 || (restMs < Infinity && (await isLater(next, restMs, clock)))
+      const isDue = restMs <= 0 || (restMs < Infinity && (await timesOut(next, restMs, clock)))
       if (isDue) {
         dueAt = Infinity
-        yield 'picture'
+        yield 'snapshot'
       }
       const item = await next
       if (item.done === true) return
-      dueAt = Math.min(dueAt, clock.monotonic() + PICTURE_MS)
+      dueAt = Math.min(dueAt, clock.monotonic() + SNAPSHOT_INTERVAL_MS)
       yield item.value
       next = items.next()
       // It may reject while a snapshot is being sent. The loop receives the error later.
@@ -68,7 +68,7 @@ async function* withPictures<T>(items: AsyncGenerator<T>, clock: Clock): AsyncGe
   }
 }
 
-async function isLater(work: Promise<unknown>, ms: number, clock: Clock): Promise<boolean> {
+async function timesOut(work: Promise<unknown>, ms: number, clock: Clock): Promise<boolean> {
   let isPending = true
   await settledWithin(
     clock,

@@ -5,12 +5,13 @@ import { expect, it, onTestFinished } from 'vitest'
 import type { Overview, TopicList } from '../api-types.ts'
 import { openConsole, serveConsole } from '../console.test-support.ts'
 import { MAX_FILTERS } from './filter-limits.ts'
-import { ask, openGuardedConsole } from './team.test-support.ts'
+import { callApi, openGuardedConsole } from './team.test-support.ts'
 
 /** A guard against hanging, not a measurement. */
 const LONG = { timeout: 30_000 }
 const LARGE = { name: 'Große / teure', filter: "total > 1000 and note <> '\u0085'" }
-const filtersOf = async (url: string, topic = 'orders'): Promise<unknown> => (await ask(url, `${topic}/filters`)).body
+const filtersOf = async (url: string, topic = 'orders'): Promise<unknown> =>
+  (await callApi(url, `${topic}/filters`)).body
 const refusal = (text: string): object => ({ body: { error: { message: expect.stringContaining(text) as string } } })
 
 it('shows a shared filter in the consoles of all brokers, until somebody deletes it', async () => {
@@ -21,22 +22,22 @@ it('shows a shared filter in the consoles of all brokers, until somebody deletes
     await cluster.stop()
   })
   const first = await serveConsole(cluster.brokers[0]!)
-  expect((await ask(first, 'orders/filters', 'POST', LARGE)).body).toEqual({ filters: [LARGE], problem: null })
+  expect((await callApi(first, 'orders/filters', 'POST', LARGE)).body).toEqual({ filters: [LARGE], problem: null })
   const second = await serveConsole(cluster.brokers[2]!)
   await expect.poll(() => filtersOf(second), LONG).toEqual({ filters: [LARGE], problem: null })
   expect(await filtersOf(second, 'orders2')).toEqual({ filters: [], problem: null })
   expect((await kafka.admin().topics.describe(CONSOLE_TOPIC))[0]!.partitions[0]!.replicas).toHaveLength(3)
-  await ask(second, 'orders/filters', 'DELETE', { name: LARGE.name })
+  await callApi(second, 'orders/filters', 'DELETE', { name: LARGE.name })
   expect(await filtersOf(first)).toEqual({ filters: [], problem: null })
 })
 
 it('creates its topic only for the first shared filter, and treats it as internal', async () => {
   const { url, kafka } = await openConsole(['orders'])
   await filtersOf(url)
-  await ask(url, 'orders/filters', 'DELETE', { name: 'nothing' })
-  await ask(url, 'missing/filters', 'POST', LARGE)
+  await callApi(url, 'orders/filters', 'DELETE', { name: 'nothing' })
+  await callApi(url, 'missing/filters', 'POST', LARGE)
   expect(await kafka.admin().topics.list()).toMatchObject([{ name: 'orders' }])
-  await ask(url, 'orders/filters', 'POST', LARGE)
+  await callApi(url, 'orders/filters', 'POST', LARGE)
   await kafka.admin().topics.delete('orders')
   const get = async <T>(path: string): Promise<T> => (await (await fetch(`${url}/api/${path}`)).json()) as T
   await expect
@@ -47,7 +48,8 @@ it('creates its topic only for the first shared filter, and treats it as interna
 
 it('refuses wrong filters, a name twice, and too many filters', async () => {
   const { url } = await openConsole(['orders'])
-  const save = (name: string, filter = 'a'): Promise<unknown> => ask(url, 'orders/filters', 'POST', { name, filter })
+  const save = (name: string, filter = 'a'): Promise<unknown> =>
+    callApi(url, 'orders/filters', 'POST', { name, filter })
   for (const name of [' ', 'a\nb', 'x'.repeat(61)]) expect(await save(name)).toMatchObject(refusal('1 to 60'))
   expect(await save('long', 'x'.repeat(2001))).toMatchObject(refusal('1 to 2000'))
   expect(await save('wrong', 'total > 1 &&')).toMatchObject({ body: { error: { code: 'INVALID_FILTER' } } })
@@ -58,7 +60,7 @@ it('refuses wrong filters, a name twice, and too many filters', async () => {
 
 it('leaves out records that it does not understand', async () => {
   const { url, kafka } = await openConsole(['orders'])
-  await ask(url, 'orders/filters', 'POST', LARGE)
+  await callApi(url, 'orders/filters', 'POST', LARGE)
   const values = ['{', 'null', '[]', '{"name":"a","filter":1}', Buffer.from([0, 0, 0, 0, 1, 255]), 'x'.repeat(500_000)]
   await kafka
     .producer()
@@ -72,12 +74,12 @@ it('leaves out records that it does not understand', async () => {
 
 it('does not write to a topic that would lose the filters', async () => {
   const { url } = await openConsole(['orders', CONSOLE_TOPIC])
-  expect(await ask(url, 'orders/filters', 'POST', LARGE)).toMatchObject(refusal('cleanup.policy=compact'))
+  expect(await callApi(url, 'orders/filters', 'POST', LARGE)).toMatchObject(refusal('cleanup.policy=compact'))
 })
 
 it('names the missing permission, and hides the filters of a topic that the user may not read', async () => {
   const { url, allowOnly } = await openGuardedConsole(['orders'])
-  const save = (name: string): Promise<unknown> => ask(url, 'orders/filters', 'POST', { name, filter: 'secret' })
+  const save = (name: string): Promise<unknown> => callApi(url, 'orders/filters', 'POST', { name, filter: 'secret' })
   await save('a')
   await allowOnly(CONSOLE_TOPIC, 'read')
   expect(await save('b')).toMatchObject({ status: 403, ...refusal(`WRITE for the topic ${CONSOLE_TOPIC}`) })
@@ -92,12 +94,12 @@ it('names the missing permission, and hides the filters of a topic that the user
   expect(await save('b')).toMatchObject({ body: { filters: [{ name: 'a' }, { name: 'b' }] } })
   await allowOnly('orders', 'describe')
   for (const response of [
-    await ask(url, 'orders/filters'),
-    await ask(url, 'orders/filters', 'DELETE', { name: 'c' }),
-    await ask(url, `${CONSOLE_TOPIC}/records`),
-    await ask(url, `${CONSOLE_TOPIC}/export`),
-    await ask(url, `${CONSOLE_TOPIC}/records/0/0`),
-    await ask(url, `${CONSOLE_TOPIC}/redrive`, 'POST', { toOriginal: 'orders' }),
+    await callApi(url, 'orders/filters'),
+    await callApi(url, 'orders/filters', 'DELETE', { name: 'c' }),
+    await callApi(url, `${CONSOLE_TOPIC}/records`),
+    await callApi(url, `${CONSOLE_TOPIC}/export`),
+    await callApi(url, `${CONSOLE_TOPIC}/records/0/0`),
+    await callApi(url, `${CONSOLE_TOPIC}/redrive`, 'POST', { toOriginal: 'orders' }),
   ])
     expect(response.status).toBe(403)
 })

@@ -10,7 +10,7 @@ interface Reply {
 }
 
 /** Calls the API below `/api/topics/`. */
-export async function ask(url: string, path: string, method = 'GET', body?: object): Promise<Reply> {
+export async function callApi(url: string, path: string, method = 'GET', body?: object): Promise<Reply> {
   const sent = body && { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } }
   const response = await fetch(`${url}/api/topics/${path}`, { method, ...sent })
   return { status: response.status, body: JSON.parse((await response.text()).trim().split('\n').at(-1)!) as unknown }

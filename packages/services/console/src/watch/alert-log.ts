@@ -5,7 +5,7 @@ import { CONDITIONS } from './problems.ts'
 import type { Watcher } from './watcher.ts'
 
 export const AFTER_MS: readonly number[] = [0, 30_000, 300_000]
-const MAX_OVER = 200
+const MAX_RESOLVED = 200
 
 export class AlertLog {
   readonly #logs = new Map(AFTER_MS.map((ms) => [ms, new SettledAlerts(ms)]))
@@ -28,7 +28,7 @@ export class SettledAlerts {
   readonly #changes: AlertChanges
   readonly #active = new Map<string, { row: AlertRow; lastSeen: number }>()
   /** Newest first. */
-  readonly #over: AlertRow[] = []
+  readonly #resolved: AlertRow[] = []
   readonly #fired = new Map<AlertKind, number>()
 
   constructor(afterMs: number) {
@@ -38,14 +38,14 @@ export class SettledAlerts {
   update(findings: readonly Finding[], now: number): void {
     for (const { isOver, ...alert } of this.#changes.after(findings, now)) {
       if (isOver) {
-        this.#over.unshift({ ...alert, until: this.#active.get(keyOf(alert))!.lastSeen })
+        this.#resolved.unshift({ ...alert, until: this.#active.get(keyOf(alert))!.lastSeen })
         this.#active.delete(keyOf(alert))
       } else {
         this.#active.set(keyOf(alert), { row: { ...alert, until: null }, lastSeen: now })
         this.#fired.set(alert.kind, (this.#fired.get(alert.kind) ?? 0) + 1)
       }
     }
-    this.#over.splice(MAX_OVER)
+    this.#resolved.splice(MAX_RESOLVED)
     // The numbers in the text change while the problem lasts.
     for (const found of findings) {
       const row = this.#active.get(keyOf(found))?.row
@@ -62,7 +62,7 @@ export class SettledAlerts {
       active: active.filter((row) => row.kind === kind).length,
       fired: this.#fired.get(kind) ?? 0,
     }))
-    return { rules, alerts: [...active, ...this.#over] }
+    return { rules, alerts: [...active, ...this.#resolved] }
   }
 }
 

@@ -2,7 +2,7 @@
 import type { Clock } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { AlertKind } from '../operation-types.ts'
-import { type ClusterProblem, problemsOf } from './problems.ts'
+import { type ClusterProblem, detectProblems } from './problems.ts'
 import { Watcher } from './watcher.ts'
 
 export interface Alert {
@@ -19,7 +19,7 @@ export interface Alert {
 
 export type Finding = Omit<Alert, 'isOver'>
 
-interface Known extends Finding {
+interface TrackedProblem extends Finding {
   /** When the problem was last observed. */
   lastSeen: number
   isReported: boolean
@@ -55,7 +55,7 @@ export class Alerts {
   }
 
   /** Polls the cluster, and returns the alerts that have fired or resolved since the last poll. */
-  async look(): Promise<Alert[]> {
+  async poll(): Promise<Alert[]> {
     await this.#watcher.refresh()
     const now = this.#clock.now()
     return this.#changes.after(findingsOf(this.#watcher, now), now)
@@ -68,11 +68,11 @@ export class Alerts {
 
 /** The problems found by the latest poll. */
 export function findingsOf(watcher: Watcher, now: number): Finding[] {
-  const { outage, round } = watcher
+  const { outage, snapshot } = watcher
   if (outage !== null) {
     return [{ kind: 'outage', subject: '', since: outage.since, text: `No broker responds: ${outage.message}` }]
   }
-  return problemsOf(round!, watcher).map(({ kind, subject, since, text }) => ({
+  return detectProblems(snapshot!, watcher).map(({ kind, subject, since, text }) => ({
     kind,
     subject,
     since: since ?? now,
@@ -83,7 +83,7 @@ export function findingsOf(watcher: Watcher, now: number): Finding[] {
 /** Debounces problems into alerts. */
 export class AlertChanges {
   readonly #settleMs: number
-  readonly #known = new Map<string, Known>()
+  readonly #known = new Map<string, TrackedProblem>()
 
   constructor(settleMs: number) {
     this.#settleMs = settleMs
@@ -91,11 +91,11 @@ export class AlertChanges {
 
   /** Returns the alerts that these findings fire or resolve. */
   after(findings: readonly Finding[], now: number): Alert[] {
-    for (const found of findings) this.#saw(found, now)
+    for (const found of findings) this.#observe(found, now)
     return [...this.#changes(now, findings[0]?.kind === 'outage')]
   }
 
-  #saw(found: Finding, now: number): void {
+  #observe(found: Finding, now: number): void {
     const key = `${found.kind} ${found.subject}`
     const { since, isReported } = this.#known.get(key) ?? { since: found.since, isReported: false }
     this.#known.set(key, { ...found, since, isReported, lastSeen: now })

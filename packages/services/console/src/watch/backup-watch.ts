@@ -2,14 +2,14 @@
 import { BACKUPS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka, TopicInfo } from '@ottla/client'
 import { type BackupReport, readBackups } from '@ottla/platform'
-import type { Round } from './round.ts'
+import type { ClusterSnapshot } from './snapshot.ts'
 
 export class BackupWatch {
   readonly #kafka: Kafka
   #backupsOf: (topic: TopicInfo) => BackupReport[] = () => []
   /** The topic's end offset at the last read. */
   #end: number | undefined
-  #isAsking = false
+  #isRefreshing = false
 
   constructor(kafka: Kafka) {
     this.#kafka = kafka
@@ -20,16 +20,16 @@ export class BackupWatch {
   }
 
   /** Never rejects. After a failure, the previous reports remain. */
-  async ask({ topics }: Round): Promise<void> {
+  async refresh({ topics }: ClusterSnapshot): Promise<void> {
     const end = topics.get(BACKUPS_TOPIC)?.ends.get(0)
-    if (this.#isAsking || end === undefined || end === this.#end) return
-    this.#isAsking = true
+    if (this.#isRefreshing || end === undefined || end === this.#end) return
+    this.#isRefreshing = true
     try {
       this.#backupsOf = await readBackups(this.#kafka)
       this.#end = end
     } catch {
       // The next poll retries.
     }
-    this.#isAsking = false
+    this.#isRefreshing = false
   }
 }

@@ -4,21 +4,21 @@ import { isRedriveHelper } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { isDeadLetterTopic, ledgerTopicOf } from '@ottla/client/dead-letter-headers'
 import { beginsWithDeadLetter, countWaiting, Ledger, type Range } from '@ottla/client/internal'
-import { CALL, type Round, type TopicState } from './round.ts'
+import { type ClusterSnapshot, POLL_OPTIONS, type TopicState } from './snapshot.ts'
 
 /** Topics without a dead letter name are sampled once each, this many per poll. */
-const LOOKS_IN_ROUND = 20
-const OPTIONS = { ...CALL, lane: 'console-dead-letters' }
+const SAMPLES_PER_POLL = 20
+const OPTIONS = { ...POLL_OPTIONS, lane: 'console-dead-letters' }
 
 export class DeadLetterWatch {
   /** By topic id: whether its records are dead letters. */
-  readonly #looked = new Map<string, boolean>()
+  readonly #sampled = new Map<string, boolean>()
   /** By topic id. `offsets` are those of the topic and of its ledger when the records were counted. */
   readonly #counts = new Map<string, { readonly offsets: string; readonly waiting: number }>()
   #isBusy = false
 
   isDeadLetter({ info }: TopicState): boolean {
-    return isDeadLetterTopic(info.name) || this.#looked.get(info.id) === true
+    return isDeadLetterTopic(info.name) || this.#sampled.get(info.id) === true
   }
 
   /** 0 if it is unknown. */
@@ -27,34 +27,34 @@ export class DeadLetterWatch {
   }
 
   /** Never rejects. After a retriable error, the next poll retries. */
-  async ask(kafka: Kafka, round: Round): Promise<void> {
+  async refresh(kafka: Kafka, snapshot: ClusterSnapshot): Promise<void> {
     if (this.#isBusy) return
     this.#isBusy = true
-    const topics = [...round.topics.values()]
+    const topics = [...snapshot.topics.values()]
     const ids = new Set(topics.map(({ info }) => info.id))
-    for (const known of [this.#looked, this.#counts]) for (const id of known.keys()) if (!ids.has(id)) known.delete(id)
-    const read = new Set([...round.groups.values()].flatMap((group) => group.topics))
+    for (const known of [this.#sampled, this.#counts]) for (const id of known.keys()) if (!ids.has(id)) known.delete(id)
+    const read = new Set([...snapshot.groups.values()].flatMap((group) => group.topics))
     const isUnknown = ({ info: { id, name, isInternal } }: TopicState): boolean =>
-      !this.#looked.has(id) && !isInternal && !read.has(name) && !isDeadLetterTopic(name) && !isRedriveHelper(name)
+      !this.#sampled.has(id) && !isInternal && !read.has(name) && !isDeadLetterTopic(name) && !isRedriveHelper(name)
     const unknown = topics.filter((topic) => isUnknown(topic) && rangesOf(topic).length > 0)
-    for (const topic of unknown.slice(0, LOOKS_IN_ROUND)) await this.#look(kafka, topic)
-    for (const topic of topics) if (this.isDeadLetter(topic)) await this.#count(kafka, topic, round)
+    for (const topic of unknown.slice(0, SAMPLES_PER_POLL)) await this.#sample(kafka, topic)
+    for (const topic of topics) if (this.isDeadLetter(topic)) await this.#count(kafka, topic, snapshot)
     this.#isBusy = false
   }
 
-  async #look({ engine }: Kafka, topic: TopicState): Promise<void> {
+  async #sample({ engine }: Kafka, topic: TopicState): Promise<void> {
     const [range] = rangesOf(topic)
     try {
-      this.#looked.set(topic.info.id, await beginsWithDeadLetter(engine, range!, range!.from, OPTIONS))
+      this.#sampled.set(topic.info.id, await beginsWithDeadLetter(engine, range!, range!.from, OPTIONS))
     } catch (error) {
-      if (!isRetriable(error)) this.#looked.set(topic.info.id, false)
+      if (!isRetriable(error)) this.#sampled.set(topic.info.id, false)
     }
   }
 
-  async #count({ engine }: Kafka, topic: TopicState, round: Round): Promise<void> {
+  async #count({ engine }: Kafka, topic: TopicState, snapshot: ClusterSnapshot): Promise<void> {
     const { id, name } = topic.info
     const ranges = rangesOf(topic)
-    const offsets = JSON.stringify([ranges, round.topics.get(ledgerTopicOf(name))?.ends.get(0)])
+    const offsets = JSON.stringify([ranges, snapshot.topics.get(ledgerTopicOf(name))?.ends.get(0)])
     if (this.#counts.get(id)?.offsets === offsets) return
     let waiting = 0
     try {

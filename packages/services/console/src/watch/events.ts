@@ -1,11 +1,11 @@
 /** Derives events from two consecutive snapshots. */
 import type { ClusterEvent } from '../api-types.ts'
-import { lateMsOf, timeLagOf } from './group-status.ts'
-import type { GroupState, Round } from './round.ts'
+import { lagThresholdMs, timeLagOf } from './group-status.ts'
+import type { ClusterSnapshot, GroupState } from './snapshot.ts'
 
 type AddEvent = (kind: ClusterEvent['kind'], subject: string, text: string) => void
 
-export function eventsBetween(before: Round, after: Round): ClusterEvent[] {
+export function eventsBetween(before: ClusterSnapshot, after: ClusterSnapshot): ClusterEvent[] {
   const events: ClusterEvent[] = []
   const add: AddEvent = (kind, subject, text) => void events.push({ time: after.time, kind, subject, text })
   diffTopics(before, after, add)
@@ -14,7 +14,7 @@ export function eventsBetween(before: Round, after: Round): ClusterEvent[] {
   return events
 }
 
-function diffTopics(before: Round, after: Round, add: AddEvent): void {
+function diffTopics(before: ClusterSnapshot, after: ClusterSnapshot, add: AddEvent): void {
   for (const [name, { info }] of after.topics) {
     const old = before.topics.get(name)?.info
     if (info.isInternal) continue
@@ -27,7 +27,7 @@ function diffTopics(before: Round, after: Round, add: AddEvent): void {
   for (const name of before.topics.keys()) if (!after.topics.has(name)) add('topic', name, 'deleted')
 }
 
-function diffGroups(before: Round, after: Round, add: AddEvent): void {
+function diffGroups(before: ClusterSnapshot, after: ClusterSnapshot, add: AddEvent): void {
   for (const [id, group] of after.groups) {
     // The group's coordinator may have been unresponsive, so the group may not be new.
     if (!before.hasAllGroups && !before.groups.has(id)) continue
@@ -37,9 +37,9 @@ function diffGroups(before: Round, after: Round, add: AddEvent): void {
   for (const id of before.groups.keys()) if (!after.groups.has(id)) add('group', id, 'deleted')
 }
 
-function diffBrokers(before: Round, after: Round, add: AddEvent): void {
-  const running = (round: Round): Set<number> =>
-    new Set(round.cluster.brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id))
+function diffBrokers(before: ClusterSnapshot, after: ClusterSnapshot, add: AddEvent): void {
+  const running = (snapshot: ClusterSnapshot): Set<number> =>
+    new Set(snapshot.cluster.brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id))
   const then = running(before)
   const now = running(after)
   for (const id of then) if (!now.has(id)) add('broker', String(id), 'stopped')
@@ -57,7 +57,7 @@ function groupChange(old: GroupState | undefined, group: GroupState): string | n
   if (old.members.length > 0 && count === 0) return 'lost its last member'
   if (old.members.length !== count) return `now has ${members}`
   if (old.lag === null || group.lag === null) return null
-  const [wasLate, isLate] = [old, group].map((one) => (timeLagOf(one) ?? 0) >= lateMsOf(group))
+  const [wasLate, isLate] = [old, group].map((one) => (timeLagOf(one) ?? 0) >= lagThresholdMs(group))
   if (isLate && !wasLate) return 'fell behind'
   return wasLate && !isLate ? 'caught up' : null
 }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { statusOf } from './group-status.ts'
-import type { GroupState } from './round.ts'
+import type { GroupState } from './snapshot.ts'
 
 it.each([
   [{}, 20_000, 'behind'],

@@ -1,18 +1,18 @@
 /** Classifies the health of a group. */
 import type { GroupStatus } from '../api-types.ts'
-import type { GroupState } from './round.ts'
+import type { GroupState } from './snapshot.ts'
 
 /** Many consumers commit every five seconds, so a healthy group can be some seconds behind. */
 export const LATE_MS = 15_000
 
 /** Adds the commit interval of Streams applications (30 s) and of Connect sinks (60 s). */
-export function lateMsOf({ groupId, type, assignor }: Pick<GroupState, 'groupId' | 'type' | 'assignor'>): number {
+export function lagThresholdMs({ groupId, type, assignor }: Pick<GroupState, 'groupId' | 'type' | 'assignor'>): number {
   if (type === 'streams' || assignor === 'stream') return LATE_MS + 30_000
   return groupId.startsWith('connect-') ? LATE_MS + 60_000 : LATE_MS
 }
 
 /** The group's lag, in records. null if unknown. */
-export function unreadOf({ lag }: GroupState): number | null {
+export function totalLag({ lag }: GroupState): number | null {
   return lag === null ? null : lag.reduce((sum, one) => sum + one.lag, 0)
 }
 
@@ -30,6 +30,6 @@ export function isRebalancing({ state }: Pick<GroupState, 'state'>): boolean {
 export function statusOf(group: GroupState, hadMembers: boolean): GroupStatus {
   if (group.lag === null) return 'unknown'
   if (isRebalancing(group)) return 'rebalancing'
-  if (group.members.length === 0) return hadMembers && unreadOf(group)! > 0 ? 'stopped' : 'no members'
-  return (timeLagOf(group) ?? 0) >= lateMsOf(group) ? 'behind' : 'keeps up'
+  if (group.members.length === 0) return hadMembers && totalLag(group)! > 0 ? 'stopped' : 'no members'
+  return (timeLagOf(group) ?? 0) >= lagThresholdMs(group) ? 'behind' : 'keeps up'
 }

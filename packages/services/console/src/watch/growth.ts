@@ -1,8 +1,8 @@
 /** Counts the records produced and consumed between two snapshots. Offset jumps do not count as progress. */
-import type { GroupState, Round, TopicState } from './round.ts'
+import type { ClusterSnapshot, GroupState, TopicState } from './snapshot.ts'
 
 /** `before` is null on the first poll, when the age of the existing records is unknown. */
-export function writtenSince(before: Round | null, { info, starts, ends }: TopicState): number {
+export function writtenSince(before: ClusterSnapshot | null, { info, starts, ends }: TopicState): number {
   if (before === null) return 0
   const old = before.topics.get(info.name)
   const isSame = old?.info.id === info.id
@@ -21,7 +21,7 @@ interface Progress {
 }
 
 /** Counts only partitions whose offset is known in both snapshots. */
-export function progressSince(before: Round | null, { groupId, lag }: GroupState): Progress {
+export function progressSince(before: ClusterSnapshot | null, { groupId, lag }: GroupState): Progress {
   const progress: Progress = { read: 0, written: 0, readByTopic: new Map() }
   const old = new Map((before?.groups.get(groupId)?.lag ?? []).map((one) => [`${one.topic} ${one.partition}`, one]))
   for (const { topic, partition, committed, end } of lag ?? []) {

@@ -28,7 +28,7 @@ it('forgets what is older than its rounds', () => {
   const history = new History()
   history.begin(0)
   history.set('old', 1)
-  for (let round = 1; round <= 600; round++) history.begin(round)
+  for (let snapshot = 1; snapshot <= 600; snapshot++) history.begin(snapshot)
   expect(history.levels('old', 600).every((value) => value === null)).toBe(true)
 })
 

@@ -2,21 +2,21 @@
 import type { Recent } from '../api-types.ts'
 
 /** Ten minutes at one poll every two seconds. */
-const ROUNDS = 300
+const MAX_SAMPLES = 300
 const RECENT_MS = 600_000
-const PARTS = 30
+const BUCKETS = 30
 /** Full-size charts have more buckets than sparklines. */
-export const CHART_PARTS = 120
+export const CHART_BUCKETS = 120
 
 export class History {
-  readonly #times = new Float64Array(ROUNDS).fill(Number.NaN)
+  readonly #times = new Float64Array(MAX_SAMPLES).fill(Number.NaN)
   readonly #series = new Map<string, Float64Array>()
-  #round = -1
+  #sampleIndex = -1
 
   /** Starts a sample, whose values `set` then adds. */
   begin(time: number): void {
-    this.#round++
-    const at = this.#round % ROUNDS
+    this.#sampleIndex++
+    const at = this.#sampleIndex % MAX_SAMPLES
     this.#times[at] = time
     for (const [name, values] of this.#series) {
       values[at] = Number.NaN
@@ -28,38 +28,38 @@ export class History {
     if (value === null) return
     let values = this.#series.get(name)
     if (values === undefined) {
-      values = new Float64Array(ROUNDS).fill(Number.NaN)
+      values = new Float64Array(MAX_SAMPLES).fill(Number.NaN)
       this.#series.set(name, values)
     }
-    values[this.#round % ROUNDS] = value
+    values[this.#sampleIndex % MAX_SAMPLES] = value
   }
 
   /**
    * The maximum in each bucket of the last ten minutes. The last bucket is shown as "now", so it holds the latest
    * sample, or null if that is missing.
    */
-  levels(name: string, now: number, parts: number = PARTS): Recent {
-    const highest = Array.from({ length: parts }, (): number | null => null)
+  levels(name: string, now: number, buckets: number = BUCKETS): Recent {
+    const highest = Array.from({ length: buckets }, (): number | null => null)
     for (const { time, value } of this.#samples(name)) {
-      const at = parts - 1 - Math.floor((now - time) / (RECENT_MS / parts))
-      if (at >= 0 && at < parts) highest[at] = at === parts - 1 ? value : Math.max(highest[at] ?? value, value)
+      const at = buckets - 1 - Math.floor((now - time) / (RECENT_MS / buckets))
+      if (at >= 0 && at < buckets) highest[at] = at === buckets - 1 ? value : Math.max(highest[at] ?? value, value)
     }
-    if (Number.isNaN(this.#series.get(name)?.[this.#round % ROUNDS])) highest[parts - 1] = null
+    if (Number.isNaN(this.#series.get(name)?.[this.#sampleIndex % MAX_SAMPLES])) highest[buckets - 1] = null
     return highest
   }
 
   /** A counter's rate per second in each bucket of the last ten minutes. */
-  rates(name: string, now: number, spanMs: number = RECENT_MS, parts: number = PARTS): Recent {
-    const width = spanMs / parts
-    const grown = new Float64Array(parts)
-    const known = new Float64Array(parts)
+  rates(name: string, now: number, spanMs: number = RECENT_MS, buckets: number = BUCKETS): Recent {
+    const width = spanMs / buckets
+    const grown = new Float64Array(buckets)
+    const known = new Float64Array(buckets)
     let before: Sample | null = null
     for (const sample of this.#samples(name)) {
       if (before !== null && sample.time > before.time) {
         const from = (before.time - (now - spanMs)) / width
         const to = (sample.time - (now - spanMs)) / width
         const growth = (sample.value - before.value) / (to - from)
-        for (let at = Math.max(0, Math.floor(from)); at < Math.min(parts, to); at++) {
+        for (let at = Math.max(0, Math.floor(from)); at < Math.min(buckets, to); at++) {
           const share = Math.min(to, at + 1) - Math.max(from, at)
           grown[at]! += growth * share
           known[at]! += share
@@ -91,9 +91,9 @@ export class History {
   *#samples(name: string): Generator<Sample> {
     const values = this.#series.get(name)
     if (values === undefined) return
-    for (let round = Math.max(0, this.#round - ROUNDS + 1); round <= this.#round; round++) {
-      const value = values[round % ROUNDS]!
-      if (!Number.isNaN(value)) yield { time: this.#times[round % ROUNDS]!, value }
+    for (let snapshot = Math.max(0, this.#sampleIndex - MAX_SAMPLES + 1); snapshot <= this.#sampleIndex; snapshot++) {
+      const value = values[snapshot % MAX_SAMPLES]!
+      if (!Number.isNaN(value)) yield { time: this.#times[snapshot % MAX_SAMPLES]!, value }
     }
   }
 }

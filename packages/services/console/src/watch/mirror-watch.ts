@@ -3,11 +3,11 @@ import { MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
 import { type Admin, type Kafka, KafkaError } from '@ottla/client'
 import type { MirrorRow } from '../mirror-types.ts'
 import type { ClusterProblem } from './problems.ts'
-import { CALL, type Round } from './round.ts'
+import { type ClusterSnapshot, POLL_OPTIONS } from './snapshot.ts'
 
 export const MIRROR_LAG_MS = 60_000
 export const MIRROR_CONTACT_MS = 30_000
-const OPTIONS = { ...CALL, lane: 'console-mirrors' }
+const OPTIONS = { ...POLL_OPTIONS, lane: 'console-mirrors' }
 
 export class MirrorWatch {
   /** The problems at the time of the last response. */
@@ -16,7 +16,7 @@ export class MirrorWatch {
   readonly #admin: Admin
   /** The name of the mirror, for each topic that is read-only. */
   #byTopic: ReadonlyMap<string, string> = new Map()
-  #isAsking = false
+  #isRefreshing = false
 
   constructor(kafka: Kafka) {
     this.#admin = kafka.admin()
@@ -53,9 +53,9 @@ export class MirrorWatch {
   }
 
   /** Never rejects. After a failure, the previous status remains. */
-  async ask({ topics, time }: Round): Promise<void> {
-    if (this.#isAsking) return
-    this.#isAsking = true
+  async refresh({ topics, time }: ClusterSnapshot): Promise<void> {
+    if (this.#isRefreshing) return
+    this.#isRefreshing = true
     try {
       // Most clusters have no mirror, and most users may not see them. Each refusal would be in the audit log.
       const mirrors = (topics.has(MIRROR_STATUS_TOPIC) ? await this.list() : null) ?? []
@@ -68,7 +68,7 @@ export class MirrorWatch {
     } catch {
       // The page of the mirrors shows the error.
     }
-    this.#isAsking = false
+    this.#isRefreshing = false
   }
 }
 
@@ -77,12 +77,12 @@ export function mirrorProblems(mirror: MirrorRow, now: number): ClusterProblem[]
   const found: ClusterProblem[] = []
   const add = (kind: ClusterProblem['kind'], text: string): void =>
     void found.push({ kind, isBad: kind === 'mirror-failed', subject, text, since: null })
-  const sentenceOf = (wanted: 'failed' | 'waiting'): string | null => {
-    const some = partitions.filter((one) => one.state === wanted)
+  const sentenceOf = (requested: 'failed' | 'waiting'): string | null => {
+    const some = partitions.filter((one) => one.state === requested)
     if (some.length === 0) return null
     const { topic, partition, reason } = some[0]!
-    const count = `${some.length} ${wanted} ${some.length === 1 ? 'partition' : 'partitions'}`
-    return `has ${count}. ${topic}-${partition}: ${reason ?? wanted}.`
+    const count = `${some.length} ${requested} ${some.length === 1 ? 'partition' : 'partitions'}`
+    return `has ${count}. ${topic}-${partition}: ${reason ?? requested}.`
   }
   const failed = sentenceOf('failed')
   if (failed !== null) add('mirror-failed', failed)

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { PartitionWrites } from './partition-writes.ts'
-import type { TopicState } from './round.ts'
+import type { TopicState } from './snapshot.ts'
 
 function topic(id: string, end: number | null): TopicState {
   const info = { name: 'orders', id, partitions: [{ index: 0 }] } as unknown as TopicState['info']

@@ -1,16 +1,16 @@
 /** Counts recent records per partition. A full history for each partition would need too much memory. */
-import type { Round, TopicState } from './round.ts'
+import type { ClusterSnapshot, TopicState } from './snapshot.ts'
 
 const STEP_MS = 300_000
 
-type Mark = Pick<Round, 'time' | 'topics'>
+type OffsetSnapshot = Pick<ClusterSnapshot, 'time' | 'topics'>
 
 /** Keeps two snapshots, and counts from the older one, which is five to ten minutes old. */
 export class PartitionWrites {
-  #older: Mark | null = null
-  #newer: Mark | null = null
+  #older: OffsetSnapshot | null = null
+  #newer: OffsetSnapshot | null = null
 
-  update({ time, topics }: Mark): void {
+  update({ time, topics }: OffsetSnapshot): void {
     if (this.#newer !== null && time - this.#newer.time < STEP_MS) return
     this.#older = this.#newer ?? { time, topics }
     this.#newer = { time, topics }

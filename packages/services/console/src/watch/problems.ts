@@ -1,10 +1,10 @@
 /** Detects cluster problems that need an operator's attention. */
 import { directoryProblems, type HealthProblem, offlineReplicasText } from '@ottla/client/internal'
 import type { Problem } from '../api-types.ts'
-import { LATE_MS, lateMsOf, statusOf, timeLagOf, unreadOf } from './group-status.ts'
+import { LATE_MS, lagThresholdMs, statusOf, timeLagOf, totalLag } from './group-status.ts'
 import { MIRROR_CONTACT_MS, MIRROR_LAG_MS } from './mirror-watch.ts'
-import type { GroupState, Round, TopicState } from './round.ts'
-import { UPLOAD_MS } from './tier-watch.ts'
+import type { ClusterSnapshot, GroupState, TopicState } from './snapshot.ts'
+import { STALLED_UPLOAD_MS } from './tier-watch.ts'
 import { fullestDisk, type Watcher } from './watcher.ts'
 
 /** A problem that is visible through the brokers. Connector problems come from a Connect worker. */
@@ -25,7 +25,7 @@ export const CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>> = {
   behind: `The oldest unread record of a group is ${LATE_MS / 1000} s old. Streams and Connect get more time`,
   stopped: 'A group has lost its last member and has unread records',
   'failed-records': 'A dead letter topic has records that are neither redriven nor deleted',
-  uploads: `The upload of a segment to the object store has not succeeded for ${UPLOAD_MS / 60_000} minutes`,
+  uploads: `The upload of a segment to the object store has not succeeded for ${STALLED_UPLOAD_MS / 60_000} minutes`,
   'mirror-failed': 'A partition of a mirror has failed',
   'mirror-waiting': 'A partition of a mirror waits, or the mirror cannot copy something that it should',
   'mirror-lag': `The lag of a mirror has grown to ${MIRROR_LAG_MS / 1000} s`,
@@ -33,19 +33,19 @@ export const CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>> = {
 }
 
 /** Most severe first. */
-export function problemsOf(round: Round, watcher: Watcher): ClusterProblem[] {
+export function detectProblems(snapshot: ClusterSnapshot, watcher: Watcher): ClusterProblem[] {
   const found = [
-    ...round.cluster.brokers.filter(({ isFenced }) => isFenced).map(({ id }) => deadBroker(id)),
-    ...Array.from(round.silent, ([id, { since }]) => silentBroker(id, since)),
+    ...snapshot.cluster.brokers.filter(({ isFenced }) => isFenced).map(({ id }) => deadBroker(id)),
+    ...Array.from(snapshot.silent, ([id, { since }]) => silentBroker(id, since)),
     ...watcher.quorum.problems.map((problem) => nodeProblem('controller', problem)),
-    ...directoryProblems(round.slow.directories).map((problem) => nodeProblem('directory', problem)),
-    ...Array.from(round.topics.values(), (topic) => topicProblem(topic, round)).filter((one) => one !== null),
-    ...Array.from(round.groups.values(), (group) => groupProblem(group, watcher)).filter((one) => one !== null),
-    ...Array.from(round.topics.values(), (topic) => failedRecords(topic, watcher)).filter((one) => one !== null),
-    ...[...round.topics.values()].flatMap((topic) => watcher.tiers.problemOf(topic, round) ?? []),
+    ...directoryProblems(snapshot.slow.directories).map((problem) => nodeProblem('directory', problem)),
+    ...Array.from(snapshot.topics.values(), (topic) => topicProblem(topic, snapshot)).filter((one) => one !== null),
+    ...Array.from(snapshot.groups.values(), (group) => groupProblem(group, watcher)).filter((one) => one !== null),
+    ...Array.from(snapshot.topics.values(), (topic) => failedRecords(topic, watcher)).filter((one) => one !== null),
+    ...[...snapshot.topics.values()].flatMap((topic) => watcher.tiers.problemOf(topic, snapshot) ?? []),
     ...watcher.mirrors.problems,
   ]
-  const full = fullestDisk(round)
+  const full = fullestDisk(snapshot)
   if (full !== null && full >= FULL_DISK) {
     const text = `A disk is ${Math.round(full * 100)} % full. Brokers refuse records when no space is left.`
     found.push({ kind: 'disk', isBad: false, subject: '', text, since: watcher.history.aboveSince('disk', FULL_DISK) })
@@ -67,7 +67,7 @@ function silentBroker(id: number, since: number): ClusterProblem {
   return { kind: 'broker', isBad: true, subject: String(id), text, since }
 }
 
-function topicProblem({ info }: TopicState, { cluster }: Round): ClusterProblem | null {
+function topicProblem({ info }: TopicState, { cluster }: ClusterSnapshot): ClusterProblem | null {
   const running = cluster.brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id)
   const reason = offlineReplicasText(info.partitions, running)
   const offline = info.partitions.filter(({ leader }) => leader < 0).length
@@ -97,7 +97,7 @@ function groupProblem(group: GroupState, { active, history }: Watcher): ClusterP
   const { groupId: subject } = group
   const status = statusOf(group, active.has(subject))
   if (status === 'stopped') {
-    const text = `has no members any more, and ${unreadOf(group)!} unread records.`
+    const text = `has no members any more, and ${totalLag(group)!} unread records.`
     return { kind: 'stopped', isBad: false, subject, text, since: history.aboveSince(`unread ${subject}`, 1) }
   }
   if (status !== 'behind') return null
@@ -108,6 +108,6 @@ function groupProblem(group: GroupState, { active, history }: Watcher): ClusterP
     isBad: false,
     subject,
     text,
-    since: history.aboveSince(`behind ${subject}`, lateMsOf(group) / 1000),
+    since: history.aboveSince(`behind ${subject}`, lagThresholdMs(group) / 1000),
   }
 }

@@ -1,7 +1,7 @@
 /** Polls the quorum in the background, because the request is slow without a controller and must not delay pages. */
 import { type Kafka, KafkaError } from '@ottla/client'
 import { type HealthProblem, NO_CONTROLLER, quorumProblems } from '@ottla/client/internal'
-import type { Round } from './round.ts'
+import type { ClusterSnapshot } from './snapshot.ts'
 
 /** Longer than an election. The lane keeps the request off the connection that all pages use. */
 const CALL = { totalTimeoutMs: 5000, lane: 'console-quorum' } as const
@@ -9,18 +9,18 @@ const CALL = { totalTimeoutMs: 5000, lane: 'console-quorum' } as const
 export class QuorumWatch {
   /** From the last response. Empty if the cluster has no KRaft, or if the user may not see the quorum. */
   problems: readonly HealthProblem[] = []
-  #isAsking = false
+  #isRefreshing = false
 
-  async ask(kafka: Kafka, { cluster }: Round): Promise<void> {
-    if (this.#isAsking) return
-    this.#isAsking = true
+  async refresh(kafka: Kafka, { cluster }: ClusterSnapshot): Promise<void> {
+    if (this.#isRefreshing) return
+    this.#isRefreshing = true
     try {
       const quorum = await kafka.admin().cluster.quorum(CALL)
       this.problems = quorumProblems(quorum, (nodeId) => cluster.brokers.every(({ id }) => id !== nodeId))
     } catch (error) {
       this.problems = error instanceof KafkaError && error.retriable ? [NO_CONTROLLER] : []
     } finally {
-      this.#isAsking = false
+      this.#isRefreshing = false
     }
   }
 }

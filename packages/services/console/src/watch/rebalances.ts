@@ -2,24 +2,24 @@
 import type { GroupMember } from '@ottla/client'
 import type { Rebalance, RebalanceList, SomeMembers } from '../api-types.ts'
 import { isRebalancing } from './group-status.ts'
-import type { GroupState, Round } from './round.ts'
+import type { ClusterSnapshot, GroupState } from './snapshot.ts'
 
-const MAX_OF_GROUP = 100
-const MAX_OF_ALL = 2000
+const MAX_PER_GROUP = 100
+const MAX_TOTAL = 2000
 const MAX_NAMES = 10
 /** While its coordinator changes, a group can be missing in the list. */
 const FORGET_MS = 60_000
-const NOBODY: SomeMembers = { count: 0, names: [] }
+const NO_MEMBERS: SomeMembers = { count: 0, names: [] }
 
 type Members = readonly GroupMember[]
-type Seen = Pick<GroupState, 'state' | 'members' | 'isDescribed'>
+type ObservedGroup = Pick<GroupState, 'state' | 'members' | 'isDescribed'>
 
-interface Watched {
+interface GroupHistory {
   since: number
   /** The members when the group was last described. */
   members: Members
   /** The last stable state. null if none has been observed. */
-  calm: { readonly members: Members; readonly time: number } | null
+  lastStable: { readonly members: Members; readonly time: number } | null
   running: Rebalance | null
   /** Completed rebalances, oldest first. */
   readonly over: Rebalance[]
@@ -27,13 +27,17 @@ interface Watched {
 }
 
 export class RebalanceLog {
-  readonly #groups = new Map<string, Watched>()
+  readonly #groups = new Map<string, GroupHistory>()
   /** The group of each completed rebalance, oldest first. */
-  readonly #owners = new Map<Rebalance, Watched>()
+  readonly #owners = new Map<Rebalance, GroupHistory>()
   /** The time of the last poll, if every broker listed its groups. */
   #listedAt: number | null = null
 
-  update({ time, groups, silent }: Pick<Round, 'time' | 'silent'> & { groups: ReadonlyMap<string, Seen> }): void {
+  update({
+    time,
+    groups,
+    silent,
+  }: Pick<ClusterSnapshot, 'time' | 'silent'> & { groups: ReadonlyMap<string, ObservedGroup> }): void {
     for (const [id, watched] of this.#groups) {
       watched.missingSince = groups.has(id) ? null : (watched.missingSince ?? time)
       if (time - (watched.missingSince ?? time) < FORGET_MS) continue
@@ -54,45 +58,45 @@ export class RebalanceLog {
   }
 
   /** A group that was not in the last list is new, so its members have just joined. */
-  #begin(id: string, group: Seen, now: number): Watched {
+  #begin(id: string, group: ObservedGroup, now: number): GroupHistory {
     const [time, members] = this.#listedAt === null ? [now, group.members] : [this.#listedAt, []]
-    const calm = this.#listedAt === null && isRebalancing(group) ? null : { members, time }
-    const watched: Watched = { since: time, members, calm, running: null, over: [], missingSince: null }
+    const lastStable = this.#listedAt === null && isRebalancing(group) ? null : { members, time }
+    const watched: GroupHistory = { since: time, members, lastStable, running: null, over: [], missingSince: null }
     this.#groups.set(id, watched)
     return watched
   }
 
-  #compare(watched: Watched, group: Seen, time: number): void {
+  #compare(watched: GroupHistory, group: ObservedGroup, time: number): void {
     const { members } = group
-    const { calm, running, members: before } = watched
+    const { lastStable, running, members: before } = watched
     const isOver = !isRebalancing(group)
     watched.members = members
-    if (isOver) watched.calm = { members, time }
+    if (isOver) watched.lastStable = { members, time }
     if (isOver && running === null && isSame(before, members)) return
-    const soFar = running ?? { time, atLeastMs: 0, joined: NOBODY, left: NOBODY }
+    const soFar = running ?? { time, atLeastMs: 0, joined: NO_MEMBERS, left: NO_MEMBERS }
     const seen: Rebalance = {
       time: soFar.time,
       atLeastMs: isOver ? soFar.atLeastMs : time - soFar.time,
       isOver,
-      atMostMs: isOver && calm !== null ? time - calm.time : null,
+      atMostMs: isOver && lastStable !== null ? time - lastStable.time : null,
       joined: withMore(soFar.joined, onlyIn(members, before)),
       left: withMore(soFar.left, onlyIn(before, members)),
       members: members.length,
-      moved: isOver && calm !== null ? movedBetween(calm.members, members) : null,
+      moved: isOver && lastStable !== null ? movedBetween(lastStable.members, members) : null,
     }
     watched.running = isOver ? null : seen
     // Without a change, the coordinator has only listed the members or partitions in another order.
     if (isOver && (running !== null || seen.joined.count + seen.left.count + seen.moved! > 0)) this.#keep(watched, seen)
   }
 
-  #keep(watched: Watched, rebalance: Rebalance): void {
+  #keep(watched: GroupHistory, rebalance: Rebalance): void {
     watched.over.push(rebalance)
     this.#owners.set(rebalance, watched)
-    if (watched.over.length > MAX_OF_GROUP) this.#dropOldest(watched)
-    if (this.#owners.size > MAX_OF_ALL) this.#dropOldest(this.#owners.values().next().value!)
+    if (watched.over.length > MAX_PER_GROUP) this.#dropOldest(watched)
+    if (this.#owners.size > MAX_TOTAL) this.#dropOldest(this.#owners.values().next().value!)
   }
 
-  #dropOldest(watched: Watched): void {
+  #dropOldest(watched: GroupHistory): void {
     const oldest = watched.over.shift()!
     this.#owners.delete(oldest)
     watched.since = oldest.time + oldest.atLeastMs
@@ -138,5 +142,6 @@ function movedBetween(before: Members, after: Members): number {
       ),
     )
   const [then, now] = [pairsOf(before), pairsOf(after)]
-  return new Set([...then, ...now].filter(([pair]) => then.has(pair) !== now.has(pair)).map(([, place]) => place)).size
+  return new Set([...then, ...now].filter(([pair]) => then.has(pair) !== now.has(pair)).map(([, location]) => location))
+    .size
 }

@@ -7,14 +7,14 @@ import { BackupWatch } from './backup-watch.ts'
 import { DeadLetterWatch } from './dead-letter-watch.ts'
 import { EarlierWrites } from './earlier-writes.ts'
 import { eventsBetween } from './events.ts'
-import { timeLagOf, unreadOf } from './group-status.ts'
+import { timeLagOf, totalLag } from './group-status.ts'
 import { progressSince, writtenSince } from './growth.ts'
 import { History } from './history.ts'
 import { MirrorWatch } from './mirror-watch.ts'
 import { PartitionWrites } from './partition-writes.ts'
 import { QuorumWatch } from './quorum-watch.ts'
 import { RebalanceLog } from './rebalances.ts'
-import { lacksGroupNumbers, lookAround, type Round } from './round.ts'
+import { type ClusterSnapshot, hasUnknownLag, takeSnapshot } from './snapshot.ts'
 import { TierWatch } from './tier-watch.ts'
 
 const INTERVAL_MS = 2000
@@ -22,9 +22,9 @@ const INTERVAL_MS = 2000
 const IDLE_INTERVAL_MS = 10_000
 const IDLE_AFTER_MS = 30_000
 /** The maximum fraction of time spent polling, so large clusters are polled less often. */
-const MAX_SHARE = 0.1
+const MAX_DUTY_CYCLE = 0.1
 const MAX_INTERVAL_MS = 30_000
-const EXTRAS_MS = 250
+const BACKGROUND_WAIT_MS = 250
 const MAX_EVENTS = 100
 
 export class Watcher {
@@ -45,42 +45,42 @@ export class Watcher {
   readonly mirrors: MirrorWatch
   readonly tiers: TierWatch
   readonly backups: BackupWatch
-  readonly pulse: LivenessProbe
+  readonly probe: LivenessProbe
   outage: Outage | null = null
   /** Records produced and consumed since the first poll. */
   readonly #totals = new Map<string, number>()
   readonly #kafka: Kafka
   readonly #clock: Clock
-  readonly #looked: () => void
-  #latest: Round | null = null
+  readonly #onPoll: () => void
+  #latest: ClusterSnapshot | null = null
   #running: Promise<void> | null = null
   #timer: Timer | null = null
   #lastReader = 0
   #lastWorkMs = Infinity
   /** The number of upcoming polls that must refresh configs, even if they are fresh. */
-  #fullRounds = 0
-  /** The number of `outdate` calls, and how many of them preceded the last poll. */
+  #forcedRefreshes = 0
+  /** The number of `invalidate` calls, and how many of them preceded the last poll. */
   readonly #outdated = { calls: 0, seen: 0 }
   #isClosed = false
 
-  /** `looked` is called after each poll, even if no broker responded. */
-  constructor(kafka: Kafka, clock: Clock, looked: () => void = () => {}) {
-    this.#looked = looked
+  /** `onPoll` is called after each poll, even if no broker responded. */
+  constructor(kafka: Kafka, clock: Clock, onPoll: () => void = () => {}) {
+    this.#onPoll = onPoll
     this.#kafka = kafka
     this.mirrors = new MirrorWatch(kafka)
     this.tiers = new TierWatch(kafka)
     this.backups = new BackupWatch(kafka)
-    this.pulse = new LivenessProbe(kafka.engine, clock)
+    this.probe = new LivenessProbe(kafka.engine, clock)
     this.#clock = clock
   }
 
   /** The latest snapshot, without polling. null if no broker has ever responded. */
-  get round(): Round | null {
+  get snapshot(): ClusterSnapshot | null {
     return this.#latest
   }
 
   /** Resolves to the latest snapshot. The first call starts polling. Rejects if no broker has ever responded. */
-  async latest(): Promise<Round> {
+  async latest(): Promise<ClusterSnapshot> {
     const wasIdle = this.#clock.now() - this.#lastReader > IDLE_AFTER_MS
     this.#lastReader = this.#clock.now()
     if (this.#latest === null || wasIdle || this.#outdated.seen < this.#outdated.calls) await this.refresh()
@@ -92,21 +92,21 @@ export class Watcher {
   async refresh(): Promise<void> {
     // A poll in progress may have missed the change.
     await this.#running
-    this.#running ??= this.#look().finally(() => {
+    this.#running ??= this.#poll().finally(() => {
       this.#running = null
     })
     await this.#running
   }
 
   /** Call this after altering configs. Two polls refresh them, because the first may reach a stale broker. */
-  forgetSettings(): void {
-    this.#fullRounds = 2
+  invalidateConfigs(): void {
+    this.#forcedRefreshes = 2
   }
 
   /** Call this after producing. The next reader triggers a fresh snapshot, so the producer need not wait for one. */
-  outdate(): void {
+  invalidate(): void {
     this.#outdated.calls++
-    this.#fullRounds = Math.max(1, this.#fullRounds)
+    this.#forcedRefreshes = Math.max(1, this.#forcedRefreshes)
   }
 
   close(): void {
@@ -114,65 +114,65 @@ export class Watcher {
     this.#timer?.cancel()
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     this.#timer?.cancel()
     let workMs = 0
     const { calls } = this.#outdated
-    const wantsAll = this.#fullRounds > 0
-    if (wantsAll) this.#fullRounds--
+    const forceRefresh = this.#forcedRefreshes > 0
+    if (forceRefresh) this.#forcedRefreshes--
     try {
-      const round = await lookAround(this.#kafka, this.pulse, this.#clock, this.#latest, wantsAll)
+      const snapshot = await takeSnapshot(this.#kafka, this.probe, this.#clock, this.#latest, forceRefresh)
       const begin = this.#clock.monotonic()
-      this.#remember(round)
-      workMs = round.workMs + this.#clock.monotonic() - begin
-      this.#latest = round
+      this.#record(snapshot)
+      workMs = snapshot.workMs + this.#clock.monotonic() - begin
+      this.#latest = snapshot
       this.outage = null
-      void this.quorum.ask(this.#kafka, round)
+      void this.quorum.refresh(this.#kafka, snapshot)
       // The first page should include these results, but a slow topic must not delay it.
       const extras = Promise.all([
-        this.deadLetters.ask(this.#kafka, round),
-        this.earlierWrites.ask(this.#kafka, round),
-        this.mirrors.ask(round),
-        this.tiers.ask(round),
-        this.backups.ask(round),
+        this.deadLetters.refresh(this.#kafka, snapshot),
+        this.earlierWrites.refresh(this.#kafka, snapshot),
+        this.mirrors.refresh(snapshot),
+        this.tiers.refresh(snapshot),
+        this.backups.refresh(snapshot),
       ])
-      await settledWithin(this.#clock, EXTRAS_MS, extras)
+      await settledWithin(this.#clock, BACKGROUND_WAIT_MS, extras)
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error)
       this.outage = { since: this.outage?.since ?? this.#clock.now(), message }
     }
     this.#outdated.seen = calls
     if (this.#isClosed) return
-    this.#looked()
+    this.#onPoll()
     const isRead = this.#clock.now() - this.#lastReader < IDLE_AFTER_MS
     // One slow poll does not imply a large cluster: it may have waited for a broker.
-    const rest = Math.min(workMs, this.#lastWorkMs) * (1 / MAX_SHARE - 1)
+    const rest = Math.min(workMs, this.#lastWorkMs) * (1 / MAX_DUTY_CYCLE - 1)
     this.#lastWorkMs = workMs
     const pause = Math.max(isRead ? INTERVAL_MS : IDLE_INTERVAL_MS, Math.min(MAX_INTERVAL_MS, rest))
     this.#timer = this.#clock.schedule(pause, () => void this.refresh())
   }
 
-  #remember(round: Round): void {
+  #record(snapshot: ClusterSnapshot): void {
     const { history } = this
     const before = this.#latest
-    history.begin(round.time)
+    history.begin(snapshot.time)
     history.set('nothing', 0)
-    this.partitionWrites.update(round)
-    this.rebalances.update(round)
-    for (const [name, topic] of round.topics) {
+    this.partitionWrites.update(snapshot)
+    this.rebalances.update(snapshot)
+    for (const [name, topic] of snapshot.topics) {
       const growth = writtenSince(before, topic)
       this.#count(`written ${name}`, growth)
       if (!topic.info.isInternal) this.#count('written', growth)
       if (before?.topics.get(name)?.info.id !== topic.info.id) this.lastWrites.delete(name)
-      if (growth > 0) this.lastWrites.set(name, round.time)
+      if (growth > 0) this.lastWrites.set(name, snapshot.time)
     }
     let readByAll = 0
-    for (const group of round.groups.values()) {
+    for (const group of snapshot.groups.values()) {
       const { groupId: id } = group
       if (group.members.length > 0) this.active.add(id)
       const behind = timeLagOf(group)
       history.set(`behind ${id}`, behind === null ? null : behind / 1000)
-      history.set(`unread ${id}`, unreadOf(group))
+      history.set(`unread ${id}`, totalLag(group))
       const { read, written, readByTopic } = progressSince(before, group)
       const share = this.moving.has(id) ? 0 : 1
       for (const [topic, records] of readByTopic) this.#count(`consumed ${topic}`, share * records)
@@ -181,15 +181,15 @@ export class Watcher {
       readByAll += share * read
     }
     // If a group's lag is missing, the totals would be too low, so they stay unknown.
-    if (!lacksGroupNumbers(round)) {
+    if (!hasUnknownLag(snapshot)) {
       this.#count('read', readByAll)
-      history.set('unread', sum(Array.from(round.groups.values(), (group) => unreadOf(group) ?? 0)))
+      history.set('unread', sum(Array.from(snapshot.groups.values(), (group) => totalLag(group) ?? 0)))
     }
-    const sizes = round.slow.directories.flatMap(({ replicas }) => replicas.map(({ bytes }) => bytes))
-    history.set('stored', round.silent.size > 0 ? null : sum(sizes))
-    history.set('disk', fullestDisk(round))
-    history.set('latency', round.latencyMs)
-    if (before !== null) this.events.unshift(...eventsBetween(before, round))
+    const sizes = snapshot.slow.directories.flatMap(({ replicas }) => replicas.map(({ bytes }) => bytes))
+    history.set('stored', snapshot.silent.size > 0 ? null : sum(sizes))
+    history.set('disk', fullestDisk(snapshot))
+    history.set('latency', snapshot.latencyMs)
+    if (before !== null) this.events.unshift(...eventsBetween(before, snapshot))
     this.events.length = Math.min(this.events.length, MAX_EVENTS)
   }
 
@@ -201,7 +201,7 @@ export class Watcher {
 }
 
 /** From 0 to 1. null if the brokers are too old to know it. */
-export function fullestDisk({ slow }: Round): number | null {
+export function fullestDisk({ slow }: ClusterSnapshot): number | null {
   const shares = slow.directories.flatMap(({ totalBytes, usableBytes }) =>
     totalBytes === null || usableBytes === null || totalBytes === 0 ? [] : [1 - usableBytes / totalBytes],
   )

@@ -6,12 +6,12 @@ import { SAFE_HEADERS, waitForDrain } from '@ottla/http'
 import * as v from 'valibot'
 import { GatewayError } from '../errors.ts'
 import type { Listener, LiveEvent } from '../live/listener.ts'
-import type { ListenOptions, Live } from '../live/live.ts'
-import { checkGrant, expired, grantedKeys, type Tokens } from '../tokens.ts'
+import type { FeedManager, ListenOptions } from '../live/live.ts'
+import { checkGrant, grantedKeys, type Tokens, tokenExpiredError } from '../tokens.ts'
 import type { Exchange } from './exchange.ts'
 import { FORMAT_QUERY, formatsOf, keysOf, RECORD_EXAMPLE } from './formats.ts'
 import { topicName } from './parameters.ts'
-import { fields, list, type Reply, type Route, reply, topicField, whole } from './route.ts'
+import { fields, integerRange, list, type Reply, type Route, reply, topicField } from './route.ts'
 
 /** Proxies close idle connections. */
 const HEARTBEAT_MS = 15_000
@@ -29,10 +29,10 @@ const NewToken = fields({
   read: v.optional(list(topicField, 0, 100), []),
   write: v.optional(list(topicField, 0, 100), []),
   keys: v.optional(list(v.unknown(), 1, 100)),
-  ttlSeconds: v.optional(whole(1, 3600), 300),
+  ttlSeconds: v.optional(integerRange(1, 3600), 300),
 })
 
-export function eventRoutes(live: Live, tokens: Tokens): Route[] {
+export function eventRoutes(live: FeedManager, tokens: Tokens): Route[] {
   return [
     {
       method: 'GET',
@@ -79,7 +79,7 @@ async function newToken(exchange: Exchange, tokens: Tokens): Promise<Reply> {
   return reply({ token: await tokens.seal(grant), expiresAt })
 }
 
-async function stream(exchange: Exchange, live: Live): Promise<null> {
+async function stream(exchange: Exchange, live: FeedManager): Promise<null> {
   const { incoming, outgoing, caller, grant, query, params, clock } = exchange
   const topics = params['topic']!.split(',').map(topicName)
   for (const topic of topics) checkGrant(grant, 'read', topic)
@@ -115,7 +115,8 @@ async function send(
     else if (stalled === 0) outgoing.write(`: still here\nid: ${listener.cursor}\n\n`)
   }
   let heartbeat: Timer = clock.schedule(HEARTBEAT_MS, beat)
-  const expiry = endMs === null ? null : clock.schedule(Math.max(0, endMs - clock.now()), () => listener.end(expired()))
+  const expiry =
+    endMs === null ? null : clock.schedule(Math.max(0, endMs - clock.now()), () => listener.end(tokenExpiredError()))
   listener.onEnd = ({ json }) => {
     heartbeat.cancel()
     expiry?.cancel()

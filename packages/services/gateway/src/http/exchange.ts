@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Clock } from '@ottla/base'
-import { type Context, checked, parseJsonBody, readBody, SAFE_HEADERS } from '@ottla/http'
+import { type Context, parseJsonBody, readBody, SAFE_HEADERS, validateInput } from '@ottla/http'
 import type { Caller } from '@ottla/service-kit'
 import type * as v from 'valibot'
 import { GatewayError } from '../errors.ts'
@@ -53,7 +53,7 @@ export class Exchange {
     this.memory = memory
   }
 
-  get isGone(): boolean {
+  get isDisconnected(): boolean {
     return this.outgoing.destroyed
   }
 
@@ -69,14 +69,14 @@ export class Exchange {
   async json<T>(schema: v.GenericSchema<unknown, T>, code = 422): Promise<T> {
     const timeout = { clock: this.clock, ms: TRANSFER_TIMEOUT_MS }
     this.body = await readBody(this, { timeout, reserve: this.memory.reserve })
-    return checked(schema, parseJsonBody(this.body, 'exact'), (message) => new GatewayError(code, message))
+    return validateInput(schema, parseJsonBody(this.body, 'exact'), (message) => new GatewayError(code, message))
   }
 
   /** A large response is charged to the sender until it has been sent. Throws like `Quota.acquire`. */
   respond(status: number, type: string, json: string): void {
     const { outgoing } = this
     const size = Buffer.byteLength(json)
-    if (size > SMALL_RESPONSE_BYTES && !this.isGone) {
+    if (size > SMALL_RESPONSE_BYTES && !this.isDisconnected) {
       outgoing.once('close', this.memory.reserveResponse(size))
       const timer = this.clock.schedule(TRANSFER_TIMEOUT_MS, () => outgoing.destroy())
       outgoing.once('close', () => timer.cancel())

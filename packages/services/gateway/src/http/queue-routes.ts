@@ -1,11 +1,11 @@
 /** A topic as a queue. */
 import * as v from 'valibot'
 import type { Queues } from '../queue/queues.ts'
-import { decided, parseReceipt, receiptText } from '../queue/receipt.ts'
+import { applyAcknowledgements, parseReceipt, receiptText } from '../queue/receipt.ts'
 import { mayDecrypt, recordJson } from '../records/to-json.ts'
 import type { Exchange } from './exchange.ts'
 import { FORMAT_QUERY, formatsOf, RECORD_EXAMPLE } from './formats.ts'
-import { fields, int32, list, MAX_RECORDS, type Reply, type Route, topicField, whole } from './route.ts'
+import { fields, int32, integerRange, list, MAX_RECORDS, type Reply, type Route, topicField } from './route.ts'
 
 /** Once a response has this many characters, the remaining records are not decoded. */
 const MAX_LENGTH = 32 * 1024 * 1024
@@ -14,13 +14,13 @@ const AS_BYTES = { key: 'binary', value: 'binary', decrypts: false } as const
 const action = v.picklist(['accept', 'release', 'reject'])
 const Receive = fields({
   topic: topicField,
-  maxRecords: v.optional(whole(1, 500), 10),
-  waitMs: v.optional(whole(0, 30_000), 10_000),
+  maxRecords: v.optional(integerRange(1, 500), 10),
+  waitMs: v.optional(integerRange(0, 30_000), 10_000),
 })
 const Acknowledgement = fields({
   receipt: v.string(),
   action: v.optional(action, 'accept'),
-  except: v.optional(list(fields({ partition: int32, offset: whole(0), action }), 0, MAX_RECORDS), []),
+  except: v.optional(list(fields({ partition: int32, offset: integerRange(0), action }), 0, MAX_RECORDS), []),
 })
 
 export function queueRoutes(queues: Queues): Route[] {
@@ -41,7 +41,7 @@ export function queueRoutes(queues: Queues): Route[] {
       body: Acknowledgement,
       handle: async (exchange) => {
         const body = await exchange.json(Acknowledgement)
-        const receipt = decided(parseReceipt(body.receipt), body.action, body.except)
+        const receipt = applyAcknowledgements(parseReceipt(body.receipt), body.action, body.except)
         await queues.acknowledge(exchange.caller, exchange.params['group']!, receipt)
         return null
       },
@@ -54,11 +54,11 @@ async function receive(exchange: Exchange, queues: Queues): Promise<Reply | null
   const group = exchange.params['group']!
   const body = await exchange.json(Receive)
   const view = { ...formatsOf(exchange), decrypts: await mayDecrypt(caller, body.topic) }
-  const received = await queues.receive(caller, { ...body, group, isGone: () => exchange.isGone })
+  const received = await queues.receive(caller, { ...body, group, isDisconnected: () => exchange.isDisconnected })
   if (received === null) return { json: '{"records":[],"receipt":null}' }
   // If the records never reach this caller, release them instead of letting their locks expire.
   const release = (): void =>
-    void queues.acknowledge(caller, group, decided(received.receipt, 'release', [])).catch(() => {})
+    void queues.acknowledge(caller, group, applyAcknowledgements(received.receipt, 'release', [])).catch(() => {})
   const records: string[] = []
   const receipt = receiptText(received.receipt)
   try {
@@ -72,7 +72,7 @@ async function receive(exchange: Exchange, queues: Queues): Promise<Reply | null
       length += json.length
     }
     const json = `{"records":[${records.join()}],"receipt":"${receipt}","lockMs":${received.lockMs}}`
-    if (exchange.isGone) release()
+    if (exchange.isDisconnected) release()
     exchange.respond(200, 'application/json', json)
     return null
   } catch (error) {

@@ -5,15 +5,15 @@ import { anyObject } from '@ottla/http'
 import * as v from 'valibot'
 import { GatewayError } from '../errors.ts'
 import { encodeWith, plainBytes, writerOfTopic } from '../records/from-json.ts'
-import { readAt, topicWith } from '../records/read.ts'
-import { mayDecrypt, type Part, partJson, recordJson } from '../records/to-json.ts'
+import { readAt, requirePartition } from '../records/read.ts'
+import { type KeyOrValue, mayDecrypt, partJson, recordJson } from '../records/to-json.ts'
 import type { Outgoing } from '../records/write.ts'
-import { checkGrant, expired, grantedKeys } from '../tokens.ts'
+import { checkGrant, grantedKeys, tokenExpiredError } from '../tokens.ts'
 import type { Exchange } from './exchange.ts'
 import { FORMAT_QUERY, formatsOf, keysOf, RECORD_EXAMPLE } from './formats.ts'
 import { integerParameter } from './parameters.ts'
 import { produceRecords } from './produce.ts'
-import { fields, IDEMPOTENCY, int32, list, MAX_RECORDS, type Reply, type Route, whole } from './route.ts'
+import { fields, IDEMPOTENCY, int32, integerRange, list, MAX_RECORDS, type Reply, type Route } from './route.ts'
 
 const FETCH_BYTES = 1024 * 1024
 /** A response accepts no further records after this many characters. */
@@ -27,7 +27,7 @@ const NewRecords = fields({
       value: v.unknown(),
       headers: v.optional(anyObject),
       partition: v.optional(int32),
-      timestamp: v.optional(whole(0)),
+      timestamp: v.optional(integerRange(0)),
     }),
     1,
     MAX_RECORDS,
@@ -79,7 +79,7 @@ async function produce(exchange: Exchange): Promise<Reply> {
     )
   }
   const writers = { key: await writerOfTopic(caller, topic, 'key'), value: await writerOfTopic(caller, topic, 'value') }
-  const bytesOf = (value: unknown, part: Part, at: number): Buffer | null | Promise<Buffer> => {
+  const bytesOf = (value: unknown, part: KeyOrValue, at: number): Buffer | null | Promise<Buffer> => {
     if (value === undefined || value === null) return null
     const writer = writers[part]
     if (writer !== null) return encodeWith(caller, writer, value, { topic, part })
@@ -115,8 +115,8 @@ async function read(exchange: Exchange): Promise<Reply> {
   const keys = grantedKeys(grant, keysOf(exchange))
   const limit = integerParameter(query, 'limit', 100, [1, MAX_RECORDS])
   const untilMs = clock.monotonic() + integerParameter(query, 'waitMs', 0, [0, 30_000])
-  const place = { topic, partition }
-  await topicWith(caller.kafka, topic, partition)
+  const location = { topic, partition }
+  await requirePartition(caller.kafka, topic, partition)
   const view = { ...formatsOf(exchange), decrypts: await mayDecrypt(caller, topic) }
   const from = query.get('offset') ?? 'earliest'
   let next =
@@ -124,14 +124,14 @@ async function read(exchange: Exchange): Promise<Reply> {
       ? (
           await caller.kafka
             .admin()
-            .offsets.list(place, from === 'latest' ? 'end' : 'start', { isolation: 'committed' })
+            .offsets.list(location, from === 'latest' ? 'end' : 'start', { isolation: 'committed' })
         )[0]!.offset
       : integerParameter(query, 'offset', 0, [0, Number.MAX_SAFE_INTEGER])
   const shown: string[] = []
   for (let length = 0; ; ) {
     const offset = next
-    const found = await readAt(caller.kafka, place, offset, FETCH_BYTES)
-    if (grant !== null && clock.now() >= grant.expiresAt) throw expired()
+    const found = await readAt(caller.kafka, location, offset, FETCH_BYTES)
+    if (grant !== null && clock.now() >= grant.expiresAt) throw tokenExpiredError()
     next = found.next
     if (found.gap !== null) {
       return { json: JSON.stringify({ records: [], next, gap: { from: offset, to: next, reason: found.gap } }) }
@@ -146,7 +146,7 @@ async function read(exchange: Exchange): Promise<Reply> {
       shown.push(json)
       length += json.length
     }
-    if (shown.length > 0 || clock.monotonic() >= untilMs || exchange.isGone) break
+    if (shown.length > 0 || clock.monotonic() >= untilMs || exchange.isDisconnected) break
     if (next === offset) await sleep(clock, Math.min(POLL_MS, untilMs - clock.monotonic()))
   }
   return { json: `{"records":[${shown.join()}],"next":${next}}` }

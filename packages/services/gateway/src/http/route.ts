@@ -42,7 +42,7 @@ export function fields<const E extends v.ObjectEntries>(
   }) as never
 }
 
-export function whole(min: number, max: number = Number.MAX_SAFE_INTEGER): v.GenericSchema<unknown, number> {
+export function integerRange(min: number, max: number = Number.MAX_SAFE_INTEGER): v.GenericSchema<unknown, number> {
   const message = `must be an integer from ${min} to ${max}`
   return v.pipe(v.number(message), v.integer(message), v.minValue(min, message), v.maxValue(max, message))
 }
@@ -52,7 +52,7 @@ export function list<T>(item: v.GenericSchema<unknown, T>, min: number, max: num
   return v.pipe(v.array(item), v.minLength(min, message), v.maxLength(max, message))
 }
 
-export const int32: v.GenericSchema<unknown, number> = whole(0, 2 ** 31 - 1)
+export const int32: v.GenericSchema<unknown, number> = integerRange(0, 2 ** 31 - 1)
 export const topicField: v.GenericSchema<unknown, string> = v.pipe(
   v.string(),
   v.regex(TOPIC_NAME, 'must be the name of a topic'),

@@ -17,7 +17,7 @@ export interface TopicCursor {
 }
 
 export interface Cursor {
-  readonly isInState: boolean
+  readonly isInSnapshot: boolean
   readonly topics: readonly TopicCursor[]
 }
 
@@ -26,20 +26,20 @@ export function shortId({ id }: TopicInfo): string {
   return id.slice(0, 6)
 }
 
-export function cursorText({ isInState, topics }: Cursor): string {
-  return (isInState ? '!' : '') + topics.map(({ name, id, offsets }) => `${name}~${id}:${offsets.join()}`).join(';')
+export function cursorText({ isInSnapshot, topics }: Cursor): string {
+  return (isInSnapshot ? '!' : '') + topics.map(({ name, id, offsets }) => `${name}~${id}:${offsets.join()}`).join(';')
 }
 
 /** Throws GatewayError 400. */
 export function parseCursor(text: string): Cursor {
-  const isInState = text.startsWith('!')
+  const isInSnapshot = text.startsWith('!')
   const topics = text
-    .slice(isInState ? 1 : 0)
+    .slice(isInSnapshot ? 1 : 0)
     .split(';')
     .map((part) => {
       const match = text.length > MAX_CURSOR_LENGTH ? null : TOPIC.exec(part)
       if (match === null) throw new GatewayError(400, 'The cursor is not the id of an event. Begin without it')
       return { name: match[1]!, id: match[2]!, offsets: match[3]!.split(',').map(Number) }
     })
-  return { isInState, topics }
+  return { isInSnapshot, topics }
 }

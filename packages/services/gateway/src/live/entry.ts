@@ -1,7 +1,7 @@
 import type { ConsumerRecord } from '@ottla/client'
 import type { Caller } from '@ottla/service-kit'
 import { sizeOf } from '../records/read.ts'
-import { partJson, recordJson, type Shown, type View } from '../records/to-json.ts'
+import { partJson, type Rendered, recordJson, type View } from '../records/to-json.ts'
 
 /** Cached JSON is limited to this multiple of the record size. Many views or long field names could exceed it. */
 const MAX_GROWTH = 4
@@ -12,7 +12,7 @@ export class Entry {
   /** The estimated memory with one encoding, in bytes. */
   readonly size: number
   #length = 0
-  readonly #shown = new Map<string, Shown | Promise<Shown>>()
+  readonly #rendered = new Map<string, Rendered | Promise<Rendered>>()
 
   constructor(record: ConsumerRecord) {
     this.record = record
@@ -31,28 +31,28 @@ export class Entry {
     )
   }
 
-  #shared(name: string, show: () => Promise<Shown>): string | Promise<string> {
-    const known = this.#shown.get(name)
+  #shared(name: string, show: () => Promise<Rendered>): string | Promise<string> {
+    const known = this.#rendered.get(name)
     if (known === undefined) {
       const showing = show()
-      this.#shown.set(name, showing)
+      this.#rendered.set(name, showing)
       return showing.then(
         (shown) => {
           const length = this.#length + shown.json.length
-          if (shown.isPersonal === true || length > MAX_GROWTH * this.size) this.#shown.delete(name)
+          if (shown.isCallerSpecific === true || length > MAX_GROWTH * this.size) this.#rendered.delete(name)
           else {
-            this.#shown.set(name, shown)
+            this.#rendered.set(name, shown)
             this.#length = length
           }
           return shown.json
         },
         (error: unknown) => {
-          this.#shown.delete(name)
+          this.#rendered.delete(name)
           throw error
         },
       )
     }
     if (!(known instanceof Promise)) return known.json
-    return known.then(async (shown) => (shown.isPersonal === true ? await show() : shown).json)
+    return known.then(async (shown) => (shown.isCallerSpecific === true ? await show() : shown).json)
   }
 }

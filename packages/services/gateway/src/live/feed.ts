@@ -5,13 +5,13 @@ import { type Consumer, type ConsumerRecord, KafkaError, type TopicInfo } from '
 import { topicRights } from '@ottla/client/internal'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
-import { topicNow } from '../records/read.ts'
+import { fetchTopic } from '../records/read.ts'
 import { mayDecrypt } from '../records/to-json.ts'
 import { Entry } from './entry.ts'
 
 /** The memory for the newest records of a topic. */
 const TAIL_BYTES = 8 * 1024 * 1024
-const WAKE_AT_ONCE = 200
+const WAKE_BATCH_SIZE = 200
 const MIB = 1024 * 1024
 
 /** A partition's buffered batches, from offset `from` (inclusive) to `to` (exclusive). */
@@ -28,7 +28,7 @@ export interface Subscriber {
 }
 
 interface SubscriberGroup {
-  readonly followers: Set<Subscriber>
+  readonly subscribers: Set<Subscriber>
   decrypts: boolean
 }
 
@@ -44,9 +44,9 @@ export class Feed {
   /** By partition. */
   readonly tails: Tail[]
   readonly #topic: TopicInfo
-  readonly #checkMs: number
+  readonly #revalidationMs: number
   readonly #onEmpty: () => void
-  readonly #audiences = new Map<Caller, SubscriberGroup>()
+  readonly #groups = new Map<Caller, SubscriberGroup>()
   /** The batches of all tails, oldest first. */
   readonly #order: { readonly tail: Tail; readonly size: number }[] = []
   #size = 0
@@ -57,43 +57,43 @@ export class Feed {
   #timer: Timer | null = null
   #checkAtMs: number | null = null
 
-  constructor(topic: TopicInfo, ends: readonly number[], checkMs: number, onEmpty: () => void) {
+  constructor(topic: TopicInfo, ends: readonly number[], revalidationMs: number, onEmpty: () => void) {
     this.tails = ends.map((end) => ({ from: end, to: end, batches: [] }))
     this.#topic = topic
-    this.#checkMs = checkMs
+    this.#revalidationMs = revalidationMs
     this.#onEmpty = onEmpty
   }
 
   get listeners(): number {
-    return [...this.#audiences.values()].reduce((sum, { followers }) => sum + followers.size, 0)
+    return [...this.#groups.values()].reduce((sum, { subscribers }) => sum + subscribers.size, 0)
   }
 
   /** The caller has passed `checkReader`. */
-  join(follower: Subscriber, decrypts: boolean, partitionCount: number): void {
-    const audience = this.#audiences.get(follower.caller) ?? { followers: new Set(), decrypts }
-    this.#audiences.set(follower.caller, audience)
-    audience.decrypts = decrypts
-    audience.followers.add(follower)
-    if (this.#reader === null) this.#read(follower.caller)
+  join(subscriber: Subscriber, decrypts: boolean, partitionCount: number): void {
+    const group = this.#groups.get(subscriber.caller) ?? { subscribers: new Set(), decrypts }
+    this.#groups.set(subscriber.caller, group)
+    group.decrypts = decrypts
+    group.subscribers.add(subscriber)
+    if (this.#reader === null) this.#read(subscriber.caller)
     this.#grow(partitionCount)
   }
 
-  leave(follower: Subscriber): void {
-    const { caller } = follower
-    const followers = this.#audiences.get(caller)?.followers
-    if (followers?.delete(follower) !== true || followers.size > 0) return
-    this.#audiences.delete(caller)
+  leave(subscriber: Subscriber): void {
+    const { caller } = subscriber
+    const subscribers = this.#groups.get(caller)?.subscribers
+    if (subscribers?.delete(subscriber) !== true || subscribers.size > 0) return
+    this.#groups.delete(caller)
     if (this.#reader?.caller !== caller) return
     this.#reader.consumer.close().catch(() => {})
     this.#reader = null
     this.#timer?.cancel()
-    const [other] = this.#audiences.keys()
+    const [other] = this.#groups.keys()
     if (other === undefined) this.#onEmpty()
     else this.#read(other)
   }
 
   decrypts(caller: Caller): boolean {
-    return this.#audiences.get(caller)?.decrypts === true
+    return this.#groups.get(caller)?.decrypts === true
   }
 
   #read(caller: Caller): void {
@@ -147,9 +147,9 @@ export class Feed {
   #wake(): void {
     this.#wakeAgain = this.#waking !== null
     if (this.#waking !== null) return
-    this.#waking = [...this.#audiences.values()].flatMap(({ followers }) => [...followers])
+    this.#waking = [...this.#groups.values()].flatMap(({ subscribers }) => [...subscribers])
     const slice = (): void => {
-      for (const follower of this.#waking!.splice(-WAKE_AT_ONCE)) follower.wake()
+      for (const subscriber of this.#waking!.splice(-WAKE_BATCH_SIZE)) subscriber.wake()
       if (this.#waking!.length > 0) return void setImmediate(slice)
       this.#waking = null
       if (this.#wakeAgain) this.#wake()
@@ -170,22 +170,22 @@ export class Feed {
   /** The interval runs from the last check, even if the consumer has been replaced since. */
   #checkLater({ kafka }: Caller): void {
     const { clock } = kafka.engine.world
-    this.#checkAtMs ??= clock.monotonic() + this.#checkMs
+    this.#checkAtMs ??= clock.monotonic() + this.#revalidationMs
     this.#timer = clock.schedule(Math.max(0, this.#checkAtMs - clock.monotonic()), () => {
       this.#checkAtMs = null
       this.#checkLater(this.#reader!.caller)
-      for (const [caller, audience] of this.#audiences) void this.#check(caller, audience)
+      for (const [caller, group] of this.#groups) void this.#check(caller, group)
     })
   }
 
-  async #check(caller: Caller, audience: SubscriberGroup): Promise<void> {
+  async #check(caller: Caller, group: SubscriberGroup): Promise<void> {
     const { name, id } = this.#topic
     try {
-      audience.decrypts = await checkReader(caller, name)
+      group.decrypts = await checkReader(caller, name)
       if (caller !== this.#reader?.caller) return
-      const now = await topicNow(caller.kafka, name)
+      const now = await fetchTopic(caller.kafka, name)
       if (now.id === id) return this.#grow(now.partitions.length)
-      for (const one of this.#audiences.keys()) this.#end(one, madeAgain(name))
+      for (const one of this.#groups.keys()) this.#end(one, topicRecreatedError(name))
     } catch (error) {
       // Fail closed, even if no broker responds: a caller with unknown permissions must receive no records.
       this.#end(caller, gatewayError(error))
@@ -193,10 +193,10 @@ export class Feed {
   }
 
   #end(caller: Caller, reason: GatewayError): void {
-    for (const follower of this.#audiences.get(caller)?.followers ?? []) follower.end(reason)
+    for (const subscriber of this.#groups.get(caller)?.subscribers ?? []) subscriber.end(reason)
   }
 }
 
-export function madeAgain(topic: string): GatewayError {
+export function topicRecreatedError(topic: string): GatewayError {
   return new GatewayError(416, `The topic ${topic} was deleted and created again. Begin without a cursor`)
 }

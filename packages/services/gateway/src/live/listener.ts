@@ -2,14 +2,14 @@ import { sleep } from '@ottla/base'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
 import type { View } from '../records/to-json.ts'
-import type { Backlog, Piece } from './backlog.ts'
+import type { Backlog, Chunk } from './backlog.ts'
 import { cursorText, type TopicCursor } from './cursor.ts'
 import type { Entry } from './entry.ts'
 import type { Feed, Subscriber, Tail } from './feed.ts'
 
 /** Approximate limits per call of `next`: characters returned, and records scanned. */
-const TURN_LENGTH = 32 * 1024
-const TURN_RECORDS = 1000
+const MAX_BATCH_CHARS = 32 * 1024
+const MAX_BATCH_RECORDS = 1000
 /** With more partitions, the cursor is longer than most records, so only a batch's last event carries it. */
 const FEW_PARTITIONS = 64
 const RETRY_MS = 200
@@ -22,15 +22,15 @@ export interface LiveEvent {
   readonly cursor: string | null
 }
 
-export interface Followed extends TopicCursor {
+export interface TopicSubscription extends TopicCursor {
   readonly feed: Feed
   /** The end offsets of the snapshot, by partition. Empty if none was requested. */
-  readonly stateEnds: readonly number[]
+  readonly snapshotEnds: readonly number[]
   /** The initial offsets of a new listener. Empty when resuming from a cursor. */
   readonly starts: readonly number[]
 }
 
-export interface Wish extends Pick<View, 'key' | 'value'> {
+export interface ListenerView extends Pick<View, 'key' | 'value'> {
   /** Only records with these keys, as JSON. null: all. */
   readonly keys: ReadonlySet<string> | null
 }
@@ -40,28 +40,34 @@ export class Listener implements Subscriber {
   readonly caller: Caller
   /** Called once, even if no `next` is pending. */
   onEnd: ((reason: GatewayError) => void) | null = null
-  readonly #topics: readonly Followed[]
-  readonly #wish: Wish
+  readonly #topics: readonly TopicSubscription[]
+  readonly #view: ListenerView
   readonly #backlog: Backlog
-  #isInState: boolean
-  #piece: { readonly piece: Piece; readonly topic: Followed; readonly partition: number } | null = null
+  #isInSnapshot: boolean
+  #chunk: { readonly chunk: Chunk; readonly topic: TopicSubscription; readonly partition: number } | null = null
   /** The round-robin position among the partitions. */
-  #turn = 0
+  #roundRobin = 0
   #wake: (() => void) | null = null
   #reason: GatewayError | null = null
 
-  constructor(caller: Caller, topics: readonly Followed[], isInState: boolean, wish: Wish, backlog: Backlog) {
+  constructor(
+    caller: Caller,
+    topics: readonly TopicSubscription[],
+    isInSnapshot: boolean,
+    listenerView: ListenerView,
+    backlog: Backlog,
+  ) {
     this.caller = caller.hold()
     this.#topics = topics
-    this.#isInState = isInState
-    this.#wish = wish
+    this.#isInSnapshot = isInSnapshot
+    this.#view = listenerView
     this.#backlog = backlog
     caller.onEnd.add(this.end)
   }
 
   /** The position after the events that `next` has returned. */
   get cursor(): string {
-    return cursorText({ isInState: this.#isInState, topics: this.#topics })
+    return cursorText({ isInSnapshot: this.#isInSnapshot, topics: this.#topics })
   }
 
   /** Resolves to one or more events, or to null after the end. Calls must not overlap. */
@@ -88,7 +94,7 @@ export class Listener implements Subscriber {
     this.#reason = reason
     this.caller.onEnd.delete(this.end)
     for (const { feed } of this.#topics) feed.leave(this)
-    this.#dropPiece()
+    this.#dropChunk()
     this.caller.release()
     this.wake()
     this.onEnd?.(reason)
@@ -96,67 +102,67 @@ export class Listener implements Subscriber {
 
   /** Checks for work and starts waiting synchronously, so that no `wake` is lost. */
   #step(): Promise<LiveEvent[]> {
-    if (this.#piece !== null) return this.#fromPiece()
+    if (this.#chunk !== null) return this.#fromChunk()
     const count = this.#topics.reduce((sum, { feed }) => sum + feed.tails.length, 0)
     for (let left = count; left > 0; left--) {
-      this.#turn = (this.#turn + 1) % count
-      let [at, partition] = [0, this.#turn]
+      this.#roundRobin = (this.#roundRobin + 1) % count
+      let [at, partition] = [0, this.#roundRobin]
       while (partition >= this.#topics[at]!.feed.tails.length) partition -= this.#topics[at++]!.feed.tails.length
       const topic = this.#topics[at]!
       const tail = topic.feed.tails[partition]!
       // All records of a new partition are new.
       while (topic.offsets.length <= partition) topic.offsets.push(0)
       const offset = topic.offsets[partition]!
-      if (offset < (this.#isInState ? (topic.stateEnds[partition] ?? 0) : tail.from))
+      if (offset < (this.#isInSnapshot ? (topic.snapshotEnds[partition] ?? 0) : tail.from))
         return this.#read(topic, partition)
-      if (!this.#isInState && offset < tail.to) return this.#show(topic, partition, batchAt(tail, offset), null)
+      if (!this.#isInSnapshot && offset < tail.to) return this.#render(topic, partition, batchAt(tail, offset), null)
     }
-    if (!this.#isInState) return new Promise((resolve) => (this.#wake = () => resolve([])))
-    this.#isInState = false
+    if (!this.#isInSnapshot) return new Promise((resolve) => (this.#wake = () => resolve([])))
+    this.#isInSnapshot = false
     return Promise.resolve([{ type: 'ready', json: '{}', cursor: this.cursor }])
   }
 
-  async #read(topic: Followed, partition: number): Promise<LiveEvent[]> {
+  async #read(topic: TopicSubscription, partition: number): Promise<LiveEvent[]> {
     const offset = topic.offsets[partition]!
     const needsTombstones = offset !== topic.starts[partition]
-    const state = this.#isInState ? { until: topic.stateEnds[partition]!, needsTombstones } : null
-    const place = { topic: topic.name, partition, offset }
-    const piece = await this.#backlog.read(this.caller, place, state, () => this.#reason === null)
-    this.#piece = { piece, topic, partition }
-    if (this.#reason !== null) this.#dropPiece()
+    const state = this.#isInSnapshot ? { until: topic.snapshotEnds[partition]!, needsTombstones } : null
+    const location = { topic: topic.name, partition, offset }
+    const chunk = await this.#backlog.read(this.caller, location, state, () => this.#reason === null)
+    this.#chunk = { chunk, topic, partition }
+    if (this.#reason !== null) this.#dropChunk()
     // A new leader's high watermark may still lag.
-    else if (piece.next === offset) await sleep(this.caller.kafka.engine.world.clock, RETRY_MS)
-    return this.#piece === null ? [] : await this.#fromPiece()
+    else if (chunk.next === offset) await sleep(this.caller.kafka.engine.world.clock, RETRY_MS)
+    return this.#chunk === null ? [] : await this.#fromChunk()
   }
 
-  async #fromPiece(): Promise<LiveEvent[]> {
-    const { piece, topic, partition } = this.#piece!
+  async #fromChunk(): Promise<LiveEvent[]> {
+    const { chunk, topic, partition } = this.#chunk!
     const from = topic.offsets[partition]!
-    if (piece.gap !== null) {
-      topic.offsets[partition] = piece.next
-      this.#dropPiece()
-      const json = JSON.stringify({ topic: topic.name, partition, from, to: piece.next, reason: piece.gap })
+    if (chunk.gap !== null) {
+      topic.offsets[partition] = chunk.next
+      this.#dropChunk()
+      const json = JSON.stringify({ topic: topic.name, partition, from, to: chunk.next, reason: chunk.gap })
       return [{ type: 'gap', json, cursor: this.cursor }]
     }
-    const events = piece.entries === null ? [] : await this.#show(topic, partition, piece.entries, piece.next)
-    if (piece.entries === null || topic.offsets[partition]! >= piece.next) this.#dropPiece()
+    const events = chunk.entries === null ? [] : await this.#render(topic, partition, chunk.entries, chunk.next)
+    if (chunk.entries === null || topic.offsets[partition]! >= chunk.next) this.#dropChunk()
     return events
   }
 
   /** The offsets change only at the end, so `cursor` is never ahead of the events. */
-  async #show(
-    topic: Followed,
+  async #render(
+    topic: TopicSubscription,
     partition: number,
     entries: readonly Entry[],
     next: number | null,
   ): Promise<LiveEvent[]> {
     const { caller } = this
-    const { key, value, keys } = this.#wish
+    const { key, value, keys } = this.#view
     const view = { key, value, decrypts: topic.feed.decrypts(caller) }
     const first = firstAt(entries, topic.offsets[partition]!, (entry) => entry)
     const shown: (readonly [offset: number, json: string])[] = []
     let at = first
-    for (let length = 0; at < entries.length && at < first + TURN_RECORDS && length < TURN_LENGTH; at++) {
+    for (let length = 0; at < entries.length && at < first + MAX_BATCH_RECORDS && length < MAX_BATCH_CHARS; at++) {
       const entry = entries[at]!
       if (keys !== null) {
         const name = entry.key(caller, view)
@@ -176,9 +182,9 @@ export class Listener implements Subscriber {
     return events
   }
 
-  #dropPiece(): void {
-    if (this.#piece !== null) this.#backlog.drop(this.#piece.piece)
-    this.#piece = null
+  #dropChunk(): void {
+    if (this.#chunk !== null) this.#backlog.drop(this.#chunk.chunk)
+    this.#chunk = null
   }
 }
 

@@ -160,9 +160,9 @@ describe('server-sent events', () => {
 describe('a token', () => {
   it('allows only its topics, keys and calls, on each gateway with the secret', async () => {
     const { kafka, url: issuer, another } = await setUp({ topics: ['a', 'b'], config: SECURED })
-    const wish = { read: ['a'], write: ['a'], keys: ['ann'] }
-    expect((await ask(`POST ${issuer}/tokens`, wish, basic('bob'))).status).toBe(403)
-    const { token } = (await ask(`POST ${issuer}/tokens`, wish, basic('admin'))).json
+    const listenerView = { read: ['a'], write: ['a'], keys: ['ann'] }
+    expect((await ask(`POST ${issuer}/tokens`, listenerView, basic('bob'))).status).toBe(403)
+    const { token } = (await ask(`POST ${issuer}/tokens`, listenerView, basic('admin'))).json
     expect(Buffer.from(token.slice(6), 'base64url').toString()).not.toContain('secret')
     const { url } = await another()
     const as = { authorization: `Bearer ${token}` }

@@ -3,11 +3,11 @@ import type { Kafka, OffsetPosition, TopicInfo } from '@ottla/client'
 import { Quota } from '@ottla/http/light'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError } from '../errors.ts'
-import { topicNow } from '../records/read.ts'
+import { fetchTopic } from '../records/read.ts'
 import { Backlog } from './backlog.ts'
 import { type Cursor, parseCursor, shortId } from './cursor.ts'
-import { checkReader, Feed, madeAgain } from './feed.ts'
-import { type Followed, Listener, type Wish } from './listener.ts'
+import { checkReader, Feed, topicRecreatedError } from './feed.ts'
+import { Listener, type ListenerView, type TopicSubscription } from './listener.ts'
 
 const MAX_TOPICS = 10
 /** The cursor must fit into a header. */
@@ -15,7 +15,7 @@ const MAX_PARTITIONS = 500
 /** Each feed has its own connections and buffer. */
 const MAX_FEEDS = 200
 
-export interface ListenOptions extends Wish {
+export interface ListenOptions extends ListenerView {
   readonly topics: readonly string[]
   /** `state`: the last record of each key, then `ready`, then the changes. */
   readonly from: 'earliest' | 'latest' | 'state' | Date
@@ -23,22 +23,22 @@ export interface ListenOptions extends Wish {
   readonly cursor: string | null
 }
 
-interface Start extends Omit<Followed, 'feed'> {
+interface Start extends Omit<TopicSubscription, 'feed'> {
   readonly info: TopicInfo
   readonly decrypts: boolean
   readonly ends: readonly number[]
 }
 
-export class Live {
+export class FeedManager {
   /** By name and id of the topic. */
   readonly #feeds = new Map<string, Feed>()
   readonly #feedQuota = new Quota({ resource: 'topics with listeners', capacity: MAX_FEEDS })
   readonly #backlog = new Backlog()
-  readonly #checkMs: number
+  readonly #revalidationMs: number
 
-  /** Each listener's permissions are revalidated every `checkMs`. */
-  constructor(checkMs: number) {
-    this.#checkMs = checkMs
+  /** Each listener's permissions are revalidated every `revalidationMs`. */
+  constructor(revalidationMs: number) {
+    this.#revalidationMs = revalidationMs
   }
 
   /** A listener of several topics counts for each. */
@@ -54,17 +54,17 @@ export class Live {
     if (cursor !== null && String(cursor.topics.map(({ name }) => name).sort()) !== String(names.toSorted())) {
       throw new GatewayError(400, 'The cursor is for other topics. Begin without it')
     }
-    const isInState = cursor?.isInState ?? options.from === 'state'
-    const starts = await Promise.all(names.map((name) => startOf(caller, name, options.from, cursor, isInState)))
+    const isInSnapshot = cursor?.isInSnapshot ?? options.from === 'state'
+    const starts = await Promise.all(names.map((name) => startOf(caller, name, options.from, cursor, isInSnapshot)))
     if (starts.reduce((sum, { ends }) => sum + ends.length, 0) > MAX_PARTITIONS) {
       throw new GatewayError(400, `One stream has at most ${MAX_PARTITIONS} partitions. Read by offset instead`)
     }
     this.#feedQuota.check(caller, starts.filter(({ info }) => !this.#feeds.has(keyOf(info))).length)
     if (caller.endReason !== null) throw caller.endReason
-    const topics = starts.map(({ info, ends, name, id, offsets, stateEnds, starts: first }) => {
-      return { name, id, offsets, stateEnds, starts: first, feed: this.#feedOf(caller, info, ends) }
+    const topics = starts.map(({ info, ends, name, id, offsets, snapshotEnds, starts: first }) => {
+      return { name, id, offsets, snapshotEnds, starts: first, feed: this.#feedOf(caller, info, ends) }
     })
-    const listener = new Listener(caller, topics, isInState, options, this.#backlog)
+    const listener = new Listener(caller, topics, isInSnapshot, options, this.#backlog)
     for (const [at, { decrypts, ends }] of starts.entries()) topics[at]!.feed.join(listener, decrypts, ends.length)
     return listener
   }
@@ -74,7 +74,7 @@ export class Live {
     const key = keyOf(topic)
     const known = this.#feeds.get(key)
     if (known !== undefined) return known
-    const feed = new Feed(topic, ends, this.#checkMs, () => {
+    const feed = new Feed(topic, ends, this.#revalidationMs, () => {
       this.#feeds.delete(key)
       this.#feedQuota.release({ principal })
     })
@@ -93,20 +93,20 @@ async function startOf(
   name: string,
   from: ListenOptions['from'],
   cursor: Cursor | null,
-  isInState: boolean,
+  isInSnapshot: boolean,
 ): Promise<Start> {
   const { kafka } = caller
   const decrypts = await checkReader(caller, name)
-  const info = await topicNow(kafka, name)
+  const info = await fetchTopic(kafka, name)
   const ends = await offsetsOf(kafka, info, 'end')
-  const common = { name, id: shortId(info), info, decrypts, ends, stateEnds: isInState ? ends : [] }
+  const common = { name, id: shortId(info), info, decrypts, ends, snapshotEnds: isInSnapshot ? ends : [] }
   if (cursor === null) {
     const found = from === 'latest' ? ends : await offsetsOf(kafka, info, from instanceof Date ? from : 'start')
     const offsets = found.map((offset, partition) => (offset < 0 ? ends[partition]! : offset))
-    return { ...common, offsets, starts: isInState ? [...offsets] : [] }
+    return { ...common, offsets, starts: isInSnapshot ? [...offsets] : [] }
   }
   const { id, offsets } = cursor.topics.find((topic) => topic.name === name)!
-  if (id !== common.id) throw madeAgain(name)
+  if (id !== common.id) throw topicRecreatedError(name)
   if (offsets.some((offset, partition) => offset > (ends[partition] ?? -1))) {
     throw new GatewayError(416, `The cursor is after the end of ${name}. Begin without it`)
   }
@@ -114,7 +114,7 @@ async function startOf(
 }
 
 async function offsetsOf(kafka: Kafka, topic: TopicInfo, position: OffsetPosition): Promise<number[]> {
-  const places = topic.partitions.map(({ index }) => ({ topic: topic.name, partition: index }))
-  const listed = await kafka.admin().offsets.list(places, position, { isolation: 'committed' })
+  const locations = topic.partitions.map(({ index }) => ({ topic: topic.name, partition: index }))
+  const listed = await kafka.admin().offsets.list(locations, position, { isolation: 'committed' })
   return listed.sort((a, b) => a.partition - b.partition).map(({ offset }) => offset)
 }

@@ -8,16 +8,16 @@ import type { Caller } from '@ottla/service-kit'
 import type { IConnectPacket, IPublishPacket, Packet } from 'mqtt-packet'
 import { gatewayError } from '../errors.ts'
 import { ByteSemaphore } from './byte-semaphore.ts'
+import { MqttError, Reason, toMqttError } from './errors.ts'
+import { ConnectionClosedError, type PacketStream } from './packet-stream.ts'
 import { type Message, recordOf } from './record.ts'
-import { Reason, Refusal, refusalOf } from './refusal.ts'
 import type { Routes } from './routes.ts'
 import type { Warnings } from './warnings.ts'
-import { Gone, type Wire } from './wire.ts'
 
 /** Covers the TLS handshake and CONNECT. */
-const CONNECT_MS = 10_000
+const CONNECT_TIMEOUT_MS = 10_000
 /** For the remainder of a partially received packet. */
-const PACKET_MS = 60_000
+const PACKET_TIMEOUT_MS = 60_000
 /** Allows for a will and a long password. */
 const MAX_CONNECT_BYTES = 16 * 1024
 /** The limit on unacknowledged bytes per connection. Each message is charged OVERHEAD_BYTES extra. */
@@ -26,11 +26,11 @@ const OVERHEAD_BYTES = 2048
 /** A connection may read one packet of this size without permits. Its socket buffer is larger anyway. */
 const SMALL_BYTES = 16 * 1024
 /** Buffered packets never block, so yield to the event loop after this many. */
-const TURN_PACKETS = 64
+const PACKETS_PER_YIELD = 64
 const MAX_REASON_LENGTH = 200
 
 /** A device that stalls mid-packet holds only `arriving` permits, so it cannot block others' small packets. */
-export interface Budgets {
+export interface ByteLimits {
   readonly unacknowledged: ByteSemaphore
   /** For packets above SMALL_BYTES that are not complete yet. */
   readonly arriving: ByteSemaphore
@@ -44,7 +44,7 @@ export interface DeviceHost {
   readonly maxPacketBytes: number
   readonly warnings: Warnings
   /** Ends an older connection of this user with the same client id. Returns the budgets of the user. Throws Refusal. */
-  readonly enter: (device: Device, caller: Caller, clientId: string) => Budgets
+  readonly enter: (device: Device, caller: Caller, clientId: string) => ByteLimits
 }
 
 interface Outgoing {
@@ -53,7 +53,7 @@ interface Outgoing {
 }
 
 export class Device {
-  readonly #wire: Wire
+  readonly #wire: PacketStream
   readonly #host: DeviceHost
   #caller: Caller | null = null
   #clientId = ''
@@ -64,24 +64,24 @@ export class Device {
   /** MQTT requires acknowledgements in the order of their messages. */
   readonly #responses = new Mutex()
 
-  constructor(wire: Wire, host: DeviceHost) {
+  constructor(wire: PacketStream, host: DeviceHost) {
     this.#wire = wire
     this.#host = host
   }
 
   /** Resolves when the connection has ended, and Kafka has responded to its messages. `address` is the device's. */
   async run(address: string): Promise<void> {
-    let refusal: Refusal | null = null
+    let refusal: MqttError | null = null
     try {
-      const connect = await this.#within(CONNECT_MS, this.#readConnect())
+      const connect = await this.#within(CONNECT_TIMEOUT_MS, this.#readConnect())
       const { unacknowledged, arriving } = await this.#accept(connect, address)
       const budgets = { unacknowledged: new ByteSemaphore(DEVICE_BYTES, unacknowledged), arriving }
       const silenceMs = (connect.keepalive ?? 0) * 1500
       for (let count = 1; !this.#isEnded && (await this.#next(budgets, silenceMs)); count++) {
-        if (count % TURN_PACKETS === 0) await new Promise<void>((resolve) => this.#host.clock.defer(resolve))
+        if (count % PACKETS_PER_YIELD === 0) await new Promise<void>((resolve) => this.#host.clock.defer(resolve))
       }
     } catch (error) {
-      if (!(error instanceof Gone)) refusal = refusalOf(error)
+      if (!(error instanceof ConnectionClosedError)) refusal = toMqttError(error)
     }
     await drained(this.#responses)
     this.end(refusal)
@@ -91,47 +91,47 @@ export class Device {
   }
 
   /** Sends the reason if the MQTT version supports that, and produces the will. Idempotent. */
-  end(refusal: Refusal | null): void {
+  end(refusal: MqttError | null): void {
     if (this.#isEnded) return
     this.#isEnded = true
-    if (refusal !== null) this.#tell(refusal)
+    if (refusal !== null) this.#sendReason(refusal)
     this.#wire.close()
     if (this.#will === null || refusal?.reason === Reason.stopping) return
     const written = this.#write(this.#will).then((failure) => this.#log('the will of a device is lost', failure))
     void this.#responses.runExclusive(() => written)
   }
 
-  readonly #onCallerEnd = (reason: Error): void => this.end(refusalOf(reason))
+  readonly #onCallerEnd = (reason: Error): void => this.end(toMqttError(reason))
 
   async #readConnect(): Promise<IConnectPacket> {
     const size = await this.#wire.nextSize()
     const packet = size > MAX_CONNECT_BYTES ? null : await this.#wire.packet(size)
-    if (packet?.cmd !== 'connect') throw new Gone()
+    if (packet?.cmd !== 'connect') throw new ConnectionClosedError()
     this.#wire.version = packet.protocolVersion ?? 4
     return packet
   }
 
   /** Logs in, and resolves to the budgets of the user. */
-  async #accept(connect: IConnectPacket, address: string): Promise<Budgets> {
+  async #accept(connect: IConnectPacket, address: string): Promise<ByteLimits> {
     const { clientId, username: name, password = '', will, properties = {} } = connect
     this.#wantsReasons =
       properties.requestProblemInformation !== false && (properties.maximumPacketSize ?? 1024) >= 1024
     if (properties.authenticationMethod !== undefined) {
-      throw new Refusal(Reason.badAuthenticationMethod, 'Log in with a user name and a password')
+      throw new MqttError(Reason.badAuthenticationMethod, 'Log in with a user name and a password')
     }
     if (clientId === '' && connect.clean !== true && this.#wire.version !== 5) {
-      throw new Refusal(Reason.badClientId, 'A session needs a client id')
+      throw new MqttError(Reason.badClientId, 'A session needs a client id')
     }
     this.#clientId = clientId === '' ? randomUUID() : clientId
     const credentials = name === undefined ? null : { name, password: password.toString() }
     const caller = await this.#host.authenticator.logIn(credentials, address).catch((error: unknown) => {
       const { status, message } = gatewayError(error)
-      throw new Refusal(status === 401 ? Reason.badLogin : Reason.busy, message)
+      throw new MqttError(status === 401 ? Reason.badLogin : Reason.busy, message)
     })
     this.#caller = caller
     caller.onEnd.add(this.#onCallerEnd)
     const last = will === undefined ? null : await this.#outgoing(will)
-    if (this.#isEnded) throw new Gone()
+    if (this.#isEnded) throw new ConnectionClosedError()
     const budgets = this.#host.enter(this, caller, this.#clientId)
     this.#will = last
     this.#isAccepted = true
@@ -143,15 +143,15 @@ export class Device {
   }
 
   /** Handles one packet. Resolves to false after DISCONNECT. While the budget is used up, no further one is read. */
-  async #next({ unacknowledged, arriving }: Budgets, silenceMs: number): Promise<boolean> {
+  async #next({ unacknowledged, arriving }: ByteLimits, silenceMs: number): Promise<boolean> {
     const { maxPacketBytes } = this.#host
     const size = await this.#within(silenceMs, this.#wire.nextSize())
-    if (size > maxPacketBytes) throw new Refusal(Reason.tooLarge, `A packet has at most ${maxPacketBytes} bytes`)
+    if (size > maxPacketBytes) throw new MqttError(Reason.tooLarge, `A packet has at most ${maxPacketBytes} bytes`)
     const isLarge = size > SMALL_BYTES
     if (isLarge) await arriving.acquire(size)
     let packet: Packet
     try {
-      packet = await this.#within(PACKET_MS, this.#wire.packet(size))
+      packet = await this.#within(PACKET_TIMEOUT_MS, this.#wire.packet(size))
       // A ping must not wait for the messages of others.
       if (packet.cmd !== 'publish') return this.#respond(packet)
       await unacknowledged.acquire(size + OVERHEAD_BYTES)
@@ -180,25 +180,26 @@ export class Device {
       this.#wire.send({ cmd: 'suback', messageId, granted, properties })
     } else if (packet.cmd === 'unsubscribe') {
       this.#wire.send({ cmd: 'unsuback', messageId, granted: packet.unsubscriptions.map(() => Reason.noSubscription) })
-    } else throw new Refusal(Reason.protocolError, `The packet ${packet.cmd} is not expected`)
+    } else throw new MqttError(Reason.protocolError, `The packet ${packet.cmd} is not expected`)
     return true
   }
 
   /** Resolves once the message is queued in the producer, which preserves the order. */
   async #publish(packet: IPublishPacket): Promise<void> {
     const { qos, messageId = 0 } = packet
-    if (qos === 2) throw new Refusal(Reason.badQos, 'Use QoS 1. The gateway keeps no sessions, which QoS 2 needs')
-    if (packet.properties?.topicAlias !== undefined) throw new Refusal(Reason.badAlias, 'Use no topic alias')
-    if (qos === 1 && messageId === 0) throw new Refusal(Reason.protocolError, 'QoS 1 needs a packet id')
+    if (qos === 2) throw new MqttError(Reason.badQos, 'Use QoS 1. The gateway keeps no sessions, which QoS 2 needs')
+    if (packet.properties?.topicAlias !== undefined) throw new MqttError(Reason.badAlias, 'Use no topic alias')
+    if (qos === 1 && messageId === 0) throw new MqttError(Reason.protocolError, 'QoS 1 needs a packet id')
     // A PUBACK makes the device discard the message, so it is sent only for non-retriable errors.
-    const isTold = ({ reason }: Refusal): boolean => qos === 1 && this.#wire.version === 5 && reason !== Reason.busy
-    const outgoing = await this.#outgoing(packet).catch(refusalOf)
+    const getsPuback = ({ reason }: MqttError): boolean =>
+      qos === 1 && this.#wire.version === 5 && reason !== Reason.busy
+    const outgoing = await this.#outgoing(packet).catch(toMqttError)
     if (this.#isEnded) return
-    if (outgoing instanceof Refusal && !isTold(outgoing)) throw outgoing
-    const written = outgoing instanceof Refusal ? outgoing : this.#write(outgoing)
+    if (outgoing instanceof MqttError && !getsPuback(outgoing)) throw outgoing
+    const written = outgoing instanceof MqttError ? outgoing : this.#write(outgoing)
     void this.#responses.runExclusive(async () => {
       const failure = await written
-      if (failure !== null && !isTold(failure)) this.end(failure)
+      if (failure !== null && !getsPuback(failure)) this.end(failure)
       else if (qos === 1) {
         const refused = failure !== null && { properties: this.#reasonOf(failure.message) }
         this.#wire.send({ cmd: 'puback', messageId, reasonCode: failure?.reason ?? 0, ...refused })
@@ -215,17 +216,17 @@ export class Device {
   }
 
   /** Resolves to null when Kafka acknowledges the record. */
-  async #write({ topic, record }: Outgoing): Promise<Refusal | null> {
+  async #write({ topic, record }: Outgoing): Promise<MqttError | null> {
     try {
       await this.#caller!.producer.send(topic, record)
       this.#host.written.mark(1)
       return null
     } catch (error) {
-      return refusalOf(error)
+      return toMqttError(error)
     }
   }
 
-  #tell(refusal: Refusal): void {
+  #sendReason(refusal: MqttError): void {
     const { reason: reasonCode, returnCode, message } = refusal
     const told = { reasonCode, properties: this.#reasonOf(message) }
     if (this.#wire.version === null) return
@@ -239,7 +240,7 @@ export class Device {
     return this.#wantsReasons ? { reasonString: message.slice(0, MAX_REASON_LENGTH) } : {}
   }
 
-  #log(message: string, refusal: Refusal | null): void {
+  #log(message: string, refusal: MqttError | null): void {
     const details = { clientId: this.#clientId.slice(0, MAX_REASON_LENGTH), reason: refusal?.message }
     if (refusal !== null && this.#caller !== null)
       this.#host.warnings.log(this.#caller.kafka.engine.world.logger, message, details)
@@ -247,7 +248,7 @@ export class Device {
 
   /** Ends the connection if a read takes longer than `ms`. 0: no limit. */
   async #within<T>(ms: number, read: Promise<T>): Promise<T> {
-    const late = (): void => this.end(new Refusal(Reason.keepAlive, `No packet has arrived for ${ms} ms`))
+    const late = (): void => this.end(new MqttError(Reason.keepAlive, `No packet has arrived for ${ms} ms`))
     const timer = ms === 0 ? null : this.#host.clock.schedule(ms, late)
     try {
       return await read

@@ -1,6 +1,6 @@
 import type { ProducerRecord } from '@ottla/client'
 import type { IPublishPacket } from 'mqtt-packet'
-import { Reason, Refusal } from './refusal.ts'
+import { MqttError, Reason } from './errors.ts'
 
 const MAX_USER_PROPERTIES = 100
 /** The properties of MQTT 5 that become headers. */
@@ -21,7 +21,7 @@ export function recordOf(message: Message, clientId: string): ProducerRecord {
   const own = Object.entries(properties.userProperties ?? {})
   const values: unknown[] = own.flatMap(([, value]) => value)
   if (values.length > MAX_USER_PROPERTIES || own.some(([name]) => name.startsWith('mqtt.'))) {
-    throw new Refusal(Reason.notPossible, `Use at most ${MAX_USER_PROPERTIES} user properties, and none named mqtt.*`)
+    throw new MqttError(Reason.notPossible, `Use at most ${MAX_USER_PROPERTIES} user properties, and none named mqtt.*`)
   }
   const known = HEADERS.filter(([name]) => properties[name] !== undefined).map(([name, header]) => {
     const value = properties[name]
@@ -31,9 +31,9 @@ export function recordOf(message: Message, clientId: string): ProducerRecord {
   if (
     ![...values, ...known.map(([, value]) => value)].every((one) => typeof one === 'string' || Buffer.isBuffer(one))
   ) {
-    throw new Refusal(Reason.notPossible, 'A property is malformed')
+    throw new MqttError(Reason.notPossible, 'A property is malformed')
   }
-  const facts = { 'mqtt.qos': `${qos}`, 'mqtt.retained': `${retain}`, 'mqtt.duplicate': `${dup}` }
-  const headers = { ...Object.fromEntries(own), ...Object.fromEntries(known), ...facts, 'mqtt.client.id': clientId }
+  const metadata = { 'mqtt.qos': `${qos}`, 'mqtt.retained': `${retain}`, 'mqtt.duplicate': `${dup}` }
+  const headers = { ...Object.fromEntries(own), ...Object.fromEntries(known), ...metadata, 'mqtt.client.id': clientId }
   return { key: topic, value: payload, headers }
 }

@@ -1,6 +1,6 @@
 /** Maps MQTT topics to Kafka topics. */
 import { GatewayError } from '../errors.ts'
-import { Reason, Refusal } from './refusal.ts'
+import { MqttError, Reason } from './errors.ts'
 
 const KAFKA_TOPIC = /^(?!\.\.?$)[\w.-]{1,249}$/
 
@@ -23,15 +23,15 @@ export class Routes {
   topicOf(name: string): string {
     // U+FFFD indicates invalid UTF-8.
     if (name === '' || /[+#\uFFFD]/.test(name) || name.includes('\0')) {
-      throw new Refusal(Reason.badTopic, 'A topic of MQTT is UTF-8, is not empty, and has no + or #')
+      throw new MqttError(Reason.badTopic, 'A topic of MQTT is UTF-8, is not empty, and has no + or #')
     }
     const levels = name.split('/')
     if (this.#routes.length === 0) {
       if (KAFKA_TOPIC.test(levels[0]!)) return levels[0]!
-      throw new Refusal(Reason.badTopic, 'Begin the topic with a topic of Kafka, or give the gateway a route')
+      throw new MqttError(Reason.badTopic, 'Begin the topic with a topic of Kafka, or give the gateway a route')
     }
     const route = this.#routes.find(({ filter }) => matches(filter, levels))
-    if (route === undefined) throw new Refusal(Reason.badTopic, 'No route of the gateway matches this topic')
+    if (route === undefined) throw new MqttError(Reason.badTopic, 'No route of the gateway matches this topic')
     return route.topic
   }
 }
@@ -39,9 +39,9 @@ export class Routes {
 function matches(filter: readonly string[], levels: readonly string[]): boolean {
   // In MQTT, wildcards do not match names such as `$SYS`.
   if (levels[0]!.startsWith('$') && filter[0] !== levels[0]) return false
-  for (const [at, wanted] of filter.entries()) {
-    if (wanted === '#') return true
-    if (at >= levels.length || (wanted !== '+' && wanted !== levels[at])) return false
+  for (const [at, requested] of filter.entries()) {
+    if (requested === '#') return true
+    if (at >= levels.length || (requested !== '+' && requested !== levels[at])) return false
   }
   return filter.length === levels.length
 }

@@ -6,11 +6,11 @@ import { ByAddress, formatAddress } from '@ottla/base'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError } from '../errors.ts'
 import { ByteSemaphore } from './byte-semaphore.ts'
-import { type Budgets, Device, type DeviceHost } from './device.ts'
-import { Reason, Refusal } from './refusal.ts'
+import { type ByteLimits, Device, type DeviceHost } from './device.ts'
+import { MqttError, Reason } from './errors.ts'
+import { PacketStream } from './packet-stream.ts'
 import { Routes } from './routes.ts'
 import { Warnings } from './warnings.ts'
-import { Wire } from './wire.ts'
 
 const MIB = 1024 * 1024
 /** Limits on unacknowledged bytes, in total and per user. Incomplete packets have separate, equal limits. */
@@ -34,9 +34,9 @@ export interface MqttOptions {
   readonly maxConnections?: number | undefined
 }
 
-type OfGateway = Pick<DeviceHost, 'authenticator' | 'clock' | 'written'>
+type GatewayContext = Pick<DeviceHost, 'authenticator' | 'clock' | 'written'>
 
-interface User extends Budgets {
+interface User extends ByteLimits {
   /** By client id. Each user has its own ids, so nobody can end the connection of another. */
   readonly devices: Map<string, Device>
 }
@@ -52,10 +52,10 @@ export class MqttServer {
   /** Maps each socket to its remote address. */
   readonly #sockets = new Map<Socket, string>()
   /** The sockets that have not logged in, oldest first. */
-  readonly #strangers = new ByAddress<Socket>()
+  readonly #unauthenticated = new ByAddress<Socket>()
   readonly #devices = new Set<Device>()
 
-  private constructor(gateway: OfGateway, options: MqttOptions) {
+  private constructor(gateway: GatewayContext, options: MqttOptions) {
     if (!gateway.authenticator.isEnabled && !/^(?:127\.[\d.]+|::1|localhost)$/.test(options.host)) {
       throw new GatewayError(400, `without authentication, MQTT listens only on loopback, not on ${options.host}`)
     }
@@ -71,7 +71,7 @@ export class MqttServer {
   }
 
   /** Rejects with GatewayError for a wrong option, or with the error of the system if the port is in use. */
-  static async start(gateway: OfGateway, options: MqttOptions): Promise<MqttServer> {
+  static async start(gateway: GatewayContext, options: MqttOptions): Promise<MqttServer> {
     const started = new MqttServer(gateway, options)
     await once(started.#server.listen({ host: options.host, port: options.port, backlog: BACKLOG }), 'listening')
     // A connection that cannot be accepted, for example for lack of file descriptors, must not end the process.
@@ -87,27 +87,27 @@ export class MqttServer {
   /** Devices send their unacknowledged messages again, to this gateway or to another. */
   async close(): Promise<void> {
     const closed = new Promise((resolve) => this.#server.close(resolve))
-    for (const device of this.#devices) device.end(new Refusal(Reason.stopping, 'This gateway is shutting down'))
+    for (const device of this.#devices) device.end(new MqttError(Reason.stopping, 'This gateway is shutting down'))
     for (const socket of this.#sockets.keys()) socket.destroy()
     await closed
   }
 
   #accept(plain: Socket): void {
-    if (this.#sockets.size >= this.#maxConnections && !this.#makeRoom()) return void plain.destroy()
+    if (this.#sockets.size >= this.#maxConnections && !this.#evictUnauthenticated()) return void plain.destroy()
     const address = plain.remoteAddress ?? ''
     plain.on('error', () => {})
     const socket = this.#tls === null ? plain : new TLSSocket(plain, { isServer: true, secureContext: this.#tls })
     this.#sockets.set(socket, address)
-    this.#strangers.add(address, socket)
+    this.#unauthenticated.add(address, socket)
     socket.once('close', () => this.#forget(socket))
     let leave = (): void => {}
-    const enter = (entering: Device, caller: Caller, clientId: string): Budgets => {
+    const enter = (entering: Device, caller: Caller, clientId: string): ByteLimits => {
       const own = this.#users.get(caller.id)?.devices
       // The fair share of `Quota`, except that connections without a login count as free, because they can be evicted.
-      const free = this.#maxConnections - this.#sockets.size + this.#strangers.size
+      const free = this.#maxConnections - this.#sockets.size + this.#unauthenticated.size
       if (caller.id !== '' && own !== undefined && !own.has(clientId) && own.size >= free)
-        throw new Refusal(Reason.busy, 'This user has too many connections here. Use more gateways, or more users')
-      this.#strangers.delete(address, socket)
+        throw new MqttError(Reason.busy, 'This user has too many connections here. Use more gateways, or more users')
+      this.#unauthenticated.delete(address, socket)
       const user = this.#users.get(caller.id) ?? {
         unacknowledged: new ByteSemaphore(USER_BYTES, this.#budget),
         arriving: new ByteSemaphore(USER_BYTES, this.#arriving),
@@ -115,7 +115,7 @@ export class MqttServer {
       }
       this.#users.set(caller.id, user)
       const { devices }: User = user
-      devices.get(clientId)?.end(new Refusal(Reason.takenOver, 'Another connection has the same client id'))
+      devices.get(clientId)?.end(new MqttError(Reason.takenOver, 'Another connection has the same client id'))
       devices.set(clientId, entering)
       leave = (): void => {
         if (devices.get(clientId) !== entering) return
@@ -124,7 +124,7 @@ export class MqttServer {
       }
       return user
     }
-    const device = new Device(new Wire(socket, this.#host.clock), { ...this.#host, enter })
+    const device = new Device(new PacketStream(socket, this.#host.clock), { ...this.#host, enter })
     this.#devices.add(device)
     void device.run(address).finally(() => {
       leave()
@@ -133,16 +133,16 @@ export class MqttServer {
   }
 
   /** Evicts the oldest unauthenticated connection of the address with the most, so they cannot lock devices out. */
-  #makeRoom(): boolean {
-    if (this.#strangers.size === 0) return false
-    const [oldest] = this.#strangers.busiest()
+  #evictUnauthenticated(): boolean {
+    if (this.#unauthenticated.size === 0) return false
+    const [oldest] = this.#unauthenticated.busiest()
     this.#forget(oldest!)
     oldest!.destroy()
     return true
   }
 
   #forget(socket: Socket): void {
-    this.#strangers.delete(this.#sockets.get(socket) ?? '', socket)
+    this.#unauthenticated.delete(this.#sockets.get(socket) ?? '', socket)
     this.#sockets.delete(socket)
   }
 }

@@ -6,8 +6,8 @@ const PER_MINUTE = 60
 export class Warnings {
   readonly #clock: Clock
   #minuteEndsAt = -Infinity
-  #left = 0
-  #leftOut = 0
+  #remaining = 0
+  #suppressed = 0
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -15,9 +15,9 @@ export class Warnings {
 
   log(logger: Logger, message: string, fields: Readonly<Record<string, unknown>>): void {
     const now = this.#clock.monotonic()
-    if (now >= this.#minuteEndsAt) [this.#minuteEndsAt, this.#left] = [now + 60_000, PER_MINUTE]
-    if (this.#left-- <= 0) return void this.#leftOut++
-    logger.log('warn', message, this.#leftOut === 0 ? fields : { ...fields, warningsLeftOut: this.#leftOut })
-    this.#leftOut = 0
+    if (now >= this.#minuteEndsAt) [this.#minuteEndsAt, this.#remaining] = [now + 60_000, PER_MINUTE]
+    if (this.#remaining-- <= 0) return void this.#suppressed++
+    logger.log('warn', message, this.#suppressed === 0 ? fields : { ...fields, warningsLeftOut: this.#suppressed })
+    this.#suppressed = 0
   }
 }

@@ -10,7 +10,7 @@ import { Quota } from '@ottla/http/light'
 import { ErrorCode, ShareAcknowledgeRequestType, ShareFetchRequestType, type ShareFetchResponse } from '@ottla/protocol'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
-import { topicNow } from '../records/read.ts'
+import { fetchTopic } from '../records/read.ts'
 import { addOffset, endSession, type Receipt } from './receipt.ts'
 
 /** Each session holds a broker connection. */
@@ -19,14 +19,14 @@ const MAX_MEMBERS = 1000
 const MEMBER_IDLE_MS = 60_000
 const MAX_BYTES = 4 * 1024 * 1024
 /** How long to wait at one broker before trying the next. */
-const TURN_MS = 250
+const BROKER_WAIT_MS = 250
 /** How often to check whether another gateway has closed a session. */
 const WATCH_MS = 1000
 const FIRST_EPOCH = 0
 /** An epoch that no session reaches. The broker's error reveals whether the session exists, without side effects. */
-const WRONG_EPOCH = 1_000_000
+const PROBE_EPOCH = 1_000_000
 /** The broker must not send more than `maxRecords` (KIP-1206). */
-const STRICT = 1
+const RECORD_LIMIT_MODE = 1
 
 export interface Received {
   readonly records: readonly { readonly record: ConsumerRecord; readonly deliveryCount: number }[]
@@ -40,7 +40,7 @@ export interface ReceiveOptions {
   readonly topic: string
   readonly maxRecords: number
   readonly waitMs: number
-  readonly isGone: () => boolean
+  readonly isDisconnected: () => boolean
 }
 
 interface Membership {
@@ -55,7 +55,7 @@ export class Queues {
   readonly #sessions = new Quota({ resource: 'open receives', capacity: MAX_SESSIONS })
   /** By member: ends the wait for its acknowledgement. */
   readonly #watched = new Map<string, () => void>()
-  #turn = 0
+  #roundRobin = 0
 
   /** Resolves to null if there is no record within `waitMs`. Rejects with GatewayError or a KafkaError. */
   async receive(caller: Caller, options: ReceiveOptions): Promise<Received | null> {
@@ -96,20 +96,20 @@ export class Queues {
     const { clock } = engine.world
     const untilMs = clock.monotonic() + options.waitMs
     for (;;) {
-      const topic = await topicNow(caller.kafka, options.topic)
+      const topic = await fetchTopic(caller.kafka, options.topic)
       const membership = this.#join(caller, options)
       const leaders = [...new Set(topic.partitions.map(({ leader }) => leader))].filter((id) => id >= 0)
-      const [first, beganMs] = [this.#turn++, clock.monotonic()]
+      const [first, beganMs] = [this.#roundRobin++, clock.monotonic()]
       for (const at of leaders.keys()) {
         const brokerId = leaders[(first + at) % leaders.length]!
-        const waitMs = Math.ceil(Math.max(0, Math.min(TURN_MS, untilMs - clock.monotonic())))
+        const waitMs = Math.ceil(Math.max(0, Math.min(BROKER_WAIT_MS, untilMs - clock.monotonic())))
         const received = await fetchFrom(caller, { brokerId, memberId, topic }, { ...options, waitMs })
         if (received !== null) return received
       }
       if (membership.error !== null) throw membership.error
-      if (clock.monotonic() >= untilMs || options.isGone()) return null
+      if (clock.monotonic() >= untilMs || options.isDisconnected()) return null
       // A fetch from a share partition that is not initialized yet returns immediately.
-      if (clock.monotonic() - beganMs < TURN_MS / 2) await sleep(clock, TURN_MS / 2)
+      if (clock.monotonic() - beganMs < BROKER_WAIT_MS / 2) await sleep(clock, BROKER_WAIT_MS / 2)
     }
   }
 
@@ -151,7 +151,7 @@ export class Queues {
     const { engine } = caller.kafka
     const { clock } = engine.world
     const { memberId, brokerId } = receipt
-    const body = ShareAcknowledgeRequestType.create({ groupId, memberId, shareSessionEpoch: WRONG_EPOCH })
+    const body = ShareAcknowledgeRequestType.create({ groupId, memberId, shareSessionEpoch: PROBE_EPOCH })
     const exists = (): Promise<boolean> =>
       engine.attempt(ShareAcknowledgeRequestType, body, broker(brokerId), { lane: memberId, errorOf: () => 0 }).then(
         ({ errorCode }) => errorCode !== ErrorCode.SHARE_SESSION_NOT_FOUND,
@@ -199,7 +199,7 @@ async function fetchFrom(
     maxBytes: MAX_BYTES,
     maxRecords,
     batchSize: maxRecords,
-    shareAcquireMode: STRICT,
+    shareAcquireMode: RECORD_LIMIT_MODE,
     topics: [{ topicId: topic.id, partitions, unknownTags: null }],
   })
   let response: ShareFetchResponse

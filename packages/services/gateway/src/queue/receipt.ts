@@ -20,7 +20,7 @@ export interface Receipt {
 const offset = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
 const int32 = v.pipe(offset, v.maxValue(2 ** 31 - 1))
 const uuid = v.custom<Uuid>((text) => typeof text === 'string' && parseUuid(text) !== null)
-const Sent = v.object({
+const ReceiptSchema = v.object({
   brokerId: int32,
   memberId: uuid,
   topicId: uuid,
@@ -34,21 +34,25 @@ export function receiptText(receipt: Receipt): string {
 /** Throws GatewayError 400. */
 export function parseReceipt(text: string): Receipt {
   try {
-    const receipt = v.parse(Sent, JSON.parse(Buffer.from(text, 'base64url').toString()))
+    const receipt = v.parse(ReceiptSchema, JSON.parse(Buffer.from(text, 'base64url').toString()))
     const offsets = receipt.ranges.reduce((sum, [, first, last]) => sum + Math.abs(last - first) + 1, 0)
     if (offsets <= MAX_OFFSETS && receipt.ranges.every(([, first, last]) => first <= last)) return receipt
   } catch {}
   throw new GatewayError(400, '`receipt` must be the one that came with the records')
 }
 
-export interface Verdict {
+export interface RecordAcknowledgement {
   readonly partition: number
   readonly offset: number
   readonly action: AcknowledgeType
 }
 
 /** Applies acknowledgement types to the receipt. Throws GatewayError 400 for a record that it does not cover. */
-export function decided(receipt: Receipt, action: AcknowledgeType, exceptions: readonly Verdict[]): Receipt {
+export function applyAcknowledgements(
+  receipt: Receipt,
+  action: AcknowledgeType,
+  exceptions: readonly RecordAcknowledgement[],
+): Receipt {
   const left = new Map(exceptions.map((one) => [`${one.partition}-${one.offset}`, one.action]))
   const ranges: Receipt['ranges'] = []
   for (const [partition, first, last, how] of receipt.ranges) {

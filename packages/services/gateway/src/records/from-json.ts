@@ -17,8 +17,8 @@ import {
 } from '@ottla/schema'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError } from '../errors.ts'
-import { remembered } from './remembered.ts'
-import { type Format, type Part, reasonOf } from './to-json.ts'
+import { cachedLookup } from './cached-lookup.ts'
+import { type Format, type KeyOrValue, reasonOf } from './to-json.ts'
 
 const MAX_SCHEMA_LENGTH = 256 * 1024
 
@@ -40,13 +40,13 @@ export interface SchemaChoice {
 }
 
 /** Registers a `text` that is new. Rejects with GatewayError 42205, or with SchemaError. */
-export async function writerOf(caller: Caller, choice: SchemaChoice): Promise<Writer> {
+export async function resolveWriter(caller: Caller, choice: SchemaChoice): Promise<Writer> {
   const { subject, type, text, id, version } = choice
   const registry = registryOf(caller)
   const question = `${id} ${version} ${JSON.stringify(subject)} ${text && hash('sha256', type + text)}`
-  const writer = await remembered(caller, question, async (): Promise<Writer> => {
+  const writer = await cachedLookup(caller, question, async (): Promise<Writer> => {
     if (text !== undefined) {
-      const own = { schemaType: type!, schema: parsedSchema(type!, text) }
+      const own = { schemaType: type!, schema: parseSchemaText(type!, text) }
       return { ...(await writerVersion(registry, subject, own, true)), subject }
     }
     const path = `/subjects/${encodeURIComponent(subject)}/versions/${version ?? 'latest'}`
@@ -64,19 +64,20 @@ export async function writerOf(caller: Caller, choice: SchemaChoice): Promise<Wr
 }
 
 /** Throws GatewayError or SchemaError. */
-export function parsedSchema(type: string, text: string): Schema {
+export function parseSchemaText(type: string, text: string): Schema {
   if (text.length > MAX_SCHEMA_LENGTH) throw wrongSchema(`has more than ${MAX_SCHEMA_LENGTH} characters`)
   return withBudget('parsing the schema', () => formats[type]!.parse(text, []))
 }
 
 export async function versionOf(caller: Caller, { subject, id, known }: Writer): Promise<number | undefined> {
-  return (await remembered(caller, `version ${id} ${subject}`, () => registryOf(caller).find(subject, known)))?.version
+  return (await cachedLookup(caller, `version ${id} ${subject}`, () => registryOf(caller).find(subject, known)))
+    ?.version
 }
 
 /** The latest version of the subject `TOPIC-PART`. null if there is none. */
-export async function writerOfTopic(caller: Caller, topic: string, part: Part): Promise<Writer | null> {
+export async function writerOfTopic(caller: Caller, topic: string, part: KeyOrValue): Promise<Writer | null> {
   if (caller.registry === null) return null
-  return await writerOf(caller, { subject: `${topic}-${part}` }).catch((error: unknown) => {
+  return await resolveWriter(caller, { subject: `${topic}-${part}` }).catch((error: unknown) => {
     if (error instanceof SchemaError && error.status === 404) return null
     throw error
   })
@@ -90,7 +91,11 @@ export async function encodeWith(
   caller: Caller,
   { subject, id, known }: Writer,
   value: unknown,
-  { topic, part, isAvroJson = false }: { readonly topic: string; readonly part: Part; readonly isAvroJson?: boolean },
+  {
+    topic,
+    part,
+    isAvroJson = false,
+  }: { readonly topic: string; readonly part: KeyOrValue; readonly isAvroJson?: boolean },
 ): Promise<Buffer> {
   let unsent: ReturnType<typeof encodeJsonText>
   try {

@@ -19,9 +19,9 @@ export interface Read {
  * Returns committed records from `offset` on. It does not wait for new ones. Rejects with GatewayError 416 for an
  * offset after the end, or with a KafkaError.
  */
-export async function readAt(kafka: Kafka, place: TopicPartition, offset: number, maxBytes: number): Promise<Read> {
-  const { topic, partition } = place
-  const fetched = await fetchBatches(kafka.engine, place, offset, maxBytes, { isCommitted: true }).catch(
+export async function readAt(kafka: Kafka, location: TopicPartition, offset: number, maxBytes: number): Promise<Read> {
+  const { topic, partition } = location
+  const fetched = await fetchBatches(kafka.engine, location, offset, maxBytes, { isCommitted: true }).catch(
     (error: unknown) => {
       if (error instanceof KafkaError && error.code === 'OFFSET_OUT_OF_RANGE') return null
       throw error
@@ -46,15 +46,15 @@ export async function readAt(kafka: Kafka, place: TopicPartition, offset: number
 }
 
 /** Fetches fresh metadata, which includes new partitions. Rejects with KafkaError. */
-export async function topicNow(kafka: Kafka, name: string): Promise<TopicInfo> {
+export async function fetchTopic(kafka: Kafka, name: string): Promise<TopicInfo> {
   await kafka.engine.refresh([name])
   return (await kafka.engine.topics([name]))[0]!
 }
 
 /** Uses cached metadata, unless it lacks the partition. Also rejects with GatewayError 40402. */
-export async function topicWith(kafka: Kafka, name: string, partition: number): Promise<TopicInfo> {
+export async function requirePartition(kafka: Kafka, name: string, partition: number): Promise<TopicInfo> {
   const known = kafka.engine.metadata.topic(name)
-  const topic = known !== null && partition < known.partitions.length ? known : await topicNow(kafka, name)
+  const topic = known !== null && partition < known.partitions.length ? known : await fetchTopic(kafka, name)
   if (partition < topic.partitions.length) return topic
   throw new GatewayError(40_402, `The topic ${name} has no partition ${partition}`)
 }

@@ -20,7 +20,7 @@ import type { Caller } from '@ottla/service-kit'
 /** The maximum number of characters that a schema's field names may add to one record. */
 const MAX_NAMES_LENGTH = 16 * 1024 * 1024
 
-export type Part = 'key' | 'value'
+export type KeyOrValue = 'key' | 'value'
 
 /**
  * - `auto`: with its schema if it names one. Otherwise a key is a string, and a value is JSON if it is valid.
@@ -38,12 +38,12 @@ export interface View {
   readonly decrypts: boolean
 }
 
-export interface Shown {
+export interface Rendered {
   readonly json: string
   /** Why the bytes could not be decoded. */
   readonly error?: string
   /** True if the registry denied this caller, so the result must not be shared with others. */
-  readonly isPersonal?: boolean
+  readonly isCallerSpecific?: boolean
 }
 
 /** The gateway may have the keys for all callers. So decryption needs the same permission as in the console. */
@@ -52,7 +52,7 @@ export async function mayDecrypt({ kafka, registry }: Caller, topic: string): Pr
 }
 
 /** `more` is extra JSON fields, with a leading comma. Rejects only if the registry or a KMS is unavailable. */
-export async function recordJson(caller: Caller, record: ConsumerRecord, view: View, more = ''): Promise<Shown> {
+export async function recordJson(caller: Caller, record: ConsumerRecord, view: View, more = ''): Promise<Rendered> {
   const { topic, partition, offset, timestamp } = record
   const key = await partJson(caller, record, 'key', view)
   const value = await partJson(caller, record, 'value', view)
@@ -60,11 +60,16 @@ export async function recordJson(caller: Caller, record: ConsumerRecord, view: V
   const rest = error === undefined ? more : `${more},"error":${JSON.stringify(error)}`
   return {
     json: `{"topic":"${topic}","partition":${partition},"offset":${offset},"timestamp":${timestamp},"key":${key.json},"value":${value.json},"headers":${headersJson(record)}${rest}}`,
-    isPersonal: key.isPersonal === true || value.isPersonal === true,
+    isCallerSpecific: key.isCallerSpecific === true || value.isCallerSpecific === true,
   }
 }
 
-export async function partJson(caller: Caller, record: ConsumerRecord, part: Part, view: View): Promise<Shown> {
+export async function partJson(
+  caller: Caller,
+  record: ConsumerRecord,
+  part: KeyOrValue,
+  view: View,
+): Promise<Rendered> {
   const [bytes, format] = [record[part], view[part]]
   if (bytes === null) return { json: 'null' }
   if (format === 'binary') return { json: binaryJson(bytes) }
@@ -78,8 +83,8 @@ export async function partJson(caller: Caller, record: ConsumerRecord, part: Par
     if (json !== null) return { json }
   } catch (error) {
     if (error instanceof SchemaError && error.retriable) throw error
-    const isPersonal = error instanceof SchemaError && (error.status === 401 || error.status === 403)
-    return { json: binaryJson(bytes), error: `the ${part} cannot be decoded: ${reasonOf(error)}`, isPersonal }
+    const isCallerSpecific = error instanceof SchemaError && (error.status === 401 || error.status === 403)
+    return { json: binaryJson(bytes), error: `the ${part} cannot be decoded: ${reasonOf(error)}`, isCallerSpecific }
   }
   const json = part === 'value' ? validJson(bytes) : null
   // Only a tombstone is null.

@@ -6,10 +6,10 @@ import { leaderOf } from '@ottla/client/internal'
 import { BatchBuilder, ErrorCode, ProduceRequestType, type ProduceResponse } from '@ottla/protocol'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
-import { topicNow, topicWith } from './read.ts'
+import { fetchTopic, requirePartition } from './read.ts'
 
 const TIMEOUT_MS = 15_000
-const CREATION_LOOKS = 10
+const CREATION_POLLS = 10
 const CREATION_POLL_INTERVAL_MS = 100
 /** Above the ids that brokers allocate, which count up from 0, or from at most 2^52 on a mirror. */
 const FIRST_PRODUCER_ID = 3n * 2n ** 51n
@@ -49,14 +49,17 @@ export async function write(
   const { kafka } = caller
   await ensureTopic(caller, topic)
   const highest = records.reduce((most, { partition = 0 }) => Math.max(most, partition), 0)
-  const info = await topicWith(kafka, topic, highest)
+  const info = await requirePartition(kafka, topic, highest)
   if (fingerprint !== null) {
-    const results = await writeOnce(caller, info, records, fingerprint, { onProducers, doubtsId: true })
+    const results = await writeIdempotently(caller, info, records, fingerprint, { onProducers, failsOnUnknownId: true })
     if (!results.includes(UNKNOWN_ID)) return results
     // Either the topic was recreated, or a broker has stale metadata. Resending everything is harmless.
-    const isSame = (await topicNow(kafka, topic)).id === info.id
-    const now = isSame ? info : await topicWith(kafka, topic, highest)
-    return await writeOnce(caller, now, records, fingerprint, { onProducers: () => {}, doubtsId: false })
+    const isSame = (await fetchTopic(kafka, topic)).id === info.id
+    const now = isSame ? info : await requirePartition(kafka, topic, highest)
+    return await writeIdempotently(caller, now, records, fingerprint, {
+      onProducers: () => {},
+      failsOnUnknownId: false,
+    })
   }
   const { producer } = caller
   return await Promise.all(
@@ -71,7 +74,7 @@ export async function ensureTopic({ kafka: { engine } }: Caller, topic: string):
   await engine.topics([topic], { create: true }).catch(async (error: unknown) => {
     if (gatewayError(error).code !== 40_401) throw error
     // A topic that is being created is unknown at first, too.
-    for (let left = CREATION_LOOKS; left > 0 && engine.metadata.topic(topic) === null; left--) {
+    for (let left = CREATION_POLLS; left > 0 && engine.metadata.topic(topic) === null; left--) {
       await sleep(engine.world.clock, CREATION_POLL_INTERVAL_MS)
       await engine.refresh([topic])
     }
@@ -82,15 +85,18 @@ export async function ensureTopic({ kafka: { engine } }: Caller, topic: string):
 /**
  * Each request acts as an idempotent producer whose id derives from the fingerprint, and sends one batch with sequence
  * 0 per partition. The broker deduplicates a retry and returns the original offsets, so gateways keep no state. The
- * epoch carries 14 more fingerprint bits against id collisions. With `doubtsId`, a record fails immediately with
- * UNKNOWN_ID if its broker does not know the topic id.
+ * epoch carries 14 more fingerprint bits against id collisions. With `failsOnUnknownId`, a record fails immediately
+ * with UNKNOWN_ID if its broker does not know the topic id.
  */
-async function writeOnce(
+async function writeIdempotently(
   { kafka: { engine } }: Caller,
   { name: topic, id, partitions: { length: partitionCount } }: TopicInfo,
   records: readonly Outgoing[],
   fingerprint: Buffer,
-  { onProducers, doubtsId }: { readonly onProducers: (count: number) => void; readonly doubtsId: boolean },
+  {
+    onProducers,
+    failsOnUnknownId,
+  }: { readonly onProducers: (count: number) => void; readonly failsOnUnknownId: boolean },
 ): Promise<Written[]> {
   const producer = {
     producerId: FIRST_PRODUCER_ID + (fingerprint.readBigUInt64BE(0) % PRODUCER_IDS),
@@ -103,7 +109,8 @@ async function writeOnce(
   const results: Written[] = []
   const codeOf = ({ responses }: ProduceResponse): number =>
     responses[0]?.partitionResponses[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR
-  const isStale = (response: ProduceResponse): boolean => doubtsId && codeOf(response) === ErrorCode.UNKNOWN_TOPIC_ID
+  const isStale = (response: ProduceResponse): boolean =>
+    failsOnUnknownId && codeOf(response) === ErrorCode.UNKNOWN_TOPIC_ID
   const send = async ([partition, entries]: [number, [number, Outgoing][]]): Promise<void> => {
     const batch = new BatchBuilder(producer)
     for (const [, { timestamp = engine.world.clock.now(), key, value, headers = {} }] of entries) {

@@ -9,9 +9,9 @@ import { GatewayError } from '../errors.ts'
 import type { Exchange } from '../http/exchange.ts'
 import { integerParameter } from '../http/parameters.ts'
 import { registryOf } from '../records/from-json.ts'
-import { decodedJson, mayDecrypt, type Part, reasonOf, validJson, withSchema } from '../records/to-json.ts'
+import { decodedJson, type KeyOrValue, mayDecrypt, reasonOf, validJson, withSchema } from '../records/to-json.ts'
 import type { Instance } from './instance.ts'
-import { checkAccept, type Embedded, SCHEMA_TYPES, typeOf } from './media-types.ts'
+import { checkAccept, type EmbeddedFormat, SCHEMA_TYPES, typeOf } from './media-types.ts'
 
 export const MAX_TIMEOUT_MS = 60_000
 /** A response accepts no further records after this many characters. */
@@ -27,13 +27,13 @@ export async function consume(exchange: Exchange, instance: Instance): Promise<n
   const timeout = integerParameter(exchange.query, 'timeout', -1, all)
   const maxBytes = integerParameter(exchange.query, 'max_bytes', -1, all)
   const waitMs = timeout < 0 ? timeoutMs : Math.min(timeout, MAX_TIMEOUT_MS)
-  const records = await instance.take(waitMs, maxBytes < 0 ? Infinity : maxBytes, () => exchange.isGone)
+  const records = await instance.take(waitMs, maxBytes < 0 ? Infinity : maxBytes, () => exchange.isDisconnected)
   let count = 0
   try {
-    const { shown, error } = await show(caller, records, format)
+    const { shown, error } = await renderRecords(caller, records, format)
     // The error is the response for that one record, so it does not block its partition.
     const isError = error !== null && shown.length === 0
-    if (exchange.isGone) return null
+    if (exchange.isDisconnected) return null
     if (isError) exchange.respond(error.status, 'application/json', error.json)
     else exchange.respond(200, typeOf(format), `[${shown.join()}]`)
     await finished(outgoing).then(
@@ -47,10 +47,10 @@ export async function consume(exchange: Exchange, instance: Instance): Promise<n
 }
 
 /** Stops before the first value that is not in the format. Rejects if the registry is unavailable. */
-async function show(
+async function renderRecords(
   caller: Caller,
   records: readonly ConsumerRecord[],
-  format: Embedded,
+  format: EmbeddedFormat,
 ): Promise<{ readonly shown: string[]; readonly error: GatewayError | null }> {
   const shown: string[] = []
   const decrypts = new Map<string, boolean>()
@@ -77,8 +77,8 @@ async function show(
 async function jsonOf(
   caller: Caller,
   record: ConsumerRecord,
-  part: Part,
-  format: Embedded,
+  part: KeyOrValue,
+  format: EmbeddedFormat,
   decrypts: boolean,
 ): Promise<string | { readonly problem: string }> {
   const bytes = record[part]

@@ -4,7 +4,7 @@ import type { TLSSocket } from 'node:tls'
 import * as v from 'valibot'
 import { GatewayError } from '../errors.ts'
 import type { Exchange } from '../http/exchange.ts'
-import { fields, int32, list, type Reply, type Route, reply, topicField, whole } from '../http/route.ts'
+import { fields, int32, integerRange, list, type Reply, type Route, reply, topicField } from '../http/route.ts'
 import { consume, MAX_TIMEOUT_MS } from './consume.ts'
 import { exclusive, type Instance } from './instance.ts'
 import type { Instances } from './instances.ts'
@@ -18,7 +18,7 @@ const setting = (min: number, max: number): v.GenericSchema<unknown, number> =>
   v.pipe(
     v.union([v.number(), v.string()]),
     v.transform((given): unknown => Number(given)),
-    whole(min, max),
+    integerRange(min, max),
   )
 const name = v.nullish(v.pipe(v.string(), v.regex(/^.{1,255}$/, 'must have 1 to 255 characters')))
 const NewConsumer = fields({
@@ -34,12 +34,16 @@ const Subscribe = fields({
   topics: v.nullish(list(topicField, 1, 1000)),
   topic_pattern: v.nullish(v.string()),
 })
-const place = { topic: topicField, partition: int32 }
-const Partitions = fields({ partitions: list(fields(place), 0, MAX_PARTITIONS) })
-const offsets = list(fields({ ...place, offset: whole(0), metadata: v.nullish(v.string()) }), 0, MAX_PARTITIONS)
+const location = { topic: topicField, partition: int32 }
+const Partitions = fields({ partitions: list(fields(location), 0, MAX_PARTITIONS) })
+const offsets = list(
+  fields({ ...location, offset: integerRange(0), metadata: v.nullish(v.string()) }),
+  0,
+  MAX_PARTITIONS,
+)
 const Commit = fields({ offsets: v.nullish(offsets) })
 const Seek = fields({ offsets })
-const PLACE = { topic: 'orders', partition: 0 }
+const PARTITION_EXAMPLE = { topic: 'orders', partition: 0 }
 
 type InstanceRoute = Omit<Route, 'handle'> & {
   readonly handle: (exchange: Exchange, instance: Instance) => Promise<Reply | null | undefined>
@@ -94,7 +98,7 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
     method: 'GET',
     path: '/assignments',
     summary: 'Lists the partitions of a consumer',
-    example: { partitions: [PLACE] },
+    example: { partitions: [PARTITION_EXAMPLE] },
     handle: (_, instance) => Promise.resolve(reply({ partitions: instance.assignment })),
   },
   {
@@ -115,7 +119,7 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
     path: '/offsets',
     summary: 'Returns the committed offsets of the partitions in the body',
     body: Partitions,
-    example: { offsets: [{ ...PLACE, offset: 8, metadata: '' }] },
+    example: { offsets: [{ ...PARTITION_EXAMPLE, offset: 8, metadata: '' }] },
     handle: async (exchange, instance) =>
       reply({ offsets: await instance.committed((await exchange.json(Partitions)).partitions) }),
   },
@@ -135,7 +139,7 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
     path: '/records',
     summary: 'Returns the next records, in the format of the consumer',
     query: { timeout: 'How long to wait for records, in ms.', max_bytes: 'The maximum for keys and values.' },
-    example: [{ ...PLACE, key: 'YQ==', value: 'aGk=', offset: 7, timestamp: 1_700_000_000_000 }],
+    example: [{ ...PARTITION_EXAMPLE, key: 'YQ==', value: 'aGk=', offset: 7, timestamp: 1_700_000_000_000 }],
     handle: consume,
   },
 ]

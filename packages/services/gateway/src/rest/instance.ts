@@ -4,8 +4,8 @@ import { Pattern } from '@ottla/base/pattern'
 import type { Consumer, ConsumerRecord, OffsetAndMetadata, StartOffset, TopicPartition } from '@ottla/client'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
-import { sizeOf, topicWith } from '../records/read.ts'
-import type { Embedded } from './media-types.ts'
+import { requirePartition, sizeOf } from '../records/read.ts'
+import type { EmbeddedFormat } from './media-types.ts'
 
 const MIB = 1024 * 1024
 /** The memory limit for prefetched records. */
@@ -14,7 +14,7 @@ const WAITING_BYTES = 4 * MIB
 const JOIN_MS = 10_000
 
 export interface InstanceSettings {
-  readonly format: Embedded
+  readonly format: EmbeddedFormat
   readonly autoOffsetReset: 'earliest' | 'latest' | 'none'
   readonly autoCommit: boolean
   /** A read waits for this many bytes of keys and values. */
@@ -79,7 +79,7 @@ export class Instance {
 
   async assign(partitions: readonly TopicPartition[]): Promise<void> {
     if (this.#subscription !== null) throw exclusive()
-    for (const { topic, partition } of partitions) await topicWith(this.caller.kafka, topic, partition)
+    for (const { topic, partition } of partitions) await requirePartition(this.caller.kafka, topic, partition)
     await this.stop()
     void this.#start([], () => {})
     const consumer = this.#consumer!
@@ -91,17 +91,17 @@ export class Instance {
     consumer.assign(partitions.map((one, at) => (start(at) === undefined ? one : { ...one, offset: start(at)! })))
   }
 
-  seek(place: TopicPartition, to: StartOffset): void {
-    if (!this.#isAssigned(place)) {
-      throw new GatewayError(40_903, `This consumer does not have partition ${place.partition} of ${place.topic}`)
+  seek(location: TopicPartition, to: StartOffset): void {
+    if (!this.#isAssigned(location)) {
+      throw new GatewayError(40_903, `This consumer does not have partition ${location.partition} of ${location.topic}`)
     }
-    this.#waiting.delete(keyOf(place))
-    this.#delivered.delete(keyOf(place))
-    this.#consumer!.seek(place, to)
+    this.#waiting.delete(keyOf(location))
+    this.#delivered.delete(keyOf(location))
+    this.#consumer!.seek(location, to)
   }
 
   /** Waits for records until the timeout, even during a rebalance. Pass the result to `settle`. */
-  async take(timeoutMs: number, maxBytes: number, isGone: () => boolean): Promise<ConsumerRecord[]> {
+  async take(timeoutMs: number, maxBytes: number, isDisconnected: () => boolean): Promise<ConsumerRecord[]> {
     if (this.#consumer === null) throw new GatewayError(40_903, 'Subscribe to topics or assign partitions first')
     const untilMs = this.#clock.monotonic() + timeoutMs
     // A later commit supersedes a failed one, unless the caller is not authorized.
@@ -126,7 +126,7 @@ export class Instance {
       if (this.#failure !== null && taken.length === 0) throw this.#failure
       this.#consumer.resume(this.assignment)
       const leftMs = untilMs - this.#clock.monotonic()
-      if (leftMs <= 0 || isGone() || (taken.length > 0 && bytes >= this.settings.minBytes)) return taken
+      if (leftMs <= 0 || isDisconnected() || (taken.length > 0 && bytes >= this.settings.minBytes)) return taken
       await settledWithin(this.#clock, Math.min(leftMs, 500), new Promise<void>((resolve) => (this.#wake = resolve)))
     }
   }
@@ -156,15 +156,15 @@ export class Instance {
       for (const one of chosen) if (this.#delivered.get(keyOf(one)) === one) this.#delivered.delete(keyOf(one))
   }
 
-  async committed(places: readonly TopicPartition[]): Promise<OffsetAndMetadata[]> {
-    const wanted = new Set(places.map(keyOf))
-    return (await this.caller.kafka.admin().groups.committed(this.#groupId)).filter((one) => wanted.has(keyOf(one)))
+  async committed(locations: readonly TopicPartition[]): Promise<OffsetAndMetadata[]> {
+    const requested = new Set(locations.map(keyOf))
+    return (await this.caller.kafka.admin().groups.committed(this.#groupId)).filter((one) => requested.has(keyOf(one)))
   }
 
-  /** Leaves the group. `isAsked` is false if the caller may have crashed before processing its last records. */
-  async stop(isAsked = true): Promise<void> {
+  /** Leaves the group. `isGraceful` is false if the caller may have crashed before processing its last records. */
+  async stop(isGraceful = true): Promise<void> {
     try {
-      if (isAsked && this.settings.autoCommit) await this.commit()
+      if (isGraceful && this.settings.autoCommit) await this.commit()
     } finally {
       const consumer = this.#consumer
       this.#consumer = null
@@ -177,10 +177,10 @@ export class Instance {
   }
 
   #start(topics: readonly (string | RegExp)[], onPartitionsAssigned: () => void): Promise<void> {
-    const forget = (places: readonly TopicPartition[]): void => {
-      for (const place of places) {
-        this.#waiting.delete(keyOf(place))
-        this.#delivered.delete(keyOf(place))
+    const forget = (locations: readonly TopicPartition[]): void => {
+      for (const location of locations) {
+        this.#waiting.delete(keyOf(location))
+        this.#delivered.delete(keyOf(location))
       }
     }
     const consumer = this.caller.kafka.consumer({
@@ -216,8 +216,8 @@ export class Instance {
       })
   }
 
-  #isAssigned(place: TopicPartition): boolean {
-    return this.assignment.some((one) => keyOf(one) === keyOf(place))
+  #isAssigned(location: TopicPartition): boolean {
+    return this.assignment.some((one) => keyOf(one) === keyOf(location))
   }
 }
 

@@ -9,7 +9,7 @@ import { Instance, type InstanceSettings } from './instance.ts'
 const IDLE_MS = 5 * 60_000
 const MAX_WAITING_CALLS = 16
 
-interface Kept {
+interface InstanceEntry {
   readonly instance: Instance
   readonly drop: () => void
   idle: Timer | null
@@ -17,54 +17,59 @@ interface Kept {
 }
 
 export class Instances {
-  readonly #kept = new Map<string, Kept>()
+  readonly #entries = new Map<string, InstanceEntry>()
   readonly #quota = new Quota({ resource: 'consumers', capacity: 500, perPrincipal: 100, exhaustedStatus: 429 })
 
   /** Throws GatewayError. */
   create(caller: Caller, group: string, name: string, settings: InstanceSettings): void {
     const key = keyOf(caller, group, name)
     if (caller.endReason !== null) throw caller.endReason
-    if (this.#kept.has(key)) throw new GatewayError(40_902, 'This group has a consumer with this name already')
+    if (this.#entries.has(key)) throw new GatewayError(40_902, 'This group has a consumer with this name already')
     this.#quota.check(caller)
     const instance = new Instance(caller.hold(), group, settings)
     const drop = (): void => {
       if (!caller.onEnd.delete(drop)) return
-      this.#kept.delete(key)
+      this.#entries.delete(key)
       this.#quota.release(caller)
-      kept.idle?.cancel()
+      entry.idle?.cancel()
       void instance
         .runExclusive(() => instance.stop(false))
         .catch(() => {})
         .then(() => caller.release())
     }
-    const kept: Kept = { instance, drop, idle: caller.kafka.engine.world.clock.schedule(IDLE_MS, drop), calls: 0 }
+    const entry: InstanceEntry = {
+      instance,
+      drop,
+      idle: caller.kafka.engine.world.clock.schedule(IDLE_MS, drop),
+      calls: 0,
+    }
     caller.onEnd.add(drop)
-    this.#kept.set(key, kept)
+    this.#entries.set(key, entry)
     this.#quota.charge(caller, 1)
   }
 
   /** Waits for the earlier calls of the instance. Rejects with GatewayError 40403. */
   async use<T>(caller: Caller, group: string, name: string, work: (instance: Instance) => Promise<T>): Promise<T> {
     const key = keyOf(caller, group, name)
-    const kept = this.#kept.get(key)
-    if (kept === undefined) throw notFound()
-    if (kept.calls >= MAX_WAITING_CALLS) throw new GatewayError(429, 'A consumer answers one call at a time')
-    kept.calls++
-    kept.idle?.cancel()
+    const entry = this.#entries.get(key)
+    if (entry === undefined) throw notFound()
+    if (entry.calls >= MAX_WAITING_CALLS) throw new GatewayError(429, 'A consumer answers one call at a time')
+    entry.calls++
+    entry.idle?.cancel()
     try {
-      return await kept.instance.runExclusive(() => {
-        if (this.#kept.get(key) !== kept) throw notFound()
-        return work(kept.instance)
+      return await entry.instance.runExclusive(() => {
+        if (this.#entries.get(key) !== entry) throw notFound()
+        return work(entry.instance)
       })
     } finally {
-      const isIdle = --kept.calls === 0 && this.#kept.get(key) === kept
-      if (isIdle) kept.idle = caller.kafka.engine.world.clock.schedule(IDLE_MS, kept.drop)
+      const isIdle = --entry.calls === 0 && this.#entries.get(key) === entry
+      if (isIdle) entry.idle = caller.kafka.engine.world.clock.schedule(IDLE_MS, entry.drop)
     }
   }
 
   async delete(caller: Caller, group: string, name: string): Promise<void> {
     await this.use(caller, group, name, (instance) =>
-      instance.stop().finally(() => this.#kept.get(keyOf(caller, group, name))?.drop()),
+      instance.stop().finally(() => this.#entries.get(keyOf(caller, group, name))?.drop()),
     )
   }
 }

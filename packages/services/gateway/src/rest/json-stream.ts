@@ -5,7 +5,7 @@ const [QUOTE, BACKSLASH, OPEN, CLOSE] = [0x22, 0x5c, 0x7b, 0x7d]
 const SPACES = [0x20, 0x09, 0x0a, 0x0d]
 
 /** Splits a stream of concatenated JSON objects, without validating them. */
-export class JsonObjects {
+export class JsonObjectSplitter {
   #parts: Buffer[] = []
   #size = 0
   #depth = 0

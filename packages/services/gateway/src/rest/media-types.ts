@@ -5,7 +5,7 @@ import type { Route } from '../http/route.ts'
 
 export const V2 = 'application/vnd.kafka.v2+json'
 export const EMBEDDED = ['binary', 'json', 'string', 'avro', 'jsonschema', 'protobuf'] as const
-export type Embedded = (typeof EMBEDDED)[number]
+export type EmbeddedFormat = (typeof EMBEDDED)[number]
 
 /** The registry's names for the formats with a schema. */
 export const SCHEMA_TYPES: Readonly<Record<string, string | undefined>> = {
@@ -17,22 +17,22 @@ export const SCHEMA_TYPES: Readonly<Record<string, string | undefined>> = {
 const KAFKA_TYPE = /^application\/vnd\.kafka(?:\.(binary|json|string|avro|jsonschema|protobuf))?(?:\.v[12])?\+json$/
 const ANY_JSON = /^(?:application|\*)\/(?:json|\*)$/
 
-export function typeOf(format: Embedded): string {
+export function typeOf(format: EmbeddedFormat): string {
   return `application/vnd.kafka.${format}.v2+json`
 }
 
 /** Without a format, it is `binary`. Throws GatewayError 415. */
-export function sentFormat({ incoming }: Exchange): Embedded {
-  const type = bare(incoming.headers['content-type'] ?? 'application/json')
+export function sentFormat({ incoming }: Exchange): EmbeddedFormat {
+  const type = stripParameters(incoming.headers['content-type'] ?? 'application/json')
   if (type === 'application/json' || type === 'application/octet-stream') return 'binary'
   const match = KAFKA_TYPE.exec(type)
   if (match === null) throw new GatewayError(415, `Content-Type must be like ${typeOf('json')}`)
-  return (match[1] ?? 'binary') as Embedded
+  return (match[1] ?? 'binary') as EmbeddedFormat
 }
 
 /** Throws GatewayError 406 unless the caller accepts JSON, and `format` if it is given. */
-export function checkAccept({ incoming }: Exchange, format: Embedded | null): void {
-  const types = (incoming.headers.accept ?? '*/*').split(',').map(bare)
+export function checkAccept({ incoming }: Exchange, format: EmbeddedFormat | null): void {
+  const types = (incoming.headers.accept ?? '*/*').split(',').map(stripParameters)
   if (types.some((type) => ANY_JSON.test(type))) return
   const formats = types.map((type) => KAFKA_TYPE.exec(type)).filter((match) => match !== null)
   if (formats.length === 0) throw new GatewayError(406, `Accept must have ${V2} or application/json`)
@@ -53,6 +53,6 @@ export function inVersion2(routes: readonly Route[]): Route[] {
   }))
 }
 
-function bare(type: string): string {
+function stripParameters(type: string): string {
   return type.split(';', 1)[0]!.trim().toLowerCase()
 }

@@ -2,7 +2,7 @@
 import { type PartitionInfo, partial } from '@ottla/client'
 import type { Exchange } from '../http/exchange.ts'
 import { type Reply, type Route, reply } from '../http/route.ts'
-import { topicNow, topicWith } from '../records/read.ts'
+import { fetchTopic, requirePartition } from '../records/read.ts'
 
 const PARTITION = { partition: 0, leader: 1, replicas: [{ broker: 1, leader: true, in_sync: true }] }
 
@@ -37,7 +37,8 @@ export const metadataRoutes: readonly Route[] = [
     path: '/topics/:topic/partitions',
     summary: 'Lists the partitions of a topic',
     example: [PARTITION],
-    handle: async ({ caller, topic }) => reply((await topicNow(caller.kafka, topic)).partitions.map(shown)),
+    handle: async ({ caller, topic }) =>
+      reply((await fetchTopic(caller.kafka, topic)).partitions.map(partitionResponse)),
   },
   {
     method: 'GET',
@@ -45,8 +46,8 @@ export const metadataRoutes: readonly Route[] = [
     summary: 'Describes a partition',
     example: PARTITION,
     handle: async ({ caller: { kafka }, topic, partition }) => {
-      await topicNow(kafka, topic)
-      return reply(shown((await topicWith(kafka, topic, partition)).partitions[partition]!))
+      await fetchTopic(kafka, topic)
+      return reply(partitionResponse((await requirePartition(kafka, topic, partition)).partitions[partition]!))
     },
   },
   {
@@ -55,7 +56,7 @@ export const metadataRoutes: readonly Route[] = [
     summary: 'Returns the first offset of a partition, and the one after its last record',
     example: { beginning_offset: 0, end_offset: 8 },
     handle: async ({ caller: { kafka }, topic, partition }) => {
-      await topicWith(kafka, topic, partition)
+      await requirePartition(kafka, topic, partition)
       const at = async (position: 'start' | 'end'): Promise<number> =>
         (await kafka.admin().offsets.list({ topic, partition }, position))[0]!.offset
       return reply({ beginning_offset: await at('start'), end_offset: await at('end') })
@@ -64,14 +65,14 @@ export const metadataRoutes: readonly Route[] = [
 ]
 
 async function describeTopic({ caller: { kafka }, topic: name }: Exchange): Promise<Reply> {
-  const { partitions } = await topicNow(kafka, name)
+  const { partitions } = await fetchTopic(kafka, name)
   const { succeeded, failed } = await partial(kafka.admin().configs.describe({ type: 'topic', name }))
   for (const error of failed.values()) if (error.code !== 'TOPIC_AUTHORIZATION_FAILED') throw error
   const configs = Object.fromEntries(succeeded[0]?.entries.map((one) => [one.name, one.value]) ?? [])
-  return reply({ name, configs, partitions: partitions.map(shown) })
+  return reply({ name, configs, partitions: partitions.map(partitionResponse) })
 }
 
-function shown({ index, leader, replicas, isr }: PartitionInfo): object {
+function partitionResponse({ index, leader, replicas, isr }: PartitionInfo): object {
   const described = replicas.map((broker) => ({ broker, leader: broker === leader, in_sync: isr.includes(broker) }))
   return { partition: index, leader, replicas: described }
 }

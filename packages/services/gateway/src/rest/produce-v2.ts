@@ -5,10 +5,10 @@ import { GatewayError } from '../errors.ts'
 import type { Exchange } from '../http/exchange.ts'
 import { produceRecords } from '../http/produce.ts'
 import { fields, IDEMPOTENCY, int32, list, MAX_RECORDS, type Reply, type Route } from '../http/route.ts'
-import { base64Bytes, encodeWith, jsonBytes, plainBytes, type Writer, writerOf } from '../records/from-json.ts'
-import type { Part } from '../records/to-json.ts'
+import { base64Bytes, encodeWith, jsonBytes, plainBytes, resolveWriter, type Writer } from '../records/from-json.ts'
+import type { KeyOrValue } from '../records/to-json.ts'
 import { ensureTopic, type Outgoing } from '../records/write.ts'
-import { EMBEDDED, type Embedded, SCHEMA_TYPES, sentFormat, typeOf } from './media-types.ts'
+import { EMBEDDED, type EmbeddedFormat, SCHEMA_TYPES, sentFormat, typeOf } from './media-types.ts'
 
 /** Confluent's parser also accepts numeric strings. */
 const schemaId = v.nullish(v.union([int32, v.pipe(v.string(), v.regex(/^\d{1,9}$/), v.transform(Number))]))
@@ -62,7 +62,7 @@ async function produce(exchange: Exchange, inPath: number | null): Promise<Reply
     key: await writerFor(exchange, body, 'key', format),
     value: await writerFor(exchange, body, 'value', format),
   }
-  const bytesOf = (value: unknown, part: Part, at: number): Buffer | null | Promise<Buffer> => {
+  const bytesOf = (value: unknown, part: KeyOrValue, at: number): Buffer | null | Promise<Buffer> => {
     if (value === undefined || value === null) return null
     const writer = writers[part]
     if (writer !== null) return encodeWith(caller, writer, value, { topic, part, isAvroJson: true })
@@ -90,7 +90,12 @@ async function produce(exchange: Exchange, inPath: number | null): Promise<Reply
   return { status, json: JSON.stringify({ ...answer, error_code: code, message }) }
 }
 
-function writerFor(exchange: Exchange, body: Produce, part: Part, format: Embedded): Promise<Writer> | null {
+function writerFor(
+  exchange: Exchange,
+  body: Produce,
+  part: KeyOrValue,
+  format: EmbeddedFormat,
+): Promise<Writer> | null {
   const [text, id] = [body[`${part}_schema`] ?? undefined, body[`${part}_schema_id`] ?? undefined]
   const type = SCHEMA_TYPES[format]
   if (text === undefined && id === undefined) {
@@ -99,5 +104,5 @@ function writerFor(exchange: Exchange, body: Produce, part: Part, format: Embedd
   }
   if (type === undefined) throw new GatewayError(422, `A schema needs a Content-Type like ${typeOf('avro')}`)
   const subject = `${exchange.topic}-${part}`
-  return writerOf(exchange.caller, id === undefined ? { subject, type, text } : { subject, id })
+  return resolveWriter(exchange.caller, id === undefined ? { subject, type, text } : { subject, id })
 }

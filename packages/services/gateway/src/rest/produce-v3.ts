@@ -1,7 +1,7 @@
 /** Produce, as in version 3 of the REST Proxy. One request can stream any number of records. */
 
 import { drained, Mutex } from '@ottla/base'
-import { checked, limitJsonValues, parseJsonBody, SAFE_HEADERS, waitForDrain } from '@ottla/http'
+import { limitJsonValues, parseJsonBody, SAFE_HEADERS, validateInput, waitForDrain } from '@ottla/http'
 import { messageAt, type ProtobufSchema, recordNameOf } from '@ottla/schema'
 import * as v from 'valibot'
 import { GatewayError, gatewayError } from '../errors.ts'
@@ -12,16 +12,16 @@ import {
   base64Bytes,
   encodeWith,
   jsonBytes,
-  parsedSchema,
+  parseSchemaText,
   plainBytes,
   registryOf,
+  resolveWriter,
   versionOf,
-  writerOf,
 } from '../records/from-json.ts'
-import { topicWith } from '../records/read.ts'
-import type { Part } from '../records/to-json.ts'
+import { requirePartition } from '../records/read.ts'
+import type { KeyOrValue } from '../records/to-json.ts'
 import { ensureTopic } from '../records/write.ts'
-import { JsonObjects } from './json-stream.ts'
+import { JsonObjectSplitter } from './json-stream.ts'
 import { SCHEMA_TYPES } from './media-types.ts'
 
 /** Backpressure: reading pauses while this many records or bytes await their results. */
@@ -79,7 +79,7 @@ async function stream(exchange: Exchange): Promise<null> {
   await ensureTopic(caller, topic)
   outgoing.writeHead(200, { ...SAFE_HEADERS, 'content-type': 'application/json' }).flushHeaders()
   const line = (json: string): void => void outgoing.write(`${json}\r\n`)
-  const objects = new JsonObjects()
+  const objects = new JsonObjectSplitter()
   let count = 0
   let waiting = 0
   let waitingBytes = 0
@@ -135,7 +135,7 @@ async function send(
   fingerprint: Buffer | null,
 ): Promise<{ readonly result: Promise<string>; readonly size: number }> {
   const { caller, topic, params, clock } = exchange
-  const body = checked(Produce, parseJsonBody(limitJsonValues(bytes), 'exact'))
+  const body = validateInput(Produce, parseJsonBody(limitJsonValues(bytes), 'exact'))
   const [key, value] = [await encode(exchange, body.key, 'key'), await encode(exchange, body.value, 'value')]
   const timestamp = body.timestamp == null ? clock.now() : Date.parse(body.timestamp)
   if (!(timestamp >= 0)) throw new GatewayError(400, '`timestamp` must be a time from 1970 on')
@@ -144,16 +144,16 @@ async function send(
     headers[name] ??= []
     headers[name].push(one === null ? null : base64Bytes(one, 'The value of a header'))
   }
-  const place = body.partition_id == null ? {} : { partition: body.partition_id }
-  if (body.partition_id != null) await topicWith(caller.kafka, topic, body.partition_id)
-  const record = { key: key.bytes, value: value.bytes, headers, timestamp, ...place }
+  const location = body.partition_id == null ? {} : { partition: body.partition_id }
+  if (body.partition_id != null) await requirePartition(caller.kafka, topic, body.partition_id)
+  const record = { key: key.bytes, value: value.bytes, headers, timestamp, ...location }
   const size = Math.max(bytes.length, (key.bytes?.length ?? 0) + (value.bytes?.length ?? 0))
   exchange.memory.reserve(size - bytes.length)
   const result = produceRecords(exchange, [record], fingerprint).then(([written]) => {
     if (written instanceof GatewayError) return written.json
     const names = { error_code: 200, cluster_id: params['cluster'], topic_name: topic }
     const where = { partition_id: written!.partition, offset: written!.offset, timestamp: new Date(timestamp) }
-    return JSON.stringify({ ...names, ...where, key: key.facts, value: value.facts })
+    return JSON.stringify({ ...names, ...where, key: key.metadata, value: value.metadata })
   })
   return { result: result.catch((error: unknown) => gatewayError(error).json), size }
 }
@@ -161,57 +161,57 @@ async function send(
 async function encode(
   { caller, topic }: Exchange,
   given: Data | null | undefined,
-  part: Part,
-): Promise<{ readonly bytes: Buffer | null; readonly facts?: object }> {
+  part: KeyOrValue,
+): Promise<{ readonly bytes: Buffer | null; readonly metadata?: object }> {
   if (given == null) return { bytes: null }
   const { type = null, data = null, schema, schema_id: id, schema_version: version } = given
   const schemaType = SCHEMA_TYPES[type?.toLowerCase() ?? '']
   validateSchemaFields(given, schemaType)
   if (type !== null && schemaType === undefined) {
     const bytes = encodeWithoutSchema(type, data, part)
-    return { bytes, facts: { type, size: bytes?.length ?? 0 } }
+    return { bytes, metadata: { type, size: bytes?.length ?? 0 } }
   }
   const subject = given.subject ?? (await subjectOf({ caller, topic }, given, part, schemaType))
   const choice = { type: schemaType, text: schema ?? undefined, id: id ?? undefined, version: version ?? undefined }
-  const writer = await writerOf(caller, { subject, ...choice })
+  const writer = await resolveWriter(caller, { subject, ...choice })
   const bytes = data === null ? null : await encodeWith(caller, writer, data, { topic, part, isAvroJson: true })
   const actual = writer.known.schemaType === 'JSON' ? 'JSONSCHEMA' : writer.known.schemaType
-  const facts = { type: actual, subject, schema_id: writer.id, schema_version: await versionOf(caller, writer) }
-  return { bytes, facts: { ...facts, size: bytes?.length ?? 0 } }
+  const metadata = { type: actual, subject, schema_id: writer.id, schema_version: await versionOf(caller, writer) }
+  return { bytes, metadata: { ...metadata, size: bytes?.length ?? 0 } }
 }
 
 function validateSchemaFields(given: Data, schemaType: string | undefined): void {
   const { type = null, schema = null } = given
   const named = [schema, given.schema_id, given.schema_version].filter((field) => field != null).length
   const refersToSchema = named > 0 || (given.subject ?? given.subject_name_strategy) != null
-  if (type !== null && schemaType === undefined && refersToSchema) throw wrong(`${type} has no schema`)
-  if (named > 1) throw wrong('Send only one of `schema`, `schema_id` and `schema_version`')
-  if (schema !== null && schemaType === undefined) throw wrong('`schema` needs a `type`')
+  if (type !== null && schemaType === undefined && refersToSchema) throw badRequest(`${type} has no schema`)
+  if (named > 1) throw badRequest('Send only one of `schema`, `schema_id` and `schema_version`')
+  if (schema !== null && schemaType === undefined) throw badRequest('`schema` needs a `type`')
 }
 
 async function subjectOf(
   { caller, topic }: Pick<Exchange, 'caller' | 'topic'>,
   { subject_name_strategy: strategy, schema, schema_id: id }: Data,
-  part: Part,
+  part: KeyOrValue,
   schemaType: string | undefined,
 ): Promise<string> {
   if ((strategy ?? 'TOPIC_NAME') === 'TOPIC_NAME') return `${topic}-${part}`
-  if ((schema ?? id) == null) throw wrong(`${strategy} needs \`schema\` or \`schema_id\``)
+  if ((schema ?? id) == null) throw badRequest(`${strategy} needs \`schema\` or \`schema_id\``)
   const known =
     schema == null
       ? await registryOf(caller).byId(id!)
-      : { schemaType: schemaType!, schema: parsedSchema(schemaType!, schema) }
+      : { schemaType: schemaType!, schema: parseSchemaText(schemaType!, schema) }
   const message = known.schemaType === 'PROTOBUF' ? messageAt(known.schema as ProtobufSchema, [0]) : null
   const name = recordNameOf({ known, message })
-  if (name === undefined) throw wrong(`${strategy} needs a schema with a name`)
+  if (name === undefined) throw badRequest(`${strategy} needs a schema with a name`)
   return strategy === 'RECORD_NAME' ? name : `${topic}-${name}`
 }
 
-function wrong(message: string): GatewayError {
+function badRequest(message: string): GatewayError {
   return new GatewayError(400, message)
 }
 
-function encodeWithoutSchema(type: string, data: unknown, part: Part): Buffer | null {
+function encodeWithoutSchema(type: string, data: unknown, part: KeyOrValue): Buffer | null {
   if (data === null) return null
   const field = `\`${part}.data\``
   if (type === 'BINARY') return base64Bytes(data, field)

@@ -18,7 +18,7 @@ export const clusterTools: readonly Tool[] = [
         clusterId,
         isHealthy,
         outage,
-        problems: problems.map(withoutQuote),
+        problems: problems.map(redactConnectorError),
         topics,
         partitions,
         groups,
@@ -94,7 +94,7 @@ export const clusterTools: readonly Tool[] = [
 ]
 
 /** A connector's error message can quote a classified field. */
-function withoutQuote(problem: Problem): Problem {
+function redactConnectorError(problem: Problem): Problem {
   return problem.kind === 'connector' ? { ...problem, text: 'has failed. See describe_connector' } : problem
 }
 

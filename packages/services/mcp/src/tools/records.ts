@@ -43,8 +43,8 @@ export const recordTools: readonly Tool[] = [
       checkTopic(topic)
       const path = { topic, partition: String(partition), offset: String(offset) }
       const record = await get('getRecord', path)
-      const headers = record.headers.map(({ name, value }) => ({ name, value: readable(value) }))
-      return { ...record, key: readable(record.key), value: readable(record.value), headers }
+      const headers = record.headers.map(({ name, value }) => ({ name, value: renderPayload(value) }))
+      return { ...record, key: renderPayload(record.key), value: renderPayload(record.value), headers }
     },
   ),
   tool(
@@ -83,7 +83,7 @@ async function search(
   return { records, searched, partitionsLeftOut: leftOut, undecoded, next: next === '' ? null : next }
 }
 
-function readable(payload: Payload | null): object | null {
+function renderPayload(payload: Payload | null): object | null {
   if (payload === null) return null
   const { size, decoded, problem, base64, isMasked } = payload
   const bytes = Buffer.from(base64, 'base64')

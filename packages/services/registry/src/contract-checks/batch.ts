@@ -3,15 +3,15 @@
  * thread, which starts with the first batch.
  */
 import { Worker } from 'node:worker_threads'
-import type { Job, Verdict } from './thread.ts'
+import type { Job, JobResult } from './thread.ts'
 
 /** In the published package, the worker's bundle is next to this file. */
-const CODE = new URL(import.meta.url.endsWith('.ts') ? './thread.ts' : './contract-thread.js', import.meta.url)
+const WORKER_ENTRY = new URL(import.meta.url.endsWith('.ts') ? './thread.ts' : './contract-thread.js', import.meta.url)
 const MAX_HEAP_MB = 512
 /** Bounds how long one batch can block the others. */
 const MAX_BATCH_MS = 2000
 /** Work budgets only estimate a rule's duration. After this timeout, the thread is replaced. */
-const STUCK_MS = 5000
+const WATCHDOG_TIMEOUT_MS = 5000
 /** The time is counted in ticks, so that a pause of the whole process does not count. */
 const TICK_MS = 250
 const MAX_VALUES = 200_000
@@ -66,22 +66,22 @@ export class ContractBatch {
 interface Thread {
   readonly worker: Worker
   /** In the order of the jobs. */
-  readonly waiting: { readonly resolve: (verdict: Verdict) => void; readonly reject: (error: unknown) => void }[]
+  readonly waiting: { readonly resolve: (verdict: JobResult) => void; readonly reject: (error: unknown) => void }[]
 }
 
 let thread: Thread | null = null
 
-function run(job: Job): Promise<Verdict> {
-  thread ??= started()
+function run(job: Job): Promise<JobResult> {
+  thread ??= startThread()
   const { worker, waiting } = thread
   worker.postMessage(job)
   worker.ref()
   return new Promise((resolve, reject) => waiting.push({ resolve, reject }))
 }
 
-function started(): Thread {
+function startThread(): Thread {
   const resourceLimits = { maxOldGenerationSizeMb: MAX_HEAP_MB }
-  const worker = new Worker(CODE, { name: 'contracts', execArgv: [], resourceLimits })
+  const worker = new Worker(WORKER_ENTRY, { name: 'contracts', execArgv: [], resourceLimits })
   const waiting: Thread['waiting'] = []
   let failure: unknown = new Error('the thread has ended')
   let watch: NodeJS.Timeout | undefined
@@ -90,7 +90,7 @@ function started(): Thread {
     if (thread?.worker === worker) thread = null
     for (const { reject } of waiting.splice(0)) reject(failure)
   }
-  worker.on('message', (message: Verdict | 'begun') => {
+  worker.on('message', (message: JobResult | 'begun') => {
     clearInterval(watch)
     if (waiting.length === 0) return
     if (message !== 'begun') {
@@ -101,8 +101,8 @@ function started(): Thread {
     }
     let ticks = 0
     watch = setInterval(() => {
-      if (++ticks * TICK_MS < STUCK_MS) return
-      waiting.shift()!.resolve({ errors: [], isComplete: false, spentMs: STUCK_MS })
+      if (++ticks * TICK_MS < WATCHDOG_TIMEOUT_MS) return
+      waiting.shift()!.resolve({ errors: [], isComplete: false, spentMs: WATCHDOG_TIMEOUT_MS })
       end()
       void worker.terminate()
     }, TICK_MS)

@@ -20,7 +20,7 @@ export interface Job {
   readonly maxMs: number
 }
 
-export interface Verdict {
+export interface JobResult {
   /** By the position in the job. */
   readonly errors: readonly (readonly [at: number, reason: string])[]
   readonly isComplete: boolean
@@ -45,11 +45,11 @@ function checkOf(versions: Job['versions']): Check {
     cachedLength = 0
   }
   cachedLength += CHECK_LENGTH + JSON.stringify(versions.own).length
-  checks.set(name, compiled(versions))
+  checks.set(name, compileCheck(versions))
   return checks.get(name)!
 }
 
-function compiled(versions: Job['versions']): Check {
+function compileCheck(versions: Job['versions']): Check {
   const parsed = new Map<number, KnownSchema>()
   const knownOf = ({ token, text, needed, ...known }: Definition): KnownSchema => {
     if (!parsed.has(token))
@@ -84,6 +84,6 @@ parentPort!.on('message', ({ versions, bytes, lengths, maxMs }: Job) => {
     const reason = check(next(lengths[2 * at + 1]!), header)
     if (reason !== null) errors.push([at, reason])
   } while (2 * ++at < lengths.length && errors.length < MAX_ERRORS && performance.now() - began < maxMs)
-  const verdict: Verdict = { errors, isComplete: 2 * at === lengths.length, spentMs: performance.now() - began }
+  const verdict: JobResult = { errors, isComplete: 2 * at === lengths.length, spentMs: performance.now() - began }
   parentPort!.postMessage(verdict)
 })

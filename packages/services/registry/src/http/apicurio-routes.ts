@@ -2,7 +2,7 @@
  * The calls that the serializers of Apicurio Registry 3 make. They use the same subjects and ids as all other clients.
  * An artifact is a subject. Both the content id and the global id are the id of the schema.
  */
-import { checked, jsonObject, verbatim } from '@ottla/http'
+import { jsonObject, validateInput, verbatim } from '@ottla/http'
 import * as v from 'valibot'
 import type { Version } from '../entities.ts'
 import { noSchema, RegistryError } from '../errors.ts'
@@ -57,12 +57,12 @@ export const apicurioRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: VERSION,
-    run: (call) => shown(named(call), call.path['group'], call.path['artifact']),
-    subjects: ofArtifact,
+    run: (call) => versionMetadata(findByName(call), call.path['group'], call.path['artifact']),
+    subjects: artifactSubjects,
   },
-  ...textAndReferences(`${VERSION}/content`, `${VERSION}/references`, named, ofArtifact),
+  ...textAndReferences(`${VERSION}/content`, `${VERSION}/references`, findByName, artifactSubjects),
   ...['contentIds', 'globalIds'].flatMap((kind) =>
-    textAndReferences(`${APICURIO}/ids/${kind}/:id`, `${APICURIO}/ids/${kind}/:id/references`, withId, ofId),
+    textAndReferences(`${APICURIO}/ids/${kind}/:id`, `${APICURIO}/ids/${kind}/:id/references`, findById, idSubjects),
   ),
 ]
 
@@ -104,25 +104,25 @@ function subjectOf(group: unknown, artifact: unknown): string {
   return typeof group !== 'string' || group === DEFAULT_GROUP ? artifact : `${group}.${artifact}`
 }
 
-function ofArtifact({ path }: Call): string[] {
+function artifactSubjects({ path }: Call): string[] {
   return [subjectOf(path['group'], path['artifact'])]
 }
 
-function ofId({ registry, path }: Call): string[] {
+function idSubjects({ registry, path }: Call): string[] {
   return registry.catalog.byId(Number(path['id']), null).map(({ subject }) => subject)
 }
 
-function named({ registry, path }: Call): Version {
+function findByName({ registry, path }: Call): Version {
   const version = path['version'] === LATEST ? 'latest' : path['version']!
   return registry.catalog.version(subjectOf(path['group'], path['artifact']), version)
 }
 
-function withId({ registry, path }: Call): Version {
+function findById({ registry, path }: Call): Version {
   if (!/^\d+$/.test(path['id']!)) throw noSchema(`${path['id']} `)
   return registry.catalog.byId(Number(path['id']), null)[0]!
 }
 
-function shown({ id, version, schemaType }: Version, groupId: unknown, artifactId: unknown): object {
+function versionMetadata({ id, version, schemaType }: Version, groupId: unknown, artifactId: unknown): object {
   const ids = { globalId: id, contentId: id }
   return { groupId, artifactId, version: String(version), ...ids, artifactType: schemaType, state: 'ENABLED' }
 }
@@ -131,7 +131,7 @@ async function register({ registry, path, query, body, enforcing }: Call): Promi
   if (query.get('ifExists') !== 'FIND_OR_CREATE_VERSION') {
     throw new RegistryError(400, 'this registry has only the value FIND_OR_CREATE_VERSION for auto-register.if-exists')
   }
-  const { artifactId, artifactType, firstVersion } = checked(ArtifactBody, body)
+  const { artifactId, artifactType, firstVersion } = validateInput(ArtifactBody, body)
   const { content: schema, references } = firstVersion.content
   const request = schemaRequest({
     schema,
@@ -143,7 +143,7 @@ async function register({ registry, path, query, body, enforcing }: Call): Promi
     })),
   })
   const found = await registry.register(subjectOf(path['group'], artifactId), request, false, enforcing)
-  return { version: shown(found, path['group'], artifactId) }
+  return { version: versionMetadata(found, path['group'], artifactId) }
 }
 
 /** Finds the version of an artifact that has the text in the body. */
@@ -156,6 +156,6 @@ function search(call: Call): object {
   const request = schemaRequest({ schema: body, schemaType: query.get('artifactType'), references })
   const options = { normalize: flag(call, 'canonical'), deleted: false }
   const found = registry.catalog.same(subject, request, options)
-  const versions = found === null ? [] : [shown(found, group, artifact)]
+  const versions = found === null ? [] : [versionMetadata(found, group, artifact)]
   return { count: versions.length, versions }
 }

@@ -14,11 +14,11 @@ import {
 } from '@ottla/http'
 import { RegistryError } from '../errors.ts'
 import type { Registry } from '../registry.ts'
-import type { Enforcing } from '../rules.ts'
-import { DEFAULT_CONTEXT, subjectIn } from '../subject-name.ts'
+import type { EnforcementPermission } from '../rules.ts'
+import { DEFAULT_CONTEXT, qualifySubject } from '../subject-name.ts'
 import { APICURIO, apicurioRoutes } from './apicurio-routes.ts'
 import { type Call, PlainText, type Route } from './call.ts'
-import { forwardToPrimary, type Peers, ticketOf } from './forward.ts'
+import { forwardToPrimary, type Peers, redeemTicket } from './forward.ts'
 import { bodyText, responseType } from './media-types.ts'
 import { authorize, type Rights } from './rights.ts'
 import { schemaRoutes } from './schema-routes.ts'
@@ -42,7 +42,7 @@ type Bindings = {
 }
 export type RegistryApp = App<Bindings>
 
-const EVERYTHING: Rights = { mayRead: true, mayChange: true }
+const ALL_RIGHTS: Rights = { mayRead: true, mayChange: true }
 
 export function registryApp(
   registry: Registry,
@@ -67,7 +67,7 @@ export function registryApp(
     app.on(route.method, paths, async (c) => {
       const type = responseType(c.req.header('accept'))
       // A request with a ticket has already been authorized and audited by the forwarding registry.
-      const check = (body: Buffer): Promise<Enforcing> => {
+      const check = (body: Buffer): Promise<EnforcementPermission> => {
         const call = callOf(c, registry, route, body)
         if (route.changes === true) {
           c.env.onChange?.(
@@ -76,9 +76,9 @@ export function registryApp(
             route.subjects?.(call)[0] ?? call.path['subject'],
           )
         }
-        return authorize(c.env.rights ?? EVERYTHING, route, call)
+        return authorize(c.env.rights ?? ALL_RIGHTS, route, call)
       }
-      let enforcing = await ticketOf(peers, c.req.raw)
+      let enforcing = await redeemTicket(peers, c.req.raw)
       if (route.hasSubjectInBody !== true) enforcing ??= await check(Buffer.alloc(0))
       const bytes = route.method === 'GET' ? Buffer.alloc(0) : await readBody(c.env)
       enforcing ??= await check(bytes)
@@ -109,9 +109,9 @@ function callOf({ req }: Context<Bindings>, registry: Registry, { isText }: Rout
   const given: Call['path'] = req.param()
   const context = given['context']?.replaceAll(':', '') ?? DEFAULT_CONTEXT
   const { subject } = given
-  const path = { ...given, context, ...(subject === undefined ? {} : { subject: subjectIn(context, subject) }) }
+  const path = { ...given, context, ...(subject === undefined ? {} : { subject: qualifySubject(context, subject) }) }
   const query = new URL(req.url).searchParams
-  if (query.has('subject')) query.set('subject', subjectIn(context, query.get('subject')!))
+  if (query.has('subject')) query.set('subject', qualifySubject(context, query.get('subject')!))
   return {
     registry,
     path,

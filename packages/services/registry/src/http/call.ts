@@ -1,6 +1,6 @@
 import type { RouteSpec } from '@ottla/http'
 import type { Registry } from '../registry.ts'
-import type { Enforcing } from '../rules.ts'
+import type { EnforcementPermission } from '../rules.ts'
 
 /** A request, as the routes see it. */
 export interface Call {
@@ -10,7 +10,7 @@ export interface Call {
   readonly query: URLSearchParams
   readonly body: unknown
   /** What the user may do with the enforcement of the subject. */
-  readonly enforcing: Enforcing
+  readonly enforcing: EnforcementPermission
 }
 
 export interface Route extends RouteSpec {

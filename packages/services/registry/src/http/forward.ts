@@ -8,14 +8,14 @@ import { forward } from '@ottla/http/light'
 import type { PeerAuthenticator } from '@ottla/service-kit'
 import type { Election, Primary } from '../election.ts'
 import { RegistryError } from '../errors.ts'
-import type { Enforcing } from '../rules.ts'
+import type { EnforcementPermission } from '../rules.ts'
 
 /** Marks a forwarded request, which is never forwarded again, to prevent loops. */
 const FORWARDED = 'x-forward'
 /** A random ticket that replaces the password. It is valid for one request to one registry. */
 export const TICKET = 'ottla-ticket'
 const TIMEOUT_MS = 60_000
-const PASSED: readonly string[] = ['accept', 'content-type']
+const FORWARDED_HEADERS: readonly string[] = ['accept', 'content-type']
 
 export interface Peers {
   readonly election: Election
@@ -31,7 +31,7 @@ export async function forwardToPrimary(
   primary: Primary,
   request: Request,
   body: Buffer,
-  enforcing: Enforcing,
+  enforcing: EnforcementPermission,
 ): Promise<{ readonly status: number; readonly text: string }> {
   const { method, headers } = request
   if (headers.has(FORWARDED)) {
@@ -47,7 +47,7 @@ export async function forwardToPrimary(
   const own: Record<string, string> = { [FORWARDED]: 'true' }
   if (tickets !== null) own[TICKET] = await tickets.issueTicket(scopeOf(primary.memberId, request), enforcing)
   const upstream = { url: target.origin, ca: tls?.ca, headers: own, idleTimeoutMs: TIMEOUT_MS }
-  const passed = Object.fromEntries([...headers].filter(([name]) => PASSED.includes(name)))
+  const passed = Object.fromEntries([...headers].filter(([name]) => FORWARDED_HEADERS.includes(name)))
   try {
     const response = await forward(upstream, { method, path: pathOf(request), headers: passed, body })
     return { status: response.status, text: await responseText(response) }
@@ -60,11 +60,14 @@ export async function forwardToPrimary(
  * Redeems a peer's ticket, and returns the user's enforcement permission. Returns null for a direct client request.
  * Rejects with RegistryError for an invalid ticket.
  */
-export async function ticketOf({ election, tickets }: Peers, request: Request): Promise<Enforcing | null> {
+export async function redeemTicket(
+  { election, tickets }: Peers,
+  request: Request,
+): Promise<EnforcementPermission | null> {
   const ticket = request.headers.get(TICKET)
   if (ticket === null || tickets === null) return null
   const claim = await tickets.redeemTicket(scopeOf(election.memberId, request), ticket, 'once')
-  if (claim !== null) return claim as Enforcing
+  if (claim !== null) return claim as EnforcementPermission
   throw new RegistryError(40101, 'the request is not from a registry of this cluster, or the primary has changed')
 }
 

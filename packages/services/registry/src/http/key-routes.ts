@@ -1,5 +1,5 @@
 /** Confluent's DEK registry API, and per-person keys. The registry sees only wrapped keys. */
-import { checked, jsonObject } from '@ottla/http'
+import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
 import { RegistryError } from '../errors.ts'
 import { type DataKeys, type Dek, type Kek, noKey, type Stored } from '../keys/data-keys.ts'
@@ -77,7 +77,12 @@ export function dataKeyRoutes(keys: DataKeys): Route[] {
           keys.keks(flag(call, 'deleted')).map(({ name }) => name),
         ),
     },
-    { method: 'POST', path: KEKS, body: KekBody, run: ({ body }) => keys.create(checked(KekBody, body, invalid)) },
+    {
+      method: 'POST',
+      path: KEKS,
+      body: KekBody,
+      run: ({ body }) => keys.create(validateInput(KekBody, body, invalid)),
+    },
     { method: 'GET', path: `${KEKS}/:kek`, isForAllUsers: true, run: (call) => kekOf(call) },
     {
       method: 'GET',
@@ -93,7 +98,7 @@ export function dataKeyRoutes(keys: DataKeys): Route[] {
       subjects,
       body: DekBody,
       run: ({ path, body }) =>
-        keys.create({ ...checked(DekBody, body, invalid), kekName: path['kek']!, subject: path['subject']! }),
+        keys.create({ ...validateInput(DekBody, body, invalid), kekName: path['kek']!, subject: path['subject']! }),
     },
     { method: 'GET', path: DEKS, subjects, run: (call) => deksOf(call, undefined, '1')[0] },
     {
@@ -137,7 +142,7 @@ export function personKeyRoutes(keys: PersonKeys): Route[] {
       subjects,
       body: PersonKeyBody,
       run: async (call) =>
-        shown(await keys.create(nameOf(call), checked(PersonKeyBody, call.body, invalid).encryptedKeyMaterial)),
+        shown(await keys.create(nameOf(call), validateInput(PersonKeyBody, call.body, invalid).encryptedKeyMaterial)),
     },
     {
       method: 'GET',

@@ -10,7 +10,7 @@ const READABLE: ReadonlySet<string> = new Set([...OWN, 'application/octet-stream
 
 /** Returns the type of the response. Throws RegistryError if the client accepts none. */
 export function responseType(accept: string | undefined): string {
-  const wanted = (accept ?? '*/*')
+  const requested = (accept ?? '*/*')
     .split(',')
     .map((part) => {
       const [type = '', ...parameters] = part.split(';').map((text) => text.trim().toLowerCase())
@@ -18,7 +18,7 @@ export function responseType(accept: string | undefined): string {
       return { type, weight: weight === undefined ? 1 : Number(weight.slice(2)) }
     })
     .sort((a, b) => b.weight - a.weight)
-  for (const { type } of wanted) {
+  for (const { type } of requested) {
     const found = OWN.find((one) => one === type)
     if (found !== undefined) return found
     if (type === '*' || type.startsWith('*/') || type === 'application/*') return OWN[0]

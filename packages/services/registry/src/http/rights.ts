@@ -5,7 +5,7 @@
 import type { TopicRights } from '@ottla/client/internal'
 import { topicOf } from '../enforcement.ts'
 import { RegistryError } from '../errors.ts'
-import type { Enforcing } from '../rules.ts'
+import type { EnforcementPermission } from '../rules.ts'
 import type { Call, Route } from './call.ts'
 
 /** The rights of the user who has sent a request. */
@@ -24,14 +24,14 @@ export async function authorize(
   { mayRead, mayChange, ofTopics }: Rights,
   route: Route,
   call: Call,
-): Promise<Enforcing> {
+): Promise<EnforcementPermission> {
   const { changes = false } = route
   if (route.isForAllUsers === true) return 'none'
   const hasAll = changes ? mayChange : mayRead
   if (hasAll && (!changes || ofTopics === undefined)) return 'any'
   const topics = [...new Set(subjectsOf(route, call).flatMap((one) => topicOf(one) ?? []))].slice(0, MAX_TOPICS)
   const found = topics.length === 0 ? [] : ((await ofTopics?.(topics)) ?? [])
-  const [needed, isEnough] = needs(route)
+  const [needed, isEnough] = requiredPermission(route)
   if (!hasAll && !found.some(isEnough)) {
     const own =
       route.subjects === undefined || ofTopics === undefined ? '' : `, or ${needed} for the topic of the subject`
@@ -43,7 +43,7 @@ export async function authorize(
   return found[0]?.mayAlterConfigs === true ? 'any' : found[0]?.isMissing === true ? 'off' : 'none'
 }
 
-function needs({ changes, method }: Route): [string, (rights: TopicRights) => boolean] {
+function requiredPermission({ changes, method }: Route): [string, (rights: TopicRights) => boolean] {
   // A producer looks its schema up, too.
   if (changes !== true) return ['READ or WRITE', ({ mayRead, mayWrite }) => mayRead || mayWrite]
   return method === 'POST' ? ['WRITE', (one) => one.mayWrite] : ['ALTER_CONFIGS', (one) => one.mayAlterConfigs]

@@ -1,9 +1,9 @@
 import { formats } from '@ottla/schema'
-import { isWanted } from '../catalog.ts'
+import { matchesFilter } from '../catalog.ts'
 import type { Version } from '../entities.ts'
 import { noSchema, RegistryError } from '../errors.ts'
 import { type Call, deletedOf, flag, PlainText, page, type Route } from './call.ts'
-import { shownContent, shownVersion } from './show.ts'
+import { schemaResponse, versionResponse } from './responses.ts'
 
 function versionsOf({ registry, path, query }: Call): readonly Version[] {
   const id = path['id']!
@@ -15,7 +15,7 @@ function versionsOf({ registry, path, query }: Call): readonly Version[] {
 function usesOf(call: Call): readonly Version[] {
   const subject = call.query.get('subject')
   return versionsOf(call).filter(
-    (one) => isWanted(one, deletedOf(call)) && (subject === null || one.subject === subject),
+    (one) => matchesFilter(one, deletedOf(call)) && (subject === null || one.subject === subject),
   )
 }
 
@@ -26,11 +26,11 @@ export const schemaRoutes: readonly Route[] = [
     path: '/schemas',
     run: (call) => {
       const { catalog } = call.registry
-      const wanted = deletedOf(call)
-      const subjects = catalog.subjects(call.query.get('subjectPrefix') ?? ':*:', wanted)
+      const requested = deletedOf(call)
+      const subjects = catalog.subjects(call.query.get('subjectPrefix') ?? ':*:', requested)
       const isLatestOnly = flag(call, 'latestOnly')
-      const all = subjects.flatMap((subject) => catalog.versions(subject, wanted).slice(isLatestOnly ? -1 : 0))
-      return page(call, all).map((one) => shownVersion(call, one))
+      const all = subjects.flatMap((subject) => catalog.versions(subject, requested).slice(isLatestOnly ? -1 : 0))
+      return page(call, all).map((one) => versionResponse(call, one))
     },
   },
   {
@@ -41,7 +41,11 @@ export const schemaRoutes: readonly Route[] = [
       const [first] = versionsOf(call)
       const { context } = call.path
       const last = call.registry.catalog.state.contexts.get(context!)?.lastId
-      return { ...shownContent(call, first!), guid: first!.guid, ...(flag(call, 'fetchMaxId') ? { maxId: last } : {}) }
+      return {
+        ...schemaResponse(call, first!),
+        guid: first!.guid,
+        ...(flag(call, 'fetchMaxId') ? { maxId: last } : {}),
+      }
     },
   },
   {
@@ -76,7 +80,7 @@ export const schemaRoutes: readonly Route[] = [
       const { catalog } = call.registry
       if (first === undefined) throw noSchema(`${call.path['guid']} `)
       const found = catalog.state.contexts.get(first.context)!.byId.get(first.id)![0]!
-      return { ...shownContent(call, found), guid: found.guid }
+      return { ...schemaResponse(call, found), guid: found.guid }
     },
   },
   { method: 'GET', path: '/schemas/guids/:guid/ids', run: (call) => idsOf(call) },

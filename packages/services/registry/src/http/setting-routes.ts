@@ -1,7 +1,7 @@
 import { RegistryError } from '../errors.ts'
 import { ModeBody, modeRequest, SettingsBody, settingsRequest } from '../requests.ts'
 import { type Call, flag, type Route } from './call.ts'
-import { echoedSettings } from './show.ts'
+import { echoedSettings } from './responses.ts'
 
 /** null for the whole registry. */
 const subjectOf = ({ path }: Call): string | null => path['subject'] ?? null
@@ -9,7 +9,7 @@ const subjectOf = ({ path }: Call): string | null => path['subject'] ?? null
 const subjects = ({ path }: Call): string[] => [path['subject']!]
 
 /** Each setting has the same routes for one subject and for the whole registry. */
-const both = (path: string, method: Route['method'], run: Route['run']): Route[] => {
+const globalAndSubjectRoutes = (path: string, method: Route['method'], run: Route['run']): Route[] => {
   const isMode = path === '/mode'
   const route = {
     method,
@@ -23,7 +23,7 @@ const both = (path: string, method: Route['method'], run: Route['run']): Route[]
 }
 
 export const settingRoutes: readonly Route[] = [
-  ...both('/config', 'GET', (call) => {
+  ...globalAndSubjectRoutes('/config', 'GET', (call) => {
     const { catalog } = call.registry
     const subject = subjectOf(call)
     if (subject === null || flag(call, 'defaultToGlobal')) return catalog.settings(subject)
@@ -31,14 +31,14 @@ export const settingRoutes: readonly Route[] = [
     if (own !== null) return own
     throw new RegistryError(40408, `Subject '${subject}' does not have subject-level compatibility configured`)
   }),
-  ...both('/config', 'PUT', async (call) => {
+  ...globalAndSubjectRoutes('/config', 'PUT', async (call) => {
     const request = settingsRequest(call.body)
     return echoedSettings(await call.registry.changeSettings(subjectOf(call), request))
   }),
-  ...both('/config', 'DELETE', async (call) => {
+  ...globalAndSubjectRoutes('/config', 'DELETE', async (call) => {
     return echoedSettings(await call.registry.removeSettings(subjectOf(call)))
   }),
-  ...both('/mode', 'GET', (call) => {
+  ...globalAndSubjectRoutes('/mode', 'GET', (call) => {
     const { catalog } = call.registry
     const subject = subjectOf(call)
     if (subject === null || flag(call, 'defaultToGlobal')) return { mode: catalog.mode(subject) }
@@ -46,11 +46,13 @@ export const settingRoutes: readonly Route[] = [
     if (own !== null) return { mode: own }
     throw new RegistryError(40409, `Subject '${subject}' does not have subject-level mode configured`)
   }),
-  ...both('/mode', 'PUT', async (call) => {
+  ...globalAndSubjectRoutes('/mode', 'PUT', async (call) => {
     const mode = modeRequest(call.body)
     await call.registry.changeMode(subjectOf(call), mode, flag(call, 'force'))
     return { mode }
   }),
-  ...both('/mode', 'DELETE', async (call) => ({ mode: await call.registry.removeMode(subjectOf(call)) })),
+  ...globalAndSubjectRoutes('/mode', 'DELETE', async (call) => ({
+    mode: await call.registry.removeMode(subjectOf(call)),
+  })),
   { method: 'GET', path: '/contexts', run: ({ registry }) => [...registry.catalog.state.contexts.keys()].sort() },
 ]

@@ -2,9 +2,9 @@ import { describeIncompatibility } from '../compatibility.ts'
 import { noSubject } from '../errors.ts'
 import { SchemaBody, schemaRequest } from '../requests.ts'
 import { type Call, deletedOf, flag, PlainText, page, type Route } from './call.ts'
-import { shownVersion } from './show.ts'
+import { versionResponse } from './responses.ts'
 
-const subjectOf = ({ registry, path }: Call): string => registry.catalog.aliased(path['subject']!)
+const subjectOf = ({ registry, path }: Call): string => registry.catalog.resolveAlias(path['subject']!)
 
 const versionOf = (call: Call): ReturnType<Call['registry']['catalog']['version']> =>
   call.registry.catalog.version(subjectOf(call), call.path['version']!, deletedOf(call))
@@ -22,7 +22,7 @@ const routes: readonly Route[] = [
     body: SchemaBody,
     run: (call) => {
       const options = { normalize: flag(call, 'normalize'), deleted: flag(call, 'deleted') }
-      return shownVersion(call, call.registry.lookUp(subjectOf(call), schemaRequest(call.body), options))
+      return versionResponse(call, call.registry.lookUp(subjectOf(call), schemaRequest(call.body), options))
     },
   },
   {
@@ -37,8 +37,8 @@ const routes: readonly Route[] = [
     path: '/subjects/:subject/metadata',
     run: (call) => {
       const values = call.query.getAll('value')
-      const wanted = Object.fromEntries(call.query.getAll('key').map((key, at) => [key, values[at] ?? '']))
-      return shownVersion(call, call.registry.catalog.withProperties(subjectOf(call), wanted, deletedOf(call)))
+      const requested = Object.fromEntries(call.query.getAll('key').map((key, at) => [key, values[at] ?? '']))
+      return versionResponse(call, call.registry.catalog.withProperties(subjectOf(call), requested, deletedOf(call)))
     },
   },
   {
@@ -73,7 +73,7 @@ const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/subjects/:subject/versions/:version',
-    run: (call) => shownVersion(call, versionOf(call)),
+    run: (call) => versionResponse(call, versionOf(call)),
   },
   {
     method: 'GET',
@@ -101,13 +101,13 @@ const routes: readonly Route[] = [
     method: 'POST',
     path: '/compatibility/subjects/:subject/versions/:version',
     body: SchemaBody,
-    run: (call) => checked(call, call.path['version']!),
+    run: (call) => checkCompatibility(call, call.path['version']!),
   },
   {
     method: 'POST',
     path: '/compatibility/subjects/:subject/versions',
     body: SchemaBody,
-    run: (call) => checked(call, null),
+    run: (call) => checkCompatibility(call, null),
   },
 ]
 
@@ -118,7 +118,7 @@ export const subjectRoutes: readonly Route[] = routes.map((route) =>
     : route,
 )
 
-function checked(call: Call, version: string | null): object {
+function checkCompatibility(call: Call, version: string | null): object {
   const problems = call.registry.check(subjectOf(call), schemaRequest(call.body), version)
   if (problems.length === 0) return { is_compatible: true, ...(flag(call, 'verbose') && { messages: [] }) }
   // `problems` is Ottla's extension. It is opt-in, because some clients reject unknown fields.

@@ -2,7 +2,7 @@
 import type { Kafka } from '@ottla/client'
 import { Quota } from '@ottla/http/light'
 import { RegistryError, tooManyKeys } from '../errors.ts'
-import { FORGETS_SOON, KeyTopic } from './key-topic.ts'
+import { KeyTopic, PROMPT_COMPACTION } from './key-topic.ts'
 
 export interface Kek {
   readonly name: string
@@ -50,7 +50,11 @@ export class DataKeys {
   constructor(kafka: Kafka, topic: string, maxKeys: number = MAX_KEYS) {
     this.#quota = new Quota({ resource: 'keys', capacity: maxKeys })
     this.#now = () => kafka.engine.world.clock.now()
-    this.topic = new KeyTopic(kafka, { topic, configs: FORGETS_SOON, apply: (key, value) => this.#apply(key, value) })
+    this.topic = new KeyTopic(kafka, {
+      topic,
+      configs: PROMPT_COMPACTION,
+      apply: (key, value) => this.#apply(key, value),
+    })
   }
 
   keks(deleted: boolean): Stored<Kek>[] {
@@ -65,8 +69,8 @@ export class DataKeys {
   }
 
   /** The matching DEKs, sorted by version. */
-  deks(wanted: Partial<DekName>, deleted: boolean): Stored<Dek>[] {
-    const parts = Object.entries(wanted) as [keyof DekName, unknown][]
+  deks(requested: Partial<DekName>, deleted: boolean): Stored<Dek>[] {
+    const parts = Object.entries(requested) as [keyof DekName, unknown][]
     return [...this.#all.values()]
       .filter((one): one is Stored<Dek> => !('name' in one) && parts.every(([name, value]) => one[name] === value))
       .filter((one) => deleted || !one.deleted)
@@ -89,18 +93,24 @@ export class DataKeys {
   }
 
   /** `find` returns the keys, also deleted ones. */
-  async mark(find: () => readonly Stored<Kek | Dek>[], wanted: 'live' | 'deleted' | 'destroyed'): Promise<void> {
+  async mark(find: () => readonly Stored<Kek | Dek>[], requested: 'live' | 'deleted' | 'destroyed'): Promise<void> {
     await this.topic.change(async (append) => {
       const keys = find()
       for (const one of keys) {
-        if (wanted === 'destroyed' && !one.deleted)
+        if (requested === 'destroyed' && !one.deleted)
           throw new RegistryError(40471, 'The key must be deleted before it is deleted permanently')
-        if (wanted !== 'live' && 'name' in one && this.deks({ kekName: one.name }, wanted === 'destroyed').length > 0)
+        if (
+          requested !== 'live' &&
+          'name' in one &&
+          this.deks({ kekName: one.name }, requested === 'destroyed').length > 0
+        )
           throw new RegistryError(42272, `The KEK '${one.name}' still has data keys`)
-        if (wanted === 'live' && !('name' in one)) this.kek(one.kekName, false)
+        if (requested === 'live' && !('name' in one)) this.kek(one.kekName, false)
       }
       await append(
-        keys.map((one) => this.#record(one, wanted === 'destroyed' ? null : { ...one, deleted: wanted === 'deleted' })),
+        keys.map((one) =>
+          this.#record(one, requested === 'destroyed' ? null : { ...one, deleted: requested === 'deleted' }),
+        ),
       )
     })
   }

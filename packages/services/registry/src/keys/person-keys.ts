@@ -8,7 +8,7 @@ import type { Kafka } from '@ottla/client'
 import { Quota } from '@ottla/http/light'
 import { tooManyKeys } from '../errors.ts'
 import type { DataKeys } from './data-keys.ts'
-import { FORGETS_SOON, KeyTopic } from './key-topic.ts'
+import { KeyTopic, PROMPT_COMPACTION } from './key-topic.ts'
 
 export interface PersonKeyName {
   /** The hash of the person's id: `personOf` of `@ottla/schema`. */
@@ -45,7 +45,11 @@ export class PersonKeys {
   ) {
     this.#dataKeys = dataKeys
     this.#quota = new Quota({ resource: 'keys', capacity: maxKeys })
-    this.topic = new KeyTopic(kafka, { topic, configs: FORGETS_SOON, apply: (key, value) => this.#apply(key, value) })
+    this.topic = new KeyTopic(kafka, {
+      topic,
+      configs: PROMPT_COMPACTION,
+      apply: (key, value) => this.#apply(key, value),
+    })
   }
 
   find({ person, kekName, subject }: PersonKeyName): PersonKey | undefined {

@@ -26,13 +26,13 @@ import { Rights } from '../statements/rights.ts'
 import { BodyWriter } from './body-writer.ts'
 import { insertStream, Target } from './inserts.ts'
 import { outputFor, typeFor } from './outputs.ts'
-import { bodyOf, Properties, prepared, type SqlContext, Variables, withCall } from './requests.ts'
+import { bodyOf, Properties, type SqlContext, Variables, withCall, withProperties } from './requests.ts'
 
 /** The emulated ksqlDB version, which clients use to select their requests. */
 const API_VERSION = '0.29.0'
 const SERVICE_ID = 'default_'
 /** The poll interval while a query is starting. */
-const START_MS = 50
+const STARTUP_POLL_MS = 50
 
 const Statements = jsonObject({ ksql: v.string(), streamsProperties: Properties, sessionVariables: Variables })
 const Select = jsonObject({ sql: v.string(), properties: Properties, sessionVariables: Variables })
@@ -63,9 +63,12 @@ export function sqlApp(server: SqlServer): App<object, Caller> {
   const { limits, clusterId, options } = server
   const requests = concurrencyQuota('running requests', limits)
   const authenticated = authenticate((request) => {
-    const wanted = String(request.headers[CLUSTER_HEADER] ?? clusterId)
-    if (wanted === clusterId) return options.authenticator.identify(request)
-    throw new ServerError(40_900, `this SQL server belongs to the cluster ${clusterId}, not to ${wanted.slice(0, 100)}`)
+    const requested = String(request.headers[CLUSTER_HEADER] ?? clusterId)
+    if (requested === clusterId) return options.authenticator.identify(request)
+    throw new ServerError(
+      40_900,
+      `this SQL server belongs to the cluster ${clusterId}, not to ${requested.slice(0, 100)}`,
+    )
   })
   const audited = audit<Caller>(options.audit)
   for (const { method, path, run } of routes) {
@@ -103,7 +106,7 @@ export function sqlApp(server: SqlServer): App<object, Caller> {
 
 async function runStatements(call: Call, c: SqlContext): Promise<unknown> {
   const { ksql, streamsProperties, sessionVariables } = await bodyOf(c, call, Statements)
-  return await execute(ksql, sessionVariables, await prepared(call, streamsProperties))
+  return await execute(ksql, sessionVariables, await withProperties(call, streamsProperties))
 }
 
 async function closeQuery(call: Call, c: SqlContext): Promise<object> {
@@ -143,7 +146,7 @@ async function select(path: '/query' | '/query-stream', c: SqlContext, call: Cal
     const [statement, ...others] = statementsOf(sql, sessionVariables)
     if (statement?.type !== 'select' || others.length > 0)
       throw new ServerError(40_001, `${path} takes one "select". Send other statements to /ksql`)
-    await selects.run(statement, await prepared(call, properties), output)
+    await selects.run(statement, await withProperties(call, properties), output)
   } catch (error) {
     if (!writer.hasBegun) throw serverError(error, sql)
     await output.fail(serverError(error))
@@ -167,7 +170,7 @@ async function caughtUp({ server, caller, signal }: Call): Promise<boolean> {
     for (const { id } of queries.filter(({ sink }) => rights.maySee(sink.topic))) {
       while (log.catalog.queries.has(id) && (await runners.stateOf(id).running?.caughtUp(until)) !== true) {
         if (until.aborted) return false
-        await sleep(options.clock, START_MS)
+        await sleep(options.clock, STARTUP_POLL_MS)
         if (runners.stateOf(id).error !== null)
           throw new ServerError(40_001, `the query ${id} has failed. \`show queries\` has the reason`)
       }

@@ -4,7 +4,7 @@ import type { Clock } from '@ottla/base'
 import { SAFE_HEADERS, waitForDrain } from '@ottla/http'
 
 /** The TCP keep-alive delay, which ends the query of a client that has vanished. */
-const PROBE_MS = 30_000
+const KEEP_ALIVE_DELAY_MS = 30_000
 
 /** Streams a response with backpressure. */
 export class BodyWriter {
@@ -30,7 +30,7 @@ export class BodyWriter {
     if (outgoing.destroyed || outgoing.writableEnded) return
     if (!outgoing.headersSent) {
       // A stream of HTTP/2 has no socket of its own.
-      if (outgoing.socket instanceof Socket) outgoing.socket.setKeepAlive(true, PROBE_MS)
+      if (outgoing.socket instanceof Socket) outgoing.socket.setKeepAlive(true, KEEP_ALIVE_DELAY_MS)
       outgoing.writeHead(200, { 'content-type': this.#type, ...SAFE_HEADERS }).flushHeaders()
     }
     if (outgoing.write(text)) return

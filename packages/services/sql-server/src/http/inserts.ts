@@ -1,13 +1,13 @@
 /** `POST /inserts-stream`: a line with the target, and then a line of JSON for each row. Each row gets an ack. */
 import { parseJson } from '@ottla/base'
-import { anyObject, checked, jsonObject } from '@ottla/http'
+import { anyObject, jsonObject, validateInput } from '@ottla/http'
 import { type JsonObject, rowEncoder } from '@ottla/sql'
 import * as v from 'valibot'
 import type { Call } from '../call.ts'
 import { ServerError, serverError } from '../errors.ts'
 import { BodyWriter } from './body-writer.ts'
 import { DELIMITED_TYPE } from './outputs.ts'
-import { MAX_BODY_BYTES, Properties, prepared, type SqlContext } from './requests.ts'
+import { MAX_BODY_BYTES, Properties, type SqlContext, withProperties } from './requests.ts'
 
 export const Target: v.GenericSchema<unknown, { target: string; properties: Readonly<Record<string, unknown>> }> =
   jsonObject({ target: v.string(), properties: Properties })
@@ -36,8 +36,8 @@ export async function insertStream(c: SqlContext, call: Call): Promise<void> {
     if (encode === null) {
       const first = lines.shift()!
       try {
-        const { target, properties } = checked(Target, objectOf(first))
-        const { environment } = await prepared(call, properties)
+        const { target, properties } = validateInput(Target, objectOf(first))
+        const { environment } = await withProperties(call, properties)
         encode = await rowEncoder(target, log.catalog, environment)
       } catch (error) {
         throw serverError(error, '')
@@ -67,7 +67,7 @@ export async function insertStream(c: SqlContext, call: Call): Promise<void> {
 
 function objectOf(line: string): JsonObject {
   try {
-    if (line.length <= MAX_BODY_BYTES) return checked(anyObject, parseJson(line)) as JsonObject
+    if (line.length <= MAX_BODY_BYTES) return validateInput(anyObject, parseJson(line)) as JsonObject
   } catch {
     throw new ServerError(40_000, 'each line must be a JSON object')
   }

@@ -2,13 +2,13 @@
 import { type Column, type JsonObject, jsonText, ksqlText, typeText } from '@ottla/sql'
 import { EVENTS_TYPE, type QueryEvent } from '@ottla/sql/client'
 import type { ServerError } from '../errors.ts'
-import type { Output } from '../queries/selects.ts'
+import type { Output } from '../queries/transient-queries.ts'
 import type { BodyWriter } from './body-writer.ts'
 
 export const DELIMITED_TYPE = 'application/vnd.ksqlapi.delimited.v1'
 export const V1_TYPE = 'application/vnd.ksql.v1+json'
 /** Rows are written in chunks of about this many characters. */
-const PART_LENGTH = 64 * 1024
+const CHUNK_LENGTH = 64 * 1024
 const MAX_TABLE_ROWS = 1000
 const MAX_TABLE_LENGTH = 1024 * 1024
 const MAX_NOTES = 20
@@ -28,18 +28,22 @@ export function typeFor(path: '/query' | '/query-stream', accept: string): strin
 
 export function outputFor(path: '/query' | '/query-stream', type: string, writer: BodyWriter): FailingOutput {
   if (type === EVENTS_TYPE) return events(writer)
-  return ksql(writer, path === '/query' || type === V1_TYPE ? FIRST_API : SECOND_API, type !== DELIMITED_TYPE)
+  return ksql(
+    writer,
+    path === '/query' || type === V1_TYPE ? QUERY_FORMAT : QUERY_STREAM_FORMAT,
+    type !== DELIMITED_TYPE,
+  )
 }
 
 /** The message formats of one ksqlDB query API. */
-interface Shapes {
+interface MessageFormat {
   readonly header: (queryId: string, columns: readonly Column[], ends: boolean) => object
   readonly row: (values: unknown[], isDeleted: boolean) => object
   readonly last: (isAtLimit: boolean) => object | null
   readonly error: (body: object) => object
 }
 
-const FIRST_API: Shapes = {
+const QUERY_FORMAT: MessageFormat = {
   header: (queryId, columns, ends) => {
     const schema = columns.map(
       ({ name, type, role }) => `\`${name}\` ${typeText(type)}${ends && role === 'key' ? ' KEY' : ''}`,
@@ -51,7 +55,7 @@ const FIRST_API: Shapes = {
   error: (errorMessage) => ({ errorMessage }),
 }
 
-const SECOND_API: Shapes = {
+const QUERY_STREAM_FORMAT: MessageFormat = {
   header: (queryId, columns) => ({
     queryId,
     columnNames: columns.map(({ name }) => name),
@@ -62,10 +66,10 @@ const SECOND_API: Shapes = {
   error: (body) => body,
 }
 
-function ksql(writer: BodyWriter, shapes: Shapes, isArray: boolean): FailingOutput {
+function ksql(writer: BodyWriter, shapes: MessageFormat, isArray: boolean): FailingOutput {
   let columns: readonly Column[] = []
   // Clients parse the array line by line, so each line must be written together with its comma.
-  const endsLines = !isArray || shapes === FIRST_API
+  const endsLines = !isArray || shapes === QUERY_FORMAT
   const item = (value: object): string =>
     endsLines ? `${ksqlText(value)}${isArray ? ',' : ''}\n` : `,\n${ksqlText(value)}`
   const end = (last: object | null): Promise<void> => {
@@ -87,7 +91,7 @@ function ksql(writer: BodyWriter, shapes: Shapes, isArray: boolean): FailingOutp
       return writer.write((isArray ? '[' : '') + (endsLines ? item(header) : ksqlText(header)))
     },
     rows: async (rows) => {
-      for (const part of partsOf(rows, textOf, PART_LENGTH)) await writer.write(part.join(''))
+      for (const part of toChunks(rows, textOf, CHUNK_LENGTH)) await writer.write(part.join(''))
     },
     end: (isAtLimit) => end(shapes.last(isAtLimit)),
     fail: ({ body }) => end(shapes.error(body)),
@@ -105,11 +109,11 @@ function events(writer: BodyWriter): FailingOutput {
       for (const message of early) await send({ type: 'note', message })
     },
     rows: async (rows) => {
-      for (const part of partsOf(rows, jsonText, PART_LENGTH))
+      for (const part of toChunks(rows, jsonText, CHUNK_LENGTH))
         await writer.write(`{"type":"rows","rows":[${part.join(',')}]}\n`)
     },
     table: (rows) => {
-      const [first = []] = partsOf(rows.slice(0, MAX_TABLE_ROWS), jsonText, MAX_TABLE_LENGTH)
+      const [first = []] = toChunks(rows.slice(0, MAX_TABLE_ROWS), jsonText, MAX_TABLE_LENGTH)
       return writer.write(`{"type":"table","total":${rows.length},"rows":[${first.join(',')}]}\n`)
     },
     caughtUp: ({ topic, records, existing }) => send({ type: 'caught up', topic, records, existing }),
@@ -124,7 +128,7 @@ function events(writer: BodyWriter): FailingOutput {
   }
 }
 
-function* partsOf(
+function* toChunks(
   rows: readonly JsonObject[],
   textOf: (row: JsonObject) => string,
   limit: number,

@@ -1,5 +1,5 @@
 /** Turns an authenticated request into a `Call`, and reads its body. */
-import { anyObject, type Context, checked, parseJsonBody, readBody } from '@ottla/http'
+import { anyObject, type Context, parseJsonBody, readBody, validateInput } from '@ottla/http'
 import type { Caller } from '@ottla/service-kit'
 import { type Environment, withSetting } from '@ottla/sql'
 import * as v from 'valibot'
@@ -36,7 +36,7 @@ export async function withCall<T>(c: SqlContext, server: SqlServer, work: (call:
 
 export async function bodyOf<T>(c: SqlContext, { server }: Call, schema: v.GenericSchema<unknown, T>): Promise<T> {
   const timeout = { clock: server.options.clock, ms: server.limits.clientTimeoutMs }
-  return checked(schema, parseJsonBody(await readBody(c.env, { maxBytes: MAX_BODY_BYTES, timeout })))
+  return validateInput(schema, parseJsonBody(await readBody(c.env, { maxBytes: MAX_BODY_BYTES, timeout })))
 }
 
 export const Properties: v.GenericSchema<unknown, Readonly<Record<string, unknown>>> = v.nullish(anyObject, {})
@@ -51,7 +51,7 @@ export const Variables: v.GenericSchema<unknown, Map<string, string>> = v.pipe(
 )
 
 /** Returns the request context with these settings and the latest catalog. */
-export async function prepared(call: Call, properties: Readonly<Record<string, unknown>>): Promise<Call> {
+export async function withProperties(call: Call, properties: Readonly<Record<string, unknown>>): Promise<Call> {
   let environment: Environment = call.environment
   for (const [name, value] of Object.entries(properties))
     environment = withSetting(environment, { name, value: typeof value === 'string' ? value : JSON.stringify(value) })

@@ -22,7 +22,7 @@ it('accepts a ticket only at its receiver, for its query, and until it expires',
   }
   const receiver = await join((echo.address() as AddressInfo).port)
   const sender = await join(1)
-  const sentTicket = async (): Promise<string> => (await sender.ask(receiver.address, 'Q', '/'))!.text
+  const sentTicket = async (): Promise<string> => (await sender.queryPeer(receiver.address, 'Q', '/'))!.text
   const forbidden = { status: 403 }
 
   const ticket = await sentTicket()

@@ -36,7 +36,7 @@ export class Peers {
   }
 
   /** Resolves to null if the server does not respond. Group members that are not peers are never contacted. */
-  async ask(address: string, queryId: string, path: string): Promise<{ status: number; text: string } | null> {
+  async queryPeer(address: string, queryId: string, path: string): Promise<{ status: number; text: string } | null> {
     const peer = this.#log.peers.get(address)
     if (peer === undefined) return null
     const target = `/peers/${encodeURIComponent(queryId)}${path}`

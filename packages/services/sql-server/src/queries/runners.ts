@@ -4,10 +4,10 @@ import { cleanUp, type Environment, type PersistentQuery, RunningQuery } from '@
 import type { CommandLog } from '../statements/command-log.ts'
 import type { Peers } from './peers.ts'
 
-const FIRST_RETRY_MS = 1000
-const LAST_RETRY_MS = 60_000
+const INITIAL_BACKOFF_MS = 1000
+const MAX_BACKOFF_MS = 60_000
 const CLEAN_PAUSE_MS = 200
-const KEPT_PROBLEMS = 10
+const MAX_PROBLEMS = 10
 const MAX_MESSAGE_LENGTH = 2000
 
 export interface RunnersOptions {
@@ -49,7 +49,7 @@ class Runner {
         if (this.#isStopped) return
         failures = this.error === null ? 0 : failures + 1
         this.error = (error as Error).message.slice(0, MAX_MESSAGE_LENGTH)
-        const delayMs = Math.round(backoffMs(failures, FIRST_RETRY_MS, LAST_RETRY_MS, random))
+        const delayMs = Math.round(backoffMs(failures, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS, random))
         logger.log('error', 'a query has failed, and starts again', { query: query.id, reason: this.error, delayMs })
         await new Promise<void>((resolve) => {
           const timer = clock.schedule(delayMs, resolve)
@@ -65,7 +65,7 @@ class Runner {
   async #run(query: PersistentQuery): Promise<void> {
     const { environment, peers, sessionTimeoutMs } = this.#options
     const onProblem = (message: string): void => {
-      if (this.problems.push(message.slice(0, MAX_MESSAGE_LENGTH)) > KEPT_PROBLEMS) this.problems.shift()
+      if (this.problems.push(message.slice(0, MAX_MESSAGE_LENGTH)) > MAX_PROBLEMS) this.problems.shift()
     }
     // Kept short, because a dead server's open transaction blocks consumers of the results.
     const transactionTimeoutMs = sessionTimeoutMs + (query.commitIntervalMs ?? 0)
@@ -77,7 +77,7 @@ class Runner {
         sessionTimeoutMs,
         transactionTimeoutMs,
         applicationServer: peers.address,
-        askServer: (to, path) => peers.ask(to, query.id, path),
+        askServer: (to, path) => peers.queryPeer(to, query.id, path),
       },
     )
     if (this.#isStopped) return
@@ -105,7 +105,7 @@ export class Runners {
   }
 
   /** Starts and stops queries to match the catalog. */
-  follow(): void {
+  reconcile(): void {
     const queries = this.#isClosed ? new Map<string, PersistentQuery>() : this.#options.log.catalog.queries
     for (const [id, runner] of this.#runners) {
       if (queries.has(id)) continue
@@ -155,7 +155,7 @@ export class Runners {
 
   async close(): Promise<void> {
     this.#isClosed = true
-    this.follow()
+    this.reconcile()
     await Promise.all(this.#stopping)
   }
 }

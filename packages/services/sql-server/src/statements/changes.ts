@@ -6,11 +6,11 @@ import { FORBIDDEN, ServerError, serverError } from '../errors.ts'
 import { statusOf } from './command-log.ts'
 import { Rights, topicsOf } from './rights.ts'
 
-const TRIES = 10
+const MAX_ATTEMPTS = 10
 
 export async function change(statement: Change, call: Call): Promise<EntityBody> {
   const { log, runners } = call.server
-  for (let tries = 0; tries < TRIES; tries++) {
+  for (let tries = 0; tries < MAX_ATTEMPTS; tries++) {
     await runners.cleanUp(0)
     const { catalog } = log
     const command = await commandOf(statement, catalog, call.environment, (draft) => check(draft, catalog, call))
@@ -44,10 +44,10 @@ async function check(command: Command, catalog: Catalog, { caller, server }: Cal
   // The message names no topic of a query that the caller may not see.
   if (command.type === 'terminate' && ended.some(({ sink }) => !rights.maySee(sink.topic)))
     throw new ServerError(FORBIDDEN, 'this would end a query that you may not see. `show queries` lists the others')
-  for (const query of [...started, ...ended]) rights.needQuery(query)
-  if (added !== undefined && !rights.maySee(added.topic)) rights.need('READ', added.topic)
+  for (const query of [...started, ...ended]) rights.authorizeQuery(query)
+  if (added !== undefined && !rights.maySee(added.topic)) rights.authorize('READ', added.topic)
   if (removed !== undefined && (caller.id === '' || log.authors.get(removed.name) !== caller.id))
-    rights.need('WRITE', removed.topic)
+    rights.authorize('WRITE', removed.topic)
   if (started.length > 0 && after.queries.size > limits.persistentQueries)
     throw new SqlError(`there are ${limits.persistentQueries} persistent queries already. Terminate one of them`)
   if (added !== undefined && after.sources.size > limits.sources)

@@ -56,7 +56,7 @@ export class CommandLog {
 
   async start(): Promise<void> {
     await this.catchUp()
-    this.#lookLater()
+    this.#schedulePoll()
   }
 
   /** Resolves when the catalog has all commands of all servers. Only the first command creates the topic. */
@@ -116,13 +116,13 @@ export class CommandLog {
     return this.#log
   }
 
-  #lookLater(): void {
+  #schedulePoll(): void {
     if (this.#isOpen || this.#isClosed) return
     // The next request reports a persistent error.
-    const look = (): Promise<void> => this.catchUp().catch(() => {})
+    const poll = (): Promise<void> => this.catchUp().catch(() => {})
     this.#timer = this.#kafka.engine.world.clock.schedule(
       POLL_INTERVAL_MS,
-      () => void look().then(() => this.#lookLater()),
+      () => void poll().then(() => this.#schedulePoll()),
     )
   }
 
@@ -131,10 +131,10 @@ export class CommandLog {
     if (kind === 'cleaned') this.leftovers.delete(name)
     else if (kind === 'server') this.peers.set(name, value as Peer)
     else if (kind !== 'command') throw new Error(`the key ${key.slice(0, 100)} is unknown`)
-    else if (this.#carryOut(value as Entry) && this.#sent.has(key)) this.#sent.set(key, offset)
+    else if (this.#applyCommand(value as Entry) && this.#sent.has(key)) this.#sent.set(key, offset)
   }
 
-  #carryOut({ command, commandId, author, version }: Entry): boolean {
+  #applyCommand({ command, commandId, author, version }: Entry): boolean {
     const before = this.catalog
     if ((version ?? before.version) !== before.version || before.problemOf(command) !== null) return false
     this.statuses.set(commandId, statusOf(command))

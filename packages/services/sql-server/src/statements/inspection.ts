@@ -13,11 +13,14 @@ import type { Entity, EntityBody, FieldInfo, QueryInfo, SchemaInfo, SourceInfo }
 import type { Call } from '../call.ts'
 import { Rights, topicsOf } from './rights.ts'
 
-type Question = Extract<Statement, { type: 'show' | 'describe' | 'explain' }>
+type Inspection = Extract<Statement, { type: 'show' | 'describe' | 'explain' }>
 
-export async function inspectionResponse(question: Question, call: Call): Promise<EntityBody & Pick<Entity, 'rows'>> {
+export async function inspectionResponse(
+  inspection: Inspection,
+  call: Call,
+): Promise<EntityBody & Pick<Entity, 'rows'>> {
   const { log, runners } = call.server
-  const all = await inspectCatalog(question, log.catalog, call.environment)
+  const all = await inspectCatalog(inspection, log.catalog, call.environment)
   const rights = await Rights.of(call.caller.kafka, topicsIn(all))
   const shown = visible(all, rights)
   const infoOf = (query: PersistentQuery): QueryInfo => {
@@ -29,8 +32,8 @@ export async function inspectionResponse(question: Question, call: Call): Promis
       failure ?? (missing === undefined ? null : `the topic ${missing} is deleted. Create it again, or end the query`)
     const state = error === null ? 'RUNNING' : 'ERROR'
     // Error messages can contain record values.
-    const mayKnow = !query.unmask && sources.every(({ topic }) => rights.mayRead(topic))
-    const isHidden = !mayKnow && call.caller.id !== ''
+    const maySeeErrors = !query.unmask && sources.every(({ topic }) => rights.mayRead(topic))
+    const isHidden = !maySeeErrors && call.caller.id !== ''
     return {
       id,
       queryString: statement,
@@ -46,7 +49,7 @@ export async function inspectionResponse(question: Question, call: Call): Promis
       problems: isHidden ? [] : problems,
     }
   }
-  const isDraft = question.type === 'explain' && 'type' in question.subject
+  const isDraft = inspection.type === 'explain' && 'type' in inspection.subject
   const body = bodyOf(shown, infoOf, isDraft)
   const states = body['@type'] === 'queries' ? body.queries.map(({ id, state, error }) => ({ id, state, error })) : []
   return { ...body, rows: rowsOf(shown).map((row, at) => ({ ...states[at], ...row })) }
@@ -64,7 +67,7 @@ function visible(found: InspectionResult, rights: Rights): InspectionResult {
   if ('sources' in found) return { ...found, sources: found.sources.filter(({ topic }) => rights.maySee(topic)) }
   if (found.type === 'queries') return { ...found, queries: only(found.queries) }
   const topic = found.type === 'source' ? found.source.topic : found.type === 'plan' && found.query?.sink.topic
-  if (typeof topic === 'string' && !rights.maySee(topic)) rights.need('READ', topic)
+  if (typeof topic === 'string' && !rights.maySee(topic)) rights.authorize('READ', topic)
   return found.type === 'source' ? { ...found, readers: only(found.readers), writers: only(found.writers) } : found
 }
 

@@ -36,15 +36,15 @@ export class Rights {
   }
 
   /** Throws ServerError. */
-  need(operation: 'READ' | 'WRITE', topic: string): void {
+  authorize(operation: 'READ' | 'WRITE', topic: string): void {
     if (operation === 'READ' ? this.mayRead(topic) : this.mayWrite(topic)) return
     throw new ServerError(FORBIDDEN, `you need the permission ${operation} for the topic ${topic}`)
   }
 
   /** Requires the permissions to start or terminate a query. Throws ServerError. */
-  needQuery({ sources, sink }: PersistentQuery): void {
-    for (const { topic } of sources) this.need('READ', topic)
-    this.need('WRITE', sink.topic)
+  authorizeQuery({ sources, sink }: PersistentQuery): void {
+    for (const { topic } of sources) this.authorize('READ', topic)
+    this.authorize('WRITE', sink.topic)
   }
 }
 

@@ -2,25 +2,25 @@
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import type { AclRow } from '../../../src/api-types.ts'
-import { Failure } from '../../parts/notice.tsx'
+import { Failure } from '../../components/notice.tsx'
 import { call } from '../../state/api.ts'
-import { go, query, withQuery } from '../../state/route.ts'
-import { changeKind, kind, OPERATIONS, sentence } from './words.ts'
+import { navigate, query, withQuery } from '../../state/route.ts'
+import { changeKind, describeAcl, kind, OPERATIONS } from './labels.ts'
 
-interface Purpose {
+interface Preset {
   readonly id: string
   readonly label: string
   readonly explanation: string
 }
 
-const purposes: readonly Purpose[] = [
+const presets: readonly Preset[] = [
   { id: '', label: 'Read a topic', explanation: 'As a member of a consumer group.' },
   { id: 'write', label: 'Write to a topic', explanation: 'And create it if it does not exist.' },
   { id: 'other', label: 'Something else', explanation: 'One permission of your choice.' },
 ]
 
 /** The ACLs that the URL describes. */
-function wanted(): AclRow[] {
+function aclsFromQuery(): AclRow[] {
   const principal = `User:${query('user') || '…'}`
   const pattern = query('begins') === '' ? 'literal' : 'prefixed'
   const resource = query('for') === 'other' ? query('resource') || 'topic' : 'topic'
@@ -41,12 +41,12 @@ function wanted(): AclRow[] {
 
 export function AddRules(): VNode {
   const error = useSignal<string | null>(null)
-  const rules = wanted()
+  const rules = aclsFromQuery()
   const add = async (event: Event): Promise<void> => {
     event.preventDefault()
     try {
       await call('/api/acls', { method: 'POST', body: { acls: rules } })
-      go(`/access?filter=${encodeURIComponent(query('user'))}`)
+      navigate(`/access?filter=${encodeURIComponent(query('user'))}`)
     } catch (failure) {
       error.value = (failure as Error).message
     }
@@ -63,20 +63,20 @@ export function AddRules(): VNode {
         <Text name="user" label="User" />
         <fieldset>
           <legend>What may the user do?</legend>
-          {purposes.map(({ id, label, explanation }) => (
+          {presets.map(({ id, label, explanation }) => (
             <label key={id} class="option">
               <input
                 type="radio"
                 name="for"
                 checked={id === query('for')}
-                onInput={() => go(withQuery({ for: id }), true)}
+                onInput={() => navigate(withQuery({ for: id }), true)}
               />
               <b>{label}</b>
               <span class="soft">{explanation}</span>
             </label>
           ))}
         </fieldset>
-        {isOther && <Other resource={resource} />}
+        {isOther && <CustomAclFields resource={resource} />}
         {(!isOther || resource !== 'cluster') && (
           <div class="line">
             <Text name="name" label={isOther ? `Name of the ${kind(resource)}` : 'Topic'} />
@@ -88,7 +88,7 @@ export function AddRules(): VNode {
           <p class="soft">This adds:</p>
           <ul>
             {rules.map((rule) => (
-              <li key={sentence(rule)}>{sentence(rule)}</li>
+              <li key={describeAcl(rule)}>{describeAcl(rule)}</li>
             ))}
           </ul>
         </div>
@@ -104,7 +104,7 @@ export function AddRules(): VNode {
 }
 
 /** The form fields for a custom ACL. */
-function Other({ resource }: { readonly resource: string }): VNode {
+function CustomAclFields({ resource }: { readonly resource: string }): VNode {
   return (
     <>
       <label class="line">
@@ -121,7 +121,7 @@ function Other({ resource }: { readonly resource: string }): VNode {
         Permission
         <select
           value={query('operation') || OPERATIONS[resource]![0]![0]}
-          onChange={({ currentTarget }) => go(withQuery({ operation: currentTarget.value }), true)}
+          onChange={({ currentTarget }) => navigate(withQuery({ operation: currentTarget.value }), true)}
         >
           {OPERATIONS[resource]!.map(([operation, words]) => (
             <option key={operation} value={operation}>
@@ -145,7 +145,7 @@ function Text({ name, label }: { readonly name: string; readonly label: string }
         autocomplete="off"
         spellcheck={false}
         value={query(name)}
-        onInput={({ currentTarget }) => go(withQuery({ [name]: currentTarget.value }), true)}
+        onInput={({ currentTarget }) => navigate(withQuery({ [name]: currentTarget.value }), true)}
       />
     </label>
   )
@@ -157,7 +157,7 @@ function Check({ name, label }: { readonly name: string; readonly label: string 
       <input
         type="checkbox"
         checked={query(name) !== ''}
-        onInput={({ currentTarget }) => go(withQuery({ [name]: currentTarget.checked ? '1' : '' }), true)}
+        onInput={({ currentTarget }) => navigate(withQuery({ [name]: currentTarget.checked ? '1' : '' }), true)}
       />
       {label}
     </label>

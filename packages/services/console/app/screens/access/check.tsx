@@ -2,9 +2,17 @@
 import type { VNode } from 'preact'
 import type { AccessResponse } from '../../../src/api-types.ts'
 import { useLive } from '../../state/live.ts'
-import { go, query, withQuery } from '../../state/route.ts'
+import { navigate, query, withQuery } from '../../state/route.ts'
 import { AccessFailure, AccessHead } from './head.tsx'
-import { changeKind, kind, may, OPERATIONS, sentence, user as userOf, what } from './words.ts'
+import {
+  changeKind,
+  describeAcl,
+  describePermission,
+  describeResource,
+  kind,
+  OPERATIONS,
+  user as userOf,
+} from './labels.ts'
 
 export function CheckAccess(): VNode {
   const resource = query('resource') || 'topic'
@@ -13,7 +21,7 @@ export function CheckAccess(): VNode {
   const set =
     (field: string) =>
     ({ currentTarget }: { currentTarget: HTMLInputElement | HTMLSelectElement }): void =>
-      go(withQuery({ [field]: currentTarget.value }), true)
+      navigate(withQuery({ [field]: currentTarget.value }), true)
   return (
     <>
       <AccessHead />
@@ -41,21 +49,21 @@ export function CheckAccess(): VNode {
         <span>?</span>
       </form>
       {user !== '' && name !== '' && (
-        <Verdict key={`${user} ${operation} ${resource} ${name}`} asked={{ user, operation, resource, name }} />
+        <Verdict key={`${user} ${operation} ${resource} ${name}`} request={{ user, operation, resource, name }} />
       )}
     </>
   )
 }
 
-interface Asked {
+interface AccessRequest {
   readonly user: string
   readonly operation: string
   readonly resource: string
   readonly name: string
 }
 
-function Verdict({ asked }: { readonly asked: Asked }): VNode | null {
-  const { user, operation, resource, name } = asked
+function Verdict({ request }: { readonly request: AccessRequest }): VNode | null {
+  const { user, operation, resource, name } = request
   const question = new URLSearchParams({ principal: `User:${user}`, operation, resource, name })
   const { data, error, errorCode } = useLive<AccessResponse>(`/api/acls/check?${question.toString()}`).value
   if (error !== null) return <AccessFailure text={error} code={errorCode} />
@@ -72,15 +80,15 @@ function Verdict({ asked }: { readonly asked: Asked }): VNode | null {
   return (
     <section class="empty" aria-live="polite">
       <h2>
-        {data.isAllowed ? 'Yes' : 'No'}, {userOf(rule)} {may(rule)} {what(rule)}
+        {data.isAllowed ? 'Yes' : 'No'}, {userOf(rule)} {describePermission(rule)} {describeResource(rule)}
       </h2>
-      <p>{because(data, user)}</p>
+      <p>{explainDecision(data, user)}</p>
       {!data.isAllowed && data.rule === null && !data.knowsSuperUsers && (
         <p>If {user} is in super.users of the server.properties, no rule is needed. A client cannot see that list.</p>
       )}
       {!data.isAllowed && data.rule === null && (
         <p>
-          <a class="button" href={`/access/add?${new URLSearchParams({ for: 'other', ...asked }).toString()}`}>
+          <a class="button" href={`/access/add?${new URLSearchParams({ for: 'other', ...request }).toString()}`}>
             Allow it
           </a>
         </p>
@@ -89,10 +97,10 @@ function Verdict({ asked }: { readonly asked: Asked }): VNode | null {
   )
 }
 
-function because({ reason, rule }: AccessResponse, user: string): string {
+function explainDecision({ reason, rule }: AccessResponse, user: string): string {
   switch (reason) {
     case 'rule':
-      return `This rule decides: ${sentence(rule!)}.`
+      return `This rule decides: ${describeAcl(rule!)}.`
     case 'no rule':
       return 'No rule allows it.'
     case 'no rule about it':

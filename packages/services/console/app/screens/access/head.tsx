@@ -1,6 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact'
-import { type FailedCall, Failure } from '../../parts/notice.tsx'
-import { Tabs } from '../../parts/tabs.tsx'
+import { type FailedCall, Failure } from '../../components/notice.tsx'
+import { Tabs } from '../../components/tabs.tsx'
 
 const TABS = [
   { title: 'Rules', href: '/access' },

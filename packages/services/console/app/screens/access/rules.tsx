@@ -1,25 +1,25 @@
 /** The list of ACLs. */
 import type { VNode } from 'preact'
 import type { AclList, AclRow } from '../../../src/api-types.ts'
-import { Action } from '../../parts/action.tsx'
-import { Filter, filterOfPage } from '../../parts/filter.tsx'
-import { type Column, Table } from '../../parts/table.tsx'
+import { Action } from '../../components/action.tsx'
+import { Filter, filterOfPage } from '../../components/filter.tsx'
+import { type Column, Table } from '../../components/table.tsx'
 import { call } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { AccessFailure, AccessHead } from './head.tsx'
-import { may, sentence, user, what } from './words.ts'
+import { describeAcl, describePermission, describeResource, user } from './labels.ts'
 
 const columns: readonly Column<AclRow>[] = [
   { id: 'user', head: 'User', by: user, cell: (acl) => <span class="name">{user(acl)}</span> },
-  { id: 'may', head: 'Permission', by: may, cell: (acl) => <Permission acl={acl} /> },
-  { id: 'what', head: 'What', by: what, cell: what },
+  { id: 'may', head: 'Permission', by: describePermission, cell: (acl) => <Permission acl={acl} /> },
+  { id: 'what', head: 'What', by: describeResource, cell: describeResource },
   { id: 'host', head: 'From', kind: 'soft wide', cell: ({ host }) => (host === '*' ? 'any address' : host) },
   { id: 'delete', head: <span class="hidden">Delete</span>, kind: 'n', cell: (acl) => <Delete acl={acl} /> },
 ]
 
 function Permission({ acl }: { readonly acl: AclRow }): VNode {
   const { permission, operation, resource } = acl
-  const words = may(acl)
+  const words = describePermission(acl)
   return (
     <span title={`${permission} ${operation} ${resource}`.toUpperCase()}>
       {permission === 'deny' ? <b>{words}</b> : words}
@@ -33,7 +33,7 @@ function Delete({ acl }: { readonly acl: AclRow }): VNode {
   }
   return (
     <Action label="Delete" kind="small" title="Delete this rule?" run={run}>
-      <p>{sentence(acl)}.</p>
+      <p>{describeAcl(acl)}.</p>
     </Action>
   )
 }
@@ -43,10 +43,11 @@ const keyOf = (acl: AclRow): string => Object.values(acl).join(' ')
 export function Rules(): VNode {
   const { data, error, errorCode } = useLive<AclList>('/api/acls').value
   const acls = data?.acls ?? null
-  const isWanted = filterOfPage()
-  const fitting = acls?.filter((acl) => isWanted(sentence(acl))) ?? null
+  const isSelected = filterOfPage()
+  const matching = acls?.filter((acl) => isSelected(describeAcl(acl))) ?? null
   // Group the ACLs by user.
-  const shown = fitting?.toSorted((a, b) => (user(a) + what(a) < user(b) + what(b) ? -1 : 1)) ?? null
+  const shown =
+    matching?.toSorted((a, b) => (user(a) + describeResource(a) < user(b) + describeResource(b) ? -1 : 1)) ?? null
   return (
     <>
       <AccessHead>
@@ -64,7 +65,7 @@ export function Rules(): VNode {
             <Filter placeholder="Filter by user or name" />
           </div>
           <Table label="Rules" kind="rules" columns={columns} rows={shown} keyOf={keyOf} />
-          {shown?.length === 0 && <NothingShown hasRules={acls!.length > 0} />}
+          {shown?.length === 0 && <EmptyState hasRules={acls!.length > 0} />}
         </>
       )}
     </>
@@ -83,7 +84,7 @@ export function NoAuthorizer(): VNode {
   )
 }
 
-function NothingShown({ hasRules }: { readonly hasRules: boolean }): VNode {
+function EmptyState({ hasRules }: { readonly hasRules: boolean }): VNode {
   return (
     <section class="empty">
       <h2>{hasRules ? 'No rule fits' : 'No rules yet'}</h2>

@@ -1,9 +1,9 @@
 /** The cluster's SCRAM users. */
 import type { VNode } from 'preact'
 import type { UserList, UserRow } from '../../../src/api-types.ts'
-import { Action } from '../../parts/action.tsx'
-import { Filter, filterOfPage } from '../../parts/filter.tsx'
-import { type Column, Table } from '../../parts/table.tsx'
+import { Action } from '../../components/action.tsx'
+import { Filter, filterOfPage } from '../../components/filter.tsx'
+import { type Column, Table } from '../../components/table.tsx'
 import { call } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { AccessFailure, AccessHead } from './head.tsx'
@@ -57,8 +57,8 @@ function Password(): VNode {
 
 export function Users(): VNode {
   const { data, error, errorCode } = useLive<UserList>('/api/users').value
-  const isWanted = filterOfPage()
-  const users = data?.users.filter(({ name }) => isWanted(name)) ?? null
+  const isSelected = filterOfPage()
+  const users = data?.users.filter(({ name }) => isSelected(name)) ?? null
   return (
     <>
       <AccessHead>

@@ -1,19 +1,19 @@
 /** The audit log: logins, changes, exports and denied requests. */
 import type { VNode } from 'preact'
 import type { AuditEntry, AuditList } from '../../../src/operation-types.ts'
-import { count, moment, plural, UNKNOWN } from '../../format.ts'
-import { Choice } from '../../parts/choice.tsx'
-import { Filter, filterOfPage } from '../../parts/filter.tsx'
-import { Failure } from '../../parts/notice.tsx'
-import { Silent } from '../../parts/silent.tsx'
-import { type Column, Table } from '../../parts/table.tsx'
+import { Choice } from '../../components/choice.tsx'
+import { Filter, filterOfPage } from '../../components/filter.tsx'
+import { Failure } from '../../components/notice.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { count, formatTimestamp, plural, UNKNOWN } from '../../format.ts'
+import { UnresponsiveBrokers } from '../../parts/unresponsive-brokers.tsx'
 import { useLive } from '../../state/live.ts'
-import { go, query, withQuery } from '../../state/route.ts'
+import { navigate, query, withQuery } from '../../state/route.ts'
 import { Entry } from './entry.tsx'
-import { actionOf, keyOf, RESULTS, userOf } from './words.ts'
+import { actionOf, keyOf, RESULTS, userOf } from './labels.ts'
 
 const columns: readonly Column<AuditEntry>[] = [
-  { id: 'time', head: 'Time', kind: 'time soft wide', cell: ({ time }) => moment(time) },
+  { id: 'time', head: 'Time', kind: 'time soft wide', cell: ({ time }) => formatTimestamp(time) },
   { id: 'user', head: 'User', kind: 'user', cell: (entry) => userOf(entry) || <span class="dim">unknown</span> },
   {
     id: 'action',
@@ -75,7 +75,7 @@ export function Audit(): VNode {
         />
       ) : (
         <>
-          <Facts data={data} />
+          <Summary data={data} />
           {error !== null && <Failure text={error} />}
           {data?.entries.length === 0 ? (
             <Empty
@@ -91,7 +91,7 @@ export function Audit(): VNode {
   )
 }
 
-function Facts({ data }: { readonly data: AuditList | null }): VNode {
+function Summary({ data }: { readonly data: AuditList | null }): VNode {
   if (data === null) return <p class="facts" />
   return (
     <p class="facts">
@@ -110,18 +110,18 @@ function Facts({ data }: { readonly data: AuditList | null }): VNode {
           </>
         )}
       </span>
-      <Silent brokers={data.silent} />
+      <UnresponsiveBrokers brokers={data.silent} />
     </p>
   )
 }
 
 function Entries({ all }: { readonly all: readonly AuditEntry[] | null }): VNode {
-  const isWanted = filterOfPage()
+  const isSelected = filterOfPage()
   const found =
     all?.filter(
       (entry) =>
         ['', userOf(entry)].includes(query('user')) &&
-        isWanted(actionOf(entry), entry.api, entry.principal, entry.host, entry.details, ...entry.names),
+        isSelected(actionOf(entry), entry.api, entry.principal, entry.host, entry.details, ...entry.names),
     ) ?? null
   const withResult = (id: string): AuditEntry[] | null =>
     found?.filter(({ result }) => id === '' || (TABS[result] ?? result) === id) ?? null
@@ -135,7 +135,7 @@ function Entries({ all }: { readonly all: readonly AuditEntry[] | null }): VNode
         <select
           aria-label="User"
           value={query('user')}
-          onChange={({ currentTarget }) => go(withQuery({ user: currentTarget.value }))}
+          onChange={({ currentTarget }) => navigate(withQuery({ user: currentTarget.value }))}
         >
           <option value="">All users</option>
           {users.map((user) => (

@@ -1,17 +1,17 @@
 /** One entry of the audit log, beside the list. */
 import type { VNode } from 'preact'
 import type { AuditEntry } from '../../../src/operation-types.ts'
-import { count, moment } from '../../format.ts'
+import { Close } from '../../components/close.tsx'
+import { JsonTree } from '../../components/json-tree.tsx'
+import { count, formatTimestamp } from '../../format.ts'
 import { parseJson } from '../../json.ts'
-import { Close } from '../../parts/close.tsx'
-import { JsonTree } from '../../parts/json-tree.tsx'
-import { actionOf } from './words.ts'
+import { actionOf } from './labels.ts'
 
 export function Entry({ entry }: { readonly entry: AuditEntry }): VNode {
   const { time, firstTime, count: times, principal, host, broker, api, names, errors, details } = entry
   const facts = [
-    ['Time', moment(time)],
-    ['Repeated', times > 1 ? `${count(times)} times since ${moment(firstTime)}` : ''],
+    ['Time', formatTimestamp(time)],
+    ['Repeated', times > 1 ? `${count(times)} times since ${formatTimestamp(firstTime)}` : ''],
     ['User', principal],
     ['Address', host],
     ['About', names.join(', ')],

@@ -3,11 +3,11 @@ import { type Signal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import type { Recent } from '../../../src/api-types.ts'
 import type { Charts as ChartsData } from '../../../src/operation-types.ts'
+import { Choice } from '../../components/choice.tsx'
+import { Failure } from '../../components/notice.tsx'
+import { Plot, TimeAxis } from '../../components/plot.tsx'
 import { timeOfDay, UNKNOWN } from '../../format.ts'
-import { Choice } from '../../parts/choice.tsx'
-import { Failure } from '../../parts/notice.tsx'
-import { Plot, Times } from '../../parts/plot.tsx'
-import { Silent } from '../../parts/silent.tsx'
+import { UnresponsiveBrokers } from '../../parts/unresponsive-brokers.tsx'
 import { useLive } from '../../state/live.ts'
 import { overview } from '../../state/overview.ts'
 import { query } from '../../state/route.ts'
@@ -49,7 +49,7 @@ function FromBrokers({ data, error }: { readonly data: ChartsData | null; readon
             /metrics
           </a>
         </span>
-        <Silent brokers={data?.silent ?? []} />
+        <UnresponsiveBrokers brokers={data?.silent ?? []} />
       </p>
       <div class="bar tools">
         <Choice label="Time" name="span" options={SPANS} />
@@ -125,7 +125,7 @@ interface ChartProps<T> extends Omit<PanelsProps<T>, 'panels'> {
 }
 
 function Chart<T extends Record<keyof T, Recent>>({ panel, series, now, spanMs, mark }: ChartProps<T>): VNode {
-  const { title, words, least, isTrouble = false } = panel
+  const { title, format, minScale, isTrouble = false } = panel
   const lines = panel.lines.map(([id, name], at) => {
     const values: Recent = series?.[id] ?? [null, null]
     const isBad = isTrouble && values.some((value) => value !== null && value > 0)
@@ -135,7 +135,7 @@ function Chart<T extends Record<keyof T, Recent>>({ panel, series, now, spanMs, 
   const valueOf = (values: Recent): string => {
     // The newest bucket may still be empty.
     const value = marked === null ? (values.at(-1) ?? values.at(-2)) : values[marked]
-    return value === null || value === undefined ? UNKNOWN : words(value)
+    return value === null || value === undefined ? UNKNOWN : format(value)
   }
   const point = ({ clientX, currentTarget }: PointerEvent): void => {
     const { left, width } = (currentTarget as HTMLElement).getBoundingClientRect()
@@ -158,11 +158,11 @@ function Chart<T extends Record<keyof T, Recent>>({ panel, series, now, spanMs, 
         label={`${title}: ${lines.map(({ name, values }) => `${valueOf(values)} ${name}`).join(', ')}`}
         lines={lines.toReversed()}
         height={80}
-        words={words}
-        least={least}
+        format={format}
+        minScale={minScale}
         marked={marked}
       />
-      <Times now={now} spanMs={spanMs} />
+      <TimeAxis now={now} spanMs={spanMs} />
     </figure>
   )
 }

@@ -7,18 +7,18 @@ export interface Panel<T> {
   readonly title: string
   /** One or two series with their labels. The first is drawn in colour. */
   readonly lines: readonly (readonly [series: keyof T, name: string])[]
-  readonly words: (value: number) => string
+  readonly format: (value: number) => string
   /** The minimum upper bound of the y-axis. */
-  readonly least: number
+  readonly minScale: number
   /** True if each value above 0 needs attention. */
   readonly isTrouble?: boolean
 }
 
-const whole = { words: count, least: 2 }
-const perSecond = { words: (value: number) => `${rate(value)}/s`, least: 1 }
-const size = { words: (value: number) => bytes(Math.round(value)), least: 1000 }
-const share = { words: (value: number) => `${Math.round(value * 100)} %`, least: 1 }
-const time = { words: (value: number) => `${rate(value)} ms`, least: 1 }
+const whole = { format: count, minScale: 2 }
+const perSecond = { format: (value: number) => `${rate(value)}/s`, minScale: 1 }
+const size = { format: (value: number) => bytes(Math.round(value)), minScale: 1000 }
+const share = { format: (value: number) => `${Math.round(value * 100)} %`, minScale: 1 }
+const time = { format: (value: number) => `${rate(value)} ms`, minScale: 1 }
 
 export const brokerPanels: readonly Panel<BrokerSeries>[] = [
   { title: 'Throughput in records', lines: [['recordsIn', 'written']], ...perSecond },
@@ -29,7 +29,7 @@ export const brokerPanels: readonly Panel<BrokerSeries>[] = [
       ['bytesOut', 'read'],
     ],
     ...size,
-    words: (value) => `${size.words(value)}/s`,
+    format: (value) => `${size.format(value)}/s`,
   },
   {
     title: 'Produce latency',

@@ -1,16 +1,16 @@
 /** One connector: its tasks, failures and offsets. */
 import type { ComponentChildren, VNode } from 'preact'
 import type { ConnectorPage, ConnectorPart, ConnectorPosition, ConnectorRow } from '../../../src/api-types.ts'
-import { capitalized, count, exact, rate } from '../../format.ts'
-import { Action } from '../../parts/action.tsx'
-import { Duration } from '../../parts/duration.tsx'
-import { ConnectorState } from '../../parts/status.tsx'
-import { type Column, Table } from '../../parts/table.tsx'
-import { Tabs } from '../../parts/tabs.tsx'
-import { TopicLinks } from '../../parts/topic-links.tsx'
+import { Action } from '../../components/action.tsx'
+import { Duration } from '../../components/duration.tsx'
+import { ConnectorState } from '../../components/status.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { Tabs } from '../../components/tabs.tsx'
+import { TopicLinks } from '../../components/topic-links.tsx'
+import { capitalize, count, exact, rate } from '../../format.ts'
 import { call } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
-import { go } from '../../state/route.ts'
+import { navigate } from '../../state/route.ts'
 import { SettingsTable } from '../settings/table.tsx'
 import { ConnectFailure } from './failure.tsx'
 
@@ -67,7 +67,7 @@ const taskColumns: readonly Column<ConnectorPart>[] = [
   {
     id: 'state',
     head: 'State',
-    cell: ({ state }) => <span class={`is ${STATES[state] ?? 'idle'}`}>{capitalized(state)}</span>,
+    cell: ({ state }) => <span class={`is ${STATES[state] ?? 'idle'}`}>{capitalize(state)}</span>,
   },
   { id: 'worker', head: 'Worker', kind: 'data', cell: ({ worker }) => worker },
 ]
@@ -114,7 +114,7 @@ function ConnectorFrame({ name, children }: FrameProps): VNode {
         <span class="end" />
         {data !== null && <Actions of={data.connector} />}
       </div>
-      {data === null ? <p class="facts" /> : <Facts of={data.connector} />}
+      {data === null ? <p class="facts" /> : <Summary of={data.connector} />}
       <Tabs
         label="Connector"
         tabs={[
@@ -132,7 +132,11 @@ function ConnectorFrame({ name, children }: FrameProps): VNode {
   )
 }
 
-function Facts({ of: { group, type, kind, topics, perSecond, unread, lagMs } }: { readonly of: ConnectorRow }): VNode {
+function Summary({
+  of: { group, type, kind, topics, perSecond, unread, lagMs },
+}: {
+  readonly of: ConnectorRow
+}): VNode {
   return (
     <p class="facts">
       <span>
@@ -167,7 +171,7 @@ function Actions({ of: { name, status } }: { readonly of: ConnectorRow }): VNode
   }
   const remove = async (): Promise<void> => {
     await call(path, { method: 'DELETE', body: {} })
-    go('/connectors')
+    navigate('/connectors')
   }
   const isResting = status === 'paused' || status === 'stopped'
   return (

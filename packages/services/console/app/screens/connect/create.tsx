@@ -1,8 +1,8 @@
 /** Creates a connector: the user selects a plugin, then fills in a form that the worker defines and validates. */
 import type { VNode } from 'preact'
 import type { ConnectorKind, ConnectorKinds } from '../../../src/api-types.ts'
-import { Filter, filterOfPage } from '../../parts/filter.tsx'
-import { type Column, Table } from '../../parts/table.tsx'
+import { Filter, filterOfPage } from '../../components/filter.tsx'
+import { type Column, Table } from '../../components/table.tsx'
 import { useLive } from '../../state/live.ts'
 import { query, withQuery } from '../../state/route.ts'
 import { ConnectFailure } from './failure.tsx'
@@ -36,8 +36,8 @@ export function CreateConnector(): VNode {
 
 function Kinds(): VNode {
   const { data, error, errorCode } = useLive<ConnectorKinds>('/api/connector-kinds').value
-  const isWanted = filterOfPage()
-  const shown = data?.kinds.filter((one) => isWanted(one.name, one.type, explanationOf(one.name))) ?? null
+  const isSelected = filterOfPage()
+  const shown = data?.kinds.filter((one) => isSelected(one.name, one.type, explanationOf(one.name))) ?? null
   return (
     <>
       <div class="head">

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact'
-import { capitalized } from '../../format.ts'
-import { Command } from '../../parts/command.tsx'
-import { type FailedCall, Failure } from '../../parts/notice.tsx'
+import { Command } from '../../components/command.tsx'
+import { type FailedCall, Failure } from '../../components/notice.tsx'
+import { capitalize } from '../../format.ts'
 import { overview } from '../../state/overview.ts'
 
 /** Without a worker, the page says how to start one. */
@@ -19,7 +19,7 @@ export function ConnectFailure({ text, code }: FailedCall): VNode {
   return (
     <section class="empty">
       <h2>Kafka Connect does not run here</h2>
-      <p>{capitalized(text)}. This command starts one:</p>
+      <p>{capitalize(text)}. This command starts one:</p>
       <Command text={`${command} connect start -b ${bootstrap}`} />
     </section>
   )

@@ -3,16 +3,16 @@ import { type Signal, useComputed, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { FormField, ConnectorForm as FormState } from '../../../src/api-types.ts'
-import { Command, quoted } from '../../parts/command.tsx'
-import { Failure } from '../../parts/notice.tsx'
+import { Command, shellQuote } from '../../components/command.tsx'
+import { Failure } from '../../components/notice.tsx'
 import { call, errorCodeOf } from '../../state/api.ts'
 import { overview } from '../../state/overview.ts'
-import { go } from '../../state/route.ts'
+import { navigate } from '../../state/route.ts'
 import { ConnectFailure } from './failure.tsx'
 import { explanationOf } from './kinds.ts'
-import { MoreSettings, settingsIn } from './more-settings.tsx'
+import { MoreSettings, parseSettings } from './more-settings.tsx'
 
-const CHECK_MS = 300
+const DEBOUNCE_MS = 300
 
 const TEXT = { type: 'text', autocomplete: 'off' } as const
 const SECRET = { type: 'password', autocomplete: 'new-password' } as const
@@ -52,7 +52,7 @@ function useValidation(kind: string, settings: Values, error: Signal<Error | nul
         if (!controller.signal.aborted) error.value = failure
       })
     }
-    const timer = setTimeout(run, fields.value === null ? 0 : CHECK_MS)
+    const timer = setTimeout(run, fields.value === null ? 0 : DEBOUNCE_MS)
     return () => {
       clearTimeout(timer)
       controller.abort()
@@ -71,14 +71,14 @@ async function createIfValid(kind: string, values: Values, fields: readonly Form
   const connector = values['name']!
   const settings = { 'connector.class': kind, ...values }
   await call('/api/connectors', { method: 'POST', body: { name: connector, settings } })
-  go(`/connectors/${encodeURIComponent(connector)}`)
+  navigate(`/connectors/${encodeURIComponent(connector)}`)
 }
 
 export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
   const typed = useSignal<Values>({})
   /** Lines with `name=value`, for settings that have no field. */
   const lines = useSignal('')
-  const values = useComputed(() => ({ ...typed.value, ...settingsIn(lines.value) }))
+  const values = useComputed(() => ({ ...typed.value, ...parseSettings(lines.value) }))
   const isSent = useSignal(false)
   const error = useSignal<Error | null>(null)
   const { fields, seen, untouched, check } = useValidation(kind, values.value, error)
@@ -104,11 +104,11 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
       key={field.name}
       of={field}
       value={values.value[field.name] ?? ''}
-      isQuiet={untouched.value.has(field.name) && !isSent.value}
+      hidesErrors={untouched.value.has(field.name) && !isSent.value}
       set={set}
     />
   )
-  const isInLines = (field: FormField): boolean => Object.hasOwn(settingsIn(lines.value), field.name)
+  const isInLines = (field: FormField): boolean => Object.hasOwn(parseSettings(lines.value), field.name)
   const main = fields.value?.filter((field) => !isInLines(field) && seen.value.has(field.name)) ?? []
   const others = fields.value?.filter((field) => !isInLines(field) && !seen.value.has(field.name)) ?? []
   return (
@@ -174,15 +174,15 @@ interface FieldProps {
   readonly of: FormField
   readonly value: string
   /** Hides validation errors until the field is edited or the form is submitted. */
-  readonly isQuiet: boolean
+  readonly hidesErrors: boolean
   readonly set: (name: string, value: string) => void
 }
 
-function Field({ of: field, value, isQuiet, set }: FieldProps): VNode {
+function Field({ of: field, value, hidesErrors, set }: FieldProps): VNode {
   const { name, type, isRequired, byDefault, explanation, errors, warning } = field
   const isEmpty = value === ''
   const problem = isEmpty && isRequired ? 'This is needed.' : withoutName(errors[0] ?? '', name)
-  const shown = errors.length > 0 && !isQuiet ? problem : null
+  const shown = errors.length > 0 && !hidesErrors ? problem : null
   const choices = type === 'boolean' ? ['true', 'false'] : field.choices
   const common = { id: name, 'aria-invalid': shown !== null, 'aria-describedby': `${name}-about` }
   return (
@@ -233,7 +233,7 @@ function commandFor(kind: string, { name = 'NAME', ...settings }: Values, fields
   const words = Object.entries(settings).map(([key, value]) => {
     const isSecret =
       /password|secret|token/i.test(key) || fields.some((field) => field.name === key && field.type === 'password')
-    return `${key}=${isSecret ? 'PASSWORD' : quoted(value)}`
+    return `${key}=${isSecret ? 'PASSWORD' : shellQuote(value)}`
   })
   return [
     `${overview.value.data?.command ?? 'ottla'} connect create ${name}`,

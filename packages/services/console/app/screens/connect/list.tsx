@@ -1,13 +1,13 @@
 /** All connectors, with their status and lag. */
 import type { VNode } from 'preact'
 import type { ConnectorList, ConnectorRow } from '../../../src/api-types.ts'
+import { Filter, filterOfPage } from '../../components/filter.tsx'
+import { TimeLag } from '../../components/lag.tsx'
+import { ConnectorState } from '../../components/status.tsx'
+import { type Column, Table } from '../../components/table.tsx'
 import { plural, rate } from '../../format.ts'
-import { Filter, filterOfPage } from '../../parts/filter.tsx'
-import { TimeLag } from '../../parts/lag.tsx'
-import { ConnectorState } from '../../parts/status.tsx'
-import { type Column, Table } from '../../parts/table.tsx'
 import { useLive } from '../../state/live.ts'
-import { topicsInWords } from '../overview.tsx'
+import { summarizeTopics } from '../overview.tsx'
 import { ConnectFailure } from './failure.tsx'
 
 const columns: readonly Column<ConnectorRow>[] = [
@@ -29,7 +29,7 @@ const columns: readonly Column<ConnectorRow>[] = [
     kind: 'soft wide cut',
     cell: ({ type, topics }) => {
       if (topics.length === 0) return ''
-      return `${type === 'sink' ? 'reads' : 'writes'} ${topicsInWords(topics)}`
+      return `${type === 'sink' ? 'reads' : 'writes'} ${summarizeTopics(topics)}`
     },
   },
   {
@@ -51,8 +51,8 @@ const columns: readonly Column<ConnectorRow>[] = [
 export function Connectors(): VNode {
   const { data, error, errorCode } = useLive<ConnectorList>('/api/connectors').value
   const connectors = data?.connectors ?? null
-  const isWanted = filterOfPage()
-  const shown = connectors?.filter(({ name, kind, topics }) => isWanted(name, kind, ...topics)) ?? null
+  const isSelected = filterOfPage()
+  const shown = connectors?.filter(({ name, kind, topics }) => isSelected(name, kind, ...topics)) ?? null
   const failed = connectors?.filter(({ status }) => status === 'failed') ?? []
   return (
     <>

@@ -38,7 +38,7 @@ export function MoreSettings({ lines, fields }: MoreProps): VNode {
 }
 
 /** A line without `=` is a name with an empty value, so the worker warns about it. */
-export function settingsIn(lines: string): Readonly<Record<string, string>> {
+export function parseSettings(lines: string): Readonly<Record<string, string>> {
   const pairs = lines.split('\n').map((line) => line.split(/=(.*)/).map((part) => part.trim()))
   return Object.fromEntries(pairs.flatMap(([name = '', value = '']) => (name === '' ? [] : [[name, value]])))
 }

@@ -3,16 +3,16 @@
 import type { VNode } from 'preact'
 import type { Flow as FlowData } from '../../../src/api-types.ts'
 import { hrefOf } from '../../../src/http/group-path.ts'
+import { Choice } from '../../components/choice.tsx'
+import { Filter, filterOfPage } from '../../components/filter.tsx'
+import { Failure } from '../../components/notice.tsx'
 import { plural } from '../../format.ts'
-import { Choice } from '../../parts/choice.tsx'
-import { Filter, filterOfPage } from '../../parts/filter.tsx'
-import { Failure } from '../../parts/notice.tsx'
 import { useLive } from '../../state/live.ts'
 import { overview } from '../../state/overview.ts'
 import { query, withQuery } from '../../state/route.ts'
-import { type Box, type Graph, graphOf, MAX_BOXES, partOf } from './graph.ts'
+import { Diagram } from './diagram.tsx'
+import { buildGraph, type FlowNode, type Graph, MAX_NODES, selectSubgraph } from './graph.ts'
 import { FlowList } from './list.tsx'
-import { Picture } from './picture.tsx'
 import { TaggedFields } from './tags.tsx'
 
 const PAGES = { producer: '/clients?filter=', connector: '/connectors/', topic: '/topics/', group: '/groups/' } as const
@@ -69,15 +69,15 @@ function Records(): VNode {
           </p>
         </section>
       )}
-      {data !== null && data.topics.length > 0 && <Chosen graph={graphOf(data)} />}
+      {data !== null && data.topics.length > 0 && <FilteredGraph graph={buildGraph(data)} />}
     </>
   )
 }
 
-function Chosen({ graph }: { readonly graph: Graph }): VNode {
+function FilteredGraph({ graph }: { readonly graph: Graph }): VNode {
   const focus = query('focus')
-  const isWanted = filterOfPage()
-  const part = partOf(graph, ({ key, name }) => (focus === '' ? isWanted(name) : key === focus), MAX_BOXES)
+  const isSelected = filterOfPage()
+  const part = selectSubgraph(graph, ({ key, name }) => (focus === '' ? isSelected(name) : key === focus), MAX_NODES)
   const isList = query('view') === 'list'
   return (
     <>
@@ -85,42 +85,42 @@ function Chosen({ graph }: { readonly graph: Graph }): VNode {
         {focus === '' ? (
           <Filter placeholder="Filter by topic, group or client" />
         ) : (
-          <Focus box={graph.boxes.find(({ key }) => key === focus)} />
+          <Focus node={graph.nodes.find(({ key }) => key === focus)} />
         )}
         <div class="end wide">
           <Choice label="View" name="view" options={VIEWS} />
         </div>
       </div>
-      {part.leftOut.length > 0 && (
+      {part.omitted.length > 0 && (
         <p class="soft">
-          Not shown: {inWords(part.leftOut)}. Groups in trouble and busy topics come first.{' '}
+          Not shown: {countByKind(part.omitted)}. Groups in trouble and busy topics come first.{' '}
           {focus === ''
             ? 'Use the filter to find the others.'
             : 'Go back to all, and use the filter to find the others.'}
         </p>
       )}
-      {part.boxes.length === 0 && focus === '' && <p class="more">Nothing matches the filter.</p>}
-      {part.boxes.length > 0 && !isList && <Picture graph={part} />}
-      {part.boxes.length > 0 && <FlowList graph={part} kind={isList ? '' : 'for-phone'} />}
+      {part.nodes.length === 0 && focus === '' && <p class="more">Nothing matches the filter.</p>}
+      {part.nodes.length > 0 && !isList && <Diagram graph={part} />}
+      {part.nodes.length > 0 && <FlowList graph={part} kind={isList ? '' : 'for-phone'} />}
     </>
   )
 }
 
-function Focus({ box }: { readonly box: Box | undefined }): VNode {
+function Focus({ node }: { readonly node: FlowNode | undefined }): VNode {
   return (
     <>
       <span class="flow-focus">
-        {box === undefined ? (
+        {node === undefined ? (
           `The flow has no ${query('focus').replace(':', ' ')} now.`
         ) : (
           <>
-            Upstream and downstream of <b>{box.name}</b>
+            Upstream and downstream of <b>{node.name}</b>
           </>
         )}
       </span>
-      {box !== undefined && (
-        <a class="button" href={hrefOf(PAGES[box.kind], box.name)}>
-          Open the {box.kind}
+      {node !== undefined && (
+        <a class="button" href={hrefOf(PAGES[node.kind], node.name)}>
+          Open the {node.kind}
         </a>
       )}
       <a class="button quiet" href={withQuery({ focus: '' })}>
@@ -131,7 +131,7 @@ function Focus({ box }: { readonly box: Box | undefined }): VNode {
 }
 
 /** `380 topics, 2 groups` */
-function inWords(boxes: readonly Box[]): string {
-  const byKind = Map.groupBy(boxes, ({ kind }) => kind)
+function countByKind(nodes: readonly FlowNode[]): string {
+  const byKind = Map.groupBy(nodes, ({ kind }) => kind)
   return Array.from(byKind, ([kind, some]) => plural(some.length, kind)).join(', ')
 }

@@ -2,7 +2,7 @@
 import type { Flow, FlowProducer } from '../../../src/api-types.ts'
 import { duration, rate } from '../../format.ts'
 
-export interface Box {
+export interface FlowNode {
   /** `topic:orders`, `group:billing`, `producer:shop` */
   readonly key: string
   readonly kind: 'producer' | 'connector' | 'topic' | 'group'
@@ -23,16 +23,16 @@ export interface Edge {
 }
 
 export interface Graph {
-  readonly boxes: readonly Box[]
+  readonly nodes: readonly FlowNode[]
   readonly edges: readonly Edge[]
 }
 
 /** Larger graphs are unreadable. */
-export const MAX_BOXES = 36
+export const MAX_NODES = 36
 const NOTES = { consumer: '', sink: 'sink, ', streams: 'Streams, ', sql: 'SQL, ' } as const
 
-export function graphOf({ producers, topics, groups }: Flow): Graph {
-  const box = (kind: Box['kind'], name: string, note: string, isBad = false, speed = 0): Box => ({
+export function buildGraph({ producers, topics, groups }: Flow): Graph {
+  const node = (kind: FlowNode['kind'], name: string, note: string, isBad = false, speed = 0): FlowNode => ({
     key: `${kind}:${name}`,
     kind,
     name,
@@ -40,11 +40,11 @@ export function graphOf({ producers, topics, groups }: Flow): Graph {
     isBad,
     speed,
   })
-  const boxes = [
-    ...producers.map(({ id, kind }) => box(kindOf(kind), id, kind === 'client' ? 'client' : 'source')),
-    ...topics.map(({ name, perSecond }) => box('topic', name, `${rate(perSecond)} records/s`, false, perSecond ?? 0)),
+  const nodes = [
+    ...producers.map(({ id, kind }) => node(kindOf(kind), id, kind === 'client' ? 'client' : 'source')),
+    ...topics.map(({ name, perSecond }) => node('topic', name, `${rate(perSecond)} records/s`, false, perSecond ?? 0)),
     ...groups.map(({ id, status, lagMs, kind }) =>
-      box(
+      node(
         'group',
         id,
         NOTES[kind] + (status === 'behind' ? `${duration(lagMs)} behind` : status),
@@ -61,27 +61,27 @@ export function graphOf({ producers, topics, groups }: Flow): Graph {
       ...written(`group:${id}`, writes),
     ]),
   ]
-  return { boxes, edges }
+  return { nodes, edges }
 }
 
-function kindOf(kind: FlowProducer['kind']): Box['kind'] {
+function kindOf(kind: FlowProducer['kind']): FlowNode['kind'] {
   return kind === 'client' ? 'producer' : kind
 }
 
-export interface Part extends Graph {
+export interface Subgraph extends Graph {
   /** The nodes omitted because of the limit. */
-  readonly leftOut: readonly Box[]
+  readonly omitted: readonly FlowNode[]
 }
 
 /**
  * Selects the matching nodes and everything upstream and downstream of them. Above the limit, unhealthy groups have
  * priority, then nearby nodes, then active topics.
  */
-export function partOf(graph: Graph, isWanted: (box: Box) => boolean, limit: number): Part {
-  const byKey = new Map(graph.boxes.map((box) => [box.key, box]))
+export function selectSubgraph(graph: Graph, isSelected: (node: FlowNode) => boolean, limit: number): Subgraph {
+  const byKey = new Map(graph.nodes.map((node) => [node.key, node]))
   const linked = new Set(graph.edges.flatMap(({ from, to }) => [from, to]))
   // Weighting by the exact rate would make the selection flicker.
-  const weight = ({ key, kind, isBad, speed }: Box): number =>
+  const weight = ({ key, kind, isBad, speed }: FlowNode): number =>
     (isBad ? 8 : 0) + (linked.has(key) ? 4 : 0) + (kind === 'topic' ? 0 : 2) + (speed > 0 ? 1 : 0)
   const heavyFirst = (keys: readonly string[]): string[] =>
     keys.toSorted((a, b) => weight(byKey.get(b)!) - weight(byKey.get(a)!))
@@ -94,46 +94,48 @@ export function partOf(graph: Graph, isWanted: (box: Box) => boolean, limit: num
       ]),
     )
   })
-  const around = (keys: readonly string[]): string[] => inTurn(sides.map((side) => reach(keys, side)))
-  const wanted = heavyFirst(graph.boxes.filter(isWanted).map(({ key }) => key))
+  const around = (keys: readonly string[]): string[] => interleave(sides.map((side) => reachableFrom(keys, side)))
+  const wanted = heavyFirst(graph.nodes.filter(isSelected).map(({ key }) => key))
   // Leave room for the neighbours of the first matches.
   const first = wanted.slice(0, Math.ceil(limit / 3))
   const all = [...new Set([...around(first), ...around(wanted)])]
   const shown = new Set(all.slice(0, limit))
   return {
-    boxes: graph.boxes.filter(({ key }) => shown.has(key)),
+    nodes: graph.nodes.filter(({ key }) => shown.has(key)),
     edges: graph.edges.filter(({ from, to }) => shown.has(from) && shown.has(to)),
-    leftOut: all.slice(limit).map((key) => byKey.get(key)!),
+    omitted: all.slice(limit).map((key) => byKey.get(key)!),
   }
 }
 
 /** Returns the keys and everything reachable from them, in breadth-first order. */
-function reach(keys: readonly string[], next: ReadonlyMap<string, readonly string[]>): string[] {
+function reachableFrom(keys: readonly string[], next: ReadonlyMap<string, readonly string[]>): string[] {
   const found = new Set(keys)
   for (let level = keys; level.length > 0; ) {
-    level = [...new Set(inTurn(level.map((key) => next.get(key) ?? [])))].filter((key) => !found.has(key))
+    level = [...new Set(interleave(level.map((key) => next.get(key) ?? [])))].filter((key) => !found.has(key))
     for (const key of level) found.add(key)
   }
   return [...found]
 }
 
 /** Interleaves the lists round-robin, so that one long list cannot exhaust the limit. */
-function inTurn(lists: readonly (readonly string[])[]): string[] {
+function interleave(lists: readonly (readonly string[])[]): string[] {
   const turns: string[][] = []
   for (const list of lists) for (const [at, key] of list.entries()) (turns[at] ??= []).push(key)
   return turns.flat()
 }
 
 /** Splits a graph into connected components: those with the most applications first, isolated nodes last. */
-export function islandsOf({ boxes, edges }: Graph): Graph[] {
+export function connectedComponents({ nodes, edges }: Graph): Graph[] {
   const ends = (key: string): string[] =>
     edges.flatMap(({ from, to }) => (from === key ? [to] : to === key ? [from] : []))
-  const next = new Map(boxes.map(({ key }) => [key, ends(key)]))
+  const next = new Map(nodes.map(({ key }) => [key, ends(key)]))
   // A component is identified by its lowest key. All isolated nodes share one component.
-  const islands = Map.groupBy(boxes, ({ key }) => (next.get(key)!.length === 0 ? '' : reach([key], next).sort()[0]!))
-  const size = ([name, some]: [string, Box[]]): number =>
+  const components = Map.groupBy(nodes, ({ key }) =>
+    next.get(key)!.length === 0 ? '' : reachableFrom([key], next).sort()[0]!,
+  )
+  const size = ([name, some]: [string, FlowNode[]]): number =>
     name === '' ? 0 : some.filter(({ kind }) => kind !== 'topic').length
-  return [...islands]
+  return [...components]
     .sort((a, b) => size(b) - size(a))
-    .map(([, some]) => ({ boxes: some, edges: edges.filter(({ from }) => some.some(({ key }) => key === from)) }))
+    .map(([, some]) => ({ nodes: some, edges: edges.filter(({ from }) => some.some(({ key }) => key === from)) }))
 }

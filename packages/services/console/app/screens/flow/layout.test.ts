@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { Flow } from '../../../src/api-types.ts'
-import { graphOf, islandsOf, partOf } from './graph.ts'
-import { layoutOf } from './layout.ts'
+import { buildGraph, connectedComponents, selectSubgraph } from './graph.ts'
+import { computeLayout } from './layout.ts'
 
 const group = (id: string, reads: readonly string[], writes: readonly string[] = []) =>
   ({ id, reads, writes, status: 'keeps up', lagMs: 0, connector: null, kind: 'consumer' }) as const
@@ -25,8 +25,8 @@ const shop = flowOf(
 )
 
 it('places each application after the topics that it reads', () => {
-  const { places } = layoutOf(graphOf(shop), () => 64, 0)
-  const columns = Object.fromEntries(places.map(({ box, x }) => [box.name, x / 100]))
+  const { positions } = computeLayout(buildGraph(shop), () => 64, 0)
+  const columns = Object.fromEntries(positions.map(({ node, x }) => [node.name, x / 100]))
   expect(columns).toEqual({ shop: 0, orders: 1, billing: 2, audit: 2, payments: 3, failed: 3, shipping: 4 })
 })
 
@@ -36,17 +36,21 @@ it('routes each edge from source to target and never behind a node, even with cy
   fc.assert(
     fc.property(fc.array(fc.tuple(some, some), { maxLength: 6 }), (uses) => {
       const groups = uses.map(([reads, writes], at) => group('g'.repeat(at + 1), reads, writes))
-      const { places, links } = layoutOf(graphOf(flowOf(names, groups)), ({ name }) => 100 + 10 * name.length, 1000)
+      const { positions, links } = computeLayout(
+        buildGraph(flowOf(names, groups)),
+        ({ name }) => 100 + 10 * name.length,
+        1000,
+      )
       for (const { from, to, points } of links) {
         const touched = ([x, y]: readonly [number, number]): string[] =>
-          places
+          positions
             .filter((one) => x >= one.x && x <= one.x + one.width && y >= one.y && y <= one.y + one.height)
-            .map(({ box }) => box.key)
+            .map(({ node }) => node.key)
         expect([touched(points[0]!), touched(points.at(-1)!)]).toEqual([[from], [to]])
         // A curve stays inside the rectangle between its ends.
         const crossed = points.slice(1).flatMap(([x, y], at) => {
           const [otherX, otherY] = points[at]!
-          return places.filter(
+          return positions.filter(
             (one) =>
               Math.max(x, otherX) > one.x &&
               Math.min(x, otherX) < one.x + one.width &&
@@ -61,20 +65,20 @@ it('routes each edge from source to target and never behind a node, even with cy
 })
 
 it('shows what is upstream and downstream of a box, and not what is beside it', () => {
-  const { boxes } = partOf(graphOf(shop), ({ name }) => name === 'payments', 36)
-  expect(boxes.map(({ name }) => name)).toEqual(['shop', 'orders', 'payments', 'billing', 'shipping'])
+  const { nodes } = selectSubgraph(buildGraph(shop), ({ name }) => name === 'payments', 36)
+  expect(nodes.map(({ name }) => name)).toEqual(['shop', 'orders', 'payments', 'billing', 'shipping'])
 })
 
 it('does not let an application with 400 topics push the others over the limit', () => {
   const many = Array.from({ length: 400 }, (_, at) => `t${at}`)
   const flow = flowOf([...many, 'orders'], [group('mirror', many), group('billing', ['orders'])])
-  const { boxes, edges, leftOut } = partOf(graphOf(flow), () => true, 36)
+  const { nodes, edges, omitted } = selectSubgraph(buildGraph(flow), () => true, 36)
   expect(edges).toContainEqual({ from: 'topic:orders', to: 'group:billing' })
-  expect([boxes.length, leftOut.length]).toEqual([36, 367])
+  expect([nodes.length, omitted.length]).toEqual([36, 367])
 })
 
 it('separates disconnected flows', () => {
   const flow = flowOf(['x', 'a', 'b', 'y'], [group('one', ['a']), group('two', ['b']), group('three', ['b'])])
-  const names = islandsOf(graphOf(flow)).map(({ boxes }) => boxes.map(({ name }) => name).join(' '))
+  const names = connectedComponents(buildGraph(flow)).map(({ nodes }) => nodes.map(({ name }) => name).join(' '))
   expect(names).toEqual(['b two three', 'a one', 'x y'])
 })

@@ -2,18 +2,18 @@
  * A layered graph layout in which records flow from left to right. An edge that crosses a column gets its own lane
  * there, and edges bend only between columns, so no edge passes behind a node.
  */
-import type { Box, Edge, Graph } from './graph.ts'
+import type { Edge, FlowNode, Graph } from './graph.ts'
 
-const BOX_HEIGHT = 44
+const NODE_HEIGHT = 44
 const LANE_HEIGHT = 4
 const ROW_GAP = 16
 const MIN_GAP = 36
 const MAX_GAP = 120
 /** A back edge ends this far below a node's centre, so that it does not hide a forward edge. */
-const BACK = 12
+const BACK_EDGE_OFFSET = 12
 
-export interface Place {
-  readonly box: Box
+export interface PositionedNode {
+  readonly node: FlowNode
   readonly x: number
   readonly y: number
   readonly width: number
@@ -31,7 +31,7 @@ export interface Link extends Edge {
 }
 
 export interface Layout {
-  readonly places: readonly Place[]
+  readonly positions: readonly PositionedNode[]
   readonly links: readonly Link[]
   readonly width: number
   readonly height: number
@@ -39,7 +39,7 @@ export interface Layout {
 
 /** The space that a node or lane occupies in a column. */
 interface Slot {
-  readonly box: Box | null
+  readonly node: FlowNode | null
   readonly column: number
   readonly left: Slot[]
   readonly right: Slot[]
@@ -47,15 +47,15 @@ interface Slot {
 }
 
 /** `space` is the width of the page. The gaps grow to fill it. */
-export function layoutOf(graph: Graph, widthOf: (box: Box) => number, space: number): Layout {
+export function computeLayout(graph: Graph, widthOf: (node: FlowNode) => number, space: number): Layout {
   const columnOf = columnsOf(graph)
   const columns = Array.from({ length: Math.max(-1, ...columnOf.values()) + 1 }, (): Slot[] => [])
-  const add = (box: Box | null, column: number): Slot => {
-    const slot = { box, column, left: [], right: [], middle: 0 }
+  const add = (node: FlowNode | null, column: number): Slot => {
+    const slot = { node, column, left: [], right: [], middle: 0 }
     columns[column]!.push(slot)
     return slot
   }
-  const slots = new Map(graph.boxes.map((box) => [box.key, add(box, columnOf.get(box.key)!)]))
+  const slots = new Map(graph.nodes.map((node) => [node.key, add(node, columnOf.get(node.key)!)]))
   const ways = graph.edges.map(({ from, to }) => {
     const [first, last] = [slots.get(from)!, slots.get(to)!].sort((a, b) => a.column - b.column) as [Slot, Slot]
     const lanes = Array.from({ length: last.column - first.column - 1 }, (_, at) => add(null, first.column + 1 + at))
@@ -70,30 +70,30 @@ export function layoutOf(graph: Graph, widthOf: (box: Box) => number, space: num
   for (const column of columns.toReversed()) stack(column, 'right')
   for (const column of columns) stack(column, 'left')
 
-  const widths = columns.map((column) => Math.max(0, ...column.map(({ box }) => (box === null ? 0 : widthOf(box)))))
+  const widths = columns.map((column) => Math.max(0, ...column.map(({ node }) => (node === null ? 0 : widthOf(node)))))
   const before = (column: number): number => widths.slice(0, column).reduce((sum, width) => sum + width, 0)
   const free = Math.floor((space - before(columns.length)) / Math.max(1, columns.length - 1))
   const gap = Math.max(MIN_GAP, Math.min(MAX_GAP, free))
   const xOf = (column: number): number => before(column) + column * gap
   const links = graph.edges.map((edge, index) => {
     const way = ways[index]!
-    const isBack = way[0]!.box!.key !== edge.from
-    const yOf = ({ box, middle }: Slot): number => middle + (isBack && box !== null ? BACK : 0)
+    const isBack = way[0]!.node!.key !== edge.from
+    const yOf = ({ node, middle }: Slot): number => middle + (isBack && node !== null ? BACK_EDGE_OFFSET : 0)
     const points = way.slice(1).flatMap((slot, at): Point[] => [
       [xOf(slot.column) - gap, yOf(way[at]!)],
       [xOf(slot.column), yOf(slot)],
     ])
     return { ...edge, points: isBack ? points.reverse() : points }
   })
-  const places = columns
+  const positions = columns
     .flat()
-    .flatMap(({ box, column, middle }) =>
-      box === null
+    .flatMap(({ node, column, middle }) =>
+      node === null
         ? []
-        : [{ box, x: xOf(column), y: middle - BOX_HEIGHT / 2, width: widths[column]!, height: BOX_HEIGHT }],
+        : [{ node, x: xOf(column), y: middle - NODE_HEIGHT / 2, width: widths[column]!, height: NODE_HEIGHT }],
     )
-  const height = Math.max(0, ...columns.map((column) => column.at(-1)!.middle + BOX_HEIGHT / 2))
-  return { places, links, width: Math.max(0, xOf(columns.length) - gap), height }
+  const height = Math.max(0, ...columns.map((column) => column.at(-1)!.middle + NODE_HEIGHT / 2))
+  return { positions, links, width: Math.max(0, xOf(columns.length) - gap), height }
 }
 
 /** Places each slot as close as possible to its neighbours on one side, to reduce edge crossings. */
@@ -106,7 +106,7 @@ function stack(column: Slot[], side: 'left' | 'right'): void {
   column.sort((a, b) => isAlone(a) - isAlone(b) || a.middle - b.middle)
   let top = 0
   for (const slot of column) {
-    const half = (slot.box === null ? LANE_HEIGHT : BOX_HEIGHT) / 2
+    const half = (slot.node === null ? LANE_HEIGHT : NODE_HEIGHT) / 2
     // A box with many neighbours stays beside the first one, where the reader sees it without scrolling.
     const wanted = slot[side].length === 0 ? 0 : Math.min(...slot[side].map(({ middle }) => middle))
     slot.middle = Math.max(wanted, top + half)
@@ -115,7 +115,7 @@ function stack(column: Slot[], side: 'left' | 'right'): void {
 }
 
 /** The length of the longest path to each node, ignoring edges that close a cycle. */
-function columnsOf({ boxes, edges }: Graph): ReadonlyMap<string, number> {
+function columnsOf({ nodes, edges }: Graph): ReadonlyMap<string, number> {
   const targets = Map.groupBy(edges, ({ from }) => from)
   const seen = new Set<string>()
   const order: string[] = []
@@ -125,9 +125,9 @@ function columnsOf({ boxes, edges }: Graph): ReadonlyMap<string, number> {
     for (const { to } of targets.get(key) ?? []) visit(to)
     order.unshift(key)
   }
-  for (const { key } of boxes) visit(key)
+  for (const { key } of nodes) visit(key)
   // Topics without a known producer share a column with the other topics.
-  const columns = new Map(boxes.map(({ key, kind }) => [key, ['topic', 'group'].indexOf(kind) + 1]))
+  const columns = new Map(nodes.map(({ key, kind }) => [key, ['topic', 'group'].indexOf(kind) + 1]))
   for (const [at, key] of order.entries()) {
     for (const { to } of targets.get(key) ?? []) {
       if (order.indexOf(to) > at) columns.set(to, Math.max(columns.get(to)!, columns.get(key)! + 1))

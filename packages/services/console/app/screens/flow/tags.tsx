@@ -3,12 +3,12 @@ import type { VNode } from 'preact'
 import type { FlowGroup } from '../../../src/api-types.ts'
 import type { TagFlow, TagStop } from '../../../src/flow-types.ts'
 import { hrefOf } from '../../../src/http/group-path.ts'
-import { Choice } from '../../parts/choice.tsx'
-import { Failure } from '../../parts/notice.tsx'
+import { Choice } from '../../components/choice.tsx'
+import { Failure } from '../../components/notice.tsx'
 import { useLive } from '../../state/live.ts'
 import { query } from '../../state/route.ts'
-import { graphOf, MAX_BOXES } from './graph.ts'
-import { Picture } from './picture.tsx'
+import { Diagram } from './diagram.tsx'
+import { buildGraph, MAX_NODES } from './graph.ts'
 
 const ROLES = { consumer: 'group', sink: 'sink connector', streams: 'Streams application', sql: 'SQL query' } as const
 
@@ -50,12 +50,12 @@ function Path({ flow, paths }: TagFlow): VNode {
   const { tag, stops } = paths.find((one) => one.tag === query('tag')) ?? paths[0]!
   const byKey = new Map(stops.map((stop) => [`${stop.kind}:${stop.name}`, stop]))
   const groups = new Map(flow.groups.map((group) => [group.id, group]))
-  const whole = graphOf(flow)
-  const boxes = whole.boxes.flatMap((box) => {
-    const stop = byKey.get(box.key)
+  const whole = buildGraph(flow)
+  const nodes = whole.nodes.flatMap((node) => {
+    const stop = byKey.get(node.key)
     if (stop === undefined) return []
     const note = stop.isKnown ? `${stop.kind === 'topic' ? 'has' : 'gets'} ${tag}` : 'possible'
-    return [{ ...box, note, isBad: false, speed: 0, isPossible: !stop.isKnown }]
+    return [{ ...node, note, isBad: false, speed: 0, isPossible: !stop.isKnown }]
   })
   const edges = whole.edges
     .filter(({ from, to }) => byKey.has(from) && byKey.has(to))
@@ -69,7 +69,7 @@ function Path({ flow, paths }: TagFlow): VNode {
           options={paths.map((one, at) => ({ id: at === 0 ? '' : one.tag, label: one.tag }))}
         />
       </div>
-      {boxes.length <= MAX_BOXES && <Picture graph={{ boxes, edges }} />}
+      {nodes.length <= MAX_NODES && <Diagram graph={{ nodes, edges }} />}
       <ul class="flow-list" aria-label={`Where ${tag} goes`}>
         {stops.map((stop) => (
           <li key={`${stop.kind}:${stop.name}`} class={stop.kind}>
@@ -78,7 +78,7 @@ function Path({ flow, paths }: TagFlow): VNode {
             </a>{' '}
             <span class="soft">
               {stop.isKnown ? 'Known' : 'Possible'}:{' '}
-              {stop.kind === 'topic' ? ofTopic(stop) : ofGroup(stop, groups.get(stop.name)!)}
+              {stop.kind === 'topic' ? describeTopic(stop) : describeGroup(stop, groups.get(stop.name)!)}
             </span>
           </li>
         ))}
@@ -87,13 +87,13 @@ function Path({ flow, paths }: TagFlow): VNode {
   )
 }
 
-function ofTopic({ isKnown, fields, from }: TagStop): string {
+function describeTopic({ isKnown, fields, from }: TagStop): string {
   if (!isKnown) return `no schema of this topic has the tag, but ${from.join(', ')} may copy the fields into it.`
   const named = fields.map(({ field, isEncrypted }) => `${field} (${isEncrypted ? 'encrypted' : 'not encrypted'})`)
   return `this topic has ${named.join(', ')}.`
 }
 
-function ofGroup({ from }: TagStop, { kind, connector }: FlowGroup): string {
+function describeGroup({ from }: TagStop, { kind, connector }: FlowGroup): string {
   const reads = `this ${ROLES[kind]} reads ${from.join(', ')}.`
   return connector === null ? reads : `${reads} Through ${connector}, the fields may leave Kafka.`
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { caughtUp } from './caught-up.ts'
+import { describeCatchUp } from './caught-up.ts'
 
 it.each([
   ['0', 'steady', null, 'nothing left to read'],
@@ -10,6 +10,6 @@ it.each([
 ] as const)(
   'tells when a group that is not late has read %s records, if the trend is %s',
   (unread, trend, inMs, words) => {
-    expect(caughtUp({ unread, members: 1, lagMs: 12_000, trend }, inMs)).toBe(words)
+    expect(describeCatchUp({ unread, members: 1, lagMs: 12_000, trend }, inMs)).toBe(words)
   },
 )

@@ -2,7 +2,7 @@ import type { GroupRow } from '../../../src/api-types.ts'
 import { duration, UNKNOWN } from '../../format.ts'
 
 /** Describes when the group's lag will reach zero. Shown below "Catches up". */
-export function caughtUp(
+export function describeCatchUp(
   { unread, members, lagMs, trend }: Pick<GroupRow, 'unread' | 'members' | 'lagMs' | 'trend'>,
   inMs: number | null,
 ): string {

@@ -1,13 +1,13 @@
 /** The tabs of a group. Their code is loaded together, when somebody opens the first one. */
 import type { VNode } from 'preact'
 import { GroupFrame } from './head.tsx'
-import { isShared } from './is-shared.ts'
+import { isShareGroup } from './is-shared.ts'
 import { GroupLag } from './lag.tsx'
 import { Members } from './members.tsx'
 import { Positions } from './positions.tsx'
 import { Rebalances } from './rebalances.tsx'
 import { Settings } from './settings.tsx'
-import { SharedWork } from './shared.tsx'
+import { ShareGroupProgress } from './share-group.tsx'
 import { Topology } from './topology.tsx'
 
 interface TabProps {
@@ -21,7 +21,7 @@ export function Group({ name }: TabProps): VNode {
       {(data) => (
         <>
           <GroupLag data={data} />
-          {isShared(data) ? <SharedWork data={data} /> : <Positions data={data} />}
+          {isShareGroup(data) ? <ShareGroupProgress data={data} /> : <Positions data={data} />}
         </>
       )}
     </GroupFrame>

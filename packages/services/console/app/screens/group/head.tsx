@@ -2,16 +2,16 @@
 
 import type { ComponentChildren, VNode } from 'preact'
 import type { GroupPage } from '../../../src/api-types.ts'
-import { groupPart } from '../../../src/http/group-path.ts'
+import { encodeGroupSegment } from '../../../src/http/group-path.ts'
+import { Action } from '../../components/action.tsx'
+import { Failure } from '../../components/notice.tsx'
+import { GroupState } from '../../components/status.tsx'
+import { Tabs } from '../../components/tabs.tsx'
+import { TopicLinks } from '../../components/topic-links.tsx'
 import { plural } from '../../format.ts'
-import { Action } from '../../parts/action.tsx'
-import { Failure } from '../../parts/notice.tsx'
-import { GroupState } from '../../parts/status.tsx'
-import { Tabs } from '../../parts/tabs.tsx'
-import { TopicLinks } from '../../parts/topic-links.tsx'
 import { call } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
-import { address, go } from '../../state/route.ts'
+import { currentUrl, navigate } from '../../state/route.ts'
 
 interface GroupFrameProps {
   readonly id: string
@@ -19,9 +19,9 @@ interface GroupFrameProps {
 }
 
 export function GroupFrame({ id, children }: GroupFrameProps): VNode {
-  const path = groupPart(id)
+  const path = encodeGroupSegment(id)
   const { data, error } = useLive<GroupPage>(`/api/groups/${path}`).value
-  const isTopology = address.value.pathname === `/groups/${path}/topology`
+  const isTopology = currentUrl.value.pathname === `/groups/${path}/topology`
   return (
     <>
       <div class="head">
@@ -35,7 +35,7 @@ export function GroupFrame({ id, children }: GroupFrameProps): VNode {
           </a>
         )}
       </div>
-      <Facts data={data} />
+      <Summary data={data} />
       <Tabs
         label="Group"
         tabs={[
@@ -62,7 +62,7 @@ export function GroupFrame({ id, children }: GroupFrameProps): VNode {
   )
 }
 
-function Facts({ data }: { readonly data: GroupPage | null }): VNode {
+function Summary({ data }: { readonly data: GroupPage | null }): VNode {
   if (data === null) return <p class="facts" />
   const { group, assignor, coordinator, state } = data
   return (
@@ -91,8 +91,8 @@ function Facts({ data }: { readonly data: GroupPage | null }): VNode {
 
 function Delete({ id }: { readonly id: string }): VNode {
   const run = async (): Promise<void> => {
-    await call(`/api/groups/${groupPart(id)}`, { method: 'DELETE', body: {} })
-    go('/groups')
+    await call(`/api/groups/${encodeGroupSegment(id)}`, { method: 'DELETE', body: {} })
+    navigate('/groups')
   }
   return (
     <Action label="Delete" title={`Delete the group ${id}`} typed={id} run={run}>

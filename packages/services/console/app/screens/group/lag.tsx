@@ -1,10 +1,10 @@
 import type { VNode } from 'preact'
 import type { GroupPage } from '../../../src/api-types.ts'
+import { Duration } from '../../components/duration.tsx'
+import { Plot } from '../../components/plot.tsx'
+import { RecentCharts } from '../../components/recent-charts.tsx'
 import { count, duration, exact, exactDuration, rate } from '../../format.ts'
-import { Duration } from '../../parts/duration.tsx'
-import { Plot } from '../../parts/plot.tsx'
-import { RecentCharts } from '../../parts/recent-charts.tsx'
-import { caughtUp } from './caught-up.ts'
+import { describeCatchUp } from './caught-up.ts'
 
 /** The current lag and its history. */
 export function GroupLag({ data }: { readonly data: GroupPage }): VNode {
@@ -26,7 +26,7 @@ export function GroupLag({ data }: { readonly data: GroupPage }): VNode {
         </div>
         <div>
           <dt>Catches up</dt>
-          <dd>{caughtUp(group, data.caughtUpInMs)}</dd>
+          <dd>{describeCatchUp(group, data.caughtUpInMs)}</dd>
         </div>
         <div>
           <dt>Oldest unread expires</dt>
@@ -66,7 +66,7 @@ function LagCharts({ data, isLate }: { readonly data: GroupPage; readonly isLate
             label={`${valueOf(behind)} seconds behind ${when}`}
             lines={[{ kind: isLate ? 'behind' : 'written', values: behind }]}
             height={64}
-            words={rate}
+            format={rate}
             marked={marked}
           />
         </figure>

@@ -5,7 +5,7 @@ import type { Step } from '../../../src/api-types.ts'
  * Keeps the steps of each branch together. A step that joins branches follows the last of them. `steps` has parents
  * before their children.
  */
-export function inBranches<T extends Pick<Step, 'name' | 'parents'>>(steps: readonly T[]): T[] {
+export function orderByBranch<T extends Pick<Step, 'name' | 'parents'>>(steps: readonly T[]): T[] {
   const waiting = new Map(steps.map((step) => [step.name, step]))
   const ordered: T[] = []
   const visit = (step: T): void => {
@@ -20,7 +20,7 @@ export function inBranches<T extends Pick<Step, 'name' | 'parents'>>(steps: read
 /**
  * Returns the lane of each step. The last child stays in the lane of its parent, and all others turn off to the right.
  */
-export function lanesOf(steps: readonly Pick<Step, 'name' | 'parents'>[]): number[] {
+export function assignLanes(steps: readonly Pick<Step, 'name' | 'parents'>[]): number[] {
   const lastChild = new Map(steps.flatMap(({ parents }, row) => parents.map((parent) => [parent, row] as const)))
   const lanes = new Map<string, number>()
   /** For each lane, the last row that a line in it reaches. */

@@ -1,15 +1,15 @@
 /** The members of a group, with their client libraries and assignments. */
 import type { VNode } from 'preact'
 import type { ClientList, ClientRow, GroupPage, MemberRow } from '../../../src/api-types.ts'
+import { Filter, filterOfPage } from '../../components/filter.tsx'
+import { type Column, Table } from '../../components/table.tsx'
 import { UNKNOWN } from '../../format.ts'
-import { Filter, filterOfPage } from '../../parts/filter.tsx'
-import { Silent } from '../../parts/silent.tsx'
-import { type Column, Table } from '../../parts/table.tsx'
+import { UnresponsiveBrokers } from '../../parts/unresponsive-brokers.tsx'
 import { useLive } from '../../state/live.ts'
-import { libraryOf, ranges } from './member-words.ts'
+import { formatRanges, libraryOf } from './member-labels.ts'
 
 function assignedOf({ assigned }: MemberRow): string {
-  return assigned.map(({ topic, partitions }) => `${topic}: ${ranges(partitions)}`).join('; ')
+  return assigned.map(({ topic, partitions }) => `${topic}: ${formatRanges(partitions)}`).join('; ')
 }
 
 function columnsOf(clients: readonly ClientRow[], isRebalancing: boolean): Column<MemberRow>[] {
@@ -58,9 +58,9 @@ export function Members({ data: { members, group } }: { readonly data: GroupPage
     )
   }
   const isRebalancing = group.status === 'rebalancing'
-  const isWanted = filterOfPage()
+  const isSelected = filterOfPage()
   const shown = members
-    .filter((member) => isWanted(member.clientId, member.instanceId ?? '', member.host, assignedOf(member)))
+    .filter((member) => isSelected(member.clientId, member.instanceId ?? '', member.host, assignedOf(member)))
     .sort((a, b) => (`${a.clientId} ${a.id}` < `${b.clientId} ${b.id}` ? -1 : 1))
   return (
     <>
@@ -84,7 +84,7 @@ export function Members({ data: { members, group } }: { readonly data: GroupPage
         {error !== null && `The libraries may be missing: ${error}`}
         {data?.clients === null &&
           'Only the console inside a broker of Ottla knows the libraries. It shows them if you may describe the cluster.'}
-        <Silent brokers={data?.silent ?? []} />
+        <UnresponsiveBrokers brokers={data?.silent ?? []} />
       </p>
     </>
   )

@@ -1,13 +1,13 @@
 /** The group's committed offsets, by topic and member. */
 import type { VNode } from 'preact'
 import type { GroupPage, GroupPart, MemberRow } from '../../../src/api-types.ts'
+import { Count } from '../../components/amount.tsx'
+import { Axis, LagBar, TimeLag } from '../../components/lag.tsx'
+import { GroupState } from '../../components/status.tsx'
 import { plural, UNKNOWN } from '../../format.ts'
-import { Count } from '../../parts/amount.tsx'
-import { Axis, LagBar, TimeLag } from '../../parts/lag.tsx'
-import { GroupState } from '../../parts/status.tsx'
 import { NextRecords } from './next-records.tsx'
 
-const MARKS = [300_000, 60_000, 10_000, 1000]
+const AXIS_TICKS_MS = [300_000, 60_000, 10_000, 1000]
 
 export function Positions({ data }: { readonly data: GroupPage }): VNode {
   if (data.parts.length === 0) {
@@ -54,7 +54,7 @@ function Topic({ topic, data }: TopicProps): VNode {
             <th class="n">Records</th>
             <th class="n">Time lag</th>
             <th class="axis wide">
-              <Axis marks={MARKS} />
+              <Axis marks={AXIS_TICKS_MS} />
             </th>
           </tr>
         </thead>

@@ -2,28 +2,33 @@
 
 import type { VNode } from 'preact'
 import type { Rebalance, RebalanceList } from '../../../src/api-types.ts'
-import { groupPart } from '../../../src/http/group-path.ts'
-import { count, moment, plural } from '../../format.ts'
-import { Failure } from '../../parts/notice.tsx'
-import { type Column, Table } from '../../parts/table.tsx'
+import { encodeGroupSegment } from '../../../src/http/group-path.ts'
+import { Failure } from '../../components/notice.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { count, formatTimestamp, plural } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
-import { change, howLong } from './member-words.ts'
+import { describeChange, describeDuration } from './member-labels.ts'
 
 /** The console does not know the milliseconds. */
 function second(time: number): string {
-  return moment(time).replace(/\.\d+$/, '')
+  return formatTimestamp(time).replace(/\.\d+$/, '')
 }
 
 const columns: readonly Column<Rebalance>[] = [
   { id: 'time', head: 'Seen at', kind: 'time', cell: ({ time }) => second(time) },
-  { id: 'change', head: 'Change', cell: (one) => <span title={change(one)}>{change(one)}</span> },
+  { id: 'change', head: 'Change', cell: (one) => <span title={describeChange(one)}>{describeChange(one)}</span> },
   { id: 'members', head: 'Members after', kind: 'n wide', cell: ({ members }) => count(members) },
   { id: 'moved', head: 'Partitions moved', kind: 'n wide', cell: ({ moved }) => count(moved) },
-  { id: 'duration', head: 'Duration', kind: 'n', cell: (one) => (one.isOver ? howLong(one) : <b>{howLong(one)}</b>) },
+  {
+    id: 'duration',
+    head: 'Duration',
+    kind: 'n',
+    cell: (one) => (one.isOver ? describeDuration(one) : <b>{describeDuration(one)}</b>),
+  },
 ]
 
 export function Rebalances({ id }: { readonly id: string }): VNode | null {
-  const { data, error } = useLive<RebalanceList>(`/api/groups/${groupPart(id)}/rebalances`).value
+  const { data, error } = useLive<RebalanceList>(`/api/groups/${encodeGroupSegment(id)}/rebalances`).value
   if (error !== null) return <Failure text={error} />
   if (data === null) return null
   const { since, rebalances, time } = data

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
 import type { GroupRow } from '../../../src/api-types.ts'
-import { groupPart } from '../../../src/http/group-path.ts'
+import { encodeGroupSegment } from '../../../src/http/group-path.ts'
 import { SettingsTable } from '../settings/table.tsx'
 
 /** Brokers list all settings for each group, but each type of group uses only its own. */
@@ -12,7 +12,7 @@ const NAMES: Readonly<Record<string, RegExp>> = {
 
 export function Settings({ group: { id, type } }: { readonly group: GroupRow }): VNode {
   const only = NAMES[type.toLowerCase()]
-  if (only !== undefined) return <SettingsTable path={`/api/groups/${groupPart(id)}/settings`} only={only} />
+  if (only !== undefined) return <SettingsTable path={`/api/groups/${encodeGroupSegment(id)}/settings`} only={only} />
   return (
     <section class="empty">
       <h2>The settings of a classic group are in its clients</h2>

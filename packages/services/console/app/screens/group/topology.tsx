@@ -2,11 +2,11 @@
 
 import type { VNode } from 'preact'
 import type { Step, Topology as TopologyData } from '../../../src/api-types.ts'
-import { groupPart } from '../../../src/http/group-path.ts'
+import { encodeGroupSegment } from '../../../src/http/group-path.ts'
+import { Failure } from '../../components/notice.tsx'
 import { count, exact, plural, rate, UNKNOWN } from '../../format.ts'
-import { Failure } from '../../parts/notice.tsx'
 import { useLive } from '../../state/live.ts'
-import { inBranches, lanesOf } from './lanes.ts'
+import { assignLanes, orderByBranch } from './lanes.ts'
 import { stepName } from './step-name.ts'
 
 const ROW_PX = 34
@@ -15,11 +15,11 @@ const LANE_PX = 16
 const LATE_SECONDS = 15
 
 export function Topology({ group }: { readonly group: string }): VNode {
-  const { data, error } = useLive<TopologyData>(`/api/groups/${groupPart(group)}/topology`).value
+  const { data, error } = useLive<TopologyData>(`/api/groups/${encodeGroupSegment(group)}/topology`).value
   const parts = [...new Set(data?.steps.map(({ subTopology }) => subTopology))].map((id) =>
-    inBranches(data!.steps.filter(({ subTopology }) => subTopology === id)),
+    orderByBranch(data!.steps.filter(({ subTopology }) => subTopology === id)),
   )
-  const lanes = Math.max(0, ...parts.flatMap(lanesOf)) + 1
+  const lanes = Math.max(0, ...parts.flatMap(assignLanes)) + 1
   return (
     <>
       <p class="facts tools">
@@ -44,20 +44,25 @@ export function Topology({ group }: { readonly group: string }): VNode {
       )}
       {error !== null && <Failure text={error} />}
       {parts.map((steps) => (
-        <Part key={steps[0]!.subTopology} steps={steps} width={(lanes + 1) * LANE_PX} isRunning={data!.threads > 0} />
+        <SubTopology
+          key={steps[0]!.subTopology}
+          steps={steps}
+          width={(lanes + 1) * LANE_PX}
+          isRunning={data!.threads > 0}
+        />
       ))}
     </>
   )
 }
 
-interface PartProps {
+interface SubTopologyProps {
   readonly steps: readonly Step[]
   /** The space for the lines, in pixels. */
   readonly width: number
   readonly isRunning: boolean
 }
 
-function Part({ steps, width, isRunning }: PartProps): VNode {
+function SubTopology({ steps, width, isRunning }: SubTopologyProps): VNode {
   const title = `Sub-topology ${steps[0]!.subTopology}`
   const known = (text: string): string => (isRunning ? text : UNKNOWN)
   return (
@@ -121,8 +126,8 @@ function Uses({ step: { type, topics, stores } }: { readonly step: Step }): VNod
 }
 
 /** Draws the edges. Sources and sinks are filled dots. */
-function Lines({ steps, width }: Omit<PartProps, 'isRunning'>): VNode {
-  const lanes = lanesOf(steps)
+function Lines({ steps, width }: Omit<SubTopologyProps, 'isRunning'>): VNode {
+  const lanes = assignLanes(steps)
   const point = (row: number): [x: number, y: number] => [(lanes[row]! + 0.5) * LANE_PX, (row + 0.5) * ROW_PX]
   const line = (from: number, to: number): string => {
     const [[x, y], [endX, endY]] = [point(from), point(to)]

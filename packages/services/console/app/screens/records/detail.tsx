@@ -3,18 +3,18 @@
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
-import { sqlString } from '../../../src/filter/wording.ts'
+import { sqlString } from '../../../src/filter/syntax.ts'
 import type { Payload, RecordRow, WholeRecord } from '../../../src/record-types.ts'
-import { bytes, count, moment } from '../../format.ts'
-import { Close } from '../../parts/close.tsx'
-import { Copy } from '../../parts/copy.tsx'
-import { handFocusTo } from '../../parts/focus.ts'
-import { unmasking } from '../../parts/masked.tsx'
-import { Failure } from '../../parts/notice.tsx'
+import { Close } from '../../components/close.tsx'
+import { Copy } from '../../components/copy.tsx'
+import { handFocusTo } from '../../components/focus.ts'
+import { unmaskParameter } from '../../components/masked.tsx'
+import { Failure } from '../../components/notice.tsx'
+import { bytes, count, formatTimestamp } from '../../format.ts'
 import { call } from '../../state/api.ts'
-import { address, fullAddress, go, query, withQuery } from '../../state/route.ts'
-import { isCut, PayloadView, readable } from './payload.tsx'
-import { placeOf } from './search.ts'
+import { currentUrl, fullUrl, navigate, query, withQuery } from '../../state/route.ts'
+import { displayText, isTruncated, PayloadView } from './payload.tsx'
+import { recordPosition } from './search.ts'
 import { TRANSACTIONS } from './transaction.tsx'
 
 interface DetailProps {
@@ -32,30 +32,30 @@ export function RecordDetail({ path, place, records }: DetailProps): VNode {
   const load = async (whole: string): Promise<void> => {
     error.value = null
     try {
-      record.value = await call<WholeRecord>(source + whole + unmasking(whole === '' ? '?' : '&'))
+      record.value = await call<WholeRecord>(source + whole + unmaskParameter(whole === '' ? '?' : '&'))
     } catch (failure) {
       error.value = (failure as Error).message
     }
   }
   useEffect(() => void load(''), [])
   const wholeValue = async (): Promise<string> =>
-    readable((await call<WholeRecord>(`${source}?whole=1${unmasking('&')}`)).value!)
+    displayText((await call<WholeRecord>(`${source}?whole=1${unmaskParameter('&')}`)).value!)
   const panel = useRef<HTMLElement>(null)
   useLayoutEffect(() => {
     panel.current!.focus({ preventScroll: true })
     linkOf(place)?.scrollIntoView({ block: 'nearest' })
     return () => handFocusTo(() => linkOf(place))
   }, [])
-  const at = records.findIndex((one) => placeOf(one) === place)
+  const at = records.findIndex((one) => recordPosition(one) === place)
   const neighbour = (step: number): string | undefined => {
     const next = at < 0 ? undefined : records[at + step]
-    return next === undefined ? undefined : withQuery({ record: placeOf(next) })
+    return next === undefined ? undefined : withQuery({ record: recordPosition(next) })
   }
   return (
     <aside class="detail" aria-label="Selected record" tabIndex={-1} ref={panel}>
       <div class="bar">
         <h2 class="data">{place}</h2>
-        <span class="soft">{record.value === null ? '' : moment(record.value.time)}</span>
+        <span class="soft">{record.value === null ? '' : formatTimestamp(record.value.time)}</span>
         <span class="end" />
         <Step label="Previous record" sign="↑" keys="k ArrowUp" href={neighbour(-1)} />
         <Step label="Next record" sign="↓" keys="j ArrowDown" href={neighbour(1)} />
@@ -103,7 +103,7 @@ function Step({ label, sign, keys, href }: StepProps): VNode {
       aria-label={label}
       aria-keyshortcuts={keys}
       disabled={href === undefined}
-      onClick={() => go(href!, true)}
+      onClick={() => navigate(href!, true)}
     >
       {sign}
     </button>
@@ -120,10 +120,10 @@ interface ContentProps {
 const MAX_KEY_LETTERS = 1000
 
 function SameKey({ payload }: { readonly payload: Payload }): VNode | null {
-  const text = readable(payload, '0x')
+  const text = displayText(payload, '0x')
   if (text.length > MAX_KEY_LETTERS) return null
   // Binary keys are shown in hex.
-  const hex = readable(payload)
+  const hex = displayText(payload)
   const filter = `_key = ${text === hex ? sqlString(text) : `to_bytes('${hex}', 'hex')`}`
   return <a href={withQuery({ filter, start: '', at: '', partition: '', paused: '' })}>Same key</a>
 }
@@ -178,13 +178,13 @@ function Content({ record, loadAll, wholeValue }: ContentProps): VNode {
         {value !== null && (
           <Copy
             label={value.isMasked === true ? 'Copy masked value' : 'Copy value'}
-            text={() => (isCut(value) ? wholeValue() : readable(value))}
+            text={() => (isTruncated(value) ? wholeValue() : displayText(value))}
           />
         )}
-        <Copy label="Copy link" text={() => fullAddress()} />
+        <Copy label="Copy link" text={() => fullUrl()} />
         <a
           class="button"
-          href={`${address.value.pathname}/write?from=${record.partition}:${record.offset}${unmasking('&')}`}
+          href={`${currentUrl.value.pathname}/write?from=${record.partition}:${record.offset}${unmaskParameter('&')}`}
         >
           Edit and resend
         </a>
@@ -201,8 +201,8 @@ function Headers({ headers, loadAll }: Pick<WholeRecord, 'headers'> & Pick<Conte
         <li key={at}>
           <span class="step">{name}</span>
           <span>
-            {value === null ? <span class="dim">null</span> : readable(value)}
-            {value !== null && isCut(value) && (
+            {value === null ? <span class="dim">null</span> : displayText(value)}
+            {value !== null && isTruncated(value) && (
               <button class="button small" type="button" onClick={loadAll}>
                 Load all {bytes(value.size)}
               </button>

@@ -1,6 +1,6 @@
 import { failureOf, isDeadLetterTopic, withoutFailure } from '@ottla/client/dead-letter-headers'
 import type { WholeRecord } from '../../../src/record-types.ts'
-import { readable } from './payload.tsx'
+import { displayText } from './payload.tsx'
 
 export interface FailedCopy {
   /** The headers that the record had before it failed. */
@@ -13,7 +13,11 @@ export interface FailedCopy {
 /** Prepares a dead letter for resending. Returns null unless the topic is a dead letter topic. */
 export function failedCopyOf(topic: string, { headers, partition, offset }: WholeRecord): FailedCopy | null {
   if (!isDeadLetterTopic(topic)) return null
-  const texts = headers.map((header) => ({ key: header.name, value: header.value && readable(header.value), header }))
+  const texts = headers.map((header) => ({
+    key: header.name,
+    value: header.value && displayText(header.value),
+    header,
+  }))
   return {
     headers: withoutFailure(texts).map(({ header }) => header),
     origin: failureOf(texts).origin ?? '',

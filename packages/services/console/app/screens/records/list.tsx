@@ -1,15 +1,15 @@
 import { signal } from '@preact/signals'
 import type { VNode } from 'preact'
-import { partsOf } from '../../../src/filter/wording.ts'
+import { splitFilter } from '../../../src/filter/syntax.ts'
 import type { RecordRow } from '../../../src/record-types.ts'
-import { count, exact, moment, plural, rate, UNKNOWN } from '../../format.ts'
-import { inOneLine } from '../../json.ts'
-import { Choice } from '../../parts/choice.tsx'
-import { Highlighted } from '../../parts/highlighted.tsx'
-import { type Column, Table } from '../../parts/table.tsx'
+import { Choice } from '../../components/choice.tsx'
+import { Highlighted } from '../../components/highlighted.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { count, exact, formatTimestamp, plural, rate, UNKNOWN } from '../../format.ts'
+import { compactPreview } from '../../json.ts'
 import { query, withQuery } from '../../state/route.ts'
 import { chosenColumns, withColumn } from './columns.ts'
-import { placeOf, type Search, type SearchControl } from './search.ts'
+import { recordPosition, type Search, type SearchControl } from './search.ts'
 import { TransactionMark } from './transaction.tsx'
 
 const columns = (letters: number, hasJsonKeys: boolean): readonly Column<RecordRow>[] => [
@@ -17,18 +17,18 @@ const columns = (letters: number, hasJsonKeys: boolean): readonly Column<RecordR
     id: 'time',
     head: 'Time',
     cell: (record) => (
-      <a class="name" href={withQuery({ record: placeOf(record) })}>
-        {moment(record.time)}
+      <a class="name" href={withQuery({ record: recordPosition(record) })}>
+        {formatTimestamp(record.time)}
       </a>
     ),
   },
-  { id: 'place', head: 'Partition:offset', kind: 'soft wide', cell: placeOf },
+  { id: 'place', head: 'Partition:offset', kind: 'soft wide', cell: recordPosition },
   {
     id: 'key',
     head: 'Key',
     kind: 'cut',
     cell: ({ key }) =>
-      (hasJsonKeys && key !== null ? inOneLine(key) : key) || (
+      (hasJsonKeys && key !== null ? compactPreview(key) : key) || (
         <span class="dim">{key === null ? 'none' : 'empty'}</span>
       ),
   },
@@ -73,7 +73,7 @@ const NARROWEST_LETTER_PX = 7
 const OTHER_PX = { narrow: 32, wide: 620 }
 
 /** Browsers also lay out clipped text, which slows scrolling, so values are truncated to about the cell width. */
-function lettersInCell(): number {
+function charsPerCell(): number {
   return Math.ceil((window.innerWidth - (isPhone.value ? OTHER_PX.narrow : OTHER_PX.wide)) / NARROWEST_LETTER_PX)
 }
 
@@ -89,7 +89,7 @@ function Value({
   if (value === '') return <span class="dim">empty</span>
   // In the compact form, an unterminated object would look valid.
   const isBroken = size === value.length && !value.trimEnd().endsWith('}')
-  const text = (isBroken ? value : inOneLine(value)).slice(0, letters)
+  const text = (isBroken ? value : compactPreview(value)).slice(0, letters)
   return !isBroken && /^\s*\{/.test(value) ? <Highlighted text={text} language="json" /> : <>{text}</>
 }
 
@@ -102,8 +102,8 @@ interface ListProps {
 }
 
 export function RecordList({ control, isLive, chosen, file }: ListProps): VNode {
-  const { search, showHeld } = control
-  const { records, held, isRunning, error } = search.value
+  const { search, showPending } = control
+  const { records, pending, isRunning, error } = search.value
   const hasNoProgress = records.length === 0 && search.value.searched === 0
   const isLoading = hasNoProgress && isRunning && !isLive
   return (
@@ -114,16 +114,16 @@ export function RecordList({ control, isLive, chosen, file }: ListProps): VNode 
           The list has no aborted records. Each partition ends before its first open transaction.
         </p>
       )}
-      {held.length > 0 && (
-        <button class="button main new" type="button" onClick={showHeld}>
-          {plural(held.length, 'new record')}
+      {pending.length > 0 && (
+        <button class="button main new" type="button" onClick={showPending}>
+          {plural(pending.length, 'new record')}
         </button>
       )}
       {(isLoading || records.length > 0) && (
         <RecordTable records={isLoading ? null : records} isLive={isLive} chosen={chosen} />
       )}
-      {records.length + held.length === 0 && !isLoading && error === null && (isLive || !isRunning) && (
-        <Nothing search={search.value} isLive={isLive} />
+      {records.length + pending.length === 0 && !isLoading && error === null && (isLive || !isRunning) && (
+        <EmptyState search={search.value} isLive={isLive} />
       )}
     </div>
   )
@@ -142,9 +142,9 @@ function RecordTable({ records, isLive, chosen }: RecordTableProps): VNode {
     <Table
       label="Records"
       kind={hasJsonKeys ? 'records data json-keys' : 'records data'}
-      columns={columns(lettersInCell(), hasJsonKeys)}
+      columns={columns(charsPerCell(), hasJsonKeys)}
       rows={records}
-      keyOf={placeOf}
+      keyOf={recordPosition}
       reusesRows={!isLive}
       current={chosen}
       {...(isPhone.value ? { rowPx: PHONE_ROW_PX } : {})}
@@ -169,7 +169,7 @@ function isCommitted(): boolean {
 }
 
 function Progress({ control, isLive, file }: Omit<ListProps, 'chosen'>): VNode {
-  const { search, stop, goOn, showHeld } = control
+  const { search, stop, loadMore, showPending } = control
   const { records, isRunning, next } = search.value
   const isFiltered = query('filter') !== ''
   const isPaused = query('paused') !== ''
@@ -183,7 +183,7 @@ function Progress({ control, isLive, file }: Omit<ListProps, 'chosen'>): VNode {
         <a
           class="button small"
           href={withQuery({ paused: isPaused ? '' : '1' })}
-          onClick={isPaused ? showHeld : undefined}
+          onClick={isPaused ? showPending : undefined}
         >
           {isPaused ? 'Resume' : 'Pause'}
         </a>
@@ -194,7 +194,7 @@ function Progress({ control, isLive, file }: Omit<ListProps, 'chosen'>): VNode {
         </button>
       )}
       {!isRunning && next !== '' && (
-        <button class="button small" type="button" onClick={goOn}>
+        <button class="button small" type="button" onClick={loadMore}>
           {isFiltered ? 'Search on' : 'Show more'}
         </button>
       )}
@@ -235,7 +235,13 @@ function ResultCount({ search, isLive }: { readonly search: Search; readonly isL
   )
 }
 
-function Nothing({ search: { searched, next }, isLive }: { readonly search: Search; readonly isLive: boolean }): VNode {
+function EmptyState({
+  search: { searched, next },
+  isLive,
+}: {
+  readonly search: Search
+  readonly isLive: boolean
+}): VNode {
   if (isLive) {
     return (
       <section class="empty">
@@ -255,7 +261,7 @@ function Nothing({ search: { searched, next }, isLive }: { readonly search: Sear
           ? `${plural(searched, 'record')} searched.`
           : isWhole && 'Nothing was written yet, or the records were deleted after their time.'}
       </p>
-      {searched > 0 && partsOf(query('filter')).text.includes('=') && (
+      {searched > 0 && splitFilter(query('filter')).text.includes('=') && (
         <p>
           The filter was searched as a string. To compare a field, write <code>currency = 'EUR'</code>.
         </p>

@@ -3,11 +3,11 @@
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
-import { MaskNotice } from '../../parts/masked.tsx'
-import { Failure } from '../../parts/notice.tsx'
+import { MaskNotice } from '../../components/masked.tsx'
+import { Failure } from '../../components/notice.tsx'
 import { query } from '../../state/route.ts'
 import { RecordDetail } from './detail.tsx'
-import { LeftOutNotice, UndecodedNotice, without } from './left-out.tsx'
+import { omitPartitionsParameter, SkippedPartitionsNotice, UndecodedNotice } from './left-out.tsx'
 import { RecordList } from './list.tsx'
 import { hasChart, QueryBar } from './query-bar.tsx'
 import { SavedFilters } from './saved-filters.tsx'
@@ -34,9 +34,9 @@ export function Messages({ name }: { readonly name: string }): VNode {
   const searched = `${path}/records?${parameters.toString()}&again=${again.value}`
   const prompt = query('at') === '' ? PROMPTS.get(query('start')) : undefined
   const control = useSearch(prompt === undefined ? searched : null, isLive, isReading)
-  const { search, goOn } = control
+  const { search, loadMore } = control
   const { records, error, reached, isRunning } = search.value
-  useInfiniteScroll(goOn, searched, isRunning)
+  useInfiniteScroll(loadMore, searched, isRunning)
   const chosen = query('record')
   return (
     <>
@@ -63,7 +63,7 @@ export function Messages({ name }: { readonly name: string }): VNode {
         </div>
       )}
       <MaskNotice isMasked={search.value.isMasked} text="Tagged fields are masked, also for filters and exports." />
-      <LeftOutNotice leftOut={search.value.leftOut} />
+      <SkippedPartitionsNotice leftOut={search.value.leftOut} />
       <UndecodedNotice reason={search.value.undecoded} />
       {hasChart() && <VolumeChart path={path} records={records} reached={reached} chosen={chosen} />}
       <div class={chosen === '' ? 'browser' : 'browser split'} ref={list}>
@@ -72,7 +72,7 @@ export function Messages({ name }: { readonly name: string }): VNode {
             control={control}
             isLive={isLive}
             chosen={chosen}
-            file={`${path}/export?${parameters.toString()}${without(search.value.leftOut)}`}
+            file={`${path}/export?${parameters.toString()}${omitPartitionsParameter(search.value.leftOut)}`}
           />
         ) : (
           <div class="list">

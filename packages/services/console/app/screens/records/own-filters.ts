@@ -1,9 +1,9 @@
 /** Saved filters that are local to this browser. */
 import type { NamedFilter } from '../../../src/team-types.ts'
-import { savedForCluster } from '../../state/saved.ts'
+import { persistedClusterSignal } from '../../state/saved.ts'
 
 /** Each line has a topic, a space, a filter, a tab and a name. In a line without a tab, the filter is also the name. */
-const stored = savedForCluster('filters')
+const stored = persistedClusterSignal('filters')
 
 export function ownFilters(topic: string): NamedFilter[] {
   return stored.value.split('\n').flatMap((line) => {

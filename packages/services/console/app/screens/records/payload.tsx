@@ -1,22 +1,22 @@
 import type { VNode } from 'preact'
 import { useMemo } from 'preact/hooks'
-import { narrowed, sqlString } from '../../../src/filter/wording.ts'
+import { addCondition, sqlString } from '../../../src/filter/syntax.ts'
 import type { Payload } from '../../../src/record-types.ts'
 import { bytesOf, fixedFormats, hexOf, hexRows, textOf } from '../../bytes.ts'
+import { JsonTree } from '../../components/json-tree.tsx'
 import { bytes as sizeInWords } from '../../format.ts'
 import { type Json, parseJson } from '../../json.ts'
-import { JsonTree } from '../../parts/json-tree.tsx'
-import { go, query, withQuery } from '../../state/route.ts'
+import { navigate, query, withQuery } from '../../state/route.ts'
 import { chosenColumns, withColumn } from './columns.ts'
 import { useUnpacked } from './unpacked.ts'
 
 /** True if the payload is truncated. */
-export function isCut({ base64, size }: Payload): boolean {
+export function isTruncated({ base64, size }: Payload): boolean {
   return atob(base64).length < size
 }
 
 /** The decoded text, the text of the bytes, or their hexadecimal digits after `prefix` if they are not text. */
-export function readable(payload: Payload, prefix = ''): string {
+export function displayText(payload: Payload, prefix = ''): string {
   const bytes = bytesOf(payload)
   return payload.decoded?.text ?? textOf(bytes, bytes.length < payload.size) ?? prefix + hexOf(bytes)
 }
@@ -153,10 +153,10 @@ function singleValue(value: Json): string {
 }
 
 /** Returns nothing for a string that does not look like JSON. */
-function whyNotJson({ problem }: Payload, text: string | null, fitting: readonly string[]): string | null {
+function whyNotJson({ problem }: Payload, text: string | null, matching: readonly string[]): string | null {
   if (text === null) {
     const tried = `The console tried a schema, JSON and text in UTF-8. ${problem ?? 'The bytes name no schema, and they are not text.'}`
-    return fitting.length === 0 ? tried : `${tried} Their length fits ${fitting.join(' and ')}.`
+    return matching.length === 0 ? tried : `${tried} Their length fits ${matching.join(' and ')}.`
   }
   if (problem !== null) return problem
   if (!/^\s*[{[]/.test(text)) return null
@@ -172,7 +172,7 @@ function filterActions(path: string, value: Json & { readonly text: string }): V
   const literal = value.kind === 'text' ? sqlString(value.text) : value.text
   const [same, other] = literal === 'null' ? ['is', 'is not'] : ['=', 'is distinct from']
   const add = (operator: string): void =>
-    go(withQuery({ filter: narrowed(query('filter'), `${path} ${operator} ${literal}`) }))
+    navigate(withQuery({ filter: addCondition(query('filter'), `${path} ${operator} ${literal}`) }))
   return (
     <span class="acts">
       <button type="button" onClick={() => add(same)}>
@@ -182,7 +182,7 @@ function filterActions(path: string, value: Json & { readonly text: string }): V
         Not this
       </button>
       {!path.includes(',') && (
-        <button type="button" onClick={() => go(withColumn(path))}>
+        <button type="button" onClick={() => navigate(withColumn(path))}>
           {chosenColumns().includes(path) ? 'No column' : 'Column'}
         </button>
       )}

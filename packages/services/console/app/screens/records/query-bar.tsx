@@ -1,9 +1,9 @@
 import type { VNode } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { GroupList } from '../../../src/api-types.ts'
-import { fieldTime, timeOfField } from '../../format.ts'
+import { parseDateTimeInput, toDateTimeInput } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
-import { go, query, withQuery } from '../../state/route.ts'
+import { navigate, query, withQuery } from '../../state/route.ts'
 
 const STARTS = [
   ['', 'Newest first'],
@@ -23,7 +23,7 @@ export function QueryBar({ topic }: { readonly topic: string }): VNode {
   const start = query('start')
   const isLive = start === 'live'
   const search = (changes: Readonly<Record<string, string>>): void =>
-    go(withQuery({ record: '', paused: '', ...changes }))
+    navigate(withQuery({ record: '', paused: '', ...changes }))
   const field = useRef<HTMLInputElement>(null)
   // A saved filter and the back button change the text, too.
   useLayoutEffect(() => {
@@ -89,8 +89,10 @@ function Position({ topic, start, search }: PositionProps): VNode | null {
         type="datetime-local"
         step="1"
         aria-label="Time"
-        defaultValue={at === '' ? '' : fieldTime(Number(at))}
-        onChange={({ currentTarget: { value } }) => search({ at: value === '' ? '' : String(timeOfField(value)) })}
+        defaultValue={at === '' ? '' : toDateTimeInput(Number(at))}
+        onChange={({ currentTarget: { value } }) =>
+          search({ at: value === '' ? '' : String(parseDateTimeInput(value)) })
+        }
       />
     )
   }

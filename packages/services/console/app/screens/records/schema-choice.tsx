@@ -2,7 +2,7 @@ import { type Signal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { TopicSchema } from '../../../src/record-types.ts'
-import { Highlighted } from '../../parts/highlighted.tsx'
+import { Highlighted } from '../../components/highlighted.tsx'
 import { call } from '../../state/api.ts'
 
 interface ChosenSchema {
@@ -10,47 +10,47 @@ interface ChosenSchema {
   readonly id: Signal<number | null>
   /** The last response about the schema of the topic. */
   readonly found: TopicSchema | null
-  readonly isAsking: boolean
-  readonly choose: (isWanted: boolean) => Promise<void>
+  readonly isLoading: boolean
+  readonly choose: (isSelected: boolean) => Promise<void>
 }
 
 /** `first` is the initial selection. New records use `newest`, because consumers may require a schema. */
 export function useSchema(topic: string, first: number | null | 'newest'): ChosenSchema {
   const id = useSignal(first === 'newest' ? null : first)
   const found = useSignal<TopicSchema | null>(null)
-  const isAsking = useSignal(first === 'newest')
-  const choose = async (isWanted: boolean): Promise<void> => {
-    if (!isWanted) {
+  const isLoading = useSignal(first === 'newest')
+  const choose = async (isSelected: boolean): Promise<void> => {
+    if (!isSelected) {
       id.value = null
       return
     }
-    isAsking.value = true
+    isLoading.value = true
     found.value = await call<TopicSchema>(`/api/topics/${encodeURIComponent(topic)}/schema`).catch(
       ({ message }: Error) => ({ id: null, text: '', problem: message }),
     )
     id.value = found.value.id
-    isAsking.value = false
+    isLoading.value = false
   }
   useEffect(() => {
     if (first === 'newest') void choose(true)
   }, [])
-  return { id, found: found.value, isAsking: isAsking.value, choose }
+  return { id, found: found.value, isLoading: isLoading.value, choose }
 }
 
-export function SchemaChoice({ id, found, isAsking, choose }: ChosenSchema): VNode {
+export function SchemaChoice({ id, found, isLoading, choose }: ChosenSchema): VNode {
   return (
     <div>
       <label class="check">
         <input
           type="checkbox"
           checked={id.value !== null}
-          disabled={isAsking}
+          disabled={isLoading}
           onInput={({ currentTarget }) => void choose(currentTarget.checked)}
         />
         Write the JSON with {id.value === null ? 'the newest schema' : `schema ${id.value}`}
       </label>
       <div class="schema-state" role="status">
-        {isAsking ? <p class="soft">Looking for a schema …</p> : <Found found={found} isUsed={id.value !== null} />}
+        {isLoading ? <p class="soft">Looking for a schema …</p> : <Found found={found} isUsed={id.value !== null} />}
       </div>
     </div>
   )

@@ -2,7 +2,7 @@
 import { type ReadonlySignal, useSignal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
 import type { DecidedRecord, FoundRecords, LeftOut, RecordRow } from '../../../src/record-types.ts'
-import { joined } from '../../../src/records/left-out.ts'
+import { mergeSkipped } from '../../../src/records/left-out.ts'
 import type { CallError } from '../../state/api.ts'
 import { readLines } from '../../state/lines.ts'
 
@@ -10,7 +10,7 @@ export interface Search {
   /** In display order. */
   readonly records: readonly RecordRow[]
   /** New records, held back while the user reads older ones. */
-  readonly held: readonly RecordRow[]
+  readonly pending: readonly RecordRow[]
   readonly isRunning: boolean
   readonly searched: number
   readonly perSecond: number
@@ -29,17 +29,17 @@ export interface Search {
 export interface SearchControl {
   readonly search: ReadonlySignal<Search>
   readonly stop: () => void
-  readonly goOn: () => void
-  readonly showHeld: () => void
+  readonly loadMore: () => void
+  readonly showPending: () => void
 }
 
-export function placeOf({ partition, offset }: Pick<RecordRow, 'partition' | 'offset'>): string {
+export function recordPosition({ partition, offset }: Pick<RecordRow, 'partition' | 'offset'>): string {
   return `${partition}:${offset}`
 }
 
-const NOTHING: Search = {
+const INITIAL_STATE: Search = {
   records: [],
-  held: [],
+  pending: [],
   isRunning: true,
   searched: 0,
   perSecond: 0,
@@ -54,41 +54,41 @@ const NOTHING: Search = {
 }
 /** The maximum number of records retained while tailing. */
 const MAX_LIVE = 50_000
-const FIRST_PART = 200
-const NEXT_PART = 5000
+const FIRST_PAGE_SIZE = 200
+const PAGE_SIZE = 5000
 
 /**
  * `path` contains every search parameter except the cursor, and null disables the search. While `isReading` returns
  * true, new records are held back so that the page does not move.
  */
 export function useSearch(path: string | null, isLive: boolean, isReading: () => boolean): SearchControl {
-  const search = useSignal<Search>(NOTHING)
+  const search = useSignal<Search>(INITIAL_STATE)
   const end = useRef(new AbortController())
 
   const run = async (after: string): Promise<void> => {
     const mine = new AbortController()
     end.current.abort()
     end.current = mine
-    const before = after === '' ? NOTHING : search.value
+    const before = after === '' ? INITIAL_STATE : search.value
     const begin = performance.now()
     const change = (part: Partial<Search>): void => {
       if (end.current === mine) search.value = { ...search.value, ...part }
     }
     search.value = { ...before, isRunning: true, error: null }
     try {
-      const limit = after === '' ? FIRST_PART : NEXT_PART
+      const limit = after === '' ? FIRST_PAGE_SIZE : PAGE_SIZE
       await readLines<FoundRecords>(`${path!}&limit=${limit}&after=${after}`, { signal: mine.signal }, (found) => {
         const { searched, reached, skipped, next } = found
         const perSecond = (searched / Math.max(1, performance.now() - begin)) * 1000
         change({
           ...(isLive
-            ? withNewest(withDecided(search.value, found.decided ?? []), found.records, isReading())
+            ? withNewest(applyOutcomes(search.value, found.decided ?? []), found.records, isReading())
             : { records: [...search.value.records, ...found.records] }),
           searched: before.searched + searched,
           perSecond,
           reached,
           skipped,
-          leftOut: joined(before.leftOut, found.leftOut),
+          leftOut: mergeSkipped(before.leftOut, found.leftOut),
           undecoded: before.undecoded ?? found.undecoded,
           isMasked: search.value.isMasked || found.isMasked === true,
           hasTransactions: search.value.hasTransactions || found.records.some((one) => one.transaction !== undefined),
@@ -102,7 +102,7 @@ export function useSearch(path: string | null, isLive: boolean, isReading: () =>
   }
 
   useEffect(() => {
-    if (path === null) search.value = { ...NOTHING, isRunning: false }
+    if (path === null) search.value = { ...INITIAL_STATE, isRunning: false }
     else void run('')
     return () => end.current.abort()
   }, [path])
@@ -113,27 +113,29 @@ export function useSearch(path: string | null, isLive: boolean, isReading: () =>
       end.current.abort()
       search.value = { ...search.value, isRunning: false }
     },
-    goOn: () => {
+    loadMore: () => {
       if (!search.value.isRunning && search.value.next !== '' && search.value.error === null)
         void run(search.value.next)
     },
-    showHeld: () => {
+    showPending: () => {
       search.value = { ...search.value, ...withNewest(search.value, [], false) }
     },
   }
 }
 
-function withDecided(search: Search, decided: readonly DecidedRecord[]): Search {
+function applyOutcomes(search: Search, decided: readonly DecidedRecord[]): Search {
   if (decided.length === 0) return search
-  const states = new Map(decided.map((one) => [placeOf(one), one.transaction]))
+  const states = new Map(decided.map((one) => [recordPosition(one), one.transaction]))
   const renew = (record: RecordRow): RecordRow => {
-    const transaction = record.transaction === 'open' ? states.get(placeOf(record)) : undefined
+    const transaction = record.transaction === 'open' ? states.get(recordPosition(record)) : undefined
     return transaction === undefined ? record : { ...record, transaction }
   }
-  return { ...search, records: search.records.map(renew), held: search.held.map(renew) }
+  return { ...search, records: search.records.map(renew), pending: search.pending.map(renew) }
 }
 
-function withNewest({ records, held }: Search, found: readonly RecordRow[], isReading: boolean): Partial<Search> {
-  const waiting = [...found.toReversed(), ...held].slice(0, MAX_LIVE)
-  return isReading ? { held: waiting, records } : { held: [], records: [...waiting, ...records].slice(0, MAX_LIVE) }
+function withNewest({ records, pending }: Search, found: readonly RecordRow[], isReading: boolean): Partial<Search> {
+  const waiting = [...found.toReversed(), ...pending].slice(0, MAX_LIVE)
+  return isReading
+    ? { pending: waiting, records }
+    : { pending: [], records: [...waiting, ...records].slice(0, MAX_LIVE) }
 }

@@ -2,25 +2,25 @@ import { useSignal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import type { Unpacked } from '../../packed/unpack.ts'
 
-function without(...problems: string[]): Unpacked {
+function emptyResult(...problems: string[]): Unpacked {
   return { values: {}, certain: null, problems }
 }
 
 /**
  * The bytes as MessagePack and CBOR. null while the decoders are loading. For `bytes` that are null, nothing is loaded.
  */
-export function useUnpacked(bytes: Uint8Array | null, isCut: boolean): Unpacked | null {
+export function useUnpacked(bytes: Uint8Array | null, isTruncated: boolean): Unpacked | null {
   const done = useSignal<{ readonly bytes: Uint8Array; readonly unpacked: Unpacked } | null>(null)
   useEffect(() => {
-    if (bytes === null || isCut) return
+    if (bytes === null || isTruncated) return
     void import('../../packed/unpack.ts')
       .then(({ unpack }) => unpack(bytes))
-      .catch(() => without('The code for MessagePack and CBOR did not arrive. Load the page again.'))
+      .catch(() => emptyResult('The code for MessagePack and CBOR did not arrive. Load the page again.'))
       .then((unpacked) => {
         done.value = { bytes, unpacked }
       })
   }, [bytes])
-  if (bytes === null) return without()
-  if (isCut) return without('Load all bytes to try MessagePack and CBOR.')
+  if (bytes === null) return emptyResult()
+  if (isTruncated) return emptyResult('Load all bytes to try MessagePack and CBOR.')
   return done.value?.bytes === bytes ? done.value.unpacked : null
 }

@@ -4,8 +4,8 @@ import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { SampleValue } from '../../../src/record-types.ts'
 import { textOf } from '../../bytes.ts'
+import { Failure } from '../../components/notice.tsx'
 import { bytes } from '../../format.ts'
-import { Failure } from '../../parts/notice.tsx'
 import { call } from '../../state/api.ts'
 
 /** Requests are limited to 8 MB, and JSON escaping adds to the size. */
@@ -19,13 +19,13 @@ interface ValueProps {
 }
 
 interface Example {
-  readonly makeUp: () => Promise<void>
+  readonly generate: () => Promise<void>
   readonly problem: string | null
 }
 
 function useExample({ topic, text, schemaId }: ValueProps): Example {
   const problem = useSignal<string | null>(null)
-  const makeUp = async (): Promise<void> => {
+  const generate = async (): Promise<void> => {
     try {
       const value = await call<SampleValue>(`/api/topics/${encodeURIComponent(topic)}/made-up-value`)
       text.value = value.text
@@ -35,7 +35,7 @@ function useExample({ topic, text, schemaId }: ValueProps): Example {
       problem.value = (failure as Error).message
     }
   }
-  return { makeUp, problem: problem.value }
+  return { generate, problem: problem.value }
 }
 
 interface TextProps {
@@ -65,12 +65,12 @@ export function ValueText({ label, text, isDisabled = false, isReadOnly = false 
 }
 
 export function OneValue(props: ValueProps & { readonly isDisabled: boolean }): VNode {
-  const { makeUp, problem } = useExample(props)
+  const { generate, problem } = useExample(props)
   return (
     <div class="line">
       <ValueText label="Value" text={props.text} isDisabled={props.isDisabled} />
       <div class="bar">
-        <button class="button small" type="button" disabled={props.isDisabled} onClick={() => void makeUp()}>
+        <button class="button small" type="button" disabled={props.isDisabled} onClick={() => void generate()}>
           Make up a value
         </button>
         <span class="soft">Replaces the text with an example for the schema of the topic.</span>
@@ -82,8 +82,8 @@ export function OneValue(props: ValueProps & { readonly isDisabled: boolean }): 
 
 export function SampleValues({ topic, schemaId }: Omit<ValueProps, 'text'>): VNode {
   const text = useSignal('')
-  const { makeUp, problem } = useExample({ topic, text, schemaId })
-  useEffect(() => void makeUp(), [])
+  const { generate, problem } = useExample({ topic, text, schemaId })
+  useEffect(() => void generate(), [])
   return (
     <div class="line">
       {problem === null ? (
@@ -96,7 +96,7 @@ export function SampleValues({ topic, schemaId }: Omit<ValueProps, 'text'>): VNo
         </Failure>
       )}
       <div class="bar">
-        <button class="button small" type="button" onClick={() => void makeUp()}>
+        <button class="button small" type="button" onClick={() => void generate()}>
           {problem === null ? 'Another example' : 'Try again'}
         </button>
         <span class="soft">Each record gets a new value that fits the schema of the topic.</span>

@@ -2,9 +2,9 @@ import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { RecordRow, Volume } from '../../../src/record-types.ts'
-import { count, day, duration, moment, plural, timeOfDay } from '../../format.ts'
+import { count, day, duration, formatTimestamp, plural, timeOfDay } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
-import { go, query, withQuery } from '../../state/route.ts'
+import { navigate, query, withQuery } from '../../state/route.ts'
 
 interface VolumeProps {
   readonly path: string
@@ -46,7 +46,7 @@ export function VolumeChart({ path, records, reached, chosen }: VolumeProps): VN
   const here = time === null ? -1 : barAt(time)
   const draw = (fits: (at: number) => boolean): string =>
     bars.map((value, at) => (fits(at) ? bar(value, at) : '')).join('')
-  const openAt = (at: number): void => go(withQuery({ start: 'time', at: String(at), record: '' }))
+  const openAt = (at: number): void => navigate(withQuery({ start: 'time', at: String(at), record: '' }))
   return (
     <figure class="volume">
       <span class="unit">
@@ -56,7 +56,7 @@ export function VolumeChart({ path, records, reached, chosen }: VolumeProps): VN
         viewBox={`0 0 ${bars.length * BAR} 84`}
         preserveAspectRatio="none"
         role="img"
-        aria-label={`Records per ${duration(barMs)} since ${moment(from)}. The most are ${most}.`}
+        aria-label={`Records per ${duration(barMs)} since ${formatTimestamp(from)}. The most are ${most}.`}
       >
         <path class="unseen" d={draw((at) => at < seenFrom)} />
         <path class="seen" d={draw((at) => at >= seenFrom && at !== here)} />
@@ -64,7 +64,7 @@ export function VolumeChart({ path, records, reached, chosen }: VolumeProps): VN
         {isFiltered && <path class="hits" d={marks(records, barAt, bars.length)} />}
         {bars.map((value, at) => (
           <rect key={at} x={at * BAR} width={BAR} height={84} onClick={() => openAt(from + at * barMs)}>
-            <title>{`≈ ${plural(Math.round(value), 'record')} from ${moment(from + at * barMs)}. Click to read from there on.`}</title>
+            <title>{`≈ ${plural(Math.round(value), 'record')} from ${formatTimestamp(from + at * barMs)}. Click to read from there on.`}</title>
           </rect>
         ))}
       </svg>

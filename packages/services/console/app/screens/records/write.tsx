@@ -5,11 +5,11 @@ import type { VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import type { Payload, WholeRecord, WrittenRecords } from '../../../src/record-types.ts'
 import { bytesOf, schemaIdOf, textOf } from '../../bytes.ts'
+import { Choice } from '../../components/choice.tsx'
+import { MaskNotice, unmaskParameter } from '../../components/masked.tsx'
+import { Failure } from '../../components/notice.tsx'
+import { ReadersWarning } from '../../components/readers.tsx'
 import { count, duration } from '../../format.ts'
-import { Choice } from '../../parts/choice.tsx'
-import { MaskNotice, unmasking } from '../../parts/masked.tsx'
-import { Failure } from '../../parts/notice.tsx'
-import { ReadersWarning } from '../../parts/readers.tsx'
 import { call } from '../../state/api.ts'
 import { query } from '../../state/route.ts'
 import { type FailedCopy, failedCopyOf } from './failed-copy.ts'
@@ -35,7 +35,7 @@ interface Draft {
   readonly failed: FailedCopy | null
 }
 
-const NEW: Draft = {
+const EMPTY_DRAFT: Draft = {
   key: '',
   hasKey: false,
   value: '',
@@ -57,14 +57,14 @@ type Source = (typeof SOURCES)[number]['id']
 export function WriteRecord({ name }: { readonly name: string }): VNode {
   const path = recordsPath(name)
   const from = query('from')
-  const draft = useSignal<Draft | null>(from === '' ? NEW : null)
+  const draft = useSignal<Draft | null>(from === '' ? EMPTY_DRAFT : null)
   const error = useSignal<string | null>(null)
   const isMasked = useSignal(false)
   useEffect(() => {
     if (from === '') return
     draft.value = null
     error.value = null
-    call<WholeRecord>(`${path}/${from.replace(':', '/')}?whole=1${unmasking('&')}`).then(
+    call<WholeRecord>(`${path}/${from.replace(':', '/')}?whole=1${unmaskParameter('&')}`).then(
       (record) => {
         isMasked.value = record.key?.isMasked === true || record.value?.isMasked === true
         draft.value = isMasked.value ? null : draftOf(name, record)
@@ -86,7 +86,7 @@ export function WriteRecord({ name }: { readonly name: string }): VNode {
       )}
       <MaskNotice isMasked={isMasked.value} text="This record has masked fields. A copy needs their values." />
       {error.value !== null && <Failure text={error.value} />}
-      {draft.value !== null && <WriteForm topic={name} first={draft.value} isCopy={from !== ''} />}
+      {draft.value !== null && <WriteForm topic={name} initial={draft.value} isCopy={from !== ''} />}
     </>
   )
 }
@@ -132,11 +132,11 @@ function decodedOf(value: Payload | null): Draft['decoded'] {
 
 interface FormProps {
   readonly topic: string
-  readonly first: Draft
+  readonly initial: Draft
   readonly isCopy: boolean
 }
 
-interface Entered {
+interface ValueInput {
   readonly source: Source
   /** null: the record has no value. */
   readonly text: string | null
@@ -144,15 +144,15 @@ interface Entered {
 }
 
 /** The request fields for the value. `shown` is the form's initial text. */
-function valueFields({ source, text, schemaId }: Entered, first: Draft, shown: string): object {
+function valueFields({ source, text, schemaId }: ValueInput, initial: Draft, shown: string): object {
   if (source === 'made-up') return { madeUp: true, schemaId }
   if (source === 'lines') return { eachLine: true, value: text, schemaId }
   // A textarea normalizes line endings.
   if (text !== shown && text !== shown.replace(/\r\n?/g, '\n')) return { value: text, schemaId }
   // An unedited value keeps its exact bytes and whitespace.
-  return first.decoded?.id === schemaId
-    ? { value: first.decoded.base64, base64: [...first.base64, 'value'] }
-    : { value: first.value, schemaId }
+  return initial.decoded?.id === schemaId
+    ? { value: initial.decoded.base64, base64: [...initial.base64, 'value'] }
+    : { value: initial.value, schemaId }
 }
 
 interface FormState {
@@ -162,7 +162,7 @@ interface FormState {
   readonly value: Signal<string>
   readonly lines: Signal<string>
   /** The destination topic. */
-  readonly chosen: Signal<string>
+  readonly destination: Signal<string>
   readonly schema: ReturnType<typeof useSchema>
   /** The schema for sample values, kept apart so that it does not affect the other sources. */
   readonly sampleId: Signal<number | null>
@@ -174,15 +174,15 @@ interface FormState {
   readonly submit: (event: SubmitEvent) => Promise<void>
 }
 
-function useWriteForm({ topic, first, isCopy }: FormProps): FormState {
+function useWriteForm({ topic, initial, isCopy }: FormProps): FormState {
   const source = isCopy ? '' : (SOURCES.find(({ id }) => id === query('values'))?.id ?? '')
-  const headers = useSignal(first.headers)
-  const hasValue = useSignal(first.hasValue)
-  const shown = pretty(first.value, isCopy)
+  const headers = useSignal(initial.headers)
+  const hasValue = useSignal(initial.hasValue)
+  const shown = pretty(initial.value, isCopy)
   const value = useSignal(shown)
   const lines = useSignal('')
-  const chosen = useSignal(first.failed?.origin ?? topic)
-  const schema = useSchema(chosen.value, isCopy ? (first.decoded?.id ?? null) : 'newest')
+  const destination = useSignal(initial.failed?.origin ?? topic)
+  const schema = useSchema(destination.value, isCopy ? (initial.decoded?.id ?? null) : 'newest')
   const sampleId = useSignal<number | null>(null)
   const target = useSignal(topic)
   const isBusy = useSignal(false)
@@ -191,26 +191,26 @@ function useWriteForm({ topic, first, isCopy }: FormProps): FormState {
     event.preventDefault()
     const fields = new FormData(event.currentTarget as HTMLFormElement)
     const text = (field: string): string => (fields.get(field) ?? '') as string
-    const entered: Entered = {
+    const entered: ValueInput = {
       source,
       text: source === 'lines' ? lines.value : hasValue.value ? value.value : null,
       schemaId: (source === 'made-up' ? sampleId : schema.id).value,
     }
     isBusy.value = true
-    const to = chosen.value
+    const to = destination.value
     try {
       result.value = await call<WrittenRecords>(recordsPath(to), {
         method: 'POST',
         body: {
           // An empty key would put all such records into one partition.
-          key: text('key') === '' && !first.hasKey ? null : text('key'),
+          key: text('key') === '' && !initial.hasKey ? null : text('key'),
           headers: headers.value.filter(({ name }) => name !== ''),
-          base64: first.base64,
-          ...valueFields(entered, first, shown),
+          base64: initial.base64,
+          ...valueFields(entered, initial, shown),
           ...(text('partition') === '' ? {} : { partition: text('partition') }),
           copies: text('copies'),
           ...(fields.has('fillIn') ? { fillIn: true } : {}),
-          failed: to === topic ? null : first.failed?.place,
+          failed: to === topic ? null : initial.failed?.place,
         },
       })
       target.value = to
@@ -219,26 +219,26 @@ function useWriteForm({ topic, first, isCopy }: FormProps): FormState {
     }
     isBusy.value = false
   }
-  return { source, headers, hasValue, value, lines, chosen, schema, sampleId, target, isBusy, result, submit }
+  return { source, headers, hasValue, value, lines, destination, schema, sampleId, target, isBusy, result, submit }
 }
 
 function WriteForm(props: FormProps): VNode {
   const form = useWriteForm(props)
-  const { topic, first, isCopy } = props
-  const { source, headers, chosen, schema, sampleId, target, isBusy, result, submit } = form
+  const { topic, initial, isCopy } = props
+  const { source, headers, destination, schema, sampleId, target, isBusy, result, submit } = form
   return (
     <form class="form write" onSubmit={(event) => void submit(event)}>
       {!isCopy && <Choice label="Source of the records" name="values" options={SOURCES} />}
-      {isCopy && <DestinationField topic={topic} chosen={chosen} failed={first.failed} />}
+      {isCopy && <DestinationField topic={topic} destination={destination} failed={initial.failed} />}
       <label class="line">
-        Key{first.base64.includes('key') && ' in base64'}
-        <input class="field data" name="key" autocomplete="off" spellcheck={false} defaultValue={first.key} />
+        Key{initial.base64.includes('key') && ' in base64'}
+        <input class="field data" name="key" autocomplete="off" spellcheck={false} defaultValue={initial.key} />
         <span class="soft">Records with the same key stay in order. Without a key, they go to any partition.</span>
       </label>
-      <ValueEditor topic={topic} form={form} isBytes={first.base64.includes('value')} />
+      <ValueEditor topic={topic} form={form} isBytes={initial.base64.includes('value')} />
       <Headers
         headers={headers.value}
-        isBytes={first.base64.includes('headers')}
+        isBytes={initial.base64.includes('headers')}
         change={(next) => (headers.value = next)}
       />
       <div class="bar fields">
@@ -261,7 +261,7 @@ function WriteForm(props: FormProps): VNode {
       <div class="bar">
         <button
           class="button main"
-          disabled={isBusy.value || (source === 'made-up' ? sampleId.value === null : schema.isAsking)}
+          disabled={isBusy.value || (source === 'made-up' ? sampleId.value === null : schema.isLoading)}
         >
           Write
         </button>
@@ -276,11 +276,11 @@ function WriteForm(props: FormProps): VNode {
 
 interface DestinationFieldProps {
   readonly topic: string
-  readonly chosen: Signal<string>
+  readonly destination: Signal<string>
   readonly failed: FailedCopy | null
 }
 
-function DestinationField({ topic, chosen, failed }: DestinationFieldProps): VNode {
+function DestinationField({ topic, destination, failed }: DestinationFieldProps): VNode {
   return (
     <label class="line">
       Topic
@@ -290,9 +290,9 @@ function DestinationField({ topic, chosen, failed }: DestinationFieldProps): VNo
         required
         autocomplete="off"
         spellcheck={false}
-        value={chosen.value}
+        value={destination.value}
         onInput={({ currentTarget }) => {
-          chosen.value = currentTarget.value
+          destination.value = currentTarget.value
         }}
       />
       <span class="soft">
@@ -300,7 +300,7 @@ function DestinationField({ topic, chosen, failed }: DestinationFieldProps): VNo
           ? 'The copy can also go to another topic.'
           : 'The copy has no headers about the failure. The dead letter counts as redriven afterwards.'}
       </span>
-      {failed !== null && chosen.value !== topic && <ReadersWarning topic={chosen.value} />}
+      {failed !== null && destination.value !== topic && <ReadersWarning topic={destination.value} />}
     </label>
   )
 }
@@ -312,12 +312,12 @@ interface ValueEditorProps {
 }
 
 function ValueEditor({ topic, form, isBytes }: ValueEditorProps): VNode {
-  const { source, hasValue, value, lines, chosen, schema, sampleId } = form
+  const { source, hasValue, value, lines, destination, schema, sampleId } = form
   return (
     <>
       {isBytes && <ValueText label="Value in base64" text={value} isDisabled={!hasValue.value} />}
       {source === '' && !isBytes && (
-        <OneValue topic={chosen.value} text={value} schemaId={schema.id} isDisabled={!hasValue.value} />
+        <OneValue topic={destination.value} text={value} schemaId={schema.id} isDisabled={!hasValue.value} />
       )}
       {source === 'lines' && <ValueLines text={lines} />}
       {source === 'made-up' && <SampleValues topic={topic} schemaId={sampleId} />}

@@ -2,17 +2,17 @@
 
 import type { VNode } from 'preact'
 import type { SchemaChanges, SchemaLine, SchemaProblem, SubjectPage } from '../../../src/schema-types.ts'
+import { Highlighted } from '../../components/highlighted.tsx'
+import { Failure } from '../../components/notice.tsx'
 import { plural } from '../../format.ts'
-import { Highlighted } from '../../parts/highlighted.tsx'
-import { Failure } from '../../parts/notice.tsx'
 import { useLive } from '../../state/live.ts'
 import { query } from '../../state/route.ts'
-import { languageOf } from '../../tokens.ts'
+import { detectLanguage } from '../../tokens.ts'
 import { SubjectFrame } from './head.tsx'
 import { Problems } from './problems.tsx'
 import { chosenVersion, VersionChoice, versionPath } from './version.tsx'
 
-const NEAR_LINES = 6
+const CONTEXT_LINES = 6
 
 export function SchemaChangesPage({ name }: { readonly name: string }): VNode {
   return (
@@ -39,8 +39,8 @@ function Changes({ page }: { readonly page: SubjectPage }): VNode {
       {error !== null && <Failure text={error} />}
       {error === null && data !== null && (
         <>
-          <Reading direction="Backward" reader={data.to} writer={data.from} problems={data.backward} />
-          <Reading direction="Forward" reader={data.from} writer={data.to} problems={data.forward} />
+          <Compatibility direction="Backward" reader={data.to} writer={data.from} problems={data.backward} />
+          <Compatibility direction="Forward" reader={data.from} writer={data.to} problems={data.forward} />
           <Lines lines={data.lines} />
         </>
       )}
@@ -48,14 +48,14 @@ function Changes({ page }: { readonly page: SubjectPage }): VNode {
   )
 }
 
-interface ReadingProps {
+interface CompatibilityProps {
   readonly direction: string
   readonly reader: number
   readonly writer: number
   readonly problems: readonly SchemaProblem[]
 }
 
-function Reading({ direction, reader, writer, problems }: ReadingProps): VNode {
+function Compatibility({ direction, reader, writer, problems }: CompatibilityProps): VNode {
   const canRead = problems.length === 0
   return (
     <div class="verdict">
@@ -70,7 +70,7 @@ function Reading({ direction, reader, writer, problems }: ReadingProps): VNode {
 function Lines({ lines }: { readonly lines: readonly SchemaLine[] }): VNode {
   const isChanged = ({ change }: SchemaLine): boolean => change !== 'same'
   if (!lines.some(isChanged)) return <p class="more">Both have the same text.</p>
-  const language = languageOf(lines[0]!.text)
+  const language = detectLanguage(lines[0]!.text)
   const shown: VNode[] = []
   let skipped = 0
   const endGap = (): void => {
@@ -78,7 +78,7 @@ function Lines({ lines }: { readonly lines: readonly SchemaLine[] }): VNode {
     skipped = 0
   }
   for (const [at, { change, text }] of lines.entries()) {
-    if (lines.slice(Math.max(0, at - NEAR_LINES), at + NEAR_LINES + 1).some(isChanged)) {
+    if (lines.slice(Math.max(0, at - CONTEXT_LINES), at + CONTEXT_LINES + 1).some(isChanged)) {
       endGap()
       const Line = ({ same: 'span', removed: 'del', added: 'ins' } as const)[change]
       shown.push(

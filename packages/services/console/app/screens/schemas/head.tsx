@@ -1,14 +1,14 @@
 /** The header shared by all pages of a subject. */
 import type { ComponentChildren, VNode } from 'preact'
 import type { SubjectPage } from '../../../src/schema-types.ts'
+import { Action } from '../../components/action.tsx'
+import { Tabs } from '../../components/tabs.tsx'
 import { plural } from '../../format.ts'
-import { Action } from '../../parts/action.tsx'
-import { Tabs } from '../../parts/tabs.tsx'
 import { call } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
-import { go } from '../../state/route.ts'
+import { navigate } from '../../state/route.ts'
+import { LEVELS, subjectPath, TYPES } from './labels.ts'
 import { RegistryFailure } from './problems.tsx'
-import { LEVELS, subjectPath, TYPES } from './words.ts'
 
 interface FrameProps {
   readonly name: string
@@ -25,7 +25,7 @@ export function SubjectFrame({ name, children }: FrameProps): VNode {
         <span class="end" />
         {data?.mayChange === true && <Actions of={data} />}
       </div>
-      {data === null ? <p class="facts" /> : <Facts of={data} />}
+      {data === null ? <p class="facts" /> : <Summary of={data} />}
       <Tabs
         label="Subject"
         tabs={[
@@ -45,7 +45,7 @@ export function SubjectFrame({ name, children }: FrameProps): VNode {
   )
 }
 
-function Facts({ of: { subject, versions, ownLevel, defaultLevel } }: { readonly of: SubjectPage }): VNode {
+function Summary({ of: { subject, versions, ownLevel, defaultLevel } }: { readonly of: SubjectPage }): VNode {
   const { type, topic, isEnforced } = subject
   return (
     <p class="facts">
@@ -78,7 +78,7 @@ function Actions({ of: { subject, ownLevel, defaultLevel } }: { readonly of: Sub
   }
   const remove = async (): Promise<void> => {
     await call(path, { method: 'DELETE', body: {} })
-    go('/schemas')
+    navigate('/schemas')
   }
   const options = [['', `The level of the registry, now ${defaultLevel}.`] as const, ...Object.entries(LEVELS)]
   return (

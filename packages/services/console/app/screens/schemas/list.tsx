@@ -1,12 +1,12 @@
 /** All subjects of the registry. */
 import type { VNode } from 'preact'
 import type { SubjectList, SubjectRow } from '../../../src/schema-types.ts'
+import { Filter, filterOfPage } from '../../components/filter.tsx'
+import { type Column, Table } from '../../components/table.tsx'
 import { plural } from '../../format.ts'
-import { Filter, filterOfPage } from '../../parts/filter.tsx'
-import { type Column, Table } from '../../parts/table.tsx'
 import { useLive } from '../../state/live.ts'
+import { subjectPath, TYPES } from './labels.ts'
 import { RegistryFailure } from './problems.tsx'
-import { subjectPath, TYPES } from './words.ts'
 
 const columns: readonly Column<SubjectRow>[] = [
   {
@@ -38,8 +38,8 @@ const columns: readonly Column<SubjectRow>[] = [
 
 export function Subjects(): VNode {
   const { data, error, errorCode } = useLive<SubjectList>('/api/schemas').value
-  const isWanted = filterOfPage()
-  const shown = data?.subjects.filter(({ name, type }) => isWanted(name, TYPES[type])) ?? null
+  const isSelected = filterOfPage()
+  const shown = data?.subjects.filter(({ name, type }) => isSelected(name, TYPES[type])) ?? null
   const hasTable = data === null ? error === null : data.subjects.length > 0
   return (
     <>

@@ -2,9 +2,9 @@
 
 import type { VNode } from 'preact'
 import type { SchemaProblem } from '../../../src/schema-types.ts'
-import { capitalized } from '../../format.ts'
-import { Command } from '../../parts/command.tsx'
-import { type FailedCall, Failure } from '../../parts/notice.tsx'
+import { Command } from '../../components/command.tsx'
+import { type FailedCall, Failure } from '../../components/notice.tsx'
+import { capitalize } from '../../format.ts'
 import { overview } from '../../state/overview.ts'
 
 /** Compatibility violations, each with its location in the schema. */
@@ -13,7 +13,7 @@ export function Problems({ problems }: { readonly problems: readonly SchemaProbl
     <ul class="problems">
       {problems.map(({ message, rule, path }) => (
         <li key={`${message} ${path}`}>
-          <p>{capitalized(message)}</p>
+          <p>{capitalize(message)}</p>
           {rule !== null && (
             <p class="data soft">
               {rule} at {path}
@@ -40,7 +40,7 @@ export function RegistryFailure({ text, code }: FailedCall): VNode {
     return (
       <section class="empty">
         <h2>No schema registry</h2>
-        <p>{capitalized(text)}.</p>
+        <p>{capitalize(text)}.</p>
       </section>
     )
   }
@@ -48,7 +48,7 @@ export function RegistryFailure({ text, code }: FailedCall): VNode {
   return (
     <section class="empty">
       <h2>No schema registry responds</h2>
-      <p>{capitalized(text)}. This command starts one:</p>
+      <p>{capitalize(text)}. This command starts one:</p>
       <Command text={`${command} registry -b ${bootstrap}`} />
     </section>
   )

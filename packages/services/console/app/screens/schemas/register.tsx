@@ -9,16 +9,16 @@ import type {
   SchemaVersion,
   SubjectPage,
 } from '../../../src/schema-types.ts'
-import { Failure } from '../../parts/notice.tsx'
+import { Failure } from '../../components/notice.tsx'
 import { call, connect } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
-import { go, query, withQuery } from '../../state/route.ts'
+import { navigate, query, withQuery } from '../../state/route.ts'
 import { SubjectFrame } from './head.tsx'
+import { LEVELS, subjectPath, TYPES } from './labels.ts'
 import { Problems } from './problems.tsx'
 import { chosenVersion, versionPath } from './version.tsx'
-import { LEVELS, subjectPath, TYPES } from './words.ts'
 
-const TYPING_MS = 300
+const DEBOUNCE_MS = 300
 
 const EXAMPLES: Readonly<Record<SchemaType, string>> = {
   AVRO: JSON.stringify({ type: 'record', name: 'Order', fields: [{ name: 'id', type: 'string' }] }, null, 2),
@@ -33,7 +33,7 @@ const EXAMPLES: Readonly<Record<SchemaType, string>> = {
 export function NewSubject(): VNode {
   const type = Object.hasOwn(TYPES, query('type')) ? (query('type') as SchemaType) : 'AVRO'
   const set = ({ currentTarget: { name, value } }: { currentTarget: HTMLInputElement | HTMLSelectElement }): void =>
-    go(withQuery({ [name]: value }), true)
+    navigate(withQuery({ [name]: value }), true)
   return (
     <>
       <div class="head">
@@ -124,7 +124,7 @@ function Editor({ subject, type, start, references, mayChange, rules = '', child
       }
     }
     if (subject === '') verdict.value = null
-    const timer = subject === '' ? undefined : setTimeout(() => void check(), TYPING_MS)
+    const timer = subject === '' ? undefined : setTimeout(() => void check(), DEBOUNCE_MS)
     return () => {
       clearTimeout(timer)
       end.abort()
@@ -134,7 +134,7 @@ function Editor({ subject, type, start, references, mayChange, rules = '', child
     event.preventDefault()
     try {
       await call(`${path}/versions`, { method: 'POST', body })
-      go(subjectPath(subject))
+      navigate(subjectPath(subject))
     } catch (failure) {
       error.value = (failure as Error).message
     }

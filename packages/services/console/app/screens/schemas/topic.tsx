@@ -2,13 +2,13 @@
 
 import type { VNode } from 'preact'
 import type { SchemaVersion, TopicSubjects } from '../../../src/schema-types.ts'
-import { Copy } from '../../parts/copy.tsx'
-import { Highlighted } from '../../parts/highlighted.tsx'
+import { Copy } from '../../components/copy.tsx'
+import { Highlighted } from '../../components/highlighted.tsx'
 import { useLive } from '../../state/live.ts'
 import { TopicFrame } from '../topic/head.tsx'
+import { subjectPath, TYPES } from './labels.ts'
 import { RegistryFailure } from './problems.tsx'
 import { References } from './version.tsx'
-import { subjectPath, TYPES } from './words.ts'
 
 export function TopicSchemas({ name }: { readonly name: string }): VNode {
   return <TopicFrame name={name}>{({ data }) => data !== null && <Schemas topic={name} />}</TopicFrame>
@@ -41,20 +41,20 @@ function Schemas({ topic }: { readonly topic: string }): VNode | null {
   }
   return (
     <>
-      <Part title="Value" subject={`${topic}-value`} newest={data.value} mayChange={data.mayChange} />
-      <Part title="Key" subject={`${topic}-key`} newest={data.key} mayChange={data.mayChange} />
+      <SubjectSection title="Value" subject={`${topic}-value`} newest={data.value} mayChange={data.mayChange} />
+      <SubjectSection title="Key" subject={`${topic}-key`} newest={data.key} mayChange={data.mayChange} />
     </>
   )
 }
 
-interface PartProps {
+interface SubjectSectionProps {
   readonly title: string
   readonly subject: string
   readonly newest: SchemaVersion | null
   readonly mayChange: boolean
 }
 
-function Part({ title, subject, newest, mayChange }: PartProps): VNode {
+function SubjectSection({ title, subject, newest, mayChange }: SubjectSectionProps): VNode {
   return (
     <section aria-label={title}>
       <div class="bar">

@@ -2,13 +2,13 @@
 
 import type { ComponentChildren, VNode } from 'preact'
 import type { SchemaTypeScript, SchemaVersion, SubjectPage } from '../../../src/schema-types.ts'
-import { Copy } from '../../parts/copy.tsx'
-import { Highlighted } from '../../parts/highlighted.tsx'
-import { Failure } from '../../parts/notice.tsx'
+import { Copy } from '../../components/copy.tsx'
+import { Highlighted } from '../../components/highlighted.tsx'
+import { Failure } from '../../components/notice.tsx'
 import { useLive } from '../../state/live.ts'
-import { go, query, withQuery } from '../../state/route.ts'
+import { navigate, query, withQuery } from '../../state/route.ts'
 import { SubjectFrame } from './head.tsx'
-import { subjectPath } from './words.ts'
+import { subjectPath } from './labels.ts'
 
 export function SchemaText({ name }: { readonly name: string }): VNode {
   return <SubjectFrame name={name}>{(page) => <Text page={page} />}</SubjectFrame>
@@ -40,7 +40,7 @@ export function VersionChoice({ label, name, value, versions }: ChoiceProps): VN
     <select
       aria-label={label}
       value={value}
-      onChange={({ currentTarget }) => go(withQuery({ [name]: currentTarget.value }))}
+      onChange={({ currentTarget }) => navigate(withQuery({ [name]: currentTarget.value }))}
     >
       {versions.toReversed().map((version, at) => (
         <option key={version} value={version}>

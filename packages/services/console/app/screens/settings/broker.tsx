@@ -1,8 +1,8 @@
 import type { VNode } from 'preact'
 import type { ClusterPage } from '../../../src/api-types.ts'
-import { Failure } from '../../parts/notice.tsx'
+import { Failure } from '../../components/notice.tsx'
 import { useLive } from '../../state/live.ts'
-import { address } from '../../state/route.ts'
+import { currentUrl } from '../../state/route.ts'
 import { SettingsTable } from './table.tsx'
 
 /** Without a name, the page shows the first broker that runs. */
@@ -19,7 +19,7 @@ export function BrokerSettings({ name }: { readonly name: string }): VNode {
             {ids.map((id) => (
               <a
                 key={id}
-                href={`/cluster/${id}${address.value.search}`}
+                href={`/cluster/${id}${currentUrl.value.search}`}
                 aria-current={id === shown ? 'true' : undefined}
               >
                 Broker {id}
@@ -30,7 +30,9 @@ export function BrokerSettings({ name }: { readonly name: string }): VNode {
       </div>
       <p class="facts">A topic can have its own settings, which replace these.</p>
       {shown === undefined && error !== null && <Failure text={error} />}
-      {shown !== undefined && <SettingsTable path={`/api/brokers/${encodeURIComponent(shown)}/settings`} hasAreas />}
+      {shown !== undefined && (
+        <SettingsTable path={`/api/brokers/${encodeURIComponent(shown)}/settings`} hasCategories />
+      )}
     </>
   )
 }

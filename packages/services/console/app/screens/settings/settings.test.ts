@@ -1,33 +1,33 @@
 import { expect, it } from 'vitest'
-import { byArea } from './areas.ts'
+import { groupByCategory } from './categories.ts'
 import { isChanged, originOf } from './origin.ts'
-import { fromWords, settingsIn } from './units.ts'
+import { parseSettings, parseWithUnit } from './units.ts'
 
 it('turns times and sizes with units into plain numbers', () => {
-  expect(['3 days', '1.5h', '90 Min', '-1', '5000'].map((text) => fromWords('retention.ms', text))).toEqual([
+  expect(['3 days', '1.5h', '90 Min', '-1', '5000'].map((text) => parseWithUnit('retention.ms', text))).toEqual([
     '259200000',
     '5400000',
     '5400000',
     '-1',
     '5000',
   ])
-  expect(['2 GB', '10MiB'].map((text) => fromWords('segment.bytes', text))).toEqual(['2000000000', '10485760'])
-  expect(fromWords('broker.rack', '1a')).toBe('1a')
-  expect(() => fromWords('retention.ms', '3 months')).toThrow('retention.ms: "3 months" is not a duration')
-  expect(() => fromWords('retention.bytes', '3 days')).toThrow('is not a size')
+  expect(['2 GB', '10MiB'].map((text) => parseWithUnit('segment.bytes', text))).toEqual(['2000000000', '10485760'])
+  expect(parseWithUnit('broker.rack', '1a')).toBe('1a')
+  expect(() => parseWithUnit('retention.ms', '3 months')).toThrow('retention.ms: "3 months" is not a duration')
+  expect(() => parseWithUnit('retention.bytes', '3 days')).toThrow('is not a size')
 })
 
 it('reads one setting from each line', () => {
-  expect(settingsIn(' retention.ms = 1 d\n\ncleanup.policy=compact,delete')).toEqual({
+  expect(parseSettings(' retention.ms = 1 d\n\ncleanup.policy=compact,delete')).toEqual({
     'retention.ms': '86400000',
     'cleanup.policy': 'compact,delete',
   })
-  expect(() => settingsIn('compact')).toThrow('name=value')
+  expect(() => parseSettings('compact')).toThrow('name=value')
 })
 
 it('puts each setting into one area, also one that it does not know', () => {
   const names = ['new.thing', 'offsets.retention.minutes', 'delete.retention.ms', 'ssl.protocol', 'retention.ms']
-  expect(byArea(names.map((name) => ({ name }))).map(([area, [one]]) => `${area}: ${one!.name}`)).toEqual([
+  expect(groupByCategory(names.map((name) => ({ name }))).map(([area, [one]]) => `${area}: ${one!.name}`)).toEqual([
     'Retention: retention.ms',
     'Compaction: delete.retention.ms',
     'Groups: offsets.retention.minutes',

@@ -3,28 +3,28 @@ import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { Setting, Settings } from '../../../src/api-types.ts'
+import { Action } from '../../components/action.tsx'
+import { Choice } from '../../components/choice.tsx'
+import { Filter, filterOfPage } from '../../components/filter.tsx'
+import { Failure } from '../../components/notice.tsx'
+import { type Column, Table } from '../../components/table.tsx'
 import { UNKNOWN } from '../../format.ts'
-import { Action } from '../../parts/action.tsx'
-import { Choice } from '../../parts/choice.tsx'
-import { Filter, filterOfPage } from '../../parts/filter.tsx'
-import { Failure } from '../../parts/notice.tsx'
-import { type Column, Table } from '../../parts/table.tsx'
 import { call } from '../../state/api.ts'
 import { query } from '../../state/route.ts'
-import { areaOf, byArea } from './areas.ts'
+import { categoryOf, groupByCategory } from './categories.ts'
 import { isChanged, originOf } from './origin.ts'
-import { fromWords, inWords, unitsHint } from './units.ts'
+import { formatWithUnit, parseWithUnit, unitsHint } from './units.ts'
 
 interface SettingsProps {
   /** The API path. */
   readonly path: string
   /** Groups the rows by category, which works only for Kafka's own configs. */
-  readonly hasAreas?: boolean
+  readonly hasCategories?: boolean
   /** Shows only the configs whose names match. */
   readonly only?: RegExp
 }
 
-export function SettingsTable({ path, hasAreas = false, only }: SettingsProps): VNode {
+export function SettingsTable({ path, hasCategories = false, only }: SettingsProps): VNode {
   const settings = useSignal<Settings | null>(null)
   const error = useSignal<string | null>(null)
   useEffect(() => {
@@ -42,10 +42,11 @@ export function SettingsTable({ path, hasAreas = false, only }: SettingsProps): 
   }
   const all = settings.value?.entries.filter(({ name }) => only?.test(name) ?? true) ?? null
   const onlyChanged = query('show') === 'changed'
-  const isWanted = filterOfPage()
+  const isSelected = filterOfPage()
   const shown =
-    all?.filter((one) => (!onlyChanged || isChanged(one)) && isWanted(one.name, hasAreas ? areaOf(one.name) : '')) ??
-    null
+    all?.filter(
+      (one) => (!onlyChanged || isChanged(one)) && isSelected(one.name, hasCategories ? categoryOf(one.name) : ''),
+    ) ?? null
   if (error.value !== null) return <Failure text={error.value} />
   return (
     <>
@@ -68,10 +69,10 @@ export function SettingsTable({ path, hasAreas = false, only }: SettingsProps): 
           ]}
         />
       </div>
-      {(hasAreas && shown !== null ? byArea(shown) : [['Name', shown] as const]).map(([area, rows]) => (
+      {(hasCategories && shown !== null ? groupByCategory(shown) : [['Name', shown] as const]).map(([area, rows]) => (
         <Table
           key={area}
-          label={hasAreas ? `Settings: ${area}` : 'Settings'}
+          label={hasCategories ? `Settings: ${area}` : 'Settings'}
           kind="settings"
           columns={columns(area, change)}
           rows={rows}
@@ -117,7 +118,7 @@ function Name({ setting }: { readonly setting: Setting }): VNode {
 function Value({ setting: { name, value, isSecret } }: { readonly setting: Setting }): VNode {
   if (isSecret) return <span class="dim">secret</span>
   if (value === null || value === '') return <span class="dim">{UNKNOWN}</span>
-  const people = inWords(name, value)
+  const people = formatWithUnit(name, value)
   return (
     <span title={value}>
       <code>{value}</code>
@@ -136,7 +137,7 @@ function Change({ of: setting, run }: ChangeProps): VNode | null {
   if (isReadOnly) return <span class="dim wide">{origin === 'connector' ? 'fixed' : 'needs a restart'}</span>
   const save = async (fields: FormData): Promise<void> => {
     const next = fields.get('value') as string
-    await run(fields.has('reset') ? { reset: [name] } : { set: { [name]: fromWords(name, next) } })
+    await run(fields.has('reset') ? { reset: [name] } : { set: { [name]: parseWithUnit(name, next) } })
   }
   return (
     <Action label="Change" kind="quiet small" title={name} run={save}>

@@ -9,7 +9,7 @@ export function unitsHint(name: string): string | null {
 }
 
 /** `604800000` in a setting that ends with `.ms` is `7 days`. */
-export function inWords(name: string, value: string): string | null {
+export function formatWithUnit(name: string, value: string): string | null {
   if (value === '-1' && /retention\.(ms|bytes)$/.test(name)) return 'no limit'
   const number = Number(value)
   if (!/^\d+$/.test(value) || number < 1000) return null
@@ -19,17 +19,17 @@ export function inWords(name: string, value: string): string | null {
 }
 
 /** Converts `3 days` to `259200000` for a `.ms` config. Throws for an invalid unit. Other text is unchanged. */
-export function fromWords(name: string, text: string): string {
+export function parseWithUnit(name: string, text: string): string {
   return configValueOf(name, text)
 }
 
 /** Parses `name=value` lines. Throws for any other line. */
-export function settingsIn(lines: string): Record<string, string> {
+export function parseSettings(lines: string): Record<string, string> {
   const settings = lines.split('\n').flatMap((line) => {
     if (line.trim() === '') return []
     const [, name, value] = /^\s*([\w.-]+)\s*=\s*(.*?)\s*$/.exec(line) ?? []
     if (name === undefined) throw new Error(`Write each setting as name=value, and not as "${line.trim()}".`)
-    return [[name, fromWords(name, value!)] as const]
+    return [[name, parseWithUnit(name, value!)] as const]
   })
   return Object.fromEntries(settings)
 }

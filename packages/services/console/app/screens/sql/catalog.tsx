@@ -2,10 +2,10 @@
 import type { VNode } from 'preact'
 import { hrefOf } from '../../../src/http/group-path.ts'
 import type { SqlQueryRow, SqlSourceRow } from '../../../src/sql-types.ts'
+import { Action } from '../../components/action.tsx'
+import { TimeLag } from '../../components/lag.tsx'
+import { type Column, Table } from '../../components/table.tsx'
 import { count, rate } from '../../format.ts'
-import { Action } from '../../parts/action.tsx'
-import { TimeLag } from '../../parts/lag.tsx'
-import { type Column, Table } from '../../parts/table.tsx'
 import { changes } from '../../state/api.ts'
 import { readLines } from '../../state/lines.ts'
 

@@ -2,8 +2,8 @@
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import type { SqlResult } from '../../../src/sql-types.ts'
+import { Plot } from '../../components/plot.tsx'
 import { exact, plural } from '../../format.ts'
-import { Plot } from '../../parts/plot.tsx'
 import { chartOf, measuresOf } from './chart.ts'
 
 export function Result({ result, isRunning }: { readonly result: SqlResult; readonly isRunning: boolean }): VNode {
@@ -78,8 +78,8 @@ function Chart({ result }: { readonly result: SqlResult }): VNode | null {
             label={`${measure}, from ${low} to ${high}`}
             lines={[{ kind: 'read', values: points.map(({ value }) => (value === null ? null : value - low)) }]}
             height={140}
-            least={high > low ? high - low : 1}
-            words={(value) => String(Number((value + low).toPrecision(6)))}
+            minScale={high > low ? high - low : 1}
+            format={(value) => String(Number((value + low).toPrecision(6)))}
           />
           <p class="ends dim">
             <span>{points[0]!.label}</span>

@@ -4,12 +4,12 @@ import type { VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import type { TopicList } from '../../../src/api-types.ts'
 import type { SqlPage, SqlProgress, SqlResult } from '../../../src/sql-types.ts'
-import { Action } from '../../parts/action.tsx'
-import { Failure } from '../../parts/notice.tsx'
+import { Action } from '../../components/action.tsx'
+import { Failure } from '../../components/notice.tsx'
 import { type CallError, changes } from '../../state/api.ts'
 import { readLines } from '../../state/lines.ts'
 import { useLive } from '../../state/live.ts'
-import { go, query, withQuery } from '../../state/route.ts'
+import { navigate, query, withQuery } from '../../state/route.ts'
 import { Queries, Sources } from './catalog.tsx'
 import { Result } from './result.tsx'
 
@@ -45,7 +45,7 @@ function useExecution(text: ReadonlySignal<string>, unmask: ReadonlySignal<boole
       if (running.current === controller) run.value = { ...run.value, ...change }
     }
     update({ ...NO_RUN, isRunning: true })
-    go(withQuery({ q: text.value.length > MAX_ADDRESS_CHARS ? '' : text.value, sort: '' }), true)
+    navigate(withQuery({ q: text.value.length > MAX_ADDRESS_CHARS ? '' : text.value, sort: '' }), true)
     const body = { statements: text.value, unmask: unmask.value, mayDelete }
     try {
       await readLines<SqlProgress>(

@@ -1,7 +1,7 @@
 /** The owner, the description and the tags of a topic. */
 import type { VNode } from 'preact'
 import type { Catalog } from '../../../src/team-types.ts'
-import { Action } from '../../parts/action.tsx'
+import { Action } from '../../components/action.tsx'
 import { call } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 

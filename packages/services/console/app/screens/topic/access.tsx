@@ -1,11 +1,11 @@
 /** Who may read, write and change a topic, and which rule decides. */
 import type { VNode } from 'preact'
 import type { TopicAccess as Access, AclRow, UserAccess, Verdict } from '../../../src/api-types.ts'
-import { type Column, Table } from '../../parts/table.tsx'
+import { type Column, Table } from '../../components/table.tsx'
 import { useLive } from '../../state/live.ts'
 import { AccessFailure } from '../access/head.tsx'
+import { describeAcl, user } from '../access/labels.ts'
 import { NoAuthorizer } from '../access/rules.tsx'
-import { sentence, user } from '../access/words.ts'
 import { TopicFrame } from './head.tsx'
 
 const QUESTIONS = [
@@ -54,7 +54,7 @@ function Permissions({ topic }: { readonly topic: string }): VNode | null {
         <ol class="some numbered">
           {rules.map((rule, at) => (
             <li key={at}>
-              <span class="dim">Rule {at + 1}</span> <span>{sentence(rule)}</span>
+              <span class="dim">Rule {at + 1}</span> <span>{describeAcl(rule)}</span>
             </li>
           ))}
           {rules.length === 0 && <li class="soft">There is no rule. {withoutRules(data)}</li>}
@@ -83,7 +83,7 @@ function columnsOf(users: readonly UserAccess[], rules: readonly AclRow[]): Colu
     return host !== '*' ? `from ${host}` : withHosts.has(principal) ? 'from other addresses' : ''
   }
   const answer = ({ isAllowed, rule }: Verdict): VNode => (
-    <span title={rule === null ? undefined : sentence(rule)}>
+    <span title={rule === null ? undefined : describeAcl(rule)}>
       <span class={isAllowed ? 'name' : 'dim'}>{isAllowed ? 'Yes' : rule === null ? 'No' : 'Denied'}</span>{' '}
       {rule !== null && <small>rule&nbsp;{numbers.get(JSON.stringify(rule))}</small>}
     </span>

@@ -1,9 +1,9 @@
 import type { VNode } from 'preact'
 import type { TopicRow } from '../../../src/api-types.ts'
+import { Action } from '../../components/action.tsx'
 import { count } from '../../format.ts'
-import { Action } from '../../parts/action.tsx'
 import { call } from '../../state/api.ts'
-import { go } from '../../state/route.ts'
+import { navigate } from '../../state/route.ts'
 import { PurgeTopic } from './purge.tsx'
 
 /** What can be done with a whole topic. */
@@ -17,7 +17,7 @@ export function TopicActions({ topic }: { readonly topic: TopicRow }): VNode | n
   }
   const remove = async (): Promise<void> => {
     await call(path, { method: 'DELETE', body: {} })
-    go('/topics')
+    navigate('/topics')
   }
   const readers =
     groups === 0 || groups === null ? '' : ` ${groups === 1 ? 'One group reads' : `${groups} groups read`} this topic.`

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact'
-import { Table } from '../../parts/table.tsx'
+import { Table } from '../../components/table.tsx'
 import { groupColumns } from '../groups.tsx'
 import { TopicFrame } from './head.tsx'
 

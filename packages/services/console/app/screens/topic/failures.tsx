@@ -5,13 +5,13 @@ import type { VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import type { FailureReason, Failures, RedriveProgress } from '../../../src/record-types.ts'
 import { MASKED } from '../../../src/records/masked.ts'
+import { Action } from '../../components/action.tsx'
+import { Ago } from '../../components/duration.tsx'
+import { MaskNotice, unmaskParameter } from '../../components/masked.tsx'
+import { Failure } from '../../components/notice.tsx'
+import { ReadersWarning } from '../../components/readers.tsx'
+import { type Column, Table } from '../../components/table.tsx'
 import { count, plural } from '../../format.ts'
-import { Action } from '../../parts/action.tsx'
-import { Ago } from '../../parts/duration.tsx'
-import { MaskNotice, unmasking } from '../../parts/masked.tsx'
-import { Failure } from '../../parts/notice.tsx'
-import { ReadersWarning } from '../../parts/readers.tsx'
-import { type Column, Table } from '../../parts/table.tsx'
 import { call } from '../../state/api.ts'
 import { readLines } from '../../state/lines.ts'
 import { TopicFrame } from './head.tsx'
@@ -22,13 +22,13 @@ export function TopicFailures({ name }: { readonly name: string }): VNode {
   const path = `/api/topics/${encodeURIComponent(name)}`
   const load = async (): Promise<void> => {
     try {
-      failures.value = await call<Failures>(`${path}/failures${unmasking('?')}`)
+      failures.value = await call<Failures>(`${path}/failures${unmaskParameter('?')}`)
       error.value = null
     } catch (failure) {
       error.value = (failure as Error).message
     }
   }
-  useEffect(() => void load(), [unmasking('?')])
+  useEffect(() => void load(), [unmaskParameter('?')])
   const shared = { path, done: load }
   const reasons = failures.value?.reasons ?? null
   const waiting = waitingOf(reasons ?? [])
@@ -123,9 +123,13 @@ function RedriveButton({ path, reasons, only, done }: RedriveProps): VNode {
     const { signal } = stop.current
     let end = null as RedriveProgress | null
     try {
-      await readLines<RedriveProgress>(`${path}/redrive${unmasking('?')}`, { method: 'POST', body, signal }, (now) => {
-        progress.value = end = now
-      })
+      await readLines<RedriveProgress>(
+        `${path}/redrive${unmaskParameter('?')}`,
+        { method: 'POST', body, signal },
+        (now) => {
+          progress.value = end = now
+        },
+      )
     } finally {
       // A redrive that stops halfway has also written records.
       await done()

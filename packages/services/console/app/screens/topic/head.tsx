@@ -1,11 +1,11 @@
 /** The header shared by all pages of a topic. */
 import type { ComponentChildren, VNode } from 'preact'
 import type { TopicPage, TopicRow } from '../../../src/api-types.ts'
+import { Failure } from '../../components/notice.tsx'
+import { Tabs } from '../../components/tabs.tsx'
 import { bytes, count, exact, exactBytes, plural, rate } from '../../format.ts'
-import { Failure } from '../../parts/notice.tsx'
-import { Tabs } from '../../parts/tabs.tsx'
 import { type Live, useLive } from '../../state/live.ts'
-import { keptFor } from '../kept-for.ts'
+import { describeRetention } from '../retention.ts'
 import { About } from './about.tsx'
 import { TopicActions } from './actions.tsx'
 
@@ -30,7 +30,7 @@ export function TopicFrame({ name, children }: TopicFrameProps): VNode {
         <span class="end" />
         {live.data !== null && <TopicActions topic={live.data.topic} />}
       </div>
-      <Facts topic={live.data?.topic ?? null} />
+      <Summary topic={live.data?.topic ?? null} />
       {live.data?.topic.isInternal !== true && <About name={name} />}
       <Tabs
         label="Topic"
@@ -70,7 +70,7 @@ function Health({ topic: { health } }: { readonly topic: TopicRow }): VNode | nu
   )
 }
 
-function Facts({ topic }: { readonly topic: TopicRow | null }): VNode {
+function Summary({ topic }: { readonly topic: TopicRow | null }): VNode {
   if (topic === null) return <p class="facts" />
   return (
     <p class="facts">
@@ -90,7 +90,7 @@ function Facts({ topic }: { readonly topic: TopicRow | null }): VNode {
       <span>{plural(topic.partitions, 'partition')}</span>
       <span>{`replication factor ${topic.replicas}`}</span>
       <span>
-        kept: <b title={keptFor(topic, true)}>{keptFor(topic)}</b>
+        kept: <b title={describeRetention(topic, true)}>{describeRetention(topic)}</b>
       </span>
     </p>
   )

@@ -1,9 +1,9 @@
 /** A topic at a glance: how fast it is written and read, which partitions do the work, and who uses it. */
 import type { VNode } from 'preact'
 import type { TopicPage } from '../../../src/api-types.ts'
+import { Ago } from '../../components/duration.tsx'
+import { RecentCharts } from '../../components/recent-charts.tsx'
 import { bytes, plural, UNKNOWN } from '../../format.ts'
-import { Ago } from '../../parts/duration.tsx'
-import { RecentCharts } from '../../parts/recent-charts.tsx'
 import { VolumeChart } from '../records/volume.tsx'
 import { TopicFrame } from './head.tsx'
 import { PartitionStrip } from './strip.tsx'
@@ -21,7 +21,7 @@ function Overview({ page }: { readonly page: TopicPage }): VNode {
   return (
     <>
       <div class="answer">
-        <Facts page={page} />
+        <Summary page={page} />
         <RecentCharts time={time} written={load.written} read={load.read} height={128} />
       </div>
       <PartitionStrip parts={page.parts} load={load} />
@@ -44,7 +44,7 @@ function Overview({ page }: { readonly page: TopicPage }): VNode {
 }
 
 /** The statistics that the page header does not show. */
-function Facts({ page: { topic, parts, time, backup } }: { readonly page: TopicPage }): VNode {
+function Summary({ page: { topic, parts, time, backup } }: { readonly page: TopicPage }): VNode {
   const sum = (name: 'remoteBytes' | 'uploadLag'): number => parts.reduce((all, part) => all + Number(part[name]), 0)
   const isTiered = parts.some(({ remoteBytes }) => remoteBytes !== null)
   const [stored, records] =

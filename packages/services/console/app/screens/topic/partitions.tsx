@@ -1,8 +1,8 @@
 import type { VNode } from 'preact'
 import type { PartitionRow } from '../../../src/api-types.ts'
+import { Count, Size } from '../../components/amount.tsx'
+import { type Column, Table } from '../../components/table.tsx'
 import { UNKNOWN } from '../../format.ts'
-import { Count, Size } from '../../parts/amount.tsx'
-import { type Column, Table } from '../../parts/table.tsx'
 import { TopicFrame } from './head.tsx'
 
 export function recordsOf({ start, end }: PartitionRow): number | null {

@@ -1,8 +1,8 @@
 import type { VNode } from 'preact'
 import type { ClientList } from '../../../src/api-types.ts'
-import { Failure } from '../../parts/notice.tsx'
-import { Silent } from '../../parts/silent.tsx'
-import { Table } from '../../parts/table.tsx'
+import { Failure } from '../../components/notice.tsx'
+import { Table } from '../../components/table.tsx'
+import { UnresponsiveBrokers } from '../../parts/unresponsive-brokers.tsx'
 import { useLive } from '../../state/live.ts'
 import { clientColumns, clientKey, UnknownClients } from '../clients.tsx'
 import { TopicFrame } from './head.tsx'
@@ -37,7 +37,7 @@ function Producers({ topic }: { readonly topic: string }): VNode {
         />
       )}
       <p class="more">
-        <Silent brokers={data?.silent ?? []} />
+        <UnresponsiveBrokers brokers={data?.silent ?? []} />
       </p>
     </>
   )

@@ -1,8 +1,8 @@
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import type { TopicRow } from '../../../src/api-types.ts'
+import { Action } from '../../components/action.tsx'
 import { count } from '../../format.ts'
-import { Action } from '../../parts/action.tsx'
 import { call } from '../../state/api.ts'
 
 /**

@@ -5,7 +5,7 @@ import { TopicFrame } from './head.tsx'
 export function TopicSettings({ name }: { readonly name: string }): VNode {
   return (
     <TopicFrame name={name}>
-      {() => <SettingsTable path={`/api/topics/${encodeURIComponent(name)}/settings`} hasAreas />}
+      {() => <SettingsTable path={`/api/topics/${encodeURIComponent(name)}/settings`} hasCategories />}
     </TopicFrame>
   )
 }

@@ -1,9 +1,9 @@
 /** Detects load skew among a topic's partitions. */
 
 /** With fewer records or bytes, differences are noise. */
-const ENOUGH = 100
+const MIN_SAMPLE_SIZE = 100
 /** A partition is hot at this multiple of the other partitions' average. */
-const HOT = 2
+const HOT_FACTOR = 2
 
 interface Skew {
   readonly text: string
@@ -20,7 +20,7 @@ export function skewOf(values: readonly (number | null)[]): Skew {
   if (known.length === 1) return { text: '', hot: null }
   const most = known.reduce((a, b) => Math.max(a, b))
   const at = values.indexOf(most)
-  const isHot = most >= ENOUGH && most >= (HOT * (total - most)) / (known.length - 1)
+  const isHot = most >= MIN_SAMPLE_SIZE && most >= (HOT_FACTOR * (total - most)) / (known.length - 1)
   const percent = (share: number): string => `${Number((share * 100).toPrecision(2))}\u00a0%`
   const text = `Partition ${at} has the most: ${percent(most / total)}. An even share is ${percent(1 / known.length)}.`
   return { text, hot: isHot ? at : null }

@@ -1,8 +1,8 @@
 /** One bar for each partition, so that a partition with too much load stands out. */
 import type { VNode } from 'preact'
 import type { PartitionRow, TopicLoad } from '../../../src/api-types.ts'
+import { Choice } from '../../components/choice.tsx'
 import { bytes, count, exact, exactBytes, timeOfDay } from '../../format.ts'
-import { Choice } from '../../parts/choice.tsx'
 import { query } from '../../state/route.ts'
 import { recordsOf } from './partitions.tsx'
 import { skewOf } from './skew.ts'
@@ -23,21 +23,21 @@ interface StripProps {
 interface Measured {
   readonly title: string
   readonly values: readonly (number | null)[]
-  readonly words: (value: number | null) => string
+  readonly format: (value: number | null) => string
 }
 
 function measure({ parts, load }: StripProps): Measured {
-  if (query('load') === 'records') return { title: 'All records.', values: parts.map(recordsOf), words: count }
+  if (query('load') === 'records') return { title: 'All records.', values: parts.map(recordsOf), format: count }
   if (query('load') === 'size') {
     const values = parts.map((part) => (part.bytes === null ? null : Number(part.bytes)))
-    return { title: 'Bytes on disk.', values, words: bytes }
+    return { title: 'Bytes on disk.', values, format: bytes }
   }
   const values = parts.map(({ partition }) => load.byPartition[partition] ?? null)
-  return { title: `Records since ${timeOfDay(load.since)}.`, values, words: count }
+  return { title: `Records since ${timeOfDay(load.since)}.`, values, format: count }
 }
 
 export function PartitionStrip(props: StripProps): VNode {
-  const { title, values, words } = measure(props)
+  const { title, values, format } = measure(props)
   const { text, hot } = skewOf(values)
   const most = values.reduce((high: number, value) => Math.max(high, value ?? 0), 1)
   const isDense = values.length > MAX_LABELS
@@ -56,11 +56,11 @@ export function PartitionStrip(props: StripProps): VNode {
           <li
             key={at}
             class={at === hot ? 'hot' : ''}
-            title={`Partition ${at}: ${(words === bytes ? exactBytes : exact)(value)}`}
+            title={`Partition ${at}: ${(format === bytes ? exactBytes : exact)(value)}`}
           >
             <i class={value === null ? 'unknown' : ''} style={{ '--at': `${((value ?? 0) / most) * 100}%` }} />
             <span class={isDense ? 'hidden' : ''}>
-              <small>#{at}</small> {words(value)}
+              <small>#{at}</small> {format(value)}
             </span>
           </li>
         ))}

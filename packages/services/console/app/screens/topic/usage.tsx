@@ -3,10 +3,10 @@ import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { TopicUsage as Usage, UsageRow } from '../../../src/operation-types.ts'
-import { moment, UNKNOWN } from '../../format.ts'
-import { Size } from '../../parts/amount.tsx'
-import { Failure } from '../../parts/notice.tsx'
-import { type Column, Table } from '../../parts/table.tsx'
+import { Size } from '../../components/amount.tsx'
+import { Failure } from '../../components/notice.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { formatTimestamp, UNKNOWN } from '../../format.ts'
 import { call } from '../../state/api.ts'
 import type { Live } from '../../state/live.ts'
 import { TopicFrame } from './head.tsx'
@@ -27,8 +27,14 @@ const columns: readonly Column<UsageRow>[] = [
   { id: 'hosts', head: 'From', kind: 'data wide', cell: (row) => row.hosts.join(', ') },
   { id: 'offsets', head: 'Partition: offsets', kind: 'data wide', cell: offsets },
   { id: 'bytes', head: 'Size', kind: 'n', by: (row) => row.bytes, cell: (row) => <Size of={row.bytes} /> },
-  { id: 'first', head: 'First', kind: 'wide', by: (row) => row.firstTime, cell: (row) => moment(row.firstTime) },
-  { id: 'last', head: 'Last', by: (row) => row.lastTime, cell: (row) => moment(row.lastTime) },
+  {
+    id: 'first',
+    head: 'First',
+    kind: 'wide',
+    by: (row) => row.firstTime,
+    cell: (row) => formatTimestamp(row.firstTime),
+  },
+  { id: 'last', head: 'Last', by: (row) => row.lastTime, cell: (row) => formatTimestamp(row.lastTime) },
 ]
 
 export function TopicUsage({ name }: { readonly name: string }): VNode {

@@ -2,12 +2,12 @@
 
 import type { ComponentChildren, VNode } from 'preact'
 import type { ClientList, GroupRow, TopicPage } from '../../../src/api-types.ts'
-import { groupPart } from '../../../src/http/group-path.ts'
+import { encodeGroupSegment } from '../../../src/http/group-path.ts'
+import { TimeLag } from '../../components/lag.tsx'
+import { Failure } from '../../components/notice.tsx'
+import { GroupState } from '../../components/status.tsx'
 import { count, UNKNOWN } from '../../format.ts'
-import { TimeLag } from '../../parts/lag.tsx'
-import { Failure } from '../../parts/notice.tsx'
-import { Silent } from '../../parts/silent.tsx'
-import { GroupState } from '../../parts/status.tsx'
+import { UnresponsiveBrokers } from '../../parts/unresponsive-brokers.tsx'
 import { useLive } from '../../state/live.ts'
 import { clientKey } from '../clients.tsx'
 
@@ -16,7 +16,7 @@ const SHOWN = 5
 export function Writers({ topic, path }: { readonly topic: string; readonly path: string }): VNode {
   const { data, error } = useLive<ClientList>('/api/clients').value
   const writers = data?.clients?.filter(({ writes }) => writes.includes(topic)) ?? []
-  const nobody =
+  const emptyText =
     data?.clients === null
       ? 'Only the console inside a broker of Ottla knows the producers. It shows them if you may describe the cluster.'
       : 'Nobody writes this topic now.'
@@ -27,10 +27,10 @@ export function Writers({ topic, path }: { readonly topic: string; readonly path
     </li>
   ))
   return (
-    <Some title="Who writes" rows={rows} all={`${path}/producers`} nobody={data === null ? '' : nobody}>
-      <Silent brokers={data?.silent ?? []} />
+    <PreviewList title="Who writes" rows={rows} all={`${path}/producers`} emptyText={data === null ? '' : emptyText}>
+      <UnresponsiveBrokers brokers={data?.silent ?? []} />
       {error !== null && <Failure text={error} />}
-    </Some>
+    </PreviewList>
   )
 }
 
@@ -42,7 +42,7 @@ export function Readers({ page, path }: { readonly page: TopicPage; readonly pat
     .toSorted((a, b) => rank(a) - rank(b) || (a.id < b.id ? -1 : 1))
     .map(({ id, status, lagMs, lateMs }) => (
       <li key={id}>
-        <a class="name" href={`/groups/${groupPart(id)}`}>
+        <a class="name" href={`/groups/${encodeGroupSegment(id)}`}>
           {id}
         </a>
         <GroupState status={status} />
@@ -51,22 +51,22 @@ export function Readers({ page, path }: { readonly page: TopicPage; readonly pat
         </span>
       </li>
     ))
-  const nobody =
+  const emptyText =
     page.topic.groups === null ? 'Unknown, because a broker does not respond.' : 'No group reads this topic.'
-  return <Some title="Who reads" rows={rows} all={`${path}/consumers`} nobody={nobody} />
+  return <PreviewList title="Who reads" rows={rows} all={`${path}/consumers`} emptyText={emptyText} />
 }
 
-interface SomeProps {
+interface PreviewListProps {
   readonly title: string
   readonly rows: readonly VNode[]
   /** The URL of the full list. */
   readonly all: string
   /** The text for an empty list. */
-  readonly nobody: string
+  readonly emptyText: string
   readonly children?: ComponentChildren
 }
 
-function Some({ title, rows, all, nobody, children }: SomeProps): VNode {
+function PreviewList({ title, rows, all, emptyText, children }: PreviewListProps): VNode {
   return (
     <section aria-label={title}>
       <div class="bar">
@@ -77,7 +77,7 @@ function Some({ title, rows, all, nobody, children }: SomeProps): VNode {
           </a>
         )}
       </div>
-      <ul class="some">{rows.length === 0 ? <li class="soft">{nobody}</li> : rows.slice(0, SHOWN)}</ul>
+      <ul class="some">{rows.length === 0 ? <li class="soft">{emptyText}</li> : rows.slice(0, SHOWN)}</ul>
       {children}
     </section>
   )

@@ -1,0 +1,23 @@
+import type { VNode } from 'preact'
+import { useMemo } from 'preact/hooks'
+import { detectLanguage, type Language, tokenize } from '../tokens.ts'
+
+/** Syntax-highlights a schema or JSON. For a fragment, pass the `language` of the whole text. */
+export function Highlighted({ text, language }: { readonly text: string; readonly language?: Language }): VNode {
+  return useMemo(
+    () => (
+      <>
+        {tokenize(text, language ?? detectLanguage(text)).map((token, at) =>
+          token.kind === null ? (
+            token.text
+          ) : (
+            <span key={at} class={`syntax-${token.kind}`}>
+              {token.text}
+            </span>
+          ),
+        )}
+      </>
+    ),
+    [text, language],
+  )
+}

@@ -1,0 +1,43 @@
+/** Draws consumer lag as a bar that ends at "now", on a logarithmic time scale. */
+import type { VNode } from 'preact'
+import { duration, exactDuration } from '../format.ts'
+
+const SCALE_MAX_SECONDS = 400
+/** The default time lag at which a group counts as late. */
+const LATE_MS = 15_000
+
+interface LagProps {
+  readonly ms: number | null
+  readonly lateMs?: number
+}
+
+function percent(ms: number): string {
+  const share = Math.log(1 + (3 * ms) / 1000) / Math.log(1 + 3 * SCALE_MAX_SECONDS)
+  return `${Math.min(100, share * 100).toFixed(1)}%`
+}
+
+export function LagBar({ ms, lateMs = LATE_MS }: LagProps): VNode | null {
+  return ms === null ? null : <i class={ms >= lateMs ? 'late' : ''} style={{ '--at': percent(ms) }} />
+}
+
+/** `marks` in ms. */
+export function Axis({ marks }: { readonly marks: readonly number[] }): VNode {
+  return (
+    <>
+      {marks.map((mark) => (
+        <span key={mark} style={{ '--at': percent(mark) }}>
+          {duration(mark)}
+        </span>
+      ))}
+      <span style={{ '--at': '0%' }}>now</span>
+    </>
+  )
+}
+
+export function TimeLag({ ms, lateMs = LATE_MS }: LagProps): VNode {
+  return (
+    <span class={ms !== null && ms >= lateMs ? 'warn-text' : ''} title={exactDuration(ms)}>
+      {duration(ms)}
+    </span>
+  )
+}

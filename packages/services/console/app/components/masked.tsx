@@ -1,0 +1,21 @@
+import type { VNode } from 'preact'
+import { query, withQuery } from '../state/route.ts'
+
+/** Returns `separator` and the API's `unmask` parameter, if the user requested unmasking. */
+export function unmaskParameter(separator: '?' | '&'): string {
+  return query('unmask') === '' ? '' : `${separator}unmask=1`
+}
+
+/** Shows whether classified fields are masked, with a toggle. */
+export function MaskNotice({ isMasked, text }: { readonly isMasked: boolean; readonly text: string }): VNode | null {
+  const isUnmasked = query('unmask') !== ''
+  if (!isMasked && !isUnmasked) return null
+  return (
+    <p class="bar gap" role="status">
+      <span class="soft">{isUnmasked ? 'You have asked for the values of tagged fields.' : text}</span>
+      <a class="button small" href={withQuery({ unmask: isUnmasked ? '' : '1' })}>
+        {isUnmasked ? 'Mask again' : 'Unmask'}
+      </a>
+    </p>
+  )
+}

@@ -1,0 +1,91 @@
+/** Charts of the last ten minutes, one below the other. */
+import { useSignal } from '@preact/signals'
+import type { ComponentChildren, VNode } from 'preact'
+import type { Recent } from '../../src/api-types.ts'
+import { rate, timeOfDay } from '../format.ts'
+import { Plot, TimeAxis } from './plot.tsx'
+
+const SPAN_MS = 600_000
+
+/** The time whose values the captions show. */
+interface TimeCursor {
+  /** The index of the values. null means the newest ones. */
+  readonly marked: number | null
+  /** `now`, or `at 12:03:44`. */
+  readonly when: string
+  readonly valueOf: (values: Recent) => string
+}
+
+interface RecentChartsProps {
+  readonly time: number
+  /** Records per second. */
+  readonly written: Recent
+  readonly read: Recent
+  readonly height: number
+  /** An additional chart above the throughput chart. */
+  readonly above?: (mark: TimeCursor) => ComponentChildren
+}
+
+/** The pointer or the arrow keys mark a time in all charts. The captions show its values. */
+export function RecentCharts({ time, written, read, height, above }: RecentChartsProps): VNode {
+  const mark = useSignal<number | null>(null)
+  const marked = mark.value
+  const last = written.length - 1
+  const moveTo = (index: number): void => {
+    mark.value = Math.min(last, Math.max(0, Math.round(index)))
+  }
+  const point = ({ clientX, currentTarget }: PointerEvent): void => {
+    const { left, width } = (currentTarget as HTMLElement).getBoundingClientRect()
+    moveTo(((clientX - left) / width) * last)
+  }
+  const onKeyDown = ({ key }: KeyboardEvent): void => {
+    if (key === 'Escape') mark.value = null
+    else if (key === 'ArrowLeft') moveTo((mark.value ?? last) - 1)
+    else if (key === 'ArrowRight') moveTo((mark.value ?? last) + 1)
+  }
+  // The newest bucket may still be empty.
+  const valueOf = (values: Recent): string =>
+    rate((marked === null ? values.findLast((value) => value !== null) : values[marked]) ?? null)
+  const when = marked === null ? 'now' : `at ${timeOfDay(time - (1 - marked / last) * SPAN_MS, true)}`
+  return (
+    <div
+      class="recent-charts"
+      role="group"
+      aria-label="Charts. The arrow keys show earlier values"
+      tabIndex={0}
+      onKeyDown={onKeyDown}
+      onPointerDown={point}
+      onPointerMove={point}
+      onPointerLeave={({ pointerType }) => {
+        // A finger covers the chart, so the cursor stays after a touch ends.
+        if (pointerType !== 'touch') mark.value = null
+      }}
+      onBlur={() => (mark.value = null)}
+    >
+      {above?.({ marked, when, valueOf })}
+      <figure>
+        <figcaption>
+          <b>Records per second</b>
+          <span class="key written">
+            <b>{valueOf(written)}</b> written
+          </span>
+          <span class="key read">
+            <b>{valueOf(read)}</b> read
+          </span>
+          {above === undefined && marked !== null && <span>{when}</span>}
+        </figcaption>
+        <Plot
+          label={`${valueOf(written)} records per second are written ${when}, and ${valueOf(read)} are read`}
+          lines={[
+            { kind: 'written', values: written },
+            { kind: 'read', values: read },
+          ]}
+          height={height}
+          format={rate}
+          marked={marked}
+        />
+        <TimeAxis now={time} />
+      </figure>
+    </div>
+  )
+}

@@ -1,0 +1,72 @@
+/** Kafka's ACLs as sentences: "alice may read the topic orders". */
+import type { AclRow } from '../../../src/api-types.ts'
+import { navigate, query, withQuery } from '../../state/route.ts'
+
+type OperationLabels = readonly (readonly [operation: string, words: string])[]
+
+const COMMON: OperationLabels = [
+  ['describe', 'see'],
+  ['describe-configs', 'see the settings of'],
+  ['alter-configs', 'change the settings of'],
+  ['all', 'do everything with'],
+]
+
+/** The operations of each resource type. */
+export const OPERATIONS: Readonly<Record<string, OperationLabels>> = {
+  topic: [
+    ['read', 'read'],
+    ['write', 'write to'],
+    ['create', 'create'],
+    ['delete', 'delete'],
+    ['alter', 'change'],
+    ...COMMON,
+  ],
+  group: [['read', 'be a member of'], ['delete', 'delete'], ...COMMON],
+  cluster: [
+    ['create', 'create topics in'],
+    ['alter', 'change'],
+    ['idempotent-write', 'write idempotently to'],
+    ['cluster-action', 'be a broker of'],
+    ...COMMON,
+  ],
+  'transactional-id': [
+    ['write', 'use'],
+    ['describe', 'see'],
+    ['all', 'do everything with'],
+  ],
+}
+
+const KINDS: Readonly<Record<string, string>> = { group: 'consumer group', 'transactional-id': 'transactional id' }
+
+export function kind(resource: string): string {
+  return KINDS[resource] ?? resource
+}
+
+/** Keeps the selected operation if the new resource type supports it. */
+export function changeKind({ currentTarget: { value } }: { readonly currentTarget: HTMLSelectElement }): void {
+  const operation = query('operation')
+  const isKept = OPERATIONS[value]!.some(([one]) => one === operation)
+  navigate(withQuery({ resource: value, operation: isKept ? operation : '' }), true)
+}
+
+export function user({ principal }: Pick<AclRow, 'principal'>): string {
+  return principal === 'User:*' ? 'everybody' : principal.replace(/^User:/, '')
+}
+
+/** `may read` */
+export function describePermission({ permission, operation, resource }: AclRow): string {
+  const words = OPERATIONS[resource]?.find(([one]) => one === operation)?.[1] ?? operation
+  return `${permission === 'allow' ? 'may' : 'may not'} ${words}`
+}
+
+/** `the topic orders` */
+export function describeResource({ resource, pattern, name }: AclRow): string {
+  if (resource === 'cluster') return 'the cluster'
+  if (name === '*') return `all ${kind(resource)}s`
+  return pattern === 'prefixed' ? `all ${kind(resource)}s that begin with ${name}` : `the ${kind(resource)} ${name}`
+}
+
+export function describeAcl(acl: AclRow): string {
+  const from = acl.host === '*' ? '' : ` from ${acl.host}`
+  return `${user(acl)} ${describePermission(acl)} ${describeResource(acl)}${from}`
+}

@@ -1,0 +1,49 @@
+import type { ClientRow, MemberRow, Rebalance, SomeMembers } from '../../../src/api-types.ts'
+import { count, duration, UNKNOWN } from '../../format.ts'
+
+/** `0–3, 7`. The numbers are sorted. */
+export function formatRanges(numbers: readonly number[]): string {
+  return numbers
+    .map((number, at) => {
+      if (numbers[at - 1] !== number - 1) return at === 0 ? `${number}` : `, ${number}`
+      return numbers[at + 1] === number + 1 ? '' : `–${number}`
+    })
+    .join('')
+}
+
+/** Brokers know the client library per connection, not per member, so several can match. Empty if none does. */
+export function libraryOf(
+  { clientId, host }: Pick<MemberRow, 'clientId' | 'host'>,
+  clients: readonly Pick<ClientRow, 'id' | 'host' | 'software'>[],
+): string {
+  const matching = clients.filter((client) => client.id === clientId && client.host === host)
+  return [...new Set(matching.map(({ software }) => software).filter((software) => software !== ''))].join(' or ')
+}
+
+const MAX_NAMES = 3
+
+function describeMembers({ count: amount, names }: SomeMembers, verb: string): string[] {
+  if (amount === 0) return []
+  const shown = [...Map.groupBy(names, (name) => name)].slice(0, MAX_NAMES)
+  const rest = amount - shown.flatMap(([, all]) => all).length
+  const list = shown.map(([name, { length }]) => `${name || 'a member'}${length > 1 ? ` (${length})` : ''}`).join(', ')
+  return [`${list}${rest > 0 ? ` and ${count(rest)} more` : ''} ${verb}`]
+}
+
+/** `billing-2 joined; billing-1 left` */
+export function describeChange({ joined, left }: Pick<Rebalance, 'joined' | 'left'>): string {
+  return [...describeMembers(joined, 'joined'), ...describeMembers(left, 'left')].join('; ') || 'The same members'
+}
+
+/** The bounds are rounded outwards, so that they remain valid. */
+export function describeDuration({
+  isOver,
+  atLeastMs,
+  atMostMs,
+}: Pick<Rebalance, 'isOver' | 'atLeastMs' | 'atMostMs'>): string {
+  const least = atLeastMs < 1000 ? null : duration(Math.floor(atLeastMs / 1000) * 1000)
+  if (!isOver) return least === null ? 'Running' : `Running for ${least}`
+  if (atMostMs === null) return least === null ? UNKNOWN : `over ${least}`
+  const most = duration(Math.ceil(atMostMs / 1000) * 1000)
+  return least === null ? `under ${most}` : least === most ? most : `${least} to ${most}`
+}

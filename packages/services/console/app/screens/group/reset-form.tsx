@@ -1,0 +1,93 @@
+/** The offset reset form. Its state is in the URL, so a colleague can review it before the change. */
+import type { VNode } from 'preact'
+import { parseDateTimeInput } from '../../format.ts'
+import { navigate, query, withQuery } from '../../state/route.ts'
+
+const TARGETS = [
+  ['start', 'the first record'],
+  ['end', 'after the newest record'],
+  ['time', 'a time'],
+  ['offset', 'an offset'],
+  ['shift', 'some records forward or back'],
+  ['group', 'the offsets of another group'],
+] as const
+
+function target(): string {
+  return query('to') === '' ? 'start' : query('to')
+}
+
+/** False while a value is missing. */
+export function isComplete(): boolean {
+  const [to, value] = [target(), query('value')]
+  if (to === 'start' || to === 'end') return true
+  if (to === 'group') return value !== ''
+  return to === 'time' ? !Number.isNaN(parseDateTimeInput(value)) : /^-?\d+$/.test(value)
+}
+
+/** The new position as a part of the request. */
+export function targetOf(): object {
+  const [to, value] = [target(), query('value')]
+  if (to === 'time') return { time: parseDateTimeInput(value) }
+  return to === 'offset' || to === 'shift' || to === 'group' ? { [to]: value } : { to }
+}
+
+/** The new position as an option of `ottla group reset`. null if the command has none for it. */
+export function toOption(): string | null {
+  const [to, value] = [target(), query('value')]
+  if (to === 'group') return null
+  if (to === 'time') return `@${new Date(parseDateTimeInput(value)).toISOString()}`
+  if (to === 'shift') return value.startsWith('-') ? value : `+${value}`
+  return to === 'offset' ? value : to
+}
+
+export function ResetForm({ topics }: { readonly topics: readonly string[] }): VNode {
+  const to = target()
+  const set =
+    (name: string) =>
+    ({ currentTarget }: { currentTarget: HTMLInputElement | HTMLSelectElement }): void =>
+      navigate(withQuery({ [name]: currentTarget.value, ...(name === 'to' ? { value: '' } : {}) }), true)
+  return (
+    <form class="bar tools" onSubmit={(event) => event.preventDefault()}>
+      <label>
+        Topic{' '}
+        <select value={query('topic')} onChange={set('topic')}>
+          <option value="">all topics</option>
+          {topics.map((topic) => (
+            <option key={topic}>{topic}</option>
+          ))}
+        </select>
+      </label>
+      <label>
+        continues at{' '}
+        <select value={to} onChange={set('to')}>
+          {TARGETS.map(([id, words]) => (
+            <option key={id} value={id}>
+              {words}
+            </option>
+          ))}
+        </select>
+      </label>
+      {to === 'group' && (
+        <input
+          class="field"
+          aria-label="Name of the group"
+          placeholder="Name of the group"
+          value={query('value')}
+          onInput={set('value')}
+        />
+      )}
+      {(to === 'time' || to === 'offset' || to === 'shift') && (
+        <input
+          class="field"
+          aria-label="Value"
+          type={to === 'time' ? 'datetime-local' : 'number'}
+          step={to === 'time' ? 1 : undefined}
+          min={to === 'offset' ? 0 : undefined}
+          placeholder={to === 'shift' ? '-100' : undefined}
+          value={query('value')}
+          onInput={set('value')}
+        />
+      )}
+    </form>
+  )
+}

@@ -1,0 +1,145 @@
+/** Resets a group's offsets, after a preview of every partition. */
+
+import { useSignal } from '@preact/signals'
+import type { VNode } from 'preact'
+import { useEffect } from 'preact/hooks'
+import type { GroupPage, PlannedPosition, ResetPlan } from '../../../src/api-types.ts'
+import { encodeGroupSegment } from '../../../src/http/group-path.ts'
+import { Command, shellQuote } from '../../components/command.tsx'
+import { Failure } from '../../components/notice.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { count, plural, UNKNOWN } from '../../format.ts'
+import { call } from '../../state/api.ts'
+import { useLive } from '../../state/live.ts'
+import { overview } from '../../state/overview.ts'
+import { currentUrl, navigate, query } from '../../state/route.ts'
+import { isComplete, ResetForm, targetOf, toOption } from './reset-form.tsx'
+
+const DEBOUNCE_MS = 200
+const NAMED_MEMBERS = 5
+
+const columns: readonly Column<PlannedPosition>[] = [
+  { id: 'topic', head: 'Topic', cell: ({ topic }) => <span class="name">{topic}</span> },
+  { id: 'partition', head: 'Partition', kind: 'n', cell: ({ partition }) => partition },
+  { id: 'before', head: 'Now', kind: 'n data wide', cell: ({ before }) => before ?? UNKNOWN },
+  { id: 'offset', head: 'After', kind: 'n data', cell: ({ offset }) => offset },
+  { id: 'effect', head: 'Effect', kind: 'soft', cell: effect },
+]
+
+function effect({ before, offset }: PlannedPosition): string {
+  const step = Number(BigInt(offset) - BigInt(before ?? 0))
+  if (before === null) return 'gets an offset'
+  if (step === 0) return 'stays'
+  return step < 0 ? `reads ${plural(-step, 'record')} again` : `skips ${plural(step, 'record')}`
+}
+
+export function ResetOffsets({ name: id }: { readonly name: string }): VNode {
+  const path = encodeGroupSegment(id)
+  const { data, error } = useLive<GroupPage>(`/api/groups/${path}`).value
+  const plan = useSignal<ResetPlan | null>(null)
+  const failure = useSignal<string | null>(null)
+  const topics = query('topic') === '' ? data?.group.topics.join(' ') : query('topic')
+  const isReady = topics !== undefined && isComplete()
+  useEffect(() => {
+    // The button submits the plan, so a stale plan must be cleared.
+    plan.value = null
+    if (!isReady) return undefined
+    const end = new AbortController()
+    const preview = async (): Promise<void> => {
+      const body = { topics: topics.split(' '), ...targetOf() }
+      plan.value = await call<ResetPlan>(`/api/groups/${path}/plan`, { method: 'POST', body, signal: end.signal })
+      failure.value = null
+    }
+    // Debounce the input.
+    const timer = setTimeout(() => {
+      preview().catch((error: Error) => {
+        if (!end.signal.aborted) failure.value = error.message
+      })
+    }, DEBOUNCE_MS)
+    return () => {
+      clearTimeout(timer)
+      end.abort()
+    }
+  }, [isReady, topics, currentUrl.value.search])
+  const move = async (): Promise<void> => {
+    try {
+      await call(`/api/groups/${path}/offsets`, { method: 'POST', body: plan.value! })
+      navigate(`/groups/${path}`)
+    } catch (error) {
+      failure.value = (error as Error).message
+    }
+  }
+  return (
+    <>
+      <div class="head">
+        <h1>Reset offsets of {id}</h1>
+      </div>
+      <p class="facts">The group continues at the new offsets. Records are not changed.</p>
+      {error !== null && <Failure text={error} />}
+      {data !== null && <ResetForm topics={data.group.topics} />}
+      {failure.value !== null && <Failure text={failure.value} />}
+      {data !== null && isReady && plan.value !== null && (
+        <Preview data={data} plan={plan.value} move={() => void move()} />
+      )}
+    </>
+  )
+}
+
+interface PreviewProps {
+  readonly data: GroupPage
+  readonly plan: ResetPlan
+  readonly move: () => void
+}
+
+/** Many members have the same client id, so each one also gets its address. */
+function describeMembers(members: GroupPage['members']): string {
+  const names = members
+    .slice(0, NAMED_MEMBERS)
+    .map(({ id, clientId, instanceId, host }) => `${instanceId ?? (clientId || id)} at ${host}`)
+  const more = members.length > NAMED_MEMBERS ? ` and ${count(members.length - NAMED_MEMBERS)} more` : ''
+  return `The ${members.length === 1 ? 'member' : 'members'} ${names.join(', ')}${more}`
+}
+
+function Preview({ data: { group, members }, plan, move }: PreviewProps): VNode {
+  const changed = plan.offsets.filter(({ before, offset }) => before !== offset)
+  const { command = 'ottla', bootstrap = '' } = overview.value.data ?? {}
+  const option = toOption()
+  const topic = query('topic') === '' ? '' : ` --topic ${query('topic')}`
+  return (
+    <section>
+      <div class="bar">
+        <h2>Preview</h2>
+        <span class="soft">
+          {count(changed.length)} of {plural(plan.offsets.length, 'partition')} change
+        </span>
+      </div>
+      {members.length > 0 && (
+        <p class="stop-first">
+          <span class="is warn">Stop the consumers first.</span> {describeMembers(members)} would overwrite the new
+          offsets.
+        </p>
+      )}
+      <p class="bar tools">
+        <button class="button main" type="button" disabled={members.length > 0 || changed.length === 0} onClick={move}>
+          Reset offsets
+        </button>
+        <a class="button quiet" href={`/groups/${encodeGroupSegment(group.id)}`}>
+          Cancel
+        </a>
+      </p>
+      {option !== null && (
+        <>
+          <p class="soft">The same in a terminal:</p>
+          <Command text={`${command} group reset ${shellQuote(group.id)}${topic} --to ${option} -b ${bootstrap}`} />
+        </>
+      )}
+      <Table
+        label="Preview"
+        kind="preview"
+        columns={columns}
+        rows={plan.offsets}
+        keyOf={({ topic: name, partition }) => `${name} ${partition}`}
+      />
+    </section>
+  )
+}

@@ -1,0 +1,136 @@
+/** The members of a share group share each partition, so this page shows deliveries instead of assignments. */
+import type { VNode } from 'preact'
+import type { Deliveries, GroupPage, GroupPart } from '../../../src/api-types.ts'
+import { Count } from '../../components/amount.tsx'
+import { TimeLag } from '../../components/lag.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { count, plural, UNKNOWN } from '../../format.ts'
+
+const partColumns: readonly Column<GroupPart>[] = [
+  {
+    id: 'topic',
+    head: 'Topic',
+    by: ({ topic }) => topic,
+    cell: ({ topic }) => (
+      <a class="name" href={`/topics/${encodeURIComponent(topic)}`}>
+        {topic}
+      </a>
+    ),
+  },
+  { id: 'partition', head: 'Partition', kind: 'n', cell: ({ partition }) => partition },
+  { id: 'start', head: 'Start offset', kind: 'n data wide', cell: ({ committed }) => committed ?? UNKNOWN },
+  { id: 'end', head: 'End', kind: 'n data wide', cell: ({ end }) => end },
+  {
+    id: 'work',
+    head: 'In flight',
+    kind: 'n',
+    by: ({ inFlight }) => inFlight,
+    cell: ({ inFlight }) => count(inFlight),
+  },
+  {
+    id: 'open',
+    head: 'Lag',
+    kind: 'n',
+    by: ({ unread }) => Number(unread),
+    cell: ({ unread }) => <Count of={unread} />,
+  },
+  {
+    id: 'behind',
+    head: 'Time lag',
+    kind: 'n',
+    by: ({ lagMs }) => lagMs,
+    cell: ({ lagMs }) => <TimeLag ms={lagMs} />,
+  },
+]
+
+const deliveryColumns: readonly Column<Deliveries>[] = [
+  {
+    id: 'count',
+    head: 'Delivered',
+    cell: ({ deliveryCount }) => (deliveryCount === 1 ? 'once' : `${deliveryCount} times`),
+  },
+  { id: 'acquired', head: 'In flight', kind: 'n', cell: ({ acquired }) => count(acquired) },
+  { id: 'waiting', head: 'Wait for a retry', kind: 'n', cell: ({ waiting }) => count(waiting) },
+]
+
+function DeliveryCounts({ deliveries }: Pick<GroupPage, 'deliveries'>): VNode {
+  if (deliveries === null) {
+    return (
+      <p class="soft">
+        A client cannot ask which records are in flight, or how often they were delivered. The console inside a broker
+        of Ottla shows it, if all brokers respond and you may describe the cluster.
+      </p>
+    )
+  }
+  return (
+    <>
+      <p class="soft">
+        {deliveries.length === 0
+          ? 'No record is in flight or waits for a retry.'
+          : 'How often members have got the unfinished records.'}{' '}
+        Brokers do not keep the counts of records that are done or rejected.
+      </p>
+      {deliveries.length > 0 && (
+        <Table
+          label="Deliveries"
+          kind="nodes"
+          columns={deliveryColumns}
+          rows={deliveries}
+          keyOf={({ deliveryCount }) => String(deliveryCount)}
+        />
+      )}
+    </>
+  )
+}
+
+export function ShareGroupProgress({ data }: { readonly data: GroupPage }): VNode {
+  const { parts, deadLetters } = data
+  return (
+    <>
+      <section aria-labelledby="work">
+        <div class="bar">
+          <h2 id="work">Work</h2>
+          <span class="soft">{summary(parts)}</span>
+        </div>
+        {parts.length === 0 ? (
+          <p class="soft">The group has not read anything yet.</p>
+        ) : (
+          <Table
+            label="Work"
+            kind="shared"
+            columns={partColumns}
+            rows={parts}
+            keyOf={({ topic, partition }) => `${topic} ${partition}`}
+          />
+        )}
+      </section>
+      <section aria-labelledby="failed">
+        <h2 id="failed">Failed records</h2>
+        {deadLetters === null ? (
+          <p class="soft">
+            A record that fails too often is skipped. Set <code>errors.deadletterqueue.topic.name</code> for the group
+            to keep such records in a topic.
+          </p>
+        ) : (
+          <p>
+            They are kept in{' '}
+            <a class="link" href={`/topics/${encodeURIComponent(deadLetters)}/failures`}>
+              {deadLetters}
+            </a>
+          </p>
+        )}
+      </section>
+      <section aria-labelledby="deliveries">
+        <h2 id="deliveries">Deliveries</h2>
+        <DeliveryCounts deliveries={data.deliveries} />
+      </section>
+    </>
+  )
+}
+
+function summary(parts: readonly GroupPart[]): string {
+  const open = parts.reduce((sum, { unread }) => sum + Number(unread), 0)
+  if (parts.some(({ inFlight }) => inFlight === null)) return `${plural(open, 'record')} not done`
+  const taken = parts.reduce((sum, { inFlight }) => sum + inFlight!, 0)
+  return `${plural(open, 'record')} not done, ${count(taken)} of them in flight`
+}

@@ -1,0 +1,76 @@
+/** The partition reassignments in progress. */
+import type { VNode } from 'preact'
+import type { MoveJob, MoveList, MovingPartition } from '../../../src/api-types.ts'
+import { Action } from '../../components/action.tsx'
+import { Failure } from '../../components/notice.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { bytes, exact, exactBytes, plural, UNKNOWN } from '../../format.ts'
+import { call } from '../../state/api.ts'
+import { useLive } from '../../state/live.ts'
+
+const columns: readonly Column<MovingPartition>[] = [
+  { id: 'topic', head: 'Topic', by: ({ topic }) => topic, cell: ({ topic }) => <span class="name">{topic}</span> },
+  { id: 'partition', head: 'Partition', kind: 'n', cell: ({ partition }) => partition },
+  { id: 'from', head: 'From brokers', kind: 'wide', cell: ({ from }) => from.join(', ') },
+  { id: 'to', head: 'To brokers', cell: ({ to }) => to.join(', ') },
+  { id: 'share', head: 'Replicated', kind: 'n', by: ({ share }) => share, cell: ({ share }) => percent(share) },
+]
+
+function percent(share: number | null): string {
+  return share === null ? UNKNOWN : `${Math.floor(Math.min(1, share) * 100)} %`
+}
+
+export function Reassignments(): VNode | null {
+  const { data, error } = useLive<MoveList>('/api/moves').value
+  if (error !== null) return <Failure text={error} />
+  if (data === null || (data.moves.length === 0 && data.job === null)) return null
+  const isMoving = data.moves.length > 0 || data.job?.state === 'runs'
+  return (
+    <section aria-labelledby="moves">
+      <div class="bar">
+        <h2 id="moves">Moves</h2>
+        <span
+          class="soft"
+          title={data.job === null ? undefined : `${exact(data.job.copied)} of ${exactBytes(data.job.bytes)}`}
+        >
+          {data.job === null ? `${plural(data.moves.length, 'partition')} on the way` : describeJob(data.job)}
+        </span>
+        {isMoving && (
+          <span class="end">
+            <Action label="Stop" kind="small" title="Stop all moves?" run={stop}>
+              <p>Partitions that have arrived stay there. The others stay on their old brokers, and lose nothing.</p>
+            </Action>
+          </span>
+        )}
+      </div>
+      {data.job?.error != null && <Failure text={data.job.error} />}
+      {data.moves.length > 0 && (
+        <Table
+          label="Moves"
+          kind="moves"
+          columns={columns}
+          rows={data.moves}
+          keyOf={({ topic, partition }) => `${topic} ${partition}`}
+        />
+      )}
+    </section>
+  )
+}
+
+function describeJob({ state, partitions, bytes: all, copied }: MoveJob): string {
+  const moved = plural(partitions, 'partition')
+  switch (state) {
+    case 'runs':
+      return all === '0' ? `${moved} on the way` : `${moved} on the way: ${bytes(copied)} of ${bytes(all)} copied`
+    case 'done':
+      return `Done: ${moved} moved`
+    case 'stopped':
+      return `Stopped after ${bytes(copied)} of ${bytes(all)}`
+    case 'failed':
+      return `Failed after ${bytes(copied)} of ${bytes(all)}`
+  }
+}
+
+async function stop(): Promise<void> {
+  await call('/api/moves', { method: 'DELETE', body: {} })
+}

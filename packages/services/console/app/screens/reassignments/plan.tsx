@@ -1,0 +1,183 @@
+/** Previews and starts a partition reassignment. */
+import { useSignal } from '@preact/signals'
+import type { VNode } from 'preact'
+import { useEffect } from 'preact/hooks'
+import type { BrokerLoad, MovePlan, PlannedBroker, PlannedMove } from '../../../src/api-types.ts'
+import { Size } from '../../components/amount.tsx'
+import { Command } from '../../components/command.tsx'
+import { Failure } from '../../components/notice.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { bytes, count, exact, exactBytes, plural } from '../../format.ts'
+import { call } from '../../state/api.ts'
+import { overview } from '../../state/overview.ts'
+import { navigate, query } from '../../state/route.ts'
+
+const DEFAULT_MB = '50'
+
+function changed(old: string, next: string): VNode {
+  if (old === next) return <span class="dim">{old}</span>
+  return (
+    <>
+      <span class="soft">{old} →</span> <b>{next}</b>
+    </>
+  )
+}
+
+const change =
+  (valueOf: (load: BrokerLoad) => string) =>
+  ({ before, after }: PlannedBroker): VNode =>
+    changed(valueOf(before), valueOf(after))
+
+const brokerColumns: readonly Column<PlannedBroker>[] = [
+  { id: 'broker', head: 'Broker', cell: ({ id }) => <span class="name">{id}</span> },
+  { id: 'leads', head: 'Leaders', kind: 'n', cell: change(({ leads }) => count(leads)) },
+  { id: 'replicas', head: 'Replicas', kind: 'n', cell: change(({ replicas }) => count(replicas)) },
+  {
+    id: 'bytes',
+    head: 'Stored',
+    kind: 'n',
+    cell: ({ before, after }) => (
+      <span title={`${exact(before.bytes)} → ${exactBytes(after.bytes)}`}>
+        {changed(bytes(before.bytes), bytes(after.bytes))}
+      </span>
+    ),
+  },
+]
+
+const moveColumns: readonly Column<PlannedMove>[] = [
+  { id: 'topic', head: 'Topic', by: ({ topic }) => topic, cell: ({ topic }) => <span class="name">{topic}</span> },
+  { id: 'partition', head: 'Partition', kind: 'n', cell: ({ partition }) => partition },
+  {
+    id: 'leader',
+    head: 'Leader',
+    kind: 'n',
+    cell: ({ leader, target }) => changed(String(leader ?? 'none'), String(target[0])),
+  },
+  {
+    id: 'brokers',
+    head: 'Brokers',
+    kind: 'n',
+    cell: ({ replicas, target }) => changed(replicas.join(', '), target.join(', ')),
+  },
+]
+
+export function PlanReassignment(): VNode {
+  const drain = query('drain')
+  const plan = useSignal<MovePlan | null>(null)
+  const error = useSignal<string | null>(null)
+  useEffect(() => {
+    const path = drain === '' ? '/api/moves/plan' : `/api/moves/plan?drain=${encodeURIComponent(drain)}`
+    call<MovePlan>(path).then(
+      (found) => {
+        plan.value = found
+      },
+      (failure: Error) => {
+        error.value = failure.message
+      },
+    )
+  }, [drain])
+  const start = async (event: SubmitEvent): Promise<void> => {
+    event.preventDefault()
+    const limit = new FormData(event.currentTarget as HTMLFormElement).get('limit')
+    try {
+      await call('/api/moves', { method: 'POST', body: { moves: plan.value!.moves, megabytesPerSecond: limit || '0' } })
+      navigate('/cluster')
+    } catch (failure) {
+      error.value = (failure as Error).message
+    }
+  }
+  return (
+    <>
+      <div class="head">
+        <h1>{drain === '' ? 'Give all brokers the same load' : `Move everything away from broker ${drain}`}</h1>
+      </div>
+      <p class="facts">Clients go on while partitions move. Every partition keeps all of its replicas.</p>
+      {error.value !== null && (
+        <section>
+          <Failure text={error.value}>
+            <a class="button small end" href="/cluster">
+              Back to the cluster
+            </a>
+          </Failure>
+        </section>
+      )}
+      {plan.value === null && error.value === null && (
+        <section>
+          <Table label="Brokers after the moves" kind="preview" columns={brokerColumns} rows={null} keyOf={String} />
+        </section>
+      )}
+      {plan.value !== null && <Plan plan={plan.value} drain={drain} start={(event) => void start(event)} />}
+    </>
+  )
+}
+
+interface PlanProps {
+  readonly plan: MovePlan
+  readonly drain: string
+  readonly start: (event: SubmitEvent) => void
+}
+
+function Plan({ plan, drain, start }: PlanProps): VNode {
+  const { command = 'ottla', bootstrap = '' } = overview.value.data ?? {}
+  if (plan.moves.length === 0) {
+    return (
+      <section class="empty">
+        <h2>There is nothing to move</h2>
+        <p>{drain === '' ? 'The load is even already.' : `Broker ${drain} has no partitions.`}</p>
+        <p>
+          <a class="button" href="/cluster">
+            Back to the cluster
+          </a>
+        </p>
+      </section>
+    )
+  }
+  return (
+    <>
+      <section>
+        <Table
+          label="Brokers after the moves"
+          kind="preview"
+          columns={brokerColumns}
+          rows={plan.brokers}
+          keyOf={({ id }) => String(id)}
+        />
+      </section>
+      <form class="bar tools" onSubmit={start}>
+        <label>
+          Copy at most{' '}
+          <input
+            class="field amount"
+            name="limit"
+            type="number"
+            min={0}
+            value={DEFAULT_MB}
+            aria-label="MB per second"
+          />{' '}
+          MB/s for each broker
+        </label>
+        <button class="button main">Start</button>
+        <a class="button quiet" href="/cluster">
+          Cancel
+        </a>
+      </form>
+      <p class="soft">The same in a terminal:</p>
+      <Command text={`${command} cluster ${drain === '' ? 'rebalance' : `drain ${drain}`} -b ${bootstrap}`} />
+      <section>
+        <div class="bar">
+          <h2>{plural(plan.moves.length, 'partition')}</h2>
+          <span class="soft">
+            <Size of={plan.bytes} /> to copy
+          </span>
+        </div>
+        <Table
+          label="Partitions"
+          kind="moves"
+          columns={moveColumns}
+          rows={plan.moves}
+          keyOf={({ topic, partition }) => `${topic} ${partition}`}
+        />
+      </section>
+    </>
+  )
+}

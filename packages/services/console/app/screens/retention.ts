@@ -1,0 +1,15 @@
+import type { TopicRow } from '../../src/api-types.ts'
+import { bytes, duration, exactBytes, exactDuration, UNKNOWN } from '../format.ts'
+
+/** Describes a topic's retention: `7 days`, `Latest per key`. */
+export function describeRetention({ cleanup, retentionMs, retentionBytes }: TopicRow, isExact = false): string {
+  if (cleanup === null) return UNKNOWN
+  if (cleanup === 'compact') return 'Compacted'
+  const limits = [
+    ...(retentionMs === null || retentionMs === '-1'
+      ? []
+      : [(isExact ? exactDuration : duration)(Number(retentionMs))]),
+    ...(retentionBytes === null || retentionBytes === '-1' ? [] : [(isExact ? exactBytes : bytes)(retentionBytes)]),
+  ]
+  return limits.length === 0 ? 'No limit' : limits.join(' or ')
+}

@@ -1,0 +1,125 @@
+/** Routes for partition reassignments. */
+
+import { partial } from '@ottla/client'
+import { type Move, nameOf, placedPartitions, planDrain, planRebalance } from '@ottla/client/moves'
+import { jsonObject, validateInput } from '@ottla/http'
+import * as v from 'valibot'
+import type { MoveList, MovePlan } from '../api-types.ts'
+import { integer, integers, optionalInteger } from '../http/fields.ts'
+import { ApiError, type Call, type Route } from '../http/route.ts'
+import { summarizePlan } from '../reassignments/plan.ts'
+import { notAvailable, TO_CONTROLLER } from './cluster.ts'
+import { completeChange } from './topics.ts'
+
+const NewMoves = jsonObject({
+  megabytesPerSecond: optionalInteger,
+  moves: v.array(jsonObject({ topic: v.string(), partition: integer, target: integers })),
+})
+
+export const moveRoutes: readonly Route[] = [
+  {
+    method: 'GET',
+    path: '/api/moves',
+    summary: 'The partitions that move to other brokers, and the newest plan that was started here',
+    responseType: 'MoveList',
+    run: list,
+  },
+  {
+    method: 'GET',
+    path: '/api/moves/plan',
+    summary: 'Plans moves, and changes nothing. All brokers get the same load, or `drain` gets rid of all partitions',
+    query: { drain: 'the id of a broker' },
+    responseType: 'MovePlan',
+    run: async ({ kafka, watcher, query }): Promise<MovePlan> => {
+      const admin = kafka.admin()
+      const { brokers } = await admin.cluster.describe()
+      const alive = brokers.filter(({ isFenced }) => !isFenced)
+      const ids = alive.map(({ id }) => id)
+      const partitions = await watcher.probe.whileResponsive(ids, placedPartitions(admin))
+      if (partitions === null) {
+        const silent = ids.filter((id) => watcher.probe.isSilent(id)).join(', ')
+        throw new ApiError(
+          503,
+          'BROKER_NOT_AVAILABLE',
+          `A plan needs a response of each broker. No response came from: ${silent}.`,
+        )
+      }
+      const drain = query.get('drain')
+      // A cluster before 4.0 does not list a broker that is down, but its partitions still name it.
+      const known = new Set([...brokers.map(({ id }) => id), ...partitions.flatMap(({ replicas }) => replicas)])
+      if (drain !== null && !(/^\d+$/.test(drain) && known.has(Number(drain)))) {
+        throw new ApiError(
+          404,
+          'NOT_FOUND',
+          `There is no broker "${drain}". The cluster has the brokers ${[...known].join(', ')}.`,
+        )
+      }
+      const moves = drain === null ? planRebalance(alive, partitions) : planDrain(alive, partitions, Number(drain))
+      return summarizePlan(brokers, partitions, moves)
+    },
+  },
+  {
+    method: 'POST',
+    path: '/api/moves',
+    summary:
+      'Starts to move partitions. `moves` is the list of a plan. `megabytesPerSecond` is the replication throttle of each broker',
+    responseType: 'Done',
+    body: NewMoves,
+    run: start,
+  },
+  {
+    method: 'DELETE',
+    path: '/api/moves',
+    summary: 'Stops all moves of the cluster. Partitions that have not arrived yet stay on their old brokers',
+    responseType: 'Done',
+    run: async (call) => {
+      const { replicas } = call.kafka.admin()
+      await call.reassigner.stop()
+      // Other clients may have started reassignments too, and some may have completed by now.
+      const others = (await replicas.reassignments()).map((one) => ({ ...one, replicas: null }))
+      if (others.length > 0) await partial(replicas.reassign(others))
+      return await completeChange(call, 'moves stopped', {})
+    },
+  },
+]
+
+async function list({ kafka, reassigner, clock, signal }: Call): Promise<MoveList> {
+  const { replicas, cluster } = kafka.admin()
+  const moving = (await replicas.reassignments({ signal, ...TO_CONTROLLER }).catch(notAvailable)) ?? []
+  const brokers = [...new Set(moving.flatMap(({ replicas: all }) => all))]
+  const directories = brokers.length === 0 ? [] : await cluster.logDirectories(brokers).catch(() => [])
+  const sizes = new Map(
+    directories.flatMap((one) => one.replicas.map((replica) => [`${one.brokerId} ${nameOf(replica)}`, replica.bytes])),
+  )
+  return {
+    time: clock.now(),
+    job: reassigner.job,
+    moves: moving.map(({ topic, partition, replicas: all, adding, removing }) => {
+      const sizeOn = (id: number): number => sizes.get(`${id} ${nameOf({ topic, partition })}`) ?? 0
+      const whole = Math.max(...all.map(sizeOn))
+      const copied = adding.reduce((sum, id) => sum + sizeOn(id), 0)
+      return {
+        topic,
+        partition,
+        from: all.filter((id) => !adding.includes(id)),
+        to: all.filter((id) => !removing.includes(id)),
+        share: whole === 0 || adding.length === 0 ? null : copied / (whole * adding.length),
+      }
+    }),
+  }
+}
+
+async function start(call: Call): Promise<object> {
+  const body = validateInput(NewMoves, call.body)
+  const limit = body.megabytesPerSecond ?? 0
+  const placed = new Map((await placedPartitions(call.kafka.admin())).map((one) => [nameOf(one), one]))
+  const moves = body.moves.flatMap((one): Move[] => {
+    const partition = placed.get(nameOf(one))
+    // The topic was deleted after the plan was made.
+    return partition === undefined ? [] : [{ ...partition, target: one.target }]
+  })
+  if (!call.reassigner.start(moves, limit <= 0 ? null : limit * 1_000_000)) {
+    throw new ApiError(409, 'REASSIGNMENT_IN_PROGRESS', 'another plan is running; wait for its end, or stop it')
+  }
+  return await completeChange(call, 'moves started', { partitions: moves.length })
+}

@@ -1,0 +1,18 @@
+import { type Admin, partial } from '@ottla/client'
+
+const REPLICATION_FACTOR = 'share.coordinator.state.topic.replication.factor'
+
+/**
+ * Says why the demo must not start a share group, or returns null. With too few brokers for the state of share groups,
+ * Apache Kafka creates the group, gives it no records, and cannot delete it.
+ */
+export async function shareGroupsUnavailableReason(admin: Admin): Promise<string | null> {
+  const { brokers } = await admin.cluster.describe()
+  const resource = { type: 'broker', name: String(brokers[0]!.id) } as const
+  const { succeeded } = await partial(admin.configs.describe([resource], { keys: [REPLICATION_FACTOR] }))
+  const replicationFactor = succeeded[0]?.entries[0]?.value ?? null
+  if (replicationFactor === null) return `the broker does not tell its ${REPLICATION_FACTOR}`
+  return Number(replicationFactor) > brokers.length
+    ? `${REPLICATION_FACTOR} is ${replicationFactor}, and the cluster has fewer brokers`
+    : null
+}

@@ -1,0 +1,62 @@
+import type { Clock, Logger } from '@ottla/base'
+import type { Admin } from '@ottla/client'
+import { copiedBytes, type Move, runMoves } from '@ottla/client/moves'
+import type { MoveJob } from '../api-types.ts'
+
+/** Executes one reassignment plan at a time. */
+export class ReassignmentRunner {
+  readonly #admin: Admin
+  readonly #clock: Clock
+  readonly #logger: Logger
+  #job: MoveJob | null = null
+  #running: { readonly end: Promise<void>; readonly stop: AbortController } | null = null
+
+  constructor(admin: Admin, clock: Clock, logger: Logger) {
+    this.#admin = admin
+    this.#clock = clock
+    this.#logger = logger
+  }
+
+  /** The newest job. null if there was none. */
+  get job(): MoveJob | null {
+    return this.#job
+  }
+
+  /** Returns false if another plan is running. */
+  start(moves: readonly Move[], bytesPerSecond: number | null): boolean {
+    if (this.#running !== null) return false
+    const bytes = moves.reduce((sum, move) => sum + copiedBytes(move), 0)
+    this.#job = { partitions: moves.length, bytes: String(bytes), copied: '0', state: 'runs', error: null }
+    const stop = new AbortController()
+    this.#running = { stop, end: this.#run(moves, bytesPerSecond, stop.signal) }
+    return true
+  }
+
+  /** Partitions whose reassignment is incomplete keep their old replicas. */
+  async stop(): Promise<void> {
+    this.#running?.stop.abort()
+    await this.#running?.end
+  }
+
+  /** Resolves when the job has ended. */
+  async ended(): Promise<void> {
+    await this.#running?.end
+  }
+
+  async #run(moves: readonly Move[], bytesPerSecond: number | null, signal: AbortSignal): Promise<void> {
+    const change = (values: Partial<MoveJob>): void => {
+      this.#job = { ...this.#job!, ...values }
+    }
+    const progress = (copied: number): void => change({ copied: String(copied) })
+    try {
+      const arrived = await runMoves(this.#admin, moves, { bytesPerSecond, progress, clock: this.#clock, signal })
+      change(signal.aborted ? { state: 'stopped' } : { state: 'done', copied: this.#job!.bytes })
+      this.#logger.log('info', 'console: partitions moved', { arrived, planned: moves.length })
+    } catch (error) {
+      const message = error instanceof Error ? error.message : String(error)
+      change({ state: 'failed', error: message })
+      this.#logger.log('warn', 'console: moving partitions has failed', { error: message })
+    }
+    this.#running = null
+  }
+}

@@ -1,0 +1,52 @@
+import { KafkaError } from '@ottla/client'
+import { type FetchedBatches, fetchBatches } from '@ottla/client/internal'
+import { ApiError, type Call } from '../http/route.ts'
+import type { RecordReader, WholeRecord } from '../record-types.ts'
+import type { ClusterSnapshot } from '../watch/snapshot.ts'
+import { type Batches, committedBatches } from './outcomes.ts'
+import { maskingOf } from './unmask.ts'
+
+interface RecordPosition {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+}
+
+/** The preview size. The rest is loaded on request. */
+const PREVIEW_BYTES = 64 * 1024
+
+/** Throws `Unreadable` as soon as the partition has no leader that responds. */
+export async function wholeRecord(call: Call, location: RecordPosition, isWhole: boolean): Promise<WholeRecord> {
+  const { leaders, thread, watcher } = call
+  const masking = await maskingOf(call)
+  const batches = await leaders.guard(location.topic, [location.partition], () => batchAt(call, location))
+  const found = await thread.find({ ...location, ...batches, ...masking, limit: isWhole ? Infinity : PREVIEW_BYTES })
+  if (found === null) throw missing(location)
+  if ('problem' in found) throw new ApiError(422, found.code, found.problem)
+  return { ...found, readers: readersOf(await watcher.latest(), location) }
+}
+
+async function batchAt({ kafka, signal }: Call, location: RecordPosition): Promise<Batches> {
+  const read = (isCommitted: boolean): Promise<FetchedBatches> =>
+    fetchBatches(kafka.engine, location, location.offset, 1, { isCommitted, signal })
+  try {
+    return committedBatches(await read(true)) ?? { bytes: (await read(false)).bytes, outcomes: 'open' }
+  } catch (error) {
+    throw error instanceof KafkaError && error.code === 'OFFSET_OUT_OF_RANGE' ? missing(location) : error
+  }
+}
+
+function missing({ topic, partition, offset }: RecordPosition): ApiError {
+  return new ApiError(404, 'NOT_FOUND', `${topic} has no record ${partition}:${offset}. Maybe it has been deleted`)
+}
+
+function readersOf({ groups }: ClusterSnapshot, { topic, partition, offset }: RecordPosition): RecordReader[] {
+  const readers: RecordReader[] = []
+  for (const { groupId, lag } of groups.values()) {
+    const read = lag?.find((one) => one.topic === topic && one.partition === partition)
+    if (read === undefined) continue
+    const next = read.committed ?? read.start
+    readers.push({ group: groupId, before: next > offset ? null : String(offset - next) })
+  }
+  return readers
+}

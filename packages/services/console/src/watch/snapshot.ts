@@ -1,0 +1,284 @@
+/** Takes a snapshot of the cluster state that the pages display. */
+
+import type { Clock } from '@ottla/base'
+import { CONNECT_CONFIG_TOPIC, isRedriveHelper, topicPolicy } from '@ottla/base/system-topics'
+import {
+  type Admin,
+  type ClusterDescription,
+  type GroupMember,
+  type Kafka,
+  KafkaError,
+  type ListedGroup,
+  type LogDirectory,
+  type PartitionLag,
+  type PartitionOffset,
+  partial,
+  type TopicInfo,
+  type TopicPartition,
+} from '@ottla/client'
+import type { LivenessProbe, ProbeFailure } from '../brokers/liveness-probe.ts'
+
+export interface ClusterSnapshot {
+  readonly time: number
+  /** The round-trip time of a small request. */
+  readonly latencyMs: number
+  /** The duration of the poll, excluding waits for unresponsive brokers. */
+  readonly workMs: number
+  readonly cluster: ClusterDescription
+  /** Brokers that are unresponsive but not fenced. Their data is missing from the snapshot. */
+  readonly silent: ReadonlyMap<number, ProbeFailure>
+  /** Sorted by name. */
+  readonly topics: ReadonlyMap<string, TopicState>
+  readonly groups: ReadonlyMap<string, GroupState>
+  /** False until all brokers have listed their groups in one poll. Before that, groups may be missing. */
+  readonly hasAllGroups: boolean
+  readonly slow: StorageInfo
+  /** True if the cluster has a group or the usual topic of Kafka Connect. */
+  readonly hasConnect: boolean
+}
+
+/** Log directories and configs change slowly, so only some polls refresh them. */
+export interface StorageInfo {
+  readonly time: number
+  /** The ids of the brokers that were queried. */
+  readonly brokers: readonly number[]
+  readonly directories: readonly LogDirectory[]
+  readonly configs: ReadonlyMap<string, TopicConfigs>
+}
+
+export interface TopicState {
+  readonly info: TopicInfo
+  /** The offsets of the partitions whose leaders responded. */
+  readonly starts: ReadonlyMap<number, number>
+  readonly ends: ReadonlyMap<number, number>
+}
+
+export interface GroupState extends ListedGroup {
+  readonly members: readonly GroupMember[]
+  readonly assignor: string
+  /** False if the coordinator did not describe the group in this poll. `members` is then stale or empty. */
+  readonly isDescribed: boolean
+  /** null if the broker does not know offsets of this type of group, or if it does not respond. */
+  readonly lag: readonly PartitionLag[] | null
+  /** The topics that the group reads. While `lag` is null, these are the last known ones. */
+  readonly topics: readonly string[]
+}
+
+export interface TopicConfigs {
+  readonly cleanup: string | null
+  readonly retentionMs: string | null
+  readonly retentionBytes: string | null
+  readonly isTiered: boolean
+}
+
+export const POLL_OPTIONS = { totalTimeoutMs: 10_000 } as const
+/** A coordinator may wait for its commits to replicate, which must not block the shared connection. */
+const GROUP_CALL = { ...POLL_OPTIONS, lane: 'console-groups' } as const
+/** A share group's coordinator queries another broker. If that broker hangs, other groups must not wait. */
+const SHARE_CALL = { ...POLL_OPTIONS, lane: 'console-share-groups' } as const
+/** The timeout for group requests while a broker is unresponsive. */
+const DEGRADED_GROUPS_TIMEOUT_MS = 1000
+const STORAGE_REFRESH_MS = 10_000
+/** Registries and workers of Kafka Connect find each other in groups with these protocols. They are not consumers. */
+const SERVICE_GROUPS: ReadonlySet<string> = new Set(['sr', 'connect'])
+const TOPICS_IN_REQUEST = 500
+const GROUP_CONCURRENCY = 8
+
+/** Rejects if no broker responds. `forceRefresh` forces a refresh of log directories and configs. */
+export async function takeSnapshot(
+  kafka: Kafka,
+  probe: LivenessProbe,
+  clock: Clock,
+  before: ClusterSnapshot | null,
+  forceRefresh: boolean,
+): Promise<ClusterSnapshot> {
+  const admin = kafka.admin()
+  // After this, the client avoids a broker that has begun to hang.
+  if (before !== null) await probe.findUnresponsive(unfencedBrokers(before.cluster))
+  const begin = clock.monotonic()
+  const cluster = await admin.cluster.describe(POLL_OPTIONS)
+  const latencyMs = clock.monotonic() - begin
+  for (const { id, isFenced } of cluster.brokers) if (isFenced) probe.forget(id)
+  const running = unfencedBrokers(cluster)
+  for (;;) {
+    const silent = await probe.findUnresponsive(
+      running,
+      running.every((id) => probe.isSilent(id)),
+    )
+    const brokers = running.filter((id) => !silent.has(id))
+    if (brokers.length === 0) throw silent.get(running[0]!)?.error ?? new Error('the controller has fenced all brokers')
+    const started = clock.monotonic()
+    const content = await probe.whileResponsive(
+      brokers,
+      fetchState(kafka, clock, brokers, silent, before, forceRefresh),
+    )
+    if (content === null) continue
+    const ms = clock.monotonic() - started
+    const hasTimedOut = ms >= POLL_OPTIONS.totalTimeoutMs && hasUnknownLag(content)
+    const waitMs = silent.size > 0 ? DEGRADED_GROUPS_TIMEOUT_MS : hasTimedOut ? POLL_OPTIONS.totalTimeoutMs : 0
+    const workMs = Math.max(0, latencyMs + ms - waitMs)
+    return { time: clock.now(), latencyMs, workMs, cluster, silent, ...content }
+  }
+}
+
+/** True if groups are missing, or if a group reads topics and its lag is unknown. */
+export function hasUnknownLag({ groups, hasAllGroups }: Pick<ClusterSnapshot, 'groups' | 'hasAllGroups'>): boolean {
+  return !hasAllGroups || [...groups.values()].some(({ lag, topics }) => lag === null && topics.length > 0)
+}
+
+function unfencedBrokers({ brokers }: ClusterDescription): number[] {
+  return brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id)
+}
+
+/** Queries only `brokers`. */
+async function fetchState(
+  kafka: Kafka,
+  clock: Clock,
+  brokers: readonly number[],
+  silent: ClusterSnapshot['silent'],
+  before: ClusterSnapshot | null,
+  forceRefresh: boolean,
+): Promise<Pick<ClusterSnapshot, 'topics' | 'groups' | 'hasAllGroups' | 'slow' | 'hasConnect'>> {
+  const admin = kafka.admin()
+  const listed = await admin.topics.list({ internal: true, ...POLL_OPTIONS })
+  // The client must know the same leaders.
+  await kafka.engine.refresh()
+  const infos = listed.map((info) => (topicPolicy(info.name).isHidden ? { ...info, isInternal: true } : info))
+  const byName = new Map(infos.map((info) => [info.name, info]))
+  const isLed = ({ topic, partition }: TopicPartition): boolean =>
+    brokers.includes(byName.get(topic)?.partitions[partition]?.leader ?? -1)
+  const isFresh =
+    !forceRefresh &&
+    before?.topics.size === infos.length &&
+    before.slow.brokers.join() === brokers.join() &&
+    clock.now() - before.slow.time < STORAGE_REFRESH_MS
+  const groupsRequest = fetchGroups(admin, brokers, isLed).catch((error: unknown) => {
+    // A slow coordinator must not look like a cluster outage. Known groups remain, with unknown lag.
+    if (before !== null && error instanceof KafkaError && error.retriable) return null
+    throw error
+  })
+  const [offsets, groupsResponse, slow] = await Promise.all([
+    fetchOffsets(admin, infos, isLed),
+    silent.size === 0
+      ? groupsRequest
+      : kafka.engine
+          .deadline(DEGRADED_GROUPS_TIMEOUT_MS)
+          .within(groupsRequest)
+          .catch(() => null),
+    isFresh ? before.slow : fetchStorageInfo(admin, clock, infos, brokers),
+  ])
+  const groups = groupsResponse?.groups ?? new Map<string, GroupState>()
+  if (before !== null) carryOverGroups(groups, before, (broker) => groupsResponse === null || silent.has(broker))
+  const topics = new Map(infos.map((info) => [info.name, { info, ...offsets(info.name) }]))
+  const hasConnect = topics.has(CONNECT_CONFIG_TOPIC) || (groupsResponse ?? before)?.hasConnect === true
+  const hasAllGroups = before?.hasAllGroups === true || (silent.size === 0 && groupsResponse !== null)
+  return { topics, groups, hasAllGroups, slow, hasConnect }
+}
+
+/** Keeps groups whose coordinator did not respond: they still exist, but their lag is unknown. */
+function carryOverGroups(
+  groups: Map<string, GroupState>,
+  before: ClusterSnapshot,
+  isUnresponsive: (broker: number) => boolean,
+): void {
+  for (const [id, group] of before.groups) {
+    const found = groups.get(id)
+    if (found?.lag === null) groups.set(id, { ...found, topics: group.topics })
+    else if (found === undefined && isUnresponsive(group.coordinator))
+      groups.set(id, { ...group, isDescribed: false, lag: null })
+  }
+}
+
+async function fetchStorageInfo(
+  admin: Admin,
+  clock: Clock,
+  infos: readonly TopicInfo[],
+  brokers: readonly number[],
+): Promise<StorageInfo> {
+  const [directories, configs] = await Promise.all([
+    // A user without the permission sees the rest.
+    admin.cluster.logDirectories(brokers, POLL_OPTIONS).catch((): LogDirectory[] => []),
+    fetchConfigs(admin, infos),
+  ])
+  return { time: clock.now(), brokers, directories, configs }
+}
+
+async function fetchConfigs(admin: Admin, infos: readonly TopicInfo[]): Promise<Map<string, TopicConfigs>> {
+  const found = new Map<string, TopicConfigs>()
+  const keys = ['cleanup.policy', 'retention.ms', 'retention.bytes', 'remote.storage.enable']
+  for (let at = 0; at < infos.length; at += TOPICS_IN_REQUEST) {
+    const resources = infos.slice(at, at + TOPICS_IN_REQUEST).map(({ name }) => ({ type: 'topic' as const, name }))
+    const { succeeded } = await partial(admin.configs.describe(resources, { keys, ...POLL_OPTIONS }))
+    for (const { name, entries } of succeeded) {
+      const [cleanup, retentionMs, retentionBytes, remote] = keys.map(
+        (key) => entries.find((entry) => entry.name === key)?.value ?? null,
+      ) as [string | null, string | null, string | null, string | null]
+      found.set(name, { cleanup, retentionMs, retentionBytes, isTiered: remote === 'true' })
+    }
+  }
+  return found
+}
+
+type Offsets = Pick<TopicState, 'starts' | 'ends'>
+/** True if the partition has a leader that responds. */
+type HasLiveLeader = (partition: TopicPartition) => boolean
+
+export async function fetchOffsets(
+  admin: Admin,
+  infos: readonly TopicInfo[],
+  isLed: HasLiveLeader,
+): Promise<(topic: string) => Offsets> {
+  const led = infos.flatMap(({ name: topic, partitions }) =>
+    partitions.map(({ index: partition }) => ({ topic, partition })).filter(isLed),
+  )
+  const [starts, ends] = await Promise.all([
+    partial(admin.offsets.list(led, 'start', POLL_OPTIONS)),
+    partial(admin.offsets.list(led, 'end', POLL_OPTIONS)),
+  ])
+  const all = new Map<string, { starts: Map<number, number>; ends: Map<number, number> }>()
+  for (const { name } of infos) all.set(name, { starts: new Map(), ends: new Map() })
+  const fill = (list: readonly PartitionOffset[], kind: 'starts' | 'ends'): void => {
+    for (const { topic, partition, offset } of list) all.get(topic)![kind].set(partition, offset)
+  }
+  fill(starts.succeeded, 'starts')
+  fill(ends.succeeded, 'ends')
+  return (topic) => all.get(topic)!
+}
+
+async function fetchGroups(
+  admin: Admin,
+  brokers: readonly number[],
+  isLed: HasLiveLeader,
+): Promise<{ groups: Map<string, GroupState>; hasConnect: boolean }> {
+  const all = await admin.groups.list({ brokers, ...GROUP_CALL })
+  const listed = all.filter(({ protocolType }) => !SERVICE_GROUPS.has(protocolType))
+  const groups = new Map<string, GroupState>()
+  for (let at = 0; at < listed.length; at += GROUP_CONCURRENCY) {
+    const some = await Promise.all(
+      listed.slice(at, at + GROUP_CONCURRENCY).map((group) => fetchGroupState(admin, group, isLed)),
+    )
+    for (const group of some) groups.set(group.groupId, group)
+  }
+  return { groups, hasConnect: all.some(({ protocolType }) => protocolType === 'connect') }
+}
+
+async function fetchGroupState(admin: Admin, listed: ListedGroup, isLed: HasLiveLeader): Promise<GroupState> {
+  const leftOut: TopicPartition[] = []
+  const only = (partition: TopicPartition): boolean => {
+    if (!isLed(partition)) leftOut.push(partition)
+    return isLed(partition)
+  }
+  const lagCall = listed.type === 'share' ? SHARE_CALL : GROUP_CALL
+  const [described, lag] = await Promise.all([
+    partial(admin.groups.describe(listed.groupId, GROUP_CALL)),
+    // The group may have been deleted a moment ago.
+    partial(admin.groups.lag(listed.groupId, { time: true, only, ...lagCall })).catch(() => null),
+  ])
+  const { members = [], assignor = '', state = listed.state } = described.succeeded[0] ?? {}
+  const isUnknown = lag === null || (lag.succeeded.length === 0 && leftOut.length > 0)
+  const isDescribed = described.succeeded.length > 0
+  const topics = [...new Set([...(lag?.succeeded ?? []), ...leftOut].map(({ topic }) => topic))]
+  // Sort redrive topics last, for pages that show only the first topic.
+  topics.sort((a, b) => Number(isRedriveHelper(a)) - Number(isRedriveHelper(b)))
+  return { ...listed, state, members, assignor, isDescribed, topics, lag: isUnknown ? null : lag.succeeded }
+}

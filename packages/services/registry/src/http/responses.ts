@@ -1,0 +1,24 @@
+import type { Settings, Version } from '../entities.ts'
+import type { Call } from './call.ts'
+
+/** The fields of a schema. AVRO and empty fields are left out, as clients expect it. */
+export function schemaResponse({ registry, query }: Call, version: Version): object {
+  const { schemaType, references, metadata, ruleSet } = version
+  return {
+    ...(schemaType === 'AVRO' ? {} : { schemaType }),
+    ...(references.length === 0 ? {} : { references }),
+    ...(metadata === null ? {} : { metadata }),
+    ...(ruleSet === null ? {} : { ruleSet }),
+    schema: registry.catalog.textOf(version, query.get('format')),
+  }
+}
+
+export function versionResponse(call: Call, one: Version): object {
+  const { subject, version, id, guid, timestamp, deleted } = one
+  return { subject, version, id, guid, ...schemaResponse(call, one), ts: timestamp, ...(deleted ? { deleted } : {}) }
+}
+
+/** Requests call the level `compatibility`, and GET responses call it `compatibilityLevel`. */
+export function echoedSettings({ compatibilityLevel, ...others }: Settings): object {
+  return { ...(compatibilityLevel === undefined ? {} : { compatibility: compatibilityLevel }), ...others }
+}

@@ -1,0 +1,162 @@
+/** The transient queries of a server. They run with their callers' permissions. */
+
+import { randomUuid, sleep } from '@ottla/base'
+import { KafkaError } from '@ottla/client'
+import type { Quota } from '@ottla/http/light'
+import { type Column, type JsonObject, type Progress, pull, Query, SqlError, type Statement } from '@ottla/sql'
+import type { Call } from '../call.ts'
+import { ServerError } from '../errors.ts'
+import { concurrencyQuota, type Limits } from '../limits.ts'
+import { Rights } from '../statements/rights.ts'
+
+type Select = Extract<Statement, { type: 'select' }>
+
+/** The minimum interval between snapshots of a changing table. */
+const TABLE_INTERVAL_MS = 250
+
+/** A format of the response. */
+export interface Output {
+  readonly begin: (queryId: string, columns: readonly Column[], ends: boolean) => Promise<void>
+  readonly rows: (rows: readonly JsonObject[]) => Promise<void>
+  /** If it is missing, `rows` gets each change of a table. */
+  readonly table?: (rows: readonly JsonObject[]) => Promise<void>
+  readonly caughtUp?: (progress: Progress) => Promise<void>
+  readonly note?: (message: string) => void
+  /** `isAtLimit` is true if an unbounded query has ended. */
+  readonly end: (isAtLimit: boolean) => Promise<void>
+}
+
+interface Running {
+  readonly user: string
+  readonly stop: AbortController
+  bytes: number
+}
+
+export class TransientQueries {
+  readonly #limits: Limits
+  readonly #quota: Quota
+  readonly #running = new Map<string, Running>()
+  #bytes = 0
+
+  constructor(limits: Limits) {
+    this.#limits = limits
+    this.#quota = concurrencyQuota('running queries', limits)
+  }
+
+  /** Throws ServerError unless the user has such a query on this server. */
+  close(queryId: string, user: string): void {
+    const running = this.#running.get(queryId)
+    if (running?.user !== user) throw new ServerError(40_000, `you have no query ${queryId.slice(0, 100)} here`)
+    running.stop.abort(null)
+  }
+
+  async run(statement: Select, given: Call, output: Output): Promise<void> {
+    using _permit = { [Symbol.dispose]: this.#quota.acquire(given.caller) }
+    const queryId = `transient_${randomUuid(given.caller.kafka.engine.world.random)}`
+    const running: Running = { user: given.caller.id, stop: new AbortController(), bytes: 0 }
+    const signal = AbortSignal.any([given.signal, running.stop.signal])
+    const call = { ...given, signal, environment: { ...given.environment, ...notesFor(output) } }
+    this.#running.set(queryId, running)
+    try {
+      const found = await fromStore(statement, call)
+      if (found !== null) {
+        await output.begin(queryId, found.columns, true)
+        await output.rows(found.rows)
+        return await output.end(false)
+      }
+      const query = await Query.open(statement, call.server.log.catalog, call.environment, {
+        allChanges: output.table === undefined,
+        onMemory: (bytes) => this.#count(running, bytes),
+      })
+      if (!query.ends && query.table !== null && output.table === undefined)
+        throw new SqlError('"order by" is not possible with "emit changes" here, because rows cannot be taken back')
+      await output.begin(queryId, query.columns, query.ends)
+      await send(query, call, output)
+      if (signal.aborted && signal.reason !== null) throw signal.reason
+      await output.end(!query.ends && !signal.aborted)
+    } finally {
+      this.#running.delete(queryId)
+      this.#bytes -= running.bytes
+    }
+  }
+
+  #count(running: Running, bytes: number): void {
+    const { queryBytes, allQueriesBytes } = this.#limits
+    if (!running.stop.signal.aborted) {
+      this.#bytes += bytes - running.bytes
+      running.bytes = bytes
+    }
+    if (bytes > queryBytes) this.#evict(running, `the query needs more than ${queryBytes} bytes of memory`)
+    else if (this.#bytes > allQueriesBytes) {
+      const largest = [...this.#running.values()].reduce((one, other) => (other.bytes > one.bytes ? other : one))
+      this.#evict(largest, 'the memory for queries is full, and this one has the most')
+    }
+    if (running.stop.signal.reason instanceof SqlError) throw running.stop.signal.reason
+  }
+
+  #evict(running: Running, reason: string): void {
+    this.#bytes -= running.bytes
+    running.bytes = 0
+    running.stop.abort(new SqlError(`${reason}. Read fewer records, or make it persistent with "create table ... as"`))
+  }
+}
+
+function notesFor({ note = () => {} }: Output): Pick<Call['environment'], 'onProblem' | 'onMask'> {
+  const masked = new Set<string>()
+  const onMask = (topic: string): void => {
+    if (!masked.has(topic)) note(`The query sees only masks in the tagged fields of ${topic}`)
+    masked.add(topic)
+  }
+  return { onProblem: note, onMask }
+}
+
+/** Resolves to null if the query must read the topic. */
+async function fromStore(statement: Select, { server, caller, environment }: Call): ReturnType<typeof pull> {
+  const { catalog } = server.log
+  const source = catalog.source(statement.select.from.name)
+  const writer = source && catalog.queriesOf(source.name).writers.find(({ ownsSink }) => ownsSink)
+  if (writer === undefined || statement.select.emit !== null) return null
+  const { running, error } = server.runners.stateOf(writer.id)
+  if (running === null || error !== null) return null
+  const rights = await Rights.of(caller.kafka, [writer.sink.topic])
+  rights.authorize('READ', writer.sink.topic)
+  return await pull(statement, running, environment).catch((failure: unknown) => {
+    // A new query has not created its store yet.
+    if (failure instanceof KafkaError && failure.code === 'UNKNOWN_TOPIC_OR_PARTITION') return null
+    throw (failure as Error).name === 'StreamsError' ? new ServerError(50_300, (failure as Error).message) : failure
+  })
+}
+
+async function send(query: Query, { signal, caller }: Call, output: Output): Promise<void> {
+  const { table, ends } = query
+  const { clock } = caller.kafka.engine.world
+  let sending: Promise<void> | null = null
+  let [isChanged, isOver] = [false, false]
+  // Only the newest state of a table counts, so a slow reader does not hold up the query.
+  const sendTables = async (): Promise<void> => {
+    while (isChanged && !isOver) {
+      isChanged = false
+      const beganMs = clock.monotonic()
+      const rows = table!.rows()
+      // Sorting a large table must not take most of the time.
+      const pauseMs = Math.max(TABLE_INTERVAL_MS, 10 * (clock.monotonic() - beganMs))
+      await output.table!(rows)
+      await sleep(clock, pauseMs)
+    }
+    sending = null
+  }
+  const add = async (rows: readonly JsonObject[], isCaughtUp: boolean): Promise<void> => {
+    if (table === null) return await output.rows(rows)
+    isChanged = isCaughtUp
+    if (isChanged) sending ??= sendTables()
+  }
+  const caughtUp = async (progress: Progress): Promise<void> => {
+    if (table !== null) await (ends ? output.rows : output.table!)(table.rows())
+    await output.caughtUp?.(progress)
+  }
+  try {
+    await query.run({ add, caughtUp }, signal)
+  } finally {
+    isOver = true
+  }
+}
