@@ -44,6 +44,24 @@ function routesOf({ topic }: DataKeys | PersonKeys, routes: readonly Route[]): R
   })
 }
 
+function deletionRoutes(
+  keys: DataKeys,
+  path: string,
+  find: (call: Call) => Stored<Kek | Dek>[],
+  more: Partial<Route> = {},
+): Route[] {
+  return [
+    {
+      ...more,
+      method: 'DELETE',
+      path,
+      run: (call) => keys.mark(() => find(call), flag(call, 'permanent') ? 'destroyed' : 'deleted'),
+    },
+    // A producer of the topic must not bring a deleted key back, so this needs the permission for all subjects.
+    { method: 'POST', path: `${path}/undelete`, run: (call) => keys.mark(() => find(call), 'live') },
+  ]
+}
+
 export function dataKeyRoutes(keys: DataKeys): Route[] {
   const kekOf = (call: Call, deleted = flag(call, 'deleted')): Stored<Kek> => keys.kek(call.path['kek']!, deleted)
   /** All versions, or the one of the path. -1 is the latest. */
@@ -57,16 +75,6 @@ export function dataKeyRoutes(keys: DataKeys): Route[] {
     if (found.length === 0) throw noKey(subject)
     return found
   }
-  const deleting = (path: string, find: (call: Call) => Stored<Kek | Dek>[], more: Partial<Route> = {}): Route[] => [
-    {
-      ...more,
-      method: 'DELETE',
-      path,
-      run: (call) => keys.mark(() => find(call), flag(call, 'permanent') ? 'destroyed' : 'deleted'),
-    },
-    // A producer of the topic must not bring a deleted key back, so this needs the permission for all subjects.
-    { method: 'POST', path: `${path}/undelete`, run: (call) => keys.mark(() => find(call), 'live') },
-  ]
   return routesOf(keys, [
     {
       method: 'GET',
@@ -112,9 +120,9 @@ export function dataKeyRoutes(keys: DataKeys): Route[] {
         ),
     },
     { method: 'GET', path: `${DEKS}/versions/:version`, subjects, run: (call) => deksOf(call)[0] },
-    ...deleting(`${KEKS}/:kek`, (call) => [kekOf(call, true)]),
-    ...deleting(DEKS, (call) => deksOf(call, true), { subjects }),
-    ...deleting(`${DEKS}/versions/:version`, (call) => deksOf(call, true), { subjects }),
+    ...deletionRoutes(keys, `${KEKS}/:kek`, (call) => [kekOf(call, true)]),
+    ...deletionRoutes(keys, DEKS, (call) => deksOf(call, true), { subjects }),
+    ...deletionRoutes(keys, `${DEKS}/versions/:version`, (call) => deksOf(call, true), { subjects }),
   ])
 }
 
