@@ -5,7 +5,7 @@ import { delegationTokenOption, parseJaas, unsupportedJaas } from '@ottla/net'
 import { KafkaError } from './errors.ts'
 import type { KafkaOptions } from './kafka.ts'
 
-/** Resolves to the content of a file, with one character for each byte. */
+/** Resolves to the file's content, decoded as latin1. */
 type ReadFile = (path: string) => Promise<string>
 
 /** Properties with two names. The functions below use the second name, which is Java's. */
@@ -107,7 +107,7 @@ function saslOf(take: Take): SaslOptions | null {
   const entry = take('sasl.jaas.config')
   const jaas = entry === undefined ? undefined : parseJaas(entry)
   if (jaas === null) {
-    // The message does not show the value, because that has the password.
+    // The message omits the value, which contains the password.
     const form = 'MODULE required username="NAME" password="PASSWORD";'
     throw invalid(`sasl.jaas.config is malformed: write ${form} with the semicolon`)
   }

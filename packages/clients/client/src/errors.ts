@@ -109,17 +109,17 @@ function networkFailure(error: NetworkError, what: string, details: KafkaErrorDe
   })
 }
 
-/** After these network errors, another attempt would fail, too. */
+/** Network errors that are not retriable. */
 const FINAL: readonly string[] = ['EPROTO', 'ETLS', 'EMSGSIZE', 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED']
 
 const NETWORK_ADVICE: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'Nothing listens at this address: check host and port, and that the broker runs.',
-  ENOTFOUND: 'No machine has this name: check the address for typing errors.',
-  ECONNRESET: 'The broker may have stopped. If it runs, its port may want `sasl` or `tls`.',
+  ENOTFOUND: 'The host name does not resolve: check the address for typos.',
+  ECONNRESET: 'The broker may have stopped. If it runs, its port may require `sasl` or `tls`.',
   ETLS: 'If your own authority has signed the certificate of the broker, pass its certificate as `tls.ca`.',
   ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED:
     'Set `tls.cert` and `tls.key`. In client properties, these are `ssl.keystore.location` with `ssl.keystore.type=PEM`.',
-  EPROTO: 'Check that the port is one of Kafka, and set `tls` as the listener of the broker wants it.',
+  EPROTO: 'Check that this is a Kafka port, and that `tls` matches the listener.',
 }
 
 /**

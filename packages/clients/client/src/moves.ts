@@ -1,4 +1,4 @@
-/** Plans moves of partitions between brokers, and runs them. */
+/** Plans and executes partition reassignments. */
 export { placedPartitions } from './moves/placed.ts'
 export {
   added,

@@ -31,18 +31,18 @@ export interface SerdeContext {
 export interface Serde<T> {
   /** Returns the bytes of a key or value. If it throws, `send` rejects with the same error. */
   serialize(value: T, context: SerdeContext): Encoded | Promise<Encoded>
-  /** `bytes` may be a part of a larger buffer that is used again later. So copy the bytes if you keep them. */
+  /** `bytes` may be a part of a larger buffer that is reused later, so copy the bytes if you keep them. */
   deserialize(bytes: Buffer, context: SerdeContext): T | Promise<T>
   /**
-   * State stores of Streams cannot wait for a promise. So a serde that needs a registry has this function: after it
-   * has resolved, `serialize` returns at once for this context. It returns undefined if there is nothing to wait for.
+   * State stores are synchronous, so a registry serde preloads its schema here. Afterwards, `serialize` is synchronous
+   * for this context. Returns undefined if nothing needs loading.
    */
   prepare?(context: SerdeContext): Promise<void> | undefined
-  /** After it has resolved, `deserialize` returns at once for these bytes. Other bytes may follow them. */
+  /** Preloads whatever `deserialize` needs to decode these bytes synchronously. They may have trailing data. */
   prepareFor?(bytes: Buffer, context: SerdeContext): Promise<void> | undefined
 }
 
-/** A serde may write more than it reads: for example, a field with a default may be missing. Only for the types. */
+/** A serde's input type, which may be wider than its output: for example, fields with defaults are optional. */
 interface Takes<Input> {
   readonly '~input'?: (value: Input) => void
 }
@@ -56,7 +56,7 @@ export interface Topic<K, V> {
 
 /** The result of `topic`. `send` takes `KeyInput` and `ValueInput`, and consumers get `K` and `V`. */
 export interface TypedTopic<K, V, KeyInput = K, ValueInput = V> extends Topic<K, V> {
-  /** Only for the types. It has no value. */
+  /** A type-level marker with no runtime value. */
   readonly '~input': (key: KeyInput, value: ValueInput) => void
 }
 

@@ -1,4 +1,4 @@
-/** Each backup leaves a note in the cluster, so that people can see its age without access to the store. */
+/** Each backup run is recorded in the cluster, so that its age is visible without access to the object store. */
 
 import { type Uuid, ZERO_UUID } from '@ottla/base'
 import { BACKUPS_TOPIC } from '@ottla/base/system-topics'
@@ -6,9 +6,9 @@ import { type Kafka, KafkaError } from '@ottla/client'
 import { TopicStore } from '@ottla/client/internal'
 
 export interface BackupReport {
-  /** It has no credentials. */
+  /** Without credentials. */
   readonly url: string
-  /** The time of the last complete run, in ms since 1970. */
+  /** The time of the last complete run, in ms since the epoch. */
   readonly atMs: number
 }
 
@@ -23,14 +23,14 @@ interface Named {
   readonly id: Uuid
 }
 
-/** A topic that was created again is not the one in the backup. */
+/** A topic that was recreated is not the one in the backup. */
 const identityOf = ({ name, id }: Named): string => (id === ZERO_UUID ? name : id)
 
 export async function reportBackup(kafka: Kafka, { url, atMs }: BackupReport, topics: readonly Named[]): Promise<void> {
   await storeOf(kafka).write(url, { atMs, topics: topics.map(identityOf) })
 }
 
-/** The result gives all backups, or those of a topic, newest first. It has none if the user may not read the notes. */
+/** Returns a lookup of all backups or those of one topic, newest first. It is empty without read permission. */
 export async function readBackups(kafka: Kafka): Promise<(topic?: Named) => BackupReport[]> {
   const store = storeOf(kafka)
   await store.read().catch((error: unknown) => {

@@ -1,4 +1,4 @@
-/** What tiered topics have in their object store. No request tells that, so it reads `__remote_log_metadata`. */
+/** The remote storage usage of tiered topics. No API exposes it, so this replays `__remote_log_metadata`. */
 
 import type { Uuid } from '@ottla/base'
 import { REMOTE_LOG_METADATA_TOPIC } from '@ottla/base/system-topics'
@@ -13,7 +13,7 @@ export interface RemotePartition {
   readonly remoteBytes: number
   /** How many offsets are not in the store. This includes the active segment, which is uploaded when it is closed. */
   readonly uploadLag: number
-  /** Since when the leader tries to upload the next segment, in ms since 1970. null if it does not. */
+  /** When the leader began trying to upload the next segment, in ms since the epoch. null if idle. */
   readonly uploadingSinceMs: number | null
 }
 
@@ -25,7 +25,7 @@ interface Segment {
 
 interface Uploads {
   readonly segments: Map<Uuid, Segment>
-  /** The first attempt after the last one that has succeeded. */
+  /** The first upload attempt since the last successful one. */
   attempt: { readonly atMs: number; readonly nextOffset: number } | null
 }
 

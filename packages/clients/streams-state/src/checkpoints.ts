@@ -1,4 +1,4 @@
-// Several processes can write the same table. Its mark shows whose state it has.
+// Several processes can write the same table. The checkpoint identifies the state that it holds.
 import type { Checkpoint, StateTable } from './state-table.ts'
 
 export interface TableCheckpoint {
@@ -6,17 +6,14 @@ export interface TableCheckpoint {
   readonly mark: Checkpoint
 }
 
-/** The topic in the mark of a table that is not complete, because a load writes it. */
+/** The checkpoint's topic id while a bulk load is incomplete. */
 export const NO_TOPIC = ''
 
 export function isSame(one: Checkpoint | null, other: Checkpoint | null): boolean {
   return one?.offset === other?.offset && one?.savedAt === other?.savedAt
 }
 
-/**
- * True if another process has written a later state of the table. Also true if it loads the table now, and this process
- * has only some changes.
- */
+/** True if another process has written newer state, or is bulk loading the table while this one has only a delta. */
 export function isOvertaken({ table, mark }: TableCheckpoint, isCleared: boolean, stored: Checkpoint | null): boolean {
   // The table was cleared because this stored state did not fit its changelog.
   if (stored === null || (isCleared && isSame(table.mark, stored))) return false

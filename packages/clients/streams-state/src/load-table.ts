@@ -4,7 +4,7 @@ import { isOvertaken, isSame, NO_TOPIC, type TableCheckpoint } from './checkpoin
 import type { SortedRuns } from './sorted-runs.ts'
 import type { Checkpoint } from './state-table.ts'
 
-/** One transaction writes about this number of bytes. The application can do other work between them. */
+/** The approximate size of one transaction. Other work can run between transactions. */
 const STEP_BYTES = 32 * 1024 * 1024
 const APPEND = { append: true }
 
@@ -38,13 +38,13 @@ async function loadInSteps(
   runs: SortedRuns,
 ): Promise<boolean> {
   const rows = runs.merged()
-  // After a crash, this mark shows that the table is not complete. The random number shows whose load it is.
+  // This checkpoint reveals an incomplete table after a crash. The random offset identifies the load.
   const loading: Checkpoint = { topicId: NO_TOPIC, offset: Math.random(), savedAt: mark.savedAt }
   let last = table.mark
   const step = (): boolean => {
     if (!isSame(marks.get(table.name) ?? null, last)) return false
     if (last !== loading) {
-      // The mark comes first, because LMDB also commits a transaction that throws.
+      // The checkpoint comes first, because LMDB also commits a transaction that throws.
       marks.putSync(table.name, loading)
       db.clearSync()
     }

@@ -16,14 +16,14 @@ interface Change {
 }
 
 /**
- * Sorts more rows than fit in the memory. Each `add` writes a sorted run to a file, and `merged` reads all runs side by
- * side. The file has no name, so the system deletes it also after a crash.
+ * An external merge sort: `add` writes a sorted run to a file, and `merged` merges the runs. The file is unlinked, so
+ * it is freed even after a crash.
  */
 export class SortedRuns {
   readonly #file: FileHandle
   /** The end of each run in the file. */
   readonly #ends: number[] = []
-  /** All runs are put together in the same memory. */
+  /** Reused to encode each run. */
   #buffer = Buffer.alloc(0)
   #writing: Promise<void> = Promise.resolve()
 
@@ -68,7 +68,7 @@ export class SortedRuns {
     this.#writing.catch(() => {})
   }
 
-  /** Resolves when the file has all runs. Wait for it before `merged`. */
+  /** Resolves when all runs are written. Await it before `merged`. */
   written(): Promise<void> {
     return this.#writing
   }
@@ -109,11 +109,11 @@ class RunReader {
   /** The end of the run in the file. A later run has a later end. */
   readonly end: number
   readonly #file: number
-  /** The place in the file of the first byte that is not read yet. */
+  /** The file position of the first unread byte. */
   #position: number
   #buffer = Buffer.allocUnsafeSlow(READ_BYTES)
   #filled = 0
-  /** The place of the current row in the buffer. */
+  /** The buffer offset of the current row. */
   #at = 0
   #size = 0
 
@@ -143,7 +143,7 @@ class RunReader {
     return [buffer.subarray(this.#at + HEAD, split), buffer.subarray(split, this.#at + this.#size)]
   }
 
-  /** Reads until the buffer has this number of bytes of the current row. */
+  /** Buffers at least `size` bytes of the current row. */
   #need(size: number): void {
     if (this.#at + size <= this.#filled) return
     const buffer = size > this.#buffer.length ? Buffer.allocUnsafeSlow(size) : this.#buffer

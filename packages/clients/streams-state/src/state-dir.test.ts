@@ -33,7 +33,7 @@ test('refuses the directory of an application whose id differs only in case', as
   await first.close()
 })
 
-test('keeps the values of each table with its mark', async () => {
+test('keeps the values of each table with its checkpoint', async () => {
   const table = dir.table('counts/0')
   expect(table.mark).toBeNull()
   const long = 'long'.repeat(1000)

@@ -7,11 +7,11 @@ import { loadTable } from './load-table.ts'
 import { SortedRuns } from './sorted-runs.ts'
 import { type Checkpoint, StateTable } from './state-table.ts'
 
-/** The database reserves some memory for each of them. */
+/** LMDB reserves memory for each possible table. */
 const MAX_TABLES = 2000
 const BYTES = { encoding: 'binary', keyEncoding: 'binary' } as const
 
-/** The ids of the applications inside this thread. */
+/** The process ids in use by this thread. */
 const taken = new Set<string>()
 
 /** The thread that uses an id. */
@@ -21,8 +21,7 @@ interface Owner {
 }
 
 function isAlive({ pid, threadId: thread }: Owner): boolean {
-  // After a restart in a container, a process has the same number as the one before it. Each thread then gets the id
-  // that it had.
+  // A restarted container reuses its PID. Each thread then reclaims its previous id.
   if (pid === process.pid) return thread !== threadId
   try {
     return process.kill(pid, 0)
@@ -52,11 +51,11 @@ function refuseCaseCollision(path: string): void {
 export class StateDir {
   readonly #root: RootDatabase<Buffer, Buffer>
   readonly #marks: Database<Checkpoint, string>
-  /** The ids of programs, with their threads. */
+  /** The owner of each Streams process id. */
   readonly #processes: Database<Owner, string>
   readonly #ids: string[] = []
   readonly #path: string
-  /** The rows of the tables that are loaded. */
+  /** The spilled rows of tables that are being bulk loaded. */
   readonly #runs = new Map<StateTable, SortedRuns>()
 
   constructor(path: string) {
@@ -81,17 +80,17 @@ export class StateDir {
     return new StateTable(name, this.#root.openDB({ name, ...BYTES }), this.markOf(name))
   }
 
-  /** Returns the mark of a table on disk, or null if nothing was written yet. */
+  /** Returns the checkpoint of a table on disk, or null if nothing was written yet. */
   markOf(name: string): Checkpoint | null {
     return this.#marks.get(name) ?? null
   }
 
   /**
-   * Stores the changes of these tables with their new marks. Resolves when they are on disk. The result has the tables
-   * of which another process has written a later state. They have that state now.
+   * Persists the tables' changes and checkpoints. Resolves to the tables for which another process had written newer
+   * state, which they now hold.
    */
   async write(tables: readonly TableCheckpoint[]): Promise<StateTable[]> {
-    // The tables may change before the transaction begins, but the marks belong to their state now.
+    // The tables may change before the transaction begins, but the checkpoints belong to their state now.
     const batches = tables.flatMap(({ table, mark }) =>
       table.isLoading ? [] : { table, mark, batch: table.changes() },
     )
@@ -112,9 +111,8 @@ export class StateDir {
   }
 
   /**
-   * Clears a table, and prepares it for many rows in any order. Nobody may read it until `endLoad`. Meanwhile, `write`
-   * only moves its changes to a temporary file. LMDB would copy a whole page for each such row, but it is fast if all
-   * rows come sorted.
+   * Clears a table and starts a bulk load. It is unreadable until `endLoad`, and `write` spills its changes to a
+   * temporary file. LMDB copies a page for each random insert, but appends sorted rows quickly.
    */
   beginLoad(table: StateTable): void {
     table.clear()
@@ -122,8 +120,8 @@ export class StateDir {
   }
 
   /**
-   * Resolves when the table can be read. If its rows were not all in memory, they are on disk now, with this mark. Then
-   * other processes may be further.
+   * Finishes a bulk load. If rows were spilled, they are now on disk with this checkpoint, unless another process is
+   * ahead.
    */
   async endLoad({ table, mark }: TableCheckpoint): Promise<void> {
     if (this.#runs.has(table)) {
@@ -151,8 +149,7 @@ export class StateDir {
   }
 
   /**
-   * Returns the id of an application that has used this directory and has ended. If there is none, `newId` becomes the
-   * id. With the id of the application before it, an application can end the transactions that were left open.
+   * Reuses the process id of a terminated instance, which allows aborting its open transactions. Falls back to `newId`.
    */
   processId(newId: string): string {
     return this.#root.transactionSync(() => {

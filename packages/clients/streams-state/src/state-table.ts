@@ -1,14 +1,14 @@
 import { assert, SortedMap } from '@ottla/base'
 import { type Database, deleteRowsBefore, type Row, readRow, readRows, type Value, writeRow } from './stored-rows.ts'
 
-/** The place in the changelog up to which a table is complete. */
+/** The changelog position up to which a table is complete. */
 export interface Checkpoint {
   readonly topicId: string
   /** The next record of the changelog. */
   readonly offset: number
-  /** In ms since 1970. */
+  /** In ms since the epoch. */
   readonly savedAt: number
-  /** Says how the store has made the keys of the table. */
+  /** Identifies the store's key encoding. */
   readonly layout?: string | undefined
 }
 
@@ -21,18 +21,15 @@ export interface TableChanges {
   readonly values: ReadonlyMap<string, Value | null>
 }
 
-/** About the memory for a change, without its key and value. */
+/** The estimated memory overhead of a change, excluding its key and value. */
 const CHANGE_BYTES = 200
 
-/**
- * Keys with their newest values, in the order of the keys. A key has one character for each byte. Changes stay in
- * memory until `StateDir.write`.
- */
+/** A sorted key-value table with latin1 keys. Changes are buffered in memory until `StateDir.write`. */
 export class StateTable {
   readonly name: string
-  /** The mark when the table was opened. null: nothing was written yet. */
+  /** The checkpoint when the table was opened. null: nothing was written yet. */
   readonly mark: Checkpoint | null
-  /** About the memory for the changes since the last write began. */
+  /** The estimated memory of the changes since the last write began. */
   changedBytes = 0
   /** True from `StateDir.beginLoad` until `endLoad`. */
   isLoading = false
@@ -73,13 +70,13 @@ export class StateTable {
     this.#isCleared = true
   }
 
-  /** Deletes all keys before a short one. */
+  /** Deletes all keys before `id`, which must be short enough to be stored unhashed. */
   deleteBefore(id: string): void {
     this.#changes.deleteBefore(id)
     if (id > this.#floor) this.#floor = id
   }
 
-  /** Returns the rows from `from` on and before `to`, in the order of their keys. The table may change meanwhile. */
+  /** Returns the rows in `[from, to)`, in the order of their keys. The table may change meanwhile. */
   *range(from: string, to: string): Generator<Row, undefined> {
     assert(!this.isLoading, 'a table cannot be read while it is loaded')
     const changes = this.#changes
@@ -121,7 +118,7 @@ export class StateTable {
     for (const id of [...values.keys()].sort()) writeRow(this.#db, id, values.get(id)!)
   }
 
-  /** The directory has these changes, or later ones. */
+  /** Drops buffered changes that are now persisted or superseded. */
   written({ isCleared, floor, values }: TableChanges): void {
     const later = new SortedMap<Value | null>()
     for (const [id, value] of this.#changes.entries()) if (values.get(id) !== value) later.set(id, value)

@@ -1,4 +1,4 @@
-// The rows of a table as LMDB has them.
+// The LMDB encoding of table rows.
 import { createHash } from 'node:crypto'
 
 /** The part of an LMDB database that a table uses. Applications without that package also read these types. */
@@ -27,7 +27,7 @@ const TIME_SIZE = 8
 const LENGTH_SIZE = 4
 const DIGEST_SIZE = 32
 
-/** LMDB copies each value at once, so all values can be put together in the same memory. */
+/** LMDB copies each value synchronously, so one scratch buffer suffices. */
 const scratch = Buffer.allocUnsafeSlow(64 * 1024)
 
 export function readRow(db: Database, id: string): Value | null {
@@ -40,7 +40,7 @@ export function writeRow(db: Database, id: string, row: Value | null): void {
   else db.putSync(storedKey(id), encode(id, row))
 }
 
-/** Returns the rows from `from` on and before `to`, in the order of their keys. */
+/** Returns the rows in `[from, to)`, in the order of their keys. */
 export function* readRows(db: Database, from: string, to: string): Generator<Row, undefined> {
   const empty = from === '' ? readRow(db, '') : null
   if (empty !== null) yield { id: '', ...empty }
@@ -60,19 +60,19 @@ export function* readRows(db: Database, from: string, to: string): Generator<Row
   if (long.length > 0) yield* sortedLong()
 }
 
-/** Deletes the rows before a short key. */
+/** Deletes the rows before `id`, which must be short enough to be stored unhashed. */
 export function deleteRowsBefore(db: Database, id: string): void {
   // The cursor must be closed before the rows change.
   const keys = [...db.getKeys({ end: Buffer.from(id, 'latin1') })]
   for (const key of keys) db.removeSync(key)
 }
 
-/** Returns the key that LMDB has for a row, with one character for each byte. */
+/** Returns a row's LMDB key as a latin1 string. */
 export function sortKey(id: string): string {
   return isPlain(id) ? id : storedKey(id).toString('latin1')
 }
 
-/** LMDB refuses empty keys and long ones. They get a digest, and their value begins with the whole key. */
+/** LMDB rejects empty keys and long ones. They get a digest, and their value begins with the whole key. */
 function storedKey(id: string): Buffer {
   const key = Buffer.from(id, 'latin1')
   if (isPlain(id)) return key
@@ -92,12 +92,12 @@ function encode(id: string, row: Value): Buffer {
   return bytes
 }
 
-/** Returns the length of the value that LMDB has for a row. */
+/** Returns the size of a row's encoded value. */
 export function storedSize(id: string, { value }: Value): number {
   return TIME_SIZE + (isPlain(id) ? 0 : LENGTH_SIZE + id.length) + value.length
 }
 
-/** Writes the value that LMDB has for a row. Returns the place after it. */
+/** Encodes a row's value. Returns the end position. */
 export function writeStored(bytes: Buffer, start: number, id: string, { value, timestamp }: Value): number {
   let at = bytes.writeDoubleBE(timestamp, start)
   if (!isPlain(id)) {

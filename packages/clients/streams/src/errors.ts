@@ -51,7 +51,7 @@ export function causeOf(error: unknown, isWanted: (one: Error) => boolean): Erro
   return undefined
 }
 
-/** True if the schema registry is the reason, and not the record. So the record must not be skipped. */
+/** True if the schema registry failed. The record is not at fault and must not be skipped. */
 export function isRegistryFailure(error: unknown): boolean {
   const isOfRegistry = ({
     name,

@@ -10,5 +10,5 @@ export function memoryRegistry(): RegistryConnection {
   }
 }
 
-/** The bytes of a global store never leave their thread. So they need no subject, and no permission for one. */
+/** The bytes of a global store never leave their thread, so they need no subject, and no permission for one. */
 export const GLOBAL_STORES: RegistryConnection = memoryRegistry()

@@ -14,21 +14,21 @@ export type Processor<K, V, K2, V2> = (
   context: ProcessingContext<K2, V2>,
 ) => (record: StreamRecord<K, V>) => Awaitable<void>
 
-/** Stream time is that of the newest record. Wall-clock time also goes on without records. */
+/** Stream time advances with record timestamps. Wall-clock time advances even without records. */
 export type PunctuationType = 'STREAM_TIME' | 'WALL_CLOCK_TIME'
 
 export interface ForwardedRecord<K, V> {
   readonly key: K
   readonly value: V
-  /** In ms since 1970. Default: the time of the current record. */
+  /** In ms since the epoch. Default: the time of the current record. */
   readonly timestamp?: number
   /** Default: those of the current record. */
   readonly headers?: RecordHeaders
 }
 
-/** What a processor can do. It handles one record at a time, also if its function is async. */
+/** The context of a processor. It handles one record at a time, even if its function is async. */
 export interface ProcessingContext<K, V> {
-  /** Passes a record to all next steps, or to the one with this name. */
+  /** Passes a record to all child steps, or to the one with this name. */
   forward(record: ForwardedRecord<K, V>, to?: string): void
   /** Returns a store. The processor must name it in its option `stores`. */
   getStateStore<K2, V2>(store: string | StoreBuilder<KeyValueStore<K2, V2>>): ProcessorStore<K2, V2>
@@ -36,7 +36,7 @@ export interface ProcessingContext<K, V> {
   schedule(intervalMs: number, type: PunctuationType, punctuator: (timestamp: number) => Awaitable<void>): Cancellable
   /** The time of the newest record of this task. -1 before the first one. */
   currentStreamTimeMs(): number
-  /** The wall-clock time, in ms since 1970. */
+  /** The wall-clock time, in ms since the epoch. */
   currentSystemTimeMs(): number
 }
 
@@ -54,7 +54,7 @@ export interface ProcessorStore<K, V> {
 
 const NO_RECORD: StreamRecord = { key: null, value: null, timestamp: 0, headers: NO_HEADERS, origin: TIMER }
 
-/** Makes a step of a processor. With `keepsKey`, it cannot change keys. */
+/** Adapts a processor to a step. With `keepsKey`, it cannot change keys. */
 export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, keepsKey: boolean): ProcessorSupplier {
   return (context) => {
     let current: StreamRecord = NO_RECORD

@@ -1,22 +1,22 @@
 import type { RecordHeaders } from '@ottla/client'
 
-/** The place of an input record. */
+/** The topic, partition and offset of an input record. */
 export interface Origin {
   readonly topic: string
   readonly partition: number
   readonly offset: number
-  /** The input record itself. Undefined after `suppress` and the record cache, which keep only its place. */
+  /** The input record itself. Undefined after `suppress` and the record cache, which keep only its position. */
   readonly record?: RawRecord
 }
 
-/** The place of records that a timer has made. */
+/** The origin of records emitted by a punctuator. */
 export const TIMER: Origin = { topic: '', partition: -1, offset: -1 }
 
 /** A record between two steps of a topology. */
 export interface StreamRecord<K = unknown, V = unknown> {
   readonly key: K
   readonly value: V
-  /** In ms since 1970. */
+  /** In ms since the epoch. */
   readonly timestamp: number
   readonly headers: RecordHeaders
   /** The input record that this record comes from. */
@@ -40,7 +40,7 @@ export interface OutputRecord extends Omit<RawRecord, 'timestamp'> {
   /** Undefined: the partition depends on the key. */
   readonly partition: number | undefined
   /**
-   * Called if a broker refuses the record. Throws if the application must stop. Undefined: the application must always
+   * Called if a broker rejects the record. Throws if the application must stop. Undefined: the application must always
    * stop.
    */
   readonly refused: ((error: unknown) => void) | undefined

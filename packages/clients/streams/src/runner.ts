@@ -14,7 +14,7 @@ export interface TopologyRunnerOptions extends ExceptionHandlers {
   readonly output?: (topic: string, record: RawRecord) => void
   /** Names of internal topics begin with it. Default: `local`. */
   readonly applicationId?: string
-  /** The wall clock, in ms since 1970. */
+  /** The wall clock, in ms since the epoch. */
   readonly now: () => number
   /** The URL of the registry for serdes of `ottla/schema`. */
   readonly registry?: string | RegistryConnection
@@ -77,7 +77,7 @@ export class TopologyRunner {
     void handled(this.#start())
   }
 
-  /** Starts at once unless serdes must ask the registry. After a failure, the next call tries again. */
+  /** Synchronous unless serdes must contact the registry. After a failure, the next call retries. */
   #start(): Promise<void> | undefined {
     if (this.#isStarted) return undefined
     const work = [this.#task, ...this.#globals.values()].flatMap(({ codecs }) => codecs.prepare() ?? [])
@@ -108,7 +108,7 @@ export class TopologyRunner {
     await this.#work(this.#options.recordsPerCommit ?? 1)
   }
 
-  /** Calls the timers of processors whose time on the wall clock has come. */
+  /** Runs the wall-clock punctuators that are due. */
   async punctuate(): Promise<void> {
     if (!this.#isStarted) await this.#start()
     this.#task.punctuate()

@@ -5,7 +5,6 @@ import { SchemaNotCachedError, StreamsError } from './errors.ts'
 import { isPromise } from './runtime/ordered-calls.ts'
 import type { Windowed } from './windows.ts'
 
-/** A key or value of unknown type in a topic. */
 export interface KeyValueSerdes<K, V> {
   readonly key: Serde<K>
   readonly value: Serde<V>
@@ -35,7 +34,7 @@ export function readLong(bytes: Buffer, at: number): number {
 }
 
 export function writeLong(bytes: Buffer, at: number, value: number): void {
-  // This is several times faster than the way through a bigint.
+  // Several times faster than converting to a bigint.
   if (Number.isSafeInteger(value)) {
     bytes.writeInt32BE(Math.floor(value / 2 ** 32), at)
     bytes.writeUInt32BE(value >>> 0, at + 4)
@@ -152,7 +151,7 @@ export function withTimes(key: Buffer, times: readonly number[]): Buffer {
   return bytes
 }
 
-/** Serializes for a topic, which can wait for a serde. */
+/** Serializes for a topic, where the serde may be async. */
 export function encodeLater<T>(
   serde: Serde<T>,
   value: T | null | undefined,
@@ -163,13 +162,13 @@ export function encodeLater<T>(
   return isPromise(encoded) ? Promise.resolve(encoded).then(toBuffer) : toBuffer(encoded)
 }
 
-/** Serializes at once. State needs this: it cannot wait for a serde that is async. */
+/** Serializes synchronously, as state stores require. */
 export function encode<T>(serde: Serde<T>, value: T | null | undefined, context: SerdeContext): Buffer | null {
   const encoded = encodeLater(serde, value, context)
   return isPromise(encoded) ? refuse(encoded, serde.prepare?.(context), context) : encoded
 }
 
-/** Deserializes at once. */
+/** Deserializes synchronously. */
 export function decode<T>(serde: Serde<T>, bytes: Buffer | null, context: SerdeContext): T | null {
   if (bytes === null) return null
   const value = serde.deserialize(bytes, context)

@@ -1,9 +1,9 @@
 import type { Windowed } from './windows.ts'
 
-/** Says when a table passes on its results. See `untilWindowCloses` and `untilTimeLimit`. */
+/** Controls when a table emits its results. See `untilWindowCloses` and `untilTimeLimit`. */
 export interface Suppressed<K> extends SuppressedLimits {
   readonly name: string | undefined
-  /** The time of a result. It is passed on when the newest record is `waitMs` later. */
+  /** A result is emitted when stream time is `waitMs` past this time. */
   readonly timeOf: (key: K, timestamp: number) => number
   /** null: the grace of the window. */
   readonly waitMs: number | null
@@ -11,9 +11,9 @@ export interface Suppressed<K> extends SuppressedLimits {
 }
 
 export interface SuppressedLimits {
-  /** The maximum number of results that wait. Default: no limit. */
+  /** The maximum number of buffered results. Default: no limit. */
   readonly maxRecords?: number
-  /** The maximum size of the results that wait. Default: no limit. */
+  /** The maximum size of the buffered results. Default: no limit. */
   readonly maxBytes?: number
 }
 
@@ -22,13 +22,13 @@ export interface SuppressedOptions extends SuppressedLimits {
 }
 
 export interface TimeLimitOptions extends SuppressedOptions {
-  /** `emit` passes on the oldest results early if there are too many. `fail` stops the application. Default `emit`. */
+  /** `emit` forwards the oldest results early if there are too many. `fail` stops the application. Default `emit`. */
   readonly whenFull?: 'emit' | 'fail'
 }
 
 /**
- * One final result for each window, after its grace has ended. The time is that of the records: without new records, no
- * window closes. If more results wait than `maxRecords` or `maxBytes` allow, the application stops.
+ * One final result for each window, after its grace period. This uses stream time: without new records, no window
+ * closes. If more results wait than `maxRecords` or `maxBytes` allow, the application stops.
  */
 export function untilWindowCloses({ name, ...limits }: SuppressedOptions = {}): Suppressed<Windowed<unknown>> {
   return { ...limits, name, timeOf: ({ window }) => window.end, waitMs: null, whenFull: 'fail' }

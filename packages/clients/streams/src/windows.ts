@@ -1,6 +1,6 @@
 import { StreamsError } from './errors.ts'
 
-/** A time span. `start` belongs to it, `end` does not. Both are in ms since 1970. */
+/** A time range from `start` (inclusive) to `end` (exclusive), in ms since the epoch. */
 export interface Window {
   readonly start: number
   readonly end: number
@@ -12,7 +12,7 @@ export interface Windowed<K> {
   readonly window: Window
 }
 
-/** Says which results of a window are passed on: each change, or only the final result. */
+/** Whether a window emits every update or only its final result. */
 export type EmitStrategy = 'onWindowUpdate' | 'onWindowClose'
 
 export interface TimeWindowsOptions {
@@ -64,7 +64,7 @@ export class TimeWindows {
 export class UnlimitedWindows extends TimeWindows {
   readonly startMs: number
 
-  /** Records before `startMs` do not count. It is in ms since 1970. Default 0. */
+  /** Records before `startMs` do not count. It is in ms since the epoch. Default 0. */
   constructor({ startMs = 0 }: { readonly startMs?: number } = {}) {
     super({ sizeMs: Number.MAX_SAFE_INTEGER })
     if (!(startMs >= 0))
@@ -140,9 +140,9 @@ export interface JoinWindowsOptions {
   readonly graceMs?: number
 }
 
-/** Says which records of two streams belong together: those whose times are close to each other. */
+/** The maximum time difference between two records that join. */
 export class JoinWindows {
-  /** @internal As with Java's old `JoinWindows.of`, a record without a match follows at once. SQL needs that. */
+  /** @internal Emits unmatched records immediately, like Java's deprecated `JoinWindows.of`. SQL requires this. */
   isEager = false
   readonly beforeMs: number
   readonly afterMs: number

@@ -1,6 +1,6 @@
 import { parse, stringify, toBase64 } from './json.ts'
 
-/** For a response or an event. */
+/** The maximum number of characters in a response or event. */
 export const MAX_LENGTH = 200_000_000
 
 export interface GatewayOptions {
@@ -8,17 +8,17 @@ export interface GatewayOptions {
   readonly url: string | URL
   /**
    * A token of the gateway, or one for OAUTHBEARER. A function is called for the first request, and again when the
-   * gateway refuses its last token.
+   * gateway rejects its last token.
    */
   readonly token?: string | (() => string | Promise<string>)
-  /** The credentials of a Kafka client. They are for servers: give a page a token. */
+  /** Kafka credentials, for server-side use only. Browsers should use a token. */
   readonly username?: string
   readonly password?: string
   /** Default: the global one. */
   readonly fetch?: typeof fetch
 }
 
-/** The gateway has refused a call, or has not responded. */
+/** The gateway has rejected a call, or has not responded. */
 export class GatewayError extends Error {
   override readonly name = 'GatewayError'
   /** The `error_code` of the gateway. 0 if there was no response. */
@@ -60,7 +60,7 @@ export class Connection {
     this.#options = options
   }
 
-  /** Forgets the token. Returns true if another one can be had. */
+  /** Discards the token. Returns true if a new one can be obtained. */
   renew(): boolean {
     this.#token = undefined
     return typeof this.#options.token === 'function'
@@ -87,7 +87,7 @@ export class Connection {
     if (response.ok) return response
     const text = await textOf(response, signal)
     if (response.status === 401 && this.renew() && mayRenew) return await this.request(path, call, false)
-    // A proxy responds in its own words.
+    // An error from a proxy may have any format.
     const refusal = text.startsWith('{"error_code"') ? (JSON.parse(text) as Refusal) : null
     throw new GatewayError(refusal?.error_code ?? response.status, refusal?.message ?? text.slice(0, 200))
   }
@@ -130,19 +130,19 @@ export async function orNoResponse<T>(work: Promise<T>, signal: AbortSignal | un
     return await work
   } catch (error) {
     signal?.throwIfAborted()
-    // A browser does not tell a page whether the gateway has refused its origin.
+    // A browser does not tell a page whether the gateway has rejected its origin.
     const origin = pageUrl()?.origin
     const orRefuses = origin === undefined ? '' : `, and that it was started with --allow-origin ${origin}`
     throw new GatewayError(0, `the gateway does not respond. Check that it runs at this URL${orRefuses}`, error)
   }
 }
 
-/** Outside a browser, there is none. */
+/** Undefined outside a browser. */
 function pageUrl(): Pick<URL, 'href' | 'origin'> | undefined {
   return (globalThis as { location?: URL }).location
 }
 
-/** Waits longer after each failure, at most 10 s. The time varies, so that clients do not all come back at once. */
+/** Exponential backoff up to 10 s, with jitter so that clients do not all reconnect together. */
 export function backOff(failures: number, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {

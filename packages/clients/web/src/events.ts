@@ -11,10 +11,10 @@ import {
 } from './connection.ts'
 import { parse } from './json.ts'
 
-/** The gateway sends something every 15 s. */
+/** The gateway sends a keep-alive every 15 s. */
 const SILENCE_MS = 45_000
 
-/** Offsets whose records cannot be had, for example because retention has deleted them. `to` is exclusive. */
+/** Offsets whose records are unavailable, for example because retention has deleted them. `to` is exclusive. */
 export interface Gap {
   readonly topic: string
   readonly partition: number
@@ -26,7 +26,7 @@ export interface Gap {
 export interface EventOptions {
   /** Default `latest`. `state` begins with the last record of each key. */
   readonly from?: 'latest' | 'earliest' | 'state' | Date
-  /** Goes on after the record with this `cursor`. It counts before `from`. */
+  /** Resumes after the record with this `cursor`. Takes precedence over `from`. */
   readonly cursor?: string
   /** Only records with these keys. */
   readonly keys?: readonly string[]
@@ -57,7 +57,7 @@ export async function* follow<R extends Place>(
   const { from, keys = [], signal } = options
   if (options.keys?.length === 0) throw new RangeError('`keys` is empty. For all keys, leave it out')
   let { cursor } = options
-  /** With many partitions, not each record has an id, and some can come twice. */
+  /** For deduplication: with many partitions, not every event has an id, so a reconnect can repeat records. */
   const offsets: number[] = []
   const start = from instanceof Date ? from.toISOString() : from
   for (let failures = 0; signal?.aborted !== true; failures++) {
@@ -98,7 +98,7 @@ function notice(connection: Connection, event: string, value: unknown, { onReady
   }
 }
 
-/** The events of one connection. It always ends with an error. The gateway has one line for each field. */
+/** Yields the events of one connection, and always ends by throwing. The gateway sends each field on one line. */
 async function* eventsOf(
   connection: Connection,
   path: string,

@@ -23,7 +23,7 @@ export interface TokenOptions {
 export class Gateway {
   readonly #connection: Connection
 
-  /** Sends nothing yet. Like all methods, it refuses an unknown or wrongly typed option with TypeError. */
+  /** Sends nothing yet. Like all methods, it rejects an unknown or wrongly typed option with TypeError. */
   constructor(options: GatewayOptions) {
     checkOptions('Gateway', options, {
       url: ['string', 'object'],
@@ -42,8 +42,8 @@ export class Gateway {
   }
 
   /**
-   * Makes a token with a part of your rights. Call it on your server, for a page. `expiresAt` is in ms since 1970.
-   * Rejects with GatewayError.
+   * Creates a token with a subset of your permissions. Call it on your server and pass the token to the browser.
+   * `expiresAt` is in ms since the epoch. Rejects with GatewayError.
    */
   async createToken(options: TokenOptions): Promise<{ readonly token: string; readonly expiresAt: number }> {
     checkOptions('`createToken`', options, {

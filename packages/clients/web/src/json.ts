@@ -2,7 +2,7 @@
 
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g
 
-/** Stands in front of the digits of a bigint. Data cannot have it by chance, and nobody can guess it. */
+/** An unguessable prefix that marks the digits of a bigint. */
 const mark = (): string => `${crypto.getRandomValues(new Uint32Array(4)).join('n')}n`
 
 /** An integer that a number cannot hold becomes a bigint. */
@@ -21,7 +21,7 @@ export function parse(text: string): unknown {
 export function stringify(whole: unknown): string {
   const marker = mark()
   const text = JSON.stringify(whole, function (this: Record<string, unknown>, name, value: unknown) {
-    // A Buffer has turned itself into an object already.
+    // `toJSON` has already converted a Buffer, so read the original value.
     const original = this[name]
     if (original instanceof Uint8Array) return { base64: toBase64(original) }
     if (typeof value === 'number' && !Number.isFinite(value)) throw new RangeError(`JSON has no ${value}`)

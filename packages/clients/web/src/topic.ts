@@ -25,14 +25,14 @@ export interface WebRecord<K, V> {
   readonly topic: string
   readonly partition: number
   readonly offset: number
-  /** In ms since 1970. */
+  /** In ms since the epoch. */
   readonly timestamp: number
   readonly key: K | null
   /** null deletes the key from a compacted topic. */
   readonly value: V | null
   /** Several headers with the same name are an array. */
   readonly headers: Readonly<Record<string, Header<{ base64: string }> | readonly Header<{ base64: string }>[]>>
-  /** Why the key or the value cannot be decoded. That one is `{ base64 }` then, and does not have its type. */
+  /** Why the key or value could not be decoded. It is then `{ base64 }` instead of its declared type. */
   readonly error?: string
 }
 
@@ -41,12 +41,12 @@ export interface NewRecord<K, V> {
   readonly value: V | null
   readonly headers?: Readonly<Record<string, Header<Uint8Array> | readonly Header<Uint8Array>[]>>
   readonly partition?: number
-  /** In ms since 1970. Default: now. */
+  /** In ms since the epoch. Default: now. */
   readonly timestamp?: number
 }
 
 export interface SendOptions {
-  /** The same records with the same key are written only once. With it, the client repeats a call that fails. */
+  /** Deduplicates repeated sends of the same records, which lets the client retry failed calls. */
   readonly idempotencyKey?: string
   readonly signal?: AbortSignal
 }
@@ -127,8 +127,8 @@ export class WebTopic<K, V> {
   }
 
   /**
-   * The records as they arrive. After a lost connection, it goes on where it was, on any gateway. It ends with the
-   * loop or with `signal`, and throws when the token or the right has ended.
+   * Streams records as they arrive, and resumes on any gateway after a disconnect. Ends when the loop exits or `signal`
+   * aborts. Throws when the token expires or the permission is revoked.
    */
   async *events(options: EventOptions = {}): AsyncGenerator<WebRecord<K, V> & { readonly cursor: string }, void> {
     checkOptions('`events`', options, {
@@ -146,9 +146,9 @@ export class WebTopic<K, V> {
   }
 
   /**
-   * Keeps the last value of each key in a map. Calls `onChange` when that is complete, and after each change. Resolves
-   * when `signal` aborts. A key that is no string or number is in the map as JSON. Records with an `error` are left
-   * out, and `onChange` gets them beside the unchanged map.
+   * Maintains a map of each key's latest value. Calls `onChange` once it is loaded, and after each change. Resolves
+   * when `signal` aborts. Keys other than strings and numbers are stored as JSON. A record with an `error` is passed to
+   * `onChange` without changing the map.
    */
   async table(
     onChange: (table: ReadonlyMap<K extends object ? string : K, V>, record?: WebRecord<K, V>) => void,
@@ -169,7 +169,7 @@ export class WebTopic<K, V> {
     }
   }
 
-  /** Reads one partition. Go on at `next`. With `gap`, the records before `next` are lost. */
+  /** Reads one partition. Continue from `next`. If `gap` is set, the records before `next` are lost. */
   async read(options: ReadOptions): Promise<{
     readonly records: readonly WebRecord<K, V>[]
     readonly next: number

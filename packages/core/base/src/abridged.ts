@@ -1,12 +1,12 @@
 const MAX_STRING_LENGTH = 2000
 const MAX_DEPTH = 20
 const MIN_FIELDS = 10
-/** What a value counts besides the characters of its strings and keys. */
+/** The length charged per value, in addition to its strings and keys. */
 const VALUE_LENGTH = 4
 
 /**
- * A copy of a JSON-like value with about `maxLength` characters at most, for logs. Clients choose many of the strings
- * and lists in a log line. The copy says how much is left out.
+ * Truncates a JSON-like value to about `maxLength` characters for logging, since clients control much of what is
+ * logged. The result indicates how much was omitted.
  */
 export function abridged(value: unknown, maxLength = 16_000): unknown {
   let left = maxLength

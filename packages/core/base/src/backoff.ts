@@ -1,6 +1,6 @@
 import type { Random } from './random.ts'
 
-/** More doublings are above every limit. Without this cap, a first delay of 0 would become `0 * Infinity`. */
+/** Caps the exponent. Otherwise an initial delay of 0 would become `0 * Infinity`. */
 const MAX_DOUBLINGS = 64
 
 /**

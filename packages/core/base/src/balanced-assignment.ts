@@ -1,14 +1,14 @@
-/** Something that exactly one taker gets. */
+/** An item to assign to exactly one member. */
 export interface Shared {
-  /** The numbers of the takers that may get it. */
+  /** The indexes of the eligible members. */
   readonly takers: readonly number[]
-  /** The taker that has it now. -1 if there is none. */
+  /** The current owner, or -1. */
   readonly owner: number
 }
 
 /**
- * Gives each item to one of its takers. All takers get about the same number of items, and few items move. `count` is
- * the number of takers. Returns the taker of each item, or -1 if an item has no takers.
+ * Computes a balanced, sticky assignment among `count` members. Returns each item's member, or -1 if it has no
+ * candidates.
  */
 export function assignBalanced(items: readonly Shared[], count: number): number[] {
   const owners = items.map(({ owner }) => owner)
@@ -21,10 +21,10 @@ export function assignBalanced(items: readonly Shared[], count: number): number[
     shares[taker]?.push(item)
   }
   const free = [...owners.keys()].filter((item) => owners[item] === -1)
-  // Begin with items that few takers may get, because they have the least choice.
+  // Assign the most constrained items first.
   free.sort((a, b) => items[a]!.takers.length - items[b]!.takers.length)
   for (const item of free) give(item, least(items[item]!))
-  // Move items from takers with many to takers with few, until no move improves the balance.
+  // Move items to less loaded members until no move improves the balance.
   for (let moved = true; moved; ) {
     moved = false
     const fewest = Math.min(...shares.map(({ length }) => length))

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { DeferredQueue, Heap, MetricRegistry, Pump, parseUuid, Timeline, TimelineMap, TimelineValue } from './index.ts'
 
 describe('Heap', () => {
-  it('returns items in order, also if they were added in another order', () => {
+  it('returns items in order, even if they were added in another order', () => {
     const heap = new Heap<number>((a, b) => a < b)
     let seed = 1
     const numbers = Array.from({ length: 500 }, () => (seed = (seed * 48271) % 2147483647))

@@ -67,7 +67,7 @@ export class BoundedDisk implements Disk {
     return file
   }
 
-  /** Opens a file of the disk below as soon as a descriptor is free. `release` gives the descriptor back. */
+  /** Opens a file on the underlying disk once a descriptor is available. `release` returns the descriptor. */
   async openReal(path: string, mode: OpenMode): Promise<DiskFile> {
     await this.#take()
     try {
@@ -251,7 +251,7 @@ class BoundedFile implements DiskFile {
     return this.#closing
   }
 
-  /** Gives the descriptor away until the next operation. */
+  /** Releases the descriptor until the next operation. */
   async rest(): Promise<void> {
     const real = this.#real!
     this.#real = null

@@ -27,7 +27,7 @@ export class BufferPool {
     this.#maxFreeBytes = options.maxFreeBytes ?? DEFAULT_MAX_FREE_BYTES
   }
 
-  /** Returns a buffer of at least `bytes` bytes with one holder. It still has its old content. */
+  /** Returns an uninitialized buffer of at least `bytes` bytes, with a reference count of 1. */
   take(bytes: number): PooledBuffer {
     const size = this.#sizeClassOf(bytes)
     const kept = this.#free.get(size)?.pop()
@@ -53,7 +53,7 @@ export class BufferPool {
     this.#freeBytes = 0
   }
 
-  /** For PooledBuffer alone. */
+  /** Called only by PooledBuffer. */
   takeBack(bytes: Buffer): void {
     const size = bytes.length
     this.#lentBytes -= size
@@ -64,7 +64,7 @@ export class BufferPool {
     else bucket.push(bytes)
   }
 
-  /** For PooledBuffer alone. */
+  /** Called only by PooledBuffer. */
   forget(bytes: Buffer): void {
     this.#lentBytes -= bytes.length
   }
@@ -78,8 +78,7 @@ export class BufferPool {
   }
 
   /**
-   * Drops buffers of other sizes. Otherwise a size that nobody needs any more could fill the pool for ever. Returns
-   * false if there is still no room.
+   * Evicts buffers of other sizes, so that an obsolete size cannot fill the pool. Returns false if that is not enough.
    */
   #makeRoom(size: number): boolean {
     const limit = this.#maxFreeBytes - size
@@ -97,8 +96,8 @@ const DEFAULT_MAX_FREE_BYTES = 32 * 1024 * 1024
 const DEFAULT_MIN_BUFFER_BYTES = 16 * 1024
 
 /**
- * A pooled buffer and the number of its holders. To keep a slice, retain the buffer and count all of `bytes.length`: a
- * small batch from a large frame keeps the whole frame in memory.
+ * A reference-counted pooled buffer. To keep a slice, retain the buffer and count all of `bytes.length`: a small batch
+ * from a large frame keeps the whole frame in memory.
  */
 export class PooledBuffer {
   readonly bytes: Buffer
@@ -127,8 +126,8 @@ export class PooledBuffer {
   }
 
   /**
-   * Takes the buffer out of the pool for good, because somebody may keep views of it without holding it. The other
-   * holders must still release it.
+   * Permanently removes the buffer from the pool, because untracked views may outlive it. Other holders must still
+   * release it.
    */
   detach(): void {
     assert(this.#holders > 0, 'a buffer that was given back cannot be detached')

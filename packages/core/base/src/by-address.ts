@@ -1,4 +1,4 @@
-/** Connections by the address of their client, oldest first. When a server is full, the busiest address makes room. */
+/** Connections grouped by client address, oldest first. A full server evicts from the busiest address. */
 export class ByAddress<T> {
   readonly #addresses = new Map<string, Set<T>>()
   #size = 0
@@ -24,7 +24,7 @@ export class ByAddress<T> {
     if (items.size === 0) this.#addresses.delete(address)
   }
 
-  /** The items of the address that has the most. */
+  /** The connections of the address with the most connections. */
   busiest(): ReadonlySet<T> {
     let most = new Set<T>()
     for (const items of this.#addresses.values()) if (items.size > most.size) most = items

@@ -2,8 +2,8 @@ import { Decimal } from './decimal.ts'
 import { parseJson } from './json-numbers.ts'
 
 /**
- * Finds a part of a value that JSON would give back as another type, and describes it: `"total" is a Decimal`. Returns
- * null if there is none. The value must not contain itself.
+ * Describes the first field whose type would not survive a JSON round trip, such as `"total" is a Decimal`, or returns
+ * null. The value must not be circular.
  */
 function changedByJson(value: unknown, name = ''): string | null {
   if (typeof value !== 'bigint' && (typeof value !== 'object' || value === null)) return null
@@ -24,7 +24,7 @@ function changedType(value: object | bigint): string | null {
   return isChanged ? value.constructor.name : null
 }
 
-/** Throws TypeError if a value that the application reads back would change its type. */
+/** Throws TypeError if a JSON round trip would change the type of a field. */
 export function refuseChangedByJson(value: unknown, topic: string): void {
   const changed = changedByJson(value)
   if (changed === null) return

@@ -1,7 +1,7 @@
 import type { Address } from './network.ts'
 
 /**
- * Time comes from outside. There are two clocks, because a jump of the wall clock must never expire a session: use
+ * An injected time source. There are two clocks, because a jump of the wall clock must never expire a session: use
  * `monotonic` for deadlines and timeouts, and `now` for every time that is stored or shown.
  */
 export interface Clock {
@@ -30,7 +30,7 @@ export interface Timer {
   cancel(): void
 }
 
-/** Calls `fire` when the wall clock has reached `timeMs`, also if a test advances the clock to that time. */
+/** Calls `fire` when the wall clock has reached `timeMs`, even if a test advances the clock to that time. */
 export function scheduleAt(clock: Clock, timeMs: number, fire: () => void): Timer {
   return clock.scheduleAt?.(timeMs, fire) ?? clock.schedule(Math.max(0, timeMs - clock.now()), fire)
 }

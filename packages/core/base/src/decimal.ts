@@ -28,7 +28,7 @@ export class Decimal {
     this.scale = scale
   }
 
-  /** A number counts with the digits that JavaScript prints for it. Throws RangeError if it is no finite number. */
+  /** A number is converted through its string form. Throws RangeError unless the value is finite. */
   static of(value: string | number | bigint | Decimal): Decimal {
     if (value instanceof Decimal) return value
     if (typeof value === 'bigint') return new Decimal(value, 0)
@@ -148,8 +148,8 @@ export class Decimal {
 }
 
 /**
- * For a tree that `JSON.stringify` writes later: a number with exactly this text. Node.js 20 cannot do that, and throws
- * RangeError if digits would be lost.
+ * Returns a value that `JSON.stringify` writes as exactly this number. Node.js 20 throws RangeError if digits would be
+ * lost.
  */
 export function jsonNumber(text: string): unknown {
   const { rawJSON } = JSON as { readonly rawJSON?: (text: string) => object }

@@ -2,7 +2,7 @@ import { LinkedList } from './linked-list.ts'
 
 /** Work that waits until an offset is reached: replies at commit, acknowledgements at the high watermark. */
 export class DeferredQueue {
-  /** A completed item must become garbage at once, because its callback holds a whole request. */
+  /** A completed item must become garbage immediately, because its callback holds a whole request. */
   #items = new LinkedList<Deferred>()
 
   get size(): number {

@@ -38,15 +38,12 @@ export interface Disk {
   lock(path: string): Promise<DiskLock>
   /**
    * How many files, directories and connections the process may have open together. Opening one more throws DiskError
-   * EMFILE. Left out: no limit. `BoundedDisk` keeps a program below this limit.
+   * EMFILE. Omitted: no limit. `BoundedDisk` keeps a program below this limit.
    */
   readonly maxOpenFiles?: number
   /** True if names are known to be case-sensitive everywhere. Otherwise it depends on the volume, and callers probe. */
   readonly isAlwaysCaseSensitive?: boolean
-  /**
-   * Runs the start of a node. No client waits yet, so the disk may hold up the event loop for moments if that makes the
-   * start shorter.
-   */
+  /** Runs node startup. No client is waiting yet, so the disk may briefly block the event loop to speed it up. */
   whileStarting?<T>(start: () => Promise<T>): Promise<T>
 }
 

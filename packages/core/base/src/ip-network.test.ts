@@ -19,7 +19,7 @@ it.each([
   expect(isInNetwork(parseIpAddress(address), parseIpNetwork(network)!)).toBe(expected)
 })
 
-it('refuses what is no network', () => {
+it('rejects invalid networks', () => {
   const wrong = ['', '/8', '10.0.0.0/', '10.0.0.0/33', '10.0.0.0/-1', '10.0.0/8', '10.0.0.256/8', '10.0.0.0/8/8']
   wrong.push('::/129', '1::2::3/8', '1:2:3/8', '1:2:3:4::5:6:7:8', 'g::/8', 'kafka/8', '::ffff:10.0.0.0/8')
   expect(wrong.filter((text) => parseIpNetwork(text) !== null)).toEqual([])

@@ -25,7 +25,7 @@ export function parseIpNetwork(text: string): IpNetwork | null {
   const address = parseIpAddress(host)
   if (address === null || rest.length > 0) return null
   if (length === undefined) return { ...address, prefixLength: address.bits }
-  // The prefix of an IPv4-mapped network could count from either beginning.
+  // The prefix length of an IPv4-mapped network is ambiguous.
   const isMapped = address.bits === 32 && host.includes(':')
   if (isMapped || !/^\d{1,3}$/.test(length) || Number(length) > address.bits) return null
   return { ...address, prefixLength: Number(length) }

@@ -36,7 +36,7 @@ export function hasMoreJsonValues(json: string | Uint8Array, max: number): boole
   return json.length > max && countJsonValues(json, max) > max
 }
 
-/** Call it before `JSON.parse` of untrusted input. Throws RangeError. */
+/** Call before `JSON.parse` of untrusted input. Throws RangeError. */
 export function checkJsonSize(json: string | Uint8Array): void {
   if (hasMoreJsonValues(json, MAX_VALUES)) throw new RangeError(`the JSON has more than ${MAX_VALUES} values`)
 }
@@ -76,11 +76,11 @@ function exact(value: number, source: string): number | bigint | Decimal {
 
 /**
  * As `JSON.stringify`, with all digits of bigints and Decimals. Throws RangeError for NaN and Infinity, which JSON does
- * not have, and TypeError for a value that contains itself.
+ * not have, and TypeError for a value that is circular.
  */
 export function stringifyJson(value: unknown): string {
   try {
-    // A function for each field is slow, and most values need none.
+    // A replacer function is slow, and most values need none.
     const text = JSON.stringify(value) as string | undefined
     if (text?.includes('null') !== true || isAllFinite(value)) return text!
   } catch (error) {
@@ -95,7 +95,7 @@ export function stringifyJson(value: unknown): string {
 
 function isAllFinite(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return typeof value !== 'number' || Number.isFinite(value)
-  // `toJSON` may leave out a part that contains itself.
+  // `toJSON` may omit a circular reference.
   return 'toJSON' in value || Object.values(value).every(isAllFinite)
 }
 

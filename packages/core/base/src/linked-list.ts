@@ -1,4 +1,3 @@
-/** The place of a value in a `LinkedList`. */
 export interface ListNode<T> {
   readonly value: T
   previous: ListNode<T> | null

@@ -1,6 +1,6 @@
 import type { LogLevel } from './logger.ts'
 
-/** Kafka's names, from the most lines to the fewest. */
+/** Kafka's level names, from most to least verbose. */
 const RANKS: Readonly<Record<string, number>> = { TRACE: 0, DEBUG: 1, INFO: 2, WARN: 3, ERROR: 4, FATAL: 5 }
 const ROOT = 'root'
 
@@ -16,7 +16,7 @@ export class LogLevels {
     this.#levels.set(ROOT, root.toUpperCase())
   }
 
-  /** Makes a logger known, so that users can set its level. */
+  /** Registers a logger, so that its level can be set. */
   add(name: string): void {
     this.#names.add(name)
   }

@@ -1,6 +1,6 @@
 import type { Clock } from './clock.ts'
 
-/** The work in bytes that may begin until a timer has run. It takes about 10 ms. */
+/** The work allowed between refills, in bytes: about 10 ms. */
 const TURN_BYTES = 4 * 1024 * 1024
 /** The timer starts after this much work. A timer for each small step would cost too much. */
 const TIMER_BYTES = TURN_BYTES / 4
@@ -47,7 +47,7 @@ export class LoopBudget {
     if (!hasTimer && this.#usedBytes >= TIMER_BYTES) this.#clock.schedule(1, () => this.#refill())
   }
 
-  /** Runs a step whose work cannot be told from its size, and spends its time. In a simulation, that is none. */
+  /** Runs a step whose cost is unrelated to its size, and charges its duration, which is zero in a simulation. */
   timed<T>(step: () => T): T {
     const beganMs = this.#clock.monotonic()
     try {
@@ -66,7 +66,7 @@ export class LoopBudget {
     this.#usedBytes = 0
     const [first, ...others] = this.#waiting
     this.#waiting = []
-    // The task that had the last turn is the first in the list. If it stayed first, no other would get a turn.
+    // Rotate the waiters, or the task that ran last would starve the others.
     for (const resolve of others) resolve()
     first?.()
   }

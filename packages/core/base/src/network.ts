@@ -31,9 +31,7 @@ export interface Listener {
 export interface Transport {
   readonly local: Address
   readonly remote: Address
-  /**
-   * The distinguished name (RFC 2253) in the certificate that the other side has sent. Missing or null if it sent none.
-   */
+  /** The distinguished name (RFC 2253) in the certificate that the peer has sent. Missing or null if it sent none. */
   readonly peerSubject?: string | null
   /**
    * Only on a connection that a TLS listener has accepted, so that limits can apply before the handshake costs
@@ -56,8 +54,8 @@ export interface Transport {
 
 export interface TransportOwner {
   /**
-   * Returns the place for the next read, with room for at least one byte. Called once for every read, possibly long
-   * before the read happens. The room stays reserved until `onClose`.
+   * Returns a non-empty buffer for the next read. Called once per read, possibly long before it. The buffer stays
+   * reserved until `onClose`.
    */
   readTarget(): Uint8Array
   /** `length` bytes were read to the start of the array that `readTarget` returned last. */

@@ -11,7 +11,7 @@ export interface OptionRule {
   readonly isRequired?: boolean
   /** An internal option is accepted, but never suggested. */
   readonly isInternal?: boolean
-  /** The option's names in other libraries. They are refused, with this option as the suggestion. `a*` is a prefix. */
+  /** The option's names in other libraries. They are rejected, with this option as the suggestion. `a*` is a prefix. */
   readonly foreignNames?: readonly string[]
 }
 

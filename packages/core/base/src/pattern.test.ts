@@ -3,7 +3,7 @@ import { Pattern, PatternError } from './pattern.ts'
 
 const NAME = 'customer-order-status-changes-for-the-billing-team'
 
-it('ends for a pattern that makes a backtracking engine run for ever', () => {
+it('ends for a pattern that makes a backtracking engine run forever', () => {
   const pattern = new Pattern('([a-z]+-?)+[.]events')
   expect([pattern.matches(NAME), pattern.isFoundIn(NAME), pattern.matches(`${NAME}.events`)]).toEqual([
     false,

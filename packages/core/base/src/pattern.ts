@@ -73,7 +73,7 @@ export class Pattern {
     return this.#compiled.matcher(text).replaceAll(replacement, true)
   }
 
-  /** For a consumer's subscription, which takes a RegExp and calls only `String.search` with it. */
+  /** Adapts the pattern for a consumer's subscription, which takes a RegExp and calls only `String.search` with it. */
   asSubscription(): RegExp {
     const search = (text: string): number => (this.matches(text) ? 0 : -1)
     return Object.assign(/(?!)/, { [Symbol.search]: search, toString: () => `/${this.source}/` })
@@ -94,7 +94,7 @@ function instructionsOf(source: string, max: number): number {
     } else {
       count += token.startsWith('\\Q') ? token.length : 1
       count += UNICODE_CLASS_INSTRUCTIONS * (token.match(/\\p/gi)?.length ?? 0)
-      // These tokens are no parts, so a repetition after them counts for the part before them.
+      // These tokens are not atoms, so a following repetition applies to the preceding atom.
       if (!/^(?:\(\?|\\Q\\E|[*+?])/.test(token)) lastPart = 1
     }
     if (count > max) break

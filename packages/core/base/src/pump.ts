@@ -1,6 +1,6 @@
 /**
- * One pump per resource. Anyone may call `pump()` at any time. `step` then runs again and again until it finds no work,
- * and never twice at the same time. If `pump()` is called while `step` runs, `step` looks for work once more.
+ * A serialized work loop. `pump()` runs `step` repeatedly until it finds no work, never concurrently. A call during a
+ * step causes at least one more step.
  */
 export class Pump {
   readonly #step: () => Promise<boolean>

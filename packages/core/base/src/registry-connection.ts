@@ -1,4 +1,4 @@
-/** How clients reach a Schema Registry. The client makes the connection, and the serdes use it. */
+/** Schema Registry connections, created by the client and used by serdes. */
 import type { Clock } from './clock.ts'
 import { responseText } from './response-text.ts'
 
@@ -16,13 +16,13 @@ export interface RegistryAddress {
   /** The maximum time for one request, in ms. Default 30 s. */
   readonly requestTimeoutMs?: number
   /**
-   * How to reach the keys of encrypted fields. It has the names of the environment variables that it replaces, such as
+   * Key management settings for encrypted fields, named after the environment variables that they replace, such as
    * `VAULT_ADDR` and `VAULT_TOKEN`. Default: the environment.
    */
   readonly kms?: Readonly<Record<string, string | undefined>> | undefined
 }
 
-/** A record that a rule with the action DLQ has refused. */
+/** A record that a rule with the action DLQ has rejected. */
 export interface RuleDeadLetter {
   readonly topic: string
   readonly key: Buffer | null
@@ -30,7 +30,7 @@ export interface RuleDeadLetter {
   readonly headers: Readonly<Record<string, string>>
 }
 
-/** Schemas and ids are cached for each of these objects. */
+/** Schemas and ids are cached per connection. */
 export interface RegistryConnection {
   /** For messages. It has no credentials. */
   readonly url: string
@@ -38,7 +38,7 @@ export interface RegistryConnection {
   readonly isInMemory?: boolean
   /** As in `RegistryAddress`. */
   readonly kms?: RegistryAddress['kms']
-  /** Says when keys expire. Default: the clock of the machine. */
+  /** Used for key expiry. Default: the system clock. */
   readonly clock?: Pick<Clock, 'now' | 'monotonic'> | undefined
   /** Resolves when the record is stored. */
   readonly sendDeadLetter?: ((letter: RuleDeadLetter) => Promise<unknown>) | undefined

@@ -3,7 +3,7 @@ export const HIDDEN = '[hidden]'
 
 const SECRET_NAME =
   /password|passphrase|secret|credential|token|authorization|jaas|private|user\.info|api.?key|keystore\.key/i
-/** The login and the host of an address. A web address works with any number of slashes before them. */
+/** The user info and host of a URL. HTTP URLs accept any number of slashes before them. */
 const AUTHORITY = /(?<=:\/\/|https?:)(\/*)([^/]*)/gi
 /** A password can have `;` and spaces, so only `&` or the end of the line ends it. */
 const IN_QUERY =

@@ -1,4 +1,4 @@
-/** Finds the right name after a typing error. */
+/** Suggests corrections for misspelled names. */
 import { distance } from 'fastest-levenshtein'
 
 /** Returns at most three names that differ from `wrong` by a few letters. The most similar one is first. */

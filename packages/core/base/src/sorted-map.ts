@@ -1,4 +1,4 @@
-/** A part of the sorted keys is divided when it has more than this number. */
+/** A chunk of sorted keys is split when it exceeds this size. */
 const MAX_PART = 256
 
 /**
@@ -7,7 +7,7 @@ const MAX_PART = 256
  */
 export class SortedMap<V> {
   readonly #values = new Map<string, V>()
-  /** All keys, sorted, in parts that are not empty. */
+  /** All keys, sorted, in non-empty chunks. */
   #parts: string[][] | null = null
 
   get size(): number {
@@ -54,7 +54,7 @@ export class SortedMap<V> {
     return part?.[placeOf(part, key)]
   }
 
-  /** The keys from `from` on and before `to`, in their order. The map may change meanwhile. */
+  /** The keys in `[from, to)`, in their order. The map may change meanwhile. */
   *keys(from: string, to: string): Generator<string, undefined> {
     for (let key = this.ceiling(from); key !== undefined && key < to; key = this.ceiling(`${key}\0`)) yield key
   }
@@ -73,7 +73,7 @@ export class SortedMap<V> {
   }
 }
 
-/** Returns the index of the first part whose last key is not before this one. */
+/** Returns the index of the first chunk whose last key is at least `key`. */
 function partOf(parts: readonly (readonly string[])[], key: string): number {
   let from = 0
   for (let to = parts.length; from < to; ) {

@@ -82,7 +82,7 @@ export function readVarlongExact(bytes: Uint8Array, at: Position, limit: number)
   return null
 }
 
-/** Writes an unsigned 32-bit varint; returns the position behind it. */
+/** Writes an unsigned 32-bit varint; returns the position after it. */
 export function writeUnsignedVarint(bytes: Uint8Array, position: number, value: number): number {
   let rest = value >>> 0
   let next = position
@@ -94,12 +94,12 @@ export function writeUnsignedVarint(bytes: Uint8Array, position: number, value: 
   return next
 }
 
-/** Writes a signed (zigzag) 32-bit varint; returns the position behind it. */
+/** Writes a signed (zigzag) 32-bit varint; returns the position after it. */
 export function writeVarint(bytes: Uint8Array, position: number, value: number): number {
   return writeUnsignedVarint(bytes, position, zigzagEncode(value))
 }
 
-/** Writes a signed (zigzag) 64-bit varint; returns the position behind it. A number must be a safe integer. */
+/** Writes a signed (zigzag) 64-bit varint; returns the position after it. A number must be a safe integer. */
 export function writeVarlong(bytes: Uint8Array, position: number, value: number | bigint): number {
   let next = position
   if (typeof value === 'number' && value > -MAX_FAST && value < MAX_FAST) {

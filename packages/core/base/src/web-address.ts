@@ -1,4 +1,4 @@
-/** An address for `fetch`, which refuses one with a name and a password. */
+/** A URL with its credentials split off, because `fetch` rejects URLs that contain them. */
 export interface WebAddress {
   /** Without authentication. */
   readonly url: string
@@ -8,7 +8,7 @@ export interface WebAddress {
   readonly authorization: string | null
 }
 
-/** Throws TypeError if it is no address. */
+/** Throws TypeError for an invalid URL. */
 export function webAddress(text: string): WebAddress {
   const url = new URL(text)
   const login = `${decodeURIComponent(url.username)}:${decodeURIComponent(url.password)}`

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { WindowedRate } from './windowed-rate.ts'
 
-it('allows what all windows may have at once, and then the rate', () => {
+it('allows an initial burst of all windows, then the rate', () => {
   const rate = new WindowedRate(11, 1000)
   rate.add(1000, 0)
   expect(rate.delayMs(100, 0)).toBe(0)

@@ -4,9 +4,8 @@ interface Sample {
 }
 
 /**
- * Measures a rate like Kafka's quotas do: over several windows of the same length, where the current one is not full
- * yet. Before there are so many windows, the missing ones count as empty. So somebody who was idle may at first use as
- * much as is allowed in all windows together.
+ * A sampled rate, as in Kafka's quotas: several equal windows, of which the current one is partial. Missing windows
+ * count as empty, so an idle client may burst up to the allowance of all windows.
  */
 export class WindowedRate {
   readonly #count: number
@@ -19,7 +18,7 @@ export class WindowedRate {
     this.#windowMs = windowMs
   }
 
-  /** A negative amount takes back an earlier one. */
+  /** A negative amount refunds an earlier one. */
   add(amount: number, nowMs: number): void {
     this.#forget(nowMs)
     const current = this.#samples.at(-1)
@@ -35,7 +34,7 @@ export class WindowedRate {
     return delay > 0 ? delay : 0
   }
 
-  /** True if no window has anything. */
+  /** True if all windows are empty. */
   isIdle(nowMs: number): boolean {
     this.#forget(nowMs)
     return this.#samples.length === 0

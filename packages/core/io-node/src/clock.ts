@@ -74,10 +74,7 @@ export class NodeClock implements Clock {
     if (this.#deferred.length === 1) setImmediate(this.#runDeferred)
   }
 
-  /**
-   * Nothing that waits for this clock runs any more, and nothing keeps the process alive. For a broker that a test
-   * kills.
-   */
+  /** Cancels all pending work and lets the process exit. Used when a test kills a broker. */
   stop(): void {
     this.#stopped = true
     this.#disarm()

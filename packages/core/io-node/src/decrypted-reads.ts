@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net'
 
-/** The most bytes in a record of TLS. */
+/** The maximum size of a TLS record. */
 const RECORD_BYTES = 16 * 1024
 
 /**

@@ -29,8 +29,8 @@ export interface NodeNetworkOptions {
 }
 
 /**
- * TCP connections. `no delay` is set, so that small responses are sent at once. Keep-alive finds connections whose
- * other side is dead.
+ * TCP connections. `no delay` is set, so that small responses are sent immediately. Keep-alive finds connections whose
+ * peer is dead.
  */
 export class NodeNetwork implements Network {
   readonly #connectTimeoutMs: number

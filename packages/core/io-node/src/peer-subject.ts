@@ -5,11 +5,11 @@
  */
 export function subjectOf(lines: string | undefined): string {
   const parts = (lines ?? '').split('\n').filter(Boolean).reverse()
-  // One part can have several values. Node writes spaces around their plus sign, and Java does not.
+  // Node puts spaces around the plus sign of a multi-valued RDN, and Java does not.
   return parts.map((part) => part.split(' + ').map(partOf).join('+')).join(',')
 }
 
-/** Java writes names that RFC 2253 does not know as numbers, with the encoded value. */
+/** Java writes attributes unknown to RFC 2253 as an OID with the encoded value. */
 function partOf(part: string): string {
   const email = /^emailAddress=(.*)$/.exec(part)?.[1]
   if (email === undefined) return part

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { NodeRandom } from './random.ts'
 
-describe('real chance', () => {
+describe('NodeRandom', () => {
   it('does not repeat itself, and stays within its bounds', () => {
     const random = new NodeRandom()
     expect(new Set(Array.from({ length: 5000 }, () => random.bytes(16).toString('hex'))).size).toBe(5000)

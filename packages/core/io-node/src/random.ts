@@ -16,7 +16,7 @@ export class NodeRandom implements Random {
 
   below(limit: number): number {
     assert(limit >= 1 && limit <= 2 ** 32, 'the limit is between 1 and 2^32')
-    // Drop the uneven rest of the range, or small results would come a little more often.
+    // Rejection sampling avoids modulo bias.
     const fair = 2 ** 32 - (2 ** 32 % limit)
     for (;;) {
       const value = this.uint32()
@@ -32,7 +32,7 @@ export class NodeRandom implements Random {
     return randomBytes(length)
   }
 
-  /** Nothing here can be reproduced, so there is nothing to keep apart. */
+  /** Real randomness is not reproducible, so forks need no separate stream. */
   fork(_label: string): Random {
     return this
   }

@@ -1,5 +1,5 @@
 /**
- * The timers and clocks of Node, also while a test runner has replaced them. Network traffic takes real time, so a
+ * The timers and clocks of Node, even while a test runner has replaced them. Network traffic takes real time, so a
  * client or broker on fake timers would hang.
  */
 import timers from 'node:timers'

@@ -55,7 +55,7 @@ export function tlsHandshakes(options: SecureListening): (socket: Socket) => Pro
   }
 }
 
-/** It is the same for a TCP socket and for the TLS socket on top of it. Node has no other link between them. */
+/** Links a TCP socket to its TLS socket, for which Node offers no API. */
 export function connectionKey({ remoteAddress, remotePort, localAddress }: Socket): string {
   return `${remoteAddress} ${remotePort} ${localAddress}`
 }

@@ -5,7 +5,7 @@ import { NodeTransport } from './transport.ts'
 /** Makes the socket to an address and calls `onConnect` when it is connected, for example through a proxy. */
 export type SocketFactory = (address: Address, onConnect: () => void) => Socket
 
-/** A network whose connections a function of the program makes. It does not listen. */
+/** An outbound-only network that uses the application's socket factory. */
 export class SocketNetwork implements Network {
   readonly #create: SocketFactory
 
@@ -27,13 +27,13 @@ export class SocketNetwork implements Network {
           resolve(new NodeTransport(socket))
         })
       })
-      // Paused, it does not read before the transport is started.
+      // Pause, so that nothing is read before the transport starts.
       socket.pause()
       socket.once('error', fail)
     })
   }
 
   listen(): Promise<Listener> {
-    return Promise.reject(new NetworkError('this network makes connections, and takes none', 'EOPNOTSUPP'))
+    return Promise.reject(new NetworkError('this network cannot accept connections', 'EOPNOTSUPP'))
   }
 }

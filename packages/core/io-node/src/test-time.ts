@@ -11,7 +11,7 @@ export interface TestTime {
 /** A timer for a time of the wall clock. */
 export interface Alarm {
   readonly timeMs: number
-  /** Call it after each change of `offsetMs`. */
+  /** Call after each change of `offsetMs`. */
   clockMoved(): void
 }
 

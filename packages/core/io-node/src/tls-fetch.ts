@@ -10,7 +10,7 @@ export function tlsFetch(options: ConnectionOptions): Fetch {
   return fetchWith(https, new https.Agent(options))
 }
 
-/** Node's `fetch`, unless a test has faked `setImmediate`. Then that one hangs when it uses a connection again. */
+/** Node's `fetch`, unless a test has faked `setImmediate`, which makes it hang on connection reuse. */
 export const plainFetch: Fetch = (url, request) => {
   if (!('clock' in globalThis.setImmediate)) return fetch(url, request)
   return fetchWith(process.getBuiltinModule(url.startsWith('https:') ? 'node:https' : 'node:http'))(url, request)
@@ -34,7 +34,7 @@ function fetchWith(module: Pick<typeof http, 'request'>, agent?: http.Agent): Fe
     })
 }
 
-/** The certificate authorities that Node trusts, and these. */
+/** Adds `ca` to Node's default certificate authorities. */
 export function withDefaultAuthorities(ca: NonNullable<ConnectionOptions['ca']>): (string | Buffer)[] {
   // Older versions of Node do not have the function.
   const known = (tls as Partial<typeof tls>).getCACertificates?.() ?? tls.rootCertificates

@@ -85,7 +85,7 @@ export class NodeTransport implements Transport {
 
   get queuedBytes(): number {
     if (this.#batchBytes === 0) return this.#queueBytes
-    // If the handle knows it, leave out the bytes of the current batch that the kernel has already taken.
+    // If the handle knows it, omit the bytes of the current batch that the kernel has already taken.
     const left = this.#encrypted ? undefined : handleOf(this.#socket)?.writeQueueSize
     return this.#queueBytes + (left === undefined ? this.#batchBytes : Math.min(left, this.#batchBytes))
   }
@@ -178,7 +178,7 @@ export class NodeTransport implements Transport {
     if (socket.writableEnded) return
     socket.end()
     // If a socket is closed with unread bytes, the connection is reset and the last response may be lost. So keep
-    // reading for a while, until the other side has closed too.
+    // reading for a while, until the peer has closed too.
     socket.resume()
     const linger = setTimeout(() => socket.destroy(), LINGER_MS).unref()
     socket.once('close', () => clearTimeout(linger))

@@ -1,7 +1,4 @@
-/**
- * Says which operations of a simulated disk fail, when and how. Rules are checked in the order in which they were
- * added.
- */
+/** Fault injection rules for a simulated disk, matched in insertion order. */
 
 export type DiskOperation =
   | 'open'
@@ -21,9 +18,9 @@ export type DiskOperation =
 
 export interface DiskFault {
   readonly operation: DiskOperation | readonly DiskOperation[]
-  /** A path, or a pattern for paths. Left out: any path. For a rename, the old or the new name must match. */
+  /** A path, or a pattern for paths. Omitted: any path. For a rename, the old or the new name must match. */
   readonly path?: string | RegExp
-  /** The errno of the failure. Left out: the operation succeeds, but late. */
+  /** The errno of the failure. Omitted: the operation succeeds, but late. */
   readonly code?: string
   /** The delay of the operation in milliseconds. With Infinity it hangs until the process is killed. */
   readonly delayMs?: number

@@ -31,7 +31,7 @@ export class Durability {
     this.#state(file).pending.push({ kind: 'truncate', sequence: this.#sequence++, size })
   }
 
-  /** A mark for `flush` and `forget`. It covers everything recorded until now. */
+  /** A sequence number that covers all changes so far, for `flush` and `forget`. */
   mark(): number {
     return this.#sequence
   }
@@ -189,7 +189,7 @@ export interface PowerCutOptions {
    * and returns how many of its bytes are kept, from its start.
    */
   readonly writes?: 'none' | 'all' | 'prefix' | 'any' | ((write: UnsyncedWrite) => number)
-  /** Unflushed names: made, renamed, removed. `any` respects that an operating system moves one file in order. */
+  /** Unflushed directory changes: creates, renames and removals. `any` preserves their order for each file. */
   readonly names?: 'none' | 'all' | 'prefix' | 'any'
   /** A write is torn at multiples of this position in the file: 512, 4096, or 1 for any byte. */
   readonly tearBytes?: number
@@ -199,7 +199,7 @@ export interface UnsyncedWrite {
   readonly path: string
   readonly position: number
   readonly length: number
-  /** Place among the unflushed writes of this file, from 0. */
+  /** The zero-based index among this file's unflushed writes. */
   readonly index: number
 }
 
@@ -287,7 +287,7 @@ function chooseAny(
 
 type PendingWrite = Extract<PendingChange, { kind: 'write' }>
 
-/** A length that ends at a boundary of the file, below the whole. */
+/** A partial length that ends on a sector boundary. */
 function tornLength(write: PendingWrite, tear: number, random: SimRandom): number {
   const cut = write.position + random.below(write.bytes.length + 1)
   return Math.max(0, cut - (cut % tear) - write.position)

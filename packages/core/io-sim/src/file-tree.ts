@@ -1,10 +1,7 @@
 import { DiskError } from '@ottla/base'
 import { FileContent } from './file-content.ts'
 
-/**
- * The names of a file system in memory. Errors are those of a POSIX system. This class does not know about durability:
- * it reports each change of a name to `onNames`.
- */
+/** An in-memory directory tree with POSIX errors. Durability is tracked elsewhere, through `onNames`. */
 export class FileTree {
   readonly root: DirNode = new DirNode()
   readonly #onNames: (change: NameChange) => void
@@ -155,7 +152,7 @@ export class DirNode {
   entries: Map<string, TreeNode> = new Map()
 }
 
-/** One atomic change of names. A rename removes one name and adds another. */
+/** One atomic directory change. A rename removes one entry and adds another. */
 export interface NameChange {
   readonly puts: readonly NameSlot[]
   readonly removes: readonly NameSlot[]

@@ -59,7 +59,7 @@ export class MemoryDisk implements Disk {
     this.#tree.dir('syncDir', path)
   }
 
-  /** A made-up size that never gets smaller. The real limit is the memory of the process. */
+  /** A constant nominal size. The real limit is process memory. */
   async space(_path: string): Promise<{ totalBytes: number; freeBytes: number }> {
     return { totalBytes: NOMINAL_BYTES, freeBytes: NOMINAL_BYTES }
   }

@@ -24,7 +24,7 @@ export class MountedDisk implements Disk {
   readonly disk: SimDisk
   openFiles = 0
   #alive = true
-  /** Set while the process stands still. */
+  /** Set while the process is paused. */
   #pause: { readonly over: Promise<void>; readonly end: () => void } | null = null
 
   constructor(disk: SimDisk) {
@@ -126,7 +126,7 @@ export class MountedDisk implements Disk {
     await this.finish(operation, path, bytes, this.begin(operation, path, null))
   }
 
-  /** For an operation that takes effect at once. If it fails, nothing is changed. */
+  /** For an operation that takes effect immediately. If it fails, nothing is changed. */
   async change<T>(operation: DiskOperation, path: string, bytes: number, apply: () => T, other?: string): Promise<T> {
     const fault = this.begin(operation, path, other ?? null)
     // An error of `apply` (ENOENT, ELOCKED) is reported after the delay, like any other result.

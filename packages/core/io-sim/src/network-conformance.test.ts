@@ -43,7 +43,7 @@ describe('network of one process', () => {
     })
   }
 
-  it('after a kill the port is free, the other sides notice, and no callback runs', async () => {
+  it('after a kill the port is free, the peers notice, and no callback runs', async () => {
     const clock = new SimClock()
     const host = new SimNetwork({ clock }).host('broker-1')
     const killed = new ProcessNetwork(host)

@@ -42,7 +42,7 @@ export class ProcessNetwork implements Network {
     this.#transports.clear()
   }
 
-  /** The code of a dead process waits for ever. */
+  /** Never resolves after the process has died. */
   #whileAlive<T>(value: T): Promise<T> {
     return this.#alive ? Promise.resolve(value) : new Promise(() => {})
   }

@@ -4,7 +4,7 @@ import { assert, type Clock, type Timer, TimerQueue } from '@ottla/base'
  * Virtual time. Time moves only when you call `runFor`, `runUntil`, `drive`, `settle` or `step`.
  *
  * Events run one at a time, ordered by time and then by the order of scheduling. After each event its microtasks run to
- * the end. So a run depends only on the code and the seed. Code inside must not wait for the real world (timers, files,
+ * the end, so a run depends only on the code and the seed. Code inside must not wait for the real world (timers, files,
  * sockets, worker threads): the wait would end at a different place in each run.
  */
 export class SimClock implements Clock {
@@ -13,7 +13,7 @@ export class SimClock implements Clock {
   readonly #timers = new TimerQueue()
   #deferred: (() => void)[] = []
   #deferredHead = 0
-  /** Grows with every call that leaves work behind. Without a barrier, this shows that code is still running. */
+  /** Incremented whenever work is scheduled. Without a barrier, this shows that code is still running. */
   #activity = 0
   #driving = false
   readonly #barrier: (() => Promise<void>) | null

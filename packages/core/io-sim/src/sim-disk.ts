@@ -66,7 +66,7 @@ export class SimDisk implements Disk {
     this.#mounted = new MountedDisk(this)
   }
 
-  /** The process stands still (SIGSTOP): it learns of no result before `resume`. */
+  /** Pauses the process (SIGSTOP). No operation completes before `resume`. */
   pause(): void {
     this.#mounted.pause()
   }
@@ -83,7 +83,7 @@ export class SimDisk implements Disk {
     this.recount()
   }
 
-  /** A second disk in the same state, on the same clock. Use it to try several endings of one history. */
+  /** Copies the disk on the same clock, to try several crash outcomes from one state. */
   clone(random: SimRandom = this.random): SimDisk {
     const copy = new SimDisk({
       clock: this.clock,
@@ -232,7 +232,7 @@ export interface SimDiskOptions {
   readonly trace?: Trace
 }
 
-/** Returns the duration in milliseconds of an operation on `bytes` bytes. 0 completes at once. */
+/** Returns the duration in milliseconds of an operation on `bytes` bytes. 0 completes immediately. */
 export type DiskLatency = (operation: DiskOperation, bytes: number) => number
 
 function bytesOf(content: FileContent, position = 0): Buffer {

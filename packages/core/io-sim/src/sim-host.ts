@@ -82,7 +82,7 @@ export class SimHost implements Network {
 
   /**
    * The process dies. Its listeners and connections are closed, and none of their callbacks run. With `silent` the
-   * whole machine is gone: the other sides notice nothing until they send.
+   * whole machine is gone: the peers notice nothing until they send.
    */
   kill(options: { readonly silent?: boolean } = {}): void {
     this.#incarnation++
@@ -94,9 +94,7 @@ export class SimHost implements Network {
     this.#transports.clear()
   }
 
-  /**
-   * The process stands still (SIGSTOP). Its machine still accepts connections and bytes while the buffers have room.
-   */
+  /** The process is paused (SIGSTOP). Its machine still accepts connections and bytes while the buffers have room. */
   pause(): void {
     this.#paused = true
   }
@@ -124,7 +122,7 @@ export class SimHost implements Network {
   }
 
   /**
-   * The machine is back after a silent kill. It responds with a reset when the other side of an old connection sends
+   * The machine is back after a silent kill. It responds with a reset when the peer of an old connection sends
    * something.
    */
   boot(): void {

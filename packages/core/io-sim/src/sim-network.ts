@@ -23,7 +23,7 @@ export class SimNetwork {
   readonly trace: Trace | null
   readonly connectTimeoutMs: number
   latency: (from: string, to: string, bytes: number) => number
-  /** Returns the machine that a name leads to, for a new connection from the machine `from`. */
+  /** Simulates DNS for a new connection from the host `from`. */
   resolve: (name: string, from: string) => string = (name) => name
   readonly #hosts = new Map<string, SimHost>()
   #cuts = new Set<LinkRule>()

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { SimRandom } from './sim-random.ts'
 import { Trace } from './trace.ts'
 
-describe('simulated chance', () => {
+describe('SimRandom', () => {
   it('gives the same numbers for a seed, on every machine and in every version', () => {
     const random = new SimRandom(42)
     const drawn = [random.uint32(), random.uint32(), random.below(6), random.bytes(5).toString('hex'), random.float()]

@@ -36,7 +36,7 @@ export class SimRandom implements Random {
 
   below(limit: number): number {
     assert(limit >= 1 && limit <= 2 ** 32, 'the limit is between 1 and 2^32')
-    // Drop the uneven rest of the range. Otherwise small results would come slightly more often.
+    // Rejection sampling avoids modulo bias.
     const fair = 2 ** 32 - (2 ** 32 % limit)
     for (;;) {
       const value = this.uint32()

@@ -1,10 +1,7 @@
 import type { Clock, Random } from '@ottla/base'
 import { type RecordSummarizer, type RecordSummary, type SummaryRules, summarizeRecords } from '@ottla/protocol'
 
-/**
- * The threads that read compressed batches. Answers come after a random time, in any order. Sometimes nobody can read
- * the batch.
- */
+/** Simulates the batch validation workers, with random delays, reordering and occasional failures. */
 export class SimSummarizer implements RecordSummarizer {
   readonly #clock: Clock
   readonly #random: Random

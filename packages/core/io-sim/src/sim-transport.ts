@@ -142,7 +142,7 @@ export class SimTransport implements Transport {
 
   #onArrival(segment: Buffer): void {
     if (this.#state === 'closed') {
-      // The process is dead, so its machine answers.
+      // The process is dead, so its host sends a reset.
       if (this.host.reachable) this.#toPeer(0, (peer) => peer.#onReset(new NetworkError('reset', 'ECONNRESET')))
       return
     }
@@ -183,7 +183,7 @@ export class SimTransport implements Transport {
     this.#delivering = false
     if (this.#finReceived && (this.#inbox.length === 0 || this.#state !== 'open') && this.#state !== 'closed') {
       this.#close(null)
-      // Answer the end of the other side, so that it closes too.
+      // Reply to the peer's FIN, so that it closes too.
       this.#toPeer(0, (peer) => peer.#onEnd())
     }
   }
@@ -259,8 +259,7 @@ export class SimTransport implements Transport {
   }
 }
 
-/** The buffers of two kernels between a writer and a reader, in bytes. */
+/** The combined send and receive buffer size. */
 const WINDOW_BYTES = 256 * 1024
 
-/** The largest number of bytes that arrive at once. */
 const MAX_SEGMENT_BYTES = 64 * 1024

@@ -76,7 +76,7 @@ describe('a channel', () => {
     expect(requests.map(({ connection }) => connection.closed)).toEqual([true])
   })
 
-  it('knows a damaged response of a Kafka node from a response of another program', async () => {
+  it('distinguishes a corrupt Kafka response from another protocol', async () => {
     const codes = [true, false].map(async (isKnown) => {
       const { server, channel } = await world()
       const ask = (): Promise<unknown> =>
@@ -92,7 +92,7 @@ describe('a channel', () => {
     expect(await Promise.all(codes)).toEqual(['EBADMSG', 'EPROTO'])
   })
 
-  it('sends nothing while the broker wants a pause', async () => {
+  it('sends nothing while the broker throttles it', async () => {
     const { server, channel, pauseMs } = await world()
     pauseMs.push(700)
     await server.clock.drive(channel.request(MetadataRequestType, METADATA))
@@ -101,7 +101,7 @@ describe('a channel', () => {
     expect(server.clock.monotonic() - before).toBe(700)
   })
 
-  it('connects again after the connection has failed', async () => {
+  it('reconnects after the connection has failed', async () => {
     const { server, channel } = await world()
     await server.clock.drive(channel.request(MetadataRequestType, METADATA))
     server.network.reset('broker', 'client')

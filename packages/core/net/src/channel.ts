@@ -26,7 +26,7 @@ export interface ChannelOptions {
   readonly address: Address
   readonly clock: Clock
   readonly random: Random
-  /** Gets a line after the first of several failures, and when the connection works again. */
+  /** Logs the first of consecutive failures, and the recovery. */
   readonly logger?: Logger
   readonly clientId: string | null
   /** The name of this program for the broker. It has only letters, digits, dots and hyphens. */
@@ -36,9 +36,9 @@ export interface ChannelOptions {
   readonly requestTimeoutMs?: number
   /** The maximum time to connect, in ms. Default 10 s, like `socket.connection.setup.timeout.ms`. */
   readonly connectTimeoutMs?: number
-  /** The pause after a failed connection, in ms. It doubles with each further failure. Default 50 ms. */
+  /** The initial reconnect backoff, which doubles with each failure. Default 50 ms. */
   readonly reconnectBackoffMs?: number
-  /** The maximum pause, in ms. Default 1 s. */
+  /** The maximum reconnect backoff. Default 1 s. */
   readonly reconnectBackoffMaxMs?: number
   /**
    * Authenticates a connection. No other request is sent on it meanwhile. Resolves to the length of the session in ms,
@@ -51,16 +51,16 @@ export interface ChannelOptions {
   readonly linkFrom?: number
   /** See `PeerConnectionOptions`. */
   readonly onExchange?: (exchange: Exchange) => void
-  /** Called when the other side has not answered a request or an attempt to connect in time. */
+  /** Called when the peer has not responded a request or an attempt to connect in time. */
   readonly onTimeout?: () => void
   /**
-   * The addresses that have answered like a Kafka node. Channels can share it. If one of them sends nonsense, it was
-   * damaged on the way.
+   * Addresses known to speak the Kafka protocol, so that malformed data from them means corruption. Channels may share
+   * the set.
    */
   readonly knownNodes?: Set<string>
   /**
-   * True for error codes that another node than the wanted one would return. If such errors last for a second, or if
-   * the other side lacks an API, the channel closes the connection. The next request resolves the name again.
+   * True for error codes that suggest a connection to the wrong node. If such errors last for a second, or if the peer
+   * lacks an API, the channel closes the connection. The next request resolves the name again.
    */
   readonly isWrongNode?: (errorCode: number) => boolean
 }
@@ -82,7 +82,7 @@ export interface ChannelRequestOptions {
   readonly maxVersion?: number
 }
 
-/** The other side does not support any version of the request that this program knows. */
+/** The peer does not support any version of the request that this program knows. */
 export class UnsupportedRequestError extends Error {
   override readonly name = 'UnsupportedRequestError'
 }
@@ -101,7 +101,7 @@ export class Channel {
   readonly address: Address
   readonly #options: ChannelOptions
   #connection: PeerConnection | null = null
-  /** A connection whose handshake is not done. `close` must not wait for a peer that says nothing. */
+  /** A connection that is still handshaking. `close` must not wait for an unresponsive peer. */
   #opening: PeerConnection | null = null
   /** True while the channel connects, authenticates, or waits before the next attempt. */
   #busy = false
@@ -129,7 +129,7 @@ export class Channel {
     return this.#queue.length + (this.#connection?.inFlight ?? 0)
   }
 
-  /** True if there is a connection. The broker may still have asked for a pause. */
+  /** True if connected, even while throttled. */
   get connected(): boolean {
     return this.#connection !== null
   }
@@ -171,7 +171,7 @@ export class Channel {
   }
 
   /**
-   * Sends a request that gets no answer (Produce with `acks=0`). Resolves when the connection has accepted the bytes.
+   * Sends a request that gets no response (Produce with `acks=0`). Resolves when the connection has accepted the bytes.
    */
   sendOnly<Q>(
     type: RequestType<Q, unknown>,
@@ -395,8 +395,7 @@ export class Channel {
     this.#authenticateAt = Infinity
     if (authenticate === undefined) return
     const lifetimeMs = await authenticate(connection)
-    // Authenticate again after 85 to 95 % of the session. The random part prevents that many clients do it at the same
-    // time.
+    // Reauthenticate after 85 to 95 % of the session lifetime. The jitter spreads out clients.
     if (lifetimeMs !== Infinity) this.#authenticateAt = clock.monotonic() + lifetimeMs * (0.85 + 0.1 * random.float())
   }
 

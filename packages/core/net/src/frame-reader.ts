@@ -5,7 +5,7 @@ import { type BufferPool, type PooledBuffer } from '@ottla/base'
  *
  * All connections of a process read into one shared buffer, so an idle connection needs no memory. Complete frames are
  * handled in this buffer. An incomplete frame gets its own pooled buffer for the rest of its bytes. A client can
- * declare any length. So this buffer grows only when bytes arrive, unless the sink trusts the client.
+ * declare any length, so this buffer grows only when bytes arrive, unless the sink trusts the client.
  *
  * The sink can stop the stream before any frame. The bytes that are already read wait in a pooled buffer until
  * `proceed`.
@@ -22,9 +22,7 @@ export class FrameReader {
   #held: PooledBuffer | null = null
   #heldStart = 0
   #heldEnd = 0
-  /**
-   * The first bytes of a frame, if there are fewer than `PEEK_BYTES`. The sink needs so many to decide about the frame.
-   */
+  /** The start of a frame, until the `PEEK_BYTES` that the sink needs for admission have arrived. */
   #peek: Buffer | null = null
   #peeked = 0
   /** True if the host reads into `#own`. The host may get its target long before the read, so this must be stored. */
@@ -108,7 +106,7 @@ export class FrameReader {
   stop(): void {
     this.#stopped = true
     this.#peeked = 0
-    // The system may still write the next read into this buffer. So no other frame may use it.
+    // The system may still write the next read into this buffer, so no other frame may use it.
     this.#own?.detach()
     this.#own = null
     this.#held?.release()
@@ -249,9 +247,7 @@ const READ_BUFFER_BYTES = 64 * 1024
  */
 export const PEEK_BYTES = 8
 
-/**
- * Room before the target of a read. The first bytes of a frame are copied there, so that they are in front of the rest.
- */
+/** Headroom before the read target, where a frame's peeked bytes are copied to make it contiguous. */
 const TARGET_OFFSET = PEEK_BYTES
 
 /**

@@ -1,4 +1,4 @@
-/** All limits of a connection. A listener takes these and replaces those that its configuration sets. */
+/** Connection limits. A listener's configuration overrides the defaults. */
 export interface ConnectionLimits {
   /** `socket.request.max.bytes`: the largest frame of any request. */
   readonly maxRequestBytes: number

@@ -70,7 +70,7 @@ describe('peer connection', () => {
     expect(peer.inFlight).toBe(0)
   })
 
-  it('keeps the bytes of waiting requests when the other side reads slowly', async () => {
+  it('keeps the bytes of waiting requests when the peer reads slowly', async () => {
     const { server, peer } = await connected()
     server.handler.onRequest = (request) => {
       request.allowNext()
@@ -178,7 +178,7 @@ describe('peer connection', () => {
     expect(peer.closed).toBe(true)
   })
 
-  it('knows a damaged response from one that is too large', async () => {
+  it('distinguishes a corrupt response from an oversized one', async () => {
     const codes = [0x7f7f7f7f, 200_000_000].map(async (length) => {
       const { server, peer } = await connected()
       server.handler.onRequest = (request) => answerVersions(request, 3, { apiKeys: [] })

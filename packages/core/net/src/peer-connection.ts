@@ -29,7 +29,7 @@ export interface PeerConnectionOptions {
   readonly address: Address
   readonly clock: Clock
   readonly clientId: string | null
-  /** The default timeout for `request` in ms. 30 s if left out. */
+  /** The default timeout for `request` in ms. 30 s if omitted. */
   readonly requestTimeoutMs?: number
   /** A longer response closes the connection. */
   readonly maxResponseBytes?: number
@@ -56,7 +56,7 @@ export interface Exchange {
 }
 
 /**
- * A client's connection. It can have any number of unanswered requests. The responses come in the same order. If a
+ * A client's connection. It can have any number of in-flight requests. The responses come in the same order. If a
  * request times out, the connection is closed, as in Kafka's clients, because the responses to later requests would be
  * late too.
  */
@@ -99,12 +99,12 @@ export class PeerConnection implements TransportOwner, FrameSink {
     return this.#broken !== null
   }
 
-  /** The number of unanswered requests. */
+  /** The number of in-flight requests. */
   get inFlight(): number {
     return this.#waiting.length
   }
 
-  /** False while many bytes wait to be sent because the other side reads too slowly. Requests are still accepted. */
+  /** False while many bytes wait to be sent because the peer reads too slowly. Requests are still accepted. */
   get writable(): boolean {
     return this.transport.queuedBytes < MAX_QUEUED_BYTES
   }
@@ -150,7 +150,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
 
   /**
    * Asks for the supported APIs and remembers them for `versionFor`. A server that does not support this version of the
-   * request answers in version 0 (KIP-511). Then the request is sent again in a supported version.
+   * request answers in version 0 (KIP-511). Then the request is resent in a supported version.
    */
   async apiVersions(softwareName: string, softwareVersion: string): Promise<ApiVersionsResponse> {
     const body = ApiVersionsRequestType.create({
@@ -185,7 +185,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
     return version >= Math.max(theirs.min, requestType.minVersion) ? version : null
   }
 
-  /** Closes the connection. Unanswered requests are rejected. */
+  /** Closes the connection. In-flight requests are rejected. */
   close(): void {
     this.#break(new NetworkError('the connection was closed here', 'EPIPE'), null)
   }
@@ -246,8 +246,8 @@ export class PeerConnection implements TransportOwner, FrameSink {
   }
 
   /**
-   * If the other side has never answered, this port is probably not one of Kafka (`EPROTO`). Otherwise bytes were
-   * damaged on the way, and a new connection helps (`EBADMSG`).
+   * If the peer has never responded, this is probably not a Kafka port (`EPROTO`). Otherwise the data was corrupted in
+   * transit, and reconnecting helps (`EBADMSG`).
    */
   #unreadable(message: string): NetworkError {
     return new NetworkError(message, this.#ranges === null ? 'EPROTO' : 'EBADMSG')
@@ -292,7 +292,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
           try {
             resolve(decode(bytes))
           } catch (error) {
-            // An unreadable response is a mistake of the other side. Any other error is a bug in this code.
+            // An unreadable response is a mistake of the peer. Any other error is a bug in this code.
             reject(error instanceof Error ? error : new ProtocolError(String(error)))
           }
         },
@@ -392,10 +392,10 @@ const TLS_ALERT = 0x15
 const TLS_HANDSHAKE = 0x16
 /** The text "HTTP". */
 const HTTP = 0x48545450
-/** A connection does not keep more memory for its requests. */
+/** The largest request buffer that a connection retains for reuse. */
 const MAX_KEPT_BYTES = 64 * 1024
 const MAX_QUEUED_BYTES = 4 * 1024 * 1024
 const DEFAULT_REQUEST_TIMEOUT_MS = 30_000
 const DEFAULT_MAX_RESPONSE_BYTES = 128 * 1024 * 1024
-/** No broker sends more. A larger length is a damaged one. */
+/** No broker sends more, so a larger length is corrupt. */
 const LARGEST_RESPONSE_BYTES = 1024 * 1024 * 1024

@@ -40,7 +40,7 @@ export class RequestFrame<C> {
       this.#bytes = Buffer.from(frame)
       this.#buffer = null
     } else {
-      // Decoded values may refer to the frame for any time. So the pool must not use this memory again.
+      // Decoded values may refer to the frame for any time, so the pool must not use this memory again.
       buffer.detach()
     }
   }
@@ -107,5 +107,5 @@ export interface RequestHost {
   readonly borrow: boolean
 }
 
-/** Smaller frames are copied. That costs less than a pooled buffer that cannot be used again. */
+/** Smaller frames are copied. That costs less than a pooled buffer that cannot be reused. */
 const COPY_BYTES = 16 * 1024

@@ -13,26 +13,26 @@ export interface MemoryUser extends Client {
   readonly bufferedBytes: number
   /** The declared size of the incomplete frame, or 0. */
   readonly expectedBytes: number
-  /** The time since when these frames wait for the client. Infinity if they wait for memory. */
+  /** When the connection began waiting for the client. Infinity while it waits for memory. */
   readonly bufferedSince: number
   /** The size of the requests that are being handled. */
   readonly requestBytes: number
   close(reason: CloseReason): void
 }
 
-/** The time in ms for which a count is valid. */
+/** How long computed shares stay valid. */
 const COUNT_MS = 20
-/** While the memory is full, a client above its share has this time in ms for a frame. */
+/** Under memory pressure, the time that a client above its share has to complete a frame. */
 const STALLED_MS = 2000
-/** One count closes connections of at most so many clients. That bounds its work. */
+/** Bounds the work of one pass: the maximum number of clients whose connections it closes. */
 const CLIENTS_PER_COUNT = 16
 
 /**
- * Shares out the memory for requests when it is full. Until then nothing is counted, so requests cost nothing more.
+ * Divides request memory fairly once it is full. Until then, there is no accounting overhead.
  *
- * Each principal that uses memory has an equal share, and each of its addresses an equal part of that. The shares add
- * up to half of the limit. Clients above their share wait, and their stalled frames are closed. A few of their
- * incomplete frames go on, because only its end frees the memory of a frame.
+ * Active principals get equal shares of half the limit, split equally among their addresses. Clients above their share
+ * are paused, and connections with stalled frames are closed. A few incomplete frames may still finish, because only
+ * completion frees their memory.
  */
 export class RequestMemory {
   readonly users: Set<MemoryUser> = new Set()
@@ -48,7 +48,7 @@ export class RequestMemory {
     this.#pool = pool
   }
 
-  /** Call it only while the memory is full. It may close connections, also that of `user`. */
+  /** Call only while memory is full. May close connections, including `user`. */
   review(user: MemoryUser, limits: ConnectionLimits, nowMs: number): 'may-read' | 'above-share' | 'exhausted' {
     const limit = limits.maxFrameBytesTotal
     // The largest request must fit, however low the limit is.
@@ -135,7 +135,7 @@ export function largestClient<T extends Client>(all: readonly T[], weightOf: (on
   return largest(ofPrincipal, ({ address }) => address)
 }
 
-/** The further memory that the incomplete frame needs. */
+/** The additional memory needed to complete the current frame. */
 function missingOf({ expectedBytes, bufferedBytes }: MemoryUser): number {
   return Math.max(0, expectedBytes - bufferedBytes)
 }

@@ -39,7 +39,7 @@ describe('order', () => {
     expect(client.answers()).toEqual([1, 2])
   })
 
-  it('answers are sent in the order of the requests, even if a later one is ready first', async () => {
+  it('responses are sent in the order of the requests, even if a later one is ready first', async () => {
     const server = await TestServer.start()
     const client = await server.connect()
     server.handler.onRequest = (each) => each.allowNext()
@@ -175,7 +175,7 @@ describe('memory of frames', () => {
     expect(server.pool.freeBytes).toBe(131_072)
   })
 
-  it('a handler can keep a frame for ever if it does not borrow it', async () => {
+  it('a handler can keep a frame forever if it does not borrow it', async () => {
     const server = await TestServer.start()
     const client = await server.connect()
     client.send(request(METADATA, 1, Buffer.alloc(100, 1)), request(METADATA, 2, Buffer.alloc(200_000, 2)))
@@ -482,7 +482,7 @@ describe('life of a connection', () => {
     expect(client.closed).toBe(false)
   })
 
-  it('tells the handler at once when a client disconnects during a long poll', async () => {
+  it('tells the handler immediately when a client disconnects during a long poll', async () => {
     const server = await TestServer.start()
     const client = await server.connect()
     server.handler.onRequest = () => {}
@@ -519,7 +519,7 @@ describe('life of a connection', () => {
     expect(client.closed).toBe(true)
   })
 
-  it('does not wait for ever for a client that does not read its last response', async () => {
+  it('does not wait forever for a client that does not read its last response', async () => {
     const server = await TestServer.start()
     const client = await server.connect()
     client.transport.pause()

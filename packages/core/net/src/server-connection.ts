@@ -27,7 +27,7 @@ export interface ConnectionHandler<C> {
    * not have the API, and the connection is closed. `connection.context` has information about the client.
    */
   policy(apiKey: number, apiVersion: number, connection: ServerConnection<C>): RequestPolicy | null
-  /** Handles a request. It responds with `request.respond`, at once or later. */
+  /** Handles a request. It responds with `request.respond`, immediately or later. */
   handle(request: RequestFrame<C>, connection: ServerConnection<C>): void
   /** The connection has closed. Every open request still needs its call of `respond`. */
   closed(connection: ServerConnection<C>): void
@@ -42,7 +42,7 @@ export interface RequestPolicy {
   readonly pipelined: boolean
   /**
    * True if the handler releases the memory of the frame (see RequestFrame). Otherwise it gets a frame that it can keep
-   * for ever.
+   * forever.
    */
   readonly borrow: boolean
   /** True if the client is authenticated. Then its frames get memory for their whole length at once, up to a limit. */
@@ -54,9 +54,9 @@ export interface RequestPolicy {
 /** The reason why a connection was closed. `kind` is for metrics and log levels, and `detail` is for people. */
 export interface CloseReason {
   readonly kind:
-    | 'client' // the other side closed, between two requests
-    | 'broken' // the other side closed or reset in the middle of something
-    | 'protocol' // what it sent is not the protocol
+    | 'client' // the peer closed between requests
+    | 'broken' // the peer closed or reset mid-request
+    | 'protocol' // the peer violated the protocol
     | 'timeout' // one of the deadlines of ConnectionLimits
     | 'refused' // by a handler: bad request, failed authentication, acks=0 with an error
     | 'idle' // for longer than `connections.max.idle.ms`
@@ -79,9 +79,9 @@ export interface ConnectionHost<C> {
 }
 
 /**
- * One connection on the server. It sends answers in the order of the requests. Like Kafka, it handles one request at a
- * time. Only Produce can have several open requests, up to the limits. If the connection cannot accept another request,
- * it stops reading, so that the client has to wait.
+ * One connection on the server. It sends responses in the order of the requests. Like Kafka, it handles one request at
+ * a time. Only Produce can have several open requests, up to the limits. If the connection cannot accept another
+ * request, it stops reading, so that the client has to wait.
  */
 export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUser {
   readonly id: number
@@ -107,7 +107,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
   #openedAt: number
   #activeAt: number
   #frameStartedAt = 0
-  /** The time since when the client has read nothing. Infinity if nothing waits to be sent. */
+  /** When the client stopped reading. Infinity if nothing is queued. */
   #sendBlockedAt = Infinity
   #sendBlockedBytes = 0
   #mutedUntil = 0
@@ -169,13 +169,13 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     return this.#reader.midFrame ? this.#frameStartedAt : this.#activeAt
   }
 
-  /** The handler calls it when the client has proved who it is. */
+  /** Called by the handler after successful authentication. */
   authenticated(principal: string): void {
     this.#principal = principal
     this.#host.connectionAuthenticated(this)
   }
 
-  /** The number of unanswered requests. */
+  /** The number of in-flight requests. */
   get pending(): number {
     return this.#requests.length
   }
@@ -190,7 +190,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     return this.#requests.length === 0 && !this.#reader.midFrame && !this.#reader.holds
   }
 
-  /** Closes now. Answers that are not sent yet are lost. */
+  /** Closes now. Responses that are not sent yet are lost. */
   close(reason: CloseReason): void {
     if (this.#closeReason !== null) return
     this.#finish(reason)
@@ -203,7 +203,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.#sendResponses()
     this.#finish(reason)
     this.transport.end()
-    // A client that does not read its last response must not keep the connection open for ever.
+    // A client that does not read its last response must not keep the connection open forever.
     this.#timer = this.#host.clock.schedule(this.#host.limits.drainMs, () => this.transport.destroy())
   }
 
@@ -241,7 +241,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.#goOn()
   }
 
-  // --- The transport's side ---
+  // --- Called by the transport ---
 
   readTarget(): Uint8Array {
     return this.#reader.readTarget()
@@ -278,7 +278,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.#finish({ kind: clean ? 'client' : 'broken', detail })
   }
 
-  // --- The frames' side ---
+  // --- Called by the frame reader ---
 
   admitLength(length: number, bytes: Buffer, start: number): boolean {
     const isInRange =
@@ -307,7 +307,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
       this.closeInOrder({ kind: 'protocol', detail })
       return null
     }
-    // A client can declare a length and never send the bytes. So such memory must not fill the pool.
+    // A client can declare a length and never send the bytes, so such memory must not fill the pool.
     return policy.trusted && this.#host.pool.lentBytes + length <= this.#host.limits.maxFrameBytesTotal / 4
   }
 
@@ -343,17 +343,14 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.#host.handler.handle(request, this)
     this.#busyMs += this.#host.clock.monotonic() - host.nowMs
     if (this.#busyMs < MAX_BUSY_MS) return
-    // One read can bring thousands of requests. Other connections and timers get their turn in between.
+    // One read can contain thousands of requests, so yield to other connections and timers.
     this.#busyMs = 0
     this.mute(1)
   }
 
-  // --- The pump ---
+  // --- Request processing ---
 
-  /**
-   * Sends finished answers, handles requests if possible, and then starts or stops reading. You can call it at any
-   * time.
-   */
+  /** Sends completed responses, dispatches requests, then pauses or resumes reading. Safe to call at any time. */
   #goOn(): void {
     this.#sendResponses()
     if (this.#reading) return
@@ -449,7 +446,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.#host.connectionClosed(this, reason)
   }
 
-  // --- Deadlines: one timer, set for the earliest; it looks again when it fires ---
+  // --- Deadlines: one timer for the earliest, re-evaluated when it fires ---
 
   #arm(at: number): void {
     if (at >= this.#timerAt || this.#closeReason !== null) return

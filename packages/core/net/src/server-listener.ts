@@ -17,7 +17,7 @@ import { largestClient, RequestMemory } from './request-memory.ts'
 import { type CloseReason, type ConnectionHandler, type ConnectionHost, ServerConnection } from './server-connection.ts'
 import { Unauthenticated } from './unauthenticated.ts'
 
-/** A decision about a new connection: it has to wait for this time, and then it is served or closed. */
+/** The admission decision for a new connection: after `waitMs`, it is served or closed. */
 export interface Admission {
   readonly waitMs: number
   readonly isRefused: boolean
@@ -40,13 +40,13 @@ export interface ServerListenerOptions<C> {
   readonly readBuffer: ReadBuffer
   /** `max.connections`. At the limit a new connection replaces one that is not authenticated, or else an idle one. */
   readonly maxConnections: number | (() => number)
-  /** `max.connections.per.ip`, which may depend on the address. Further connections are closed at once. */
+  /** `max.connections.per.ip`, which may depend on the address. Further connections are closed immediately. */
   readonly maxConnectionsPerIp: number | ((ip: string) => number)
   /** Limits how many connections are opened in a second. Without it, there is no limit. */
   readonly admit?: (ip: string) => Admission
 }
 
-/** Accepts connections on one address, up to their limits, counts them, and closes them at the end. */
+/** Accepts connections on one address, enforces connection limits, and reports metrics. */
 export class ServerListener<C> implements ConnectionHost<C> {
   readonly clock: Clock
   readonly pool: BufferPool
@@ -63,7 +63,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
   readonly #perIp = new Map<string, number>()
   readonly #created: Meter
   readonly #closed: Meter
-  /** Connections that will be closed, but not yet, so that their clients do not try again at once. */
+  /** Rejected connections whose close is delayed, to slow down reconnects. */
   readonly #refusedLater = new Map<Transport, Timer>()
   #listener: Listener | null = null
   #nextId = 0
@@ -131,7 +131,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
    */
   async drain(timeoutMs: number): Promise<void> {
     await this.stopAccepting()
-    // An idle connection closes at once and leaves the set. JavaScript allows that during the loop.
+    // An idle connection closes immediately and leaves the set. JavaScript allows that during the loop.
     for (const connection of this.#connections) connection.drain()
     if (this.#connections.size === 0) return
     const timer = this.clock.schedule(timeoutMs, () => this.#closeAll())
@@ -139,7 +139,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
     timer.cancel()
   }
 
-  /** Accepts no more connections and closes the open ones at once. */
+  /** Accepts no more connections and closes the open ones immediately. */
   async close(): Promise<void> {
     const stopped = this.stopAccepting()
     this.#closeAll()
@@ -237,8 +237,8 @@ export class ServerListener<C> implements ConnectionHost<C> {
   }
 
   /**
-   * A client that has not authenticated must not push out one after the other of those that have. But a few addresses
-   * can authenticate at the same time. Otherwise one connection that is always new would keep all others out.
+   * Unauthenticated clients must not evict authenticated ones one by one. A few addresses may still authenticate
+   * concurrently, or a single reconnecting client could lock out all others.
    */
   #makeRoom(ip: string): boolean {
     const waiting = this.#unauthenticated
@@ -246,7 +246,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
     if (waiting.countOf(ip) > 0 || waiting.size >= Math.max(2, this.#maxConnections() / 10)) return false
     const all = [...this.#connections].filter(({ principal }) => principal !== null)
     const most = largestClient(all, () => 1)
-    // A client with more than half of the connections cannot keep them by keeping them busy.
+    // A client with more than half of the connections can be evicted even while busy.
     const isGreedy = most.length > Math.max(1, all.length / 2) && most[0]!.address !== ip
     const candidates = [most.filter(({ idle }) => idle), isGreedy ? most : [], all.filter(({ idle }) => idle)]
     const spare = candidates.find(({ length }) => length > 0)?.reduce((a, b) => (b.activeAt < a.activeAt ? b : a))
@@ -271,7 +271,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
     for (const connection of this.#connections) connection.close(CLOSING)
   }
 
-  /** Limits the number of lines per time, so that a client cannot fill the log. */
+  /** Rate-limited, so that a client cannot flood the log. */
   #logClose(transport: Transport, reason: CloseReason): void {
     const level = EXPECTED_CLOSES.has(reason.kind) ? 'debug' : 'warn'
     const { logger, name } = this.#options

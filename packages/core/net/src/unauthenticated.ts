@@ -1,7 +1,7 @@
 import { ByAddress, type Clock, type Timer, type Transport } from '@ottla/base'
 import type { CloseReason } from './server-connection.ts'
 
-/** A connection keeps its place for this time in ms. Otherwise, if many clients connect at once, none could finish. */
+/** A new connection cannot be evicted for this long. Otherwise no client could finish during a connection storm. */
 const GRACE_MS = 2000
 
 interface Entry {
@@ -28,7 +28,7 @@ export class Unauthenticated {
     return this.#byAddress.countOf(ip)
   }
 
-  /** `close` is called at the deadline, or to make room. It must lead to `delete`. */
+  /** `close` is called at the deadline or on eviction, and must result in a call to `delete`. */
   add(transport: Transport, deadline: number, close: Entry['close']): void {
     const since = this.#clock.monotonic()
     const timer = this.#clock.schedule(Math.max(0, deadline - since), () =>
@@ -47,7 +47,7 @@ export class Unauthenticated {
     this.#byAddress.delete(transport.remote.host, entry)
   }
 
-  /** Closes the oldest connection of the busiest address for a new one from `ip`. False if the new one has to go. */
+  /** Evicts the oldest connection of the busiest address for one from `ip`. False if the new one must be rejected. */
   makeRoom(ip: string): boolean {
     const busiest = this.#byAddress.busiest()
     const [oldest] = busiest

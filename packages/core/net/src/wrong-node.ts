@@ -1,7 +1,6 @@
 /**
- * Notices a connection that may lead to another node than the wanted one, for example because a name still had its old
- * address. Most responses do not say who has sent them. But the wrong node refuses the same request again and again,
- * while the errors of the right one soon end or move the caller to another node.
+ * Detects a connection to the wrong node, for example after a stale DNS lookup. Most responses do not identify their
+ * sender, but the wrong node rejects the same request persistently, whereas the right node soon recovers or redirects.
  */
 
 /** A connection is suspect if all responses of an API have had an error for this long, in ms. */
@@ -9,7 +8,7 @@ const SUSPECT_MS = 1000
 
 export class WrongNodeWatch {
   readonly #isSign: (errorCode: number) => boolean
-  /** The time of the first of the errors in a row, by API key. */
+  /** When the current run of errors began, by API key. */
   readonly #sinceMs = new Map<number, number>()
 
   constructor(isSign: (errorCode: number) => boolean) {
@@ -25,12 +24,12 @@ export class WrongNodeWatch {
     return sinceMs !== undefined && nowMs - sinceMs >= SUSPECT_MS ? errorCode : 0
   }
 
-  /** Call it for each new connection. */
+  /** Call for each new connection. */
   reset(): void {
     this.#sinceMs.clear()
   }
 
-  /** Looks at the response, its topics, their partitions and so on. */
+  /** Searches the response recursively for a suspicious error code. */
   #signIn(part: object): number {
     const { errorCode = 0, partitionErrorCode = 0 } = part as { errorCode?: number; partitionErrorCode?: number }
     const own = errorCode || partitionErrorCode

@@ -10,7 +10,7 @@ export class Deadlines {
     this.#timeoutMs = timeoutMs
   }
 
-  /** Rejects on time even if `work` ignores the signal. `what` begins the message. */
+  /** Rejects at the deadline even if `work` ignores the signal. `what` prefixes the error message. */
   run<T>(what: string, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const failure = (reason: string): Error => new ObjectStoreError('unavailable', `${what} failed: ${reason}`)
     if (this.#isClosed) return Promise.reject(failure('the store is closed'))

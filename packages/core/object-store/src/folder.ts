@@ -175,7 +175,7 @@ export class FolderStore implements ObjectStore {
         if (codeOf(error) !== 'ENOENT' || attempt === MAX_ATTEMPTS) throw error
       }
     }
-    // Another call may have created a folder on the way, and not have synced it yet.
+    // A concurrent call may have created a parent directory without syncing it yet.
     await syncFolders(dirname(path), this.#root)
   }
 

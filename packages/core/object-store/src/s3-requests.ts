@@ -9,7 +9,7 @@ import type { ObjectStoreOptions } from './options.ts'
 import { errorOf, isRegion, otherRegionOf, type S3Response } from './s3-errors.ts'
 
 export interface S3Request {
-  /** Begins the message of an error. */
+  /** The prefix of error messages. */
   readonly what: string
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE'
   /** With the prefix of the store. Empty for the bucket. */
@@ -40,7 +40,7 @@ export class S3Requests {
   readonly #sign: AwsSigner
   readonly #agent: http.Agent
   readonly #isSecure: boolean
-  /** A silent connection is given up early enough for another attempt. */
+  /** The inactivity timeout, short enough to leave time for a retry. */
   readonly #silenceMs: number
   #region: string
 

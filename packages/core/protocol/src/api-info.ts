@@ -16,7 +16,7 @@ export interface ApiInfo {
   readonly response: AnyMessageType | null
   /**
    * The versions that ApiVersions announces on a broker's listener. null: the API is not announced. Produce is
-   * announced from version 0, but versions 0-2 are refused.
+   * announced from version 0, but versions 0-2 are rejected.
    */
   readonly broker: VersionRange | null
   /** The same if unstable versions are enabled. */

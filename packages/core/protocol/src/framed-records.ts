@@ -88,7 +88,7 @@ function readFrame(value: Buffer): { key: number; version: number; reader: Reade
   return { key, version, reader }
 }
 
-/** Like Kafka, refuse extra bytes after the record: they would be lost when a snapshot is written. */
+/** Like Kafka, reject extra bytes after the record: they would be lost when a snapshot is written. */
 function read<T>(type: MessageType<T>, reader: Reader, version: number): T {
   checkVersion(type, version)
   const record = type.read(reader, version)

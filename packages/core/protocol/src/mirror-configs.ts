@@ -14,14 +14,14 @@ export const PRODUCER_ID_FLOOR = 'ottla.mirror.producer.id.floor'
 export const MAX_PRODUCER_ID_FLOOR: number = 2 ** 52
 
 /**
- * - `promoting`: mirrors on, and goes to `stopping` when nothing is missing.
- * - `stopping`: makes the topics writable. It is the last state, and stays when they are.
+ * - `promoting`: keeps mirroring, and becomes `stopping` once caught up.
+ * - `stopping`: makes the topics writable. This state is final.
  */
 export type DesiredMirrorState = 'mirroring' | 'paused' | 'promoting' | 'stopping'
 
-/** What an operator has ordered for a mirror. */
+/** A mirror's settings and desired state. */
 export interface MirrorLink {
-  /** Random. It tells this mirror from an earlier one with the same name. */
+  /** A random id that distinguishes this mirror from an earlier one with the same name. */
   readonly id: string
   readonly order: DesiredMirrorState
   /** The bootstrap servers of the source, separated by commas. */
@@ -47,7 +47,7 @@ export interface MirrorTopicState {
   readonly sourceClusterId: string
   /** The zero uuid if the source is older than Kafka 2.8. */
   readonly sourceTopicId: string
-  /** The topic was the source before. Its records from these offsets on must go before it is mirrored. */
+  /** After a failback, the former source is truncated to these offsets before mirroring starts. */
   readonly truncateTo?: readonly number[]
   /** The mirror has stopped. The records below these offsets are the source's. */
   readonly stoppedAt?: readonly number[]
@@ -61,7 +61,7 @@ export interface MirrorTopicState {
 
 /**
  * A tagged field of a Produce request. It asks to append batches of a backup with their offsets. Its data is the offset
- * that the log must have reached, as int64, and then the `linkId` of the topic's mark.
+ * that the log must have reached, as int64, and then the `linkId` of the topic's `MirrorTopicState`.
  */
 export const RESTORE_TAG = 20_308
 
@@ -125,13 +125,13 @@ export function isMirrorConfig(key: string, value: string): boolean {
   return key === PRODUCER_ID_FLOOR && parseProducerIdFloor(value) > 0
 }
 
-/** The mirrors of a cluster by name, and the marks by topic. */
+/** A cluster's mirrors by name, and the state of each mirror topic. */
 export interface MirrorConfigs {
   readonly links: ReadonlyMap<string, MirrorLink>
   readonly marks: ReadonlyMap<string, MirrorTopicState>
 }
 
-/** Finds the valid links and marks among the default configs of brokers. */
+/** Extracts the valid links and topic states from the default broker configs. */
 export function mirrorConfigsOf(configs: Iterable<readonly [string, string]>): MirrorConfigs {
   const links = new Map<string, MirrorLink>()
   const marks = new Map<string, MirrorTopicState>()

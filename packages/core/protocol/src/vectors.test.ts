@@ -202,7 +202,7 @@ describe('stored records', () => {
     expect(ofKind('coordinator-record').length).toBe(59)
   })
 
-  it('with an unknown type are not reported as damaged', () => {
+  it('with an unknown type are not reported as corrupt', () => {
     expect(decodeGroupRecord(Buffer.from('7fff', 'hex'), null)).toBeNull()
     expect(() => decodeGroupRecord(Buffer.from('7f', 'hex'), null)).toThrow(ProtocolError)
     expect(() => decodeGroupRecord(Buffer.from('00020001', 'hex'), null)).toThrow(ProtocolError)

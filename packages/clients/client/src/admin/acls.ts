@@ -13,7 +13,7 @@ import { KafkaError } from '../errors.ts'
 import { CALL_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, many, type OneOrMany, Outcomes } from './partial.ts'
 
-/** The numbers that the protocol uses. */
+/** Protocol codes. */
 const RESOURCES = { topic: 2, group: 3, cluster: 4, 'transactional-id': 5, 'delegation-token': 6, user: 7 } as const
 const PATTERNS = { literal: 3, prefixed: 4 } as const
 const OPERATIONS = {
@@ -63,7 +63,7 @@ const ACL_FIELDS: OptionRules<Acl> = {
   permission: option.knownAs(option.oneOf(...Object.keys(PERMISSIONS)), 'permissionType'),
 }
 
-/** The ACL with the codes of the protocol. */
+/** Converts an ACL to protocol codes. */
 export function bindingOf(acl: Acl): AclBinding {
   return {
     resourceType: RESOURCES[acl.resource],

@@ -89,7 +89,7 @@ describe('the admin with a real node', () => {
     expect([succeeded.length, [...failed.keys()]]).toEqual([1, ['timed-7']])
   })
 
-  it('shows the lag of a group in records and in time, plans a reset, and makes it', async () => {
+  it('shows the lag of a group in records and in time, plans a reset, and applies it', async () => {
     await admin.topics.create({ name: 'read', partitions: 2 })
     await fill('read', 10)
     await admin.groups.commit('billing', [

@@ -4,12 +4,12 @@ import type { Kafka } from '../kafka.ts'
 
 export interface AuditQuery {
   readonly auditTopic: string
-  /** In ms since 1970. */
+  /** In ms since the epoch. */
   readonly sinceMs: number
   readonly untilMs?: number | undefined
   readonly topic?: string | undefined
   readonly principal?: string | undefined
-  /** Ends the reading, without an error. */
+  /** Stops reading without an error. */
   readonly signal?: AbortSignal
 }
 
@@ -30,7 +30,7 @@ export interface OffsetRange {
   readonly to: number
 }
 
-/** What one client has done with one topic. */
+/** One client's produce or consume activity on one topic. */
 export interface TopicUse {
   readonly topic: string
   readonly action: 'produced' | 'consumed'
@@ -47,11 +47,14 @@ export interface TopicUse {
 export interface UseReport {
   /** The newest first. */
   readonly uses: readonly TopicUse[]
-  /** Each is a sentence with a reason why uses may be missing. */
+  /** Reasons why the report may be incomplete. */
   readonly warnings: readonly string[]
 }
 
-/** null if the brokers have none. Throws KafkaError, for example without DESCRIBE_CONFIGS for the cluster. */
+/**
+ * Returns null if no audit topic is configured. Throws KafkaError, for example without DESCRIBE_CONFIGS for the
+ * cluster.
+ */
 export async function auditTopicOf(kafka: Kafka): Promise<string | null> {
   const { cluster, configs } = kafka.admin()
   const { id } = (await cluster.describe()).brokers.find(({ isFenced }) => !isFenced)!
@@ -100,7 +103,7 @@ export async function readAudit(
   return [...warnings]
 }
 
-/** Who has produced and consumed. An interval counts as a whole if a part of it is in the time. Throws KafkaError. */
+/** Reports who produced and consumed. Intervals that overlap the time range count in full. Throws KafkaError. */
 export async function readUses(kafka: Kafka, query: AuditQuery): Promise<UseReport> {
   const uses = new Map<string, TopicUse>()
   const warnings = await readAudit(kafka, query, (event) => {
@@ -142,7 +145,7 @@ function detailsOf({ event, details }: StoredAuditEvent): UseDetails | null {
   return event === 'produced' || event === 'consumed' ? (details as UseDetails) : null
 }
 
-/** null for a record of another program. */
+/** Returns null if the record is not an audit event. */
 function eventOf(value: Buffer | null): StoredAuditEvent | null {
   try {
     const event = JSON.parse(String(value)) as StoredAuditEvent

@@ -37,7 +37,7 @@ export interface Feature {
   readonly name: string
   /** The current level. 0 if the feature is off. */
   readonly level: number
-  /** The levels that the answering broker supports. */
+  /** The levels that the responding broker supports. */
   readonly supported: { readonly min: number; readonly max: number }
 }
 
@@ -47,7 +47,7 @@ export interface QuorumReplica {
   /** The controller listeners of a voter. Empty for an observer, and if the brokers are older than 3.9. */
   readonly endpoints: readonly { readonly name: string; readonly host: string; readonly port: number }[]
   readonly endOffset: number
-  /** The time of its last fetch, in ms since 1970. null if the leader has received none. */
+  /** The time of its last fetch, in ms since the epoch. null if the leader has received none. */
   readonly lastFetch: number | null
   readonly lastCaughtUp: number | null
 }
@@ -72,7 +72,7 @@ export interface LogDirectory {
   readonly isCordoned: boolean
   readonly replicas: readonly (TopicPartition & {
     readonly bytes: number
-    /** The number of records that the replica does not have yet. During a move, this is the rest. */
+    /** The number of records that the replica still has to copy. */
     readonly lag: number
     /** True for the new copy while the replica moves to another directory. */
     readonly isFuture: boolean
@@ -241,7 +241,7 @@ export class Cluster {
   }
 }
 
-/** @internal Asks the active controller through the broker `to`. */
+/** @internal Queries the active controller through the broker `to`. */
 export async function describeQuorum(
   engine: Engine,
   to: Destination,

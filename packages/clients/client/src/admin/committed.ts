@@ -119,8 +119,8 @@ interface AnsweredTopic {
 }
 
 /**
- * Returns the first error about the coordinator. Such an error is only in the results of the partitions, but the engine
- * needs it to look for the coordinator again.
+ * Returns the first coordinator error. It appears only per partition, but the engine needs it to rediscover the
+ * coordinator.
  */
 function coordinatorError(topics: readonly AnsweredTopic[]): number {
   const errorCode = topics[0]?.partitions[0]?.errorCode ?? ErrorCode.NONE

@@ -25,7 +25,7 @@ export interface ConfigResource {
   readonly name: string
 }
 
-/** The source of a value. If several sources have the key, the first one in this order counts. */
+/** The source of a config value, in order of precedence. */
 export type ConfigSource =
   | 'topic'
   | 'group'
@@ -191,10 +191,7 @@ interface AlterableConfig {
   unknownTags: null
 }
 
-/**
- * Groups resources by the broker that can answer. Each broker answers for its own configs and loggers, any broker for
- * all others.
- */
+/** Groups resources by destination. Broker configs and loggers must be requested from that broker. */
 function byDestination(resources: readonly ConfigResource[], others: Destination): [Destination, ConfigResource[]][] {
   const groups = new Map<string, [Destination, ConfigResource[]]>()
   for (const resource of resources) {

@@ -22,7 +22,7 @@ export interface DeadLetterSummary {
   readonly reason: string | null
   readonly waiting: number
   readonly redriven: number
-  /** The time of the newest record, in ms since 1970. */
+  /** The time of the newest record, in ms since the epoch. */
   readonly newest: number
 }
 
@@ -36,8 +36,8 @@ const AT_ONCE = 16
 const MAX_SUMMARIES = 10_000
 
 /**
- * `admin.deadLetters`: finds, reads and redrives dead letters. A dead letter *waits* until it is redriven. It stays in
- * its topic after that, and the topic `TOPIC.redriven` remembers it.
+ * `admin.deadLetters`: finds, reads and redrives dead letters. A dead letter is *waiting* until it is redriven. It then
+ * stays in its topic, and the redrive is recorded in the topic `TOPIC.redriven`.
  */
 export class DeadLetters {
   readonly #engine: Engine
@@ -89,7 +89,7 @@ export class DeadLetters {
     }
   }
 
-  /** Counts the records of `read`. The entry with the most waiting records is the first. */
+  /** Summarizes the records of `read`, sorted by waiting count in descending order. */
   async summarize(topic: string, options: ReadDeadLettersOptions = {}): Promise<DeadLetterSummary[]> {
     checkOptions('`deadLetters.summarize`', options, { ...CALL_OPTIONS, source: option.internal })
     const all = new Map<string, { -readonly [K in keyof DeadLetterSummary]: DeadLetterSummary[K] }>()
@@ -107,7 +107,7 @@ export class DeadLetters {
 
   /**
    * Delivers each waiting record again, only to the group that failed: it goes to the topic `GROUP.retry.0`. Each
-   * record is redriven once, also if calls overlap or one is killed. If it fails again, it is a new dead letter.
+   * record is redriven once, even if calls overlap or one is killed. If it fails again, it is a new dead letter.
    *
    * Check `skipped` in the result. Throws a KafkaError, for example TOPIC_AUTHORIZATION_FAILED or
    * TRANSACTIONAL_ID_AUTHORIZATION_FAILED. After an error, call it again for the rest.
@@ -176,5 +176,5 @@ export class DeadLetters {
 
 const OTHERS = { group: null, origin: null, reason: 'other reasons' }
 const NOT_FOR_THIS_USER = new Set(['TOPIC_AUTHORIZATION_FAILED', 'UNKNOWN_TOPIC_OR_PARTITION'])
-/** Registries and workers of Connect find each other in groups with these protocols. */
+/** Protocol types of Schema Registry and Connect worker groups, which consume no records. */
 const NO_READERS = new Set(['sr', 'connect'])

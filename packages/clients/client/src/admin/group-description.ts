@@ -27,7 +27,7 @@ export interface GroupMember {
   /** The `group.instance.id`. null for members without one. */
   readonly instanceId: string | null
   readonly clientId: string
-  /** The member's address for the broker, for example `/10.0.0.7`. */
+  /** The member's address as seen by the broker, for example `/10.0.0.7`. */
   readonly host: string
   /** Empty if the group does not assign partitions, for example in Kafka Connect. */
   readonly assignment: readonly TopicPartition[]
@@ -36,7 +36,7 @@ export interface GroupMember {
    * protocol.
    */
   readonly userData?: Buffer
-  /** `host:port` where a member of a streams group answers queries, if it does. */
+  /** The `host:port` at which a streams group member serves interactive queries. */
   readonly applicationServer?: string
   /** Set in a streams group. The threads of one process have the same id. */
   readonly processId?: string
@@ -174,9 +174,7 @@ function sourcesOf({ sourceTopics, repartitionSourceTopics }: Subtopology): stri
   return [...sourceTopics, ...repartitionSourceTopics.map(({ name }) => name)]
 }
 
-/**
- * Returns the numbers of partitions of the topics that the application reads. Topics that do not exist are left out.
- */
+/** Returns the partition count of each existing source topic. */
 async function partitionCounts(
   engine: Engine,
   { topology }: StreamsGroup,

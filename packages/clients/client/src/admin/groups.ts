@@ -53,7 +53,7 @@ export class Groups {
   }
 
   /**
-   * Returns all groups that this user has permission to see, sorted by id. With `brokers`, only those that these
+   * Returns all groups that this user is authorized to describe, sorted by id. With `brokers`, only those that these
    * brokers coordinate.
    */
   async list(options: AdminCallOptions & { readonly brokers?: readonly number[] } = {}): Promise<ListedGroup[]> {
@@ -195,8 +195,8 @@ export class Groups {
   }
 
   /**
-   * Removes members from the group. `instanceIds` are the ids of static members (KIP-345). Members that still run join
-   * again. Throws PartialError, for example with UNKNOWN_MEMBER_ID.
+   * Removes members from the group. `instanceIds` are the ids of static members (KIP-345). Members that still run
+   * rejoin. Throws PartialError, for example with UNKNOWN_MEMBER_ID.
    */
   async removeMembers(
     groupId: string,
@@ -225,7 +225,7 @@ export class Groups {
   }
 }
 
-/** Makes a call for each group, because each group can have another coordinator. */
+/** Sends one request per group, because the coordinators may differ. */
 async function each<T>(groupIds: readonly string[], call: (groupId: string) => Promise<T>): Promise<T[]> {
   const results = await Promise.all(
     groupIds.map(async (groupId) => {

@@ -12,9 +12,9 @@ export interface HealthProblem {
   readonly kind: 'controller' | 'broker' | 'directory' | 'partition'
   /** For example `controller 2` or `orders-0`. */
   readonly subject: string
-  /** In one or two words. */
+  /** A label of one or two words. */
   readonly problem: string
-  /** What it means, and what to do. */
+  /** An explanation and a remedy. */
   readonly details: string
 }
 
@@ -30,10 +30,10 @@ const LATE_MS = 3000
 /** A directory with less free space than both limits is full. */
 const FULL_BYTES = 100e6
 const FULL_SHARE = 0.01
-/** The time for each question to a broker, in ms. */
+/** The timeout of each broker request. */
 const CALL = { totalTimeoutMs: 5000 } as const
 
-/** By the clock of the quorum's leader, so that a wrong clock of the client does not matter. */
+/** Uses the quorum leader's clock, so client clock skew does not matter. */
 export function isCaughtUp({ leaderId, voters }: Quorum, replica: QuorumReplica): boolean {
   const leader = voters.find(({ nodeId }) => nodeId === leaderId)
   if (replica === leader) return true
@@ -41,7 +41,7 @@ export function isCaughtUp({ leaderId, voters }: Quorum, replica: QuorumReplica)
   return replica.lastCaughtUp !== null && now - replica.lastCaughtUp < LATE_MS
 }
 
-/** `isController` tells whether a node that does not vote has the role of a controller. */
+/** `isController` reports whether an observer has the controller role. */
 export function quorumProblems(quorum: Quorum, isController: (nodeId: number) => boolean): HealthProblem[] {
   const found = new Map<number, readonly [problem: string, details: string]>()
   for (const voter of quorum.voters.filter((one) => !isCaughtUp(quorum, one))) {
@@ -73,8 +73,8 @@ export function directoryProblems(directories: readonly LogDirectory[]): HealthP
 }
 
 /**
- * Asks each broker for its directories, and the quorum through each broker. Ends within about 20 s after the cluster
- * is described, also if nodes hang. Needs DESCRIBE on the cluster. Throws a KafkaError if no broker responds, and for
+ * Asks each broker for its directories, and the quorum through each broker. Ends within about 20 s after the cluster is
+ * described, even if nodes hang. Needs DESCRIBE on the cluster. Throws a KafkaError if no broker responds, and for
  * CLUSTER_AUTHORIZATION_FAILED.
  */
 export async function checkHealth(engine: Engine, admin: Admin): Promise<HealthProblem[]> {
@@ -137,7 +137,7 @@ async function reportOf(engine: Engine, admin: Admin, id: number): Promise<Repor
   return { id, directories, quorum: hasQuorum ? quorum : null }
 }
 
-/** A missing permission says nothing about the cluster. */
+/** Rethrows authorization failures, which say nothing about cluster health. */
 function asProblem(error: unknown): KafkaError {
   if (error instanceof KafkaError && error.code !== 'CLUSTER_AUTHORIZATION_FAILED') return error
   throw error
@@ -147,7 +147,7 @@ function brokerProblem(id: number, problem: string, details: string): HealthProb
   return { kind: 'broker', subject: `broker ${id}`, problem, details }
 }
 
-/** A sentence about the offline replicas on brokers that run, with a space before it. Empty if there are none. */
+/** Describes offline replicas on live brokers, with a leading space. Empty if there are none. */
 export function offlineReplicasText(partitions: TopicInfo['partitions'], running: readonly number[]): string {
   const ids = running.filter((id) => partitions.some(({ offline }) => offline.includes(id)))
   if (ids.length === 0) return ''

@@ -1,4 +1,4 @@
-/** Finds out how far a group is behind, in records and in time. */
+/** Computes consumer group lag, in records and in time. */
 import {
   type BatchLimits,
   batchBaseTimestamp,
@@ -21,10 +21,7 @@ import { type AdminCallOptions, Outcomes, partial } from './partial.ts'
 import { partitionName } from './partitions.ts'
 import { type ShareOffset, shareOffsets } from './share-groups.ts'
 
-/**
- * A console asks for the lag every few seconds, and may share its thread with a broker. So it does not decompress huge
- * batches.
- */
+/** The console polls the lag and may share its thread with a broker, so huge batches are not decompressed. */
 const LIMITS: BatchLimits = { bytes: 1024 * 1024, objects: 1024 * 1024 }
 
 export interface PartitionLag extends TopicPartition {
@@ -50,7 +47,7 @@ export interface PartitionLag extends TopicPartition {
 export interface LagOptions extends AdminCallOptions {
   /** Also returns `lagMs`. For this, the call reads one batch from each partition with a lag. */
   readonly time?: boolean
-  /** Leaves out the partitions for which this function returns false. The call does not ask their leaders. */
+  /** Filters the partitions. The leaders of excluded partitions are not contacted. */
   readonly only?: (partition: TopicPartition) => boolean
 }
 
@@ -118,8 +115,7 @@ async function lagOf(
 ): Promise<PartitionLag> {
   // Records before the start are deleted, so they do not count.
   const next = Math.max(committed?.offset ?? start, start)
-  // The records that a share group has finished after its start offset do not count. Most of the time, they are the
-  // first ones.
+  // Excludes records that a share group has completed past its start offset. These are usually the earliest.
   const unfinished = committed !== null && 'unfinished' in committed ? committed.unfinished : null
   const lag = Math.max(0, Math.min(end - next, unfinished ?? Infinity))
   const written = !time || lag === 0 ? null : await timestampAt(engine, { topic, partition }, end - lag, options)
@@ -144,7 +140,7 @@ async function timestampAt(
   return null
 }
 
-/** Makes no objects for records and headers, because a small compressed batch can hold millions of them. */
+/** Allocates no record or header objects, because a small compressed batch can hold millions. */
 function timestampIn(bytes: Buffer, at: number, offset: number): number | null {
   if (batchMagic(bytes, at) < 2) {
     return readRecords(bytes, at, LIMITS).records?.find((record) => record.offset >= offset)?.timestamp ?? null

@@ -14,7 +14,7 @@ import { type PartitionSelection, partitionName, partitionsOf } from './partitio
  * - `end`: after the last record that consumers can read.
  * - `max-timestamp`: the record with the latest timestamp. Needs brokers from 3.0 on.
  * - `local-start`, `last-tiered`: the first local record and the last remote one, with tiered storage.
- * - A Date or ms since 1970: the first record at this time or later. If there is none, the end.
+ * - A Date or ms since the epoch: the first record at this time or later. If there is none, the end.
  */
 export type OffsetPosition = keyof typeof POSITIONS | Date | number
 

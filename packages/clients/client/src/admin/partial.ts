@@ -2,7 +2,6 @@
 import { ErrorCode } from '@ottla/protocol'
 import { brokerError, KafkaError, type KafkaErrorDetails } from '../errors.ts'
 
-/** One value or several. */
 export type OneOrMany<T> = T | readonly T[]
 
 export function many<T>(values: OneOrMany<T>): readonly T[] {

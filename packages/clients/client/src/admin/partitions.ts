@@ -1,4 +1,3 @@
-/** Selects the partitions for a call. */
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { groupBy } from '../group-by.ts'

@@ -21,7 +21,7 @@ export interface Reassignment extends TopicPartition {
 
 const SERVER_TIMEOUT_MS = 30_000
 
-/** Chooses the brokers and the leaders of partitions. */
+/** `admin.replicas`: partition reassignment and leader election. */
 export class Replicas {
   readonly #engine: Engine
 
@@ -68,8 +68,8 @@ export class Replicas {
   }
 
   /**
-   * Starts to move partitions to other brokers. `reassignments` shows the moves that are not complete. If `replicas` is
-   * null, the move is cancelled. Throws PartialError, for example with INVALID_REPLICA_ASSIGNMENT.
+   * Starts partition reassignments, which `reassignments` lists until they complete. `replicas: null` cancels one.
+   * Throws PartialError, for example with INVALID_REPLICA_ASSIGNMENT.
    */
   async reassign(
     moves: OneOrMany<TopicPartition & { readonly replicas: readonly number[] | null }>,
@@ -101,7 +101,7 @@ export class Replicas {
     return outcomes.settle()
   }
 
-  /** Returns the moves that are not complete. Throws a KafkaError, for example CLUSTER_AUTHORIZATION_FAILED. */
+  /** Returns the reassignments in progress. Throws a KafkaError, for example CLUSTER_AUTHORIZATION_FAILED. */
   async reassignments(options: AdminCallOptions = {}): Promise<Reassignment[]> {
     checkOptions('`replicas.reassignments`', options, CALL_OPTIONS)
     const type = ListPartitionReassignmentsRequestType

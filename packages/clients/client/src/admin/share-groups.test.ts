@@ -2,7 +2,7 @@ import { startKafka } from '@ottla/testing'
 import { expect, it } from 'vitest'
 import { Kafka } from '../index.ts'
 
-it('describes a share group, shows how far it is, and resets it', async () => {
+it('describes a share group, reports its lag, and resets it', async () => {
   const server = await startKafka({ topics: [{ name: 'jobs', partitions: 1 }] })
   await using kafka = new Kafka({ brokers: server.brokers })
   const { groups } = kafka.admin()

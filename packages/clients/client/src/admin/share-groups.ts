@@ -95,7 +95,7 @@ export async function setShareOffsets(
   return outcomes.settle()
 }
 
-/** A share group forgets its start offsets of whole topics. Throws PartialError. */
+/** Deletes a share group's start offsets for whole topics. Throws PartialError. */
 export async function deleteShareOffsets(
   engine: Engine,
   groupId: string,

@@ -19,7 +19,7 @@ export interface DelegationToken {
   readonly hmac: Buffer
   /** For example `User:alice`. */
   readonly owner: string
-  /** All times are in ms since 1970. */
+  /** All times are in ms since the epoch. */
   readonly issuedAt: number
   readonly expiresAt: number
   /** The token cannot be renewed beyond this time. */
@@ -65,7 +65,7 @@ export class Tokens {
   }
 
   /**
-   * Returns the tokens that this user has permission to see. Throws a KafkaError, for example
+   * Returns the tokens that this user is authorized to describe. Throws a KafkaError, for example
    * DELEGATION_TOKEN_AUTH_DISABLED.
    */
   async list(options: AdminCallOptions = {}): Promise<DelegationToken[]> {
@@ -83,8 +83,8 @@ export class Tokens {
   }
 
   /**
-   * Renews the token. Returns its new end, in ms since 1970. Throws a KafkaError, for example DELEGATION_TOKEN_EXPIRED
-   * or DELEGATION_TOKEN_NOT_FOUND.
+   * Renews the token. Returns its new expiry time, in ms since the epoch. Throws a KafkaError, for example
+   * DELEGATION_TOKEN_EXPIRED or DELEGATION_TOKEN_NOT_FOUND.
    */
   async renew(hmac: Buffer, periodMs = -1, options: AdminCallOptions = {}): Promise<number> {
     checkOptions('`tokens.renew`', options, CALL_OPTIONS)
@@ -94,8 +94,8 @@ export class Tokens {
   }
 
   /**
-   * Ends the token, now or after `periodMs`. Returns its end, in ms since 1970. Throws a KafkaError, for example
-   * DELEGATION_TOKEN_NOT_FOUND.
+   * Expires the token, now or after `periodMs`. Returns its expiry time, in ms since the epoch. Throws a KafkaError,
+   * for example DELEGATION_TOKEN_NOT_FOUND.
    */
   async expire(hmac: Buffer, periodMs = -1, options: AdminCallOptions = {}): Promise<number> {
     checkOptions('`tokens.expire`', options, CALL_OPTIONS)

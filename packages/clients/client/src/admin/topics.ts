@@ -69,8 +69,8 @@ export class Topics {
   }
 
   /**
-   * Returns all topics that this user has permission to see, sorted by name. `internal` adds internal topics, such as
-   * `__consumer_offsets`.
+   * Returns all topics that this user is authorized to describe, sorted by name. `internal` adds internal topics, such
+   * as `__consumer_offsets`.
    */
   async list(options: AdminCallOptions & { readonly internal?: boolean } = {}): Promise<TopicInfo[]> {
     checkOptions('`topics.list`', options, { ...CALL_OPTIONS, internal: option.boolean })
@@ -175,7 +175,7 @@ export class Topics {
   }
 
   /**
-   * Adds partitions until the topic has `total`. Existing records are not moved. So new records may be in another
+   * Adds partitions until the topic has `total`. Existing records are not moved, so new records may be in another
    * partition than older records with the same key. Throws a KafkaError, for example INVALID_PARTITIONS if the topic
    * has that many already.
    */

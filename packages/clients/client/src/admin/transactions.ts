@@ -26,7 +26,7 @@ export interface ListedTransaction {
 export interface TransactionDescription extends ListedTransaction {
   readonly producerEpoch: number
   readonly timeoutMs: number
-  /** The start of the open transaction, in ms since 1970. null if there is none. */
+  /** The start of the open transaction, in ms since the epoch. null if there is none. */
   readonly startedAt: number | null
   readonly partitions: readonly TopicPartition[]
 }

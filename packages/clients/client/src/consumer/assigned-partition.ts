@@ -23,12 +23,11 @@ export class AssignedPartition {
   #chunks: Chunk[] = []
   #reading = false
   /**
-   * Records that the user's code did not process, for example because the partition was paused. They are delivered
-   * again.
+   * Records that the application did not process, for example because the partition was paused. They are redelivered.
    */
   #returned: ConsumerRecord[] = []
   #bufferedBytes = 0
-  /** The place of the last damaged records, and how often they were fetched. */
+  /** The offset of the last corrupt batch, and how many times it was fetched. */
   #damage = { offset: -1, times: 0 }
   #paused = false
   #postponed = false
@@ -41,11 +40,11 @@ export class AssignedPartition {
    */
   onChange: ((partition: AssignedPartition) => void) | null = null
 
-  /** The start, as long as its offset is unknown. null when the offset is known. */
+  /** The requested start position, or null once it is resolved to an offset. */
   start: StartOffset | 'reset' | null
-  /** The position that the broker has refused as out of range, until the new one is known. Otherwise -1. */
+  /** The position that the broker has rejected as out of range, until the new one is known. Otherwise -1. */
   outOfRange = -1
-  /** The id of the topic to which the offsets belong. The zero uuid while it is unknown. */
+  /** The id of the topic to which the offsets belong. The zero uuid while unknown. */
   topicId: Uuid = ZERO_UUID
   fetchOffset = -1
   /**
@@ -57,23 +56,21 @@ export class AssignedPartition {
   fetchGeneration = 0
   /** The broker that was last chosen to fetch from. */
   sourceId = -1
-  /** The partition is not fetched before this time. It is a time of the monotonic clock. */
+  /** Backoff: the earliest monotonic time of the next fetch. */
   notBefore = 0
   /** The number of errors since the last successful request. */
   failures = 0
   /** The last response was empty, so the next request may wait. */
   caughtUp = false
-  /** The leader has asked this consumer to read from this follower (KIP-392), until `preferredUntil`. */
+  /** The preferred read replica (KIP-392), valid until `preferredUntil`. */
   preferredReplica = -1
   preferredUntil = 0
 
   /** The number of records that are being processed, plus the holders from `Feed.retain`. */
   busy = 0
-  /** Changes when the user's code gets records, has processed some, or says that it is still working. */
+  /** Changes whenever the application receives or resolves records, or calls `touch`. */
   activity = 0
-  /**
-   * Changes after a seek, and when the partition is removed. Records that were delivered before then no longer count.
-   */
+  /** Changes on seek and on removal, which invalidates previously delivered records. */
   version = 0
   /** The last `version` before the partition was removed. -1 while it is assigned. */
   removedAtVersion = -1
@@ -82,7 +79,7 @@ export class AssignedPartition {
   processed = -1
   /** The leader epoch of the last processed record. */
   processedEpoch = -1
-  /** The timestamp of the last processed record, in ms since 1970. */
+  /** The timestamp of the last processed record, in ms since the epoch. */
   processedTimestamp = -1
   committed = -1
   highWatermark = -1
@@ -136,8 +133,8 @@ export class AssignedPartition {
   }
 
   /**
-   * True while no records are delivered: the partition moves to another member, the consumer stops, or the partition is
-   * new and the user's code may still call `seek`.
+   * True while delivery is suspended: during revocation or shutdown, or while the application may still `seek` a newly
+   * assigned partition.
    */
   get withheld(): boolean {
     return this.#withheld
@@ -148,13 +145,13 @@ export class AssignedPartition {
     this.onChange?.(this)
   }
 
-  /** The offset of the next record for the user's code. -1 while it is unknown. */
+  /** The offset of the next record for the application. -1 while unknown. */
   get position(): number {
     if (this.start !== null) return -1
     return this.#returned.length > 0 ? this.#returned[0]!.offset : this.#reader.position
   }
 
-  /** True while the user's code processes records of this partition. */
+  /** True while the application processes records of this partition. */
   get isInUse(): boolean {
     return this.held || this.busy > 0
   }
@@ -163,7 +160,7 @@ export class AssignedPartition {
     return this.#bufferedBytes
   }
 
-  /** True if there may be records for the user's code. */
+  /** True if there may be records for the application. */
   get hasRecords(): boolean {
     return this.#chunks.length > 0 || this.#returned.length > 0
   }
@@ -172,7 +169,7 @@ export class AssignedPartition {
     return this.hasRecords && !this.#paused && !this.#postponed && !this.#held && !this.#withheld
   }
 
-  /** Continues at another place. Forgets all fetched records, and records that are being processed no longer count. */
+  /** Repositions the partition, discarding fetched records and invalidating those in progress. */
   seek(start: StartOffset | 'reset', leaderEpoch = -1): void {
     this.version++
     this.outOfRange = -1
@@ -185,7 +182,7 @@ export class AssignedPartition {
     this.onChange?.(this)
   }
 
-  /** Forgets all fetched records and fetches from `offset` on, if it is known. */
+  /** Discards all fetched records and fetches from `offset` on, if it is known. */
   #fetchFrom(offset: number | null, leaderEpoch: number): void {
     this.fetchGeneration++
     this.caughtUp = false
@@ -219,10 +216,7 @@ export class AssignedPartition {
     this.onChange?.(this)
   }
 
-  /**
-   * Returns up to `limit` records. May return none, because some fetched records are not for the user. Throws
-   * CORRUPT_MESSAGE.
-   */
+  /** Returns up to `limit` records, or none if only control or aborted records were fetched. Throws CORRUPT_MESSAGE. */
   read(limit: number): ConsumerRecord[] {
     try {
       return this.#read(limit)
@@ -256,13 +250,13 @@ export class AssignedPartition {
     this.#reading = true
   }
 
-  /** Takes back records that were not processed, to deliver them again. */
+  /** Requeues unprocessed records for redelivery. */
   giveBack(records: readonly ConsumerRecord[]): void {
     this.#returned = [...records, ...this.#returned]
     this.onChange?.(this)
   }
 
-  /** Call it when all records below `offset` are processed. */
+  /** Marks all records below `offset` as processed. */
   resolve(offset: number, leaderEpoch: number, timestamp: number): void {
     this.activity++
     this.processed = offset
@@ -271,8 +265,8 @@ export class AssignedPartition {
   }
 
   /**
-   * Returns the valid records before the damaged place, if there are any. The next call fetches the others again, from
-   * the leader, because they may have been damaged on the way. If that does not help, it throws the error.
+   * Returns the valid records before the corruption. The rest is refetched from the leader, in case it was corrupted in
+   * transit. Throws if the corruption persists.
    */
   #broken(records: ConsumerRecord[], error: string): ConsumerRecord[] {
     if (records.length > 0) return records
@@ -296,7 +290,7 @@ export class AssignedPartition {
   }
 }
 
-/** Damaged records are fetched this often. */
+/** The maximum number of fetch attempts for a corrupt batch. */
 const MAX_FETCHES = 3
 
 export function keyOf(topic: string, partition: number): string {

@@ -16,19 +16,19 @@ import {
 } from '@ottla/protocol'
 import { type ConsumerRecord, NO_HEADERS, type RecordHeaders } from './record.ts'
 
-/** The bytes that a broker has sent for one partition: complete batches, and maybe the beginning of another one. */
+/** One partition's fetched bytes: complete batches, possibly followed by a partial one. */
 export interface Chunk {
   readonly bytes: Buffer
-  /** null if the user wants all records. */
+  /** null with `read_uncommitted`. */
   readonly aborted: readonly AbortedTransaction[] | null
 }
 
 /**
- * One list of records gets no more when it keeps this much memory alive, in bytes. The response for one partition can
- * hold hundreds of small batches that each grow to many megabytes.
+ * Limits the memory retained by one list of records. A partition's response can hold hundreds of small batches that
+ * each decompress to many megabytes.
  */
 const MAX_LIST_BYTES = 64 * 1024 * 1024
-/** The memory for a record or a header, with its views. */
+/** The estimated memory of a record or header object, including its buffer views. */
 const OBJECT_BYTES = 256
 
 /** Decodes the records of Fetch responses, a few at a time. It decompresses only one batch at a time to save memory. */
@@ -76,12 +76,12 @@ export class BatchReader {
     return this.#batchEnd
   }
 
-  /** True if the list of the last `read` must get no more records. */
+  /** True if the list of the last `read` has reached its memory limit. */
   get isListFull(): boolean {
     return this.#listBytes >= MAX_LIST_BYTES
   }
 
-  /** Goes on after the batch that exceeds a limit. */
+  /** Skips the batch that exceeds a limit. */
   skipBatch(): void {
     this.position = Math.max(this.position, this.#batchEnd)
     this.error = null
@@ -89,7 +89,7 @@ export class BatchReader {
     this.#open = false
   }
 
-  /** Begins to read a chunk. Forgets the rest of the previous one. */
+  /** Starts reading a chunk, discarding the rest of the previous one. */
   start(chunk: Chunk): void {
     this.#chunk = chunk
     this.#at = 0
@@ -207,10 +207,7 @@ export class BatchReader {
     return { topic, partition, offset, timestamp, key, value, headers: NO_HEADERS, leaderEpoch: -1, attempt: 1 }
   }
 
-  /**
-   * Returns false for transaction markers. Also returns false for records of aborted transactions if the user wants
-   * only committed records.
-   */
+  /** False for transaction markers and, with `read_committed`, for aborted batches. */
   #isVisible(bytes: Buffer, at: number): boolean {
     return this.#aborted?.isAborted(bytes, at) !== true && !isControlBatch(bytes, at)
   }

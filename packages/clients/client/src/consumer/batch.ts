@@ -10,23 +10,23 @@ export interface RecordBatch<R extends ConsumerRecord<unknown, unknown> = Consum
   readonly highWatermark: number
   /**
    * True if you should not process the rest of the records. The partition moves to another member, or your code has
-   * called `seek`, `pause` or `stop`. Records that are not resolved are delivered again, here or to the other member.
+   * called `seek`, `pause` or `stop`. Records that are not resolved are redelivered, here or to the other member.
    */
   readonly isStale: boolean
   /** Marks this record and all records before it as processed. The next commit includes them. */
   resolve(record: ConsumerRecord<unknown, unknown>): void
   /**
-   * Tells the consumer that the work on this batch goes on. Without `resolve` and `touch`, `maxPollIntervalMs` ends the
-   * membership.
+   * Signals that processing is still in progress. Without `resolve` or `touch`, the consumer leaves its group after
+   * `maxPollIntervalMs`.
    */
   touch(): void
 }
 
-/** A batch, with the information to return its unprocessed records. */
+/** A delivered batch, with the state needed to requeue its unprocessed records. */
 export class Batch<R extends ConsumerRecord<unknown, unknown>> implements RecordBatch<R> {
   readonly from: AssignedPartition
   readonly records: readonly R[]
-  /** The same records, but their keys and values are bytes. */
+  /** The same records before deserialization. */
   readonly raw: readonly ConsumerRecord[]
   readonly highWatermark: number
   readonly #version: number
@@ -37,7 +37,7 @@ export class Batch<R extends ConsumerRecord<unknown, unknown>> implements Record
   readonly #end: number
   /** The offset of the last resolved record. -1 if there is none. */
   resolvedOffset = -1
-  /** True if `isStale` has returned true. The caller may have left out records then. */
+  /** True if `isStale` has returned true. The caller may have omitted records then. */
   wasSeenStale = false
 
   constructor(from: AssignedPartition, raw: readonly ConsumerRecord[], records: readonly R[]) {
@@ -63,7 +63,7 @@ export class Batch<R extends ConsumerRecord<unknown, unknown>> implements Record
     return isStale
   }
 
-  /** True after a seek, or if the partition was removed. Then it does not matter whether the records are processed. */
+  /** True after a seek or the partition's removal, when progress in this batch is irrelevant. */
   get isVoid(): boolean {
     return this.from.version !== this.#version
   }

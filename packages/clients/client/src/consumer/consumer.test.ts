@@ -172,7 +172,7 @@ describe('a consumer without a group', () => {
     },
   )
 
-  it('delivers whole batches, and the user’s code can process only a part of them', async () => {
+  it('delivers whole batches, and the application can process only a part of them', async () => {
     await fill('batches', 1000)
     await using consumer = kafka.consumer({ topics: ['batches'], autoOffsetReset: 'earliest' })
     const seen: string[] = []

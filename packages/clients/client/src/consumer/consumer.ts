@@ -163,8 +163,8 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   }
 
   /**
-   * Continues to read this partition at another place. You can call it at any time. Throws a KafkaError
-   * INVALID_ARGUMENT if this consumer does not read the partition.
+   * Changes the position of a partition. You can call it at any time. Throws a KafkaError INVALID_ARGUMENT if this
+   * consumer does not read the partition.
    */
   seek(partition: TopicPartition, to: StartOffset): void {
     this.#partition(partition).seek(to)

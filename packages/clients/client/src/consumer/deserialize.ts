@@ -57,7 +57,7 @@ export function deserialize(
 /** The client does not depend on `ottla/schema`, so it knows the errors of its serdes by their properties. */
 type SerdeFailure = { readonly code?: unknown; readonly retriable?: unknown } | null | undefined
 
-/** True if the application is wrong, and not the record. No record of the topic can be read then. */
+/** True if no registry is configured, which makes every record of the topic unreadable. */
 export function lacksRegistry(cause: unknown): boolean {
   const code = (cause as SerdeFailure)?.code
   return code === 'NO_REGISTRY' || code === 'NO_KEY'

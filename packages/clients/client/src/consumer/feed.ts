@@ -10,7 +10,7 @@ import type { Fetcher } from './fetcher.ts'
 import type { ConsumerRecord } from './record.ts'
 import type { RetryPolicy } from './retry.ts'
 
-/** The maximum number of records in a batch for single records. */
+/** The maximum batch size when records are delivered individually. */
 export const RECORDS_AT_A_TIME = 500
 const YIELD_INTERVAL_MS = 1
 
@@ -52,7 +52,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     return this.#stopped
   }
 
-  /** Call it when there are new records, when a partition is free again, or after an error. */
+  /** Call when there are new records, when a partition is free again, or after an error. */
   wake(): void {
     for (const run of this.#waiting.splice(0)) run()
   }
@@ -65,13 +65,10 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     this.wake()
   }
 
-  /**
-   * Waits for the next records. Returns null after `stop`, or if `isOver` is true. Throws errors that a retry cannot
-   * repair.
-   */
+  /** Waits for the next records. Returns null after `stop`, or if `isOver` is true. Throws non-retriable errors. */
   async take(limit: number, isOver: () => boolean = never): Promise<Batch<R> | null> {
-    // An application that never waits would keep this process from reading its connections. But many partitions mean
-    // many small batches, and a turn of the event loop for each would cost more than its records.
+    // Yield periodically, or a handler that never awaits would starve socket I/O. Yielding after every batch would be
+    // too expensive with many small batches.
     if (this.#recordsSinceYield >= RECORDS_AT_A_TIME || this.#clock.monotonic() >= this.#yieldAt) {
       await new Promise<void>((resolve) => this.#clock.defer(resolve))
       this.#recordsSinceYield = 0
@@ -89,10 +86,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     }
   }
 
-  /**
-   * Call it when the work on a batch has ended. Only its first `done` records were used, so the others are delivered
-   * again.
-   */
+  /** Releases a batch. Records after the first `done` are redelivered. */
   release(batch: Batch<R>, done: number): void {
     const partition = batch.from
     if (!batch.isVoid && done < batch.raw.length) partition.giveBack(batch.raw.slice(done))
@@ -139,15 +133,14 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     return isBusy()
   }
 
-  /** Returns null if the fetched records are not for the user. */
+  /** Returns null if nothing that was fetched is deliverable. */
   async #read(partition: AssignedPartition, limit: number): Promise<Batch<R> | null> {
     const { position: before } = partition
     const isProcessed = partition.processed === before
     const raw = this.#due(partition, partition.read(limit))
     this.#fetcher.wake()
     if (raw.length === 0) {
-      // For example, the marker of a transaction. Nobody processes it, and without this line the group would always lag
-      // behind by one.
+      // Skip offsets such as transaction markers, or the group would always lag by one.
       if (isProcessed) partition.processed = partition.position
       if (partition.position > before) this.onSkipped?.(partition)
       return null
@@ -190,8 +183,8 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   }
 
   /**
-   * Returns the records that can be delivered now. In a retry topic, records must wait for their time. They may also
-   * come from different topics with different serdes, so the result has only records from the same original topic.
+   * Returns the leading records whose retry delay has elapsed. They all come from one original topic, because serdes
+   * differ between topics.
    */
   #due(partition: AssignedPartition, raw: readonly ConsumerRecord[]): readonly ConsumerRecord[] {
     const { retry } = this

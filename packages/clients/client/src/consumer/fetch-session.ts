@@ -29,9 +29,9 @@ const FINAL_EPOCH = -1
 const LARGEST_EPOCH = 2 ** 31 - 1
 
 /**
- * A fetch session with one broker (KIP-227). The broker stores the list of partitions. So a request contains only
- * changes, and a response only partitions with news. Building a request visits only the partitions that were passed to
- * `set` or `delete` since the previous one.
+ * A fetch session with one broker (KIP-227). The broker stores the list of partitions, so a request contains only
+ * changes, and a response only partitions that changed. Building a request visits only the partitions that were passed
+ * to `set` or `delete` since the previous one.
  */
 export class FetchSession {
   readonly #settings: FetchSettings
@@ -109,7 +109,7 @@ export class FetchSession {
       })
   }
 
-  /** Brings `#sent` up to date, and returns what the broker must be told. */
+  /** Updates `#sent` and returns the changes to send to the broker. */
   #takeChanges(): { updated: FetchTarget[]; forgotten: FetchTarget[] } {
     let updated: FetchTarget[] = []
     let forgotten: FetchTarget[] = []
@@ -137,23 +137,23 @@ export class FetchSession {
   }
 
   /**
-   * Call it with each response. Returns false if the broker does not know the session. Then the next request begins a
-   * new one.
+   * Call with each response. Returns false if the broker does not know the session. Then the next request begins a new
+   * one.
    */
   accept(response: FetchResponse): boolean {
     if (response.errorCode !== ErrorCode.NONE) {
       this.reset()
       return false
     }
-    // The id is 0 if the broker has no room for another session.
+    // The id is 0 if the broker's session cache is full.
     this.#id = response.sessionId
     this.#epoch = response.sessionId === 0 ? 0 : this.#epoch === LARGEST_EPOCH ? 1 : this.#epoch + 1
     return true
   }
 
   /**
-   * Call it after an error, because the state of the session on the broker is unknown then. The next request begins a
-   * new session.
+   * Call after an error, because the state of the session on the broker is unknown then. The next request begins a new
+   * session.
    */
   reset(): void {
     this.#epoch = 0
@@ -193,7 +193,7 @@ function isSame(a: FetchTarget | undefined, b: FetchTarget): boolean {
 function forget(sent: readonly FetchTarget[], version: number): FetchRequest['forgottenTopicsData'] {
   const topics = new Map<string, FetchRequest['forgottenTopicsData'][number]>()
   for (const { partition, topicId } of sent) {
-    // If a topic was deleted and created again, there may be two topics with the same name. So use the id.
+    // If a topic was recreated, there may be two topics with the same name. So use the id.
     const key = version < FIRST_VERSION_WITH_TOPIC_IDS ? partition.topic : topicId
     let topic = topics.get(key)
     if (topic === undefined) {

@@ -129,7 +129,7 @@ describe('the fetcher', () => {
     expect(partition.position).toBe(3)
   })
 
-  it('if the broker has lost records, forgets them and continues before them', async () => {
+  it('if the broker has lost records, discards them and continues before them', async () => {
     const { asked, fetcher, add, until } = script([
       { data: [{ records: Buffer.concat([batch(3, 4), batch(4, 4)]) }] },
       { data: [{ divergingEpoch: { epoch: 4, endOffset: 4, unknownTags: null } }] },

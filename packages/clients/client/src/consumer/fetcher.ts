@@ -15,7 +15,7 @@ import { FetchSession, type FetchTarget } from './fetch-session.ts'
 import type { FetchSettings } from './options.ts'
 import { resolveOffsets } from './start-offsets.ts'
 
-/** The requests to one broker. */
+/** The fetch state for one broker. */
 interface Source {
   readonly session: FetchSession
   waiting: boolean
@@ -31,7 +31,7 @@ interface Source {
  * Each broker gets one request at a time, for all of its partitions whose buffer has room. The broker may hold this
  * request for `fetchMaxWaitMs`. Meanwhile another partition may need records: after a seek, after `resume`, or because
  * its buffer has room again. This partition does not wait. A second request fetches it on another connection, and the
- * broker responds at once.
+ * broker responds immediately.
  *
  * A request costs in proportion to the partitions that changed. All partitions are visited only after a change of
  * metadata, and when a backoff or the preference for a replica expires.
@@ -41,17 +41,17 @@ export class Fetcher {
   readonly #settings: FetchSettings
   readonly #partitions = new Map<string, AssignedPartition>()
   readonly #sources = new Map<number, Source>()
-  /** Partitions whose place in the next requests must be decided again. */
+  /** Partitions to re-evaluate before the next requests. */
   readonly #dirty = new Set<AssignedPartition>()
   #allDirty = false
-  /** The deliverable partitions, in the order of their turns. */
+  /** The deliverable partitions, in round-robin order. */
   readonly #ready = new Set<AssignedPartition>()
   /** The head of `#ready`. A new iterator would have to skip all deleted entries again. */
   readonly #nextReady = this.#ready.values()
   readonly #unpositioned = new Set<AssignedPartition>()
   /** The unpositioned partitions for the next ListOffsets request. */
   readonly #toResolve = new Set<AssignedPartition>()
-  /** The share of each partition in `#bufferedBytes`, unless it is 0. */
+  /** Each partition's nonzero contribution to `#bufferedBytes`. */
   readonly #buffered = new Map<AssignedPartition, number>()
   #bufferedBytes = 0
   /** A partition is fetched while it has fewer buffered bytes than this. */
@@ -133,9 +133,7 @@ export class Fetcher {
     else this.#buffered.set(partition, bytes)
   }
 
-  /**
-   * Throws an error that a retry cannot repair. After such an error, nothing is fetched until this call has thrown it.
-   */
+  /** Throws the pending fatal error, if any. Fetching is suspended until it has been thrown. */
   throwError(): void {
     const error = this.#error
     if (error === null) return
@@ -144,7 +142,7 @@ export class Fetcher {
     throw error
   }
 
-  /** Returns the next partition with records that can be processed now. The partitions take turns. */
+  /** Returns the next deliverable partition, round-robin. */
   take(): AssignedPartition | null {
     // An iterator that has reported its end ignores later entries, so it must never reach the end.
     if (this.#ready.size === 0) return null
@@ -380,7 +378,7 @@ export class Fetcher {
         else news = this.#take(partition, data, total) || news
       }
     }
-    // The metadata may have changed while the request was on its way.
+    // The metadata may have changed while the request was in flight.
     if (isBound) this.#checkTopicIds()
     if (news) this.#onChange()
   }
@@ -413,7 +411,7 @@ export class Fetcher {
     partition.caughtUp = bytes.length === 0
     if (bytes.length === 0) return false
     const aborted = this.#settings.isolationLevel === 'read_committed' ? (data.abortedTransactions ?? []) : null
-    // Copy small parts, because otherwise they would keep the memory of the whole response.
+    // Copy small slices, which would otherwise retain the whole response buffer.
     const own = bytes.length * SMALL_PART < total ? Buffer.from(bytes) : bytes
     partition.add({ bytes: own, aborted })
     return true
@@ -454,6 +452,6 @@ export class Fetcher {
 
 const RETRY_MS = 100
 const MAX_RETRY_MS = 1000
-/** The time in ms until the leader is asked again. It is the same as in Kafka's client. */
+/** How long a preferred read replica stays valid, as in Kafka's client. */
 const PREFERRED_REPLICA_MS = 300_000
 const SMALL_PART = 4

@@ -5,23 +5,23 @@ import type { ConsumerRecord } from './record.ts'
 import type { RetryOptions } from './retry.ts'
 
 /**
- * The start in a partition: an offset, the first record, the next new record, or the first record since a time (ms
- * since 1970).
+ * A start position: an offset, the first record, the next new record, or the first record since a time (ms since the
+ * epoch).
  */
 export type StartOffset = number | 'earliest' | 'latest' | { readonly timestamp: number }
 
-/** A value of `autoOffsetReset`. A timestamp is in ms since 1970. */
+/** A value of `autoOffsetReset`. A timestamp is in ms since the epoch. */
 export type OffsetReset = 'earliest' | 'latest' | 'none' | { readonly timestamp: number }
 
 /** Options for fetching records. They have Kafka's names, for example `fetchMinBytes` for `fetch.min.bytes`. */
 export interface FetchOptions {
   /**
-   * The start if there is no committed offset, or if its record is already deleted. With `none`, this is an error. The
-   * default `latest` delivers only new records: partitions that are created while the consumer runs are read from their
-   * start. A function chooses for each topic.
+   * Where to start if there is no committed offset, or if its record is already deleted. With `none`, this is an error.
+   * The default `latest` delivers only new records: partitions that are created while the consumer runs are read from
+   * their start. A function chooses for each topic.
    */
   readonly autoOffsetReset?: OffsetReset | ((topic: string) => OffsetReset)
-  /** `read_committed` leaves out records of aborted and open transactions. Default `read_uncommitted`. */
+  /** `read_committed` omits records of aborted and open transactions. Default `read_uncommitted`. */
   readonly isolationLevel?: 'read_committed' | 'read_uncommitted'
   /**
    * The rack or zone of this process. If the cluster allows it, the consumer reads from a replica in the same rack
@@ -102,12 +102,12 @@ export interface ConsumerOptions<S extends Subscription = string> extends FetchO
   readonly allowAutoTopicCreation?: boolean
   /**
    * The handling of records that cannot be read or whose `eachRecord` fails. By default, `run` rejects, and the record
-   * is delivered again next time.
+   * is redelivered next time.
    */
   readonly retry?: RetryOptions
   /** When this signal aborts, the consumer stops, as after `stop`. */
   readonly signal?: AbortSignal
-  /** @internal false if the owner of the consumer makes the spans, or if the records are not the application's. */
+  /** @internal false if the owner of the consumer creates the spans, or if the records are not the application's. */
   readonly isTraced?: boolean
   /** @internal Called when the consumer has passed offsets without a record, such as a transaction marker. */
   readonly onSkipped?: (partition: AssignedPartition) => void

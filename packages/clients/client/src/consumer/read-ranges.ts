@@ -4,10 +4,7 @@ import type { Kafka } from '../kafka.ts'
 import type { FetchOptions } from './options.ts'
 import type { ConsumerRecord } from './record.ts'
 
-/**
- * How often to check in ms whether all records were read. The last offsets may have no record, only a transaction
- * marker or a gap. Then no batch arrives that could show the end.
- */
+/** How often to check for completion. A range that ends in a transaction marker or gap delivers no final batch. */
 const POLL_INTERVAL_MS = 50
 
 /** `to` is exclusive. If it is null, reading never ends. */

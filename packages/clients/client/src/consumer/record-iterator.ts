@@ -4,7 +4,7 @@ import { type Feed, RECORDS_AT_A_TIME } from './feed.ts'
 import type { ConsumerRecord } from './record.ts'
 
 /**
- * The iterator for `for await`. A record counts as processed when the loop requests the next one. So the last record
+ * The iterator for `for await`. A record counts as processed when the loop requests the next one, so the last record
  * before `break` does not count, because the iterator cannot distinguish `break` from an error.
  */
 export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implements AsyncIterableIterator<R, undefined> {
@@ -12,7 +12,7 @@ export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implemen
   readonly #begin: () => Promise<void>
   #batch: Batch<R> | null = null
   #next = 0
-  /** The span of the record that the loop has. */
+  /** The span of the current record. */
   #span: OpenSpan | null = null
 
   /** Calls `begin` before it delivers the first record. */

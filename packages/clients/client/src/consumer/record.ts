@@ -7,8 +7,8 @@ export interface ConsumerRecord<K = Buffer, V = Buffer> {
   readonly partition: number
   readonly offset: number
   /**
-   * In ms since 1970. It is the time from the producer, or the time when the broker stored the record, depending on the
-   * topic.
+   * In ms since the epoch. It is the time from the producer, or the time when the broker stored the record, depending
+   * on the topic.
    */
   readonly timestamp: number
   readonly key: K | null
@@ -22,7 +22,7 @@ export interface ConsumerRecord<K = Buffer, V = Buffer> {
   readonly leaderEpoch: number
   /**
    * 1 for the first delivery. With `retry`, it counts the attempts across retry topics and redrives. In a share group,
-   * it is the delivery count. A record that is delivered again after a crash or a rebalance has the same number again.
+   * it is the delivery count. A record that is redelivered after a crash or a rebalance has the same number again.
    */
   readonly attempt: number
 }

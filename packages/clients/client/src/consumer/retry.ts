@@ -16,9 +16,9 @@ export interface RetryOptions {
   /** The number of attempts before the record is moved. The following records wait during that time. Default 1. */
   readonly attempts?: number
   /**
-   * Then the record is moved to a retry topic, and delivered again after this time in ms. The following records are
-   * processed meanwhile. After each further failure, the next time counts. There is a topic for each group and time,
-   * for example `billing.retry.60000`.
+   * The delays of subsequent retries, in ms. The record waits in a retry topic while later records are processed, and
+   * each further failure uses the next delay. There is one topic per group and delay, for example
+   * `billing.retry.60000`.
    */
   readonly delaysMs?: readonly number[]
   /**
@@ -70,12 +70,12 @@ export class RetryPolicy {
     return [...this.#stages.keys()]
   }
 
-  /** True for the topics whose records have failed before. */
+  /** True for this group's retry topics. */
   owns(topic: string): boolean {
     return this.#stages.has(topic) || topic === this.#redriveTopic
   }
 
-  /** The options of the user, changed so that no record of a retry topic is lost or comes twice. */
+  /** Adjusts the user's options so that retry topics neither lose nor duplicate records. */
   fetchOptions(options: FetchOptions): FetchOptions {
     const { autoOffsetReset: reset = 'latest' } = options
     return {
@@ -87,7 +87,7 @@ export class RetryPolicy {
 
   /**
    * Returns the topic for redriven records, and creates it if `create` is true. Returns nothing if it cannot be used:
-   * the group can still work, and a redrive refuses its dead letters.
+   * the group can still work, and a redrive rejects its dead letters.
    */
   async redriveTopics(create: boolean): Promise<string[]> {
     const name = this.#redriveTopic
@@ -104,7 +104,7 @@ export class RetryPolicy {
     return []
   }
 
-  /** Returns the time from which on a record can be processed, in ms since 1970. */
+  /** Returns when the record becomes due, in ms since the epoch. */
   dueAt({ topic, timestamp }: ConsumerRecord): number {
     const delayMs = this.#stages.get(topic) ?? 0
     // The clock of the writer may be ahead of this one.

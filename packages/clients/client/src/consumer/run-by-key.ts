@@ -4,12 +4,10 @@ import type { ConsumerRecord } from './record.ts'
 
 type AnyRecord = ConsumerRecord<unknown, unknown>
 
-/** The maximum number of started records for each possible call. Most of them wait for a record with the same key. */
+/** Bounds the pending records per unit of concurrency. Most wait behind a record with the same key. */
 const WAITING_PER_CALL = 10
 
-/**
- * Calls `eachRecord` for several records at the same time. Records with the same key are processed one after the other.
- */
+/** Calls `eachRecord` concurrently across keys, and sequentially within a key. */
 export class KeyedRun<R extends AnyRecord> {
   readonly #feed: Feed<R>
   readonly #eachRecord: (record: R) => unknown
@@ -125,10 +123,7 @@ interface Started<R extends AnyRecord> {
   done: boolean
 }
 
-/**
- * Resolves the processed records at the beginning of the row. Later ones must wait, because a commit includes all
- * earlier records.
- */
+/** Resolves a partition's processed prefix. Later records must wait, because a commit covers all earlier offsets. */
 function resolveFirst(row: Started<AnyRecord>[]): void {
   let done = 0
   while (row[done]?.done === true) done++
@@ -138,7 +133,7 @@ function resolveFirst(row: Started<AnyRecord>[]): void {
   last.batch.resolve(last.raw)
 }
 
-/** Records without a key have no order, so each one gets its own name. */
+/** Records without a key are unordered, so each gets a unique queue key. */
 function keyOf(batch: Batch<AnyRecord>, index: number): string {
   const { key, offset } = batch.raw[index]!
   return key === null ? `${batch.from.key}@${offset}` : `${batch.from.key}:${key.toString('latin1')}`

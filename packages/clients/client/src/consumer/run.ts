@@ -12,23 +12,23 @@ export interface RunOptions<R extends AnyRecord> {
   /**
    * Called with many records of one partition. When the promise resolves, all of them count as processed. If the
    * function has called `batch.resolve(record)`, only the records up to this one count. If it has seen that
-   * `batch.isStale` is true, only resolved records count. Other records are delivered again.
+   * `batch.isStale` is true, only resolved records count. Other records are redelivered.
    */
   readonly eachBatch?: (batch: RecordBatch<R>) => unknown
   /** If false, only records that are resolved with `batch.resolve` count as processed. Default true. */
   readonly autoResolve?: boolean
-  /** The maximum number of calls at the same time. Default 1. */
+  /** The maximum number of concurrent calls. Default 1. */
   readonly concurrency?: number
   /**
-   * The order of records if several calls run at the same time. With `partition`, the default, the records of a
-   * partition keep their order. With `key`, only records with the same key keep it. Then several records of one
-   * partition can be processed at the same time.
+   * The order of records if several calls run concurrently. With `partition`, the default, the records of a partition
+   * keep their order. With `key`, only records with the same key keep it. Then several records of one partition can be
+   * processed concurrently.
    */
   readonly orderedBy?: 'partition' | 'key'
 }
 
 /**
- * Resolves when the feed is stopped and all calls have ended. Rejects with the first error, also after all calls have
+ * Resolves when the feed is stopped and all calls have ended. Rejects with the first error, even after all calls have
  * ended. Failed records are not resolved, so the next run begins with them.
  */
 export async function run<R extends AnyRecord>(feed: Feed<R>, options: RunOptions<R>): Promise<void> {

@@ -19,7 +19,7 @@ export async function resolveOffsets(
     return { assigned, topic, partition, version, timestamp: timestampOf(assigned, settings) }
   })
   const found = await listOffsets(engine, asked, settings.isolationLevel)
-  // There is no record with this time or a later one. So begin with the next new record.
+  // There is no record with this time or a later one, so begin with the next new record.
   const atEnd = asked.filter((_, i) => isFound(found[i]!) && found[i].offset < 0)
   const ends = await listOffsets(
     engine,

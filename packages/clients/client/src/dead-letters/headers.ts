@@ -1,6 +1,6 @@
 /**
- * Applications that put aside a record say in its headers why, and from which topic it came. Each family of programs
- * has its own names. The pages of the console also use this file, so it must load in a browser.
+ * Dead letter headers record the failure reason and the original topic, under names that vary by framework. The console
+ * UI imports this file, so it must load in a browser.
  */
 import { isRedriveHelper } from '@ottla/base/system-topics'
 
@@ -17,7 +17,7 @@ export const HEADER = {
 
 interface Header {
   readonly key: string
-  /** The server passes bytes, and the pages pass a string. */
+  /** Bytes on the server, a string in the console UI. */
   readonly value: Uint8Array | string | null
 }
 
@@ -51,11 +51,11 @@ const MAX_REASON_BYTES = 16 * 1024
 const MAX_NAME_BYTES = 1024
 const decoder = new TextDecoder()
 
-/** What the headers of a dead letter say. Any producer can forge them. */
+/** The failure details from a dead letter's headers. Any producer can forge them. */
 export interface Failure {
-  /** The group that failed. null if no header says it, as with Connect and Streams. */
+  /** The group that failed. null if not recorded, as with Connect and Streams. */
   readonly group: string | null
-  /** The topic that the record came from. null if no header says it. */
+  /** The original topic. null if not recorded. */
   readonly origin: string | null
   readonly reason: string | null
 }
@@ -87,7 +87,7 @@ export function quotesRecord({ key }: Header): boolean {
   return /(?:message|stacktrace)$/.test(key) && FAMILIES.some(({ prefix }) => key.startsWith(prefix))
 }
 
-/** The first line of the reason without its numbers and ids. So equal failures of different records are one. */
+/** The first line of the reason with numbers and ids masked, for grouping similar failures. */
 export function kindOf({ reason }: Failure): string | null {
   if (reason === null) return null
   const [line = ''] = reason.trim().split('\n', 1)
@@ -99,12 +99,12 @@ export function withoutFailure<T extends Header>(headers: readonly T[]): T[] {
   return headers.filter(({ key }) => !FAMILIES.some(({ prefix }) => key.startsWith(prefix)))
 }
 
-/** Only this group reads it. It is the retry topic without a delay. */
+/** The group's own retry topic with zero delay. */
 export function redriveTopicOf(groupId: string): string {
   return `${groupId}.retry.0`
 }
 
-/** Remembers which records of a dead letter topic are redriven. */
+/** The topic that records which dead letters have been redriven. */
 export function ledgerTopicOf(topic: string): string {
   return `${topic}.redriven`
 }

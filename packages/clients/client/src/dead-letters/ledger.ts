@@ -1,9 +1,9 @@
 /**
  * Remembers which dead letters are redriven, in the compacted topic `TOPIC.redriven`. The committed offsets of a group
- * could not do that: they expire, and they cannot leave out the records of other groups.
+ * could not do that: they expire, and they cannot omit the records of other groups.
  *
  * The key of an entry is `TOPIC-ID/PARTITION/FIRST-OFFSET`, and its value is a JSON list of spans. A topic that is
- * created again has another id, so old entries do not count for it. A mirror has another id too, but the entries of its
+ * recreated has another id, so old entries do not count for it. A mirror has another id too, but the entries of its
  * source count.
  */
 import type { BatchLimits } from '@ottla/protocol'
@@ -30,7 +30,7 @@ export class Ledger {
   readonly #info: TopicInfo
   readonly #options: AdminCallOptions
   readonly name: string
-  /** By partition. Sorted, and without spans that touch each other. */
+  /** Sorted, non-adjacent spans by partition. */
   readonly #spans = new Map<number, Span[]>()
   /** The partition and the last offset of each entry, by its key. */
   readonly #entries = new Map<string, { readonly partition: number; readonly to: number }>()
@@ -78,7 +78,7 @@ export class Ledger {
     return waiting
   }
 
-  /** The entry that marks the spans as redriven. Its first dead letter is in no other entry, and so gives the key. */
+  /** Builds the entry that marks the spans as redriven, keyed by its first dead letter, which is unique to it. */
   entryOf(
     { partition, offset }: { readonly partition: number; readonly offset: number },
     spans: readonly Span[],
@@ -94,7 +94,7 @@ export class Ledger {
     return old.slice(0, 1000).map(([key]) => ({ partition: 0, key, value: null }))
   }
 
-  /** Creates the topic if it is missing. It is as safe as the dead letters: it has their replication factor. */
+  /** Creates the ledger topic if missing, with the replication factor of the dead letter topic. */
   async create(): Promise<void> {
     if (this.#exists) return
     const replicationFactor = this.#info.partitions[0]!.replicas.length

@@ -1,4 +1,4 @@
-/** Cheap looks at a topic. They decode at most one small batch, so a console can make them beside a broker. */
+/** Cheap topic probes. Each decodes at most one small batch, so the console can run them in a broker's process. */
 import {
   AbortedBatches,
   batchBaseOffset,
@@ -35,8 +35,8 @@ export async function beginsWithDeadLetter(
 }
 
 /**
- * The number of offsets that are not redriven. It leaves out transaction markers and aborted records near the first
- * waiting offset. In a large backlog that transactions have written, the result is therefore too high.
+ * The number of offsets that are not redriven. It omits transaction markers and aborted records near the first waiting
+ * offset. In a large backlog that transactions have written, the result is therefore too high.
  */
 export async function countWaiting(
   engine: Engine,

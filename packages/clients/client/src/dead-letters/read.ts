@@ -6,23 +6,23 @@ import type { Engine } from '../engine/engine.ts'
 import { committedRecords, type Range } from '../store/committed-records.ts'
 import { type Failure, failureOf } from './headers.ts'
 
-/** A record of a dead letter topic. `partition` and `offset` are its place in that topic. */
+/** A record of a dead letter topic. `partition` and `offset` are its position in that topic. */
 export interface DeadLetter extends Failure {
   readonly partition: number
   readonly offset: number
-  /** When it was moved to the dead letter topic, in ms since 1970. */
+  /** When it was moved to the dead letter topic, in ms since the epoch. */
   readonly timestamp: number
   readonly key: Uint8Array | null
   readonly value: Uint8Array | null
   readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[]
-  /** @internal Why the reader has left out parts of the record. Such a record is not redriven. */
+  /** @internal Why the record was only partly decoded. Such a record is not redriven. */
   readonly problem?: string
 }
 
 /** Yields all committed records of a range, in order, or throws. The console decodes them in another thread. */
 export type LetterSource = (range: Range) => AsyncIterable<readonly DeadLetter[]>
 
-/** All records that the topic has now, up to the first open transaction. */
+/** The topic's current offset ranges, up to the last stable offset. */
 export async function rangesNow(engine: Engine, topic: string, options: AdminCallOptions): Promise<Range[]> {
   const offsets = new Offsets(engine)
   const [starts, ends] = await Promise.all([

@@ -142,7 +142,7 @@ it('lets no header choose a topic, or reach the handler of another group', async
   )
 })
 
-it('forgets what was redriven when the dead letter topic is created again', async () => {
+it('discards what was redriven when the dead letter topic is recreated', async () => {
   const { deadLetters, topics } = kafka.admin()
   await topics.create('again')
   for (const value of ['old', 'new']) {

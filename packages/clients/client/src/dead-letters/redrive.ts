@@ -33,7 +33,7 @@ export interface RedriveOptions extends AdminCallOptions {
 export interface RedriveResult {
   /** The number of records that this call has redriven. */
   readonly redriven: number
-  /** Where they went. `group` is null for an original topic. */
+  /** The destinations. `group` is null for an original topic. */
   readonly targets: readonly { readonly topic: string; readonly group: string | null; readonly records: number }[]
   /** The records that cannot be redriven in this way. They keep waiting. `reason` says what to do. */
   readonly skipped: readonly { readonly reason: string; readonly records: number }[]
@@ -90,7 +90,7 @@ export async function redrive(
   return tally.result
 }
 
-/** Yields each record with the offsets up to the next one. So the spans of all records cover the whole range. */
+/** Yields each record with the offsets up to the next one, so the spans of all records cover the whole range. */
 async function* withSpans(range: Range, source: LetterSource): AsyncGenerator<readonly [DeadLetter, Span]> {
   let last: DeadLetter | null = null
   let { from } = range

@@ -1,6 +1,6 @@
 /**
  * Writes redriven records and their ledger entry in one transaction. All redrives of a topic have the same
- * transactional id. So only one of them can commit, and a new one aborts what a killed one has left (KIP-98).
+ * transactional id, so only one of them can commit, and a new one aborts what a killed one has left (KIP-98).
  */
 import { sleep } from '@ottla/base'
 import { Offsets } from '../admin/offsets.ts'
@@ -13,11 +13,11 @@ import type { Transaction } from '../producer/transaction.ts'
 import type { Range } from '../store/committed-records.ts'
 import type { Ledger, Span } from './ledger.ts'
 
-/** One dead letter on its way. */
+/** A dead letter to redrive. */
 export interface Move {
   readonly partition: number
   readonly offset: number
-  /** Also has the offsets around it that have no record, such as transaction markers. These must not wait. */
+  /** Includes adjacent offsets without records, such as transaction markers, so they do not count as waiting. */
   readonly span: Span
   /** null only marks the dead letter as redriven. */
   readonly to: { readonly topic: string; readonly record: ProducerRecord } | null
@@ -46,7 +46,7 @@ export class Writer {
     this.#options = options
   }
 
-  /** The moves are of one partition, in order. Resolves to those that no other redrive has made meanwhile. */
+  /** Commits the ordered moves of one partition. Resolves to those that no concurrent redrive committed first. */
   async commit(moves: readonly Move[]): Promise<readonly Move[]> {
     for (let attempt = 1; ; attempt++) {
       try {
@@ -59,7 +59,7 @@ export class Writer {
     }
   }
 
-  /** After this, every reader of the ledger sees the commits. Their markers are written after the response. */
+  /** Waits until the commits are visible to ledger readers, since transaction markers follow the response. */
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#producer === null) return
     await this.#release()

@@ -21,7 +21,7 @@ export interface PartitionRequest<Q, R, P extends TopicPartition, A extends { re
 
 /**
  * Sends a request to the leaders of partitions, with one request for each broker. This is for ListOffsets,
- * DeleteRecords and OffsetForLeaderEpoch. Repeats the request for partitions with a temporary error. Resolves to a
+ * DeleteRecords and OffsetForLeaderEpoch. Repeats the request for partitions with a retriable error. Resolves to a
  * result or an error for each partition, in the same order.
  */
 export async function callLeaders<Q, R, P extends TopicPartition, A extends { readonly errorCode: number }>(

@@ -6,8 +6,8 @@ import type { ClientWorld } from '../world.ts'
 import { DEFAULT_CLIENT_ID, type EngineOptions } from './options.ts'
 
 /**
- * The channels of a client. There is one for each address and lane. Most requests share the lane without a name.
- * Requests that the broker may answer late need their own lanes (see `Channel`).
+ * A client's channels, one per address and lane. Most requests share the default lane. Requests that may block on the
+ * broker use their own (see `Channel`).
  */
 export class Channels {
   readonly #options: Omit<ChannelOptions, 'address'>
@@ -57,15 +57,15 @@ export class Channels {
     return channel
   }
 
-  /** Puts a broker last in `best` for a while. */
+  /** Temporarily deprioritizes a broker in `best`. */
   avoid(address: Address): void {
     this.#avoidedAt.set(formatAddress(address), this.#options.clock.monotonic())
   }
 
   /**
-   * Chooses the channel for a request that any broker can answer. Avoided brokers come last, and take turns if there
-   * are no others. Of the others, a connected broker with few open requests comes first. Addresses with fewer failed
-   * attempts come earlier. Otherwise the client would try a dead address again whenever its short pause is over.
+   * Chooses a channel for a request that any broker can serve, preferring connected brokers with few requests in
+   * flight. Avoided brokers come last, in rotation. Failed attempts also count, or a dead address would be retried
+   * after every backoff.
    */
   best(channels: readonly Channel[]): Channel {
     const now = this.#options.clock.monotonic()
@@ -109,10 +109,10 @@ const WRONG_NODE: ReadonlySet<number> = new Set([ErrorCode.NOT_LEADER_OR_FOLLOWE
 
 const NOT_CONNECTED_COST = 1000
 
-/** After `avoid`, other brokers come first for this long. */
+/** How long `avoid` deprioritizes a broker. */
 const DOUBT_MS = 120_000
 
-/** To copy fewer bytes takes less time than a system call with several parts. */
+/** Below this size, copying is cheaper than a vectored write. */
 const LINK_FROM = 16 * 1024
 
 /** The version of this client. ApiVersions sends it to the brokers. */

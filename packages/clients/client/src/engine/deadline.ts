@@ -2,7 +2,7 @@ import { backoffMs, type Clock, type Random } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import { KafkaError } from '../errors.ts'
 
-/** The time limit of a call with all its retries, and the pauses between them. */
+/** The deadline of a call including retries, and the backoff between attempts. */
 export class Deadline {
   readonly signal: AbortSignal | undefined
   readonly #clock: Clock
@@ -48,9 +48,8 @@ export class Deadline {
   }
 
   /**
-   * Waits before the next attempt. The first pause is about 100 ms. It doubles with each attempt, up to 1 s, with a
-   * random difference of up to 20 %, as in Kafka's clients. Returns false at once if there is not enough time left.
-   * Throws when the signal aborts.
+   * Backs off exponentially from 100 ms to 1 s with 20 % jitter, like Kafka's clients. Returns false immediately if too
+   * little time remains. Throws when the signal aborts.
    */
   async backOff(): Promise<boolean> {
     const delayMs = backoffMs(this.#attempts++, BACKOFF_MS, MAX_BACKOFF_MS, this.#random)

@@ -10,10 +10,7 @@ export type Destination =
 export const CoordinatorType = { group: 0, transaction: 1, share: 2 } as const
 export type CoordinatorType = (typeof CoordinatorType)[keyof typeof CoordinatorType]
 
-/**
- * Any broker, with the fewest open requests. For information that every broker has: metadata, coordinators and the
- * cluster.
- */
+/** The least loaded broker, for requests that any broker can serve. */
 export const anyBroker: Destination = { kind: 'any' }
 
 /**

@@ -57,7 +57,7 @@ describe('the engine with a real node', () => {
     )
   })
 
-  it('sends requests to many leaders at once, and returns an error for each failed partition', async () => {
+  it('sends requests to many leaders concurrently, and returns an error for each failed partition', async () => {
     const engine = connect({ missingTopicTimeoutMs: 100 })
     const partitions = [0, 1, 2, 7].map((partition) => ({ topic: 'orders', partition }))
     const results = await callLeaders(
@@ -112,7 +112,7 @@ describe('the engine with a real node', () => {
     })
   })
 
-  it('goes on with the next address when the first one does not work', async () => {
+  it('continues with the next address when the first one does not work', async () => {
     const engine = connect({ brokers: ['127.0.0.1:1', ...kafka.brokers], callTimeoutMs: 10_000 })
     expect((await engine.topics(['orders']))[0]?.name).toBe('orders')
     expect(engine.channel(parseAddress('127.0.0.1:1')).failures).toBe(1)

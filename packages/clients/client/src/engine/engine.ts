@@ -25,11 +25,11 @@ export interface CallOptions<R> extends ChannelRequestOptions {
   /** The maximum time for the call with all its retries, in ms. Default: `callTimeoutMs` of the engine. */
   readonly totalTimeoutMs?: number
   /**
-   * Returns the error code of a response. If it is not 0, the engine tries again or throws. Default: the field
-   * `errorCode` of the response. With `() => 0`, the engine returns every response.
+   * Returns the error code of a response. If it is not 0, the engine retries or throws. Default: the field `errorCode`
+   * of the response. With `() => 0`, the engine returns every response.
    */
   readonly errorOf?: (response: R) => number
-  /** A lane for requests that the broker may answer late. See `Channel`. */
+  /** A connection lane for requests that may block on the broker. See `Channel`. */
   readonly lane?: string
 }
 
@@ -43,10 +43,7 @@ const BROKEN: ReadonlySet<number> = new Set([
 /** After this many requests for the same metadata, the next one goes to another broker. */
 const MAX_REPEATS = 5
 
-/**
- * Producers, consumers and admins send their requests through this object. It has the metadata of the cluster and the
- * connections, and sends each request to the right broker.
- */
+/** Routes the requests of producers, consumers and admins to brokers. Owns the cluster metadata and the connections. */
 export class Engine {
   readonly world: ClientWorld
   readonly options: EngineOptions
@@ -58,7 +55,7 @@ export class Engine {
   #wanted: WantedMetadata | null = null
   #refreshing: Promise<void> = Promise.resolve()
   #ageTimer: Timer | null = null
-  /** The broker that sent the last metadata, and how often in a row it was asked about known topics. */
+  /** The broker that supplied the last metadata, and its count of consecutive refreshes of known topics. */
   #source: { readonly address: Address; repeats: number } | null = null
   #closed = false
 
@@ -77,8 +74,7 @@ export class Engine {
 
   /**
    * Sends a request to the destination `to`, and resolves to the response. `body` can be a function. It gets the
-   * version that the broker supports. After temporary errors, refreshes the metadata or the coordinator, and tries
-   * again.
+   * version that the broker supports. After retriable errors, refreshes the metadata or the coordinator, and retries.
    *
    * Throws a KafkaError.
    */
@@ -95,8 +91,7 @@ export class Engine {
   }
 
   /**
-   * Returns an open connection to the destination. Its broker can tell which features it has. Tries again like `call`,
-   * and throws a KafkaError.
+   * Returns an open connection, for example to inspect the broker's features. Retries like `call`. Throws a KafkaError.
    */
   async connect(to: Destination): Promise<PeerConnection> {
     const deadline = this.deadline(undefined)
@@ -198,7 +193,7 @@ export class Engine {
   }
 
   /**
-   * Call it when a broker may be cut off from the others, for example after REQUEST_TIMED_OUT or NOT_ENOUGH_REPLICAS.
+   * Call when a broker may be partitioned from the cluster, for example after REQUEST_TIMED_OUT or NOT_ENOUGH_REPLICAS.
    * Its metadata would be stale, so the engine then asks another broker.
    */
   avoid(address: Address): void {
@@ -214,10 +209,7 @@ export class Engine {
     this.#channels.closeLane(lane)
   }
 
-  /**
-   * Call it after an error. If the error means that the metadata or the coordinator is out of date, the next attempt
-   * requests it again.
-   */
+  /** Invalidates the cached metadata or coordinator if the error shows that it is stale. */
   forget(to: Destination, errorCode: number): void {
     const { refresh } = errorInfo(errorCode)
     const broken = BROKEN.has(errorCode)
@@ -257,7 +249,7 @@ export class Engine {
     }
   }
 
-  /** Returns all topics that this user has permission to see. Does not store their metadata. */
+  /** Returns all topics that this user is authorized to describe. Does not store their metadata. */
   async allTopics(options: { readonly signal?: AbortSignal } = {}): Promise<TopicInfo[]> {
     const body = MetadataRequestType.create({ topics: null })
     const response = await this.call(MetadataRequestType, body, anyBroker, options)
@@ -280,7 +272,7 @@ export class Engine {
     return wanted.done
   }
 
-  /** Closes all connections. Unanswered requests are rejected. */
+  /** Closes all connections. In-flight requests are rejected. */
   close(): void {
     this.#closed = true
     this.#ageTimer?.cancel()
@@ -306,7 +298,7 @@ export class Engine {
     })
   }
 
-  /** A broker that is cut off from the others gives no sign of it. So no broker stays the only source of metadata. */
+  /** Rotates the metadata source, because a partitioned broker serves stale metadata without any error. */
   #changeSource(): void {
     if (this.#source !== null) this.avoid(this.#source.address)
     this.#source = null

@@ -18,8 +18,8 @@ const EARLIEST_LOCAL = -4n
 
 export interface FetchedBatches {
   /**
-   * Complete batches, and maybe the beginning of another one. The first batch contains the wanted offset, so it may
-   * begin before it. Empty if there is no record from this offset on.
+   * Complete batches, possibly followed by a partial one. The first may start before the requested offset. Empty at the
+   * end of the partition.
    */
   readonly bytes: Buffer
   /** The first offset of the partition. */
@@ -33,7 +33,7 @@ export interface FetchedBatches {
 export interface FetchBatchesOptions extends CallOptions<FetchResponse> {
   /** Ends before the first open transaction, and lists the aborted ones. */
   readonly isCommitted?: boolean
-  /** Returns no bytes if the client has used up its quota. By default, the call asks again. */
+  /** Returns no bytes when the client is throttled, instead of retrying. */
   readonly givesUpAtQuota?: boolean
 }
 
@@ -59,7 +59,7 @@ export async function fetchBatches(
   }
 }
 
-/** The first offset on the leader's disk. A broker that is too old for the question has no tiered storage. */
+/** The leader's local log start offset. A broker too old for this request has no tiered storage. */
 async function localStart(
   engine: Engine,
   { topic: name, partition }: TopicPartition,

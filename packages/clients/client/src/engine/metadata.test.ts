@@ -23,7 +23,7 @@ function answer(leaderId: number, leaderEpoch: number, errorCode = 0, topicId = 
   })
 }
 
-it('does not go back to an older leader, unless the topic was created again', () => {
+it('does not go back to an older leader, unless the topic was recreated', () => {
   const metadata = new Metadata()
   metadata.learn(answer(1, 5))
   metadata.learn(answer(2, 4))
@@ -56,7 +56,7 @@ it('uses the new leader from the response of a broker that is no longer the lead
   expect(metadata.learnLeader('t', 0, { leaderId: -1, leaderEpoch: -1 }, [])).toBe(false)
 })
 
-it('forgets deleted and unused topics', () => {
+it('discards deleted and unused topics', () => {
   const metadata = new Metadata()
   metadata.learn(answer(1, 5))
   metadata.learn(answer(0, 0, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION))

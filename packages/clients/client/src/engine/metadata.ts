@@ -13,7 +13,7 @@ export interface TopicInfo {
   /** The zero uuid if the cluster is too old for topic ids (before 2.8). */
   readonly id: Uuid
   readonly isInternal: boolean
-  /** The partitions. Each one has its number as index. */
+  /** Indexed by partition number. */
   readonly partitions: readonly PartitionInfo[]
 }
 
@@ -28,7 +28,7 @@ export interface PartitionInfo {
   readonly offline: readonly number[]
 }
 
-/** The new leader in a Produce or Fetch answer (KIP-951). */
+/** The new leader in a Produce or Fetch response (KIP-951). */
 export interface NamedLeader {
   readonly leaderId: number
   readonly leaderEpoch: number
@@ -38,14 +38,14 @@ export interface NamedLeader {
 type MetadataChange = 'refresh' | 'leader'
 
 /**
- * The client's copy of the cluster metadata: the brokers, and the topics in use. `TopicInfo` objects never change. So
+ * The client's copy of the cluster metadata: the brokers, and the topics in use. `TopicInfo` objects never change, so
  * if `topic` returns the same object again, the topic has not changed. The engine requests the metadata from the
  * brokers.
  */
 export class Metadata {
   /** null before the first response. */
   clusterId: string | null = null
-  /** -1 while it is unknown. */
+  /** -1 while unknown. */
   controllerId = -1
   readonly #brokers = new Map<number, BrokerInfo>()
   readonly #topics = new Map<string, KnownTopic>()
@@ -97,7 +97,7 @@ export class Metadata {
     return [...this.#topics.keys()]
   }
 
-  /** Forgets the topics that were not used since the call before the previous one. */
+  /** Evicts topics that were not used during the last two intervals between calls. */
   dropUnused(): void {
     for (const [name, topic] of this.#topics) {
       if (topic.usedInRound >= this.#round - 1) continue
@@ -120,7 +120,7 @@ export class Metadata {
   }
 
   /**
-   * Adds the new leader from the response of a broker that has refused a request (KIP-951). Returns false if this
+   * Adds the new leader from the response of a broker that has rejected a request (KIP-951). Returns false if this
    * leader is not new. Then the caller must request the metadata.
    */
   learnLeader(
@@ -143,7 +143,7 @@ export class Metadata {
     return true
   }
 
-  /** Forgets the brokers, so that the next request goes to the configured addresses (KIP-1102). */
+  /** Discards the brokers, so that the next request goes to the configured addresses (KIP-1102). */
   forgetBrokers(): void {
     this.#brokers.clear()
     this.controllerId = -1
@@ -190,19 +190,19 @@ interface KnownTopic {
   info: TopicInfo | null
   /** Like `info`, but it stays if the topic is reported as missing, because that report may be stale. */
   last: TopicInfo | null
-  /** The id before the topic was created again, and the number of responses in a row that still had it. */
+  /** The id before the topic was recreated, and the number of responses in a row that still had it. */
   readonly replaced: { readonly id: Uuid; reports: number } | null
   readonly errorCode: number
-  /** The last round in which the topic was used. The metadata of unused topics is not requested again. */
+  /** The last `dropUnused` interval in which the topic was used. Unused topics are no longer refreshed. */
   usedInRound: number
 }
 
 /**
- * Creates a TopicInfo. The broker may have older metadata than this client. So a leader with a later epoch in `old` is
+ * Creates a TopicInfo. The broker may have older metadata than this client, so a leader with a later epoch in `old` is
  * kept, and so are partitions that the broker does not know yet.
  */
 export function topicInfo(topic: MetadataResponseTopic, old: TopicInfo | null = null): TopicInfo {
-  // Without ids, fewer partitions may also mean that the topic was created again.
+  // Without ids, fewer partitions may also mean that the topic was recreated.
   const partitions = old?.id === topic.topicId && old.id !== ZERO_UUID ? [...old.partitions] : []
   for (const partition of [...topic.partitions].sort((a, b) => a.partitionIndex - b.partitionIndex)) {
     const index = partition.partitionIndex

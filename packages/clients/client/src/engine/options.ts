@@ -1,7 +1,7 @@
 import type { RegistryConnection } from '@ottla/base'
 import type { Channel, ChannelOptions, Exchange, PeerConnection } from '@ottla/net'
 
-/** How a client reaches the cluster, and how long it waits. */
+/** Connection settings and timeouts. */
 export interface ConnectionOptions {
   /**
    * `host:port` of some brokers of the cluster, or a function that returns them. The client gets the other addresses
@@ -23,16 +23,16 @@ export interface ConnectionOptions {
    * created. Default 5 s.
    */
   readonly missingTopicTimeoutMs?: number
-  /** If the application has OpenTelemetry, the client makes spans and passes their context. false turns that off. */
+  /** Creates and propagates spans if the application uses OpenTelemetry. Set to false to disable. */
   readonly tracing?: boolean
 }
 
 export interface EngineOptions extends ConnectionOptions {
   /** See `ChannelOptions.authenticate` of `@ottla/net`. */
   readonly authenticate?: (connection: PeerConnection) => Promise<number>
-  /** True if connections have no TLS. Bootstrap addresses such as `SASL_SSL://host:9093` are then refused. */
+  /** True if connections have no TLS. Bootstrap addresses such as `SASL_SSL://host:9093` are then rejected. */
   readonly isPlaintext?: boolean
-  /** Serdes get it in their context. */
+  /** Passed to serdes in their context. */
   readonly registry?: RegistryConnection
   /** Called after each response of a broker, and after each request that has timed out. */
   readonly onExchange?: (exchange: Exchange) => void

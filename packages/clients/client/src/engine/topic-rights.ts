@@ -22,16 +22,16 @@ export interface TopicRights {
   readonly mayRead: boolean
   readonly mayWrite: boolean
   readonly mayAlterConfigs: boolean
-  /** True if the user may know that the topic does not exist. */
+  /** True if the topic does not exist and the user is authorized to know that. */
   readonly isMissing: boolean
 }
 
-/** Asks a broker what the user of this client may do with a topic. Rejects with a KafkaError. */
+/** Fetches the user's authorized operations on a topic. Rejects with a KafkaError. */
 export async function topicRights(engine: Engine, topic: string): Promise<TopicRights> {
   return (await rightsOfTopics(engine, [topic]))[0]!
 }
 
-/** The same for several topics. The result has their order. */
+/** Fetches the user's authorized operations on each topic, in input order. */
 export async function rightsOfTopics(engine: Engine, names: readonly string[]): Promise<TopicRights[]> {
   const body = MetadataRequestType.create({
     topics: names.map((name) => createMetadataRequestTopic({ name })),
@@ -59,7 +59,7 @@ export async function mayAlterCluster(engine: Engine): Promise<boolean | null> {
 }
 
 /**
- * Resolves to null if the user may see the tagged fields of a topic, and otherwise to the reason. The permission is
+ * Resolves to null if the user may see the classified fields of a topic, and otherwise to the reason. The permission is
  * ALTER_CONFIGS for a name that no topic has. Kafka's tools can grant it, it allows nothing else, and READ for all
  * topics does not include it. Rejects with a KafkaError.
  */
@@ -70,7 +70,7 @@ export async function unmaskRefusal(engine: Engine, topic: string, user: string 
   return `that needs the permission ALTER_CONFIGS for the topic name ${name}. An administrator grants it with \`${command}\``
 }
 
-/** True if the user can see that no schema registry has used this cluster. False if no broker says so soon. */
+/** True if a broker promptly confirms that no schema registry has used this cluster. */
 export async function hasNoSchemas(engine: Engine): Promise<boolean> {
   let isMissing = false
   const asking = topicRights(engine, SCHEMAS_TOPIC).then((rights) => (isMissing = rights.isMissing))

@@ -44,7 +44,7 @@ export const AssignerProtocol: {
   },
 }
 
-/** JavaScript programs may leave out `userData`. */
+/** JavaScript programs may omit `userData`. */
 type Written<T> = Omit<T, 'userData'> & { userData?: Buffer }
 
 const VERSION_BYTES = 2

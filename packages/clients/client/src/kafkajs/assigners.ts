@@ -2,7 +2,7 @@ import { AssignerProtocol } from './assigner-protocol.ts'
 import type { Assignment, PartitionAssigner } from './types/assigner.ts'
 
 /**
- * Assigns the partitions of all topics to the members in turn. The name and the data are the same as in KafkaJS. So you
+ * Assigns the partitions of all topics to the members in turn. The name and the data are the same as in KafkaJS, so you
  * can change the client of one member after the other. It is not compatible with Java's `roundrobin`.
  */
 const roundRobin: PartitionAssigner = ({ cluster }) => ({

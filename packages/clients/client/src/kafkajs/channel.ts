@@ -12,7 +12,7 @@ export interface ChannelHooks {
 
 type Body<Q> = Q | ((version: number) => Q)
 
-/** A connection with what only KafkaJS has: a queue for requests, and the application's own codecs. */
+/** A channel with two KafkaJS features: a request queue and custom compression codecs. */
 export class KafkaJsChannel extends Channel {
   readonly #hooks: ChannelHooks
   readonly #waiting: (() => void)[] = []

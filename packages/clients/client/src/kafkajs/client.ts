@@ -28,13 +28,13 @@ interface CommonEvents {
 export interface ClientOptions<Names extends CommonEvents> {
   readonly config: KafkaConfig
   readonly logger: Logger
-  /** `producer`, `consumer` or `admin`. Errors contain it. */
+  /** `producer`, `consumer` or `admin`, for error messages. */
   readonly role: string
   readonly events: Names
   readonly retry?: RetryOptions | undefined
   readonly metadataMaxAge?: number | undefined
   readonly maxInFlightRequests?: number | undefined
-  /** False if another library makes the spans. */
+  /** False if another library creates the spans. */
   readonly tracing?: boolean
   /** Called before each request. */
   readonly onRequest?: ChannelHooks['onRequest']

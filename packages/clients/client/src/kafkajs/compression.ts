@@ -14,7 +14,7 @@ import {
 } from '@ottla/protocol'
 import { CompressionTypes } from './constants.ts'
 
-/** This client has all codecs. If a program replaces one here, its own is used. */
+/** All codecs are built in. An application can override one here. */
 export const CompressionCodecs: {
   [CompressionTypes.GZIP]: () => unknown
   [CompressionTypes.Snappy]: () => unknown
@@ -29,7 +29,7 @@ export const CompressionCodecs: {
 
 const BUILT_IN = { ...CompressionCodecs }
 const IDS = [CompressionTypes.GZIP, CompressionTypes.Snappy, CompressionTypes.LZ4, CompressionTypes.ZSTD]
-/** The positions in the header of a batch. */
+/** Byte offsets in the batch header. */
 const AT = { length: 8, crc: 17, attributes: 21 }
 
 type Codec = ReturnType<ReturnType<typeof codec>>
@@ -45,7 +45,7 @@ export function hasOwnCodecs(): boolean {
   return IDS.some((id) => CompressionCodecs[id] !== BUILT_IN[id])
 }
 
-/** The producer has used the built-in codecs, because they return at once. This compresses those batches again. */
+/** Recompresses batches with custom codecs. The producer itself can only use the synchronous built-in ones. */
 export async function withOwnCompression(request: ProduceRequest): Promise<ProduceRequest> {
   for (const partition of request.topicData.flatMap(({ partitionData }) => partitionData)) {
     const batch = inOnePiece(partition.records ?? [])
@@ -66,7 +66,7 @@ export async function withOwnDecompression(response: FetchResponse): Promise<Fet
     for (let size = nextBatch(bytes, 0); size > 0 && total < MAX_BYTES; at += size, size = nextBatch(bytes, at)) {
       let batch = bytes.subarray(at, at + size)
       const own = ownCodecOf(batch)
-      // A damaged batch must not get a new checksum.
+      // A corrupt batch must not get a new checksum.
       if (own !== null && batchError(batch, 0) === null) {
         const attributes = batchAttributes(batch, 0) ^ batchCodec(batch, 0)
         batch = rebuilt(batch, await own.decompress(batch.subarray(BATCH_HEADER_SIZE)), attributes)

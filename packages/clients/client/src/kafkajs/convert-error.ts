@@ -14,11 +14,11 @@ import {
 import { protocolError } from './protocol-errors.ts'
 
 /**
- * Converts an error to the one that KafkaJS would throw. This client has already repeated the request. So a retriable
+ * Converts an error to the one that KafkaJS would throw. This client has already repeated the request, so a retriable
  * error becomes KafkaJSNumberOfRetriesExceeded, and its `cause` is the reason.
  */
 export function kafkaJsError(error: unknown): Error {
-  // The time for a record is over because of a connection. KafkaJS wraps that error like this.
+  // A delivery timeout caused by a connection error, wrapped as KafkaJS does.
   const last = error instanceof KafkaError && error.request === 'Produce' ? reasonOf(error.cause) : null
   if (last instanceof KafkaJSConnectionError) return new KafkaJSNonRetriableError(last, { cause: last })
   const reason = reasonOf(error)

@@ -40,7 +40,7 @@ export class Kafka {
   }
 }
 
-/** `@opentelemetry/instrumentation-kafkajs` marks the methods that it wraps. Then it makes the spans. */
+/** `@opentelemetry/instrumentation-kafkajs` marks the methods that it wraps. Then it creates the spans. */
 function isInstrumented(kafka: Kafka, method: 'producer' | 'consumer'): boolean {
   return '__wrapped' in kafka[method]
 }

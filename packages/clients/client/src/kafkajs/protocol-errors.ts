@@ -18,7 +18,7 @@ const OLD_NAMES: ReadonlyMap<number, string> = new Map([
   [ErrorCode.NOT_COORDINATOR, 'NOT_COORDINATOR_FOR_GROUP'],
 ])
 
-/** Applications and their tests compare the messages of these errors. So they are the same as in KafkaJS. */
+/** Applications and their tests compare the messages of these errors, so they are the same as in KafkaJS. */
 const MESSAGES: ReadonlyMap<number, string> = new Map([
   [ErrorCode.OFFSET_OUT_OF_RANGE, 'The requested offset is not within the range of offsets maintained by the server'],
   [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'This server does not host this topic-partition'],

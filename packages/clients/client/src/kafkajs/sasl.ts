@@ -39,7 +39,7 @@ function aws({
   }
 }
 
-/** Converts an application's own mechanism. Its messages have their length in the first four bytes. */
+/** Converts a custom mechanism. Its messages have their length in the first four bytes. */
 function customMechanism({ mechanism, authenticationProvider }: Mechanism, logger: Logger): CustomSasl {
   const name = mechanism.toUpperCase()
   return {

@@ -1,4 +1,4 @@
-/** All that exists at run time. It is also the default export. */
+/** All runtime exports, which also form the default export. */
 export { AssignerProtocol } from './assigner-protocol.ts'
 export { PartitionAssigners } from './assigners.ts'
 export { CompressionCodecs } from './compression.ts'

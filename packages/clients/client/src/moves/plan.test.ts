@@ -52,7 +52,7 @@ describe('planRebalance', () => {
     expect(planRebalance(brokers(1, 2), isBehind)).toEqual([])
   })
 
-  it('goes on with the moves of an earlier run', () => {
+  it('continues with the moves of an earlier run', () => {
     const partitions = [place([1, 2], 0), { ...place([1, 2], 1), movingTo: [3, 2] }, place([3, 1], 2)]
     expect(planRebalance(brokers(1, 2, 3), partitions)).toMatchObject([{ replicas: [1, 2] }])
   })

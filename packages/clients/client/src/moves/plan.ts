@@ -19,7 +19,7 @@ export interface PlacedPartition {
   readonly isr: readonly number[]
   /** The size of one replica. */
   readonly bytes: number
-  /** The new brokers, if an earlier command has started to move the partition. */
+  /** The target replicas of a reassignment already in progress. */
   readonly movingTo?: readonly number[]
 }
 
@@ -28,10 +28,10 @@ export interface Move extends PlacedPartition {
   readonly target: readonly number[]
 }
 
-/** The bytes of a broker may differ from the average by this share. Smaller differences are not worth the copying. */
+/** The tolerated relative deviation of a broker's bytes from the average. Less is not worth the copying. */
 const BYTES_TOLERANCE = 0.1
 
-/** Moves that empty a broker. Throws KafkaError if too few brokers are left. */
+/** Plans the moves that drain a broker. Throws KafkaError if too few brokers remain. */
 export function planDrain(brokers: readonly PlanBroker[], partitions: readonly PlacedPartition[], id: number): Move[] {
   const plan = new Plan(
     brokers.filter((broker) => broker.id !== id),
@@ -42,7 +42,7 @@ export function planDrain(brokers: readonly PlanBroker[], partitions: readonly P
   return plan.moves()
 }
 
-/** Moves that make the brokers even. */
+/** Plans the moves that balance the brokers. */
 export function planRebalance(brokers: readonly PlanBroker[], partitions: readonly PlacedPartition[]): Move[] {
   const plan = new Plan(brokers, partitions)
   plan.spreadOverRacks()
@@ -128,7 +128,7 @@ class Plan {
     }
   }
 
-  /** Moves one replica from a fuller to an emptier broker. Returns false if no move makes the brokers more even. */
+  /** Moves one replica to a less loaded broker. Returns false if no move improves the balance. */
   #evenOne(loads: readonly Load[]): boolean {
     for (const full of loads) {
       for (const empty of loads.toReversed()) {
@@ -151,7 +151,7 @@ class Plan {
   evenBytes(): void {
     const total = [...this.#loads.values()].reduce((sum, { bytes }) => sum + bytes, 0)
     const tolerance = (BYTES_TOLERANCE * total) / this.#loads.size
-    // Each exchange makes the difference smaller, but perhaps by little.
+    // Bound the iterations, because each swap may improve the balance only slightly.
     for (let left = this.entries.length; left > 0; left--) {
       const loads = [...this.#loads.values()].sort((a, b) => b.bytes - a.bytes)
       const full = loads[0]
@@ -178,7 +178,7 @@ class Plan {
     return true
   }
 
-  /** Changes which replica comes first. This copies nothing. */
+  /** Balances preferred leaders by reordering replicas, which copies no data. */
   evenLeaders(mayChange: (entry: Entry) => boolean): void {
     const led = new Map([...this.#loads.keys()].map((id) => [id, new Set<Entry>()]))
     for (const entry of this.entries) led.get(entry.target[0]!)?.add(entry)
@@ -201,7 +201,7 @@ class Plan {
 
   /**
    * Finds a chain of partitions from a broker with many leaders to a broker with at most `limit`. Each partition in the
-   * chain gets the next broker as its leader. So only the first and the last broker have a different number of leaders
+   * chain gets the next broker as its leader, so only the first and the last broker have a different number of leaders
    * after this.
    */
   #pathToFewer(

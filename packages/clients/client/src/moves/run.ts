@@ -1,4 +1,4 @@
-/** Moves the partitions of a plan. It moves only some of them at the same time, and limits the bandwidth. */
+/** Executes a reassignment plan with limited concurrency and bandwidth. */
 import { type Clock, settledWithin } from '@ottla/base'
 import type { Admin } from '../admin/admin.ts'
 import { partial } from '../admin/partial.ts'
@@ -15,11 +15,11 @@ export interface MoveOptions {
   /** Gets the number of bytes that are copied so far. */
   readonly progress: (bytes: number) => void
   readonly clock: Clock
-  /** Stops the moves. Partitions that have not arrived yet stay on their old brokers. */
+  /** Cancels the moves. Unfinished partitions stay on their old brokers. */
   readonly signal: AbortSignal
 }
 
-/** Resolves to the number of partitions that have arrived. */
+/** Resolves to the number of completed moves. */
 export async function runMoves(admin: Admin, moves: readonly Move[], options: MoveOptions): Promise<number> {
   const { bytesPerSecond, progress, clock, signal } = options
   const stopped = new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }))
@@ -66,7 +66,7 @@ async function start(admin: Admin, moves: readonly Move[], running: Map<string, 
   }
 }
 
-/** Takes the moves that are complete out of `running`. Their first brokers become leaders. */
+/** Removes completed moves from `running` and elects their preferred leaders. */
 async function finished(admin: Admin, running: Map<string, Move>): Promise<Move[]> {
   const open = new Set((await admin.replicas.reassignments()).map(nameOf))
   const done = [...running.values()].filter((move) => !open.has(nameOf(move)))

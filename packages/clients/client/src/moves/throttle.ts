@@ -30,8 +30,8 @@ export async function setThrottle(admin: Admin, moves: readonly Move[], bytesPer
 }
 
 /**
- * Removes these configs from all brokers and topics, also those of an earlier run that was killed. Returns false if
- * there were none. Kafka's tool removes them too when a move is complete.
+ * Removes these configs from all brokers and topics, including those of an earlier run that was killed. Returns false
+ * if there were none. Kafka's tool removes them too when a move is complete.
  */
 export async function removeThrottle(admin: Admin): Promise<boolean> {
   const topics = await admin.topics.list({ internal: true })

@@ -29,12 +29,12 @@ export class Accumulator {
     return this.#pool.lentBytes >= this.#settings.bufferBytes
   }
 
-  /** True if some batches are not confirmed yet. */
+  /** True while any batch is unacknowledged. */
   get busy(): boolean {
     return this.#open.size > 0
   }
 
-  /** Calls `run` once, when there is memory again. */
+  /** Calls `run` once buffer memory is available. */
   onceRoom(run: () => void): void {
     this.#whenRoom.push(run)
   }

@@ -41,7 +41,7 @@ export const NO_IDENTITY: BatchIdentity = { producerId: -1, producerEpoch: -1, b
 
 /** Records for one partition. Each record is written into the buffer from which the batch is sent. */
 export class Batch {
-  /** When `send` was called for its first record. A time of the monotonic clock. */
+  /** When `send` was called for its first record. A monotonic time. */
   readonly createdAt: number
   readonly codec: CompressionCodec
   readonly #pool: BufferPool
@@ -56,9 +56,8 @@ export class Batch {
   /** The bytes of the complete batch, without a valid header. null while records can be added. */
   #sealed: Buffer | null = null
   identity: BatchIdentity = NO_IDENTITY
-  /** True while the broker has not answered. */
   inFlight = false
-  /** The number of requests with this batch. */
+  /** The number of send attempts. */
   attempts = 0
   lastError: Error | null = null
   onSettled: (() => void)[] = []
@@ -126,7 +125,7 @@ export class Batch {
     return this.#sealed
   }
 
-  /** Call it when the broker has stored all records. Numbers below 0 are unknown. */
+  /** Completes the batch's sends. Negative numbers in the outcome mean unknown. */
   stored(topic: string, partition: number, outcome: BatchOutcome): void {
     const pendingSends = this.#pendingSends
     const { baseOffset } = outcome
@@ -137,7 +136,7 @@ export class Batch {
       const result: RecordMetadata = { topic, partition, offset, appendTimeMs, logStartOffset }
       pendingSends[i]!.stored(this.#indexes[i]!, result)
     }
-    // The broker has answered, so no connection reads from this memory any more.
+    // The broker has responded, so no connection reads from this memory any more.
     this.#memory.release()
     this.#settled()
   }
@@ -153,7 +152,7 @@ export class Batch {
     for (const pendingSend of this.#pendingSends) pendingSend.abandon(error)
   }
 
-  /** Divides the records into two batches, because the topic refuses large ones. The sequence numbers stay the same. */
+  /** Divides the records into two batches, because the topic rejects large ones. The sequence numbers stay the same. */
   split(): [Batch, Batch] {
     const identity = this.identity
     const whole = this.#buffer.subarray(0, this.#position)

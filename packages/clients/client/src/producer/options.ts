@@ -15,12 +15,12 @@ export interface ProducerOptions {
   readonly compression?: CompressionName
   /**
    * The time that a batch waits for more records, in ms. With the default 0, it waits until the end of this turn of the
-   * event loop. Under load, batches also become larger while the producer waits for answers.
+   * event loop. Under load, batches also become larger while the producer waits for responses.
    */
   readonly lingerMs?: number
   /** The size at which a batch is sent, before compression. Default 128 KiB. */
   readonly batchBytes?: number
-  /** The memory for unconfirmed records. When it is full, `send` waits. Default 64 MiB. */
+  /** The memory for unacknowledged records. When it is full, `send` waits. Default 64 MiB. */
   readonly bufferBytes?: number
   /**
    * A record fails if it is not confirmed within this time after the call, in ms. This includes the waits for a

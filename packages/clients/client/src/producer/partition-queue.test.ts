@@ -44,7 +44,7 @@ describe('the batches of a partition', () => {
     expect(send(queue).labels).toEqual(['0:2', '0:5', '0:6'])
   })
 
-  it('wait for all responses after a failure, and are sent again in the same order with the same numbers', () => {
+  it('wait for all responses after a failure, and are resent in the same order with the same numbers', () => {
     const { queue } = queueOf(1, 1, 1, 1)
     queue.answered(send(queue).sent[0]!, answer(ErrorCode.NONE, 0))
     const { sent } = send(queue)

@@ -29,11 +29,11 @@ export class PartitionQueue {
   readonly index: number
   /** Sent batches come first, unless one of them has failed. */
   readonly batches: Batch[] = []
-  /** No batch is sent before this time of the monotonic clock. */
+  /** No batch is sent before this monotonic time. */
   notBefore = 0
-  /** The time at which the sender looks at this queue again, after a linger time or a backoff. */
+  /** When the sender re-evaluates this queue, after a linger time or backoff. */
   reviewAt: number = Infinity
-  /** The broker in whose line the sender has put this queue, or -1. */
+  /** The broker whose ready list contains this queue, or -1. */
   readyFor = -1
   /** The size of the last sent batch, before compression. */
   lastSentBytes = 0
@@ -62,7 +62,7 @@ export class PartitionQueue {
     return this.batches.length > this.#inFlight ? this.batches.at(-1)! : null
   }
 
-  /** The next batch to send. It may still have to wait for its time. */
+  /** The next batch to send. It may still be lingering or backing off. */
   get next(): Batch | null {
     if (this.#recovering || this.#inFlight >= this.#window) return null
     return this.batches[this.#inFlight] ?? null
@@ -82,7 +82,7 @@ export class PartitionQueue {
     return this.#producerId
   }
 
-  /** Sets the producer id and epoch. If they are new, no batch with the old ones may be unanswered. */
+  /** Sets the producer id and epoch. They may only change while no batch is in flight. */
   adopt(producerId: number, epoch: number): void {
     if (producerId === this.#producerId && epoch === this.#epoch) return
     this.#producerId = producerId
@@ -90,16 +90,13 @@ export class PartitionQueue {
     this.#forgetSequences()
   }
 
-  /** A topic that was created again does not know this producer. So its first batch is sent alone, too. */
+  /** A topic that was recreated does not know this producer, so its first batch is sent alone, too. */
   writeTo(topicId: Uuid): void {
     if (topicId !== this.#topicId) this.#window = 1
     this.#topicId = topicId
   }
 
-  /**
-   * Returns true if `next` can be sent to this broker. While another broker has not answered, it cannot: the new leader
-   * might store the later batch first.
-   */
+  /** False while a batch is in flight to another broker, because the new leader might append the later batch first. */
   maySendTo(leader: number): boolean {
     return this.#inFlight === 0 || (this.#sentTo === leader && this.#inFlight < this.#window)
   }
@@ -119,7 +116,7 @@ export class PartitionQueue {
     return batch
   }
 
-  /** Handles the response about a batch. Returns an error if the batch must be sent again, and null otherwise. */
+  /** Handles the response about a batch. Returns an error if the batch must be resent, and null otherwise. */
   answered(batch: Batch, outcome: BatchOutcome): Error | null {
     this.#inFlight--
     batch.inFlight = false
@@ -140,7 +137,7 @@ export class PartitionQueue {
     return retry
   }
 
-  /** Call it if there was no response. The broker may have stored the batch or not. */
+  /** Handles a request without a response. The batch may or may not have been stored. */
   unanswered(batch: Batch, error: Error): void {
     this.#inFlight--
     batch.inFlight = false

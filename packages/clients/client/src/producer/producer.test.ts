@@ -66,7 +66,7 @@ describe('the producer with a real node', () => {
     { compression: 'zstd', lingerMs: 5 },
     { acks: 1, batchBytes: 1 },
     { acks: 0 },
-  ])('keeps the order of calls that run at the same time: %o', async (options) => {
+  ])('keeps the order of calls that run concurrently: %o', async (options) => {
     const name = `order-${Object.values(options).join('-')}`
     await server.createTopics({ name, partitions: 1 })
     const producer = kafka.producer(options)
@@ -116,7 +116,7 @@ describe('the producer with a real node', () => {
     expect(await values('typed')).toEqual(['20', '0', '10'])
   })
 
-  it('sends at once when flushed, and stops waiting when the signal aborts', async () => {
+  it('sends immediately when flushed, and stops waiting when the signal aborts', async () => {
     await server.createTopics({ name: 'slow', partitions: 1 })
     const producer = kafka.producer({ lingerMs: 60_000 })
     const sent = producer.send('slow', { value: 'a' })

@@ -91,7 +91,7 @@ export class Producer {
    * are retried until `deliveryTimeoutMs` after the call.
    *
    * Rejects with the error of a serde, or with a KafkaError. Its `code` is often one of these:
-   * - MESSAGE_TOO_LARGE, INVALID_RECORD: the broker refuses this record.
+   * - MESSAGE_TOO_LARGE, INVALID_RECORD: the broker rejects this record.
    * - UNKNOWN_TOPIC_OR_PARTITION, TOPIC_AUTHORIZATION_FAILED: the topic is missing, or the user may not write to it.
    * - REQUEST_TIMED_OUT: the time has run out, and `cause` has the last error. The record may be stored.
    * - NETWORK_EXCEPTION: no broker can be reached.
@@ -219,8 +219,8 @@ export class Producer {
   }
 
   /**
-   * Adds records whose serializer is asynchronous, for example because it uses a schema registry. They keep their place
-   * in the order.
+   * Adds records whose serializer is asynchronous, for example because it uses a schema registry. Their order is
+   * preserved.
    */
   #addLater(queue: TopicQueue, encoded: Promise<PlacedRecord[]>, pendingSend: PendingSend): void {
     const pending: Pending = { records: null, pendingSend }
@@ -303,9 +303,9 @@ function encode<K, V>(
   return later
 }
 
-/** JavaScript has no compiler that checks this. Later, in a batch, a wrong type would break other records too. */
+/** Checked early, because a wrong type would fail the other records of its batch. */
 function isEncoded(value: unknown): value is Encoded {
-  // `instanceof` would refuse the bytes of another realm, such as those of Jest.
+  // `instanceof` would reject the bytes of another realm, such as those of Jest.
   return typeof value === 'string' || (ArrayBuffer.isView(value) && (value as Uint8Array).BYTES_PER_ELEMENT === 1)
 }
 

@@ -11,7 +11,7 @@ export interface ProducerRecord<K = Encoded, V = Encoded> {
   readonly headers?: Readonly<Record<string, Encoded | null | readonly (Encoded | null)[]>>
   /** The default depends on the key. Without a key, the producer chooses any partition. */
   readonly partition?: number
-  /** In ms since 1970. Default: now. */
+  /** In ms since the epoch. Default: now. */
   readonly timestamp?: number | bigint
 }
 

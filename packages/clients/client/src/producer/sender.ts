@@ -26,7 +26,7 @@ interface Sent {
 /**
  * Sends the batches in the queues of partitions. Each request goes to one leader, and has one batch of each partition.
  *
- * A queue is reviewed only when it changes or its waiting time ends. If it can send, it joins the line for its leader,
+ * A queue is reviewed only when it changes or its waiting time ends. If it can send, it joins its leader's ready list,
  * so a request costs in proportion to its own batches, however many other partitions are waiting.
  */
 export class Sender {
@@ -37,7 +37,7 @@ export class Sender {
   /** The queues to review in the next run. */
   readonly #dirty = new Set<PartitionQueue>()
   #allDirty = false
-  /** By leader: the queues that wait only for a place in a request, in order of arrival. */
+  /** The ready lists: by leader, the queues that can send, in FIFO order. */
   readonly #ready = new Map<number, Set<PartitionQueue>>()
   /** The queues that linger or back off. An entry is obsolete if `at` differs from the queue's `reviewAt`. */
   readonly #delayed = new Heap<{ readonly at: number; readonly queue: PartitionQueue }>((a, b) => a.at < b.at)
@@ -70,7 +70,7 @@ export class Sender {
     this.#settings = settings
   }
 
-  /** Call it when the queue has batches to send. */
+  /** Call when the queue has batches to send. */
   wake(queue: PartitionQueue): void {
     this.#active.add(queue)
     this.#dirty.add(queue)
@@ -92,7 +92,7 @@ export class Sender {
     })
   }
 
-  /** Call it when there is nothing left to send. */
+  /** Call when there is nothing left to send. */
   close(): void {
     this.#timer?.cancel()
   }
@@ -147,7 +147,7 @@ export class Sender {
     return -1
   }
 
-  /** Moves the queue to the line for `leader`, or to no line with -1. It keeps its place if it is already there. */
+  /** Moves the queue to the ready list of `leader`, or to none for -1. An existing entry keeps its position. */
   #lineUp(queue: PartitionQueue, leader: number): void {
     if (queue.readyFor === leader) return
     this.#ready.get(queue.readyFor)?.delete(queue)
@@ -155,7 +155,7 @@ export class Sender {
     if (leader >= 0) this.#ready.set(leader, (this.#ready.get(leader) ?? new Set()).add(queue))
   }
 
-  /** Takes the batches for one request from the front of a line. */
+  /** Takes the batches for one request from the front of a ready list. */
   #drain(leader: number, line: ReadonlySet<PartitionQueue>): Sent[] {
     const batches: Sent[] = []
     let bytes = 0
@@ -177,7 +177,7 @@ export class Sender {
     return Math.max(queue.notBefore, full ? 0 : batch.createdAt + this.#settings.lingerMs)
   }
 
-  /** Fails the batches whose time is over. Returns the time at which the next one expires. */
+  /** Fails expired batches. Returns the next expiry time. */
   #expire(queue: PartitionQueue, now: number): number {
     const { deliveryTimeoutMs } = this.#settings
     const firstAt = (queue.batches[0]?.createdAt ?? Infinity) + deliveryTimeoutMs
@@ -322,16 +322,16 @@ export class Sender {
         if (sent === undefined) continue
         ofTopic.delete(result.index)
         if (MAY_BE_CUT_OFF.has(result.errorCode)) {
-          // A leader that is cut off from the others does not learn that it was replaced. Another broker knows the new
-          // leader.
+          // A leader that is partitioned from the cluster does not learn that it was replaced. Another broker knows the
+          // new leader.
           this.#engine.avoid(from)
           this.#refresh(topic!)
         }
         this.#settle(sent, result, response)
       }
     }
-    // If a topic was created again in the meantime, its old id in the response is unknown. So there is no result for
-    // its batches.
+    // If a topic was recreated in the meantime, its old id in the response is unknown. So there is no result for its
+    // batches.
     for (const ofTopic of pending.values()) {
       for (const { queue, batch } of ofTopic.values())
         queue.unanswered(batch, new KafkaError('UNKNOWN_SERVER_ERROR', 'the response left a batch out'))

@@ -42,7 +42,7 @@ export function codecOf(compression: CompressionName): CompressionCodec {
   return codec as CompressionCodec
 }
 
-/** Codecs that have already worked. They are stored, because producers look for a codec with each call. */
+/** Caches the codecs known to work, because every `send` looks one up. */
 const USABLE = new Map<CompressionName, CompressionCodec>()
 
 function invalid(message: string): KafkaError {

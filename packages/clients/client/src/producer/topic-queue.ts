@@ -34,7 +34,7 @@ export class TopicQueue {
   #waiting: Pending[] = []
   #asking = false
   #blocked = false
-  /** Runs while calls wait. It is never later than the deadline of the oldest one. */
+  /** Active while sends are waiting. Fires no later than the oldest one's deadline. */
   #timer: Timer | null = null
 
   constructor(name: string, engine: Engine, settings: ProducerSettings, accumulator: Accumulator) {

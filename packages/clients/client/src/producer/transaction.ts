@@ -12,10 +12,7 @@ interface Host {
     options?: RecordOptions,
   ): Promise<RecordMetadata[]>
   flush(): Promise<void>
-  /**
-   * Fails all unconfirmed records. Resolves when no request is unanswered. The result is true if there were such
-   * records.
-   */
+  /** Fails all unacknowledged records. Resolves once no request is in flight, to true if any record was failed. */
   discard(error: Error): Promise<boolean>
 }
 
@@ -54,7 +51,7 @@ export class Transaction {
   }
 
   /**
-   * Commits the offsets of a consumer together with the records. So each record that the consumer has read is processed
+   * Commits the offsets of a consumer together with the records, so each record that the consumer has read is processed
    * exactly once. Each offset is that of the next record to read. Rejects with a KafkaError, for example
    * ILLEGAL_GENERATION or UNKNOWN_MEMBER_ID after a rebalance (KIP-447).
    */

@@ -97,7 +97,7 @@ describe.each([
     await running
   })
 
-  it('shuts out a producer when another one starts with its id, and aborts its transaction', async () => {
+  it('fences a producer when another one starts with its id, and aborts its transaction', async () => {
     await server.createTopics({ name: 'single', partitions: 1 })
     const old = kafka.producer({ transactionalId: 'single' })
     const open = await old.beginTransaction()

@@ -15,7 +15,7 @@ import { groupBy } from '../group-by.ts'
 import type { PartitionQueue } from './partition-queue.ts'
 
 /**
- * The identity of a producer. Each start of a transactional producer gets a higher epoch. Brokers refuse producers with
+ * The identity of a producer. Each start of a transactional producer gets a higher epoch. Brokers reject producers with
  * a lower one.
  */
 export interface ProducerId {
@@ -32,7 +32,7 @@ export interface OffsetToCommit {
 }
 
 /**
- * The consumer whose offsets are committed. If its member id and generation are set, the broker refuses the commit when
+ * The consumer whose offsets are committed. If its member id and generation are set, the broker rejects the commit when
  * the consumer has lost its partitions (KIP-447).
  */
 export interface CommittingGroup {
@@ -61,7 +61,7 @@ export class Transactions {
   #hasOffsets = false
   /** True if the cluster has `transaction.version` 2. */
   #announcedByBrokers = false
-  /** If this is not null, something has failed, and the open transaction can only be aborted. */
+  /** If set, the open transaction has failed and can only be aborted. */
   error: Error | null = null
 
   constructor(engine: Engine, transactionalId: string, timeoutMs: number, onJoined: () => void) {
@@ -138,16 +138,15 @@ export class Transactions {
     })
   }
 
-  /** Commits the transaction. All its requests must be answered, and `error` must be null. */
+  /** Commits the transaction. No request may be in flight, and `error` must be null. */
   async commit(): Promise<void> {
     await this.#end(true)
     this.#forget()
   }
 
   /**
-   * Aborts the transaction. All its requests must be answered. `dropped` is true if batches were removed, so that their
-   * sequence numbers are missing. Then the producer gets a new epoch. This also aborts the transaction, and the
-   * sequence numbers begin again.
+   * Aborts the transaction. No request may be in flight. If batches were `dropped`, leaving a sequence gap, the epoch
+   * is bumped instead, which also aborts and resets the sequence numbers.
    */
   async abort(dropped: boolean): Promise<void> {
     const failed = this.error !== null

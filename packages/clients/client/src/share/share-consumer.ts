@@ -50,7 +50,7 @@ export interface ShareRunOptions<R> {
    */
   // biome-ignore lint/suspicious/noConfusingVoidType: most functions return nothing
   readonly eachRecord: (record: SharedRecord<R>) => Promise<AcknowledgeType | void> | AcknowledgeType | void
-  /** The maximum number of calls at the same time. Default 1. */
+  /** The maximum number of concurrent calls. Default 1. */
   readonly concurrency?: number
 }
 
@@ -253,6 +253,6 @@ function wake(waiting: (() => void)[]): void {
 let consumers = 0
 const MAX_POLL_INTERVAL_MS = 300_000
 /**
- * Processed records are acknowledged after this time in ms at the latest, also while others are still being processed.
+ * Processed records are acknowledged after this time in ms at the latest, even while others are still being processed.
  */
 const ACKNOWLEDGE_MS = 500

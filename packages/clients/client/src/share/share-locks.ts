@@ -4,24 +4,21 @@ import type { SharePartition } from './share-session.ts'
 interface Lock {
   readonly partition: SharePartition
   readonly offset: number
-  /** No renewal after this time of the monotonic clock. */
+  /** No renewal after this monotonic time. */
   readonly until: number
   renewAt: number
 }
 
 /**
- * The records that this member has got and not acknowledged yet. After some time the broker would give them to other
- * members, too. So their locks must be renewed before that (KIP-1222).
+ * The acquisition locks of unacknowledged records. They must be renewed before they expire, or the broker redelivers
+ * the records to other members (KIP-1222).
  */
 export class ShareLocks {
   readonly #maxMs: number
   readonly #locks = new Set<Lock>()
   #durationMs = 0
 
-  /**
-   * `maxMs` is the maximum time for one record. After it, another member may get the record, because the code here may
-   * hang.
-   */
+  /** `maxMs` limits how long a lock is renewed, so that a stalled handler cannot hold a record forever. */
   constructor(maxMs: number) {
     this.#maxMs = maxMs
   }
@@ -31,7 +28,7 @@ export class ShareLocks {
     this.#durationMs = durationMs
   }
 
-  /** Call it when a record arrives. Returns the function for its acknowledgement. */
+  /** Tracks an acquired record. Call the returned function when it is acknowledged. */
   add(partition: SharePartition, offset: number, now: number): () => void {
     if (this.#durationMs === 0) return () => {}
     const lock = { partition, offset, until: now + this.#maxMs, renewAt: now + this.#durationMs / 2 }
@@ -51,7 +48,7 @@ export class ShareLocks {
     return due
   }
 
-  /** Forgets the records of a partition, or all records. */
+  /** Discards the records of a partition, or all records. */
   forget(partition?: SharePartition): void {
     for (const lock of this.#locks) {
       if (partition === undefined || lock.partition === partition) this.#locks.delete(lock)

@@ -30,7 +30,7 @@ export class ShareMember {
     this.memberId = randomUuid(engine.world.random)
   }
 
-  /** Resolves after `leave`. Throws errors that a retry cannot repair. */
+  /** Resolves after `leave`. Throws non-retriable errors. */
   run(): Promise<void> {
     this.#running = this.#run()
     return this.#running
@@ -67,7 +67,7 @@ export class ShareMember {
   async leave(): Promise<void> {
     this.#left = true
     this.#wakeup?.abort()
-    // The first heartbeat may be on its way, and then the broker adds this member. The caller of `run` gets its errors.
+    // The first heartbeat may be in flight, and then the broker adds this member. The caller of `run` gets its errors.
     if (this.#epoch === 0) await this.#running?.catch(() => {})
     if (this.#epoch === 0) return
     // Ignore errors. Without this request, the broker only has to wait until the session of this member expires.

@@ -97,7 +97,7 @@ it('delivers only acquired records, and acknowledges each of them', async () => 
   expect(asked).toEqual(['fetch 0', 'fetch 1 11-12:1 13-13:0 14-14:3', 'fetch 2 15-15:1', 'fetch 0', 'acknowledge -1'])
 })
 
-it('rejects the records of an oversized batch, and releases those from a damaged batch on', async () => {
+it('rejects the records of an oversized batch, and releases those from a corrupt batch on', async () => {
   const batch = (baseOffset: number, headers = 0): Buffer => {
     const builder = new BatchBuilder({ baseOffset })
     builder.append(

@@ -49,7 +49,7 @@ export interface ShareSessionOptions {
 
 /**
  * Reads from one broker for a share group. A session belongs to a connection, and a broker handles one request of a
- * connection at a time. So fetches and acknowledgements are sent one after the other.
+ * connection at a time. So fetches and acknowledgements are sent sequentially.
  */
 export class ShareSession {
   readonly #engine: Engine
@@ -185,7 +185,7 @@ export class ShareSession {
   }
 
   /**
-   * This has its own request, because the broker refuses all acknowledgements of a partition if it refuses one of them.
+   * This has its own request, because the broker rejects all acknowledgements of a partition if it rejects one of them.
    */
   async #renew(due: ReadonlyMap<SharePartition, readonly number[]>): Promise<void> {
     const renewals = new Map(

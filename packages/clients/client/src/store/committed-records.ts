@@ -12,7 +12,7 @@ import type { Engine } from '../engine/engine.ts'
 import { type FetchedBatches, fetchBatches } from '../engine/fetch-batches.ts'
 import { KafkaError } from '../errors.ts'
 
-/** Offsets from `from` on and before `to`. */
+/** The offsets from `from` (inclusive) to `to` (exclusive). */
 export interface Range extends TopicPartition {
   readonly from: number
   readonly to: number

@@ -48,7 +48,6 @@ export function inTraceOf<T>(record: { readonly headers?: Headers | undefined },
   return api.context.with(contexts.get(record) ?? extract(api, record.headers), run)
 }
 
-/** A span that has begun. */
 export class OpenSpan {
   readonly #api: OpenTelemetry
   readonly #span: Span
@@ -88,7 +87,7 @@ export class OpenSpan {
   inject(headers: Sent['headers']): NonNullable<Sent['headers']> {
     const own: Record<string, string> = {}
     this.#api.propagation?.inject(this.#context, own, SETTER)
-    // The state belongs to the parent that is replaced.
+    // `tracestate` belongs to the parent being replaced.
     const { tracestate: _, ...others } = headers ?? {}
     return { ...('traceparent' in own ? others : headers), ...own }
   }
@@ -109,7 +108,7 @@ export class OpenSpan {
   }
 }
 
-/** Makes the spans of one producer or consumer. Each method returns null at once if there is no OpenTelemetry. */
+/** Creates the spans of one producer or consumer. Without OpenTelemetry, the methods return null. */
 export class Spans {
   readonly #isOn: boolean
   readonly #attributes: Attributes

@@ -4,9 +4,9 @@ import type { Task } from '../runtime/task.ts'
 import type { Input } from './input.ts'
 import { encodeMetadata } from './offset-metadata.ts'
 
-/** A task waits for this time at most for a partition whose next records are on their way, in ms. */
+/** The longest that a task waits for a lagging partition's records to be fetched. */
 const MAX_IDLE_MS = 1000
-/** After this time in ms, the other work of the process gets a turn, such as heartbeats. */
+/** The time slice after which a task yields to other work, such as heartbeats. */
 const MAX_ROUND_MS = 50
 
 /**
@@ -61,7 +61,7 @@ export class ActiveTask {
         )
       }
       const offset = head?.offset ?? consumer.position(input)
-      // A topic that was created again can reach the same offset, but the group has lost its commit.
+      // A topic that was recreated can reach the same offset, but the group has lost its commit.
       if (offset !== null && (input.isChanged || offset !== this.#committed.get(input))) {
         changed.push({ topic, partition, offset, metadata })
       }

@@ -10,7 +10,7 @@ import { assignTasks, type SubTopologyTasks } from './task-assignor.ts'
 
 export interface AssignorOptions extends Pick<SubscriptionInfo, 'processId' | 'applicationServer'> {
   readonly parts: readonly SubTopologyTasks[]
-  /** Counts only while this member is the leader. */
+  /** Applies only while this member is the group leader. */
   readonly numStandbyReplicas: number
   readonly offsetSums: () => SubscriptionInfo['offsetSums']
   readonly onStandbyTasks: (tasks: readonly string[]) => void

@@ -8,7 +8,7 @@ const clicks = topic('clicks', { key: string(), value: string() })
 const totals = topic('totals', { key: string(), value: json<number>() })
 const WEEKEND_MS = 2 * 24 * 3_600_000
 
-test('each window has one final result, also after a restart and after a long pause', async () => {
+test('each window has one final result, even after a restart and after a long pause', async () => {
   await using server = await startKafka({ topics: ['clicks', 'totals'] })
   await using kafka = new Kafka({ brokers: server.brokers })
   const builder = new StreamsBuilder()

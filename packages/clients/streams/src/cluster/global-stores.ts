@@ -7,7 +7,7 @@ import type { StateStore } from '../state/store.ts'
 
 type Isolation = Required<Pick<ReadOptions, 'isolationLevel'>>
 
-/** The stores of global tables. They follow all partitions of their topics, apart from the tasks. */
+/** The stores of global tables. They consume all partitions of their topics, independently of the tasks. */
 export class GlobalStores {
   readonly stores: Map<string, StateStore> = new Map()
   readonly #topics: readonly string[]
@@ -25,7 +25,7 @@ export class GlobalStores {
     }
   }
 
-  /** Resolves when the stores have all records that their topics have now. */
+  /** Resolves when the stores have caught up with their topics. */
   static async open(kafka: Kafka, options: GlobalOptions, isolation: Isolation): Promise<GlobalStores> {
     const globals = new GlobalStores(options)
     for (const { codecs } of globals.#byTopic.values()) await codecs.prepare()

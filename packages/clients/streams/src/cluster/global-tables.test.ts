@@ -11,7 +11,7 @@ const orders = topic('orders', { key: string(), value: json<Order>() })
 const customers = topic('customers', { key: string(), value: string() })
 const named = topic('named', { key: string(), value: string() })
 
-test('streams join a global table by any value, also after it has changed', async () => {
+test('streams join a global table by any value, even after it has changed', async () => {
   const topics = [{ name: 'orders', partitions: 2 }, { name: 'customers', partitions: 5 }, 'named']
   await using server = await startKafka({ topics })
   await using kafka = new Kafka({ brokers: server.brokers })

@@ -6,7 +6,7 @@ export class Input {
   readonly partition: number
   #batch: RecordBatch | null = null
   #at = 0
-  /** The time of `head`. null while nobody has asked for it. */
+  /** The timestamp of `head`, computed lazily. */
   time: number | null = null
   /** True if a record was taken since the last commit. */
   isChanged = false
@@ -42,7 +42,7 @@ export class Input {
     return record
   }
 
-  /** Gives back the records that are left if the partition moves to another member or the consumer stops. */
+  /** Returns unprocessed records to the consumer if the partition is revoked or the consumer stops. */
   giveBackIfStale(): void {
     if (this.#batch?.isStale === true) this.close()
   }

@@ -63,8 +63,8 @@ export async function createInternalTopics(
 }
 
 /**
- * A repartition topic has as many partitions as the largest input of the part that writes to it. This can depend on
- * other repartition topics. But for a join, it has as many as the other side.
+ * A repartition topic has as many partitions as the largest input of the sub-topology that writes to it. This can
+ * depend on other repartition topics. But for a join, it has as many as the other side.
  */
 function countRepartitions(topology: Topology, parts: readonly SubTopology[], counts: Map<string, number>): void {
   const joins = copartitionedTopics(topology)

@@ -90,7 +90,7 @@ test.each(['at_least_once', 'exactly_once_v2'] as const)(
   60_000,
 )
 
-test('slow steps leave turns for the other work of the process', async () => {
+test('slow steps yield to the event loop', async () => {
   await using server = await startKafka({ topics: [{ name: 'orders', partitions: 1 }] })
   await using kafka = new Kafka({ brokers: server.brokers })
   await kafka.producer().sendBatch(orders, Array(12).fill({ key: 'a', value: { region: 'EU' } }))
@@ -109,7 +109,7 @@ test('slow steps leave turns for the other work of the process', async () => {
   expect(countAtTurn).toBeLessThan(12)
 })
 
-test('commits the same offset again if its topic was created again', async () => {
+test('commits the same offset again if its topic was recreated', async () => {
   await using server = await startKafka()
   await using kafka = new Kafka({ brokers: server.brokers })
   const { topics, groups } = kafka.admin()

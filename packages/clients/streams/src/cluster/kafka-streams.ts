@@ -21,7 +21,7 @@ import { retryingRegistry } from './retrying-registry.ts'
 import { StreamThread } from './stream-thread.ts'
 import { joinFirstThread, OtherThread } from './threads.ts'
 
-/** After a failure that may pass, the work goes on after this time, in ms. */
+/** The backoff after a retriable failure. */
 const PAUSE_MS = 500
 
 /** The value of a key in one window or session. */
@@ -37,7 +37,7 @@ export interface WindowResult<V> {
  *     await streams.run()
  */
 export class KafkaStreams {
-  /** While the application runs, its patterns have the topics that match. */
+  /** While running, source patterns are resolved to their matching topics. */
   #topology: Topology
   readonly #options: KafkaStreamsOptions
   readonly #registry: RegistryConnection | undefined
@@ -45,7 +45,7 @@ export class KafkaStreams {
   readonly #groupProtocol: 'auto' | 'streams' | 'classic'
   #metrics: StreamsMetrics = { droppedRecords: 0, restoredRecords: 0 }
   #thread: StreamThread | null = null
-  /** Only the first thread of a process has others. */
+  /** Empty except on the main stream thread. */
   #others: readonly OtherThread[] = []
   #processId: string | null = null
   #globals: GlobalStores | null = null
@@ -75,7 +75,7 @@ export class KafkaStreams {
     })
   }
 
-  /** The numbers of this process since its start. */
+  /** Returns this process's counters since it started. */
   metrics(): Readonly<StreamsMetrics> {
     const all = [this.#metrics, ...this.#others.map(({ metrics }) => metrics)]
     const sum = (name: keyof StreamsMetrics): number => all.reduce((total, one) => total + one[name], 0)
@@ -84,7 +84,7 @@ export class KafkaStreams {
 
   /**
    * Processes records until `close`. Rejects with a ProcessingError if a step fails, and with a StreamsError or a
-   * KafkaError if the cluster cannot run this topology. If only a broker fails, the work goes on as soon as possible.
+   * KafkaError if the cluster cannot run this topology. If only a broker fails, the work continues as soon as possible.
    */
   run(): Promise<void> {
     this.#running ??= this.#run()
@@ -131,7 +131,7 @@ export class KafkaStreams {
   }
 
   /**
-   * Finds the newest value of a key, also if another process has it. Resolves to null if there is none. Several
+   * Finds the latest value of a key, even if another process has it. Resolves to null if there is none. Several
    * processes need `applicationServer`. This is an interactive query (KIP-67). Rejects with StreamsError if the store
    * is unknown or has windows, or if no process has the partition now.
    */
@@ -142,7 +142,7 @@ export class KafkaStreams {
   }
 
   /**
-   * Finds the windows or sessions of a key, also if another process has it. The oldest comes first. `retentionMs` of
+   * Finds the windows or sessions of a key, even if another process has it. The oldest comes first. `retentionMs` of
    * the store says how long they stay. The errors are those of `query`, and the store must have windows.
    */
   async queryWindows<K, V>(store: string, key: K, range: WindowRange = {}): Promise<WindowResult<V>[]> {
@@ -211,7 +211,7 @@ export class KafkaStreams {
     for (const error of await ends) if (error !== null) throw error
   }
 
-  /** The work of this thread. The first thread of a process has the number 1. */
+  /** Runs this thread's tasks. Threads are numbered from 1. */
   async #work(processId: string, number: number): Promise<void> {
     this.#processId = processId
     const threadId = `${processId}-${number}`
@@ -263,7 +263,7 @@ export class KafkaStreams {
           stateDir: this.#stateDir,
         })
         const thread = this.#thread
-        // The next thread reads the new topics too.
+        // Restart the stream thread to pick up the new topics.
         patterns.watch(() => void thread.close())
         await thread.run().finally(() => patterns.stop())
       } catch (error) {

@@ -1,16 +1,12 @@
-// What the members of a classic group tell each other. The bytes are those of Java's `SubscriptionInfo` and
-// `AssignmentInfo`.
+// The user data of classic group members, wire-compatible with Java's `SubscriptionInfo` and `AssignmentInfo`.
 import type { Uuid } from '@ottla/base'
 import type { TopicPartition } from '@ottla/client'
 import { Reader, Writer } from '@ottla/protocol'
 import { StreamsError } from '../errors.ts'
 
-/**
- * Kafka Streams has this version since 3.2. A member with a later one gets a response in this version, and then uses it
- * too.
- */
+/** Used since Kafka Streams 3.2. Newer members downgrade to it through version probing. */
 const VERSION = 11
-/** Java's largest number. As a time, it means never. */
+/** `Long.MAX_VALUE`. */
 const NEVER = 2n ** 63n - 1n
 
 /** The offset sum of a task that the member runs now. */
@@ -30,7 +26,7 @@ export interface SubscriptionInfo {
   readonly applicationServer: string
   /** For each task whose state the member has: the sum of the offsets of its changelogs, or `RUNNING`. */
   readonly offsetSums: ReadonlyMap<string, number>
-  /** The broker begins a round only if the bytes of a member have changed. So this number changes with each request. */
+  /** Changes with each request, because the broker only rebalances if a member's metadata has changed. */
   readonly unique: number
   readonly errorCode: number
 }
@@ -73,7 +69,7 @@ export interface TaskPartitions {
   readonly partitions: readonly TopicPartition[]
 }
 
-/** The tasks of a process that answers queries. */
+/** The tasks of a process that serves queries. */
 export interface HostTasks {
   readonly host: string
   readonly port: number
@@ -117,7 +113,7 @@ export function encodeAssignmentInfo({ active, standby, hosts, errorCode }: Assi
 export interface Assigned {
   readonly standbyTasks: readonly string[]
   readonly errorCode: number
-  /** The member must begin the next round at this time, in ms since 1970. */
+  /** The member must begin the next rebalance at this time, in ms since the epoch. */
   readonly nextRebalance: number | null
 }
 
@@ -142,10 +138,7 @@ export function decodeAssignmentInfo(bytes: Buffer): Assigned {
   return { standbyTasks, errorCode, nextRebalance: next === NEVER ? null : Number(next) }
 }
 
-/**
- * Each topic gets a number first. Then come the active partitions of all hosts, and then those of their standby
- * replicas.
- */
+/** Writes a topic index, then each host's active partitions, then its standby partitions. */
 function writeHosts(writer: Writer, hosts: readonly HostTasks[]): void {
   const partitionsOf = (tasks: readonly TaskPartitions[]): TopicPartition[] => tasks.flatMap((one) => one.partitions)
   const all = hosts.flatMap(({ active, standby }) => partitionsOf([...active, ...standby]))

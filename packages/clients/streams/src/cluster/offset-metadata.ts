@@ -1,9 +1,9 @@
-// Java's applications store times of processors together with the committed offsets.
+// Processor timestamps in the metadata of committed offsets, in Java's format.
 import type { OffsetAndMetadata } from '@ottla/client'
 import { readLong } from '../serdes.ts'
 
 const VERSION = 2
-/** The bytes before the times: the version, and the time of the partition, which is not used here. */
+/** The header size: the version and the partition time, which is unused here. */
 const START = 9
 
 export function encodeMetadata(times: ReadonlyMap<string, number>): string {

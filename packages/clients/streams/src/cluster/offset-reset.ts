@@ -2,7 +2,7 @@ import type { Consumer, TopicPartition } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
 
-/** Moves partitions without a committed offset to the start that their source has chosen. `now` is in ms since 1970. */
+/** Applies the source's reset policy to partitions without a committed offset. `now` is in ms since the epoch. */
 export async function resetOffsets(
   consumer: Consumer,
   { nodes }: SubTopology,

@@ -2,11 +2,11 @@ import { type Clock, type Logger, sleep } from '@ottla/base'
 import { KafkaError } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 
-/** A member stays for 45 s after its process has died, if the application does not change the session timeout. */
+/** Longer than the default session timeout (45 s), after which dead members expire. */
 const LIMIT_MS = 60_000
 const PAUSE_MS = 1000
 
-/** Waits until the group has no members of another kind, for example members with the other group protocol. */
+/** Waits for incompatible members, such as those with another group protocol, to leave the group. */
 export class OldMembers {
   readonly #clock: Clock
   readonly #logger: Logger
@@ -24,7 +24,7 @@ export class OldMembers {
     return error instanceof KafkaError && error.code === 'INCONSISTENT_GROUP_PROTOCOL'
   }
 
-  /** Call it after each refusal. Throws if the group has refused this application for too long. */
+  /** Call after each refusal. Throws if the group has rejected this application for too long. */
   async wait(cause: unknown): Promise<void> {
     const applicationId = this.#applicationId
     const now = this.#clock.monotonic()

@@ -25,7 +25,7 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
   readonly commitIntervalMs?: number
   /**
    * The size of the record cache, in bytes. It combines the changes of each key of a table, so that the changelog and
-   * the next steps get only the last one. The threads of a process get equal parts. Default 10 MiB. 0 turns it off.
+   * downstream steps get only the last one. The threads of a process get equal parts. Default 10 MiB. 0 turns it off.
    */
   readonly statestoreCacheMaxBytes?: number
   /**
@@ -60,7 +60,7 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
   readonly threadModule?: string | URL
   /**
    * The number of other processes that keep a copy of each task's state. If a process ends, one of them continues its
-   * tasks at once. Default 0.
+   * tasks immediately. Default 0.
    */
   readonly numStandbyReplicas?: number
   /** If a process dies, the others take over its work after this time, in ms. Default 45 s. */
@@ -73,13 +73,13 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
   /** The time after which processed records are deleted from repartition topics, in ms. Default 30 s. */
   readonly repartitionPurgeIntervalMs?: number
   /**
-   * The time between reports for the console, in ms. They have the topology with the numbers of each step, and go to
-   * the topic `<applicationId>-topology-reports`. Default 5 s. With 0, there are no reports and no such topic.
+   * The time between reports for the console, in ms. They contain the topology with per-step metrics, and go to the
+   * topic `<applicationId>-topology-reports`. Default 5 s. With 0, there are no reports and no such topic.
    */
   readonly reportIntervalMs?: number
   /**
-   * The application does not begin to read the topics that this returns, for example until a table for a join is
-   * complete. It asks again at least once in each commit interval.
+   * Returns topics whose consumption must not start yet, for example until a joined table is loaded. Polled at least
+   * once per commit interval.
    */
   readonly waitingTopics?: () => readonly string[]
 }

@@ -5,7 +5,7 @@ import { changelogTopic, topicName } from '../runtime/topic-names.ts'
 import type { Topology } from '../topology/topology.ts'
 import { reportTopic } from './reports.ts'
 
-/** The time between looks for new topics, in ms, if the client has no `metadataMaxAgeMs`. */
+/** How often to check for new topics if the client has no `metadataMaxAgeMs`. */
 const POLL_INTERVAL_MS = 30_000
 
 /** Finds the topics of sources with a pattern. */
@@ -36,12 +36,12 @@ export class Patterns {
     return topology
   }
 
-  /** Calls the function once, when the topics are no longer those of `resolve`. */
+  /** Calls `changed` once, when the matching topics differ from the result of `resolve`. */
   watch(changed: () => void): void {
     if (!this.#topology.hasPatterns) return
     const { world, options } = this.#kafka.engine
     const timer = world.clock.schedule(options.metadataMaxAgeMs ?? POLL_INTERVAL_MS, () => {
-      // After an error, the next look may succeed.
+      // Errors are ignored, because the next poll retries.
       void this.#current()
         .then(topicsIn, () => this.#found)
         .then((topics) => {

@@ -7,7 +7,7 @@ import { storesOf } from './internal-topics.ts'
 
 /**
  * Registers the schemas of the stores. Each task would do that too, but then the whole group would wait for a registry
- * that is down, and a refused schema would cause a rebalance.
+ * that is down, and a rejected schema would cause a rebalance.
  */
 export async function prepareStores(
   applicationId: string,

@@ -1,7 +1,7 @@
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { ValueAndTimestamp } from '../state/store.ts'
 
-/** The current state of a store, for example to show it on a page. Each task has a part of it. */
+/** A read-only view of a store across the local tasks. */
 export class ReadOnlyStore<K, V> {
   readonly #parts: () => readonly KeyValueStore<K, V>[]
 

@@ -1,7 +1,7 @@
 import { KafkaError, type Producer, type ProducerRecord, type RecordMetadata, type Transaction } from '@ottla/client'
 import type { OutputRecord } from '../record.ts'
 
-/** If more records than this are not stored yet, processing waits. */
+/** Backpressure: processing pauses above this many unacknowledged records. */
 const MAX_UNCONFIRMED = 50_000
 /** Errors of a single record. The other records of its topic can be stored. */
 const REFUSALS: ReadonlySet<string> = new Set(['INVALID_RECORD', 'INVALID_TIMESTAMP', 'MESSAGE_TOO_LARGE'])
@@ -33,8 +33,7 @@ export class RecordCollector {
   /** Sends all records. Throws if earlier ones could not be stored. */
   async send(transaction: Transaction | null): Promise<void> {
     for (const [topic, waiting] of this.#records) {
-      // An error of the producer does not say which record of a call has failed. So records that may be skipped get a
-      // call for each.
+      // A producer error does not identify the failed record, so skippable records are sent individually.
       const canSkip = transaction === null && waiting.some(({ refused }) => refused !== undefined)
       for (const group of canSkip ? waiting.map((one) => [one]) : [waiting]) this.#send(transaction, topic, group)
     }
@@ -45,7 +44,7 @@ export class RecordCollector {
 
   /** Resolves when all records are stored. */
   async flush(transaction: Transaction | null): Promise<void> {
-    // If a broker refuses a record, the dead letter topic gets another one.
+    // Loop, because a rejected record can add a dead letter.
     do {
       await this.send(transaction)
       await this.#producer.flush()
@@ -54,7 +53,7 @@ export class RecordCollector {
     this.#check()
   }
 
-  /** Forgets records that are not sent yet. */
+  /** Discards records that are not sent yet. */
   clear(): void {
     this.#records.clear()
   }

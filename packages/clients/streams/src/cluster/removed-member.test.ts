@@ -6,7 +6,7 @@ import { startKafka } from '@ottla/testing'
 import { expect, test, vi } from 'vitest'
 import { KafkaStreams, StreamsBuilder } from '../index.ts'
 
-test('an application goes on if the group removes it during a commit', async () => {
+test('an application continues if the group removes it during a commit', async () => {
   await using server = await startKafka({ topics: ['numbers'], config: { 'group.min.session.timeout.ms': '100' } })
   const removed = Promise.withResolvers<void>()
   const logger: Logger = {

@@ -1,9 +1,6 @@
 import type { Kafka, OffsetAndMetadata } from '@ottla/client'
 
-/**
- * Deletes the records of repartition topics that are processed. Nobody needs them again, and these topics have no other
- * limit.
- */
+/** Purges processed records from repartition topics, which have unlimited retention. */
 export class RepartitionPurge {
   readonly #kafka: Kafka
   readonly #topics: ReadonlySet<string>
@@ -17,7 +14,7 @@ export class RepartitionPurge {
     this.#intervalMs = intervalMs
   }
 
-  /** Call it after each commit. */
+  /** Call after each commit. */
   committed(offsets: readonly OffsetAndMetadata[]): void {
     for (const one of offsets)
       if (this.#topics.has(one.topic)) this.#processed.set(`${one.topic}/${one.partition}`, one)

@@ -1,5 +1,4 @@
-// Each thread writes the topology with its numbers to a topic. The console reads them there, so it needs no connection
-// to the application.
+// Each thread publishes its topology and metrics to a topic, so the console needs no connection to the application.
 import type { Timer } from '@ottla/base'
 import type { ConsumerLag, Kafka, Producer } from '@ottla/client'
 import type { StepCounts } from '../runtime/task.ts'
@@ -26,7 +25,7 @@ interface StepReport {
   readonly stores: readonly string[]
   /** The records that the step has received. */
   readonly records: number
-  /** Records a second since the report before. */
+  /** Records per second since the previous report. */
   readonly rate: number
   readonly dropped: number
   /**

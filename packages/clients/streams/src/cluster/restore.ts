@@ -19,8 +19,8 @@ export interface RestoreOptions {
 type RestoredTask = Pick<Task, 'partition' | 'stores' | 'tables' | 'codecs'>
 
 /**
- * Fills the stores of a task from the disk, and then from their changelogs. `since` has the offsets up to which they
- * are full already. Returns the next offsets.
+ * Restores a task's stores from disk and then from their changelogs. `since` holds the offsets already restored.
+ * Returns the next offsets.
  */
 export async function restore(
   task: RestoredTask,
@@ -33,7 +33,7 @@ export async function restore(
   const names = [...stores.keys()]
   const partitions = names.map((name) => ({ topic: changelogTopic(applicationId, name), partition }))
   const { offsets } = kafka.admin()
-  // A commit returns before all partitions have its marker. So the last changes may still be invisible, and reading
+  // A commit returns before all partitions have its marker, so the last changes may still be invisible, and reading
   // must wait for them.
   const [starts, ends] = await Promise.all([
     offsets.list(partitions, 'start'),
@@ -56,8 +56,7 @@ export async function restore(
     })
     if (table !== undefined) stores.get(names[at]!)!.load?.()
   }
-  // The marker of a transaction also has an offset. The task that writes the changelog does not count it, so copies
-  // must not count it either.
+  // Exclude trailing transaction markers, so that standby offsets are comparable with those of the active task.
   const next = new Map(ranges.map(({ topic, from }) => [topic, from]))
   for (const [topic, offset] of next) saved?.restored(topic, partition, offset)
   try {

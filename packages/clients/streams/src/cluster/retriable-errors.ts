@@ -1,6 +1,6 @@
 import { KafkaError } from '@ottla/client'
 
-/** The group refuses a commit, because its members change. A later commit includes the same records. */
+/** True if a rebalance caused the commit to be rejected. A later commit covers the same records. */
 export function isRebalancing(error: unknown): boolean {
   return error instanceof KafkaError && REBALANCING.has(error.code)
 }

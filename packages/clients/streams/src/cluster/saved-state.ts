@@ -8,13 +8,10 @@ import { taskId } from './member-info.ts'
 
 /** A write to the disk takes some milliseconds, so it does not happen at each commit. */
 const INTERVAL_MS = 1000
-/**
- * Brokers may delete the records of deleted keys after a day. A table that is older does not learn that these keys are
- * deleted.
- */
+/** Brokers may remove tombstones after a day, so an older table could miss deletions. */
 const MAX_AGE_MS = 24 * 60 * 60 * 1000
 
-/** If the changes of the tables need more memory than this, they are written before their time. */
+/** Buffered changes beyond this size are written early. */
 const MAX_CHANGED_BYTES = 64 * 1024 * 1024
 
 type SavedTask = Pick<Task, 'partition' | 'tables'>
@@ -24,7 +21,7 @@ interface Range {
   readonly to: number
 }
 
-/** The state of a thread's tasks on disk. Knows how much of each changelog it contains. */
+/** The persistent state of a thread's tasks, with its changelog checkpoints. */
 export class SavedState {
   readonly #kafka: Kafka
   readonly #applicationId: string
@@ -61,10 +58,7 @@ export class SavedState {
     })
   }
 
-  /**
-   * Returns the part of the changelog that the table does not have. If the table does not fit the changelog, it starts
-   * again with all records.
-   */
+  /** Returns the offset to restore from. A table whose checkpoint does not match the changelog is rebuilt. */
   missing(table: StateTable, topic: string, { from, to }: Range): number {
     const { mark } = table
     const { clock } = this.#kafka.engine.world
@@ -82,7 +76,7 @@ export class SavedState {
     this.#offsets.set(`${topic}/${partition}`, offset)
   }
 
-  /** Call it with each response of the producer. */
+  /** Call with each response of the producer. */
   stored(results: readonly RecordMetadata[]): void {
     // The records of one call for a changelog can belong to several tasks. Only the last one of each counts.
     for (const [at, { topic, partition, offset }] of results.entries()) {
@@ -107,25 +101,22 @@ export class SavedState {
     if (this.isFull([task])) await this.#write([task])
   }
 
-  /** Call it when a task has read its changelogs. Then its tables can be read. */
+  /** Call when a task has read its changelogs. Then its tables can be read. */
   async endRestore(task: SavedTask): Promise<void> {
     for (const one of this.#marksOf([task])) if (one.table.isLoading) await this.#dir.endLoad(one)
   }
 
-  /** Call it when a task cannot read its changelogs. */
+  /** Call when a task cannot read its changelogs. */
   dropRestore({ tables }: SavedTask): void {
     for (const table of tables.values()) this.#dir.dropLoad(table)
   }
 
-  /**
-   * Writes the changes since the last time. Call it when everything is committed. `isLast`: the tasks go to another
-   * member.
-   */
+  /** Persists buffered changes after a commit. `isLast` is true if the tasks are being revoked. */
   async save(active: readonly Task[], standby: readonly Task[], isLast: boolean): Promise<void> {
     const { clock } = this.#kafka.engine.world
     if (!isLast && clock.monotonic() < this.#next && !this.isFull(active)) return
     this.#next = clock.monotonic() + INTERVAL_MS
-    // If another process on this machine has a standby's task, it may be further.
+    // Another process on this machine may own a standby's task and be ahead of it.
     const refused = await this.#write([...active, ...standby])
     if (active.some(({ tables }) => [...tables.values()].some((table) => refused.includes(table)))) {
       throw new StreamsError(
@@ -137,7 +128,7 @@ export class SavedState {
 
   async #write(tasks: readonly SavedTask[]): Promise<StateTable[]> {
     const changed = this.#marksOf(tasks).filter(({ table }) => table.hasChanges)
-    // Otherwise changes without an offset would ask for a write again and again.
+    // Otherwise changes without a known offset would trigger writes indefinitely.
     for (const { tables } of tasks) for (const table of tables.values()) table.changedBytes = 0
     return await this.#dir.write(changed)
   }

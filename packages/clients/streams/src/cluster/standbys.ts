@@ -2,25 +2,22 @@ import type { Timer } from '@ottla/base'
 import type { Task } from '../runtime/task.ts'
 import { follow, type RestoreOptions, restore } from './restore.ts'
 
-/** The time between looks at the assigned replicas, in ms. */
+/** How often standby tasks are reconciled with the assignment. */
 const INTERVAL_MS = 1000
 
-/**
- * A group takes a copy away shortly before it gives its task to the member. So the member keeps the copy for this time,
- * in ms.
- */
+/** The group revokes a standby shortly before promoting it to active, so it is retained for this long. */
 const KEEP_MS = 15_000
 
 interface StandbyOptions extends RestoreOptions {
-  /** Makes the task with an id. Returns null if the application has no such task. */
+  /** Creates the task, or returns null if the topology has no such task. */
   readonly open: (id: string) => Task | null
-  /** Tells a task which final results its owner has committed, so that it can forget their windows. */
+  /** Loads which final results the active task has committed, so that the standby can expire their windows. */
   readonly readCommittedTimes: (task: Task) => Promise<void>
 }
 
 class StandbyTask {
   readonly task: Task
-  /** The next offset of each changelog. null while the copy is not complete yet. */
+  /** The next offset of each changelog. null until the initial restore completes. */
   offsets: ReadonlyMap<string, number> | null = null
   hasFailed = false
   readonly #stop = new AbortController()
@@ -49,7 +46,7 @@ class StandbyTask {
     if (this.#stop.signal.aborted) return
     this.#reading ??= options
       .readCommittedTimes(this.task)
-      // After an error, the copy only keeps some old windows until the next call.
+      // A failure only retains old windows until the next call.
       .catch(() => {})
       .finally(() => {
         this.#reading = null
@@ -62,16 +59,13 @@ class StandbyTask {
   }
 }
 
-/**
- * Copies of the state of other members' tasks. They follow the changelogs. If a member leaves, another one can continue
- * its tasks at once.
- */
+/** Standby tasks replicate the state of other members' tasks from the changelogs, for fast failover. */
 export class Standbys {
   readonly #options: StandbyOptions
   readonly #copies = new Map<string, StandbyTask>()
   /** The tasks that this member runs itself. */
   readonly #active = new Set<string>()
-  /** The copies that the group has assigned, each with the time until which it is kept. */
+  /** The assigned standby tasks, each with its expiry time. */
   readonly #assigned = new Map<string, number>()
   #timer: Timer | null = null
 
@@ -79,32 +73,31 @@ export class Standbys {
     this.#options = options
   }
 
-  /** The tasks of the complete replicas. */
+  /** The fully restored standby tasks. */
   get tasks(): Task[] {
     return [...this.#copies.values()].flatMap(({ task, offsets }) => (offsets === null ? [] : task))
   }
 
-  /** Returns the sum of the changelog offsets of each complete copy. */
+  /** Returns the changelog offset sum of each restored standby. */
   offsetSums(): [id: string, sum: number][] {
     return [...this.#copies].flatMap(([id, { offsets }]) =>
       offsets === null ? [] : [[id, [...offsets.values()].reduce((sum, offset) => sum + offset, 0)]],
     )
   }
 
-  /** Begins and ends copies until `close`. */
+  /** Starts and stops standby tasks until `close`. */
   start(): void {
     this.#update()
     this.#timer = this.#options.kafka.engine.world.clock.schedule(INTERVAL_MS, () => this.start())
   }
 
-  /** Call it when the group has assigned other replicas. */
   assign(ids: readonly string[]): void {
     const end = this.#options.kafka.engine.world.clock.monotonic() + KEEP_MS
     for (const [id, until] of this.#assigned) this.#assigned.set(id, Math.min(until, end))
     for (const id of ids) this.#assigned.set(id, Number.POSITIVE_INFINITY)
   }
 
-  /** Call it before this member begins a task. Resolves to its copy if it is complete. */
+  /** Call before a task becomes active. Resolves to its standby, if fully restored. */
   async activate(id: string): Promise<StandbyTask | null> {
     this.#active.add(id)
     this.#assigned.delete(id)
@@ -112,7 +105,7 @@ export class Standbys {
     return copy === null || copy.hasFailed || copy.offsets === null ? null : copy
   }
 
-  /** Call it when this member has ended a task. */
+  /** Call when this member has ended a task. */
   deactivate(id: string): void {
     this.#active.delete(id)
   }
@@ -124,7 +117,7 @@ export class Standbys {
 
   async #end(id: string): Promise<StandbyTask | null> {
     const copy = this.#copies.get(id)
-    // Until it has ended, no other copy or task may begin to write the same tables.
+    // No other task may write the same tables until this standby has stopped.
     await copy?.end()
     if (this.#copies.get(id) === copy) this.#copies.delete(id)
     return copy ?? null

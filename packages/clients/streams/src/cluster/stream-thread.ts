@@ -39,7 +39,7 @@ export interface ThreadOptions {
   readonly transactionalId: string | null
   readonly commitIntervalMs: number
   readonly cacheMaxBytes: number
-  /** True if the record cache does not wait for a commit when all input is processed. Not for exactly once. */
+  /** Flushes the record cache when idle, without waiting for a commit. Never set with exactly-once. */
   readonly flushesWhenIdle: boolean
   readonly purgeIntervalMs: number
   readonly sessionTimeoutMs: number | undefined
@@ -56,15 +56,12 @@ export interface ThreadOptions {
 
 /** The number of records that one task processes before the next task has its turn. */
 const RECORDS_AT_A_TIME = 500
-/** While records wait for others, look again after this time, in ms. */
+/** The poll interval while a task waits for a lagging input. */
 const POLL_INTERVAL_MS = 20
 /** The least time between two flushes of the record cache without a commit, in ms. */
 const IDLE_FLUSH_MS = 100
 
-/**
- * One member of the group, with its tasks. Rounds of processing, commits, and changes of the assignment never happen at
- * the same time: see `#alone`.
- */
+/** One group member and its tasks. `#mutex` serializes processing, commits and assignment changes. */
 export class StreamThread {
   readonly tasks: Map<string, ActiveTask> = new Map()
   readonly #options: ThreadOptions
@@ -85,7 +82,7 @@ export class StreamThread {
   #transaction: Transaction | null = null
   readonly #mutex = new Mutex()
   #nextCommit: number
-  /** The time on the wall clock when a processor wants to be called. */
+  /** The wall-clock time of the next punctuation. */
   #nextTimer = Number.POSITIVE_INFINITY
   #isAwake = false
   #rouse: () => void = () => {}
@@ -187,7 +184,7 @@ export class StreamThread {
 
   /** Commits and leaves the group. */
   async close(): Promise<void> {
-    // The loop of `run` goes on meanwhile, because it gives back the records that are left.
+    // The `run` loop continues meanwhile, because it must release unprocessed records.
     await this.#consumer.close()
     this.#isClosed = true
     this.#wake()
@@ -213,7 +210,7 @@ export class StreamThread {
     this.#resumeWaiting()
     const now = this.#clock.monotonic()
     const tasks = [...this.tasks.values()]
-    // Processors may write records when they start, and only a round begins a transaction for them.
+    // Processors may emit records on startup, so they start here, inside a transaction.
     for (const { task } of tasks) task.start()
     this.#nextTimer = Math.min(...tasks.map(({ task }) => task.punctuate() ?? Number.POSITIVE_INFINITY))
     for (const input of this.#inputs.values()) input.giveBackIfStale()
@@ -287,10 +284,10 @@ export class StreamThread {
     await done
   }
 
-  /** Stores the offsets of all tasks. Before that, all their output must be stored. */
+  /** Flushes the output of all tasks, then commits their offsets. */
   async #commit(isLast = false): Promise<void> {
     for (const { task } of this.tasks.values()) await task.drain()
-    // Tasks that were lost have not given their part back.
+    // Lost tasks have not released their share of the cache.
     this.#cache.bytes = 0
     // A timer may have changed a cache without any output, and so without a transaction.
     if (!this.#recordCollector.isEmpty) await this.#begin()
@@ -406,7 +403,7 @@ export class StreamThread {
     this.#wake()
   }
 
-  /** These times say which final results are passed on. The stores keep the windows of all others. */
+  /** Loads the timestamps up to which final results were emitted. The stores retain all later windows. */
   async #readCommittedTimes({ topics, partition, offsetMetadata }: Task): Promise<void> {
     if (!this.#options.topology.needsOffsetMetadata) return
     const { metadata } = this.#options.kafka.engine
@@ -416,7 +413,6 @@ export class StreamThread {
     offsetMetadata.noteCommitted()
   }
 
-  /** Partitions move to another member. */
   async #giveUp(partitions: readonly TopicPartition[]): Promise<void> {
     if (this.#error === null) await this.#commit(true)
     this.#drop(this.#tasksWith(partitions))

@@ -7,7 +7,7 @@ const names = topic('names', { key: string(), value: string() })
 const towns = topic('towns', { key: string(), value: string() })
 const counts = topic('counts', { key: string(), value: json<number>() })
 
-test('joined tables are counted by another key, also after a value has changed', async () => {
+test('joined tables are counted by another key, even after a value has changed', async () => {
   const topics = [{ name: 'names', partitions: 3 }, { name: 'towns', partitions: 3 }, 'counts']
   await using server = await startKafka({ topics })
   await using kafka = new Kafka({ brokers: server.brokers })

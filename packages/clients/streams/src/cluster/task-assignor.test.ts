@@ -43,7 +43,7 @@ const inputs = (shares: Map<string, MemberAssignment>) =>
 const copies = (shares: Map<string, MemberAssignment>) =>
   Array.from(shares.values(), ({ userData }) => decodeAssignmentInfo(userData!).standbyTasks)
 
-test('a task moves in two rounds, also if its old member still has its state', () => {
+test('a task moves in two rebalances, even if its old member still has its state', () => {
   const alone = assignTasks(parts, counts, [member('a')], 0)
   const first = assignTasks(parts, counts, [member('a', alone.get('a')), member('b')], 0)
   expect(inputs(first)).toEqual(['in0 left0 right0', ''])
@@ -74,7 +74,7 @@ test('a member with a later version gets a response, and one with an earlier ver
   expect(() => assignTasks(parts, counts, [member('a'), withVersion(10)], 0)).toThrow('Kafka Streams 3.1 or earlier')
 })
 
-test('a member follows the wishes of Java: the time of the next round, and a stop of all members', () => {
+test('a member honors a Java leader\'s follow-up rebalance time and shutdown request', () => {
   const options = { parts, processId: idOf('a'), applicationServer: '', numStandbyReplicas: 0 }
   const { onAssignment } = taskAssignor({ ...options, offsetSums: () => new Map(), onStandbyTasks: () => {} })
   const bytes = assignTasks(parts, counts, [member('a')], 0).get('a')!.userData!

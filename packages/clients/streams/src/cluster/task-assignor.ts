@@ -1,4 +1,4 @@
-// The work of the leader in a classic group.
+// Task assignment by the leader of a classic group.
 import { assignBalanced } from '@ottla/base'
 import type { GroupMemberInfo, MemberAssignment } from '@ottla/client'
 import {
@@ -28,7 +28,7 @@ interface Task extends TaskPartitions {
 }
 
 interface Member extends GroupMemberInfo {
-  /** null: the member uses a later version. It joins again with ours. */
+  /** null: the member uses a later version. It rejoins with ours. */
   readonly info: SubscriptionInfo | null
   readonly active: Task[]
   readonly standby: Task[]
@@ -62,14 +62,14 @@ export function assignTasks(
   )
 }
 
-/** `assignBalanced` moves the last tasks first. So those without an owner come last, and the parts take turns. */
+/** `assignBalanced` moves the last tasks first, so unowned tasks come last and sub-topologies are interleaved. */
 function tasksOf(
   parts: readonly SubTopologyTasks[],
   counts: ReadonlyMap<string, number>,
   members: readonly Member[],
 ): Task[] {
   const owners = new Map<string, Member>()
-  // A member that missed a rebalance may name partitions that others have now. So the member with the latest generation
+  // A member that missed a rebalance may name partitions that others have now, so the member with the latest generation
   // counts.
   for (const member of members.toSorted((a, b) => a.generation - b.generation)) {
     for (const { topic, partition } of member.owned) owners.set(`${topic}/${partition}`, member)
@@ -88,7 +88,7 @@ function tasksOf(
 
 /** Fills `active` and `standby` of the members. */
 function place(tasks: readonly Task[], members: readonly Member[], replicas: number): void {
-  /** The processes that have each task or a copy of it. */
+  /** The processes that host each task, as active or standby. */
   const holders = new Map(tasks.map((task) => [task, new Set<string>()]))
   const share = (wanted: readonly Task[], give: (task: Task, member: Member) => void): void => {
     const items = wanted.map((task) => {
@@ -103,7 +103,7 @@ function place(tasks: readonly Task[], members: readonly Member[], replicas: num
     }
   }
   share(tasks, (task, member) => {
-    // If another member still has the task, the new one gets it in the next round.
+    // If another member still has the task, the new one gets it in the next rebalance.
     if ((task.owner ?? member) === member) member.active.push(task)
   })
   const withState = tasks.filter(({ hasState }) => hasState)
@@ -124,14 +124,14 @@ function withNewestState(members: readonly Member[], { id }: Task): Member | und
   return members.filter((member) => sumOf(member) >= 0).sort((a, b) => sumOf(b) - sumOf(a))[0]
 }
 
-/** Java's members need this list for their queries. They begin a new round if their own address is not in it. */
+/** Java's members need this list for their queries. They begin a new rebalance if their own address is not in it. */
 function hostsOf(members: readonly Member[]): HostTasks[] {
   const servers = new Set(members.flatMap(({ info }) => info?.applicationServer || []))
   return Array.from(servers, (server) => {
     const threads = members.filter(({ info }) => info?.applicationServer === server)
     const { host, port } = endpointOf(server)!
     return {
-      // Java leaves out the scheme of a URL, and the brackets of an IPv6 address.
+      // Java omits the scheme of a URL, and the brackets of an IPv6 address.
       host: host.replaceAll(/^.*:\/\/|[[\]]/g, ''),
       port,
       active: threads.flatMap(({ active }) => active),

@@ -6,16 +6,16 @@ import { StreamsError } from '../errors.ts'
 import type { Question, SentResponse } from '../queries/sent.ts'
 import type { StreamsMetrics } from '../runtime/task.ts'
 
-/** What a thread gets from the first one. */
+/** The data that the main stream thread passes to a worker. */
 interface Setup {
   readonly module: string
   readonly applicationId: string
   readonly processId: string
   /** The first thread has the number 1. */
   readonly number: number
-  /** Both threads see this memory. */
+  /** Shared memory. */
   readonly counters: Float64Array
-  /** The code of the thread sets it before it calls `run`. */
+  /** Set by the worker's bootstrap code before it calls `run`. */
   readonly isLoaded?: true
 }
 
@@ -26,7 +26,7 @@ interface Reply {
   readonly answer: SentResponse | undefined
 }
 
-/** This is text, so that it also works after a bundler has moved this file. `process.exit` ends only the thread. */
+/** Inlined as a string so that it survives bundling. `process.exit` ends only the thread. */
 const CODE = `
 import('node:worker_threads').then(async ({ workerData: { streamsThread: setup } }) => {
   const { default: create } = await import(setup.module)
@@ -37,7 +37,7 @@ import('node:worker_threads').then(async ({ workerData: { streamsThread: setup }
   process.exit()
 }).catch((error) => process.nextTick(() => { throw error }))`
 
-/** The first thread uses it to start, ask and stop one of the others. */
+/** The main stream thread's handle for starting, querying and stopping a worker thread. */
 export class OtherThread {
   readonly metrics: Readonly<StreamsMetrics>
   /** Resolves to the error of the thread, or to null after `close`. */
@@ -108,10 +108,7 @@ export interface ThreadRole extends Pick<Setup, 'processId' | 'number'> {
   readonly metrics: StreamsMetrics
 }
 
-/**
- * If an `OtherThread` has started this thread, the application takes its requests from now on. Otherwise the result is
- * null.
- */
+/** In a thread started by `OtherThread`, begins serving its requests. Returns null in any other thread. */
 export function joinFirstThread({ applicationId, answer, close }: Program): ThreadRole | null {
   const setup = (workerData as { readonly streamsThread?: Setup } | null)?.streamsThread
   if (setup === undefined) return null

@@ -19,7 +19,7 @@ interface Change<A> {
 
 /**
  * Each record ends one window and begins another one, so there is a window for each set of records that are close to
- * each other. The changes and their order are those of Java.
+ * each other. The changes and their order match Java's.
  */
 export function aggregateSliding<K, V, A>(
   storeName: string,
@@ -75,7 +75,7 @@ const findChanges: Find = (found, time, size, initial) => {
     .map((window) => adding(window, time))
     .reverse()
   const ending = found.find(({ start }) => start + size === time)
-  // The record has a time that another one had, so all its windows exist.
+  // An earlier record had the same timestamp, so all its windows exist.
   if (ending?.timestamp === time) return changes
   const before = found.findLast(({ start }) => start + size < time)
   const previous = ending ?? before
@@ -117,7 +117,7 @@ function adding<A>({ start, value, timestamp }: Found<A>, time: number): Change<
   return { start, old: value, timestamp: Math.max(timestamp, time), isAdding: true }
 }
 
-/** The window after the record, if it is missing and has records. `later` is a window that has them too. */
+/** The record's right window, if it is missing and not empty. `later` is a window that contains its records. */
 function following<A>(found: readonly Found<A>[], later: Found<A> | undefined, time: number): Change<A>[] {
   const start = time + 1
   if (later === undefined || later.timestamp <= time || found.some((window) => window.start === start)) return []

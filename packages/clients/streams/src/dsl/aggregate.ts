@@ -9,7 +9,7 @@ import type { Awaitable } from './stream-steps.ts'
 import { forwarder } from './table-steps.ts'
 
 export interface Aggregation<K, V, A> {
-  /** The old value of a new key. */
+  /** The initial aggregate of a new key. */
   readonly initial: () => A | null
   /** Returns the new value. null deletes the key. */
   readonly next: (key: K, value: V, old: A | null) => Awaitable<A | null>

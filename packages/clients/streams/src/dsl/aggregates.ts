@@ -38,7 +38,7 @@ export class Aggregates<K, V> {
   }
 
   forCount(options: StoreOptions<number>): StoreOptions<number> {
-    // Java uses up a number if its program sets a serde, but no name for the store.
+    // Java consumes a name index if a serde is set without a store name.
     if (options.value !== undefined && options.store === undefined) this.#graph.storeName('')
     return { ...options, value: options.value ?? long() }
   }

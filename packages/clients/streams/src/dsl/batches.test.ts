@@ -44,7 +44,7 @@ it('an Error as a result fails only its record', async () => {
   await expect(run(topology, 'a bad c')).rejects.toThrow('offset 0: too long')
 })
 
-it('aborts a call after its deadline, and goes on', async () => {
+it('aborts a call after its deadline, and continues', async () => {
   const signals: AbortSignal[] = []
   const topology = words(
     (values, { signal }) => (signals.push(signal) && values[0] === 'hangs' ? new Promise(() => {}) : values),

@@ -1,6 +1,6 @@
 /**
- * The step that calls a function for many records at once. For its task, each record is one async call. So the task
- * keeps the order of the results, and commits no record before its result is sent.
+ * A step that maps records in batches. The task treats each record as one async call, so it preserves result order and
+ * commits no record before its result is sent.
  */
 import type { Clock, Timer } from '@ottla/base'
 import { StreamsError } from '../errors.ts'
@@ -21,7 +21,7 @@ type Limits = Required<Pick<BatchOptions<unknown>, 'maxBatchSize' | 'concurrency
 interface Item {
   readonly task: ProcessorContext
   readonly key: unknown
-  /** The same for equal keys. Records without a key have nothing to do with each other. */
+  /** Equal for equal keys, and unique for each record without a key. */
   readonly identity: unknown
   readonly value: unknown
   readonly resolve: (result: unknown) => void
@@ -68,8 +68,8 @@ class Batches {
   }
 
   /**
-   * The number of records that one task may have open. Together they fill the running calls and the next ones. With
-   * more, a commit could wait longer than its transaction may last.
+   * The limit of pending records per task: enough to fill the running and the next calls. More could delay a commit
+   * beyond the transaction timeout.
    */
   get share(): number {
     return Math.ceil((2 * this.#limits.maxBatchSize * this.#limits.concurrency) / Math.max(1, this.#open.size))
@@ -83,7 +83,7 @@ class Batches {
     })
   }
 
-  /** Calls begin when the tasks have added what they have, and have seen the failures of earlier calls. */
+  /** Defers the calls until the tasks have enqueued their records and observed earlier failures. */
   #plan(clock: Clock | undefined): void {
     if (this.#isPlanned) return
     this.#isPlanned = true
@@ -99,7 +99,7 @@ class Batches {
     else clock.defer(start)
   }
 
-  /** The oldest records whose keys are in no call. */
+  /** Takes the oldest records whose keys are not in flight. */
   #take(): Item[] {
     const batch: Item[] = []
     const rest: Item[] = []
@@ -173,7 +173,7 @@ class Batches {
   }
 }
 
-/** Outside of a cluster, nothing else moves a clock while the caller waits for a record. */
+/** Without a cluster, nothing advances the clock while the caller awaits a record, so timeouts use real time. */
 const realTime: Pick<Clock, 'schedule'> = {
   schedule: (delayMs, fire) => {
     const signal = AbortSignal.timeout(delayMs)

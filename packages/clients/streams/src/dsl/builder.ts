@@ -33,9 +33,9 @@ export class StreamsBuilder {
 
   /**
    * Reads one or more topics. A record without a key has the key null, and a deleted one has the value null. With a
-   * pattern, it reads all topics whose whole names match, also those that are created later. Throws StreamsError if the
-   * list is empty. Several streams may read the same topics with the same options. For any other overlap, `build`
-   * throws.
+   * pattern, it reads all topics whose whole names match, including those that are created later. Throws StreamsError
+   * if the list is empty. Several streams may read the same topics with the same options. For any other overlap,
+   * `build` throws.
    */
   stream<K = string, V = unknown>(
     topics: Source<K, V> | readonly Source<K, V>[] | RegExp,
@@ -96,7 +96,7 @@ export class StreamsBuilder {
   }
 
   /**
-   * Adds a store that each process has as a whole. The processor fills it with the records of the topic. All other
+   * Adds a store that is fully replicated to each process. The processor populates it from the topic, and all other
    * processors can read it.
    */
   addGlobalStore<K = string, V = unknown>(

@@ -11,7 +11,7 @@ const OLD = 0
 const NEW = 1
 const BOTH = 2
 
-/** The serde for the changes of a table in a repartition topic. The bytes are Java's. */
+/** The serde for the changes of a table in a repartition topic. The format matches Java's. */
 export function changeSerde<V>(inner: Serde<V>): Serde<Change<V>> {
   const changeOf = (one: Awaitable<V | null>, other: Awaitable<V | null>): Awaitable<Change<V>> =>
     after(bothOf(one, other), ([newValue, oldValue]) => ({ newValue, oldValue }))

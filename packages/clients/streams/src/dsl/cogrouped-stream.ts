@@ -21,7 +21,7 @@ interface Part<K, A> {
   readonly next: Next<K, A>
 }
 
-/** The parts of the new table. `step` adds the values of one stream. */
+/** The definition of the result table. `step` aggregates one input stream. */
 interface Result<K, K2, A> {
   readonly form: KeyValueSerdes<K2, A>
   readonly store: StoreBuilder

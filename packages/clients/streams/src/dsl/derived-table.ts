@@ -20,7 +20,7 @@ export interface Derivation<K, V, V2> extends StoreOptions<V2>, ProcessorOptions
   readonly form: KeyValueSerdes<K, V2>
   /** Each task calls it once. */
   readonly open: (context: ProcessorContext) => Derive<K, V, V2>
-  /** True if the new table does not hear about keys that it never had. */
+  /** Suppresses tombstones for keys that the new table never contained. */
   readonly isFilter?: boolean
   /** True if the function uses stores. Then its calls must not overlap. */
   readonly isAlone?: boolean

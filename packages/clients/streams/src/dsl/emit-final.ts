@@ -9,22 +9,19 @@ interface FinalResult {
   readonly timestamp: number
 }
 
-/** Says when windows close, and finds those that have closed. */
+/** Determines which windows have closed. */
 export interface WindowCloser {
-  /** A window closes when the newest record is later than its end by this time. */
+  /** A window closes when stream time passes its end by this much. */
   readonly graceMs: number
   /** False for records that the aggregation skips. Their time does not count. */
   readonly counts: (record: StreamRecord) => boolean
   /** Returns the results of the windows that closed after `from`, up to `to`. The first one to close comes first. */
   readonly find: (store: StateStore, from: number, to: number) => Iterable<FinalResult>
-  /**
-   * Lets the store forget the windows that closed at this time or earlier. It keeps the others, also after their
-   * retention.
-   */
+  /** Lets the store expire windows closed by this time. Later windows are kept even past their retention. */
   readonly forget: (store: StateStore, closed: number) => void
 }
 
-/** Passes on only the final results of an aggregation by window. */
+/** Forwards only the final results of an aggregation by window. */
 export function emitFinal(
   storeName: string,
   aggregate: ProcessorSupplier,
@@ -34,7 +31,7 @@ export function emitFinal(
     const step = aggregate({ ...context, forward: () => {} })
     const store = context.store(storeName)
     let newestTime = -1
-    // After a failure, the results since the last commit are passed on again. So their windows must stay, also while
+    // After a failure, the results since the last commit are forwarded again. So their windows must stay, even while
     // the store is restored.
     forget(store, -1)
     context.offsetMetadata.onCommit(() => forget(store, context.offsetMetadata.get(storeName) ?? -1))
@@ -43,7 +40,7 @@ export function emitFinal(
       if (!counts(record) || record.timestamp <= newestTime) return
       newestTime = record.timestamp
       const closed = newestTime - graceMs
-      // The results of earlier records may still be on their way.
+      // The results of earlier records may still be in flight.
       context.call(
         record,
         () => null,

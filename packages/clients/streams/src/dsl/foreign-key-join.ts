@@ -21,7 +21,7 @@ const PREFIX = 'KTABLE-FK-JOIN-'
 
 /**
  * Joins the rows of one table with those of another by a foreign key. Rows subscribe to their foreign key through one
- * internal topic, and get the responses through another one. Names, order and bytes are those of Java.
+ * internal topic, and get the responses through another one. Names, order and bytes match Java's.
  */
 export function joinForeignKey<K, V, F, O, R>(
   graph: Graph,

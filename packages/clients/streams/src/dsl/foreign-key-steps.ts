@@ -113,7 +113,7 @@ export function answerSubscription<F, K, O>(view: TableView<F, O>): ProcessorSup
   }
 }
 
-/** Tells all subscribed rows about a change of the second table. */
+/** Notifies all subscribed rows of a change in the foreign table. */
 export function answerAll<F, K, O>(storeName: string): ProcessorSupplier {
   return (context) => {
     const store = context.store<SubscriptionStore<F, K>>(storeName)

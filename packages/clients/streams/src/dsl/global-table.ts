@@ -1,6 +1,6 @@
 import { storeView, type TableView } from './table-view.ts'
 
-/** A table that each process has as a whole. Streams can join it without a repartition topic. */
+/** A table that is fully replicated to each process. Streams can join it without repartitioning. */
 export class GlobalKTable<K, V> {
   readonly #store: string
 

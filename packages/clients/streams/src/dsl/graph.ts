@@ -35,22 +35,19 @@ export class Graph {
   #nodes: GraphNode[] = []
   #names = 0
 
-  /** Tables use `newStream`, because they cannot import the class of streams: it imports theirs. */
+  /** `newStream` is injected to avoid an import cycle between KTable and KStream. */
   constructor(defaults: Partial<KeyValueSerdes<unknown, unknown>>, newStream: NewStream) {
     this.defaults = { key: defaults.key ?? defaultKey, value: defaults.value ?? defaultValue }
     this.#newStream = newStream
   }
 
-  /**
-   * Returns a generated name with this prefix, or the name that the application has chosen. Both use up a number, as in
-   * Java.
-   */
+  /** Returns the chosen name, or generates one with this prefix. Both consume a name index, as in Java. */
   name(prefix: string, chosen?: string): string {
     const generated = prefix + String(this.#names++).padStart(10, '0')
     return chosen ?? generated
   }
 
-  /** Returns the name for a store. A chosen name does not use up a number. */
+  /** Returns a store name. A chosen name does not consume a name index. */
   storeName(prefix: string, chosen?: string): string {
     return chosen ?? this.name(`${prefix}STATE-STORE-`)
   }

@@ -12,10 +12,7 @@ import { storeView } from './table-view.ts'
 
 type NewTable = <K, V>(node: GraphNode, form: KeyValueSerdes<K, V>, step: TableStep<K, V>) => KTable<K, V>
 
-/**
- * The values of a table, grouped by a new key. If a value changes, its old value is taken out of the result. So each
- * aggregation needs a second function that does this.
- */
+/** A table regrouped by a new key. Aggregations need a subtractor, which removes the old value when a row changes. */
 export class KGroupedTable<K, V> {
   readonly #graph: Graph
   readonly #node: GraphNode

@@ -14,15 +14,14 @@ interface Side<K, V> {
 interface JoinOptions {
   readonly name: string | undefined
   readonly store: string | undefined
-  /** The sides whose records stay also without a match. */
+  /** The sides whose unmatched records are emitted. */
   readonly keeps: { readonly left: boolean; readonly right: boolean }
 }
 
 type Joiner<L, R, K> = (left: L | null, right: R | null, key: K) => unknown
 
 /**
- * Joins the records of two streams. Each record is kept for some time, and each new record looks for those of the other
- * side. Returns the last of the new operations.
+ * A windowed stream-stream join: each record is stored and matched against the other side. Returns the last graph node.
  */
 export function joinStreams<K, L, R>(
   graph: Graph,
@@ -89,7 +88,7 @@ export function joinStreams<K, L, R>(
   })
 }
 
-/** Passes a record on, and then keeps it for later records of the other side. */
+/** Forwards a record, then stores it for the other side to match. */
 function keeping<K, V>(name: string, parent: GraphNode, store: ReturnType<typeof joinStore<K, V>>): GraphNode {
   const supplier: ProcessorSupplier = (context) => {
     const kept = context.store<JoinStore<K, V>>(store.name)
@@ -110,7 +109,7 @@ function keeping<K, V>(name: string, parent: GraphNode, store: ReturnType<typeof
 interface Search<K, L, R> {
   readonly joiner: Joiner<L, R, K>
   readonly isLeft: boolean
-  /** True if records stay also without a match. */
+  /** True if unmatched records are emitted. */
   readonly keeps: boolean
   /** The store with the records of the other side. */
   readonly others: string
@@ -153,7 +152,7 @@ function findMatches<K, L, R>(search: Search<K, L, R>): ProcessorSupplier {
         else join(joined, other.value, value)
       }
       if (found.length > 0 || !keeps) return undefined
-      // Nothing waits, or the record is so late that its match would be here already.
+      // There is no outer join buffer, or the record's join window has already passed.
       if (waiting === null || timestamp + afterMs < waiting.newestTime) return joinAlone(record, isLeft, value)
       return waiting.add({ isLeft, key, value, timestamp }, timestamp)
     }

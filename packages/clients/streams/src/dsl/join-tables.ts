@@ -5,7 +5,7 @@ import { type Awaitable, after } from './stream-steps.ts'
 import { bothOf, type Change, forwarder, OLDER } from './table-steps.ts'
 import type { TableView } from './table-view.ts'
 
-/** Tells which values a join needs. An inner join needs both, an outer join any of them. */
+/** The sides that must have a value: both for an inner join, neither for an outer join. */
 export interface RequiredSides {
   readonly left: boolean
   readonly right: boolean
@@ -46,7 +46,7 @@ export function joinChanges<K, V, O>(
   }
 }
 
-/** Passes on the changes of both sides. With a store, it also keeps the results. */
+/** Forwards the changes of both sides. With a store, it also keeps the results. */
 export function mergeChanges<K, V>(storeName: string | undefined): ProcessorSupplier {
   return (context) => {
     if (storeName === undefined) return context.forward

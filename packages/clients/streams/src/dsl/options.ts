@@ -18,9 +18,9 @@ export interface ValueOptions<V> extends StepOptions {
 }
 
 export interface BatchOptions<V> extends ValueOptions<V> {
-  /** The most records in one call, up to 1000. Default: 32. */
+  /** The maximum number of records per call, up to 1000. Default: 32. */
   readonly maxBatchSize?: number
-  /** The most calls at the same time. All tasks of a thread share them. Default: 1. */
+  /** The maximum number of concurrent calls across all tasks of a thread. Default: 1. */
   readonly concurrency?: number
   /** The time for one call, in ms. After it, its signal is aborted, and its records fail. Default: 10,000. */
   readonly timeoutMs?: number
@@ -35,7 +35,7 @@ export interface GlobalTableOptions extends StepOptions {
 
 /** Options for processors that the application has written. */
 export interface ProcessorOptions {
-  /** Its stores. Names are those of stores that other steps have, for example the `store` of `count`. */
+  /** The stores to connect. A string names another step's store, for example the `store` of `count`. */
   readonly stores?: readonly (string | StoreBuilder)[]
 }
 
@@ -48,8 +48,8 @@ export interface StoreOptions<V> extends ValueOptions<V> {
    */
   readonly store?: string
   /**
-   * With false, the store does not use the record cache, so the next steps get each change at once. This is Java's
-   * `withCachingDisabled`. Default: true. A versioned table never uses the cache.
+   * With false, the store does not use the record cache, so downstream steps get each change immediately. This is
+   * Java's `withCachingDisabled`. Default: true. A versioned table never uses the cache.
    */
   readonly caching?: boolean
 }
@@ -58,7 +58,7 @@ export interface StoreOptions<V> extends ValueOptions<V> {
 export interface WindowStoreOptions<V> extends StoreOptions<V> {
   /**
    * How long the store keeps a window for queries, in ms. The time counts from the start of a window, or from the end
-   * of a session, to that of the newest one. By default, the store forgets a window when it is closed. A shorter time
+   * of a session, to that of the newest one. By default, the store discards a window when it is closed. A shorter time
    * than that is an error.
    */
   readonly retentionMs?: number
@@ -71,8 +71,8 @@ export type TableOptions<V> = StoreOptions<V> &
     | {
         readonly store: string
         /**
-         * The table keeps the values that its keys had in this last time span, in ms. A stream is joined with the value
-         * at the time of its record. A change that is older than the span is dropped.
+         * How long old versions are retained, in ms. A stream record joins the version valid at its timestamp. Older
+         * updates are dropped.
          */
         readonly historyRetentionMs: number
       }
@@ -94,14 +94,13 @@ export interface RepartitionOptions<K, V> extends SinkOptions<K, V> {
 
 export interface TableJoinOptions<V> extends ValueOptions<V> {
   /**
-   * Each record waits for this time, in ms, so that late changes of the table count. The time is that of the records.
-   * The table must be versioned.
+   * Buffers each record for this many ms of stream time, so that late table updates apply. Requires a versioned table.
    */
   readonly gracePeriodMs?: number
 }
 
 export interface PrintOptions<K, V> extends StepOptions {
-  /** Each line begins with it. Default: the name of the step. */
+  /** The line prefix. Default: the step's name. */
   readonly label?: string
   /** Returns the text for a record. Default: its key and its value. Objects are shown as JSON. */
   readonly mapper?: (key: K, value: V) => string

@@ -19,7 +19,7 @@ export function repartitionNode<K, V>(
   { numberOfPartitions, partitioner }: RepartitionOptions<K, V> = {},
 ): GraphNode {
   const topic = base.endsWith(SUFFIX) ? base : base + SUFFIX
-  // Java generates these names also if it does not use them.
+  // Java generates these names even if it does not use them.
   const generated = [graph.name('KSTREAM-SINK-'), graph.name('KSTREAM-FILTER-'), graph.name('KSTREAM-SOURCE-')] as const
   const isGenerated = /^KSTREAM.*-[0-9]{10}$/.test(base)
   const [sink, filter, source] = isGenerated ? generated : [`${topic}-sink`, `${topic}-filter`, `${topic}-source`]

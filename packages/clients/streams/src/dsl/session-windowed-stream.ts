@@ -25,8 +25,8 @@ export class SessionWindowedKStream<K, V> {
   }
 
   /**
-   * With `onWindowClose`, each window has only one result, after its grace has ended. This needs no second store, as
-   * `suppress` does. The time is that of the records: without new records, no window closes.
+   * With `onWindowClose`, each window has only one result, after its grace period. This needs no second store, as
+   * `suppress` does. This uses stream time: without new records, no window closes.
    */
   emitStrategy(strategy: EmitStrategy): SessionWindowedKStream<K, V> {
     return new SessionWindowedKStream(this.#aggregates, this.#windows, strategy)

@@ -9,7 +9,7 @@ interface SourceTableOptions<K, V> {
   readonly name: string
   readonly parent: GraphNode | null
   readonly store: string
-  /** False: the table gets the store only if a later step needs it. */
+  /** False: the table gets the store only if a downstream step needs it. */
   readonly isStored: boolean
   readonly form: KeyValueSerdes<K, V>
   /** Set if the table is versioned. */
@@ -22,7 +22,7 @@ interface SourceTableOptions<K, V> {
 /** The arguments of `KTable`, after the graph. */
 export type TableParts<K, V> = [node: GraphNode, form: KeyValueSerdes<K, V>, step: TableStep<K, V>]
 
-/** Makes a table of the newest value of each key. */
+/** Makes a table of the latest value of each key. */
 export function sourceTable<K, V>(graph: Graph, options: SourceTableOptions<K, V>): TableParts<K, V> {
   const { name, parent, store, isStored, form, historyRetentionMs, writeSource } = options
   const builder = tableStore(store, form, options)

@@ -2,10 +2,10 @@ import type { StreamRecord } from '../record.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { Awaitable } from './stream-steps.ts'
 
-/** Decides whether a branch takes a record. `true` takes all records that no earlier branch has taken. */
+/** A branch predicate. `true` is the default branch. */
 export type Branch<K, V> = true | ((key: K, value: V) => Awaitable<boolean>)
 
-/** Passes each record to the first branch that takes it. `branches` has the names of the next steps. */
+/** Forwards each record to the first matching branch. `branches` is keyed by child step name. */
 export function split<K, V>(branches: readonly (readonly [string, Branch<K, V>])[]): ProcessorSupplier {
   const find = (key: K, value: V, from: number): Awaitable<string | undefined> => {
     for (let at = from; at < branches.length; at++) {

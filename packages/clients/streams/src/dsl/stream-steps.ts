@@ -6,12 +6,12 @@ import type { ProcessorSupplier } from '../runtime/processor.ts'
 /** The result of a function that may be async. */
 export type Awaitable<T> = T | Promise<T>
 
-/** Calls `next` with the result of a function. Does not wait if the function is not async. */
+/** Like `then`, but synchronous if the result is not a promise. */
 export function after<A, B>(result: Awaitable<A>, next: (result: A) => Awaitable<B>): Awaitable<B> {
   return result instanceof Promise ? result.then(next) : next(result)
 }
 
-/** Waits for all results only if one of them is async. */
+/** Like `Promise.all`, but synchronous if no result is a promise. */
 export function allOf<T>(results: readonly Awaitable<T>[]): Awaitable<T[]> {
   const isAsync = results.some((result) => result instanceof Promise)
   return isAsync ? Promise.all(results) : (results as T[])
@@ -19,7 +19,7 @@ export function allOf<T>(results: readonly Awaitable<T>[]): Awaitable<T[]> {
 
 type AnyRecord = StreamRecord<unknown, unknown>
 
-/** Calls a function of the user, and passes on the records that `next` makes of its result. */
+/** Calls a user function, and forwards the records that `next` derives from its result. */
 function step<K, V, R>(
   work: (key: K, value: V) => Awaitable<R>,
   next: (result: R, record: AnyRecord) => readonly AnyRecord[],

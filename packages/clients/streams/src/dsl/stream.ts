@@ -40,8 +40,8 @@ type Joiner<V, O, K, V2> = (value: V | null, otherValue: O | null, key: K) => Aw
 const INNER = { left: false, right: false }
 
 /**
- * A stream of records. All functions may be async, for example to ask a database. Then calls for different keys run at
- * the same time, and the records keep their order. A method throws StreamsError for a wrong option, and
+ * A stream of records. All functions may be async, for example to ask a database. Then calls for different keys run
+ * concurrently, and the records keep their order. A method throws StreamsError for a wrong option, and
  * `StreamsBuilder.build` for a wrong topology, for example with two steps of the same name. If your function throws
  * later, `KafkaStreams.run` rejects with a ProcessingError, unless an exception handler continues.
  */
@@ -69,7 +69,7 @@ export class KStream<K, V> {
     return this.#then('KSTREAM-FILTER-', options, steps.filter(predicate, true), this.#form)
   }
 
-  /** Leaves out the records for which the function returns true. */
+  /** Omits the records for which the function returns true. */
   filterNot(predicate: (key: K, value: V) => Awaitable<boolean>, options: StepOptions = {}): KStream<K, V> {
     return this.#then('KSTREAM-FILTER-', options, steps.filter(predicate, false), this.#form)
   }
@@ -82,7 +82,7 @@ export class KStream<K, V> {
     return this.#then('KSTREAM-MAP-', options, steps.map(mapper), this.#newForm(options), true)
   }
 
-  /** Makes any number of records from each one: the function returns a list of `[key, value]`. */
+  /** Maps each record to zero or more `[key, value]` pairs. */
   flatMap<K2, V2>(
     mapper: (key: K, value: V) => Awaitable<Iterable<readonly [K2, V2]>>,
     options: KeyValueOptions<K2, V2> = {},
@@ -90,7 +90,7 @@ export class KStream<K, V> {
     return this.#then('KSTREAM-FLATMAP-', options, steps.flatMap(mapper), this.#newForm(options), true)
   }
 
-  /** Changes only the values. The keys stay, so later steps need no repartition topic. */
+  /** Changes only the values. The keys stay, so downstream steps need no repartition topic. */
   mapValues<V2>(mapper: (value: V, key: K) => Awaitable<V2>, options: ValueOptions<V2> = {}): KStream<K, V2> {
     const form = { key: this.#form.key, value: this.#newForm(options).value }
     return this.#then('KSTREAM-MAPVALUES-', options, steps.mapValues(mapper), form)
@@ -108,7 +108,7 @@ export class KStream<K, V> {
     return this.#then('KSTREAM-MAPVALUES-', options, batchStep(mapper as BatchMapper, options), form)
   }
 
-  /** Makes any number of records with the same key: the function returns a list of values. */
+  /** Maps each value to zero or more values with the same key. */
   flatMapValues<V2>(
     mapper: (value: V, key: K) => Awaitable<Iterable<V2>>,
     options: ValueOptions<V2> = {},
@@ -127,12 +127,12 @@ export class KStream<K, V> {
     return this.#then('KSTREAM-PEEK-', options, steps.peek(action), this.#form)
   }
 
-  /** Calls the function for each record. Nothing can follow. */
+  /** Calls the function for each record. This is a terminal operation. */
   forEach(action: (key: K, value: V) => unknown, options: StepOptions = {}): void {
     this.#then('KSTREAM-FOREACH-', options, steps.peek(action), this.#form)
   }
 
-  /** Prints each record as `[label]: key, value`. Nothing can follow. */
+  /** Prints each record as `[label]: key, value`. This is a terminal operation. */
   print(options: PrintOptions<K, V> = {}): void {
     const name = this.#graph.name('KSTREAM-PRINTER-', options.name)
     this.#add(name, print(name, options), this.#node)
@@ -190,7 +190,7 @@ export class KStream<K, V> {
 
   /**
    * Writes the records to an internal topic and reads them back. Use it for another number of tasks, or so that several
-   * later steps share one such topic. It leaves out records without a key, as Java does. Throws StreamsError if
+   * downstream steps share one such topic. It omits records without a key, as Java does. Throws StreamsError if
    * `numberOfPartitions` is not a positive integer.
    */
   repartition(options: RepartitionOptions<K, V> = {}): KStream<K, V> {
@@ -209,7 +209,7 @@ export class KStream<K, V> {
     )
   }
 
-  /** Keeps the newest value of each key. A null value deletes the key. */
+  /** Keeps the latest value of each key. A null value deletes the key. */
   toTable(options: TableOptions<V> = {}): KTable<K, V> {
     const name = this.#graph.name('KSTREAM-TOTABLE-', options.name)
     const store = this.#graph.storeName('KSTREAM-TOTABLE-', options.store)
@@ -227,9 +227,7 @@ export class KStream<K, V> {
     return new KTable(this.#graph, ...parts)
   }
 
-  /**
-   * Adds the table's current value of the same key to each record. Leaves out records whose key is not in the table.
-   */
+  /** Adds the table's current value of the same key to each record. Omits records whose key is not in the table. */
   join<T, V2>(
     table: KTable<K, T>,
     joiner: (value: V, tableValue: T, key: K) => Awaitable<V2>,
@@ -267,8 +265,8 @@ export class KStream<K, V> {
     options?: ValueOptions<V2>,
   ): KStream<K, V2>
   /**
-   * Like `join`, but keeps all records of this stream. A record without a match follows with null when its match can no
-   * longer come: when a newer record shows that the time of the windows and their grace is over.
+   * Like `join`, but also emits unmatched records of this stream, with null, once stream time passes the window and its
+   * grace period.
    */
   leftJoin<O, V2>(
     other: KStream<K, O>,

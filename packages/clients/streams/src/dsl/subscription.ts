@@ -1,10 +1,10 @@
-// The messages between the two tables of a foreign-key join, with Java's bytes.
+// The messages of a foreign-key join, wire-compatible with Java.
 import type { Serde, SerdeContext } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import { encodeLater } from '../serdes.ts'
 import { after } from './stream-steps.ts'
 
-/** Says what the other table does with a subscription. The numbers are those of Java. */
+/** How the foreign table handles a subscription. The codes match Java's. */
 export const INSTRUCTIONS = {
   unsubscribe: 0,
   /** The response has no value, so that the result is deleted. */

@@ -5,7 +5,7 @@ import type { SuppressBuffer } from '../state/suppress-buffer.ts'
 import type { Suppressed } from '../suppressed.ts'
 import type { Change } from './table-steps.ts'
 
-/** Holds results back until the newest record is `waitMs` after their time. */
+/** Buffers results until stream time is `waitMs` past their time. */
 export function suppress<K, V>(
   store: string,
   { timeOf, whenFull, maxRecords = Number.POSITIVE_INFINITY, maxBytes = Number.POSITIVE_INFINITY }: Suppressed<K>,
@@ -21,7 +21,7 @@ export function suppress<K, V>(
       newestTime = Math.max(newestTime, change.timestamp)
       buffer.put(timeOf(change.key, change.timestamp), change)
       for (const result of buffer.takeWhile((time) => time <= newestTime - waitMs)) {
-        // Nobody has seen an earlier result of the window, so there is nothing to delete.
+        // No earlier result was emitted for the window, so a tombstone is unnecessary.
         if (!isFinal || result.value.newValue !== null) context.forward(result)
       }
       if (!isFull()) return

@@ -20,7 +20,7 @@ export function regroup<K, V, K2, V2>(selector: (key: K, value: V) => Awaitable<
   return ({ call, forward }) =>
     (record) => {
       const { key, value: change } = record as StreamRecord<K, Change<V>>
-      // The groups have the newest values only.
+      // Out-of-order updates of a versioned table do not affect aggregates.
       if (change.isOlder === true) return
       const select = (value: V | null): Awaitable<Pair<K2, V2>> =>
         value === null ? [null, null] : selector(key, value)

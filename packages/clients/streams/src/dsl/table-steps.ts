@@ -5,7 +5,7 @@ import type { CachingStore } from '../state/record-cache.ts'
 import type { Awaitable } from './stream-steps.ts'
 import type { TableView } from './table-view.ts'
 
-/** What flows between the steps of a table. `oldValue` is null if no later step needs it. */
+/** A table update. `oldValue` is null if no downstream step needs it. */
 export interface Change<V> {
   readonly newValue: V | null
   readonly oldValue: V | null
@@ -16,18 +16,17 @@ export interface Change<V> {
 /** The reason why a join skips a change with `isOlder`. */
 export const OLDER = 'its table has a newer value'
 
-/** The step that makes a table. Later steps can ask it for old values and current ones. */
+/** The step that produces a table. Downstream steps can request its old and current values. */
 export interface TableStep<K, V> {
-  /** True if the table knows the values that its keys had at earlier times. */
   readonly isVersioned?: boolean
   /** Makes sure that the current values can be read. This may need a store. */
   view(): TableView<K, V>
-  /** Makes the step pass on old values too. Returns false if this needs a store, and `force` is false. */
+  /** Makes the step forward old values too. Returns false if this needs a store, and `force` is false. */
   sendOldValues(force: boolean): boolean
 }
 
 /**
- * Returns the function with which a step passes on the changes of its store. If the store has a cache, this function
+ * Returns the function with which a step forwards the changes of its store. If the store has a cache, this function
  * does nothing, and the cache passes them on later.
  */
 export function forwarder<V>(context: ProcessorContext, store: CachingStore<V> | null, oldValues = true): Step {
@@ -41,7 +40,7 @@ export function forwarder<V>(context: ProcessorContext, store: CachingStore<V> |
   return () => {}
 }
 
-/** Keeps the newest value of each key, if a store is needed. */
+/** Keeps the latest value of each key, if a store is needed. */
 export function tableSource<K, V>(state: { store: string | null; oldValues: boolean }): ProcessorSupplier {
   return (context) => {
     const store = state.store === null ? null : context.store<KeyValueStore<K, V>>(state.store)

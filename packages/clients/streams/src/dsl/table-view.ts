@@ -14,7 +14,7 @@ import type { Awaitable } from './stream-steps.ts'
 export type ValueGetter<K, V> = (key: K, asOf?: number) => Awaitable<ValueAndTimestamp<V> | null>
 
 /**
- * A join of two tables reads `flushed` values: those that the table has passed on. A newer value may never leave the
+ * A join of two tables reads `flushed` values: those that the table has forwarded. A newer value may never leave the
  * cache, or leave it later. Then the join would keep a wrong result, or count a change twice (KAFKA-4609).
  */
 type Reading = 'newest' | 'flushed'

@@ -26,7 +26,9 @@ import { regroup } from './table-groups.ts'
 import { type TableStep, tableToStream } from './table-steps.ts'
 import { storeView, type TableView } from './table-view.ts'
 
-/** The newest value of each key. Every change of a value flows to the next steps. The errors are those of `KStream`. */
+/**
+ * The latest value of each key. Every change of a value flows to downstream steps. The errors are those of `KStream`.
+ */
 export class KTable<K, V> {
   readonly #graph: Graph
   readonly #node: GraphNode
@@ -46,7 +48,7 @@ export class KTable<K, V> {
     return this.#node.store ?? null
   }
 
-  /** True if the table knows the values that its keys had at earlier times. */
+  /** True if the table retains earlier versions of its values. */
   get isVersioned(): boolean {
     return this.#step.isVersioned === true
   }
@@ -69,7 +71,7 @@ export class KTable<K, V> {
     return this.#filter(predicate, true, options)
   }
 
-  /** Leaves out the keys for whose value the function returns true. */
+  /** Omits the keys for whose value the function returns true. */
   filterNot(predicate: (key: K, value: V) => Awaitable<boolean>, options: TableOptions<V> = {}): KTable<K, V> {
     return this.#filter(predicate, false, options)
   }
@@ -120,9 +122,9 @@ export class KTable<K, V> {
   }
 
   /**
-   * Passes on fewer results. With `untilWindowCloses()`, each window has one final result. With `untilTimeLimit(ms)`, a
-   * key has at most one result in this time. Throws StreamsError for a versioned table, and for `untilWindowCloses`
-   * without windows.
+   * Suppresses intermediate results. With `untilWindowCloses()`, each window has one final result. With
+   * `untilTimeLimit(ms)`, a key has at most one result in this time. Throws StreamsError for a versioned table, and for
+   * `untilWindowCloses` without windows.
    */
   suppress(suppressed: Suppressed<K>): KTable<K, V> {
     if (this.isVersioned)

@@ -32,8 +32,8 @@ export class TimeWindowedKStream<K, V> {
   }
 
   /**
-   * With `onWindowClose`, each window has only one result, after its grace has ended. This needs no second store, as
-   * `suppress` does. The time is that of the records: without new records, no window closes. Throws StreamsError for
+   * With `onWindowClose`, each window has only one result, after its grace period. This needs no second store, as
+   * `suppress` does. This uses stream time: without new records, no window closes. Throws StreamsError for
    * `onWindowClose` with `UnlimitedWindows`.
    */
   emitStrategy(strategy: EmitStrategy): TimeWindowedKStream<K, V> {

@@ -1,4 +1,4 @@
-// The parts of aggregations by window. Those of one stream and of several streams share them.
+// The components of windowed aggregations, shared by grouped and cogrouped streams.
 import { StreamsError } from '../errors.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import { type KeyValueSerdes, SessionWindowedSerde, WindowedSerde } from '../serdes.ts'
@@ -53,7 +53,7 @@ export function timeWindowParts<K, V, A>(
   const { graceMs } = windows
   const isSliding = windows instanceof SlidingWindows
   const sizeMs = isSliding ? windows.timeDifferenceMs : windows.sizeMs
-  // The end belongs to a sliding window, so it closes 1 ms later.
+  // A sliding window's end is inclusive, so it closes 1 ms later.
   const closesAfterMs = isSliding ? sizeMs + 1 : sizeMs
   // A record can begin a sliding window after one that ended up to twice the size ago.
   const retentionMs = retentionOf(store, wanted, isSliding ? 2 * sizeMs + graceMs : sizeMs + graceMs)

@@ -32,7 +32,7 @@ export function queryApp(queries: Queries): App {
     if (found.length === 0) throw new HttpError(404, `the store "${store}" does not have the key "${key}"`)
     return found[0]
   })
-  // The other processes of the application use this one.
+  // Internal endpoint for the application's other processes.
   get('/stores/:store/partitions/:partition', responseOf)
   return app
 }

@@ -1,7 +1,7 @@
 import { respond, type ServerResponse, send } from '@ottla/http/light'
 import type { Queries } from './queries.ts'
 
-/** Answers a request. You can pass it to `createServer` of `node:http`, or call it in a server of your own. */
+/** An HTTP handler for `createServer` of `node:http`, or for your own server. */
 export type QueryHandler = (
   request: { readonly method?: string | undefined; readonly url?: string | undefined },
   response: ServerResponse,
@@ -12,7 +12,7 @@ export function queryHandler(queries: Queries): QueryHandler {
   const app = import('./app.ts').then(({ queryApp }) => queryApp(queries))
   const responseTo = async ({ method = 'GET', url = '/' }: Parameters<QueryHandler>[0]) => {
     try {
-      // `Request` throws for some methods, and the app refuses all others in the same way.
+      // `Request` throws for some methods, and the app rejects all others in the same way.
       const init = { method: method === 'GET' || method === 'HEAD' ? method : 'POST' }
       return await (await app).fetch(new Request(new URL(url, 'http://localhost'), init))
     } catch (error) {

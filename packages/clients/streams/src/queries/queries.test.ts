@@ -50,7 +50,7 @@ test('a query waits for the first process of the application', async () => {
   expect(await asking).toBeNull()
 })
 
-test('each process answers queries about all keys', async () => {
+test('each process serves queries about all keys', async () => {
   await using cluster = await startKafka({ topics: [{ name: 'orders', partitions: 4 }] })
   await using kafka = new Kafka({ brokers: cluster.brokers })
   await using one = await start(kafka)

@@ -12,11 +12,11 @@ import type { Entry, StateStore } from '../state/store.ts'
 import type { Topology } from '../topology/topology.ts'
 import { type Question, readEntries, type SentResponse, sendEntries, type WindowRange } from './sent.ts'
 
-/** While tasks move, a query waits for their new process. */
+/** How long a query waits for a migrating task. */
 const LIMIT_MS = 10_000
 const PAUSE_MS = 200
 
-/** The parts of a store in this thread, by their partitions. */
+/** This thread's instances of a store, by partition. */
 export type Parts = ReadonlyMap<number, StateStore>
 
 /** An entry with its key and value decoded. */
@@ -35,10 +35,7 @@ export interface QueryOptions {
   readonly askServer: KafkaStreamsOptions['askServer']
 }
 
-/**
- * Finds values in the processes of an application. Each process has some partitions of a store. The processes ask each
- * other over HTTP.
- */
+/** Serves interactive queries, forwarding them over HTTP to the process that hosts the store partition. */
 export class Queries {
   readonly #options: QueryOptions
   #members: GroupDescription['members'] | null = null
@@ -116,7 +113,7 @@ export class Queries {
 
   async #countOf(store: string): Promise<number> {
     const { kafka, applicationId } = this.#options
-    // Each process has the whole of a global store.
+    // Global stores are fully replicated.
     if (this.#isGlobal(store)) return 1
     const [changelog] = await kafka.engine.topics([changelogTopic(applicationId, store)])
     return changelog!.partitions.length
@@ -141,7 +138,7 @@ export class Queries {
     }
   }
 
-  /** Asks the process that has the partition. Resolves to undefined if it has it no more, or not yet. */
+  /** Queries the partition's owner. Resolves to undefined if it does not currently host the partition. */
   async #ask(question: Question): Promise<SentResponse | undefined> {
     const { store, partition } = question
     const { applicationId, topology } = this.#options

@@ -1,7 +1,7 @@
-// The form in which the threads and processes of an application send each other keys and values.
+// The wire format of queries between an application's threads and processes.
 import type { Entry } from '../state/store.ts'
 
-/** Limits for the starts of windows, in ms since 1970. Both are included. */
+/** Limits for the starts of windows, in ms since the epoch. Both are included. */
 export interface WindowRange {
   /** Default: the oldest window that the store still has. */
   readonly fromMs?: number
@@ -9,7 +9,7 @@ export interface WindowRange {
   readonly toMs?: number
 }
 
-/** Asks a partition of a store for its first entries. */
+/** A query for the first `limit` entries of a store partition. */
 export interface Question extends Required<WindowRange> {
   readonly store: string
   readonly partition: number

@@ -16,7 +16,7 @@ export function originOf(input: InputRecord): Origin {
   return { topic: input.topic, partition: input.partition, offset: input.offset, record: input }
 }
 
-/** Returns the function that reads a record of this topic. Its result has the time that the source has chosen. */
+/** Returns the topic's record deserializer, which also applies the source's timestamp extractor. */
 export function reader(
   node: SourceNode,
   { topic, registry }: TopicContext,
@@ -48,7 +48,7 @@ function withoutSchemaIds(node: SourceNode, headers: RecordHeaders): RecordHeade
   return Object.fromEntries(Object.entries(headers).filter(([name]) => !used.includes(name)))
 }
 
-/** `advance` gets the time of each record before the next steps get the record. */
+/** `advance` gets the time of each record before downstream steps get the record. */
 export function sourceStep(
   node: SourceNode,
   place: TopicContext,
@@ -75,7 +75,7 @@ export interface SinkOutput {
   readonly send: (record: OutputRecord) => void
   readonly partitionCount: (topic: string) => Awaitable<number>
   readonly placeOf: (topic: string) => TopicContext
-  /** Called if a broker refuses a record. Undefined: the application must always stop. */
+  /** Called if a broker rejects a record. Undefined: the application must always stop. */
   readonly refused: ((origin: Origin, error: unknown) => void) | undefined
 }
 

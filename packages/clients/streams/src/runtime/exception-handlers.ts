@@ -10,15 +10,15 @@ import type { TopologyNode } from '../topology/topology.ts'
  */
 export type ExceptionHandler = 'fail' | 'continue' | ((error: ProcessingError) => 'fail' | 'continue')
 
-/** Say what happens after an error. Each default is `fail`. */
+/** Error handling policies. Each defaults to `fail`. */
 export interface ExceptionHandlers {
-  /** For input that is not in the format of its topic. */
+  /** For input that cannot be deserialized. */
   readonly deserializationExceptionHandler?: ExceptionHandler | undefined
-  /** For records at which a function of the application fails. */
+  /** For errors thrown by application code. */
   readonly processingExceptionHandler?: ExceptionHandler | undefined
   /**
    * For output that cannot be stored, for example because it is too large. With `exactly_once_v2`, the application
-   * always stops if a broker refuses a record, because that ends the transaction.
+   * always stops if a broker rejects a record, because that ends the transaction.
    */
   readonly productionExceptionHandler?: ExceptionHandler | undefined
   /**
@@ -48,7 +48,7 @@ export function canContinue(handlers: ExceptionHandlers, type: TopologyNode['typ
   return (typeof handler === 'function' ? handler(error) : handler) === 'continue'
 }
 
-/** Returns the input record for the dead letter topic. The headers are those of Java (KIP-1034). */
+/** Returns the input record for the dead letter topic. The headers match Java's (KIP-1034). */
 export function deadLetter(topic: string, origin: Origin, { cause }: ProcessingError): OutputRecord {
   const { key, value, timestamp, headers } = origin.record ?? {
     key: null,

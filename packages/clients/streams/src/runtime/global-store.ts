@@ -35,7 +35,7 @@ export class GlobalStore {
     this.store = this.#task.stores.get(this.name)!
   }
 
-  /** The owner prepares them before the store is used. */
+  /** The caller must prepare these codecs before using the store. */
   get codecs(): Codecs {
     return this.#task.codecs
   }

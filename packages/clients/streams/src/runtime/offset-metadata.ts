@@ -1,4 +1,4 @@
-/** Times of processors that are stored together with the offsets of the input. Each has the name of a store. */
+/** Processor timestamps, by store name, that are committed with the input offsets. */
 export class OffsetMetadata {
   readonly current: Map<string, number> = new Map()
   readonly #listeners: (() => void)[] = []
@@ -16,7 +16,7 @@ export class OffsetMetadata {
     this.#listeners.push(listener)
   }
 
-  /** Call it after each commit, and after you have set the times of the last commit. */
+  /** Call after each commit, and after you have set the times of the last commit. */
   noteCommitted(): void {
     for (const listener of this.#listeners) listener()
   }

@@ -40,7 +40,7 @@ function setUp() {
 
 const settled = () => new Promise((resolve) => setImmediate(resolve))
 
-test('calls for different keys run at the same time, and the results keep their order', async () => {
+test('calls for different keys run concurrently, and the results keep their order', async () => {
   const { results, started, later, now, isIdle } = setUp()
   now('a', 'first')
   later('a', 'a1')
@@ -56,7 +56,7 @@ test('calls for different keys run at the same time, and the results keep their 
   expect(isIdle()).toBe(true)
 })
 
-test('calls for one key run one after the other', async () => {
+test('calls for one key run sequentially', async () => {
   const { results, started, later } = setUp()
   later('a', 'a1')
   later('a', 'a2')

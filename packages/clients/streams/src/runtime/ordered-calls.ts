@@ -9,18 +9,17 @@ interface Call<T = unknown> {
   result: { readonly value: T } | null
 }
 
-/** Tells its owner when calls begin and end. */
+/** Receives the lifecycle events of calls. */
 export interface CallOwner {
   began(): void
   ended(): void
-  /** Returns true if the work goes on without the result of this call. */
+  /** Returns true to skip the failed call and continue. */
   failed(origin: Origin, error: unknown): boolean
 }
 
 /**
- * Runs functions that may be async. Calls with different keys run at the same time, and calls with the same key one
- * after the other. The results are used in the order of the calls. So the steps behind an async function always see the
- * same order, and state changes only in that order.
+ * Runs possibly async functions: concurrently across keys, and sequentially within a key. Results are applied in call
+ * order, so downstream steps and state changes are deterministic.
  */
 export class OrderedCalls {
   readonly #owner: CallOwner
@@ -32,7 +31,7 @@ export class OrderedCalls {
     this.#owner = owner
   }
 
-  /** The number of calls that have begun or wait for that. */
+  /** The number of running and queued calls. */
   get size(): number {
     return this.#queue.length
   }
@@ -117,13 +116,13 @@ export function isPromise<T>(value: T | Promise<T>): value is Promise<T> {
   return value !== null && typeof value === 'object' && typeof (value as Promise<T>).then === 'function'
 }
 
-/** For a result that nobody waits for if the next call throws. Its rejection must not end the process. */
+/** Prevents an unhandled rejection if a later call throws before this result is awaited. */
 export function handled<T>(result: T): T {
   if (isPromise(result)) result.then(undefined, () => {})
   return result
 }
 
-/** Keys with the same content are the same key, also if they are objects. */
+/** Lets keys, including objects, be compared by content. */
 export function identityOf(key: unknown): unknown {
   if (typeof key !== 'object' || key === null) return key
   return Buffer.isBuffer(key) ? key.toString('latin1') : stringifyJson(key)

@@ -12,12 +12,11 @@ export type Step = (record: StreamRecord) => void
 export type ProcessorSupplier = (context: ProcessorContext) => Step
 
 export interface ProcessorContext {
-  /** Passes a record to all next steps, or to the one with this name. */
+  /** Passes a record to all child steps, or to the one with this name. */
   readonly forward: (record: StreamRecord, to?: string) => void
   /**
-   * Calls a function of the user for a record, and then `use` with its result. The function may be async. Then calls
-   * for different keys run at the same time. Calls for one key run one after the other, and `use` gets all results in
-   * the order of the records.
+   * Calls a possibly async user function for a record, then `use` with its result. Calls run concurrently across keys
+   * and sequentially within a key. `use` receives the results in record order.
    */
   readonly call: <T>(
     record: Pick<StreamRecord, 'key' | 'origin'>,
@@ -26,11 +25,11 @@ export interface ProcessorContext {
   ) => void
   /** Returns a store of this processor. */
   readonly store: <S extends StateStore>(name: string) => S
-  /** For a step that needs bytes at once. `topic` is an internal one. Call it before the first record. */
+  /** Synchronous codecs for an internal topic. Call before the first record. */
   readonly codecOf: (topic: string) => CodecOf
-  /** Calls a function when the stores have their state, before the first record. A standby replica does not call it. */
+  /** Runs a callback after the stores are restored, before the first record. Standby tasks skip it. */
   readonly onStart: (run: () => void) => void
-  /** Calls a function regularly as the stream time or the wall clock goes on. */
+  /** Schedules a punctuator on stream time or wall-clock time. */
   readonly schedule: (
     type: 'STREAM_TIME' | 'WALL_CLOCK_TIME',
     intervalMs: number,
@@ -41,7 +40,7 @@ export interface ProcessorContext {
   readonly now: () => number
   /** For work that waits outside of the task. undefined: the task runs without a cluster, and has no clock. */
   readonly clock: Clock | undefined
-  /** True if the task has failed or moved away. Then nobody uses the results of its calls. */
+  /** True if the task has failed or migrated, so its results are discarded. */
   readonly hasEnded: () => boolean
   /** The task takes no more input while `limit()` records wait for async functions. */
   readonly limitOpen: (limit: () => number) => void

@@ -1,6 +1,6 @@
 import { Heap } from '@ottla/base'
 
-/** Ends the calls of `schedule`. */
+/** A handle for cancelling a scheduled punctuator. */
 export interface Cancellable {
   /** The function is not called again. */
   cancel(): void
@@ -13,7 +13,7 @@ interface Schedule {
   readonly state: { isCancelled: boolean }
 }
 
-/** Functions that are called regularly as one kind of time goes on. */
+/** The punctuators scheduled on either stream time or wall-clock time. */
 export class Punctuations {
   readonly #queue = new Heap<Schedule>((a, b) => a.time < b.time)
 
@@ -32,7 +32,7 @@ export class Punctuations {
     }
   }
 
-  /** Calls the functions whose time has come. After a long time, each of them is called only once. */
+  /** Runs the due punctuators. Missed intervals are skipped. */
   run(now: number): void {
     for (let due = this.#queue.peek(); due !== undefined && due.time <= now; due = this.#queue.peek()) {
       this.#queue.pop()

@@ -45,7 +45,7 @@ export class TaskSpans {
     if (record !== undefined) this.#byInput.get(record)?.span.fail(error)
   }
 
-  /** Asks the producer for a span. The records of changelogs get none. Without `origin`, the running call counts. */
+  /** Marks an output record for tracing, under `origin` or else the running call. Changelog records are not traced. */
   adopt(output: OutputRecord, origin?: Origin): OutputRecord {
     const processing = origin === undefined ? this.#current : origin.record && this.#byInput.get(origin.record)
     if (processing === undefined) adoptByHeaders(output)

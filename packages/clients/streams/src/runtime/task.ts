@@ -24,7 +24,7 @@ export const MAX_OPEN = 1000
 
 export interface TaskOptions {
   readonly topology: Topology
-  /** The part of the topology that this task runs. */
+  /** The sub-topology that this task runs. */
   readonly nodes: SubTopology['nodes']
   readonly applicationId: string
   readonly partition: number
@@ -34,33 +34,33 @@ export interface TaskOptions {
   /** For the serdes of stores. Default: `registry`. */
   readonly storeRegistry?: RegistryConnection
   readonly logger: Logger
-  /** The wall clock, in ms since 1970. */
+  /** The wall clock, in ms since the epoch. */
   readonly now: () => number
   readonly clock?: Clock
   /** True if the task has moved to another member. */
   readonly hasMoved?: () => boolean
   readonly handlers: ExceptionHandlers
   readonly metrics: StreamsMetrics
-  /** Gets the numbers of each step. Tasks can share it. */
+  /** Per-step counters, which tasks may share. */
   readonly counts?: Map<string, StepCounts>
   readonly partitionCount: (topic: string) => Awaitable<number>
-  /** Gets the bytes by which the state in memory grows or shrinks. */
+  /** Called with each change in the size of the in-memory state, in bytes. */
   readonly onStateChange?: ((bytes: number) => void) | undefined
   /** Opens the table of a store. Undefined: all state is only in memory. */
   readonly openTable?: ((store: string) => StateTable) | undefined
   /** Without it, or with 0 bytes, no store has a record cache. */
   readonly cache?: CacheBudget
-  /** Gets the output and the changes of the stores, in their order. */
+  /** Receives output and changelog records, in order. */
   readonly send: (record: OutputRecord) => void
   /** True if the owner restores the stores first, and then calls `start`. */
   readonly startsLater?: boolean
   /** Called when an async function has ended. */
   readonly wake?: () => void
-  /** Without it, the task makes no spans. */
+  /** Omit to disable tracing. */
   readonly spans?: Spans
 }
 
-/** The numbers of all tasks of an application. */
+/** Counters across all tasks of an application. */
 export interface StreamsMetrics {
   /** The records that were skipped, for example because they came too late, or because a function failed. */
   droppedRecords: number
@@ -75,19 +75,19 @@ export interface StepCounts {
 
 interface Source {
   readonly process: (record: InputRecord) => void
-  /** Set if the source chooses the times of its records. */
+  /** Set if the source has a timestamp extractor. */
   readonly read: ReturnType<typeof reader> | undefined
 }
 
-/** Processes the records of one partition in one part of a topology. */
+/** Processes one partition of one sub-topology. */
 export class Task {
   readonly partition: number
   readonly stores: Map<string, StateStore> = new Map()
   /** The tables of the stores on disk. */
   readonly tables: Map<string, StateTable> = new Map()
-  /** The owner commits it with the offsets of the input. */
+  /** Committed by the caller together with the input offsets. */
   readonly offsetMetadata: OffsetMetadata = new OffsetMetadata()
-  /** The owner prepares them before the task starts. */
+  /** The caller must prepare these codecs before the task starts. */
   readonly codecs: Codecs
   readonly #options: TaskOptions
   readonly #internalTopics: ReadonlySet<string>
@@ -120,17 +120,17 @@ export class Task {
     this.#counts = options.counts ?? new Map<string, StepCounts>()
     for (const node of options.nodes)
       if (node.type === 'processor') for (const name of node.stores) this.#openStore(name)
-    // Each step needs the steps after it, and they come later in the list.
+    // Build in reverse, because each step refers to its children.
     for (const node of options.nodes.toReversed()) this.#addStep(node)
     if (!options.startsLater) this.start()
   }
 
-  /** Creates the processors of the user, which may read their stores at once. Further calls do nothing. */
+  /** Creates the processors of the user, which may read their stores immediately. Further calls do nothing. */
   start(): void {
     for (const run of this.#starts.splice(0)) run()
   }
 
-  /** True if so many records wait for async functions that the task should get no more input. */
+  /** Backpressure: true if too many records are waiting for async functions. */
   get isFull(): boolean {
     return this.#open > 0 && (this.#open >= MAX_OPEN || this.#limits.some((limit) => this.#open >= limit()))
   }
@@ -154,10 +154,7 @@ export class Task {
     return true
   }
 
-  /**
-   * Returns the time that decides which input has its turn. If the source cannot choose it at once, this is the time in
-   * the topic.
-   */
+  /** Returns the timestamp by which inputs are ordered. Falls back to the record's own if extraction is async. */
   timeOf(input: InputRecord): number {
     const { read } = this.#sources.get(input.topic)!
     try {
@@ -174,7 +171,7 @@ export class Task {
   process(record: InputRecord): void {
     if (this.#error !== null) throw this.#error
     const source = this.#sources.get(record.topic)!
-    // The time of a record counts also if the record cannot be read.
+    // Stream time advances even if the record cannot be deserialized.
     if (source.read === undefined) this.#advance(record.timestamp)
     const { spans } = this.#options
     if (spans?.isActive === true) (this.#spans ??= new TaskSpans(spans)).process(record, source.process)
@@ -182,18 +179,15 @@ export class Task {
     this.#byStreamTime.run(this.#streamTime)
   }
 
-  /**
-   * Calls the functions whose time on the wall clock has come. Returns the time of the next ones, or null if there are
-   * none.
-   */
+  /** Runs the due wall-clock punctuators. Returns the next due time, or null. */
   punctuate(): number | null {
     this.#byWallClock.run(this.#options.now())
     return this.#byWallClock.next
   }
 
   /**
-   * Call it before a commit. Resolves when no async function runs any more, and all output was sent. Rejects if a
-   * function has failed.
+   * Call before a commit. Resolves when no async function runs any more, and all output was sent. Rejects if a function
+   * has failed.
    */
   async settle(): Promise<void> {
     await this.drain()
@@ -210,7 +204,7 @@ export class Task {
     }
   }
 
-  /** Passes on the changes in the caches, as far as that needs no waiting. */
+  /** Flushes the caches as far as possible without blocking. */
   flushCaches(): void {
     if (this.#error !== null) throw this.#error
     for (const cache of this.#caches) if (!this.isFull) cache.flush()
@@ -345,11 +339,10 @@ export class Task {
   }
 
   /**
-   * Skips a record that has failed, or throws an error with the name of the step and the input record. The application
-   * has chosen that.
+   * Applies the exception handler: skips the failed record, or throws an error naming the step and the input record.
    */
   #skip(node: TopologyNode, origin: Origin, cause: unknown): void {
-    // A later step has decided already.
+    // A downstream step's handler has already decided to fail.
     if (cause instanceof ProcessingError) throw cause
     const { handlers, send } = this.#options
     this.#spans?.fail(origin, cause)

@@ -10,7 +10,7 @@ export function changelogTopic(applicationId: string, store: string): string {
   return `${applicationId}-${store}-changelog`
 }
 
-/** Returns the real names of all topics that this part of the topology reads. */
+/** Returns the real names of all topics that this sub-topology reads. */
 export function sourceTopics(
   applicationId: string,
   topology: Topology,

@@ -1,16 +1,16 @@
-// The bytes of a waiting result in the changelog of `suppress`. They are those of Java.
+// The changelog format of the `suppress` buffer, compatible with Java.
 import type { RecordHeaders } from '@ottla/client'
 import type { Origin } from '../record.ts'
 import { readLong } from '../serdes.ts'
 
-/** A result that waits for its time. The values are serialized. */
+/** A buffered result with serialized values. */
 export interface BufferedValue {
-  /** The time that decides when the result is passed on. */
+  /** The time that decides when the result is forwarded. */
   readonly time: number
   readonly timestamp: number
   readonly headers: RecordHeaders
   readonly origin: Origin
-  /** The value before the first change that waits. */
+  /** The value before the first buffered change. */
   readonly prior: Buffer | null
   readonly oldValue: Buffer | null
   readonly newValue: Buffer | null

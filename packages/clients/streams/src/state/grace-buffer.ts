@@ -6,13 +6,13 @@ import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { KeptNumber, type Table } from './table.ts'
 
 /**
- * A key of the changelog has a zero (1), the time (8), the key of the record, and a running number (4). The table has
+ * A key of the changelog has a zero (1), the time (8), the key of the record, and a sequence number (4). The table has
  * the same keys.
  */
 const PREFIX = 9
 const SUFFIX = 4
 
-/** The records of a stream that wait for late changes of a table, before they are joined with it. */
+/** Buffers stream records for the grace period of a stream-table join. */
 export class GraceBuffer<K, V> implements StateStore {
   readonly #table: Table
   readonly #codec: StoreCodec<K, V>
@@ -20,7 +20,7 @@ export class GraceBuffer<K, V> implements StateStore {
   readonly #log: Changelog
   readonly #newest: KeptNumber
   readonly #number: KeptNumber
-  /** No record is before this time. So a search does not pass the deleted rows again. */
+  /** A lower bound on the buffered timestamps, which lets scans skip deleted rows. */
   #from = 0
 
   constructor(form: KeyValueSerdes<K, V>, graceMs: number, codecOf: CodecOf, log: Changelog, table: Table) {
@@ -32,7 +32,7 @@ export class GraceBuffer<K, V> implements StateStore {
     this.#number = new KeptNumber(table, 'number', 0)
   }
 
-  /** Keeps a record. Returns false instead if its grace is over already. */
+  /** Buffers a record, or returns false if its grace period has elapsed. */
   put({ key, value, timestamp, headers, origin }: StreamRecord<K, V>): boolean {
     if (timestamp < this.#newest.value - this.#graceMs) return false
     const number = Buffer.alloc(SUFFIX)
@@ -45,7 +45,7 @@ export class GraceBuffer<K, V> implements StateStore {
     return true
   }
 
-  /** Removes the records whose grace is over. The earliest comes first. */
+  /** Removes the records whose grace period has elapsed, earliest first. */
   *takeDue(): Generator<StreamRecord<K, V>> {
     const due = Math.max(-1, this.#newest.value - this.#graceMs)
     const [from, to] = [this.#from, due + 1].map((time) => prefixOf(time).toString('latin1'))

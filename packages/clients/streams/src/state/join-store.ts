@@ -11,7 +11,7 @@ export class JoinStore<K, V> implements StateStore {
   readonly #rows: TimedTable
   readonly #codec: StoreCodec<K, V>
   readonly #log: Changelog
-  /** Each record has a running number, because records can have the same key and time. */
+  /** Each record has a sequence number, because records can have the same key and time. */
   readonly #number: KeptNumber
 
   constructor(form: KeyValueSerdes<K, V>, retentionMs: number, codecOf: CodecOf, log: Changelog, table: Table) {
@@ -21,7 +21,7 @@ export class JoinStore<K, V> implements StateStore {
     this.#log = log
   }
 
-  /** Returns the records of a key between two times, both included. */
+  /** Returns the records of a key between two times, inclusive. */
   fetch(key: K, from: number, to: number): ValueAndTimestamp<V>[] {
     return this.#rows.ofKey(this.#codec.idOf(key), from, to).map((row) => this.#codec.read(row))
   }

@@ -5,10 +5,10 @@ import type { Changelog, Entry, StateStore, StoreBuilder, Stored, ValueAndTimest
 import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { AFTER_ALL, type Table } from './table.ts'
 
-/** The result of `put`. Only a versioned store has older values, and refuses those that are too old. */
+/** The result of `put`. Only a versioned store has older values, and rejects those that are too old. */
 export type PutResult = 'newest' | 'older' | 'refused'
 
-/** The newest value of each key. */
+/** The latest value of each key. */
 export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
   /** @internal */
   readonly cache: StoreCache | null
@@ -37,7 +37,7 @@ export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
     return this.table.get(id)
   }
 
-  /** @internal Returns the value that the next steps know. The cache may have a newer one. */
+  /** @internal Returns the value last forwarded downstream. The cache may hold a newer one. */
   getFlushed(key: K, asOf?: number): ValueAndTimestamp<V> | null {
     const pending = this.cache?.get(this.codec.idOf(key))
     return pending === undefined ? this.get(key, asOf) : pending.old && this.codec.read(pending.old)
@@ -52,7 +52,7 @@ export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
     return result
   }
 
-  /** @internal As `put`, for the step that makes the table. With a cache, the change waits there. */
+  /** @internal Like `put`, but buffers the change in the record cache, if there is one. */
   update(key: K, value: V | null, timestamp: number, cause: RecordContext): PutResult {
     if (this.cache === null) return this.put(key, value, timestamp)
     const id = this.codec.idOf(key)

@@ -26,7 +26,7 @@ function drive<V>(build: (builder: StreamsBuilder) => KStream<string, V>, option
 const count = (builder: StreamsBuilder, caching = true) =>
   builder.stream(words).groupByKey().count({ store: 'counts', caching }).toStream()
 
-test('reads see the changes that wait, and a commit passes on the last one of each key', async () => {
+test('reads see the changes that wait, and a commit forwards the last one of each key', async () => {
   const { driver, found, send, commit } = drive(count)
   await send('abaé')
   const all = driver.getStateStore<KeyValueStore<string, number>>('counts').all()

@@ -1,5 +1,5 @@
-// The record cache (KIP-63). A store changes its table at once, so all reads see the newest value. Only the changelog
-// and the next steps wait, and get one change for each key.
+// The record cache (KIP-63). Stores update their table immediately, so reads see the latest value. Only changelog
+// writes and forwarding are deferred, and coalesced per key.
 import type { RecordHeaders } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import { NO_HEADERS, type Origin, type StreamRecord } from '../record.ts'
@@ -7,16 +7,16 @@ import type { Changelog, StoreBuilder, Stored } from './store.ts'
 
 /** Java's default. */
 export const DEFAULT_CACHE_BYTES: number = 10 * 1024 * 1024
-/** What Java counts for an entry, besides its key, value, topic and headers. */
+/** Java's per-entry overhead, excluding key, value, topic and headers. */
 const ENTRY_BYTES = 53
 
-/** The caches of all stores of a thread share it. */
+/** The memory budget shared by all caches of a thread. */
 export interface CacheBudget {
   readonly maxBytes: number
   bytes: number
 }
 
-/** Throws StreamsError if this is no size. */
+/** Throws StreamsError for an invalid size. */
 export function checkCacheBytes(bytes: number): void {
   if (Number.isSafeInteger(bytes) && bytes >= 0) return
   throw new StreamsError(
@@ -36,7 +36,7 @@ export type RecordContext = Pick<StreamRecord, 'headers' | 'origin'>
 /** All changes of a key since the last flush. Everything but `old` is from the last one. */
 interface Pending {
   readonly id: string
-  /** The value that the changelog and the next steps know. */
+  /** The value as of the last flush. */
   readonly old: Stored | null
   value: Buffer | null
   timestamp: number
@@ -49,22 +49,22 @@ interface Pending {
   after: Pending | null
 }
 
-/** A store whose changes can wait in a cache. */
+/** A store that supports the record cache. */
 export interface CachingStore<V> {
   /** @internal */
   readonly cache: StoreCache | null
-  /** @internal Returns the key and the time for the next steps. `key` is that of the changelog. */
+  /** @internal Returns the key and the time for downstream steps. `key` is that of the changelog. */
   flushed(key: Buffer, timestamp: number): Pick<StreamRecord, 'key' | 'timestamp'>
   /** @internal */
   decode(stored: Stored): V
 }
 
-/** The changes of one store that wait. An `id` is a key of the changelog, as `latin1`. */
+/** The unflushed changes of one store. An `id` is a changelog key as `latin1`. */
 export class StoreCache {
-  /** Gets each change after the changelog. */
+  /** Called for each flushed change, after its changelog write. */
   listener: (key: Buffer, change: Pending, origin: Origin) => void = () => {}
   readonly #pending = new Map<string, Pending>()
-  /** The ends of a list in the order of the last changes. */
+  /** The ends of the LRU list. */
   #oldest: Pending | null = null
   #newest: Pending | null = null
   readonly #budget: CacheBudget
@@ -86,8 +86,8 @@ export class StoreCache {
   }
 
   /**
-   * Notes a change that the table has already. `old` is the value before it, and counts only for the first change of a
-   * key. `extraBytes` is what Java counts differently for this kind of store.
+   * Buffers a change already applied to the table. `old` is the previous value, used only for a key's first change.
+   * `extraBytes` adjusts the size to match Java's accounting for this store type.
    */
   put(
     id: string,
@@ -99,7 +99,7 @@ export class StoreCache {
   ): void {
     const { topic, partition, offset } = cause.origin
     let bytes = ENTRY_BYTES + extraBytes + id.length + (value?.length ?? -8) + topic.length
-    // The bytes of a record are a part of its whole fetch, which the cache must not keep in memory.
+    // Copy the headers, whose views would otherwise retain the whole fetch response.
     let headers: Record<string, RecordHeaders[string]> | null = null
     for (const name in cause.headers) {
       const header = cause.headers[name] as Buffer | null | (Buffer | null)[]
@@ -136,24 +136,24 @@ export class StoreCache {
     change.offset = offset
     change.bytes = bytes
     this.#append(change)
-    // As in Java, the store that needs the space makes it, and evicts all its changes with the oldest one.
+    // As in Java, the store that exceeds the budget flushes all of its changes.
     if (this.#budget.bytes > this.#budget.maxBytes) this.flush()
   }
 
-  /** For a change that the next steps need not get. Returns false if the key has no change that it could replace. */
+  /** Overwrites a buffered change without adding one. Returns false if the key has none. */
   replace(id: string, value: Buffer | null, timestamp: number): boolean {
     const pending = this.#pending.get(id)
     if (pending !== undefined) Object.assign(pending, { value, timestamp })
     return pending !== undefined
   }
 
-  /** Passes the changes on. Stops early if too many of them wait for async functions. */
+  /** Forwards the buffered changes. Stops early under backpressure from async functions. */
   flush(): void {
     for (let change = this.#oldest; change !== null; change = this.#oldest) {
       this.#unlink(change)
       this.#pending.delete(change.id)
       this.#budget.bytes -= change.bytes
-      // Nobody has heard of a key that came and went.
+      // The key was added and deleted between flushes, so there is nothing to forward.
       if (change.value === null && change.old === null) continue
       const key = Buffer.from(change.id, 'latin1')
       this.#log(key, change.value, change.timestamp)

@@ -15,7 +15,7 @@ export interface Session<V> {
 /** The bytes after the key in the changelog: the end (8) and the start (8). */
 const SUFFIX = 16
 
-/** The sessions of each key. Forgets sessions that ended more than the retention before the newest one. */
+/** The sessions of each key. Discards sessions that ended more than the retention before the newest one. */
 export class SessionStore<K, V> implements StateStore, CachingStore<V> {
   readonly cache: StoreCache | null
   /** `time` is the end of a session, and `extra` is its start. */
@@ -47,14 +47,13 @@ export class SessionStore<K, V> implements StateStore, CachingStore<V> {
   }
 
   /**
-   * Returns the sessions of all keys that end between two times, both included, in the order of their ends. Needs
-   * `byTime`.
+   * Returns the sessions of all keys that end between two times, inclusive, in the order of their ends. Needs `byTime`.
    */
   findEnded(from: number, to: number): (Session<V> & { readonly key: K })[] {
     return this.rows.between(from, to).map((row) => ({ key: this.#codec.keyOf(row.key), ...this.#read(row) }))
   }
 
-  /** Returns the value of a session that the next steps know. The cache may have a newer one. */
+  /** Returns the session's value as last forwarded downstream. The cache may hold a newer one. */
   fetchFlushed(key: K, window: Window): V | null {
     const pending = this.cache?.get(
       withTimes(this.#codec.encodeKey(key), [window.end, window.start]).toString('latin1'),
@@ -66,7 +65,7 @@ export class SessionStore<K, V> implements StateStore, CachingStore<V> {
     return this.findSessions(key, window.end, window.start).find((one) => one.window.end === window.end)?.value ?? null
   }
 
-  /** `value` null deletes the session. With a cache, the change waits there. */
+  /** `value` null deletes the session. With a cache, the change is buffered. */
   put(key: K, window: Window, value: V | null, timestamp: number, cause: RecordContext): void {
     const logged = withTimes(this.#codec.encodeKey(key), [window.end, window.start])
     const bytes = this.#codec.encodeValue(value)

@@ -15,7 +15,7 @@ export class Codecs {
     this.#registry = registry
   }
 
-  /** A subject has one schema. So other data in the same topic needs a `suffix`, which only changes the subject. */
+  /** A subject has one schema, so other data in the same topic needs a `suffix`, which only changes the subject. */
   of(topic: string): CodecOf {
     return (form, suffix = '') => {
       const codec = new StoreCodec(form, topic + suffix, this.#registry)
@@ -63,19 +63,19 @@ export class StoreCodec<K, V> {
     this.#valueContext = { topic, part: 'value', registry, isInternal: true }
   }
 
-  /** True if a serde must be prepared before it returns at once. */
+  /** True if a serde must be prepared before it can run synchronously. */
   get needsRegistry(): boolean {
     return this.#key.prepare !== undefined || this.#value.prepare !== undefined
   }
 
-  /** Afterwards, keys and values can be encoded. Returns the work that is left for that. */
+  /** Loads the schemas for encoding. Returns the pending loads. */
   prepare(): Promise<void>[] {
     return [this.#key.prepare?.(this.#keyContext), this.#value.prepare?.(this.#valueContext)].flatMap(
       (one) => one ?? [],
     )
   }
 
-  /** Afterwards, these bytes can be decoded. Returns the work that is left for that. */
+  /** Loads the schemas for decoding these bytes. Returns the pending loads. */
   prepareFor({ key, values }: Serialized): Promise<void>[] {
     const all = values.map((value) => value && this.#value.prepareFor?.(value, this.#valueContext))
     return [key && this.#key.prepareFor?.(key, this.#keyContext), ...all].flatMap((one) => one ?? [])
@@ -89,10 +89,10 @@ export class StoreCodec<K, V> {
     return decode(this.#key, bytes, this.#keyContext)!
   }
 
-  /** Returns a key as tables need it. */
+  /** Encodes a key as a table id. */
   idOf(key: K): string {
     const encoded = key === null || key === undefined ? null : this.#key.serialize(key, this.#keyContext)
-    // A text with only ASCII is its own bytes. This saves two copies for each access to a store.
+    // An ASCII string is already its own latin1 encoding, which saves two copies per store access.
     if (typeof encoded === 'string' && Buffer.byteLength(encoded) === encoded.length) return encoded
     if (encoded !== null && !isPromise(encoded)) return toBuffer(encoded).toString('latin1')
     void handled(encoded)

@@ -11,7 +11,7 @@ export interface StateStore {
   load?(): void
   /** @internal Applies a record of the changelog. */
   restore(record: RawRecord): void
-  /** @internal Finds what the serdes wrote in a changelog record. By default, its key and value begin with it. */
+  /** @internal Locates the serialized key and values in a changelog record. By default they start at byte 0. */
   serializedIn?(record: RawRecord): Serialized
   /** @internal Writes changes to the changelog that it has not written yet. Called before each commit. */
   flush?(): void
@@ -22,7 +22,7 @@ export interface StateStore {
   lookUp?(key: Buffer | null): Iterable<Entry>
 }
 
-/** Bytes that begin with what the serdes of a store wrote. */
+/** Buffers that start with serde output, possibly followed by other data. */
 export interface Serialized {
   readonly key: Buffer | null
   readonly values: readonly (Buffer | null)[]
@@ -33,16 +33,13 @@ export type Changelog = (key: Buffer, value: Buffer | null, timestamp: number | 
 
 export interface StoreBuilder<S extends StateStore = StateStore> {
   readonly name: string
-  /** Only for the types. It has no value. */
+  /** A type-level marker with no runtime value. */
   readonly '~store'?: S
   /** @internal Set if queries can read the store. */
   readonly form?: KeyValueSerdes<unknown, unknown>
   /** @internal True if the store has a value for each key and window. */
   readonly hasWindows?: boolean
-  /**
-   * @internal Says how the store makes the keys of its table. A table on disk with another layout is filled again from
-   * the changelog.
-   */
+  /** @internal Identifies the key encoding. A persisted table with another layout is rebuilt from the changelog. */
   readonly layout?: string
   /** @internal True if `restore` never reads the table. Then an empty table on disk can be filled much faster. */
   readonly restoreOnlyWrites?: boolean

@@ -15,12 +15,10 @@ interface Entry {
 /** Java marks records in this format with a header. */
 const HEADERS = { v: Buffer.from([3]) }
 
-/**
- * The newest result of each key, until its time has come. They are all in memory, as in Java, and the table has a copy.
- */
+/** Buffers each key's latest result until it is due. Entries are in memory, as in Java, and mirrored in the table. */
 export class SuppressBuffer<K, V> implements StateStore {
   readonly #values = new Map<string, BufferedValue>()
-  /** Also has entries of keys that are deleted or have another time now. */
+  /** May contain stale entries for deleted or rescheduled keys. */
   readonly #order = new Heap<Entry>((a, b) => a.time < b.time || (a.time === b.time && a.id < b.id))
   /** The size of all results, as Java counts it. */
   bytes = 0
@@ -40,7 +38,7 @@ export class SuppressBuffer<K, V> implements StateStore {
     return this.#values.size
   }
 
-  /** Keeps a result. If the key waits already, the new result takes the place of the old one, and the time stays. */
+  /** Buffers a result. It replaces an earlier result for the key, but keeps that result's due time. */
   put(time: number, { key, value: change, timestamp, headers, origin }: StreamRecord<K, Change<V>>): void {
     const id = this.#codec.encodeKey(key).toString('latin1')
     const oldValue = this.#codec.encodeValue(change.oldValue)
@@ -71,7 +69,7 @@ export class SuppressBuffer<K, V> implements StateStore {
     }
   }
 
-  /** Results that came and went since the last commit need no record with their value. */
+  /** Results buffered and emitted between two commits never write their value to the changelog. */
   flush(): void {
     for (const id of this.#changed) {
       const value = this.#values.get(id)

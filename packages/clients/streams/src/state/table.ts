@@ -5,18 +5,15 @@ export interface Row extends Stored {
   readonly id: string
 }
 
-/**
- * Keys with their newest values, in the order of the keys. A key has one character for each byte (`latin1`). Stores
- * keep their state in a table.
- */
+/** The sorted key-value table that backs a store. Keys are `latin1` strings. */
 export interface Table {
   /** Returns the value of a key with its timestamp, or null. */
   get(id: string): Stored | null
   /** `value` null deletes the key. */
   set(id: string, value: Buffer | null, timestamp: number): void
-  /** Returns the rows from `from` on and before `to`. The table may change meanwhile. */
+  /** Returns the rows in `[from, to)`. The table may change meanwhile. */
   range(from: string, to: string): Iterable<Row>
-  /** Deletes all keys before a short one. */
+  /** Deletes all keys before `id`, which must be within LMDB's key size limit. */
   deleteBefore(id: string): void
 }
 
@@ -24,12 +21,12 @@ export interface Table {
 export const AFTER_ALL: string = '\xff'.repeat(1901)
 export const NO_BYTES: Buffer = Buffer.alloc(0)
 
-/** Times in keys begin here, so that negative ones have the right order too. */
+/** A bias that makes negative timestamps sort correctly. */
 const ZERO_TIME = 2 ** 48
 const LAST_TIME = 2 ** 53 - 1 - ZERO_TIME
 export const TIME_LENGTH = 7
 
-/** Returns a time as a part of a key. Earlier times come first. */
+/** Encodes a timestamp as an order-preserving key component. */
 export function timeId(time: number): string {
   const shifted = Math.min(Math.max(time, -ZERO_TIME), LAST_TIME) + ZERO_TIME
   const high = Math.floor(shifted / 2 ** 32)
@@ -46,7 +43,7 @@ export function readTime(id: string, at: number): number {
 
 export const SIZE_LENGTH = 4
 
-/** Returns a key with its size before it. So no such key is the beginning of another one. */
+/** Length-prefixes a key, so that no key is a prefix of another. */
 export function sizedId(id: string): string {
   const { length } = id
   return String.fromCharCode(length >>> 24, (length >>> 16) & 255, (length >>> 8) & 255, length & 255) + id
@@ -67,7 +64,7 @@ export class KeptNumber {
   readonly #table: Table
   readonly #id: string
   readonly #initial: number
-  /** Known after the first use, because the application may still clear the table before that. */
+  /** Loaded lazily, because the table may be cleared before first use. */
   #value: number | null = null
 
   constructor(table: Table, name: string, initial: number) {
@@ -109,10 +106,10 @@ export class MemoryTable implements Table {
   }
 }
 
-/** What a row takes besides its key and its value. */
+/** The estimated overhead of a row, excluding key and value. */
 const ROW_BYTES = 200
 
-/** It reports the bytes by which it grows or shrinks. */
+/** An in-memory table that reports changes in its size. */
 export class MeasuredTable extends MemoryTable {
   readonly #onChange: (bytes: number) => void
 

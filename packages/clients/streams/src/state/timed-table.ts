@@ -15,14 +15,14 @@ export interface TimedRow extends Stored {
   /** The bytes of the key, as `latin1`. */
   readonly key: string
   readonly time: number
-  /** Tells rows with the same key and time apart. */
+  /** Distinguishes rows with the same key and time. */
   readonly extra: number
 }
 
 export interface TimedOptions {
-  /** A row is old if its time is this much before the newest one, in ms. */
+  /** A row expires when it is this much older than the newest row. */
   readonly retentionMs: number
-  /** True if `between` is needed. It needs a second row in the table. */
+  /** Maintains the time index that `between` requires, at the cost of a second row per entry. */
   readonly byTime?: boolean | undefined
 }
 
@@ -33,7 +33,7 @@ const BY_KEY = 'k'
 const BY_TIME = 't'
 const START = TIME_LENGTH + 1
 
-/** A table on disk fits only if it was written with the same options. */
+/** A persisted table is reusable only if it was written with the same options. */
 export function layoutOf(kind: string, { retentionMs, byTime = false }: TimedOptions): string {
   return `${kind}, ${retentionMs} ms${byTime ? ', by time' : ''}`
 }
@@ -65,7 +65,7 @@ export class TimedTable {
     this.#newest = new KeptNumber(table, 'newest', -1)
   }
 
-  /** Rows with the time `from` or a later one stay, also after they have become old. */
+  /** Retains rows from this time on, even after they expire. */
   keep(from: number): void {
     this.#keepFrom = from
   }
@@ -74,7 +74,7 @@ export class TimedTable {
     return time <= this.#newest.value - this.#retentionMs
   }
 
-  /** Finds also old rows, as long as they are not deleted. */
+  /** Also returns expired rows that are not yet deleted. */
   get(key: string, time: number, extra: number): Stored | null {
     return this.#table.get(this.#idOf(key, time, extra))
   }
@@ -89,10 +89,7 @@ export class TimedTable {
       this.#table.set(timeId(segment) + BY_TIME + timeId(time) + timeId(extra) + key, value && NO_BYTES, 0)
   }
 
-  /**
-   * Returns the rows of a key between two times, both included, without old ones. They are sorted by `time` and
-   * `extra`.
-   */
+  /** Returns a key's unexpired rows in an inclusive time range, sorted by `time` and `extra`. */
   ofKey(key: string, from: number, to: number): TimedRow[] {
     const first = Math.max(from, this.#newest.value - this.#retentionMs + 1)
     const last = Math.min(to, this.#newest.value)
@@ -108,14 +105,14 @@ export class TimedTable {
   }
 
   /**
-   * Returns the rows of all keys between two times, both included, sorted by `time`, `extra` and `key`. Old ones are
-   * there only if `keep` says so.
+   * Returns all rows in an inclusive time range, sorted by `time`, `extra` and `key`. Expired rows are included only if
+   * `keep` retains them.
    */
   between(from: number, to: number): TimedRow[] {
     const rows: TimedRow[] = []
     const end = Math.min(to, this.#newest.value) + 1
     for (let time = from; time < end; ) {
-      // Most segments may be empty, so the next row of the table says where to go on.
+      // Skip empty segments by seeking to the next row.
       const [next] = this.#table.range(timeId(this.#segmentOf(time)), timeId(this.#segmentOf(end) + 1))
       if (next === undefined) break
       const segment = readTime(next.id, 0)
@@ -131,7 +128,7 @@ export class TimedTable {
     return rows
   }
 
-  /** Returns the rows of one key, or with null those of all keys, without old ones. */
+  /** Returns the unexpired rows of one key, or of all keys for null. */
   *current(key: Buffer | null): Generator<TimedRow> {
     const newest = this.#newest.value
     for (let segment = this.#segmentOf(newest - this.#retentionMs); segment <= this.#segmentOf(newest); segment++) {

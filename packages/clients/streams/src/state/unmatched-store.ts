@@ -27,9 +27,9 @@ export class UnmatchedStore<K, L, R> implements StateStore {
   newestTime = -1
   /** The records of each time, side and key. Keys and values are those of the changelog. */
   readonly #table: Table
-  /** No row is before this key. So a search does not pass the deleted rows again. */
+  /** A lower bound on the stored keys, which lets scans skip deleted rows. */
   #first = ''
-  /** Java looks for closed records only if this time is long enough ago. null: not known. */
+  /** As in Java, the scan for closed records runs only once this timestamp's window has closed. null if unknown. */
   #lookAfter: number | null = null
   readonly #waitMs: WaitMs
   readonly #left: StoreCodec<K, L>

@@ -11,10 +11,7 @@ import { DAY_MS } from './timed-table.ts'
 const DELETED = Buffer.of(0)
 const PRESENT = Buffer.of(1)
 
-/**
- * The values that each key has had. The table has a row for each key and time. The newest one comes first, because the
- * time in its key is negative.
- */
+/** A store with one row per key and timestamp. Timestamps are negated in keys, so the newest version sorts first. */
 class VersionedStore<K, V> extends KeyValueStore<K, V> {
   readonly #historyMs: number
   readonly #newest: KeptNumber
@@ -26,7 +23,7 @@ class VersionedStore<K, V> extends KeyValueStore<K, V> {
   }
 
   override getById(id: string, asOf: number = Number.POSITIVE_INFINITY): Stored | null {
-    // Before the history, only the newest value is certain.
+    // Beyond the history retention, only the latest value is reliable.
     const hasHistory = asOf >= this.#newest.value - this.#historyMs
     const [row] = this.#versions(sizedId(id), hasHistory ? asOf : Number.POSITIVE_INFINITY)
     return row === undefined || row.timestamp > asOf ? null : storedIn(row)

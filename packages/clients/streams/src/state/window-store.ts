@@ -12,7 +12,7 @@ import { DAY_MS, layoutOf, type TimedOptions, TimedTable } from './timed-table.t
  * (4).
  */
 export const WINDOW_SUFFIX = 12
-/** Java's largest number. Its changelogs have this retention if their windows never end. */
+/** `Long.MAX_VALUE`: Java's changelog retention for unlimited windows. */
 const FOR_EVER = '9223372036854775807'
 
 export function windowKey(key: Buffer, start: number, number: number): Buffer {
@@ -53,7 +53,7 @@ interface WindowOptions extends TimedOptions {
   readonly sizeMs: number
 }
 
-/** One value for each key and window. Forgets windows that began more than the retention before the newest one. */
+/** One value for each key and window. Discards windows that began more than the retention before the newest one. */
 export class WindowStore<K, V> implements StateStore, CachingStore<V> {
   readonly cache: StoreCache | null
   /** Their times are the starts of the windows. */
@@ -82,14 +82,14 @@ export class WindowStore<K, V> implements StateStore, CachingStore<V> {
     return stored && this.#codec.read(stored)
   }
 
-  /** Returns the windows of a key that start between two times, both included. The first one comes first. */
+  /** Returns a key's windows that start in an inclusive time range, earliest first. */
   fetchRange(key: K, from: number, to: number): (ValueAndTimestamp<V> & { readonly start: number })[] {
     return this.rows
       .ofKey(this.#codec.idOf(key), from, to)
       .map((row) => ({ start: row.time, ...this.#codec.read(row) }))
   }
 
-  /** Returns all windows that start between two times, both included, in the order of their starts. Needs `byTime`. */
+  /** Returns all windows that start between two times, inclusive, in the order of their starts. Needs `byTime`. */
   fetchAll(from: number, to: number): (ValueAndTimestamp<V> & { readonly key: K; readonly start: number })[] {
     const codec = this.#codec
     return this.rows
@@ -97,13 +97,13 @@ export class WindowStore<K, V> implements StateStore, CachingStore<V> {
       .map((row) => ({ key: codec.keyOf(row.key), start: row.time, ...codec.read(row) }))
   }
 
-  /** Returns the value that the next steps know. The cache may have a newer one. */
+  /** Returns the value last forwarded downstream. The cache may hold a newer one. */
   fetchFlushed(key: K, start: number): ValueAndTimestamp<V> | null {
     const pending = this.cache?.get(windowId(this.#codec.idOf(key), start))
     return pending === undefined ? this.fetch(key, start) : pending.old && this.#codec.read(pending.old)
   }
 
-  /** `value` null deletes the value. With a cache, the change waits there. */
+  /** `value` null deletes the value. With a cache, the change is buffered. */
   put(key: K, start: number, value: V | null, timestamp: number, cause: RecordContext): void {
     const id = this.#codec.idOf(key)
     const bytes = this.#codec.encodeValue(value)

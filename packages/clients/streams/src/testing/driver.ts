@@ -13,7 +13,7 @@ import { TestInputTopic, TestOutputTopic } from './topics.ts'
 export interface TopologyTestDriverOptions extends ExceptionHandlers {
   /** Names of internal topics begin with it. Default: `test`. */
   readonly applicationId?: string
-  /** The time at the start, in ms since 1970. Default 0. */
+  /** The time at the start, in ms since the epoch. Default 0. */
   readonly startMs?: number
   /**
    * The size of the record cache, in bytes. Default 10 MiB. 0 turns it off.
@@ -102,7 +102,7 @@ export class TopologyTestDriver {
     return this.#runner.store(name)
   }
 
-  /** Moves the clock. Records without a timestamp get its time. Resolves when all timers of processors have run. */
+  /** Moves the clock. Records without a timestamp get its time. Resolves when all punctuators have run. */
   async advanceWallClockTime(ms: number): Promise<void> {
     this.#now += ms
     await this.#runner.punctuate()

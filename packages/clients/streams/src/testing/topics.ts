@@ -32,7 +32,7 @@ export class TestInputTopic<K, V> {
   }
 
   /**
-   * Resolves when the topology has processed the record. `timestamp` is in ms since 1970. Default: the time of the
+   * Resolves when the topology has processed the record. `timestamp` is in ms since the epoch. Default: the time of the
    * driver. Rejects with a ProcessingError if a step fails.
    */
   async pipeInput(

@@ -6,11 +6,11 @@ interface Described {
   readonly node: TopologyNode
   readonly before: Described[]
   readonly after: Described[]
-  /** The number of nodes after this one, and itself. A node counts once for each way to it. */
+  /** The size of this node's subtree. Descendants count once per path. */
   size: number
 }
 
-/** Writes the text of Java's `Topology.describe()`. Other applications compare this text, so each space counts. */
+/** Reproduces Java's `Topology.describe()` exactly, including whitespace, because tools compare the text. */
 export function describe(topology: Topology): string {
   return `Topologies:\n ${subTopologiesOf(topology).map(subTopology).join('')}`
 }
@@ -59,7 +59,7 @@ function grow(one: Described, by: number): void {
   for (const before of one.before) grow(before, by)
 }
 
-/** Java sorts neighbours while it still counts sizes. So their order depends on the sizes at that time. */
+/** Java sorts neighbours while it still counts sizes, so their order depends on the sizes at that time. */
 function insert(sorted: Described[], one: Described): void {
   const at = sorted.findIndex((other) => compare(one, other) < 0)
   sorted.splice(at < 0 ? sorted.length : at, 0, one)

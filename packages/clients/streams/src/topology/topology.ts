@@ -19,16 +19,13 @@ interface NodeOptions {
   readonly name: string
 }
 
-/**
- * The start in a partition without a committed offset: its first record, the next new one, an error, or the records of
- * this last time span.
- */
+/** Where to start without a committed offset. `none` fails, and `byDurationMs` starts that far in the past. */
 export type OffsetResetPolicy = 'earliest' | 'latest' | 'none' | { readonly byDurationMs: number }
 
-/** Says how a topic is read. */
+/** Options for consuming a source topic. */
 export interface ConsumedOptions<K = unknown, V = unknown> {
   /**
-   * Returns the time of a record in ms since 1970, for example from its value. A negative time drops the record.
+   * Returns the time of a record in ms since the epoch, for example from its value. A negative time drops the record.
    * Default: its time in the topic.
    */
   readonly timestampExtractor?: ((record: StreamRecord<K, V>) => number) | undefined
@@ -240,7 +237,7 @@ export class Topology {
     return this
   }
 
-  /** @internal The parts that are connected only by topics. Each part has one task for each partition. */
+  /** @internal Sub-topologies are connected only through topics. Each has one task per partition. */
   subTopologies(): SubTopology[] {
     return subTopologiesOf(this).filter(({ isGlobal }) => !isGlobal)
   }

@@ -9,13 +9,13 @@ describe('direct file calls', () => {
   const offer = (count: number, ms: number): number =>
     Array.from({ length: count }).filter(() => direct.takesNext() && direct.run(() => (now += ms)) > 0).length
 
-  it('happen only during a start', async () => {
+  it('happen only during startup', async () => {
     expect(offer(10, 0.1)).toBe(0)
     expect(await direct.during(() => Promise.resolve(offer(10, 0.1)))).toBe(10)
     expect(offer(10, 0.1)).toBe(0)
   })
 
-  it('leave turns to the event loop', async () => {
+  it('yield to the event loop', async () => {
     await direct.during(async () => {
       await nextTurn()
       expect(offer(1000, 0.125)).toBe(40)

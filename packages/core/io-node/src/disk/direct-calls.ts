@@ -1,9 +1,8 @@
 /**
- * Decides whether a file call runs on the event loop or in libuv's pool.
+ * Decides whether a file call runs synchronously or in libuv's pool.
  *
- * A start makes about thirty small calls for each partition. If the system has the files in its cache, handing a call
- * to a thread takes several times longer than the call. So during a start, small calls run directly. On a cold disk the
- * pool is faster, because its calls wait at the same time.
+ * Startup makes about thirty small calls per partition. With a warm page cache, the thread handoff costs several times
+ * more than the call, so they run synchronously. On a cold disk the pool is faster, because its calls overlap.
  */
 export class DirectCalls {
   readonly #monotonic: () => number
@@ -26,7 +25,7 @@ export class DirectCalls {
     }
   }
 
-  /** Returns true if the next call shall use `run`. */
+  /** True if the next call should run synchronously through `run`. */
   takesNext(): boolean {
     if (this.#starts === 0 || this.#usedMs >= MS_IN_A_TURN) return false
     if (this.#toPool === 0) return true
@@ -54,7 +53,7 @@ export class DirectCalls {
 /** A call that takes longer has probably waited for the disk. */
 const SLOW_MS = 0.3
 const CALLS_AFTER_A_SLOW_ONE = 30
-/** The event loop must go on, because the node may already be a member of the quorum. */
+/** The event loop must stay responsive, because the node may already be in the quorum. */
 const MS_IN_A_TURN = 5
-/** The caller works between two calls too, so each call counts at least this much. */
+/** The minimum charge per call, which accounts for the caller's work between calls. */
 const LEAST_MS = 0.01

@@ -19,7 +19,7 @@ describe('real disk', () => {
       await expect(run(new NodeDisk(), dir)).resolves.toBeUndefined()
     })
 
-    it(`${name}, during a start`, async () => {
+    it(`${name}, during startup`, async () => {
       const disk = new NodeDisk()
       await expect(disk.whileStarting(() => run(disk, dir))).resolves.toBeUndefined()
     })

@@ -16,7 +16,7 @@ import { loadFileLocking } from './file-lock.ts'
 /**
  * Files of the operating system, with Node's callbacks for file descriptors, which are faster than its promises. A call
  * uses a thread of libuv's pool while it runs. There are four by default. To flush many logs at once, set
- * UV_THREADPOOL_SIZE before the first use of the pool. Only small calls during a start run without the pool
+ * UV_THREADPOOL_SIZE before the first use of the pool. Only small calls during startup run without the pool
  * (`DirectCalls`).
  */
 export class NodeDisk implements Disk {

@@ -8,7 +8,7 @@ let isAnyRunning = false
  * Flushes a growing file in the background. A log must flush a full segment before it writes the next one. Without
  * early flushes, the system may still have the whole gigabyte in memory then, and producers wait for seconds.
  *
- * An early flush promises nothing to anybody. But the system reports a lost write only once, so its error must reach
+ * An early flush gives no durability guarantee. But the system reports a lost write only once, so its error must reach
  * the owner of the file.
  */
 export class EarlyFlush {

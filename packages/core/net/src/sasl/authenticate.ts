@@ -95,7 +95,7 @@ export async function saslExchange(
     }
     case 'oauthbearer': {
       const refusal = await send(bearerMessage(await options.token()))
-      // The broker gives the reason, and reports the error only after this confirmation.
+      // The broker sends the reason first, and fails the exchange only after this acknowledgement.
       if (refusal.length > 0) await send(Buffer.of(1))
       return
     }

@@ -1,12 +1,12 @@
 import { errorInfo } from '@ottla/protocol'
 
-/** The other side has refused the authentication, or has not proved who it is. */
+/** The peer rejected the credentials, or failed to prove its identity. */
 export class AuthenticationError extends Error {
   override readonly name = 'AuthenticationError'
   readonly errorCode: number
   /** Kafka's name of the error, for example `SASL_AUTHENTICATION_FAILED`. */
   readonly code: string
-  /** The request that was refused, and `host:port` of the other side. Missing if this side has ended the exchange. */
+  /** The request that was refused, and `host:port` of the peer. Missing if this side has ended the exchange. */
   readonly refused: { readonly request: string; readonly address: string } | undefined
 
   constructor(errorCode: number, message: string, refused?: AuthenticationError['refused']) {

@@ -73,7 +73,7 @@ export class ScramExchange {
   }
 }
 
-/** The minimum is the same as in Kafka. With the maximum, a false server cannot keep this process busy. */
+/** The minimum matches Kafka's. The maximum stops a malicious server from exhausting the CPU. */
 const MIN_ITERATIONS = 4096
 const MAX_ITERATIONS = 1_000_000
 

@@ -117,7 +117,7 @@ describe('writer', () => {
     expect(writer.toBuffer().toString('hex')).toBe('0001')
   })
 
-  it('writes the size before a part of any length, also if the buffer has to grow', () => {
+  it('writes the size before a part of any length, even if the buffer has to grow', () => {
     for (const length of [0, 1, 126, 127, 128, 129, 16383, 16384, 70000]) {
       const bytes = written((writer) => {
         writer.int8(1)

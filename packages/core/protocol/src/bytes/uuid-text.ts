@@ -1,7 +1,4 @@
-/**
- * Converts uuids between their 16 bytes and their text. The ids of the same few topics come in every request, and a
- * conversion costs more than a comparison. So this remembers the last ones.
- */
+/** Converts uuids between bytes and text. Recent ones are cached, because requests repeat the same topic ids. */
 import { type Uuid, ZERO_UUID } from '@ottla/base'
 
 const SLOTS = 64
@@ -35,7 +32,7 @@ export function readUuid(buffer: Buffer, at: number): Uuid {
 /** Returns false if `text` is not a uuid. */
 export function writeUuid(text: Uuid, buffer: Buffer, at: number): boolean {
   const { words, texts } = written
-  // The 21st character has the last bits that can differ in small numbers.
+  // The 21st character is the last with six significant bits, so it also spreads small ids.
   const slot = text.charCodeAt(20) & (SLOTS - 1)
   const first = 4 * slot
   if (texts[slot] === text) {

@@ -38,7 +38,7 @@ export class Writer {
 
   /** Payloads of at least `linkFrom` bytes become separate chunks. */
   constructor(capacity = 512, linkFrom: number = LINK_FROM) {
-    // Small memory comes from Node's shared pool, because a memory of its own takes several times as long to make.
+    // Small buffers come from Node's shared pool, which is several times faster than a separate allocation.
     this.#buffer = Buffer.allocUnsafe(capacity)
     this.#linkFrom = linkFrom
   }

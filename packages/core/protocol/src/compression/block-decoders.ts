@@ -5,7 +5,7 @@
  */
 import { blockDecoders } from './block-decoders.wasm.ts'
 
-/** Copies may write this number of bytes too many. */
+/** Copies may overrun the output by this many bytes. */
 const SLACK = 16
 const PAGE_BYTES = 64 * 1024
 /** WebAssembly cannot give memory back. Above this size, the next block gets a new instance. */
@@ -42,7 +42,7 @@ export function decodeBlock(
 ): Uint8Array | null {
   const out = end - start + SLACK
   const decoder = decoderWith(out + limit + SLACK)
-  // `set` reads shared memory byte by byte. `fill` does not, but it refuses an empty source.
+  // `set` reads shared memory byte by byte. `fill` does not, but it rejects an empty source.
   if (end > start) bytes.fill(input.subarray(start, end), 0, end - start)
   const stop = decoder[format](0, end - start, out, out + limit)
   const output = stop === 0 ? null : bytes.subarray(out, stop)

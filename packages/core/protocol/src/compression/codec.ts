@@ -15,7 +15,7 @@ export const CODEC_NAMES: readonly string[] = ['none', 'gzip', 'snappy', 'lz4', 
 
 /** One codec. Only LZ4 uses `magic`, because its header checksum is different in messages of magic 0. */
 export interface Codec {
-  /** `level` is as in `compression.<codec>.level`. If it is left out, the codec uses its default. */
+  /** `level` is as in `compression.<codec>.level`. If it is omitted, the codec uses its default. */
   compress(bytes: Buffer, level?: number, magic?: number): Buffer
   /**
    * Decompresses `bytes` to at most `maxOutput` bytes. If `borrows` is true, the result may be valid only until the

@@ -102,7 +102,7 @@ describe.each(CODECS)('$name', ({ codec }) => {
     expect(refused).toBeGreaterThanOrEqual(compressed.length - 5)
   })
 
-  it('throws only CompressionError for damaged bytes, never exceeds the limit, and uses little memory', {
+  it('throws only CompressionError for corrupt bytes, never exceeds the limit, and uses little memory', {
     tags: 'long',
   }, () => {
     const originals = [words(40), words(900), noise(100), Buffer.alloc(5000)].map((bytes) => compress(codec, bytes))
@@ -141,7 +141,7 @@ describe('gzip and zstd', () => {
     expect(errorOf(() => decompress(ZSTD, two, 1000)).tooLarge).toBe(true)
   })
 
-  it('gzip: ignores bytes after the last member, but refuses a damaged member', () => {
+  it('gzip: ignores bytes after the last member, but refuses a corrupt member', () => {
     const behind = Buffer.from('behind')
     const named = Buffer.concat([Buffer.from('1f8b0818000000000003', 'hex'), Buffer.from('a name\0a comment\0')])
     const members = [gzipSync('ab'), Buffer.concat([named, gzipSync('cd').subarray(10)])]

@@ -1,6 +1,6 @@
 /**
  * LZ4 frames (format 1.6) as Kafka's clients write and read them: independent blocks and no dictionary. Checksums and
- * the content size are optional. Dependent blocks are refused, as in Kafka.
+ * the content size are optional. Dependent blocks are rejected, as in Kafka.
  *
  * In messages of magic 0, old clients computed the header checksum over the wrong bytes. So it is not checked there.
  */

@@ -1,4 +1,4 @@
-/** A growing buffer for decompressed bytes that refuses to grow beyond a limit. */
+/** A growable buffer for decompressed bytes, with a size limit. */
 import { CompressionError } from './codec.ts'
 import { largerWorkBuffer, resultOf, workBuffer } from './work-buffer.ts'
 

@@ -45,7 +45,7 @@ it('returns null if the stream is not like those of Node', () => {
   expect(new ReusedDecoder(() => new PassThrough(), 0).decode(zlib.gzipSync('a'), 10)).toBeNull()
 })
 
-it('a decoder stops at the limit, also if the work buffer has more room', () => {
+it('a decoder stops at the limit, even if the work buffer has more room', () => {
   const decoder = new ReusedDecoder(() => zlib.createZstdDecompress(), zlib.constants.ZSTD_e_end)
   const bomb = zlib.zstdCompressSync(Buffer.alloc(1 << 20, 1))
   decoder.decode(bomb, 1 << 20)

@@ -32,7 +32,7 @@ export class ReusedDecoder {
   }
 
   /**
-   * Returns null if `bytes` is damaged, has more bytes after its end, or gives more than `maxOutput` bytes. For
+   * Returns null if `bytes` is corrupt, has more bytes after its end, or gives more than `maxOutput` bytes. For
    * `borrows` see `Codec`.
    */
   decode(bytes: Buffer, maxOutput: number, borrows = false): Buffer | null {

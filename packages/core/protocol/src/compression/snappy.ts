@@ -67,7 +67,7 @@ function readBlock(bytes: Buffer, start: number, end: number, output: OutputBuff
     length += (byte & 0x7f) * 2 ** shift
     if (byte < 0x80) break
   }
-  // Two or three bytes of input give at most 64 bytes of output. Refuse an impossible length before allocating memory.
+  // Two or three bytes of input give at most 64 bytes of output. Reject an impossible length before allocating memory.
   if (length > 32 * (end - at)) throw new CompressionError(`snappy: output length ${length} is impossible`)
   if (length > output.room) throw output.tooLarge()
   const block = decodeBlock('snappy', bytes, at, end, length)

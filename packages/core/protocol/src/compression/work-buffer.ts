@@ -1,12 +1,9 @@
-/**
- * The memory that all decoders write to. It is kept between calls, because new memory for each batch makes the garbage
- * collector work hard.
- */
+/** The scratch buffer shared by all decoders. Reusing it avoids garbage collection pressure. */
 
 let kept: Buffer = Buffer.allocUnsafeSlow(16 * 1024)
 const MAX_KEPT_BYTES = 4 << 20
 
-/** It still has the output of the last call. */
+/** The buffer still contains the previous output. */
 export function workBuffer(): Buffer {
   return kept
 }

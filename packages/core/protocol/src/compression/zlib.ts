@@ -8,7 +8,7 @@ import { ReusedDecoder } from './reused-decoder.ts'
 import { zstdFrameEnd } from './zstd-frame.ts'
 
 /**
- * Refuse frames that need a window above 2^27 bytes. Kafka's own readers have the same limit, and Java's writer
+ * Reject frames that need a window above 2^27 bytes. Kafka's own readers have the same limit, and Java's writer
  * announces this window at level 22 even for short streams. The memory is only reserved: the used memory depends on the
  * size of the output.
  */
@@ -38,7 +38,7 @@ const GZIP_DEFAULT_LEVEL = -1
 const ZSTD_DEFAULT_LEVEL = 3
 
 const gzipDecoder = new ReusedDecoder(() => zlib.createGunzip(), zlib.constants.Z_FINISH)
-// A reset of the decoder forgets its parameters. The default limit of zstd for the window is the same as ours.
+// A reset of the decoder discards its parameters. The default limit of zstd for the window is the same as ours.
 const zstdDecoder = new ReusedDecoder(() => zlib.createZstdDecompress(), zlib.constants.ZSTD_e_end)
 
 export const gzip: Codec = {
@@ -53,7 +53,7 @@ export const gzip: Codec = {
       return guarded('gzip', maxOutput, () => zlib.gunzipSync(bytes, { maxOutputLength: Math.max(1, maxOutput) }))
     } catch (error) {
       // Only this error of zlib can mean that other bytes follow the last member. All other errors mean that the data
-      // is damaged.
+      // is corrupt.
       if (!BAD_GZIP_HEADER.test((error as Error).message)) throw error
       return gunzipMembers(bytes, maxOutput)
     }
@@ -93,7 +93,7 @@ export const zstd: Codec = {
 }
 
 /**
- * Reads the members of a gzip stream one by one. node:zlib refuses the whole stream if other bytes follow the last
+ * Reads the members of a gzip stream one by one. node:zlib rejects the whole stream if other bytes follow the last
  * member. Java's reader ignores them, so Kafka accepts such streams.
  */
 function gunzipMembers(bytes: Buffer, maxOutput: number): Buffer {

@@ -38,7 +38,7 @@ function statedNumber(field: Field): JsonValue {
   return float ? Number(stated.value) : stated.value
 }
 
-/** The struct with default values. Tagged fields are left out. */
+/** The struct with default values. Tagged fields are omitted. */
 export function defaultStruct(struct: Struct, version: number): JsonObject {
   const object: JsonObject = new Map()
   for (const field of struct.fields) {

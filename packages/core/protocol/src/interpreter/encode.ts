@@ -19,7 +19,7 @@ import type { JsonValue } from './json.ts'
 import { fieldPath, isWithin, type TagsAtPath } from './unknown-tags.ts'
 
 /**
- * All fields of this version must be present, and no others. Only tagged fields may be left out. Throws ProtocolError,
+ * All fields of this version must be present, and no others. Only tagged fields may be omitted. Throws ProtocolError,
  * also for values with a wrong type or range, and for unknown tags at a path without a struct.
  */
 export function encodeJson(
@@ -149,7 +149,7 @@ class Encoder {
       case 'int32':
       case 'uint32':
         if (typeof value !== 'bigint') throw this.#error(path, 'not an integer')
-        // A bigint that is too large stays too large as a number, so the writer refuses it.
+        // A bigint that is too large stays too large as a number, so the writer rejects it.
         return writer[type](Number(value))
       case 'float64':
         return writer.float64(this.#float(value, path))

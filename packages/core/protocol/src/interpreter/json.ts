@@ -13,7 +13,7 @@ export class JsonError extends Error {
 
 const MAX_DEPTH = 256
 const NUMBER = /-?(?:0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?/y
-/** Longer integers are refused, because the time to create a bigint grows faster than its length. */
+/** Longer integers are rejected, because the time to create a bigint grows faster than its length. */
 const MAX_DIGITS = 400
 
 export function parseJson(text: string): JsonValue {

@@ -8,9 +8,9 @@ export interface AbortedTransaction {
   readonly firstOffset: number
 }
 
-/** Finds the batches of aborted transactions in one answer to a Fetch with `read_committed`. */
+/** Finds the batches of aborted transactions in one response to a Fetch with `read_committed`. */
 export class AbortedBatches {
-  /** The transaction that begins next is the last one. */
+  /** Sorted by descending first offset, so the next transaction is last. */
   readonly #waiting: AbortedTransaction[]
   readonly #producers = new Set<number>()
 
@@ -20,8 +20,8 @@ export class AbortedBatches {
   }
 
   /**
-   * True if the batch has records of an aborted transaction. Call it for each batch of format 2 in their order, also
-   * for markers.
+   * True if the batch has records of an aborted transaction. Call for each batch of format 2 in their order, also for
+   * markers.
    */
   isAborted(bytes: Buffer, at: number): boolean {
     if (!isTransactional(bytes, at)) return false

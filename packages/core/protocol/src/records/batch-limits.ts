@@ -15,7 +15,7 @@ export interface BatchLimits {
 export const MAX_RECORD_HEADERS = 65_536
 /** Readers hold all records of a message of magic 0 or 1 at once. */
 export const MAX_LEGACY_RECORDS = 250_000
-/** Passing one record or header takes as long as decompressing this many bytes. */
+/** Parsing one record or header takes as long as decompressing this many bytes. */
 export const OBJECT_WORK_BYTES = 16
 
 /**

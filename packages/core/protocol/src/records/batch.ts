@@ -68,7 +68,7 @@ export function batchBaseOffset(buffer: Buffer, position: number): number {
   return readInt64(buffer, position)
 }
 
-/** The same, exact. */
+/** Like `batchBaseOffset`, as a bigint. */
 export function batchBaseOffsetExact(buffer: Buffer, position: number): bigint {
   return readInt64Exact(buffer, position)
 }
@@ -319,7 +319,7 @@ function writeAnyInt64(buffer: Buffer, position: number, value: number | bigint)
   else writeInt64(buffer, position, value)
 }
 
-/** For a batch from another cluster. A number holds such offsets exactly, and the index of a segment such a batch. */
+/** Checks a batch from another cluster: its offsets must be safe integers and fit a segment's index. */
 export function hasPossibleOffsets(buffer: Buffer, position: number): boolean {
   return batchNextOffset(buffer, position) <= 2 ** 52 && batchLastOffsetDelta(buffer, position) < 2 ** 30
 }

@@ -41,7 +41,7 @@ function damaged(seed: number): Buffer {
   return bytes
 }
 
-describe('damaged batches', () => {
+describe('corrupt batches', () => {
   it('are found, checked and read without an exception', { timeout: 600_000 }, () => {
     const cursor = new RecordCursor()
     let refused = 0

@@ -64,7 +64,7 @@ export function messageTimestamp(buffer: Buffer, position: number): number {
   return batchMagic(buffer, position) === 0 ? NO_TIMESTAMP : readInt64(buffer, position + TIMESTAMP_AT)
 }
 
-/** The same, exact. */
+/** Like `messageTimestamp`, as a bigint. */
 export function messageTimestampExact(buffer: Buffer, position: number): bigint {
   return batchMagic(buffer, position) === 0 ? BigInt(NO_TIMESTAMP) : readInt64Exact(buffer, position + TIMESTAMP_AT)
 }

@@ -29,7 +29,7 @@ import {
 import { type BatchLimits, MAX_RECORD_HEADERS, OBJECT_WORK_BYTES, READ_LIMITS } from './batch-limits.ts'
 
 const EMPTY: Buffer = Buffer.alloc(0)
-/** The class of all buffers. It makes a view faster than `Buffer.from`. */
+/** Node's internal Buffer class, which creates views faster than `Buffer.from`. */
 const BufferView = Reflect.get(Buffer, Symbol.species) as new (
   memory: ArrayBufferLike,
   at: number,
@@ -142,7 +142,7 @@ export class RecordCursor {
       return this.start(bytes, 0, bytes.length)
     } catch (error) {
       if (!(error instanceof CompressionError)) throw error
-      // Nobody knows how far a damaged batch has grown.
+      // The decompressed size of a corrupt batch is unknown, so charge the limit.
       this.openedBytes = limits.bytes
       this.tooLarge = error.tooLarge
       return this.fail(
@@ -174,7 +174,7 @@ export class RecordCursor {
     return true
   }
 
-  /** Lets go of the batch, whose decompressed bytes may be large. */
+  /** Releases the batch, whose decompressed bytes may be large. */
   close(): void {
     this.batchBuffer = EMPTY
     this.recordCount = 0
@@ -435,7 +435,7 @@ export class RecordCursor {
   }
 
   private skipHeaders(count: number, end: number): boolean {
-    // Each header takes at least two bytes. Refuse an impossible count before looping over it.
+    // Each header takes at least two bytes. Reject an impossible count before looping over it.
     if (count > end - this.at.position) return this.fail(`Found invalid number of record headers ${count}`)
     this.hasTooManyHeaders = count > MAX_RECORD_HEADERS
     if (this.hasTooManyHeaders)

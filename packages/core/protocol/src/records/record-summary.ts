@@ -1,6 +1,6 @@
 /**
- * Checks the records of a batch as Kafka's leader does. The result is all that a log must know to store or to refuse
- * the batch. The rules and the result are small, so another thread can do the work.
+ * Validates a batch's records like Kafka's `LogValidator`. The summary is all that a log needs to append or reject the
+ * batch. Rules and summary are small, so a worker thread can do the validation.
  */
 
 import { CompressionCodec } from '../compression/codec.ts'
@@ -10,9 +10,9 @@ import { type BatchLimits, produceLimits, READ_LIMITS } from './batch-limits.ts'
 import { type Compression, recompress } from './recompress.ts'
 import { RecordCursor } from './record-cursor.ts'
 
-/** What a log demands of records. */
+/** A log's validation rules. */
 export interface SummaryRules {
-  /** `topic-partition`, for strings. */
+  /** `topic-partition`, for error messages. */
   readonly where: string
   readonly fromClient: boolean
   readonly needsKeys: boolean
@@ -27,7 +27,7 @@ export interface SummaryRules {
   readonly compression: Compression | null
 }
 
-/** The reason why a log must refuse a batch. */
+/** The reason why a log must reject a batch. */
 export interface RecordFault {
   readonly errorCode: number
   readonly errorMessage: string
@@ -53,11 +53,11 @@ export type RecordSummary =
       readonly recompressed: Uint8Array | null
     }
 
-/** Makes the summary of a batch outside of the event loop. */
+/** Validates batches off the event loop. */
 export interface RecordSummarizer {
   /** True if the batch is so large that the caller should not try to read it itself. */
   wants(batch: Buffer): boolean
-  /** Copies what it needs of the batch before it returns. Resolves to null if nobody could read the batch. */
+  /** Copies the batch before returning. Resolves to null if no worker could process it. */
   summarize(batch: Buffer, rules: SummaryRules): Promise<RecordSummary | null>
 }
 
@@ -126,7 +126,7 @@ export function needsRecompression(batch: Buffer, compression: Compression | nul
   return codec !== compression.codec && !(codec === CompressionCodec.NONE && isControlBatch(batch, 0))
 }
 
-/** A response has a message only together with a wrong record. A producer cannot guess our limits, so it gets both. */
+/** A response carries a message only with a record error, so both are set to tell the producer about the limit. */
 function unreadable(errorCode: number): RecordSummary {
   const message = cursor.error!
   const recordErrors = [{ batchIndex: cursor.recordsRead, message }]

@@ -25,7 +25,7 @@ import { MirrorReports } from './reports.ts'
 import { type MirrorSettings, type MirrorStatus, statusOf } from './status.ts'
 
 export interface MirrorWaitOptions {
-  /** Ends the wait. The brokers go on without it. */
+  /** Stops waiting. The operation continues on the brokers. */
   readonly signal?: AbortSignal
   readonly onStatus?: (status: MirrorStatus) => void
 }
@@ -34,7 +34,7 @@ const ALL_BROKERS = { type: 'broker', name: '' } as const
 const NAME = /^[\w.-]{1,100}$/
 const POLL_MS = 200
 const BROKER_WAIT_MS = 2000
-/** Far above the ids that a cluster counts up to. */
+/** Far above any producer id that a cluster allocates sequentially. */
 const MIN_PRODUCER_ID_FLOOR = 2 ** 40
 
 const WAIT_OPTIONS: OptionRules<MirrorWaitOptions> = { signal: option.signal, onStatus: option.function }
@@ -64,7 +64,7 @@ export class Mirrors {
     await this.createWith(name, settings, 'mirroring', new Map(), options)
   }
 
-  /** @internal Creates the mirror and the marks of existing topics in one step. */
+  /** @internal Creates the mirror and the `MirrorTopicState` of existing topics in one step. */
   async createWith(
     name: string,
     settings: MirrorSettings,
@@ -72,7 +72,7 @@ export class Mirrors {
     marks: ReadonlyMap<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>,
     options: AdminCallOptions = {},
   ): Promise<void> {
-    if (!NAME.test(name)) throw invalid(`"${name}" is no name for a mirror. Use letters, digits, ".", "_" and "-"`)
+    if (!NAME.test(name)) throw invalid(`"${name}" is not a valid mirror name. Use letters, digits, ".", "_" and "-"`)
     const { random } = this.#engine.world
     const link = checked({
       exclude: DEFAULT_MIRROR_EXCLUDE,
@@ -109,7 +109,7 @@ export class Mirrors {
     return [...links].map(([name, link]) => statusOf({ name, link, ...facts }))
   }
 
-  /** Returns the status of one mirror. Brokers report every two seconds, and at once when a state changes. */
+  /** Returns the status of one mirror. Brokers report every two seconds, and immediately when a state changes. */
   async describe(name: string, options: AdminCallOptions = {}): Promise<MirrorStatus> {
     checkOptions('`mirrors.describe`', options, CALL_OPTIONS)
     const all = await this.list(options)
@@ -140,15 +140,15 @@ export class Mirrors {
     await this.#store(name, { ...(await this.#running(name, options)), order: 'paused' }, options)
   }
 
-  /** Ends a pause, or cancels a promotion that still waits. */
+  /** Resumes a paused mirror, or cancels a pending promotion. */
   async resume(name: string, options: AdminCallOptions = {}): Promise<void> {
     checkOptions('`mirrors.resume`', options, CALL_OPTIONS)
     await this.#store(name, { ...(await this.#running(name, options)), order: 'mirroring' }, options)
   }
 
   /**
-   * The planned switch. The brokers wait until the source gets no more writes and nothing is missing, copy the offsets
-   * of the groups once more, and make the topics writable. Resolves then. Stop the producers of the source first.
+   * Performs a planned switchover. The brokers wait until the source is idle and fully copied, sync group offsets once
+   * more, and make the topics writable. Resolves on completion. Stop the source's producers first.
    */
   async promote(name: string, options: MirrorWaitOptions = {}): Promise<MirrorStatus> {
     checkOptions('`mirrors.promote`', options, WAIT_OPTIONS)
@@ -156,7 +156,7 @@ export class Mirrors {
   }
 
   /**
-   * Makes the topics writable now, also if the source is gone. Records that were not copied are missing, and open
+   * Makes the topics writable now, even if the source is gone. Records that were not copied are missing, and open
    * transactions are aborted. Resolves to the status with the last known lag.
    */
   async failover(name: string, options: MirrorWaitOptions = {}): Promise<MirrorStatus> {
@@ -164,7 +164,7 @@ export class Mirrors {
     return await this.#switch(name, 'stopping', options)
   }
 
-  /** Stops the mirror like `failover`, and forgets it. Its topics stay, and accept writes. */
+  /** Stops the mirror like `failover` and deletes it. Its topics remain and accept writes. */
   async delete(name: string, options: MirrorWaitOptions = {}): Promise<void> {
     checkOptions('`mirrors.delete`', options, WAIT_OPTIONS)
     await this.failover(name, options)
@@ -216,8 +216,8 @@ export class Mirrors {
   }
 
   /**
-   * Waits until each broker shows the link, because the next call may ask any of them. Resolves to false if a broker
-   * hides the value, as those of Apache Kafka do.
+   * Waits until the link is visible on every broker, because the next call may reach any of them. Resolves to false if
+   * a broker hides the value, as Apache Kafka does.
    */
   async #untilStored(name: string, link: MirrorLink, options: AdminCallOptions): Promise<boolean> {
     const key = MIRROR_LINK_PREFIX + name
@@ -231,7 +231,7 @@ export class Mirrors {
       } while (await deadline.backOff())
       return true
     }
-    // A broker that does not respond has no part in the next call either.
+    // Unresponsive brokers can be ignored: they cannot serve the next call either.
     const shown = await Promise.allSettled([...this.#engine.metadata.brokers.keys()].map(isShownBy))
     return shown.every((result) => result.status === 'rejected' || result.value)
   }

@@ -1,6 +1,6 @@
 /**
  * The records of the topic `_ottla_mirrors`. Each broker reports the mirrored partitions that it leads, and one broker
- * reports about the mirror as a whole. Times are in ms since 1970, by the clock of the broker.
+ * reports about the mirror as a whole. Times are in ms since the epoch, by the clock of the broker.
  */
 import { MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
 import type { Engine } from '../../engine/engine.ts'
@@ -36,7 +36,7 @@ export interface PartitionReport {
   readonly end: number
   readonly sourceEnd: number | null
   readonly lastContactMs: number | null
-  /** The mirror has all records that the source had at this time. */
+  /** The last time at which the mirror was fully caught up with the source. */
   readonly caughtUpMs: number | null
   /** Describes records that the source has deleted before they were copied. */
   readonly gap: string | null
@@ -51,7 +51,7 @@ export interface BrokerReport {
 export interface LinkReport {
   readonly atMs: number
   readonly lastContactMs: number | null
-  /** Things that the mirror should copy, and does not. */
+  /** Describes whatever the mirror is failing to copy. */
   readonly problems: readonly string[]
   readonly warnings: readonly string[]
   /** What a promotion or a stop waits for. */

@@ -1,4 +1,4 @@
-/** The way back after a switch: the old source becomes a mirror of the cluster that has taken over. */
+/** Failback: the former source becomes a mirror of the cluster that took over. */
 import { ZERO_UUID } from '@ottla/base'
 import type { MirrorTopicState } from '@ottla/protocol'
 import type { PartitionRange } from '../../consumer/read-ranges.ts'
@@ -14,7 +14,7 @@ export interface ReversePlan {
   readonly settings: Pick<MirrorSettings, 'topics' | 'exclude' | 'groups' | 'schemas' | 'acls'>
 }
 
-/** `current` has the stopped mirror `name`. Changes nothing. Throws INVALID_ARGUMENT if there is no way back. */
+/** `current` has the stopped mirror `name`. Changes nothing. Throws INVALID_ARGUMENT if failback is impossible. */
 export async function planReverse(current: Admin, old: Admin, name: string): Promise<ReversePlan> {
   const { state, topics, exclude = '', groups, schemas = true, acls = false } = await current.mirrors.describe(name)
   if (state !== 'stopped') throw invalid(`the mirror "${name}" is ${state}. Promote it first, or fail over`)
@@ -54,7 +54,7 @@ export async function beginReverse(
   connection: Pick<MirrorSettings, 'from' | 'configFile' | 'bytesPerSecond'>,
 ): Promise<ReversePlan['extra']> {
   const existing = (await old.mirrors.list()).find((one) => one.name === name)
-  // The first is left from an earlier switch in the other direction, and the second from an attempt that was cut off.
+  // An existing mirror is left over from an earlier switchover (if stopped) or from an interrupted attempt.
   if (existing?.state === 'stopped') await old.mirrors.delete(name)
   if (existing?.state !== 'paused' || existing.from !== connection.from) {
     await old.mirrors.createWith(name, { ...plan.settings, ...connection }, 'paused', plan.marks)

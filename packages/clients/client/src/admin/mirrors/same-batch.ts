@@ -19,7 +19,7 @@ const KEPT = [batchBaseOffset, batchNextOffset, batchProducerIdExact, batchProdu
 
 /** `own` is the last batch of the mirror. `theirs` is the first batch of a fetch from the last offset of `own`. */
 export function agrees(own: Buffer, theirs: Buffer): boolean {
-  // Only compaction leaves a hole. A source that has lost records gives their offsets to others.
+  // Only compaction leaves an offset gap. A source that lost records reuses their offsets.
   if (batchBaseOffset(theirs, 0) >= batchNextOffset(own, 0)) return true
   if (KEPT.some((field) => field(own, 0) !== field(theirs, 0))) return false
   return batchCrc(own, 0) === batchCrc(theirs, 0) || isRewritten(own) || isRewritten(theirs)

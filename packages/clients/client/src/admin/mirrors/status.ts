@@ -15,30 +15,32 @@ export interface MirrorSettings {
   readonly configFile?: string
   /** A regular expression (RE2) for the whole names of topics. Internal topics never match. */
   readonly topics: string
-  /** The same for topics that are left out. Default: the state of Kafka Connect, MirrorMaker and the SQL server. */
+  /**
+   * A regular expression for topics to exclude. Default: the state topics of Connect, MirrorMaker and the SQL server.
+   */
   readonly exclude?: string
-  /** The same for the groups whose offsets are copied. Default: none. */
+  /** A regular expression for the groups whose offsets are copied. Default: none. */
   readonly groups?: string
   /** Also mirrors the topics of the schema registry: its schemas, and the keys of encrypted fields. Default: true. */
   readonly schemas?: boolean
   /** Also copies the ACLs of the topics and groups. Default: false. */
   readonly acls?: boolean
-  /** The limit for all brokers together. Default: none. */
+  /** The combined rate limit of all brokers. Default: none. */
   readonly bytesPerSecond?: number
 }
 
 export interface MirrorPartitionStatus extends TopicPartition {
-  /** `waiting` ends by itself when its reason is gone. `failed` needs an operator. */
+  /** `waiting` recovers automatically. `failed` requires an operator. */
   readonly state: 'mirroring' | 'paused' | 'waiting' | 'failed' | 'truncating' | 'stopping' | 'stopped'
   readonly reason: string | null
-  /** The high watermark of the mirror, and the last one that its source has told. null if it is not known. */
+  /** The high watermark of the mirror, and the last one reported by the source. null if unknown. */
   readonly end: number | null
   readonly sourceEnd: number | null
-  /** The offsets that are missing, as of the last contact. null if it is not known. */
+  /** The offsets that are missing, as of the last contact. null if unknown. */
   readonly lag: number | null
   /** The time in ms since the mirror last had all records of its source. null if it never had them. */
   readonly lagMs: number | null
-  /** The last response of the source, in ms since 1970. */
+  /** The last response of the source, in ms since the epoch. */
   readonly lastContactMs: number | null
   /** Describes records that the source has deleted before they were copied. */
   readonly gap: string | null
@@ -48,12 +50,12 @@ export interface MirrorStatus extends MirrorSettings {
   readonly name: string
   /** In `stopped`, the topics accept writes. */
   readonly state: 'mirroring' | 'paused' | 'promoting' | 'stopping' | 'stopped'
-  /** The sum of the partitions, and their longest `lagMs`. null if one of them is not known. */
+  /** The total lag and the maximum `lagMs` across partitions. null if unknown for any partition. */
   readonly lag: number | null
   readonly lagMs: number | null
-  /** The last response of the source to any broker, in ms since 1970. */
+  /** The last response of the source to any broker, in ms since the epoch. */
   readonly lastContactMs: number | null
-  /** What the mirror should copy, and does not. Partitions have their own reasons. */
+  /** Describes whatever the mirror is failing to copy. Partitions report their own `reason`. */
   readonly problems: readonly string[]
   readonly warnings: readonly string[]
   /** What a promotion or a stop waits for. */
@@ -63,7 +65,7 @@ export interface MirrorStatus extends MirrorSettings {
   readonly partitions: readonly MirrorPartitionStatus[]
 }
 
-/** Brokers report every two seconds. An older report is from a broker that does not work. */
+/** Brokers report every two seconds, so a report this old indicates a failed broker. */
 const STALE_MS = 20_000
 
 const STATES: Readonly<Record<ReportedState, MirrorPartitionStatus['state']>> = {

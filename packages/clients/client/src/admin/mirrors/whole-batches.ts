@@ -1,6 +1,6 @@
 import { batchMagic, CORRUPT_BATCH, hasPossibleOffsets, nextBatch } from '@ottla/protocol'
 
-/** Cuts off the beginning of a batch at the end. Throws if the first batch cannot be copied with its offsets. */
+/** Drops a trailing partial batch. Throws if the first batch cannot be copied with its offsets. */
 export function wholeBatches(records: Buffer): Buffer {
   let end = 0
   let size = nextBatch(records, 0)

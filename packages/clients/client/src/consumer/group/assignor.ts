@@ -1,6 +1,6 @@
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 
-/** The leader's information about a member of the group. The leader assigns partitions with it. */
+/** A member's subscription, as the group leader sees it during assignment. */
 export interface GroupMemberInfo {
   readonly memberId: string
   /** null if the member is not static. */
@@ -33,7 +33,7 @@ export interface PartitionAssignor {
   readonly name: string
   /**
    * If true, members continue to read during a rebalance, and stop only for partitions that move (KIP-429). Then
-   * `assign` must leave out partitions that another member still reads. The group assigns them in a second rebalance.
+   * `assign` must omit partitions that another member still reads. The group assigns them in a second rebalance.
    */
   readonly cooperative?: boolean
   /** The latest version of the subscription message that all members with this assignor can read. Default 3. */
@@ -50,7 +50,7 @@ export interface PartitionAssignor {
   ) => GroupAssignment | Promise<GroupAssignment>
   /**
    * Gets the leader's additional data for this member, before its partitions change. Returns the time at which this
-   * member begins another rebalance, in ms since 1970, or null. If it throws, the consumer fails with this error.
+   * member begins another rebalance, in ms since the epoch, or null. If it throws, the consumer fails with this error.
    */
   readonly onAssignment?: (userData: Buffer | null) => number | null
 }

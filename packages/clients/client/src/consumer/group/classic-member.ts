@@ -18,12 +18,12 @@ export class ClassicMember implements Membership, RebalanceHandler {
   readonly #assignee: Assignee
   readonly #leader: GroupLeader
   readonly #rebalancer: ClassicRebalancer
-  /** True if an assignor is not cooperative. Then all members stop reading before each round. */
+  /** True if an assignor is not cooperative. Then all members stop reading before each rebalance. */
   readonly #eager: boolean
   #topics: readonly string[]
   /** The last assignment of this member. null before the first one. */
   #lastAssignment: readonly TopicPartition[] | null = null
-  /** Begins the round that the assignor has asked for. */
+  /** Triggers the follow-up rebalance that the assignor requested. */
   #nextRound: Timer | null = null
 
   constructor(
@@ -90,7 +90,7 @@ export class ClassicMember implements Membership, RebalanceHandler {
     return this.#leader.assign(response)
   }
 
-  /** If partitions leave this member, another round is needed to give them to others. */
+  /** Revoked partitions need a second rebalance to reach their new owners. */
   async take(assignment: Buffer): Promise<boolean> {
     const { partitions, userData } = decodeAssignment(assignment)
     this.#tellAssignor(userData)

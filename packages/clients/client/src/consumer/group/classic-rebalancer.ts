@@ -16,35 +16,32 @@ import type { Engine } from '../../engine/engine.ts'
 import { brokerError, KafkaError } from '../../errors.ts'
 import type { ConsumerGroupMetadata, MembershipOptions } from './membership.ts'
 
-/**
- * The work of a member in the rounds of its group. The member sends heartbeats while it waits for each of these
- * functions.
- */
+/** A member's rebalance callbacks. Heartbeats continue while they run. */
 export interface RebalanceHandler {
   /** `consumer`, or `connect` for workers of Kafka Connect. All members of a group have the same type. */
   readonly protocolType: string
-  /** Called before each round. */
+  /** Called before each rebalance. */
   prepare(): Promise<void>
-  /** The protocols that this member supports, the best one first, each with information for the leader. */
+  /** The supported protocols in order of preference, each with its metadata for the leader. */
   protocols(): JoinGroupRequest['protocols']
-  /** Divides the work. Only the member that the broker has chosen as leader does it. */
+  /** Computes the assignment. Called only on the group leader. */
   assign(answer: JoinGroupResponse): Promise<SyncGroupRequest['assignments']>
-  /** Applies the assignment of this member. Resolves to true if another round is needed. */
+  /** Applies the assignment of this member. Resolves to true if another rebalance is needed. */
   take(assignment: Buffer): Promise<boolean>
   /** Stops all work, because the member leaves the group. */
   release(): Promise<void>
   /** The group has removed this member, so another one may already do its work. */
   lost(): Promise<void>
-  /** The membership has ended with an error that a retry cannot repair. */
+  /** The membership has ended with a non-retriable error. */
   failed(error: Error): void
 }
 
-/** The result of a step of the protocol: a response, or the order to begin the round again, maybe as a new member. */
+/** The outcome of a protocol step: a response, or an instruction to rejoin, possibly with a new member id. */
 type Step<T> = { readonly answer: T } | 'again' | 'as a new member'
 
 /**
- * Takes part in a group with the classic protocol. In each round, all members send JoinGroup. One of them divides the
- * work, and each member gets its own with SyncGroup. Then the members send heartbeats until the next round.
+ * The member side of the classic group protocol. In each rebalance, all members send JoinGroup, the leader computes the
+ * assignment, and SyncGroup distributes it. Members then heartbeat until the next rebalance.
  */
 export class ClassicRebalancer {
   readonly #engine: Engine
@@ -56,7 +53,7 @@ export class ClassicRebalancer {
   #leaderId = ''
   #working: Promise<void> = Promise.resolve()
   #left = false
-  /** Ends the pause before the next heartbeat. */
+  /** Interrupts the wait for the next heartbeat. */
   #wakeup: AbortController | null = null
   #rejoin = false
   /** When this member sent the last request that the group has accepted, in ms of the monotonic clock. */
@@ -109,7 +106,7 @@ export class ClassicRebalancer {
       .catch(() => {})
   }
 
-  /** Begins another round soon. */
+  /** Requests a rebalance. */
   rejoin(): void {
     this.#rejoin = true
     this.#wakeup?.abort()
@@ -130,7 +127,7 @@ export class ClassicRebalancer {
     }
   }
 
-  /** Makes one round. Returns false if the round must begin again. */
+  /** Performs JoinGroup and SyncGroup. Returns false if the member must rejoin. */
   async #join(): Promise<boolean> {
     const heardAtMs = this.#heardAtMs
     const joined = await this.#ask(
@@ -173,9 +170,8 @@ export class ClassicRebalancer {
   }
 
   /**
-   * A group of KIP-848 accepts a JoinGroup from a member that it has removed, and does not tell it. The member would
-   * then commit its old work with the new generation, although another member has done this work. Such a group has no
-   * leader, and it answers at once.
+   * A KIP-848 group silently readmits an evicted member on JoinGroup. The member could then commit, under the new
+   * generation, work that another member has redone. Such a group has no leader and responds immediately.
    */
   #mayHaveBeenRemoved({ leader }: JoinGroupResponse, heardAtMs: number): boolean {
     const silentMs = this.#engine.world.clock.monotonic() - heardAtMs
@@ -202,7 +198,7 @@ export class ClassicRebalancer {
     })
   }
 
-  /** Sends heartbeats until the next round begins. */
+  /** Sends heartbeats until the next rebalance begins. */
   async #heartbeats(): Promise<void> {
     while (!this.#left && !this.#rejoin) {
       await this.#pause(this.#options.heartbeatIntervalMs)
@@ -216,7 +212,7 @@ export class ClassicRebalancer {
     }
   }
 
-  /** Sends heartbeats while `work` runs, because the user's code may take longer than the session timeout. */
+  /** Sends heartbeats while `work` runs, because the application may take longer than the session timeout. */
   async #keepAlive(work: Promise<void>): Promise<void> {
     const { clock } = this.#engine.world
     const { groupId, heartbeatIntervalMs, lane } = this.#options
@@ -234,10 +230,7 @@ export class ClassicRebalancer {
     await work.finally(() => timer.cancel())
   }
 
-  /**
-   * Sends a request to the coordinator, and repeats it after temporary errors. Throws errors that a retry cannot
-   * repair.
-   */
+  /** Sends a request to the coordinator, and repeats it after retriable errors. Throws non-retriable errors. */
   async #ask<Q, R>(
     type: RequestType<Q, R>,
     body: Q | ((version: number) => Q),
@@ -245,7 +238,7 @@ export class ClassicRebalancer {
   ): Promise<Step<R>> {
     const { groupId, lane, rebalanceTimeoutMs } = this.#options
     const to = groupCoordinator(groupId)
-    // The broker answers only when all members have joined.
+    // The broker responds only when all members have joined.
     const options = { lane, timeoutMs: rebalanceTimeoutMs + RESPONSE_TIMEOUT_MS, errorOf: () => ErrorCode.NONE }
     for (let retries = 0; ; retries++) {
       const sentAtMs = this.#engine.world.clock.monotonic()
@@ -274,11 +267,11 @@ export class ClassicRebalancer {
     }
   }
 
-  /** Returns false if the round must begin again. If the group has removed this member, its work is lost. */
+  /** Returns false if the rebalance must begin again. If the group has removed this member, its work is lost. */
   async #isDone(step: Step<unknown>): Promise<boolean> {
     if (typeof step === 'object') return true
     if (step === 'as a new member') {
-      // Lose the work first, because without a member id the group would accept every offset.
+      // Drop the assignment first, because the group would accept any commit without a member id.
       await this.#work.lost()
       this.#memberId = ''
       this.#generation = -1

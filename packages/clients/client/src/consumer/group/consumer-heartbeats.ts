@@ -29,7 +29,7 @@ export class ConsumerHeartbeats implements Heartbeats {
   readonly name: string = 'ConsumerGroupHeartbeat'
   readonly #engine: Engine
   readonly #options: MembershipOptions
-  /** The topics in the last heartbeat that the broker has responded. null after an error. */
+  /** The topics in the last acknowledged heartbeat. null after an error. */
   #toldTopics: readonly string[] | null = null
   #toldOwned: string | null = null
 
@@ -78,7 +78,7 @@ export class ConsumerHeartbeats implements Heartbeats {
   }
 
   /**
-   * Adds the names of topics. Topics that are still unknown after a refresh are left out. A later heartbeat contains
+   * Adds the names of topics. Topics that are still unknown after a refresh are omitted. A later heartbeat contains
    * them again.
    */
   async #named(

@@ -87,7 +87,7 @@ class ModelCoordinator {
 
 describe('a member with the protocol of KIP-848', () => {
   it.each([1, 2, 3])(
-    'never has a partition that another member has, while answers get lost (seed %i)',
+    'never has a partition that another member has, while responses get lost (seed %i)',
     async (seed) => {
       const random = new SimRandom(seed)
       const world = nodeWorld({ logger: silentLogger })

@@ -30,7 +30,7 @@ export class ConsumerMember implements Membership {
   #errorMessage: string | null = null
   #working: Promise<void> = Promise.resolve()
   #left = false
-  /** An error while partitions were added or removed. The user's code or the request for offsets has failed. */
+  /** An error while partitions were added or removed. The application or the request for offsets has failed. */
   #failure: Error | null = null
   #wakeup: AbortController | null = null
 
@@ -130,7 +130,7 @@ export class ConsumerMember implements Membership {
         lane,
         errorOf: () => ErrorCode.NONE,
       })
-      // Commits need the new epoch at once, but the names of the assigned topics may need another request.
+      // Commits need the new epoch immediately, but the names of the assigned topics may need another request.
       const { errorCode, memberEpoch } = response as Pick<HeartbeatResult, 'errorCode' | 'memberEpoch'>
       if (errorCode === ErrorCode.NONE) this.#epoch = memberEpoch
       return response
@@ -206,11 +206,11 @@ export class ConsumerMember implements Membership {
 }
 
 const LEAVE = -1
-/** The epoch with which a static member leaves for a short time. */
+/** The epoch with which a static member leaves temporarily. */
 const LEAVE_FOR_NOW = -2
 const RETRY_MS = 100
 const MAX_RETRY_MS = 1000
 const OCCUPIED_MS = 90_000
 const LEAVE_TIMEOUT_MS = 2000
-/** After these errors, the broker has removed this member. It must join again. */
+/** After these errors, the broker has removed this member. It must rejoin. */
 const FORGOTTEN: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])

@@ -89,7 +89,7 @@ function fetchError(response: OffsetFetchResponse): number {
 
 /**
  * Commits offsets for a member, or for a group without members. Throws the first error. Other partitions may be
- * committed then. With the topic ids of `idOf`, brokers from 4.2 on refuse offsets of a topic that was created again.
+ * committed then. With the topic ids of `idOf`, brokers from 4.2 on reject offsets of a topic that was recreated.
  */
 export async function commitOffsets(
   engine: Engine,
@@ -137,7 +137,7 @@ export async function commitOffsets(
   }
 }
 
-/** Temporary errors of the whole request. After them, the engine repeats it. */
+/** Retriable errors of the whole request. After them, the engine repeats it. */
 const WHOLE: ReadonlySet<number> = new Set([
   ErrorCode.NOT_COORDINATOR,
   ErrorCode.COORDINATOR_NOT_AVAILABLE,

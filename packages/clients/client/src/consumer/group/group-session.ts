@@ -19,7 +19,7 @@ import type { GroupSettings } from './options.ts'
 import { PollTimer } from './poll-timer.ts'
 import { StreamsHeartbeats, servesStreamsProtocol } from './streams-heartbeats.ts'
 
-/** The group part of a consumer. It adds and removes partitions, and commits processed records. */
+/** Connects a consumer to its group: applies assignments and commits processed records. */
 export class GroupSession implements Assignee {
   readonly #engine: Engine
   readonly #settings: GroupSettings
@@ -29,7 +29,7 @@ export class GroupSession implements Assignee {
   #membership: Membership | null = null
   #joined: Promise<void> | null = null
   #topics: readonly string[] = []
-  /** Partitions that this consumer no longer has, although it still processes their records. */
+  /** Revoked partitions whose records are still being processed. */
   #leftovers: { readonly partition: AssignedPartition; readonly identity: ConsumerGroupMetadata }[] = []
   #closed = false
   #commitTimer: Timer | null = null
@@ -66,8 +66,8 @@ export class GroupSession implements Assignee {
   }
 
   /**
-   * The identity for the user's code. Another member may process the leftover records, too. So as long as this consumer
-   * processes them, this is the identity with which it got them. Then the group refuses their offsets.
+   * The identity exposed to the application. While records of revoked partitions are in progress, it remains the
+   * identity under which they were delivered, so that the group rejects their offsets.
    */
   get metadata(): ConsumerGroupMetadata {
     this.#leftovers = this.#leftovers.filter(({ partition }) => partition.isInUse)
@@ -113,10 +113,7 @@ export class GroupSession implements Assignee {
     this.#watch.start()
   }
 
-  /**
-   * Leaves the group, because the user's code works on the same records for too long. Joins again when the code has
-   * finished.
-   */
+  /** Leaves the group after `maxPollIntervalMs` is exceeded, and rejoins when the handler returns. */
   async #hung({ topic, partition }: AssignedPartition): Promise<void> {
     const membership = this.#membership
     if (membership === null || this.#closed) return
@@ -148,10 +145,7 @@ export class GroupSession implements Assignee {
     await (this.#membership as Membership | null)?.leave()
   }
 
-  /**
-   * Commits while this consumer is still a member. In some moments of a rebalance, the group refuses commits, so it
-   * tries again.
-   */
+  /** Commits before leaving the group, with retries because a rebalance can reject commits. */
   async #commitBeforeLeaving(): Promise<void> {
     const partitions = [...this.#fetcher.partitions.values()]
     await this.#feed.settle(partitions, 0.8 * this.#settings.rebalanceTimeoutMs)
@@ -218,7 +212,7 @@ export class GroupSession implements Assignee {
   async revoked(partitions: readonly TopicPartition[]): Promise<void> {
     if (partitions.length === 0) return
     const going = this.#find(partitions)
-    // The remaining time is for the commit and for the user's code.
+    // The remaining time is for the commit and for the application.
     const late = await this.#feed.settle(going, this.#hasWaited ? 0 : 0.8 * this.#settings.rebalanceTimeoutMs)
     if (late) this.#log('warn', 'records are still being processed, and another member will process them again')
     if (this.#settings.autoCommit)
@@ -248,7 +242,7 @@ export class GroupSession implements Assignee {
     if (partitions.length > 0) await this.#hook(this.#settings.hooks.onPartitionsLost?.(partitions))
   }
 
-  /** Waits for the user's code. After `close` the wait has a limit, because this code may itself wait for `close`. */
+  /** Waits for the application. After `close` the wait has a limit, because this code may itself wait for `close`. */
   async #hook(result: unknown): Promise<void> {
     if (result === undefined) return
     const { clock } = this.#engine.world
@@ -318,8 +312,7 @@ export class GroupSession implements Assignee {
   }
 
   /**
-   * Commits offsets. With the new protocol, the member epoch may change before the request arrives. Then it tries
-   * again.
+   * Commits offsets. With the new protocol, the member epoch may change before the request arrives. Then it retries.
    */
   async #commit(offsets: readonly OffsetAndMetadata[], totalTimeoutMs?: number): Promise<void> {
     const topicIds = new Map(this.#find(offsets).map(({ topic, topicId }) => [topic, topicId]))
@@ -388,5 +381,5 @@ const LEAVE_ATTEMPTS = 5
 const LEAVE_WAIT_MS = 50
 const STALE_ATTEMPTS = 5
 const STALE_WAIT_MS = 50
-/** Any time is fine, because the wait begins again. */
+/** Arbitrary, because the wait is repeated. */
 const SETTLE_MS = 60_000

@@ -12,7 +12,7 @@ export class GroupStarts {
   readonly #settings: FetchSettings
   /** The subscribed topics when the consumer first joined. null before that. */
   #first: ReadonlyMap<string, TopicInfo | null> | null = null
-  /** Partitions that were taken from this member before it could commit, until a time of the monotonic clock. */
+  /** Partitions lost before their progress was committed. `until` is a monotonic expiry time. */
   readonly #lost = new Map<string, { readonly assigned: AssignedPartition; readonly until: number }>()
 
   constructor(engine: Engine, settings: FetchSettings) {
@@ -20,7 +20,7 @@ export class GroupStarts {
     this.#settings = settings
   }
 
-  /** Call it before the consumer joins. */
+  /** Call before the consumer joins. */
   async noteTopics(topics: readonly string[]): Promise<void> {
     if (this.#first !== null) return
     await this.#engine.refresh(topics)
@@ -33,7 +33,7 @@ export class GroupStarts {
     for (const assigned of partitions) this.#lost.set(assigned.key, { assigned, until })
   }
 
-  /** Returns and forgets the former state of those partitions that were lost a short time ago. */
+  /** Removes and returns the saved state of recently lost partitions. */
   takeLost(partitions: readonly TopicPartition[]): Map<string, AssignedPartition> {
     const now = this.#engine.world.clock.monotonic()
     const keys = new Set(partitions.map(({ topic, partition }) => keyOf(topic, partition)))
@@ -55,8 +55,8 @@ export class GroupStarts {
     const assigned = new AssignedPartition(topic, partition, 'reset', checkCrcs, maxHeaders, onOversizedBatch)
     assigned.topicId = this.#engine.metadata.topic(topic)?.id ?? ZERO_UUID
     assigned.committed = committed?.offset ?? -1
-    // Nobody has committed since this member lost the partition, so it continues after what it has processed.
-    // Otherwise a record that always outlasts the session would be delivered for ever.
+    // Nobody has committed since this member lost the partition, so it continues after what it has processed. Otherwise
+    // a record that always outlasts the session would be delivered forever.
     if (former?.topicId === assigned.topicId && former.committed === assigned.committed && former.processed >= 0)
       assigned.seek(former.processed, former.processedEpoch)
     else if (committed !== null) assigned.seek(committed.offset, committed.leaderEpoch)

@@ -244,7 +244,7 @@ describe('a group', () => {
   )
 
   it.each(['consumer', 'classic'] as const)(
-    'gives its partitions away while its code hangs, and joins again after that: %s',
+    'gives its partitions away while its code hangs, and rejoins after that: %s',
     async (groupProtocol) => {
       const hangs = `hangs-${groupProtocol}`
       await server.createTopics({ name: hangs, partitions: 1 })

@@ -2,7 +2,7 @@ import type { RequestType } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import type { ConsumerGroupMetadata } from './membership.ts'
 
-/** Sends a request to the coordinator, and resolves to its response, also if that has an error code. */
+/** Sends a request to the coordinator, and resolves to its response, even if that has an error code. */
 export type SendToCoordinator = <Q, R>(type: RequestType<Q, R>, request: Q) => Promise<R>
 
 export interface HeartbeatState {
@@ -17,19 +17,19 @@ export interface HeartbeatResult {
   readonly memberEpoch: number
   /** The time until the next heartbeat. */
   readonly heartbeatIntervalMs: number
-  /** The partitions that this member shall have. null if they have not changed. */
+  /** The target assignment. null if unchanged. */
   readonly target: readonly TopicPartition[] | null
 }
 
-/** The messages of a protocol in which the broker assigns the partitions. */
+/** The heartbeat format of a protocol with server-side assignment. */
 export interface Heartbeats {
   /** The name of the request, for errors. */
   readonly name: string
   /** The first heartbeat contains all fields. The others contain only changes. */
   send(beat: HeartbeatState, ask: SendToCoordinator): Promise<HeartbeatResult>
-  /** Call it after an error. Then the next heartbeat contains all fields. */
+  /** Call after an error. Then the next heartbeat contains all fields. */
   reset(): void
-  /** `generationId` is the epoch that means "I leave". */
+  /** `generationId` holds the special epoch for leaving the group. */
   leave(identity: ConsumerGroupMetadata, ask: SendToCoordinator): Promise<unknown>
 }
 

@@ -5,7 +5,7 @@ import { KafkaError } from '../../errors.ts'
 import type { GroupMemberInfo, PartitionAssignor } from './assignor.ts'
 import { decodeSubscription, encodeAssignment } from './member-protocol.ts'
 
-/** The work of the member that the broker has chosen as leader. It assigns the partitions, and watches for new ones. */
+/** The group leader's duties: assigning partitions and watching for new ones. */
 export class GroupLeader {
   readonly #engine: Engine
   readonly #assignors: readonly PartitionAssignor[]

@@ -13,7 +13,7 @@ export interface ConsumerGroupMetadata {
   readonly assignor?: string
 }
 
-/** The part of the consumer that a membership calls. It waits for each call before it makes the next one. */
+/** The consumer's assignment callbacks. Calls never overlap. */
 export interface Assignee {
   /** The partitions that the consumer currently reads. */
   readonly owned: readonly TopicPartition[]
@@ -25,7 +25,7 @@ export interface Assignee {
   lost(partitions: readonly TopicPartition[]): Promise<void>
   /** The assignment has topics that this member has not subscribed to. It does not read them. */
   unsubscribed?(assigned: readonly string[], subscribed: readonly string[]): void
-  /** The membership has ended with an error that a retry cannot repair. */
+  /** The membership has ended with a non-retriable error. */
   failed(error: Error): void
 }
 
@@ -33,7 +33,7 @@ export interface Assignee {
 export interface Membership {
   readonly identity: ConsumerGroupMetadata
   start(): void
-  /** Call it when the topics have changed. */
+  /** Call when the topics have changed. */
   subscribe(topics: readonly string[]): void
   /** Removes all partitions, and leaves the group. A static member stays in the group, because it may restart soon. */
   leave(): Promise<void>
@@ -46,6 +46,6 @@ export interface MembershipOptions {
   readonly heartbeatIntervalMs: number
   readonly rebalanceTimeoutMs: number
   readonly clientRack: string
-  /** The lane for requests that the broker may answer late. See `Channel`. */
+  /** The connection lane for requests that may block on the broker. See `Channel`. */
   readonly lane: string
 }

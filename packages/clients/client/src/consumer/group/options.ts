@@ -48,12 +48,12 @@ export interface GroupOptions {
   readonly rebalanceTimeoutMs?: number
   /**
    * The maximum time for your code to process the same record or batch, in ms. Default 5 min. After this time, the
-   * consumer logs an error and leaves the group, so that other members get its partitions. It joins again when your
-   * code has finished. Infinity turns this off.
+   * consumer logs an error and leaves the group, so that other members get its partitions. It rejoins when your code
+   * has finished. Infinity turns this off.
    */
   readonly maxPollIntervalMs?: number
   /**
-   * Assignors for `classic`, with the best one first. The group uses one that all members support. Default
+   * Assignors for `classic`, in order of preference. The group uses one that all members support. Default
    * `cooperative-sticky`.
    */
   readonly partitionAssignors?: readonly (AssignorName | PartitionAssignor)[]

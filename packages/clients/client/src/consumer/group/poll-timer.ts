@@ -1,17 +1,13 @@
 import type { Clock, Timer } from '@ottla/base'
 import type { AssignedPartition } from '../assigned-partition.ts'
 
-/**
- * Notices when the user's code works on the same records for too long, like `max.poll.interval.ms` of Kafka's consumer.
- */
+/** Detects a stalled handler, like `max.poll.interval.ms` in Kafka's consumer. */
 export class PollTimer {
   readonly #clock: Clock
   readonly #limitMs: number
   readonly #partitions: ReadonlyMap<string, AssignedPartition>
   readonly #onHung: (partition: AssignedPartition) => void
-  /**
-   * The partitions that were busy at the last check, with their activity then, and the time since when it is the same.
-   */
+  /** The partitions that were busy at the last check, with their activity counter and when it last changed. */
   #busy = new Map<AssignedPartition, { readonly activity: number; readonly since: number }>()
   #timer: Timer | null = null
 
@@ -55,5 +51,5 @@ export class PollTimer {
   }
 }
 
-/** The number of checks in the time limit. So a consumer notices a problem at most a quarter later. */
+/** Checks per time limit, so a stall is detected at most 25 % late. */
 const CHECKS = 4

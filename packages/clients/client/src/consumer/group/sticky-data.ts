@@ -1,7 +1,7 @@
 /**
  * The data that members with Kafka's `sticky` assignor send to the leader: their last partitions, and the generation in
  * which they got them. The format is an array of topics, each with its name (int16 length) and an int32 array of
- * partitions. Then comes the generation as int32, which old members leave out.
+ * partitions. Then comes the generation as int32, which old members omit.
  */
 import { Reader, Writer } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'

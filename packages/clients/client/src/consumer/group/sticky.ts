@@ -28,7 +28,7 @@ export const cooperativeSticky: PartitionAssignor = {
       return generation < 0 && userData?.length === 4 ? { ...member, generation: userData.readInt32BE(0) } : member
     })
     const { shares, owners } = distribute(known, partitions)
-    // Leave out partitions that another member still reads. They get their new owner in the next round.
+    // Omit partitions that another member still reads. They get their new owner in the next rebalance.
     for (const [memberId, share] of shares) {
       shares.set(
         memberId,
@@ -79,7 +79,7 @@ function distribute(members: readonly GroupMemberInfo[], partitions: ReadonlyMap
 
 /**
  * Returns the current owner of each partition. A member that missed a rebalance may name partitions that others read
- * now. So the member with the latest generation counts. If two members name the same partition in the same generation,
+ * now, so the member with the latest generation counts. If two members name the same partition in the same generation,
  * it has no owner.
  */
 function currentOwners(

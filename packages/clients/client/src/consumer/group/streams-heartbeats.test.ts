@@ -6,7 +6,7 @@ import type { SendToCoordinator } from './heartbeats.ts'
 import type { MembershipOptions } from './membership.ts'
 import { StreamsHeartbeats } from './streams-heartbeats.ts'
 
-test('a member gets its tasks also if the response with them is lost', async () => {
+test('a member gets its tasks even if the response with them is lost', async () => {
   await using server = await startKafka({ topics: ['orders'] })
   await using kafka = new Kafka({ brokers: server.brokers })
   const subtopology = {

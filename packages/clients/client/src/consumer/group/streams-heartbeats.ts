@@ -23,14 +23,14 @@ const type = StreamsGroupHeartbeatRequestType
 export type StreamsSubtopology = NonNullable<StreamsGroupHeartbeatRequest['topology']>['subtopologies'][number]
 type Tasks = NonNullable<StreamsGroupHeartbeatRequest['activeTasks']>
 
-/** What a member of a streams group (KIP-1071) tells the broker. `ottla/streams` fills it in. */
+/** The parameters of a streams group member (KIP-1071), supplied by `ottla/streams`. */
 export interface StreamsGroupOptions {
   readonly subtopologies: readonly StreamsSubtopology[]
-  /** Members with the same id do not get copies of each other's tasks. */
+  /** Members of the same process are not assigned standbys of each other's tasks. */
   readonly processId: string
   /** Where the other members can send queries. */
   readonly userEndpoint: { readonly host: string; readonly port: number } | null
-  /** Gets the tasks of which this member shall keep a copy, each time they change. */
+  /** Called whenever this member's standby tasks change. */
   readonly onStandbyTasks: (tasks: readonly { readonly subtopologyId: string; readonly partition: number }[]) => void
 }
 
@@ -43,7 +43,7 @@ export async function servesStreamsProtocol(engine: Engine, groupId: string): Pr
  * shutdown.
  */
 const FATAL_STATUSES: ReadonlySet<number> = new Set([0, 2, 4])
-/** While the group is not ready, or has not assigned tasks to a new member, the member asks after this time, in ms. */
+/** The heartbeat interval while the group is not ready or a new member has no tasks. */
 const SOON_MS = 200
 const EAGER_BEATS = 25
 
@@ -101,7 +101,7 @@ export class StreamsHeartbeats implements Heartbeats {
     if (activeTasks !== null) this.#mayHaveMissed = false
     if (activeTasks !== null) this.#keepCopies(standbyTasks ?? [], warmupTasks ?? [])
     const isWaiting = owned.length === 0 && this.#beatsWithoutTasks++ < EAGER_BEATS
-    // After a change, the broker waits until it hears which copies this member has.
+    // After a change, the broker waits for this member to report its standby tasks.
     const heartbeatIntervalMs = Math.min(
       response.heartbeatIntervalMs,
       isWaiting || activeTasks !== null ? SOON_MS : Infinity,
@@ -155,7 +155,7 @@ export class StreamsHeartbeats implements Heartbeats {
     const wanted = tasks.flatMap(({ subtopologyId, partitions }) =>
       (this.#topics.get(subtopologyId) ?? []).flatMap((topic) => partitions.map((partition) => ({ topic, partition }))),
     )
-    // A topic may have fewer partitions than the others of its task. But it may also have new ones.
+    // A topic may have fewer partitions than the task's other topics, or the metadata may be stale.
     const unsure = wanted.filter(({ topic, partition }) => partition >= countOf(topic))
     if (unsure.length > 0) await this.#engine.refresh([...new Set(unsure.map(({ topic }) => topic))])
     return wanted.filter(({ topic, partition }) => partition < countOf(topic))

@@ -26,10 +26,7 @@ const EVENTS: AdminEvents = {
   REQUEST_QUEUE_SIZE: 'admin.network.request_queue_size',
 }
 
-/**
- * If a broker has refused a call, the admin of KafkaJS throws the broker's error. The producer and the consumer throw
- * that the retries failed.
- */
+/** The KafkaJS admin throws the broker's error itself, whereas its producer and consumer wrap it in a retry error. */
 function throwRefusal(error: Error): never {
   throw error instanceof KafkaJSNumberOfRetriesExceeded && error.cause instanceof KafkaJSProtocolError
     ? error.cause

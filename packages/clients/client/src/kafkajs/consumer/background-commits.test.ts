@@ -40,7 +40,7 @@ async function setUp(topic: string, count: number) {
   return { admin, consumer, commits, createTopic }
 }
 
-it('leaves out the offsets that a running batch has resolved', async () => {
+it('omits the offsets that a running batch has resolved', async () => {
   const { consumer, commits } = await setUp('running', 1)
   const started: number[] = []
   let committedMeanwhile: number[] = []

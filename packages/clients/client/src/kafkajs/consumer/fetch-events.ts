@@ -46,7 +46,7 @@ export class FetchEvents {
     this.#idle.cancel()
   }
 
-  /** KafkaJS also has the events while there is nothing to fetch. Programs use them to see that a consumer is alive. */
+  /** KafkaJS also emits these events while idle, and applications use them as a liveness signal. */
   #whileIdle(): void {
     const isIdle = (): boolean => this.#consumer.paused.length === this.#consumer.assignment.length
     const wasIdle = isIdle()

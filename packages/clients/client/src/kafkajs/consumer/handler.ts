@@ -11,7 +11,7 @@ import { isUncommitted, offsetsOf, type Progress, type Track } from './progress.
 
 type Batch = EngineBatch<ConsumerRecord>
 
-/** The functions of the consumer that handlers of the application use. */
+/** The consumer operations that message handlers depend on. */
 export interface Host {
   readonly progress: Progress
   readonly spans: Spans
@@ -40,7 +40,7 @@ export class Handler {
   readonly #config: ConsumerRunConfig
   /** Settles after the last background commit. It never rejects. */
   #backgroundCommits: Promise<void> = Promise.resolve()
-  /** The tracks of the finished batches for the next background commit. */
+  /** The progress of finished batches, queued for the next background commit. */
   readonly #queued: { readonly track: Track; readonly release: () => void }[] = []
 
   constructor(config: ConsumerRunConfig, host: Host) {
@@ -202,7 +202,7 @@ export function reportSkipped(
   emit('END_BATCH_PROCESS', { ...event, duration: 0 })
 }
 
-/** This client sends heartbeats by itself. So this function only tells it that the application is still working. */
+/** Heartbeats are automatic, so this function only signals that the handler is still active. */
 function heartbeatOf(batch: Batch): () => Promise<void> {
   return async () => batch.touch()
 }

@@ -9,10 +9,7 @@ type Selection = readonly { readonly topic: string; readonly partitions?: readon
  * is paused, this includes partitions that the consumer gets later.
  */
 export class Pauses {
-  /**
-   * For each topic: `all` is true if the whole topic is paused. `but` has the partitions for which the opposite is
-   * true.
-   */
+  /** By topic: whether the whole topic is paused, and the partitions that are exceptions. */
   readonly #topics = new Map<string, { readonly all: boolean; readonly but: Set<number> }>()
 
   has({ topic, partition }: TopicPartition): boolean {

@@ -22,11 +22,13 @@ export function isUncommitted(track: Track): boolean {
   return isCurrent(track) && track.next >= 0 && track.next !== track.committed
 }
 
-/** Remembers the processed and the committed messages. */
+/** Tracks processed and committed offsets. */
 export class Progress {
   readonly #clock: Clock
   readonly #tracks = new Map<string, Track>()
-  /** The tracks that may have something to commit. A commit follows every batch, so it must not visit the others. */
+  /**
+   * The partitions that may have something to commit. A commit follows every batch, so it must not visit the others.
+   */
   readonly #changed = new Set<Track>()
   #messages = 0
   #committedAt: number
@@ -45,7 +47,7 @@ export class Progress {
     return track
   }
 
-  /** Call it when a partition is removed, so that its track does not keep the fetched records in memory. */
+  /** Drops the state of a removed partition, which would otherwise retain its fetched records. */
   forget({ topic, partition }: { readonly topic: string; readonly partition: number }): void {
     const key = keyOf(topic, partition)
     const track = this.#tracks.get(key)
@@ -81,7 +83,7 @@ export class Progress {
     }
   }
 
-  /** Restarts the count and the interval of `isDue`. Call it after a commit that included all partitions. */
+  /** Restarts the count and the interval of `isDue`. Call after a commit that included all partitions. */
   resetDue(): void {
     this.#messages = 0
     this.#committedAt = this.#clock.monotonic()

@@ -20,10 +20,7 @@ import { Subscriptions } from './subscriptions.ts'
 
 type Selection = { topic: string; partitions?: number[] }[]
 
-/**
- * The work of a consumer between `run` and `stop`. It uses a consumer of this client, and creates a new one after each
- * crash.
- */
+/** A consumer's state between `run` and `stop`. Wraps a native consumer, which is recreated after each crash. */
 export class Session {
   readonly #client: Client<ConsumerEvents>
   readonly #options: ConsumerConfig
@@ -34,13 +31,13 @@ export class Session {
   readonly #progress: Progress
   #consumer: EngineConsumer | null = null
   #restart: Timer | null = null
-  /** The end of the last consumer. */
+  /** Resolves when the previous consumer has closed. */
   #closing: Promise<void> = Promise.resolve()
   /** The number of `stop` calls. */
   #stops = 0
   /** null unless the consumer has joined its group. */
   #fetches: FetchEvents | null = null
-  /** False if the application has no function for messages. */
+  /** False if the application has no message handler. */
   #reads = true
   #roundBegan = 0
   #onJoined: () => void = () => {}
@@ -220,7 +217,7 @@ export class Session {
     this.#rebalancing(consumer)
   }
 
-  /** Does something only once for each rebalance, and not for the first join. */
+  /** Emits REBALANCING once per rebalance, except for the first join. */
   #rebalancing(consumer: EngineConsumer): void {
     if (this.#consumer !== consumer || this.#fetches === null) return
     this.#fetches.close()

@@ -30,7 +30,7 @@ export class Subscriptions {
     return this.topics.filter((topic) => typeof topic === 'string')
   }
 
-  /** Returns the start of a topic without a valid offset. The last `subscribe` call with this topic counts. */
+  /** Returns a topic's offset reset policy, from the last matching `subscribe` call. */
   startOf(name: string): 'earliest' | 'latest' {
     // `test` would depend on earlier calls if the pattern has the flag g or y.
     const found = this.#all.findLast(({ topic }) =>

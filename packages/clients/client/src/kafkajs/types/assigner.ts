@@ -1,4 +1,4 @@
-/** The types for an application's own assigner. They are the same as in KafkaJS 2.2.4. */
+/** The types for a custom assigner. They are the same as in KafkaJS 2.2.4. */
 import type { Logger } from './client.ts'
 import type { PartitionMetadata } from './producer.ts'
 

@@ -24,7 +24,7 @@ export interface KafkaConfig {
   enforceRequestTimeout?: boolean
   retry?: RetryOptions
   socketFactory?: ISocketFactory
-  /** Default INFO. If the environment variable `KAFKAJS_LOG_LEVEL` is set, it counts instead. */
+  /** Default INFO. The environment variable `KAFKAJS_LOG_LEVEL` takes precedence. */
   logLevel?: logLevel
   logCreator?: logCreator
 }
@@ -32,8 +32,8 @@ export interface KafkaConfig {
 export type BrokersFunction = () => string[] | Promise<string[]>
 
 /**
- * The pauses between attempts, in ms. The first one is `initialRetryTime`. Each pause is `multiplier` times as long as
- * the previous one, up to `maxRetryTime`. `factor` is the maximum random difference.
+ * Exponential backoff in ms: starts at `initialRetryTime` and grows by `multiplier` up to `maxRetryTime`. `factor` is
+ * the jitter.
  */
 export interface RetryOptions {
   maxRetryTime?: number
@@ -72,7 +72,7 @@ export interface OauthbearerProviderResponse {
   value: string
 }
 
-/** An application's own SASL mechanism. */
+/** A custom SASL mechanism. */
 export interface Mechanism {
   mechanism: string
   authenticationProvider: (args: AuthenticationProviderArgs) => Authenticator
@@ -115,7 +115,7 @@ export interface LoggerEntryContent {
   [key: string]: any
 }
 
-/** `timestamp` is in ms since 1970. `type` is the name of the event. */
+/** `timestamp` is in ms since the epoch. `type` is the name of the event. */
 export interface InstrumentationEvent<T> {
   id: string
   type: string

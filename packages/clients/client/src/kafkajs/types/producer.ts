@@ -33,7 +33,7 @@ export interface Message {
   value: Buffer | string | null
   partition?: number
   headers?: IHeaders
-  /** In ms since 1970, as a string of digits. */
+  /** In ms since the epoch, as a string of digits. */
   timestamp?: string
 }
 export interface IHeaders {
