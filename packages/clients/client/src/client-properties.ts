@@ -21,7 +21,7 @@ const ALIASES: Readonly<Record<string, string>> = {
 }
 
 /** Customary properties that can be ignored without affecting security or durability. */
-const HARMLESS =
+const IGNORABLE_PROPERTIES =
   /^(ssl\.(truststore|keystore)\.type|ssl\.(protocol|client\.auth)|client\.dns\.lookup|session\.timeout\.ms|config\.providers(\..*)?|group\.id|(key|value)\.(de)?serializer|auto\..*|enable\.auto.*)$/
 
 /**
@@ -48,7 +48,7 @@ export async function kafkaOptionsOf(
   const brokers = (take('bootstrap.servers') ?? '').split(',').filter((address) => address !== '')
   // Producers already wait for all in-sync replicas by default.
   if (/^(all|-1)$/.test(keys.get('acks')?.trim() ?? '')) take('acks')
-  const unknown = [...keys.keys()].filter((key) => !HARMLESS.test(key))
+  const unknown = [...keys.keys()].filter((key) => !IGNORABLE_PROPERTIES.test(key))
   if (unknown.length > 0) {
     throw invalid(`ottla does not know the client property ${unknown.join(', ')}. Remove it, or check its name`)
   }
@@ -69,9 +69,9 @@ export async function kafkaOptionsOf(
   }
 }
 
-type Take = (key: string) => string | undefined
+type TakeProperty = (key: string) => string | undefined
 
-async function tlsOf(take: Take, readFile: ReadFile): Promise<Extract<KafkaOptions['tls'], object>> {
+async function tlsOf(take: TakeProperty, readFile: ReadFile): Promise<Extract<KafkaOptions['tls'], object>> {
   const ca = take('ssl.truststore.certificates') ?? (await pemFile('ssl.truststore.location', take, readFile))
   take('ssl.truststore.password')
   const store = await pemFile('ssl.keystore.location', take, readFile)
@@ -91,7 +91,7 @@ async function tlsOf(take: Take, readFile: ReadFile): Promise<Extract<KafkaOptio
   }
 }
 
-async function pemFile(key: string, take: Take, readFile: ReadFile): Promise<string | undefined> {
+async function pemFile(key: string, take: TakeProperty, readFile: ReadFile): Promise<string | undefined> {
   const file = take(key)
   if (file === undefined) return undefined
   const text = await readFile(file).catch((error: { code?: string }) => {
@@ -103,13 +103,13 @@ async function pemFile(key: string, take: Take, readFile: ReadFile): Promise<str
 }
 
 /** Java's clients have user name and password in `sasl.jaas.config`. librdkafka has a property for each. */
-function saslOf(take: Take): SaslOptions | null {
+function saslOf(take: TakeProperty): SaslOptions | null {
   const entry = take('sasl.jaas.config')
   const jaas = entry === undefined ? undefined : parseJaas(entry)
   if (jaas === null) {
     // The message omits the value, which contains the password.
-    const form = 'MODULE required username="NAME" password="PASSWORD";'
-    throw invalid(`sasl.jaas.config is malformed: write ${form} with the semicolon`)
+    const syntax = 'MODULE required username="NAME" password="PASSWORD";'
+    throw invalid(`sasl.jaas.config is malformed: write ${syntax} with the semicolon`)
   }
   const unsupported = unsupportedJaas(entry ?? '')
   if (unsupported !== null) throw invalid(`sasl.jaas.config ${unsupported}`)

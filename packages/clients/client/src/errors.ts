@@ -104,13 +104,18 @@ function networkFailure(error: NetworkError, what: string, details: KafkaErrorDe
   return new KafkaError(timedOut ? 'REQUEST_TIMED_OUT' : 'NETWORK_EXCEPTION', message, {
     ...details,
     errorCode,
-    retriable: !FINAL.includes(error.code),
+    retriable: !FATAL_NETWORK_ERRORS.includes(error.code),
     cause: error,
   })
 }
 
 /** Network errors that are not retriable. */
-const FINAL: readonly string[] = ['EPROTO', 'ETLS', 'EMSGSIZE', 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED']
+const FATAL_NETWORK_ERRORS: readonly string[] = [
+  'EPROTO',
+  'ETLS',
+  'EMSGSIZE',
+  'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED',
+]
 
 const NETWORK_ADVICE: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'Nothing listens at this address: check host and port, and that the broker runs.',

@@ -41,7 +41,7 @@ export type { StreamsGroupOptions, StreamsSubtopology } from './consumer/group/s
 export { type PartitionRange, type ReadOptions, readRanges } from './consumer/read-ranges.ts'
 export { Ledger } from './dead-letters/ledger.ts'
 export { beginsWithDeadLetter, countWaiting } from './dead-letters/peek.ts'
-export { type LetterSource, rangesNow } from './dead-letters/read.ts'
+export { currentRanges, type LetterSource } from './dead-letters/read.ts'
 export { callLeaders, type PartitionRequest } from './engine/call-leaders.ts'
 export { parseAddress } from './engine/channels.ts'
 export { Deadline } from './engine/deadline.ts'
@@ -57,7 +57,7 @@ export {
 } from './engine/destination.ts'
 export { type CallOptions, Engine } from './engine/engine.ts'
 export { type FetchedBatches, fetchBatches } from './engine/fetch-batches.ts'
-export type { Metadata, NamedLeader } from './engine/metadata.ts'
+export type { LeaderHint, Metadata } from './engine/metadata.ts'
 export type { EngineOptions } from './engine/options.ts'
 export {
   hasNoSchemas,

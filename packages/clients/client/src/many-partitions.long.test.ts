@@ -171,7 +171,7 @@ describe.each([10, 1000])('with %i partitions', (partitions) => {
 
   it('batches that exceed the request size limit together go into several requests', async () => {
     await using producer = kafka.producer()
-    const lostResponses = vi.spyOn(PartitionQueue.prototype, 'unanswered')
+    const lostResponses = vi.spyOn(PartitionQueue.prototype, 'handleNoResponse')
     expect(await producer.sendBatch('t', onePerPartition('x'.repeat(12_000)))).toHaveLength(partitions)
     expect(lostResponses.mock.calls.length).toBe(0)
   })

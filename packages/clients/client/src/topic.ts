@@ -80,11 +80,11 @@ const TOPIC_OPTIONS = {
  */
 export function topic<K = Buffer, V = Buffer, KeyInput = K, ValueInput = V>(
   name: string,
-  form: { readonly key?: Serde<K> & Takes<KeyInput>; readonly value?: Serde<V> & Takes<ValueInput> } = {},
+  serdes: { readonly key?: Serde<K> & Takes<KeyInput>; readonly value?: Serde<V> & Takes<ValueInput> } = {},
 ): TypedTopic<K, V, KeyInput, ValueInput> {
-  assertOptions(`the topic "${name}"`, form, TOPIC_OPTIONS)
+  assertOptions(`the topic "${name}"`, serdes, TOPIC_OPTIONS)
   for (const part of ['key', 'value'] as const) {
-    const serde: Partial<Serde<unknown>> = form[part] ?? bytes()
+    const serde: Partial<Serde<unknown>> = serdes[part] ?? bytes()
     if (serde.serialize !== undefined || serde.deserialize !== undefined) continue
     const advice =
       typeof serde === 'function'
@@ -93,7 +93,7 @@ export function topic<K = Buffer, V = Buffer, KeyInput = K, ValueInput = V>(
     throw new TypeError(`the ${part} of the topic "${name}" is not a serde. ${advice}`)
   }
   const raw = bytes() as Serde<unknown>
-  return { name, key: form.key ?? raw, value: form.value ?? raw } as TypedTopic<K, V, KeyInput, ValueInput>
+  return { name, key: serdes.key ?? raw, value: serdes.value ?? raw } as TypedTopic<K, V, KeyInput, ValueInput>
 }
 
 /** A serde for bytes. It does not change them. */

@@ -3,7 +3,7 @@ import type { Checkpoint, StateTable } from './state-table.ts'
 
 export interface TableCheckpoint {
   readonly table: StateTable
-  readonly mark: Checkpoint
+  readonly checkpoint: Checkpoint
 }
 
 /** The checkpoint's topic id while a bulk load is incomplete. */
@@ -14,8 +14,14 @@ export function isSame(one: Checkpoint | null, other: Checkpoint | null): boolea
 }
 
 /** True if another process has written newer state, or is bulk loading the table while this one has only a delta. */
-export function isOvertaken({ table, mark }: TableCheckpoint, isCleared: boolean, stored: Checkpoint | null): boolean {
+export function isSuperseded(
+  { table, checkpoint }: TableCheckpoint,
+  isCleared: boolean,
+  stored: Checkpoint | null,
+): boolean {
   // The table was cleared because this stored state did not fit its changelog.
-  if (stored === null || (isCleared && isSame(table.mark, stored))) return false
-  return stored.topicId === NO_TOPIC ? !isCleared : stored.topicId === mark.topicId && stored.offset > mark.offset
+  if (stored === null || (isCleared && isSame(table.checkpoint, stored))) return false
+  return stored.topicId === NO_TOPIC
+    ? !isCleared
+    : stored.topicId === checkpoint.topicId && stored.offset > checkpoint.offset
 }

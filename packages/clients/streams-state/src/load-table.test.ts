@@ -21,7 +21,7 @@ const contents = (table: StateTable) => Array.from(table.range('', '\xff'), ({ i
 
 async function write(table: StateTable, offset: number, rows: Record<string, string | null>): Promise<StateTable[]> {
   for (const [key, value] of Object.entries(rows)) table.set(key, value === null ? null : Buffer.from(value), 5)
-  return await dir.write([{ table, mark: markAt(offset) }])
+  return await dir.write([{ table, checkpoint: markAt(offset) }])
 }
 
 function loading(): StateTable {
@@ -48,14 +48,14 @@ test('a load keeps the newest value of each key, and replaces the old rows', asy
     }
     await write(table, run, rows)
   }
-  expect(dir.markOf('counts/0')).toEqual(markAt(50))
+  expect(dir.checkpointOf('counts/0')).toEqual(markAt(50))
   table.set('last', Buffer.from('in memory'), 5)
-  await dir.endLoad({ table, mark: markAt(9) })
+  await dir.endLoad({ table, checkpoint: markAt(9) })
   const sorted = [...expected.set('last', 'in memory')].sort(([a], [b]) => (a < b ? -1 : 1))
   expect(contents(table)).toEqual(sorted)
   expect(table.get('last')?.timestamp).toBe(5)
   expect(table.hasChanges).toBe(false)
-  expect(dir.markOf('counts/0')).toEqual(markAt(9))
+  expect(dir.checkpointOf('counts/0')).toEqual(markAt(9))
   expect(readdirSync(path)).toEqual(['app'])
 })
 
@@ -66,18 +66,18 @@ test.each([
   const table = loading()
   await write(table, 5, { loaded: '1' })
   await write(dir.table('counts/0'), offset, { other: '1' })
-  await dir.endLoad({ table, mark: markAt(5) })
+  await dir.endLoad({ table, checkpoint: markAt(5) })
   expect(contents(table)).toEqual([[key, '1']])
-  expect(dir.markOf('counts/0')).toEqual(markAt(end))
+  expect(dir.checkpointOf('counts/0')).toEqual(markAt(end))
 })
 
 test('between the steps of a load, the checkpoint fits no changelog', async () => {
   const table = loading()
   await write(table, 5, { a: 'a'.repeat(32 * 1024 * 1024), b: 'b' })
-  const ended = dir.endLoad({ table, mark: markAt(5) })
-  while (dir.markOf('counts/0') === null) await nextTurn()
-  expect(dir.markOf('counts/0')?.topicId).toBe('')
+  const ended = dir.endLoad({ table, checkpoint: markAt(5) })
+  while (dir.checkpointOf('counts/0') === null) await nextTurn()
+  expect(dir.checkpointOf('counts/0')?.topicId).toBe('')
   await ended
-  expect(dir.markOf('counts/0')).toEqual(markAt(5))
+  expect(dir.checkpointOf('counts/0')).toEqual(markAt(5))
   expect([table.get('a')?.value.length, table.get('b')?.value.length]).toEqual([32 * 1024 * 1024, 1])
 })

@@ -1,6 +1,6 @@
 import { assert } from '@ottla/base'
 import type { Database, RootDatabase } from 'lmdb'
-import { isOvertaken, isSame, NO_TOPIC, type TableCheckpoint } from './checkpoints.ts'
+import { isSame, isSuperseded, NO_TOPIC, type TableCheckpoint } from './checkpoints.ts'
 import type { SortedRuns } from './sorted-runs.ts'
 import type { Checkpoint } from './state-table.ts'
 
@@ -10,7 +10,7 @@ const APPEND = { append: true }
 
 interface Databases {
   readonly root: RootDatabase<Buffer, Buffer>
-  readonly marks: Database<Checkpoint, string>
+  readonly checkpoints: Database<Checkpoint, string>
   /** The rows of the table. */
   readonly db: Database
 }
@@ -19,40 +19,40 @@ interface Databases {
  * Replaces all rows of a table by those of the runs. Keeps the stored rows if another process has written a later
  * state.
  */
-export async function loadTable(databases: Databases, wanted: TableCheckpoint, runs: SortedRuns): Promise<void> {
-  if (await loadInSteps(databases, wanted, runs)) return
+export async function loadTable(databases: Databases, target: TableCheckpoint, runs: SortedRuns): Promise<void> {
+  if (await loadInSteps(databases, target, runs)) return
   // The other process may read the table, so it must change in one transaction.
-  const { root, marks, db } = databases
+  const { root, checkpoints, db } = databases
   await root.childTransaction(() => {
-    if (isOvertaken(wanted, true, marks.get(wanted.table.name) ?? null)) return
+    if (isSuperseded(target, true, checkpoints.get(target.table.name) ?? null)) return
     db.clearSync()
     append(db, runs.merged(), Number.POSITIVE_INFINITY)
-    marks.putSync(wanted.table.name, wanted.mark)
+    checkpoints.putSync(target.table.name, target.checkpoint)
   })
 }
 
 /** Resolves to false if another process has written the table since it was opened. */
 async function loadInSteps(
-  { root, marks, db }: Databases,
-  { table, mark }: TableCheckpoint,
+  { root, checkpoints, db }: Databases,
+  { table, checkpoint }: TableCheckpoint,
   runs: SortedRuns,
 ): Promise<boolean> {
   const rows = runs.merged()
   // This checkpoint reveals an incomplete table after a crash. The random offset identifies the load.
-  const loading: Checkpoint = { topicId: NO_TOPIC, offset: Math.random(), savedAt: mark.savedAt }
-  let last = table.mark
+  const loading: Checkpoint = { topicId: NO_TOPIC, offset: Math.random(), savedAt: checkpoint.savedAt }
+  let last = table.checkpoint
   const step = (): boolean => {
-    if (!isSame(marks.get(table.name) ?? null, last)) return false
+    if (!isSame(checkpoints.get(table.name) ?? null, last)) return false
     if (last !== loading) {
       // The checkpoint comes first, because LMDB also commits a transaction that throws.
-      marks.putSync(table.name, loading)
+      checkpoints.putSync(table.name, loading)
       db.clearSync()
     }
-    last = append(db, rows, STEP_BYTES) ? mark : loading
-    if (last === mark) marks.putSync(table.name, mark)
+    last = append(db, rows, STEP_BYTES) ? checkpoint : loading
+    if (last === checkpoint) checkpoints.putSync(table.name, checkpoint)
     return true
   }
-  while (await root.transaction(step)) if (last === mark) return true
+  while (await root.transaction(step)) if (last === checkpoint) return true
   return false
 }
 

@@ -5,7 +5,7 @@ import { Heap } from '@ottla/base'
 import { sortKey, storedSize, type Value, writeStored } from './stored-rows.ts'
 
 /** Each row begins with the length of its key (2 bytes) and that of its value (4 bytes, -1 for a deleted key). */
-const HEAD = 6
+const ROW_HEADER_BYTES = 6
 /** Each run has a buffer of this size while the runs are merged. */
 const READ_BYTES = 128 * 1024
 
@@ -49,7 +49,7 @@ export class SortedRuns {
     for (const [id, value] of changes) {
       const key = sortKey(id)
       rows.push({ key, id, value })
-      size += HEAD + key.length + (value === null ? 0 : storedSize(id, value))
+      size += ROW_HEADER_BYTES + key.length + (value === null ? 0 : storedSize(id, value))
     }
     rows.sort((a, b) => (a.key < b.key ? -1 : 1))
     await this.written()
@@ -59,7 +59,7 @@ export class SortedRuns {
     for (const { key, id, value } of rows) {
       buffer.writeUInt16BE(key.length, at)
       buffer.writeInt32BE(value === null ? -1 : storedSize(id, value), at + 2)
-      at += HEAD + buffer.write(key, at + HEAD, 'latin1')
+      at += ROW_HEADER_BYTES + buffer.write(key, at + ROW_HEADER_BYTES, 'latin1')
       if (value !== null) at = writeStored(buffer, at, id, value)
     }
     this.#ends.push((this.#ends.at(-1) ?? 0) + size)
@@ -127,11 +127,11 @@ class RunReader {
   next(): boolean {
     this.#at += this.#size
     if (this.#at === this.#filled && this.#position === this.end) return false
-    this.#need(HEAD)
+    this.#ensureBuffered(ROW_HEADER_BYTES)
     const keyLength = this.#buffer.readUInt16BE(this.#at)
-    this.#size = HEAD + keyLength + Math.max(0, this.#buffer.readInt32BE(this.#at + 2))
-    this.#need(this.#size)
-    this.key = this.#buffer.toString('latin1', this.#at + HEAD, this.#at + HEAD + keyLength)
+    this.#size = ROW_HEADER_BYTES + keyLength + Math.max(0, this.#buffer.readInt32BE(this.#at + 2))
+    this.#ensureBuffered(this.#size)
+    this.key = this.#buffer.toString('latin1', this.#at + ROW_HEADER_BYTES, this.#at + ROW_HEADER_BYTES + keyLength)
     return true
   }
 
@@ -139,12 +139,12 @@ class RunReader {
   row(): readonly [key: Buffer, value: Buffer] | null {
     const buffer = this.#buffer
     if (buffer.readInt32BE(this.#at + 2) === -1) return null
-    const split = this.#at + HEAD + this.key.length
-    return [buffer.subarray(this.#at + HEAD, split), buffer.subarray(split, this.#at + this.#size)]
+    const split = this.#at + ROW_HEADER_BYTES + this.key.length
+    return [buffer.subarray(this.#at + ROW_HEADER_BYTES, split), buffer.subarray(split, this.#at + this.#size)]
   }
 
   /** Buffers at least `size` bytes of the current row. */
-  #need(size: number): void {
+  #ensureBuffered(size: number): void {
     if (this.#at + size <= this.#filled) return
     const buffer = size > this.#buffer.length ? Buffer.allocUnsafeSlow(size) : this.#buffer
     this.#filled = this.#buffer.copy(buffer, 0, this.#at, this.#filled)

@@ -29,16 +29,16 @@ test('refuses the directory of an application whose id differs only in case', as
   expect(() => new StateDir(upper)).toThrow('belongs to the application "counter"')
   const table = first.table('counts/0')
   set(table, 'a', '1')
-  expect(await first.write([{ table, mark: markAt(1) }])).toEqual([])
+  expect(await first.write([{ table, checkpoint: markAt(1) }])).toEqual([])
   await first.close()
 })
 
 test('keeps the values of each table with its checkpoint', async () => {
   const table = dir.table('counts/0')
-  expect(table.mark).toBeNull()
+  expect(table.checkpoint).toBeNull()
   const long = 'long'.repeat(1000)
   for (const key of ['b', 'a', '', long, `other ${long}`, 'c']) set(table, key, `1${key}`)
-  expect(await dir.write([{ table, mark: markAt(6) }])).toEqual([])
+  expect(await dir.write([{ table, checkpoint: markAt(6) }])).toEqual([])
   set(table, 'a', '2a')
   set(table, 'b', null)
   set(table, 'bb', '2bb')
@@ -52,7 +52,7 @@ test('keeps the values of each table with its checkpoint', async () => {
   await dir.close()
   dir = new StateDir(path)
   const again = dir.table('counts/0')
-  expect(again.mark).toEqual(markAt(6))
+  expect(again.checkpoint).toEqual(markAt(6))
   expect(String(again.get('b')?.value)).toBe('1b')
   expect(String(again.get(`other ${long}`)?.value)).toBe(`1other ${long}`)
   expect(again.get('x')).toBeNull()
@@ -61,7 +61,7 @@ test('keeps the values of each table with its checkpoint', async () => {
   again.clear()
   set(again, 'd', '3d')
   expect(contents(again)).toEqual([['d', '3d', 5]])
-  expect(await dir.write([{ table: again, mark: markAt(9) }])).toEqual([])
+  expect(await dir.write([{ table: again, checkpoint: markAt(9) }])).toEqual([])
   expect(contents(again)).toEqual([['d', '3d', 5]])
 })
 
@@ -70,13 +70,13 @@ test('a range has the rows from the disk and the changes in one order, also with
   const keyOf = (n: number) => `${'long'.repeat(1000)}${n}`
   const keys = (from: string, to: string) => contents(table, from, to).map(([key]) => key)
   for (const key of ['a', 'b', 'm', ...[1, 2, 3, 5, 6, 7, 8].map(keyOf)]) set(table, key, '')
-  await dir.write([{ table, mark: markAt(1) }])
+  await dir.write([{ table, checkpoint: markAt(1) }])
   set(table, keyOf(4), '')
   set(table, keyOf(5), null)
   expect(keys(keyOf(2), keyOf(8))).toEqual([2, 3, 4, 6, 7].map(keyOf))
   table.deleteBefore('b')
   expect([keys('', 'c'), table.get('a')]).toEqual([['b'], null])
-  await dir.write([{ table, mark: markAt(2) }])
+  await dir.write([{ table, checkpoint: markAt(2) }])
   expect(contents(dir.table('windows/0'), '', 'c')).toEqual([['b', '', 5]])
 })
 
@@ -91,9 +91,9 @@ test('an application gets the id of one that has ended', async () => {
 test('does not replace a later state of another process', async () => {
   const [mine, other] = [dir.table('counts/0'), dir.table('counts/0')]
   set(other, 'a', 'other')
-  await dir.write([{ table: other, mark: markAt(2) }])
+  await dir.write([{ table: other, checkpoint: markAt(2) }])
   set(mine, 'a', 'mine')
-  expect(await dir.write([{ table: mine, mark: markAt(1) }])).toEqual([mine])
+  expect(await dir.write([{ table: mine, checkpoint: markAt(1) }])).toEqual([mine])
   expect(contents(mine)).toEqual([['a', 'other', 5]])
 })
 
@@ -101,15 +101,15 @@ test('a cleared table replaces only the state that did not fit', async () => {
   const [first, copy] = [dir.table('counts/0'), dir.table('counts/0')]
   copy.clear()
   set(first, 'a', '10')
-  await dir.write([{ table: first, mark: markAt(10) }])
+  await dir.write([{ table: first, checkpoint: markAt(10) }])
   set(copy, 'a', '8')
-  expect(await dir.write([{ table: copy, mark: markAt(8) }])).toEqual([copy])
+  expect(await dir.write([{ table: copy, checkpoint: markAt(8) }])).toEqual([copy])
   expect(contents(copy)).toEqual([['a', '10', 5]])
 
   const next = dir.table('counts/0')
   next.clear()
   set(next, 'a', '3')
-  expect(await dir.write([{ table: next, mark: markAt(3) }])).toEqual([])
+  expect(await dir.write([{ table: next, checkpoint: markAt(3) }])).toEqual([])
   expect(contents(first)).toEqual([['a', '3', 5]])
 })
 

@@ -2,7 +2,7 @@ import { realpathSync } from 'node:fs'
 import { basename } from 'node:path'
 import { threadId } from 'node:worker_threads'
 import { type Database, open, type RootDatabase } from 'lmdb'
-import { isOvertaken, type TableCheckpoint } from './checkpoints.ts'
+import { isSuperseded, type TableCheckpoint } from './checkpoints.ts'
 import { loadTable } from './load-table.ts'
 import { SortedRuns } from './sorted-runs.ts'
 import { type Checkpoint, StateTable } from './state-table.ts'
@@ -12,7 +12,7 @@ const MAX_TABLES = 2000
 const BYTES = { encoding: 'binary', keyEncoding: 'binary' } as const
 
 /** The process ids in use by this thread. */
-const taken = new Set<string>()
+const idsInUse = new Set<string>()
 
 /** The thread that uses an id. */
 interface Owner {
@@ -41,8 +41,8 @@ function refuseCaseCollision(path: string): void {
     // Some virtual drives on Windows cannot resolve paths, but can hold a database.
     return
   }
-  const wanted = basename(path)
-  if (stored !== wanted && stored.toLowerCase() === wanted.toLowerCase()) {
+  const expected = basename(path)
+  if (stored !== expected && stored.toLowerCase() === expected.toLowerCase()) {
     throw new Error(`it belongs to the application "${stored}", because the file system is case-insensitive`)
   }
 }
@@ -50,7 +50,7 @@ function refuseCaseCollision(path: string): void {
 /** The tables of one application. */
 export class StateDir {
   readonly #root: RootDatabase<Buffer, Buffer>
-  readonly #marks: Database<Checkpoint, string>
+  readonly #checkpoints: Database<Checkpoint, string>
   /** The owner of each Streams process id. */
   readonly #processes: Database<Owner, string>
   readonly #ids: string[] = []
@@ -71,18 +71,18 @@ export class StateDir {
       throw new Error(`the directory "${path}" cannot keep the state: ${reason}. Choose another directory`, { cause })
     }
     this.#root = root
-    this.#marks = this.#root.openDB<Checkpoint, string>({ name: 'marks', encoding: 'json' })
+    this.#checkpoints = this.#root.openDB<Checkpoint, string>({ name: 'marks', encoding: 'json' })
     this.#processes = this.#root.openDB<Owner, string>({ name: 'threads', encoding: 'json' })
   }
 
   /** Opens a table, or creates it. */
   table(name: string): StateTable {
-    return new StateTable(name, this.#root.openDB({ name, ...BYTES }), this.markOf(name))
+    return new StateTable(name, this.#root.openDB({ name, ...BYTES }), this.checkpointOf(name))
   }
 
   /** Returns the checkpoint of a table on disk, or null if nothing was written yet. */
-  markOf(name: string): Checkpoint | null {
-    return this.#marks.get(name) ?? null
+  checkpointOf(name: string): Checkpoint | null {
+    return this.#checkpoints.get(name) ?? null
   }
 
   /**
@@ -91,18 +91,18 @@ export class StateDir {
    */
   async write(tables: readonly TableCheckpoint[]): Promise<StateTable[]> {
     // The tables may change before the transaction begins, but the checkpoints belong to their state now.
-    const batches = tables.flatMap(({ table, mark }) =>
-      table.isLoading ? [] : { table, mark, batch: table.changes() },
+    const batches = tables.flatMap(({ table, checkpoint }) =>
+      table.isLoading ? [] : { table, checkpoint, batch: table.changes() },
     )
-    for (const { table } of tables) if (table.isLoading) await this.#putAside(table)
+    for (const { table } of tables) if (table.isLoading) await this.#spill(table)
     if (batches.length === 0) return []
     const refused: StateTable[] = []
     await this.#root.transaction(() => {
-      for (const { table, mark, batch } of batches) {
-        if (isOvertaken({ table, mark }, batch.isCleared, this.markOf(table.name))) refused.push(table)
+      for (const { table, checkpoint, batch } of batches) {
+        if (isSuperseded({ table, checkpoint }, batch.isCleared, this.checkpointOf(table.name))) refused.push(table)
         else {
           table.write(batch)
-          void this.#marks.put(table.name, mark)
+          void this.#checkpoints.put(table.name, checkpoint)
         }
       }
     })
@@ -123,12 +123,12 @@ export class StateDir {
    * Finishes a bulk load. If rows were spilled, they are now on disk with this checkpoint, unless another process is
    * ahead.
    */
-  async endLoad({ table, mark }: TableCheckpoint): Promise<void> {
+  async endLoad({ table, checkpoint }: TableCheckpoint): Promise<void> {
     if (this.#runs.has(table)) {
-      const runs = await this.#putAside(table)
+      const runs = await this.#spill(table)
       await runs.written()
       const db = this.#root.openDB({ name: table.name, ...BYTES })
-      await loadTable({ root: this.#root, marks: this.#marks, db }, { table, mark }, runs)
+      await loadTable({ root: this.#root, checkpoints: this.#checkpoints, db }, { table, checkpoint }, runs)
       table.written({ isCleared: true, floor: '', values: new Map() })
     }
     table.isLoading = false
@@ -141,7 +141,7 @@ export class StateDir {
     this.#runs.delete(table)
   }
 
-  async #putAside(table: StateTable): Promise<SortedRuns> {
+  async #spill(table: StateTable): Promise<SortedRuns> {
     const runs = this.#runs.get(table) ?? (await SortedRuns.open(this.#path))
     this.#runs.set(table, runs)
     await runs.add(table.takeChanges())
@@ -153,17 +153,19 @@ export class StateDir {
    */
   processId(newId: string): string {
     return this.#root.transactionSync(() => {
-      const ended = Array.from(this.#processes.getRange()).find(({ key, value }) => !taken.has(key) && !isAlive(value))
+      const ended = Array.from(this.#processes.getRange()).find(
+        ({ key, value }) => !idsInUse.has(key) && !isAlive(value),
+      )
       const id = ended?.key ?? newId
       void this.#processes.put(id, { pid: process.pid, threadId })
-      taken.add(id)
+      idsInUse.add(id)
       this.#ids.push(id)
       return id
     })
   }
 
   async close(): Promise<void> {
-    for (const id of this.#ids) taken.delete(id)
+    for (const id of this.#ids) idsInUse.delete(id)
     await this.#root.close()
   }
 }

@@ -28,7 +28,7 @@ const CHANGE_BYTES = 200
 export class StateTable {
   readonly name: string
   /** The checkpoint when the table was opened. null: nothing was written yet. */
-  readonly mark: Checkpoint | null
+  readonly checkpoint: Checkpoint | null
   /** The estimated memory of the changes since the last write began. */
   changedBytes = 0
   /** True from `StateDir.beginLoad` until `endLoad`. */
@@ -40,10 +40,10 @@ export class StateTable {
   /** The rows on disk before this key are deleted with the next write. */
   #floor = ''
 
-  constructor(name: string, db: Database, mark: Checkpoint | null) {
+  constructor(name: string, db: Database, checkpoint: Checkpoint | null) {
     this.name = name
     this.#db = db
-    this.mark = mark
+    this.checkpoint = checkpoint
   }
 
   get hasChanges(): boolean {

@@ -43,10 +43,10 @@ export class SchemaNotCachedError extends StreamsError {
   }
 }
 
-/** Returns the first of an error and its causes for which `isWanted` is true. */
-export function causeOf(error: unknown, isWanted: (one: Error) => boolean): Error | undefined {
+/** Returns the first of an error and its causes for which `predicate` is true. */
+export function causeOf(error: unknown, predicate: (one: Error) => boolean): Error | undefined {
   for (let one = error, depth = 0; one instanceof Error && depth < 10; one = one.cause, depth++) {
-    if (isWanted(one)) return one
+    if (predicate(one)) return one
   }
   return undefined
 }
@@ -72,9 +72,9 @@ export class ProcessingError extends StreamsError {
   constructor(step: string, origin: Origin, cause: unknown) {
     const { topic, partition, offset } = origin
     const reason = cause instanceof Error ? cause.message : String(cause)
-    const place =
+    const location =
       partition < 0 ? 'in a timer' : `for the record of "${topic}", partition ${partition}, offset ${offset}`
-    super('PROCESSING_FAILED', `"${step}" failed ${place}: ${reason}`, { cause })
+    super('PROCESSING_FAILED', `"${step}" failed ${location}: ${reason}`, { cause })
     this.step = step
     this.origin = { topic, partition, offset }
   }

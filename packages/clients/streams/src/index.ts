@@ -42,7 +42,7 @@ export type {
   ValueTransformer,
 } from './processing.ts'
 export type { QueryHandler } from './queries/handler.ts'
-export type { WindowRange } from './queries/sent.ts'
+export type { WindowRange } from './queries/messages.ts'
 export type { RawRecord, StreamRecord } from './record.ts'
 export { TopologyRunner, type TopologyRunnerOptions } from './runner.ts'
 export type { ExceptionHandler, ExceptionHandlers } from './runtime/exception-handlers.ts'

@@ -59,7 +59,7 @@ export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, 
   return (context) => {
     let current: StreamRecord = NO_RECORD
     // The same key for all calls: the processor may use any part of its state, so its calls must not overlap.
-    const inOrder = (record: StreamRecord, run: () => Awaitable<void>): void => {
+    const runSerially = (record: StreamRecord, run: () => Awaitable<void>): void => {
       const start = (): Awaitable<void> => {
         current = record
         return run()
@@ -76,12 +76,12 @@ export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, 
         }
         context.forward({ key, value, timestamp, headers, origin: current.origin }, to)
       },
-      getStateStore: (store) => accessTo(context, store, () => current),
+      getStateStore: (store) => openProcessorStore(context, store, () => current),
       schedule: (intervalMs, type, punctuator) => {
         if (!(intervalMs > 0))
           throw new StreamsError('INVALID_USAGE', `a timer cannot run every ${intervalMs} ms: it must be more than 0`)
         return context.schedule(type, intervalMs, (timestamp) =>
-          inOrder({ ...NO_RECORD, timestamp }, () => punctuator(timestamp)),
+          runSerially({ ...NO_RECORD, timestamp }, () => punctuator(timestamp)),
         )
       },
       currentStreamTimeMs: context.streamTime,
@@ -91,7 +91,7 @@ export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, 
     context.onStart(() => {
       process = processor(tools)
     })
-    return (record) => inOrder(record, () => process(record as StreamRecord<K, V>))
+    return (record) => runSerially(record, () => process(record as StreamRecord<K, V>))
   }
 }
 
@@ -111,7 +111,7 @@ export function openTransformer<K, V, V2>(
   let transform: ReturnType<typeof transformer>
   context.onStart(() => {
     transform = transformer({
-      getStateStore: (store) => accessTo(context, store, () => current),
+      getStateStore: (store) => openProcessorStore(context, store, () => current),
       currentStreamTimeMs: context.streamTime,
       currentSystemTimeMs: context.now,
     })
@@ -122,12 +122,12 @@ export function openTransformer<K, V, V2>(
   }
 }
 
-function accessTo<K, V>(
+function openProcessorStore<K, V>(
   context: ProcessorContext,
-  wanted: string | StoreBuilder,
+  requested: string | StoreBuilder,
   current: () => StreamRecord,
 ): ProcessorStore<K, V> {
-  const name = typeof wanted === 'string' ? wanted : wanted.name
+  const name = typeof requested === 'string' ? requested : requested.name
   const store = context.store(name) as KeyValueStore<K, V> | undefined
   if (store === undefined) {
     throw new StreamsError(

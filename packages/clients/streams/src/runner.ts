@@ -3,7 +3,7 @@ import { StreamsError } from './errors.ts'
 import type { InputRecord, OutputRecord, RawRecord } from './record.ts'
 import type { ExceptionHandlers } from './runtime/exception-handlers.ts'
 import { GlobalStore } from './runtime/global-store.ts'
-import { handled } from './runtime/ordered-calls.ts'
+import { markHandled } from './runtime/ordered-calls.ts'
 import { type StreamsMetrics, Task } from './runtime/task.ts'
 import { checkCacheBytes } from './state/record-cache.ts'
 import type { StateStore } from './state/store.ts'
@@ -74,7 +74,7 @@ export class TopologyRunner {
       startsLater: true,
     })
     for (const topic of this.#task.topics) this.#inputOf(topic)
-    void handled(this.#start())
+    void markHandled(this.#start())
   }
 
   /** Synchronous unless serdes must contact the registry. After a failure, the next call retries. */
@@ -138,7 +138,7 @@ export class TopologyRunner {
   async #commit(): Promise<void> {
     this.#uncommitted = 0
     await this.#task.settle()
-    this.#task.offsetMetadata.noteCommitted()
+    this.#task.offsetMetadata.markCommitted()
   }
 
   /** Takes the oldest record of all inputs, as a task does. */

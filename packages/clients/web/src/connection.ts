@@ -39,7 +39,7 @@ export class GatewayError extends Error {
   }
 }
 
-export interface Refusal {
+export interface ErrorBody {
   readonly error_code: number
   readonly message: string
 }
@@ -80,7 +80,7 @@ export class Connection {
     const sent = body === undefined ? {} : { method: 'POST', body: stringify(body) }
     const type = body === undefined ? {} : { 'content-type': 'application/json' }
     const send = this.#options.fetch ?? fetch
-    const response = await orNoResponse(
+    const response = await wrapNetworkError(
       send(url, { ...sent, headers: { ...headers, ...type }, signal: signal ?? null }),
       signal,
     )
@@ -88,8 +88,8 @@ export class Connection {
     const text = await textOf(response, signal)
     if (response.status === 401 && this.renew() && mayRenew) return await this.request(path, call, false)
     // An error from a proxy may have any format.
-    const refusal = text.startsWith('{"error_code"') ? (JSON.parse(text) as Refusal) : null
-    throw new GatewayError(refusal?.error_code ?? response.status, refusal?.message ?? text.slice(0, 200))
+    const errorBody = text.startsWith('{"error_code"') ? (JSON.parse(text) as ErrorBody) : null
+    throw new GatewayError(errorBody?.error_code ?? response.status, errorBody?.message ?? text.slice(0, 200))
   }
 
   async #authorization(): Promise<{ authorization?: string }> {
@@ -113,19 +113,19 @@ async function textOf({ body }: Response, signal: AbortSignal | undefined): Prom
   const [reader, decoder] = [(body as ReadableStream<Uint8Array> | null)?.getReader(), new TextDecoder()]
   let text = ''
   while (reader !== undefined) {
-    const { done, value } = await orNoResponse(reader.read(), signal)
+    const { done, value } = await wrapNetworkError(reader.read(), signal)
     if (done) break
     text += decoder.decode(value, { stream: true })
-    if (text.length > MAX_LENGTH) await reader.cancel().then(tooLong)
+    if (text.length > MAX_LENGTH) await reader.cancel().then(throwTooLong)
   }
   return text
 }
 
-export function tooLong(): never {
+export function throwTooLong(): never {
   throw new GatewayError(413, `the gateway has sent more than ${MAX_LENGTH} characters at once`)
 }
 
-export async function orNoResponse<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+export async function wrapNetworkError<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   try {
     return await work
   } catch (error) {

@@ -3,16 +3,16 @@ import {
   backOff,
   type Call,
   type Connection,
+  type ErrorBody,
   GatewayError,
   MAX_LENGTH,
-  orNoResponse,
-  type Refusal,
-  tooLong,
+  throwTooLong,
+  wrapNetworkError,
 } from './connection.ts'
 import { parse } from './json.ts'
 
 /** The gateway sends a keep-alive every 15 s. */
-const SILENCE_MS = 45_000
+const IDLE_TIMEOUT_MS = 45_000
 
 /** Offsets whose records are unavailable, for example because retention has deleted them. `to` is exclusive. */
 export interface Gap {
@@ -42,13 +42,13 @@ export interface EventOptions {
   readonly onRetry?: (error: GatewayError) => void
 }
 
-interface Place {
+interface RecordPosition {
   readonly partition: number
   readonly offset: number
 }
 
 /** Yields the records with their cursors. */
-export async function* follow<R extends Place>(
+export async function* follow<R extends RecordPosition>(
   connection: Connection,
   path: string,
   query: NonNullable<Call['query']>,
@@ -70,7 +70,7 @@ export async function* follow<R extends Place>(
         else if (event !== 'end') failures = 0
         isOpen = true
         const value = data === undefined ? null : parse(data)
-        if (event !== undefined) notice(connection, event, value, options)
+        if (event !== undefined) handleControlEvent(connection, event, value, options)
         const record = event === undefined ? (value as R | null) : null
         if (record === null || record.offset <= (offsets[record.partition] ?? -1)) continue
         offsets[record.partition] = record.offset
@@ -86,14 +86,19 @@ export async function* follow<R extends Place>(
   }
 }
 
-function notice(connection: Connection, event: string, value: unknown, { onReady, onGap }: EventOptions): void {
+function handleControlEvent(
+  connection: Connection,
+  event: string,
+  value: unknown,
+  { onReady, onGap }: EventOptions,
+): void {
   if (event === 'ready') onReady?.()
   if (event === 'gap') {
     if (onGap === undefined) throw new GatewayError(410, `records are missing: ${JSON.stringify(value)}`)
     onGap(value as Gap)
   }
   if (event === 'end') {
-    const error = new GatewayError((value as Refusal).error_code, (value as Refusal).message)
+    const error = new GatewayError((value as ErrorBody).error_code, (value as ErrorBody).message)
     throw error.status === 401 && connection.renew() ? new GatewayError(0, error.message, error) : error
   }
 }
@@ -107,24 +112,24 @@ async function* eventsOf(
 ): AsyncGenerator<Partial<Record<string, string>>> {
   const own = new AbortController()
   const abort = (): void => own.abort(new GatewayError(0, 'the gateway is silent'))
-  const inTime = <T>(work: Promise<T>): Promise<T> => {
-    const timer = setTimeout(abort, SILENCE_MS)
+  const withIdleTimeout = <T>(work: Promise<T>): Promise<T> => {
+    const timer = setTimeout(abort, IDLE_TIMEOUT_MS)
     return work.finally(() => clearTimeout(timer))
   }
   signal?.addEventListener('abort', abort)
   try {
-    const response = await inTime(connection.request(path, { query, signal: own.signal }))
+    const response = await withIdleTimeout(connection.request(path, { query, signal: own.signal }))
     if (response.headers.get('content-type')?.startsWith('text/event-stream') !== true) {
       throw new GatewayError(404, `${response.url} is not a gateway`)
     }
     const reader = (response.body as ReadableStream<Uint8Array>).getReader()
     const decoder = new TextDecoder()
     for (let rest = ''; ; ) {
-      const { done, value } = await inTime(orNoResponse(reader.read(), own.signal))
+      const { done, value } = await withIdleTimeout(wrapNetworkError(reader.read(), own.signal))
       if (done) throw new GatewayError(0, 'the stream has ended')
       const blocks = (rest + decoder.decode(value, { stream: true })).split('\n\n')
       rest = blocks.pop()!
-      if (rest.length > MAX_LENGTH) tooLong()
+      if (rest.length > MAX_LENGTH) throwTooLong()
       for (const block of blocks) {
         yield Object.fromEntries(
           block.split('\n').map((line) => [line.split(':', 1)[0], line.slice(line.indexOf(':') + 2)]),

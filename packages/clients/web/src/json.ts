@@ -3,12 +3,12 @@
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g
 
 /** An unguessable prefix that marks the digits of a bigint. */
-const mark = (): string => `${crypto.getRandomValues(new Uint32Array(4)).join('n')}n`
+const randomMarker = (): string => `${crypto.getRandomValues(new Uint32Array(4)).join('n')}n`
 
 /** An integer that a number cannot hold becomes a bigint. */
 export function parse(text: string): unknown {
   if (!/\d{16}/.test(text)) return JSON.parse(text)
-  const marker = mark()
+  const marker = randomMarker()
   const marked = text.replace(STRING_OR_NUMBER, (token) =>
     /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token)) ? `"${marker}${token}"` : token,
   )
@@ -19,7 +19,7 @@ export function parse(text: string): unknown {
 
 /** Bytes become `{"base64":"AP8="}`. Throws RangeError for NaN and Infinity, which JSON does not have. */
 export function stringify(whole: unknown): string {
-  const marker = mark()
+  const marker = randomMarker()
   const text = JSON.stringify(whole, function (this: Record<string, unknown>, name, value: unknown) {
     // `toJSON` has already converted a Buffer, so read the original value.
     const original = this[name]

@@ -1,4 +1,4 @@
-import { backOff, type Call, type Connection, GatewayError, type Refusal } from './connection.ts'
+import { backOff, type Call, type Connection, type ErrorBody, GatewayError } from './connection.ts'
 import { type EventOptions, follow, type Gap } from './events.ts'
 import { fromBase64, stringify } from './json.ts'
 import { checkOptions } from './options.ts'
@@ -111,8 +111,8 @@ export class WebTopic<K, V> {
     const call = { query: this.#formats, body: { records }, headers, signal }
     for (let attempt = 1; ; attempt++) {
       try {
-        const answer = await this.#connection.json<{ results: (Sent | Refusal)[] }>(`${this.#path}/records`, call)
-        const results = answer.results.map((one) =>
+        const response = await this.#connection.json<{ results: (Sent | ErrorBody)[] }>(`${this.#path}/records`, call)
+        const results = response.results.map((one) =>
           'offset' in one ? one : new GatewayError(one.error_code, one.message),
         )
         const failed = results.find((one) => one instanceof GatewayError)
@@ -183,11 +183,11 @@ export class WebTopic<K, V> {
       signal: ['object'],
     })
     const { partition, signal, ...rest } = options
-    const answer = await this.#connection.json<{ records: WebRecord<K, V>[]; next: number }>(
+    const response = await this.#connection.json<{ records: WebRecord<K, V>[]; next: number }>(
       `${this.#path}/partitions/${partition}/records`,
       { query: [...this.#formats, ...Object.entries(rest)], signal },
     )
-    return { ...answer, records: answer.records.map((record) => this.#typed(record)) }
+    return { ...response, records: response.records.map((record) => this.#typed(record)) }
   }
 
   /** Takes records of a share group, which works like a queue. There may be none. */
@@ -195,12 +195,12 @@ export class WebTopic<K, V> {
     checkOptions('`receive`', options, { maxRecords: ['number'], waitMs: ['number'], signal: ['object'] })
     const { signal, ...rest } = options
     const path = `/share-groups/${encodeURIComponent(group)}`
-    const answer = await this.#connection.json<Pick<Delivery<K, V>, 'records'> & { receipt: string | null }>(
+    const response = await this.#connection.json<Pick<Delivery<K, V>, 'records'> & { receipt: string | null }>(
       `${path}/receive`,
       { query: this.#formats, body: { topic: this.name, ...rest }, signal },
     )
-    const { receipt } = answer
-    const records = answer.records.map((record) => this.#typed(record))
+    const { receipt } = response
+    const records = response.records.map((record) => this.#typed(record))
     const acknowledge: Delivery<K, V>['acknowledge'] = async (action = 'accept') => {
       const choice =
         typeof action === 'string'

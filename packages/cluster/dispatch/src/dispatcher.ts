@@ -275,7 +275,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     })
     call.release()
     connection.close({ kind: 'refused', detail: `${route.name} v${frame.apiVersion} failed; the log says why` })
-    if (frame.answer === null) frame.respond(null)
+    if (frame.response === null) frame.respond(null)
   }
 
   /**

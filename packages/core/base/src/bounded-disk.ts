@@ -34,18 +34,18 @@ export interface BoundedDiskOptions {
 /** If the process has no free descriptor, a call is repeated after this time in ms. */
 const RETRY_MS = 100
 /** The minimum time in ms between two log lines about missing descriptors. */
-const COMPLAIN_MS = 60_000
+const WARNING_INTERVAL_MS = 60_000
 
 export class BoundedDisk implements Disk {
   readonly isAlwaysCaseSensitive: boolean
   readonly #options: BoundedDiskOptions
   readonly #disk: Disk
-  /** The files with a descriptor. `#idlest` moves recently used files to the end. */
+  /** The files with a descriptor. `#evictionCandidate` moves recently used files to the end. */
   readonly #open = new Set<BoundedFile>()
   /** The number of used descriptors, including those of directories. */
-  #taken = 0
+  #descriptorsInUse = 0
   #waiting: (() => void)[] = []
-  #complainedAt = Number.NEGATIVE_INFINITY
+  #warnedAt = Number.NEGATIVE_INFINITY
 
   constructor(options: BoundedDiskOptions) {
     this.#options = options
@@ -55,7 +55,7 @@ export class BoundedDisk implements Disk {
 
   /** The number of used descriptors. */
   get openFiles(): number {
-    return this.#taken
+    return this.#descriptorsInUse
   }
 
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
@@ -69,9 +69,9 @@ export class BoundedDisk implements Disk {
 
   /** Opens a file on the underlying disk once a descriptor is available. `release` returns the descriptor. */
   async openReal(path: string, mode: OpenMode): Promise<DiskFile> {
-    await this.#take()
+    await this.#acquire()
     try {
-      return await this.#insist(() => this.#disk.open(path, mode))
+      return await this.#retryOnExhaustion(() => this.#disk.open(path, mode))
     } catch (error) {
       this.release()
       throw error
@@ -87,7 +87,7 @@ export class BoundedDisk implements Disk {
   }
 
   release(): void {
-    this.#taken--
+    this.#descriptorsInUse--
     this.wake()
   }
 
@@ -129,31 +129,31 @@ export class BoundedDisk implements Disk {
   }
 
   async lock(path: string): Promise<DiskLock> {
-    return await this.#insist(() => this.#disk.lock(path))
+    return await this.#retryOnExhaustion(() => this.#disk.lock(path))
   }
 
   async #withDescriptor<T>(work: () => Promise<T>): Promise<T> {
-    await this.#take()
+    await this.#acquire()
     try {
-      return await this.#insist(work)
+      return await this.#retryOnExhaustion(work)
     } finally {
       this.release()
     }
   }
 
-  async #take(): Promise<void> {
-    while (this.#taken >= Math.max(1, this.#options.maxOpenFiles)) {
-      const file = this.#idlest()
+  async #acquire(): Promise<void> {
+    while (this.#descriptorsInUse >= Math.max(1, this.#options.maxOpenFiles)) {
+      const file = this.#evictionCandidate()
       if (file === null) await new Promise<void>((resolve) => this.#waiting.push(resolve))
-      else await file.rest()
+      else await file.evict()
     }
-    this.#taken++
+    this.#descriptorsInUse++
     // Wake the next waiting operation too: one event can free more than one descriptor.
     this.wake()
   }
 
   /** A file without a running operation, if possible one that was not used recently. null if all files are busy. */
-  #idlest(): BoundedFile | null {
+  #evictionCandidate(): BoundedFile | null {
     for (const file of this.#open) {
       if (file.isBusy) continue
       if (!file.wasUsed) return file
@@ -166,24 +166,24 @@ export class BoundedDisk implements Disk {
   }
 
   /** Repeats `work` until the process has a descriptor for it. Connections may have used up the descriptors. */
-  async #insist<T>(work: () => Promise<T>): Promise<T> {
+  async #retryOnExhaustion<T>(work: () => Promise<T>): Promise<T> {
     for (;;) {
       try {
         return await work()
       } catch (error) {
         if (!(error instanceof DiskError) || (error.code !== 'EMFILE' && error.code !== 'ENFILE')) throw error
-        this.#complain(error)
+        this.#warnExhausted(error)
       }
-      const file = this.#idlest()
+      const file = this.#evictionCandidate()
       if (file === null) await sleep(this.#options.clock, RETRY_MS)
-      else await file.rest()
+      else await file.evict()
     }
   }
 
-  #complain({ code, path }: DiskError): void {
+  #warnExhausted({ code, path }: DiskError): void {
     const { clock, logger } = this.#options
-    if (clock.monotonic() - this.#complainedAt < COMPLAIN_MS) return
-    this.#complainedAt = clock.monotonic()
+    if (clock.monotonic() - this.#warnedAt < WARNING_INTERVAL_MS) return
+    this.#warnedAt = clock.monotonic()
     const remedy = 'allow the process more open files: `ulimit -n`, or LimitNOFILE of its systemd unit'
     logger.log('warn', 'out of file descriptors: work on files waits until some are free', { code, path, remedy })
   }
@@ -200,7 +200,7 @@ class BoundedFile implements DiskFile {
   /** null while the file has no descriptor. */
   #real: DiskFile | null
   #opening: Promise<DiskFile> | null = null
-  #resting: Promise<void> | null = null
+  #evicting: Promise<void> | null = null
   #running = 0
   #changes = 0
   #flushedChanges = 0
@@ -252,13 +252,13 @@ class BoundedFile implements DiskFile {
   }
 
   /** Releases the descriptor until the next operation. */
-  async rest(): Promise<void> {
+  async evict(): Promise<void> {
     const real = this.#real!
     this.#real = null
     this.#disk.closing(this)
-    this.#resting = this.#flushAndClose(real)
-    await this.#resting
-    this.#resting = null
+    this.#evicting = this.#flushAndClose(real)
+    await this.#evicting
+    this.#evicting = null
   }
 
   async #flushAndClose(real: DiskFile): Promise<void> {
@@ -273,10 +273,10 @@ class BoundedFile implements DiskFile {
   }
 
   async #close(): Promise<void> {
-    await this.#resting
+    await this.#evicting
     await this.#opening?.catch(noop)
     if (this.#real === null) {
-      await this.#resting
+      await this.#evicting
       return
     }
     this.#disk.closing(this)
@@ -305,7 +305,7 @@ class BoundedFile implements DiskFile {
 
   async #openAgain(): Promise<DiskFile> {
     if (this.#closing !== null) throw new DiskError('open', this.path, 'EBADF')
-    await this.#resting
+    await this.#evicting
     if (this.#failure !== null) throw this.#failure
     const real = await this.#disk.openReal(this.path, this.#mode)
     this.#real = real

@@ -57,7 +57,7 @@ export class BufferPool {
   takeBack(bytes: Buffer): void {
     const size = bytes.length
     this.#lentBytes -= size
-    if (!this.#makeRoom(size)) return
+    if (!this.#evictOtherSizes(size)) return
     this.#freeBytes += size
     const bucket = this.#free.get(size)
     if (bucket === undefined) this.#free.set(size, [bytes])
@@ -80,7 +80,7 @@ export class BufferPool {
   /**
    * Evicts buffers of other sizes, so that an obsolete size cannot fill the pool. Returns false if that is not enough.
    */
-  #makeRoom(size: number): boolean {
+  #evictOtherSizes(size: number): boolean {
     const limit = this.#maxFreeBytes - size
     if (limit < 0) return false
     if (this.#freeBytes <= limit) return true
@@ -102,7 +102,7 @@ const DEFAULT_MIN_BUFFER_BYTES = 16 * 1024
 export class PooledBuffer {
   readonly bytes: Buffer
   readonly #pool: BufferPool
-  #holders = 1
+  #refCount = 1
 
   constructor(bytes: Buffer, pool: BufferPool) {
     this.bytes = bytes
@@ -114,15 +114,15 @@ export class PooledBuffer {
   }
 
   retain(): void {
-    assert(this.#holders > 0, 'a buffer that was given back cannot be retained')
-    this.#holders++
+    assert(this.#refCount > 0, 'a buffer that was given back cannot be retained')
+    this.#refCount++
   }
 
   /** When the last holder has released the buffer, the pool reuses its bytes. */
   release(): void {
-    assert(this.#holders > 0, 'a buffer is released as often as it was retained')
-    this.#holders--
-    if (this.#holders === 0) this.#pool.takeBack(this.bytes)
+    assert(this.#refCount > 0, 'a buffer is released as often as it was retained')
+    this.#refCount--
+    if (this.#refCount === 0) this.#pool.takeBack(this.bytes)
   }
 
   /**
@@ -130,8 +130,8 @@ export class PooledBuffer {
    * release it.
    */
   detach(): void {
-    assert(this.#holders > 0, 'a buffer that was given back cannot be detached')
+    assert(this.#refCount > 0, 'a buffer that was given back cannot be detached')
     this.#pool.forget(this.bytes)
-    this.#holders = Infinity
+    this.#refCount = Infinity
   }
 }

@@ -26,8 +26,8 @@ export class ByAddress<T> {
 
   /** The connections of the address with the most connections. */
   busiest(): ReadonlySet<T> {
-    let most = new Set<T>()
-    for (const items of this.#addresses.values()) if (items.size > most.size) most = items
-    return most
+    let largest = new Set<T>()
+    for (const items of this.#addresses.values()) if (items.size > largest.size) largest = items
+    return largest
   }
 }

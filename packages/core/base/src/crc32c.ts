@@ -24,19 +24,19 @@ import('@node-rs/crc32').then(
  * it.
  */
 export function crc32c(bytes: Uint8Array, start = 0, end: number = bytes.length, previous = 0): number {
-  if (native === null || end - start <= SHORT) return sliced(CASTAGNOLI, bytes, start, end, previous)
+  if (native === null || end - start <= MIN_NATIVE_BYTES) return sliceBy8(CASTAGNOLI, bytes, start, end, previous)
   return native(start === 0 && end === bytes.length ? bytes : bytes.subarray(start, end), previous)
 }
 
 /** The same as `crc32c` without the native module: for platforms that lack it, and for tests that compare the two. */
 export function crc32cByTable(bytes: Uint8Array, start = 0, end: number = bytes.length, previous = 0): number {
-  return sliced(CASTAGNOLI, bytes, start, end, previous)
+  return sliceBy8(CASTAGNOLI, bytes, start, end, previous)
 }
 
 /** CRC-32 (ISO, as in gzip) of `bytes[start, end)` as an unsigned number: messages of magic 0 and 1. */
 export function crc32(bytes: Uint8Array, start = 0, end: number = bytes.length, previous = 0): number {
   isoTables ??= slicingTables(0xedb88320)
-  return sliced(isoTables, bytes, start, end, previous)
+  return sliceBy8(isoTables, bytes, start, end, previous)
 }
 
 /** True once the native module computes CRC-32C. */
@@ -45,7 +45,7 @@ export function hasNativeCrc32c(): boolean {
 }
 
 /** For fewer bytes, the call of the native module takes longer than the tables. */
-const SHORT = 192
+const MIN_NATIVE_BYTES = 192
 const CASTAGNOLI = slicingTables(0x82f63b78)
 let isoTables: Uint32Array | null = null
 
@@ -64,7 +64,7 @@ function slicingTables(polynomial: number): Uint32Array {
   return tables
 }
 
-function sliced(t: Uint32Array, bytes: Uint8Array, start: number, end: number, previous: number): number {
+function sliceBy8(t: Uint32Array, bytes: Uint8Array, start: number, end: number, previous: number): number {
   let crc = ~previous
   let position = start
   for (const last = end - 8; position <= last; position += 8) {

@@ -3,10 +3,10 @@ import { distance } from 'fastest-levenshtein'
 
 /** Returns at most three names that differ from `wrong` by a few letters. The most similar one is first. */
 export function similar(wrong: string, names: readonly string[]): string[] {
-  const most = Math.max(2, Math.floor(wrong.length / 3))
+  const maxDistance = Math.max(2, Math.floor(wrong.length / 3))
   return names
     .map((name) => ({ name, far: distance(wrong.toLowerCase(), name.toLowerCase()) }))
-    .filter(({ far, name }) => far <= most || (wrong.length > 2 && name.includes(wrong)))
+    .filter(({ far, name }) => far <= maxDistance || (wrong.length > 2 && name.includes(wrong)))
     .sort((a, b) => a.far - b.far)
     .slice(0, 3)
     .map(({ name }) => name)

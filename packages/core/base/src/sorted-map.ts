@@ -1,5 +1,5 @@
 /** A chunk of sorted keys is split when it exceeds this size. */
-const MAX_PART = 256
+const MAX_CHUNK_SIZE = 256
 
 /**
  * A map that can also list its keys in their order. It sorts only after the first call that needs the order, so it is
@@ -8,7 +8,7 @@ const MAX_PART = 256
 export class SortedMap<V> {
   readonly #values = new Map<string, V>()
   /** All keys, sorted, in non-empty chunks. */
-  #parts: string[][] | null = null
+  #chunks: string[][] | null = null
 
   get size(): number {
     return this.#values.size
@@ -21,37 +21,37 @@ export class SortedMap<V> {
   set(key: string, value: V): void {
     const { size } = this.#values
     this.#values.set(key, value)
-    if (this.#parts === null || this.#values.size === size) return
-    const at = Math.min(partOf(this.#parts, key), this.#parts.length - 1)
-    const part = this.#parts[at]
-    if (part === undefined) this.#parts.push([key])
+    if (this.#chunks === null || this.#values.size === size) return
+    const at = Math.min(findChunk(this.#chunks, key), this.#chunks.length - 1)
+    const chunk = this.#chunks[at]
+    if (chunk === undefined) this.#chunks.push([key])
     else {
-      part.splice(placeOf(part, key), 0, key)
-      if (part.length > MAX_PART) this.#parts.splice(at + 1, 0, part.splice(MAX_PART / 2))
+      chunk.splice(lowerBound(chunk, key), 0, key)
+      if (chunk.length > MAX_CHUNK_SIZE) this.#chunks.splice(at + 1, 0, chunk.splice(MAX_CHUNK_SIZE / 2))
     }
   }
 
   delete(key: string): void {
-    if (!this.#values.delete(key) || this.#parts === null) return
-    const at = partOf(this.#parts, key)
-    const part = this.#parts[at]!
-    if (part.length === 1) this.#parts.splice(at, 1)
-    else part.splice(placeOf(part, key), 1)
+    if (!this.#values.delete(key) || this.#chunks === null) return
+    const at = findChunk(this.#chunks, key)
+    const chunk = this.#chunks[at]!
+    if (chunk.length === 1) this.#chunks.splice(at, 1)
+    else chunk.splice(lowerBound(chunk, key), 1)
   }
 
   /** Deletes all keys before this one. */
   deleteBefore(key: string): void {
-    const parts = this.#sorted()
-    const gone = parts.splice(0, partOf(parts, key))
-    if (parts.length > 0) gone.push(parts[0]!.splice(0, placeOf(parts[0]!, key)))
-    for (const part of gone) for (const old of part) this.#values.delete(old)
+    const chunks = this.#sorted()
+    const removed = chunks.splice(0, findChunk(chunks, key))
+    if (chunks.length > 0) removed.push(chunks[0]!.splice(0, lowerBound(chunks[0]!, key)))
+    for (const chunk of removed) for (const old of chunk) this.#values.delete(old)
   }
 
   /** Returns the first key that is not before this one. */
   ceiling(key: string): string | undefined {
-    const parts = this.#sorted()
-    const part = parts[partOf(parts, key)]
-    return part?.[placeOf(part, key)]
+    const chunks = this.#sorted()
+    const chunk = chunks[findChunk(chunks, key)]
+    return chunk?.[lowerBound(chunk, key)]
   }
 
   /** The keys in `[from, to)`, in their order. The map may change meanwhile. */
@@ -65,28 +65,28 @@ export class SortedMap<V> {
   }
 
   #sorted(): string[][] {
-    if (this.#parts !== null) return this.#parts
+    if (this.#chunks !== null) return this.#chunks
     const keys = [...this.#values.keys()].sort()
-    this.#parts = []
-    for (let at = 0; at < keys.length; at += MAX_PART) this.#parts.push(keys.slice(at, at + MAX_PART))
-    return this.#parts
+    this.#chunks = []
+    for (let at = 0; at < keys.length; at += MAX_CHUNK_SIZE) this.#chunks.push(keys.slice(at, at + MAX_CHUNK_SIZE))
+    return this.#chunks
   }
 }
 
 /** Returns the index of the first chunk whose last key is at least `key`. */
-function partOf(parts: readonly (readonly string[])[], key: string): number {
+function findChunk(chunks: readonly (readonly string[])[], key: string): number {
   let from = 0
-  for (let to = parts.length; from < to; ) {
+  for (let to = chunks.length; from < to; ) {
     const middle = (from + to) >> 1
-    const part = parts[middle]!
-    if (part[part.length - 1]! < key) from = middle + 1
+    const chunk = chunks[middle]!
+    if (chunk[chunk.length - 1]! < key) from = middle + 1
     else to = middle
   }
   return from
 }
 
 /** Returns the index of the first key that is not before this one. */
-function placeOf(keys: readonly string[], key: string): number {
+function lowerBound(keys: readonly string[], key: string): number {
   let from = 0
   for (let to = keys.length; from < to; ) {
     const middle = (from + to) >> 1

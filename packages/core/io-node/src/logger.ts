@@ -4,11 +4,11 @@ import { abridged, type Logger, type LogLevel, LogLevels } from '@ottla/base'
  * Writes log lines to stderr, by default from the level `warn` on. It quotes all values, so that no value can look like
  * a separate line.
  */
-export function stderrLogger(least: LogLevel = 'warn', name = 'kafka'): Logger {
-  return named(name, new LogLevels(least))
+export function stderrLogger(minLevel: LogLevel = 'warn', name = 'kafka'): Logger {
+  return createLogger(name, new LogLevels(minLevel))
 }
 
-function named(name: string, levels: LogLevels): Logger {
+function createLogger(name: string, levels: LogLevels): Logger {
   const enabled = (level: LogLevel): boolean => levels.isEnabled(name, level)
   return {
     levels,
@@ -18,6 +18,6 @@ function named(name: string, levels: LogLevels): Logger {
       const shown = Object.entries(fields).map(([key, value]) => ` ${key}=${JSON.stringify(abridged(value))}`)
       process.stderr.write(`${new Date().toISOString()} ${level} ${name}: ${message}${shown.join('')}\n`)
     },
-    child: (child) => named(`${name}.${child}`, levels),
+    child: (child) => createLogger(`${name}.${child}`, levels),
   }
 }

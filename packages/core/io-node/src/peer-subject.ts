@@ -6,11 +6,11 @@
 export function subjectOf(lines: string | undefined): string {
   const parts = (lines ?? '').split('\n').filter(Boolean).reverse()
   // Node puts spaces around the plus sign of a multi-valued RDN, and Java does not.
-  return parts.map((part) => part.split(' + ').map(partOf).join('+')).join(',')
+  return parts.map((part) => part.split(' + ').map(formatAttribute).join('+')).join(',')
 }
 
 /** Java writes attributes unknown to RFC 2253 as an OID with the encoded value. */
-function partOf(part: string): string {
+function formatAttribute(part: string): string {
   const email = /^emailAddress=(.*)$/.exec(part)?.[1]
   if (email === undefined) return part
   const plain = email.replace(/\\([0-9A-F]{2}|.)/g, (_, escaped: string) =>

@@ -38,26 +38,26 @@ export const DISK_CONFORMANCE: readonly DiskConformanceCase[] = [
 
 async function openModes(disk: Disk, dir: string): Promise<void> {
   const path = `${dir}/file`
-  await fails(disk.open(path, 'read'), 'ENOENT')
-  await fails(disk.open(path, 'write'), 'ENOENT')
-  await fails(disk.open(`${dir}/missing/file`, 'create'), 'ENOENT')
-  const made = await disk.open(path, 'create')
-  same(made.openedSize, 0)
-  same(made.path, path)
-  await made.write([bytes('abc')], 0)
-  await made.close()
+  await assertRejects(disk.open(path, 'read'), 'ENOENT')
+  await assertRejects(disk.open(path, 'write'), 'ENOENT')
+  await assertRejects(disk.open(`${dir}/missing/file`, 'create'), 'ENOENT')
+  const created = await disk.open(path, 'create')
+  assertEqual(created.openedSize, 0)
+  assertEqual(created.path, path)
+  await created.write([bytes('abc')], 0)
+  await created.close()
   const kept = await disk.open(path, 'create')
-  same(kept.openedSize, 3)
+  assertEqual(kept.openedSize, 3)
   await kept.close()
   const written = await disk.open(path, 'write')
-  same(written.openedSize, 3)
+  assertEqual(written.openedSize, 3)
   await written.write([bytes('X')], 1)
   await written.close()
-  same(await text(disk, path), 'aXc')
+  assertEqual(await text(disk, path), 'aXc')
   const emptied = await disk.open(path, 'replace')
-  same(emptied.openedSize, 0)
+  assertEqual(emptied.openedSize, 0)
   await emptied.close()
-  same(await text(disk, path), '')
+  assertEqual(await text(disk, path), '')
 }
 
 async function writeAndRead(disk: Disk, dir: string): Promise<void> {
@@ -66,11 +66,11 @@ async function writeAndRead(disk: Disk, dir: string): Promise<void> {
   await file.write([bytes(' world')], 5)
   await file.write([], 3)
   const target = Buffer.alloc(8, '.')
-  same(await file.read(target, 6), 5)
-  same(target.toString(), 'world...')
-  same(await file.read(target, 11), 0)
-  same(await file.read(target, 1000), 0)
-  same(await file.read(Buffer.alloc(0), 0), 0)
+  assertEqual(await file.read(target, 6), 5)
+  assertEqual(target.toString(), 'world...')
+  assertEqual(await file.read(target, 11), 0)
+  assertEqual(await file.read(target, 1000), 0)
+  assertEqual(await file.read(Buffer.alloc(0), 0), 0)
   await file.close()
 }
 
@@ -81,7 +81,7 @@ async function manyChunks(disk: Disk, dir: string): Promise<void> {
   await file.write(chunks, 7)
   const expected = Buffer.concat(chunks)
   const target = Buffer.alloc(expected.length)
-  same(await file.read(target, 7), expected.length)
+  assertEqual(await file.read(target, 7), expected.length)
   assert(target.equals(expected), 'the bytes are those that were written')
   await file.close()
 }
@@ -91,12 +91,12 @@ async function hole(disk: Disk, dir: string): Promise<void> {
   await file.write([bytes('a')], 0)
   await file.write([bytes('b')], 600_000)
   const target = Buffer.alloc(600_010, 1)
-  same(await file.read(target, 0), 600_001)
+  assertEqual(await file.read(target, 0), 600_001)
   assert(
     target.subarray(1, 600_000).every((byte) => byte === 0),
     'the hole reads as zeros',
   )
-  same(target[600_000], 'b'.charCodeAt(0))
+  assertEqual(target[600_000], 'b'.charCodeAt(0))
   await file.close()
 }
 
@@ -105,12 +105,12 @@ async function truncate(disk: Disk, dir: string): Promise<void> {
   const file = await disk.open(path, 'create')
   await file.write([bytes('abcdef')], 0)
   await file.truncate(2)
-  same(await text(disk, path), 'ab')
+  assertEqual(await text(disk, path), 'ab')
   await file.truncate(4)
-  same(await text(disk, path), 'ab\0\0')
+  assertEqual(await text(disk, path), 'ab\0\0')
   await file.truncate(0)
   await file.write([bytes('z')], 3)
-  same(await text(disk, path), '\0\0\0z')
+  assertEqual(await text(disk, path), '\0\0\0z')
   await file.close()
 }
 
@@ -118,8 +118,8 @@ async function readOnly(disk: Disk, dir: string): Promise<void> {
   const path = `${dir}/file`
   await (await disk.open(path, 'create')).close()
   const file = await disk.open(path, 'read')
-  await fails(file.write([bytes('x')], 0), 'EBADF')
-  same((await disk.stat(path))?.size, 0)
+  await assertRejects(file.write([bytes('x')], 0), 'EBADF')
+  assertEqual((await disk.stat(path))?.size, 0)
   await file.close()
 }
 
@@ -127,32 +127,32 @@ async function closed(disk: Disk, dir: string): Promise<void> {
   const file = await disk.open(`${dir}/file`, 'create')
   await file.close()
   await file.close()
-  await fails(file.write([bytes('x')], 0), 'EBADF')
-  await fails(file.read(Buffer.alloc(1), 0), 'EBADF')
-  await fails(file.truncate(0), 'EBADF')
-  await fails(file.sync(), 'EBADF')
+  await assertRejects(file.write([bytes('x')], 0), 'EBADF')
+  await assertRejects(file.read(Buffer.alloc(1), 0), 'EBADF')
+  await assertRejects(file.truncate(0), 'EBADF')
+  await assertRejects(file.sync(), 'EBADF')
 }
 
 async function list(disk: Disk, dir: string): Promise<void> {
-  same((await disk.list(dir)).length, 0)
+  assertEqual((await disk.list(dir)).length, 0)
   for (const name of ['b', 'C', 'a-10', 'a-2', '.hidden']) await (await disk.open(`${dir}/${name}`, 'create')).close()
   await disk.makeDir(`${dir}/_dir`)
   const entries = await disk.list(dir)
-  same(entries.map((entry) => entry.name).join(' '), '.hidden C _dir a-10 a-2 b')
-  same(entries.filter((entry) => entry.isDirectory).length, 1)
-  await fails(disk.list(`${dir}/missing`), 'ENOENT')
-  await fails(disk.list(`${dir}/b`), 'ENOTDIR')
+  assertEqual(entries.map((entry) => entry.name).join(' '), '.hidden C _dir a-10 a-2 b')
+  assertEqual(entries.filter((entry) => entry.isDirectory).length, 1)
+  await assertRejects(disk.list(`${dir}/missing`), 'ENOENT')
+  await assertRejects(disk.list(`${dir}/b`), 'ENOTDIR')
 }
 
 async function stat(disk: Disk, dir: string): Promise<void> {
-  same(await disk.stat(`${dir}/missing`), null)
-  same(await disk.stat(`${dir}/missing/deeper`), null)
-  same((await disk.stat(dir))?.isDirectory, true)
+  assertEqual(await disk.stat(`${dir}/missing`), null)
+  assertEqual(await disk.stat(`${dir}/missing/deeper`), null)
+  assertEqual((await disk.stat(dir))?.isDirectory, true)
   const file = await disk.open(`${dir}/file`, 'create')
   await file.write([bytes('12345')], 0)
   const found = await disk.stat(`${dir}/file`)
-  same(found?.size, 5)
-  same(found?.isDirectory, false)
+  assertEqual(found?.size, 5)
+  assertEqual(found?.isDirectory, false)
   assert(typeof found?.modifiedMs === 'number' && found.modifiedMs > 0, 'a file has a time')
   await file.close()
 }
@@ -160,9 +160,9 @@ async function stat(disk: Disk, dir: string): Promise<void> {
 async function makeDir(disk: Disk, dir: string): Promise<void> {
   await disk.makeDir(`${dir}/a/b/c`)
   await disk.makeDir(`${dir}/a/b/c`)
-  same((await disk.stat(`${dir}/a/b/c`))?.isDirectory, true)
+  assertEqual((await disk.stat(`${dir}/a/b/c`))?.isDirectory, true)
   await (await disk.open(`${dir}/file`, 'create')).close()
-  await fails(disk.makeDir(`${dir}/file`), 'EEXIST')
+  await assertRejects(disk.makeDir(`${dir}/file`), 'EEXIST')
 }
 
 async function renameFile(disk: Disk, dir: string): Promise<void> {
@@ -170,13 +170,13 @@ async function renameFile(disk: Disk, dir: string): Promise<void> {
   await put(disk, `${dir}/new`, 'new')
   const open = await disk.open(`${dir}/new`, 'write')
   await disk.rename(`${dir}/new`, `${dir}/old`)
-  same(await text(disk, `${dir}/old`), 'new')
-  same(await disk.stat(`${dir}/new`), null)
+  assertEqual(await text(disk, `${dir}/old`), 'new')
+  assertEqual(await disk.stat(`${dir}/new`), null)
   await open.write([bytes('NEW')], 0)
-  same(await text(disk, `${dir}/old`), 'NEW')
+  assertEqual(await text(disk, `${dir}/old`), 'NEW')
   await open.close()
-  await fails(disk.rename(`${dir}/missing`, `${dir}/x`), 'ENOENT')
-  await fails(disk.rename(`${dir}/old`, `${dir}/missing/x`), 'ENOENT')
+  await assertRejects(disk.rename(`${dir}/missing`, `${dir}/x`), 'ENOENT')
+  await assertRejects(disk.rename(`${dir}/old`, `${dir}/missing/x`), 'ENOENT')
 }
 
 async function renameDir(disk: Disk, dir: string): Promise<void> {
@@ -186,23 +186,23 @@ async function renameDir(disk: Disk, dir: string): Promise<void> {
   // Windows cannot rename a directory that contains an open file.
   const open = isWindows ? null : await disk.open(`${dir}/t-0/log`, 'write')
   await disk.rename(`${dir}/t-0`, `${dir}/t-0-delete`)
-  same(await text(disk, `${dir}/t-0-delete/log`), 'records')
+  assertEqual(await text(disk, `${dir}/t-0-delete/log`), 'records')
   if (open !== null) {
     await open.write([bytes('R')], 0)
     await open.close()
-    same(await text(disk, `${dir}/t-0-delete/log`), 'Records')
+    assertEqual(await text(disk, `${dir}/t-0-delete/log`), 'Records')
   }
   await disk.makeDir(`${dir}/t-1`)
-  await fails(disk.rename(`${dir}/t-1`, `${dir}/t-0-delete`), isWindows ? 'EPERM' : 'ENOTEMPTY')
+  await assertRejects(disk.rename(`${dir}/t-1`, `${dir}/t-0-delete`), isWindows ? 'EPERM' : 'ENOTEMPTY')
 }
 
 async function remove(disk: Disk, dir: string): Promise<void> {
   await disk.remove(`${dir}/missing`)
   await put(disk, `${dir}/file`, 'x')
   await disk.remove(`${dir}/file`)
-  same(await disk.stat(`${dir}/file`), null)
+  assertEqual(await disk.stat(`${dir}/file`), null)
   await disk.makeDir(`${dir}/sub`)
-  await fails(disk.remove(`${dir}/sub`))
+  await assertRejects(disk.remove(`${dir}/sub`))
 }
 
 async function unlinked(disk: Disk, dir: string): Promise<void> {
@@ -210,8 +210,8 @@ async function unlinked(disk: Disk, dir: string): Promise<void> {
   await file.write([bytes('kept')], 0)
   await disk.remove(`${dir}/file`)
   const target = Buffer.alloc(4)
-  same(await file.read(target, 0), 4)
-  same(target.toString(), 'kept')
+  assertEqual(await file.read(target, 0), 4)
+  assertEqual(target.toString(), 'kept')
   await file.close()
 }
 
@@ -220,7 +220,7 @@ async function removeDir(disk: Disk, dir: string): Promise<void> {
   await disk.makeDir(`${dir}/a/b`)
   await put(disk, `${dir}/a/b/file`, 'x')
   await disk.removeDir(`${dir}/a`)
-  same(await disk.stat(`${dir}/a`), null)
+  assertEqual(await disk.stat(`${dir}/a`), null)
 }
 
 async function sync(disk: Disk, dir: string): Promise<void> {
@@ -229,22 +229,22 @@ async function sync(disk: Disk, dir: string): Promise<void> {
   await file.sync()
   await file.close()
   await disk.syncDir(dir)
-  await fails(disk.syncDir(`${dir}/missing`), 'ENOENT')
+  await assertRejects(disk.syncDir(`${dir}/missing`), 'ENOENT')
 }
 
 async function whole(disk: Disk, dir: string): Promise<void> {
   const path = `${dir}/meta.properties`
-  same(await readWhole(disk, path), null)
+  assertEqual(await readWhole(disk, path), null)
   await replaceWhole(disk, path, bytes('version=1\n'))
   await replaceWhole(disk, path, bytes('v=2\n'))
-  same(await text(disk, path), 'v=2\n')
-  same((await disk.list(dir)).length, 1)
+  assertEqual(await text(disk, path), 'v=2\n')
+  assertEqual((await disk.list(dir)).length, 1)
 }
 
 async function lock(disk: Disk, dir: string): Promise<void> {
   const path = `${dir}/.lock`
   const held = await disk.lock(path)
-  await fails(disk.lock(path), 'ELOCKED')
+  await assertRejects(disk.lock(path), 'ELOCKED')
   await held.release()
   const again = await disk.lock(path)
   await again.release()
@@ -257,13 +257,13 @@ async function space(disk: Disk, dir: string): Promise<void> {
 
 async function unicode(disk: Disk, dir: string): Promise<void> {
   await put(disk, `${dir}/größe-北`, 'x')
-  same((await disk.list(dir)).map((entry) => entry.name).join(), 'größe-北')
+  assertEqual((await disk.list(dir)).map((entry) => entry.name).join(), 'größe-北')
 }
 
 async function errors(disk: Disk, dir: string): Promise<void> {
-  const error = await fails(disk.open(`${dir}/missing`, 'read'), 'ENOENT')
-  same(error.operation, 'open')
-  same(error.path, `${dir}/missing`)
+  const error = await assertRejects(disk.open(`${dir}/missing`, 'read'), 'ENOENT')
+  assertEqual(error.operation, 'open')
+  assertEqual(error.path, `${dir}/missing`)
 }
 
 async function put(disk: Disk, path: string, content: string): Promise<void> {
@@ -280,11 +280,11 @@ function bytes(content: string): Buffer {
   return Buffer.from(content)
 }
 
-function same(actual: unknown, expected: unknown): void {
+function assertEqual(actual: unknown, expected: unknown): void {
   if (actual !== expected) throw new Error(`expected ${String(expected)}, found ${String(actual)}`)
 }
 
-async function fails(work: Promise<unknown>, code?: string): Promise<DiskError> {
+async function assertRejects(work: Promise<unknown>, code?: string): Promise<DiskError> {
   let error: unknown = null
   try {
     await work
@@ -292,6 +292,6 @@ async function fails(work: Promise<unknown>, code?: string): Promise<DiskError> 
     error = thrown
   }
   if (!(error instanceof DiskError)) throw new Error(`expected a DiskError, found ${String(error)}`)
-  if (code !== undefined) same(error.code, code)
+  if (code !== undefined) assertEqual(error.code, code)
   return error
 }

@@ -50,10 +50,10 @@ export class FileTree {
         dir = next
         continue
       }
-      const made = new DirNode()
-      dir.entries.set(name, made)
-      this.#onNames({ puts: [{ dir, name, node: made }], removes: [] })
-      dir = made
+      const created = new DirNode()
+      dir.entries.set(name, created)
+      this.#onNames({ puts: [{ dir, name, node: created }], removes: [] })
+      dir = created
     }
   }
 

@@ -38,28 +38,28 @@ async function echo(network: Network, host: string): Promise<void> {
 async function addresses(network: Network, host: string): Promise<void> {
   const { client, server, listenerAddress, close } = await pair(network, host)
   assert(listenerAddress.port > 0, 'a free port was found')
-  same(client.transport.remote, listenerAddress)
-  same(client.transport.remote, server.transport.local)
-  same(client.transport.local, server.transport.remote)
+  assertEqual(client.transport.remote, listenerAddress)
+  assertEqual(client.transport.remote, server.transport.local)
+  assertEqual(client.transport.local, server.transport.remote)
   await close()
 }
 
 async function takenPort(network: Network, host: string): Promise<void> {
   const first = await network.listen({ host, port: 0 }, () => {})
-  await fails(
+  await assertRejects(
     network.listen(first.address, () => {}),
     'EADDRINUSE',
   )
   await first.close()
   const second = await network.listen(first.address, () => {})
-  same(second.address, first.address)
+  assertEqual(second.address, first.address)
   await second.close()
 }
 
 async function refused(network: Network, host: string): Promise<void> {
   const listener = await network.listen({ host, port: 0 }, () => {})
   await listener.close()
-  await fails(network.connect(listener.address), 'ECONNREFUSED')
+  await assertRejects(network.connect(listener.address), 'ECONNREFUSED')
 }
 
 async function lazyStart(network: Network, host: string): Promise<void> {
@@ -78,7 +78,7 @@ async function large(network: Network, host: string): Promise<void> {
   const chunk = Buffer.alloc(100_000, 'x')
   for (let i = 0; i < 30; i++) client.transport.write([chunk, Buffer.from([i])])
   await server.owner.until(() => server.owner.received === 30 * 100_001)
-  same(server.owner.data().at(-1), 29)
+  assertEqual(server.owner.data().at(-1), 29)
   await close()
 }
 
@@ -89,11 +89,11 @@ async function backpressure(network: Network, host: string): Promise<void> {
   for (let i = 0; i < 32; i++) client.transport.write([chunk])
   assert(client.transport.queuedBytes > 0, 'more than the kernel takes stays queued')
   assert(server.owner.received <= 64 * 1024, 'a paused reader reads at most once more')
-  same(client.owner.drains, 0)
+  assertEqual(client.owner.drains, 0)
   server.transport.resume()
   await server.owner.until(() => server.owner.received === 32 * chunk.length)
   await client.owner.until(() => client.owner.drains > 0)
-  same(client.transport.queuedBytes, 0)
+  assertEqual(client.transport.queuedBytes, 0)
   await close()
 }
 
@@ -103,11 +103,11 @@ async function end(network: Network, host: string): Promise<void> {
   client.transport.end()
   client.transport.write([Buffer.from('too late')])
   await server.owner.until(() => server.owner.closes > 0)
-  same(server.owner.received, 3_000_004)
+  assertEqual(server.owner.received, 3_000_004)
   await client.owner.until(() => client.owner.closes > 0)
-  same(client.owner.closes + server.owner.closes, 2)
-  same(client.owner.error, null)
-  same(server.owner.error, null)
+  assertEqual(client.owner.closes + server.owner.closes, 2)
+  assertEqual(client.owner.error, null)
+  assertEqual(server.owner.error, null)
   await stop()
 }
 
@@ -122,8 +122,8 @@ async function destroy(network: Network, host: string): Promise<void> {
     transport.resume()
     transport.end()
     transport.destroy()
-    same(transport.queuedBytes, 0)
-    same(owner.closes, 1)
+    assertEqual(transport.queuedBytes, 0)
+    assertEqual(owner.closes, 1)
   }
   await stop()
 }
@@ -242,7 +242,7 @@ class TestOwner implements TransportOwner {
   until(condition: () => boolean): Promise<void> {
     return new Promise((resolve) => {
       this.#waiting.push({ condition, resolve })
-      this.#look()
+      this.#checkWaiters()
     })
   }
 
@@ -258,23 +258,23 @@ class TestOwner implements TransportOwner {
     this.received += length
     this.#chunks.push(data)
     this.onData(data)
-    this.#look()
+    this.#checkWaiters()
   }
 
   onDrain(): void {
     this.onAny()
     this.drains++
-    this.#look()
+    this.#checkWaiters()
   }
 
   onClose(error: NetworkError | null): void {
     this.onAny()
     this.closes++
     this.error = error
-    this.#look()
+    this.#checkWaiters()
   }
 
-  #look(): void {
+  #checkWaiters(): void {
     this.#waiting = this.#waiting.filter(({ condition, resolve }) => {
       if (!condition()) return true
       resolve()
@@ -283,12 +283,12 @@ class TestOwner implements TransportOwner {
   }
 }
 
-function same(actual: unknown, expected: unknown): void {
+function assertEqual(actual: unknown, expected: unknown): void {
   if (JSON.stringify(actual) === JSON.stringify(expected)) return
   throw new Error(`expected ${JSON.stringify(expected)}, found ${JSON.stringify(actual)}`)
 }
 
-async function fails(work: Promise<unknown>, code: string): Promise<void> {
+async function assertRejects(work: Promise<unknown>, code: string): Promise<void> {
   let error: unknown = null
   try {
     await work
@@ -296,5 +296,5 @@ async function fails(work: Promise<unknown>, code: string): Promise<void> {
     error = thrown
   }
   if (!(error instanceof NetworkError)) throw new Error(`expected a NetworkError, found ${String(error)}`)
-  same(error.code, code)
+  assertEqual(error.code, code)
 }

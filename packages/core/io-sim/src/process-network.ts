@@ -57,7 +57,7 @@ export class ProcessNetwork implements Network {
   }
 }
 
-interface Life {
+interface ProcessLifecycle {
   isAlive(): boolean
   closed(): void
   own(transport: Transport): Transport
@@ -69,20 +69,20 @@ class ProcessTransport implements Transport {
   readonly peerSubject: string | null
   readonly handshake?: () => Promise<Transport | null>
   readonly #transport: Transport
-  readonly #life: Life
+  readonly #lifecycle: ProcessLifecycle
 
-  constructor(transport: Transport, life: Life) {
+  constructor(transport: Transport, lifecycle: ProcessLifecycle) {
     this.local = transport.local
     this.remote = transport.remote
     this.#transport = transport
-    this.#life = life
+    this.#lifecycle = lifecycle
     this.peerSubject = transport.peerSubject ?? null
     const { handshake } = transport
     if (handshake === undefined) return
     this.handshake = async () => {
       const secure = await handshake()
-      life.closed()
-      return secure === null ? null : life.own(secure)
+      lifecycle.closed()
+      return secure === null ? null : lifecycle.own(secure)
     }
   }
 
@@ -91,18 +91,18 @@ class ProcessTransport implements Transport {
   }
 
   start(owner: TransportOwner): void {
-    const life = this.#life
+    const lifecycle = this.#lifecycle
     this.#transport.start({
       readTarget: () => owner.readTarget(),
       onRead: (length) => {
-        if (life.isAlive()) owner.onRead(length)
+        if (lifecycle.isAlive()) owner.onRead(length)
       },
       onDrain: () => {
-        if (life.isAlive()) owner.onDrain()
+        if (lifecycle.isAlive()) owner.onDrain()
       },
       onClose: (error) => {
-        life.closed()
-        if (life.isAlive()) owner.onClose(error)
+        lifecycle.closed()
+        if (lifecycle.isAlive()) owner.onClose(error)
       },
     })
   }

@@ -16,7 +16,7 @@ import {
 import { type AnyMessageType, errorInfo, type RequestType } from '@ottla/protocol'
 import type { ReadBuffer } from './frame-reader.ts'
 import { type Exchange, PeerConnection } from './peer-connection.ts'
-import { WrongNodeWatch } from './wrong-node.ts'
+import { WrongNodeDetector } from './wrong-node.ts'
 
 /** See `ChannelOptions.authenticate`. */
 export type Authenticate = (connection: PeerConnection) => Promise<number>
@@ -114,14 +114,14 @@ export class Channel {
   #closed = false
   #lastError: Error | null = null
   readonly #knownNodes: Set<string>
-  readonly #wrongNode: WrongNodeWatch | null
+  readonly #wrongNode: WrongNodeDetector | null
   #loggedErrorCode = 0
 
   constructor(options: ChannelOptions) {
     this.address = options.address
     this.#options = options
     this.#knownNodes = options.knownNodes ?? new Set()
-    this.#wrongNode = options.isWrongNode === undefined ? null : new WrongNodeWatch(options.isWrongNode)
+    this.#wrongNode = options.isWrongNode === undefined ? null : new WrongNodeDetector(options.isWrongNode)
   }
 
   /** The number of unanswered and waiting requests. */
@@ -211,7 +211,7 @@ export class Channel {
     this.#opening?.close()
     this.#connection?.close()
     this.#connection = null
-    this.#failQueue(closedHere())
+    this.#failQueue(closedLocallyError())
   }
 
   #enqueue<Q, R>(
@@ -249,20 +249,20 @@ export class Channel {
     }
     this.#checkNode(connection, type.key, response as object)
     const { throttleTimeMs } = response as { readonly throttleTimeMs?: number }
-    if (throttleTimeMs !== undefined && throttleTimeMs > 0) this.#pause(throttleTimeMs)
+    if (throttleTimeMs !== undefined && throttleTimeMs > 0) this.#throttle(throttleTimeMs)
     return response
   }
 
   #checkNode(connection: PeerConnection, apiKey: number, response: object): void {
     const errorCode = this.#wrongNode?.responded(apiKey, response, this.#options.clock.monotonic()) ?? 0
-    if (errorCode === 0 || !this.#leave(connection) || errorCode === this.#loggedErrorCode) return
+    if (errorCode === 0 || !this.#disconnectIfIdle(connection) || errorCode === this.#loggedErrorCode) return
     this.#loggedErrorCode = errorCode
     const error = errorInfo(errorCode).name
     this.#log('info', 'connecting again, because this address may have led to the wrong node', { error })
   }
 
   /** Closes a connection that may lead to the wrong node. Returns false if other requests still need it. */
-  #leave(connection: PeerConnection): boolean {
+  #disconnectIfIdle(connection: PeerConnection): boolean {
     if (this.#wrongNode === null || this.#connection !== connection) return false
     if (connection.inFlight > 0 || this.#busy) return false
     this.#connection = null
@@ -282,7 +282,7 @@ export class Channel {
     if (version === null) {
       const name = type.name.replace(/Request$/, '')
       // It may be a listener of another kind. Waiting requests may be about to use the connection.
-      if (this.#queue.length === 0) this.#leave(connection)
+      if (this.#queue.length === 0) this.#disconnectIfIdle(connection)
       throw new UnsupportedRequestError(`${this.#name} serves no version of ${name} that this client can use`)
     }
     return [version, typeof body === 'function' ? (body as (version: number) => Q)(version) : body]
@@ -306,7 +306,7 @@ export class Channel {
       }
     }
     if (this.#queue.length === 0 || this.#busy) return
-    if (this.#closed) this.#failQueue(closedHere())
+    if (this.#closed) this.#failQueue(closedLocallyError())
     else if (this.#connection === null) this.#open()
     else this.#waitForConnection(this.#connection)
   }
@@ -314,7 +314,7 @@ export class Channel {
   /** Waits until the connection can accept requests again. */
   #waitForConnection(connection: PeerConnection): void {
     const now = this.#options.clock.monotonic()
-    if (now >= this.#authenticateAt) void this.#authenticateAgain(connection)
+    if (now >= this.#authenticateAt) void this.#reauthenticate(connection)
     else if (now < this.#resumeAt) this.#wakeAt(this.#resumeAt)
     else connection.onceWritable(() => this.#pump())
   }
@@ -336,16 +336,16 @@ export class Channel {
     this.#busy = true
     let connection: PeerConnection | null = null
     try {
-      connection = this.#opening = await this.#connectInTime()
-      if (this.#closed) throw closedHere()
+      connection = this.#opening = await this.#connectWithTimeout()
+      if (this.#closed) throw closedLocallyError()
       await connection.apiVersions(this.#options.softwareName, this.#options.softwareVersion)
       await this.#authenticate(connection)
-      if (this.#closed) throw closedHere()
+      if (this.#closed) throw closedLocallyError()
     } catch (error) {
       connection?.close()
       this.#opening = null
       this.#busy = false
-      const wasDamaged = isNonsense(error) && this.#knownNodes.has(this.#name)
+      const wasDamaged = isProtocolMismatch(error) && this.#knownNodes.has(this.#name)
       this.#failed(wasDamaged ? new NetworkError(error.message, 'EBADMSG') : (error as Error))
       return
     }
@@ -368,7 +368,7 @@ export class Channel {
   }
 
   /** Connects within the time limit. If the connection is established later, it is closed. */
-  #connectInTime(): Promise<PeerConnection> {
+  #connectWithTimeout(): Promise<PeerConnection> {
     const { clock, address, connectTimeoutMs = DEFAULT_CONNECT_TIMEOUT_MS } = this.#options
     return new Promise((resolve, reject) => {
       let late = false
@@ -399,7 +399,7 @@ export class Channel {
     if (lifetimeMs !== Infinity) this.#authenticateAt = clock.monotonic() + lifetimeMs * (0.85 + 0.1 * random.float())
   }
 
-  async #authenticateAgain(connection: PeerConnection): Promise<void> {
+  async #reauthenticate(connection: PeerConnection): Promise<void> {
     this.#busy = true
     try {
       await this.#authenticate(connection)
@@ -440,7 +440,7 @@ export class Channel {
     for (const request of this.#queue.splice(0)) request.fail(error)
   }
 
-  #pause(durationMs: number): void {
+  #throttle(durationMs: number): void {
     this.#resumeAt = Math.max(this.#resumeAt, this.#options.clock.monotonic() + durationMs)
   }
 }
@@ -454,11 +454,11 @@ interface QueuedRequest {
 
 const DEFAULT_CONNECT_TIMEOUT_MS = 10_000
 
-function isNonsense(error: unknown): error is NetworkError {
+function isProtocolMismatch(error: unknown): error is NetworkError {
   return error instanceof NetworkError && error.code === 'EPROTO'
 }
 
-function closedHere(): NetworkError {
+function closedLocallyError(): NetworkError {
   return new NetworkError('the connection was closed here', 'EPIPE')
 }
 

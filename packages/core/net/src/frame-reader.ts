@@ -15,7 +15,7 @@ export class FrameReader {
   readonly #pool: BufferPool
   readonly #sink: FrameSink
   /** The buffer of an incomplete frame. It has `#filled` of `#total` bytes, including the length. */
-  #own: PooledBuffer | null = null
+  #partialFrame: PooledBuffer | null = null
   #filled = 0
   #total = 0
   /** Bytes that the sink does not accept yet, from `#heldStart` to `#heldEnd`. */
@@ -25,8 +25,8 @@ export class FrameReader {
   /** The start of a frame, until the `PEEK_BYTES` that the sink needs for admission have arrived. */
   #peek: Buffer | null = null
   #peeked = 0
-  /** True if the host reads into `#own`. The host may get its target long before the read, so this must be stored. */
-  #readsOwn = false
+  /** True if the host reads into `#partialFrame`. The host may get its target long before the read, so this must be stored. */
+  #readsIntoPartial = false
   #stopped = false
 
   constructor(shared: ReadBuffer, pool: BufferPool, sink: FrameSink) {
@@ -37,43 +37,43 @@ export class FrameReader {
 
   /** True if only a part of the current frame has arrived. */
   get midFrame(): boolean {
-    return this.#peeked > 0 || (this.#own !== null && this.#filled < this.#total)
+    return this.#peeked > 0 || (this.#partialFrame !== null && this.#filled < this.#total)
   }
 
   /** True if there are bytes that the sink does not accept yet. */
   get holds(): boolean {
-    return this.#held !== null || (this.#own !== null && this.#filled === this.#total)
+    return this.#held !== null || (this.#partialFrame !== null && this.#filled === this.#total)
   }
 
   /** The declared size of the incomplete frame. 0 if there is none, or if only its first bytes have arrived. */
   get expectedBytes(): number {
-    return this.#own === null ? 0 : this.#total
+    return this.#partialFrame === null ? 0 : this.#total
   }
 
   /** The memory for the bytes that the sink does not have yet. */
   get bufferedBytes(): number {
-    return (this.#own?.bytes.length ?? 0) + (this.#held?.bytes.length ?? 0)
+    return (this.#partialFrame?.bytes.length ?? 0) + (this.#held?.bytes.length ?? 0)
   }
 
   readTarget(): Uint8Array {
-    this.#readsOwn = this.#own !== null && this.#filled < this.#total
-    if (!this.#readsOwn) return this.#shared.target
-    const own = this.#own!
+    this.#readsIntoPartial = this.#partialFrame !== null && this.#filled < this.#total
+    if (!this.#readsIntoPartial) return this.#shared.target
+    const own = this.#partialFrame!
     return own.bytes.subarray(this.#filled, Math.min(own.bytes.length, this.#total))
   }
 
   onRead(length: number): void {
     if (this.#stopped) return
-    if (this.#readsOwn) {
+    if (this.#readsIntoPartial) {
       this.#filled += length
-      this.#ownGrew()
+      this.#onPartialRead()
       return
     }
     const bytes = this.#shared.bytes
     let start = TARGET_OFFSET
     const end = start + length
-    if (this.#own !== null && this.#filled < this.#total) {
-      start = this.#fillOwn(bytes, start, end)
+    if (this.#partialFrame !== null && this.#filled < this.#total) {
+      start = this.#fillPartial(bytes, start, end)
       if (start === end || this.#stopped) return
     }
     if (this.holds) {
@@ -91,7 +91,7 @@ export class FrameReader {
 
   /** Passes waiting frames to the sink, until the sink does not accept the next one. */
   proceed(): void {
-    if (this.#own !== null && this.#filled === this.#total && !this.#deliverOwn()) return
+    if (this.#partialFrame !== null && this.#filled === this.#total && !this.#deliverPartial()) return
     const held = this.#held
     if (held === null || this.#stopped) return
     const stoppedAt = this.#parse(held.bytes, this.#heldStart, this.#heldEnd, held)
@@ -107,8 +107,8 @@ export class FrameReader {
     this.#stopped = true
     this.#peeked = 0
     // The system may still write the next read into this buffer, so no other frame may use it.
-    this.#own?.detach()
-    this.#own = null
+    this.#partialFrame?.detach()
+    this.#partialFrame = null
     this.#held?.release()
     this.#held = null
   }
@@ -147,42 +147,42 @@ export class FrameReader {
 
   #begin(bytes: Buffer, start: number, end: number, total: number, trusted: boolean): void {
     // Take at least one byte more than has arrived, because the next read needs room.
-    this.#own = this.#pool.take(trusted && total <= MAX_DECLARED_BYTES ? total : end - start + 1)
-    bytes.copy(this.#own.bytes, 0, start, end)
+    this.#partialFrame = this.#pool.take(trusted && total <= MAX_DECLARED_BYTES ? total : end - start + 1)
+    bytes.copy(this.#partialFrame.bytes, 0, start, end)
     this.#filled = end - start
     this.#total = total
   }
 
-  #fillOwn(bytes: Buffer, from: number, end: number): number {
+  #fillPartial(bytes: Buffer, from: number, end: number): number {
     let start = from
-    while (start < end && this.#own !== null && this.#filled < this.#total) {
-      const room = Math.min(this.#own.bytes.length, this.#total) - this.#filled
+    while (start < end && this.#partialFrame !== null && this.#filled < this.#total) {
+      const room = Math.min(this.#partialFrame.bytes.length, this.#total) - this.#filled
       const length = Math.min(room, end - start)
-      bytes.copy(this.#own.bytes, this.#filled, start, start + length)
+      bytes.copy(this.#partialFrame.bytes, this.#filled, start, start + length)
       this.#filled += length
       start += length
-      this.#ownGrew()
+      this.#onPartialRead()
     }
     return start
   }
 
-  #ownGrew(): void {
-    const own = this.#own!
+  #onPartialRead(): void {
+    const own = this.#partialFrame!
     if (this.#filled === this.#total) {
-      this.#deliverOwn()
+      this.#deliverPartial()
     } else if (this.#filled === own.bytes.length) {
       const larger = this.#pool.take(Math.min(2 * own.bytes.length, this.#total))
       own.bytes.copy(larger.bytes, 0, 0, this.#filled)
       own.release()
-      this.#own = larger
+      this.#partialFrame = larger
     }
   }
 
-  #deliverOwn(): boolean {
-    const own = this.#own!
+  #deliverPartial(): boolean {
+    const own = this.#partialFrame!
     if (!this.#sink.wants(own.bytes, 0)) return false
     const total = this.#total
-    this.#own = null
+    this.#partialFrame = null
     this.#sink.onFrame(own.bytes.subarray(4, total), own)
     own.release()
     return true

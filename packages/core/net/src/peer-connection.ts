@@ -67,7 +67,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
   readonly #waiting: WaitingRequest[] = []
   #writer: Writer
   #nextCorrelationId = 0
-  #broken: NetworkError | null = null
+  #failure: NetworkError | null = null
   #timer: Timer | null = null
   #timerAt = Infinity
   #ranges: ReadonlyMap<number, { readonly min: number; readonly max: number }> | null = null
@@ -96,7 +96,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
   }
 
   get closed(): boolean {
-    return this.#broken !== null
+    return this.#failure !== null
   }
 
   /** The number of in-flight requests. */
@@ -144,7 +144,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
 
   /** Sends a request that gets no response: Produce with `acks=0`. */
   send<Q>(requestType: MessageType<Q>, version: number, body: Q): void {
-    if (this.#broken !== null) throw this.#broken
+    if (this.#failure !== null) throw this.#failure
     this.#write(requestType, version, body)
   }
 
@@ -158,11 +158,11 @@ export class PeerConnection implements TransportOwner, FrameSink {
       clientSoftwareVersion: softwareVersion,
     })
     let version = ApiVersionsRequestType.maxVersion
-    let response = await this.#askVersions(version, body)
+    let response = await this.#requestApiVersions(version, body)
     if (response.errorCode === ErrorCode.UNSUPPORTED_VERSION) {
-      const theirs = response.apiKeys.find((range) => range.apiKey === ApiKey.ApiVersions)
-      version = Math.min(version, theirs?.maxVersion ?? 0)
-      response = await this.#askVersions(version, body)
+      const peerRange = response.apiKeys.find((range) => range.apiKey === ApiKey.ApiVersions)
+      version = Math.min(version, peerRange?.maxVersion ?? 0)
+      response = await this.#requestApiVersions(version, body)
     }
     this.#ranges = new Map(response.apiKeys.map((api) => [api.apiKey, { min: api.minVersion, max: api.maxVersion }]))
     this.#features = new Map(response.finalizedFeatures.map((feature) => [feature.name, feature.maxVersionLevel]))
@@ -179,15 +179,15 @@ export class PeerConnection implements TransportOwner, FrameSink {
    * called.
    */
   versionFor(requestType: Pick<MessageType<unknown>, 'key' | 'minVersion' | 'maxVersion'>): number | null {
-    const theirs = this.#ranges?.get(requestType.key)
-    if (theirs === undefined) return null
-    const version = Math.min(theirs.max, requestType.maxVersion)
-    return version >= Math.max(theirs.min, requestType.minVersion) ? version : null
+    const peerRange = this.#ranges?.get(requestType.key)
+    if (peerRange === undefined) return null
+    const version = Math.min(peerRange.max, requestType.maxVersion)
+    return version >= Math.max(peerRange.min, requestType.minVersion) ? version : null
   }
 
   /** Closes the connection. In-flight requests are rejected. */
   close(): void {
-    this.#break(new NetworkError('the connection was closed here', 'EPIPE'), null)
+    this.#fail(new NetworkError('the connection was closed here', 'EPIPE'), null)
   }
 
   // --- Called by the transport ---
@@ -205,7 +205,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
   }
 
   onClose(error: NetworkError | null): void {
-    this.#break(error ?? new NetworkError('the other side closed the connection', 'ECONNRESET'), error)
+    this.#fail(error ?? new NetworkError('the other side closed the connection', 'ECONNRESET'), error)
   }
 
   // --- Called by the frame reader ---
@@ -213,7 +213,10 @@ export class PeerConnection implements TransportOwner, FrameSink {
   admitLength(length: number): boolean {
     if (length >= 4 && length <= (this.#options.maxResponseBytes ?? DEFAULT_MAX_RESPONSE_BYTES)) return true
     const isPossible = length >= 4 && length <= LARGEST_RESPONSE_BYTES
-    this.#break(this.#ranges !== null && isPossible ? tooLarge(length) : this.#unreadable(strangeLength(length)), null)
+    this.#fail(
+      this.#ranges !== null && isPossible ? tooLarge(length) : this.#unreadable(describeInvalidLength(length)),
+      null,
+    )
     return false
   }
 
@@ -231,7 +234,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
     if (request === undefined || request.correlationId !== correlationId) {
       const error = this.#unreadable(`got a response to request ${correlationId}, but expected another one`)
       request?.fail(error)
-      this.#break(error, null)
+      this.#fail(error, null)
       return
     }
     // The decoded response contains views of the frame, so the caller gets the frame's memory.
@@ -242,7 +245,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
       buffer.retain()
       request.borrow(buffer)
     }
-    request.answer(bytes)
+    request.onResponse(bytes)
   }
 
   /**
@@ -253,7 +256,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
     return new NetworkError(message, this.#ranges === null ? 'EPROTO' : 'EBADMSG')
   }
 
-  async #askVersions(
+  async #requestApiVersions(
     version: number,
     body: Parameters<typeof ApiVersionsRequestType.write>[1],
   ): Promise<ApiVersionsResponse> {
@@ -275,7 +278,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
     borrow: ((buffer: PooledBuffer) => void) | null = null,
   ): Promise<R> {
     return new Promise((resolve, reject) => {
-      if (this.#broken !== null) throw this.#broken
+      if (this.#failure !== null) throw this.#failure
       const correlationId = this.#write(requestType, version, body)
       const deadline = this.#options.clock.monotonic() + timeoutMs
       const report = this.#reporter(requestType.key, version, correlationId)
@@ -287,7 +290,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
           if (error instanceof NetworkError && error.code === 'ETIMEDOUT') report?.(null)
           reject(error)
         },
-        answer: (bytes) => {
+        onResponse: (bytes) => {
           report?.(bytes.length)
           try {
             resolve(decode(bytes))
@@ -347,7 +350,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
       if (this.#waiting.length === 0) return
       const earliest = this.#waiting.reduce((least, request) => Math.min(least, request.deadline), Infinity)
       if (earliest > this.#options.clock.monotonic()) this.#arm(earliest)
-      else this.#break(new NetworkError('a request was not answered in time', 'ETIMEDOUT'), null)
+      else this.#fail(new NetworkError('a request was not answered in time', 'ETIMEDOUT'), null)
     })
   }
 
@@ -357,14 +360,14 @@ export class PeerConnection implements TransportOwner, FrameSink {
     this.#timerAt = Infinity
   }
 
-  #break(error: NetworkError, told: NetworkError | null): void {
-    if (this.#broken !== null) return
-    this.#broken = error
+  #fail(error: NetworkError, reportedError: NetworkError | null): void {
+    if (this.#failure !== null) return
+    this.#failure = error
     this.#disarm()
     this.#reader.stop()
     this.transport.destroy()
     for (const request of this.#waiting.splice(0)) request.fail(error)
-    for (const run of this.#whenClosed.splice(0)) run(told)
+    for (const run of this.#whenClosed.splice(0)) run(reportedError)
   }
 }
 
@@ -372,12 +375,12 @@ interface WaitingRequest {
   readonly correlationId: number
   readonly deadline: number
   readonly borrow: ((buffer: PooledBuffer) => void) | null
-  answer(bytes: Buffer): void
+  onResponse(bytes: Buffer): void
   fail(error: Error): void
 }
 
 /** Recognizes servers that do not speak Kafka's protocol by the first bytes of their response. */
-function strangeLength(length: number): string {
+function describeInvalidLength(length: number): string {
   const first = length >>> 24
   if (first === TLS_ALERT || first === TLS_HANDSHAKE) return 'the other side speaks TLS, and this connection does not'
   if (length === HTTP) return 'the other side speaks HTTP, not the Kafka protocol'

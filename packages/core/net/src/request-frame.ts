@@ -19,7 +19,7 @@ export class RequestFrame<C> {
   #borrowed: boolean
   readonly #pool: BufferPool
   /** The response from `respond`. null if there is none. */
-  answer: OutgoingResponse | null = null
+  response: OutgoingResponse | null = null
   nextAllowed = false
 
   constructor(connection: ServerConnection<C>, frame: Buffer, buffer: PooledBuffer | null, host: RequestHost) {
@@ -86,8 +86,8 @@ export class RequestFrame<C> {
    * the connection is gone.
    */
   respond(chunks: readonly Uint8Array[] | null, onSent?: () => void): void {
-    assert(this.answer === null, 'a request is answered once')
-    this.answer = { chunks, onSent: onSent ?? null }
+    assert(this.response === null, 'a request is answered once')
+    this.response = { chunks, onSent: onSent ?? null }
     const buffer = this.#buffer
     this.#buffer = null
     buffer?.release()

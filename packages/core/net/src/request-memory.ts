@@ -21,11 +21,11 @@ export interface MemoryUser extends Client {
 }
 
 /** How long computed shares stay valid. */
-const COUNT_MS = 20
+const SHARE_TTL_MS = 20
 /** Under memory pressure, the time that a client above its share has to complete a frame. */
 const STALLED_MS = 2000
 /** Bounds the work of one pass: the maximum number of clients whose connections it closes. */
-const CLIENTS_PER_COUNT = 16
+const MAX_EVICTIONS_PER_PASS = 16
 
 /**
  * Divides request memory fairly once it is full. Until then, there is no accounting overhead.
@@ -53,15 +53,15 @@ export class RequestMemory {
     const limit = limits.maxFrameBytesTotal
     // The largest request must fit, however low the limit is.
     const room = Math.max(limit, limits.maxRequestBytes)
-    if (nowMs >= this.#countedAt + COUNT_MS || this.#pool.lentBytes > this.#countedBytes + room / 8) {
+    if (nowMs >= this.#countedAt + SHARE_TTL_MS || this.#pool.lentBytes > this.#countedBytes + room / 8) {
       this.#countedAt = nowMs
-      this.#count(limit / 2)
+      this.#computeShares(limit / 2)
       this.#closeDownTo(limit / 2, (one) => one.bufferedSince + STALLED_MS <= nowMs && this.#isAboveShare(one))
       this.#closeDownTo(2 * room, () => true)
       this.#chooseFinishing(limit / 2, 1.5 * room)
       this.#countedBytes = this.#pool.lentBytes
     }
-    if (user.expectedBytes > 0 && (missingOf(user) === 0 || this.#finishing.has(user))) return 'may-read'
+    if (user.expectedBytes > 0 && (remainingBytes(user) === 0 || this.#finishing.has(user))) return 'may-read'
     this.#finishing.delete(user)
     // Requests of closed connections are in no share.
     if (this.#pool.lentBytes > 4 * room) return 'exhausted'
@@ -72,7 +72,7 @@ export class RequestMemory {
     return this.#aboveShare.get(principal)?.has(address) === true
   }
 
-  #count(sharedBytes: number): void {
+  #computeShares(sharedBytes: number): void {
     const bytesOf = (user: MemoryUser): number => user.bufferedBytes + user.requestBytes
     const principals = Map.groupBy(
       [...this.users].filter((user) => bytesOf(user) > 0),
@@ -97,8 +97,8 @@ export class RequestMemory {
     let taken = sum(users, ({ bufferedBytes }) => bufferedBytes)
     if (taken <= floor) return
     const waiting = users.filter((user) => user.expectedBytes > 0 && this.#isAboveShare(user))
-    for (const user of waiting.sort((a, b) => missingOf(a) - missingOf(b))) {
-      taken += missingOf(user)
+    for (const user of waiting.sort((a, b) => remainingBytes(a) - remainingBytes(b))) {
+      taken += remainingBytes(user)
       if (taken > ceiling && this.#finishing.size > 0) return
       this.#finishing.add(user)
     }
@@ -109,7 +109,7 @@ export class RequestMemory {
     const bytesOf = ({ bufferedBytes }: MemoryUser): number => bufferedBytes
     let excess = sum([...this.users], bytesOf) - limit
     if (excess <= 0) return
-    for (let round = 0; round < CLIENTS_PER_COUNT; round++) {
+    for (let round = 0; round < MAX_EVICTIONS_PER_PASS; round++) {
       const candidates = [...this.users].filter((user) => bytesOf(user) > 0 && mayClose(user))
       if (candidates.length === 0) return
       for (const user of largestClient(candidates, bytesOf).sort((a, b) => bytesOf(b) - bytesOf(a))) {
@@ -124,19 +124,19 @@ export class RequestMemory {
 /** Returns the connections of the principal with the largest weight, from its address with the largest weight. */
 export function largestClient<T extends Client>(all: readonly T[], weightOf: (one: T) => number): T[] {
   const largest = (some: readonly T[], keyOf: (one: T) => string | null): T[] => {
-    let most = { group: [] as T[], weight: 0 }
+    let maximum = { group: [] as T[], weight: 0 }
     for (const group of Map.groupBy(some, keyOf).values()) {
       const weight = sum(group, weightOf)
-      if (weight > most.weight) most = { group, weight }
+      if (weight > maximum.weight) maximum = { group, weight }
     }
-    return most.group
+    return maximum.group
   }
   const ofPrincipal = largest(all, ({ principal }) => principal)
   return largest(ofPrincipal, ({ address }) => address)
 }
 
 /** The additional memory needed to complete the current frame. */
-function missingOf({ expectedBytes, bufferedBytes }: MemoryUser): number {
+function remainingBytes({ expectedBytes, bufferedBytes }: MemoryUser): number {
   return Math.max(0, expectedBytes - bufferedBytes)
 }
 

@@ -101,7 +101,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
   /** The connection closes when all requests are answered. */
   #draining = false
   /** The reason why the connection takes no more requests. Earlier requests are still answered. */
-  #endsBy: CloseReason | null = null
+  #pendingCloseReason: CloseReason | null = null
   #sent: (() => void)[] = []
   #requestsSeen = 0
   #openedAt: number
@@ -212,19 +212,19 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
    * must not think that they are lost.
    */
   closeInOrder(reason: CloseReason): void {
-    if (this.#closeReason !== null || this.#endsBy !== null) return
+    if (this.#closeReason !== null || this.#pendingCloseReason !== null) return
     if (this.#requests.length === 0 && this.transport.queuedBytes === 0) {
       this.close(reason)
       return
     }
-    this.#endsBy = reason
-    this.#goOn()
+    this.#pendingCloseReason = reason
+    this.#advance()
   }
 
   /** Accepts no more requests, answers the open ones, and closes. */
   drain(): void {
     this.#draining = true
-    this.#goOn()
+    this.#advance()
   }
 
   /**
@@ -238,7 +238,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
   /** A request of this connection calls it when it is answered, or when the next request may start. */
   requestChanged(): void {
     if (this.#closeReason !== null) return
-    this.#goOn()
+    this.#advance()
   }
 
   // --- Called by the transport ---
@@ -258,14 +258,14 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.#reading = false
     if (this.closed) return
     if (this.#reader.midFrame && (!wasMidFrame || this.#requestsSeen !== seen)) this.#frameBegan()
-    this.#goOn()
+    this.#advance()
   }
 
   onDrain(): void {
     this.#activeAt = this.#host.clock.monotonic()
     this.#sendBlockedAt = Infinity
     this.#releaseSent()
-    if (this.#closeReason === null) this.#goOn()
+    if (this.#closeReason === null) this.#advance()
   }
 
   onClose(error: NetworkError | null): void {
@@ -312,7 +312,8 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
   }
 
   wants(bytes: Buffer, start: number): boolean {
-    if (this.#closeReason !== null || this.#endsBy !== null || this.#draining || this.#mutedUntil > 0) return false
+    if (this.#closeReason !== null || this.#pendingCloseReason !== null || this.#draining || this.#mutedUntil > 0)
+      return false
     if (this.transport.queuedBytes > this.#host.limits.maxQueuedResponseBytes) return false
     if (this.#requests.length === 0) return true
     const limits = this.#host.limits
@@ -351,7 +352,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
   // --- Request processing ---
 
   /** Sends completed responses, dispatches requests, then pauses or resumes reading. Safe to call at any time. */
-  #goOn(): void {
+  #advance(): void {
     this.#sendResponses()
     if (this.#reading) return
     while (!this.closed && this.#reader.holds) {
@@ -365,7 +366,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     }
     if (this.closed) return
     if (this.#requests.length === 0) {
-      const ended = this.#endsBy ?? (this.#draining ? DRAINED : null)
+      const ended = this.#pendingCloseReason ?? (this.#draining ? DRAINED : null)
       if (ended !== null) {
         this.closeAfterSending(ended)
         return
@@ -385,7 +386,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.#starved = pool.lentBytes > limits.maxFrameBytesTotal && this.#mustWaitForMemory()
     if (this.closed) return
     if (this.#starved) this.#arm(clock.monotonic() + STARVED_POLL_INTERVAL_MS)
-    const pause = this.#reader.holds || this.#starved || this.#endsBy !== null
+    const pause = this.#reader.holds || this.#starved || this.#pendingCloseReason !== null
     if (pause === this.#paused) return
     this.#paused = pause
     if (pause) this.transport.pause()
@@ -402,17 +403,17 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
 
   #sendResponses(): void {
     if (this.closed) return
-    let answered = 0
-    for (; answered < this.#requests.length; answered++) {
-      const request = this.#requests[answered]!
-      if (request.answer === null) break
+    let completed = 0
+    for (; completed < this.#requests.length; completed++) {
+      const request = this.#requests[completed]!
+      if (request.response === null) break
       this.#requestBytes -= request.size
-      const { chunks, onSent } = request.answer
+      const { chunks, onSent } = request.response
       if (chunks !== null) this.transport.write(chunks)
       if (onSent !== null) this.#sent.push(onSent)
     }
-    if (answered === 0) return
-    this.#requests.splice(0, answered)
+    if (completed === 0) return
+    this.#requests.splice(0, completed)
     this.#activeAt = this.#host.clock.monotonic()
     if (this.transport.queuedBytes === 0) {
       this.#releaseSent()
@@ -440,7 +441,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.#timer?.cancel()
     this.#timer = null
     this.#reader.stop()
-    for (const request of this.#requests.splice(0)) request.answer?.onSent?.()
+    for (const request of this.#requests.splice(0)) request.response?.onSent?.()
     this.#requestBytes = 0
     this.#host.handler.closed(this)
     this.#host.connectionClosed(this, reason)
@@ -471,7 +472,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     }
     const muteEnds = this.#mutedUntil > 0 && this.#mutedUntil <= nowMs
     if (muteEnds) this.#mutedUntil = 0
-    if (muteEnds || this.#starved) this.#goOn()
+    if (muteEnds || this.#starved) this.#advance()
     if (this.closed) return
     const { at, detail } = this.#nextDeadline()
     if (at <= nowMs) this.close({ kind: detail === IDLE ? 'idle' : 'timeout', detail })

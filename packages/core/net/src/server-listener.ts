@@ -170,7 +170,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
 
   #accept(transport: Transport): void {
     const ip = transport.remote.host
-    const { waitMs, isRefused } = this.#options.admit?.(ip) ?? AT_ONCE
+    const { waitMs, isRefused } = this.#options.admit?.(ip) ?? ADMIT_IMMEDIATELY
     if (isRefused) {
       this.#refuseLater(transport, waitMs, `too many new connections from ${ip} (connection_creation_rate)`)
       return
@@ -184,7 +184,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
       this.#refuse(transport, `${this.#unauthenticated.size} connections have not authenticated yet`)
       return
     }
-    if (this.connectionCount >= this.#maxConnections() && !this.#makeRoom(ip)) {
+    if (this.connectionCount >= this.#maxConnections() && !this.#evictFor(ip)) {
       this.#refuse(transport, `${this.connectionCount} connections, and none can make room`)
       return
     }
@@ -240,18 +240,18 @@ export class ServerListener<C> implements ConnectionHost<C> {
    * Unauthenticated clients must not evict authenticated ones one by one. A few addresses may still authenticate
    * concurrently, or a single reconnecting client could lock out all others.
    */
-  #makeRoom(ip: string): boolean {
+  #evictFor(ip: string): boolean {
     const waiting = this.#unauthenticated
     if (waiting.makeRoom(ip)) return true
     if (waiting.countOf(ip) > 0 || waiting.size >= Math.max(2, this.#maxConnections() / 10)) return false
     const all = [...this.#connections].filter(({ principal }) => principal !== null)
-    const most = largestClient(all, () => 1)
+    const largest = largestClient(all, () => 1)
     // A client with more than half of the connections can be evicted even while busy.
-    const isGreedy = most.length > Math.max(1, all.length / 2) && most[0]!.address !== ip
-    const candidates = [most.filter(({ idle }) => idle), isGreedy ? most : [], all.filter(({ idle }) => idle)]
-    const spare = candidates.find(({ length }) => length > 0)?.reduce((a, b) => (b.activeAt < a.activeAt ? b : a))
-    spare?.close({ kind: 'limit', detail: 'the longest idle connection makes room for a new one' })
-    return spare !== undefined
+    const isGreedy = largest.length > Math.max(1, all.length / 2) && largest[0]!.address !== ip
+    const candidates = [largest.filter(({ idle }) => idle), isGreedy ? largest : [], all.filter(({ idle }) => idle)]
+    const victim = candidates.find(({ length }) => length > 0)?.reduce((a, b) => (b.activeAt < a.activeAt ? b : a))
+    victim?.close({ kind: 'limit', detail: 'the longest idle connection makes room for a new one' })
+    return victim !== undefined
   }
 
   #refuseLater(transport: Transport, waitMs: number, detail: string): void {
@@ -298,7 +298,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
 }
 
 const CLOSING: CloseReason = { kind: 'shutdown', detail: 'the listener is closing' }
-const AT_ONCE: Admission = { waitMs: 0, isRefused: false }
+const ADMIT_IMMEDIATELY: Admission = { waitMs: 0, isRefused: false }
 const EXPECTED_CLOSES: ReadonlySet<CloseReason['kind']> = new Set(['client', 'broken', 'idle', 'shutdown'])
 const CLOSE_LINES_PER_WINDOW = 20
 const CLOSE_LINES_WINDOW_MS = 60_000

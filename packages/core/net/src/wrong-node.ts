@@ -6,18 +6,18 @@
 /** A connection is suspect if all responses of an API have had an error for this long, in ms. */
 const SUSPECT_MS = 1000
 
-export class WrongNodeWatch {
-  readonly #isSign: (errorCode: number) => boolean
+export class WrongNodeDetector {
+  readonly #isSuspicious: (errorCode: number) => boolean
   /** When the current run of errors began, by API key. */
   readonly #sinceMs = new Map<number, number>()
 
-  constructor(isSign: (errorCode: number) => boolean) {
-    this.#isSign = isSign
+  constructor(isSuspicious: (errorCode: number) => boolean) {
+    this.#isSuspicious = isSuspicious
   }
 
   /** Returns the error code of the response if the connection is suspect now, otherwise 0. */
   responded(apiKey: number, response: object, nowMs: number): number {
-    const errorCode = this.#signIn(response)
+    const errorCode = this.#findSuspiciousError(response)
     const sinceMs = this.#sinceMs.get(apiKey)
     if (errorCode === 0) this.#sinceMs.delete(apiKey)
     else if (sinceMs === undefined) this.#sinceMs.set(apiKey, nowMs)
@@ -30,15 +30,15 @@ export class WrongNodeWatch {
   }
 
   /** Searches the response recursively for a suspicious error code. */
-  #signIn(part: object): number {
+  #findSuspiciousError(part: object): number {
     const { errorCode = 0, partitionErrorCode = 0 } = part as { errorCode?: number; partitionErrorCode?: number }
     const own = errorCode || partitionErrorCode
-    if (own !== 0 && this.#isSign(own)) return own
+    if (own !== 0 && this.#isSuspicious(own)) return own
     for (const list of Object.values(part)) {
       if (!Array.isArray(list)) continue
       for (const item of list as unknown[]) {
         if (typeof item !== 'object' || item === null || ArrayBuffer.isView(item)) break
-        const found = this.#signIn(item)
+        const found = this.#findSuspiciousError(item)
         if (found !== 0) return found
       }
     }

@@ -41,7 +41,7 @@ export class Deadlines {
 export const sizeOf = (body: Buffer | ObjectSource): number => ('read' in body ? body.size : body.length)
 
 /** An error of the source is no fault of the store, so it is not retriable. */
-export async function partOf(body: Buffer | ObjectSource, range: ByteRange): Promise<Buffer> {
+export async function readRange(body: Buffer | ObjectSource, range: ByteRange): Promise<Buffer> {
   if (!('read' in body)) return body.subarray(range.position, range.position + range.length)
   if (range.length === 0) return Buffer.alloc(0)
   const bytes = await body.read(range).catch((cause: Error) => {

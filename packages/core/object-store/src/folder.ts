@@ -11,7 +11,7 @@ import {
   type PutOptions,
   type StoredObject,
 } from '@ottla/base'
-import { Deadlines, partOf, sizeOf } from './deadlines.ts'
+import { Deadlines, readRange, sizeOf } from './deadlines.ts'
 import { type Limits, MAX_GET_BYTES } from './options.ts'
 
 /** The folder for files that are being written. No key can name it. */
@@ -20,7 +20,17 @@ const ABANDONED_MS = 24 * 3_600_000
 /** A deletion can remove an empty folder just before a file moves into it. */
 const MAX_ATTEMPTS = 20
 const ABSENT = ['ENOENT', 'ENOTDIR']
-const LASTING = ['EACCES', 'EPERM', 'EROFS', 'ENAMETOOLONG', 'ENOTDIR', 'EISDIR', 'EEXIST', 'ENOTEMPTY', 'ELOOP']
+const PERMANENT_ERRORS = [
+  'EACCES',
+  'EPERM',
+  'EROFS',
+  'ENAMETOOLONG',
+  'ENOTDIR',
+  'EISDIR',
+  'EEXIST',
+  'ENOTEMPTY',
+  'ELOOP',
+]
 
 const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? ''
 const unless =
@@ -56,7 +66,7 @@ export class FolderStore implements ObjectStore {
       do {
         const range = { position, length: Math.min(this.#partSizeBytes, size - position) }
         await step(async (signal) => {
-          const bytes = await partOf(body, range)
+          const bytes = await readRange(body, range)
           signal.throwIfAborted()
           // Each part is synced, so that the time of a step does not grow with the object.
           const file = await open(temporary, range.position === 0 ? 'wx' : 'r+')
@@ -191,9 +201,9 @@ export class FolderStore implements ObjectStore {
     const what = `${operation} of ${this.url}/${key}`
     return this.#deadlines.run(what, work).catch((cause: Error) => {
       if (cause instanceof ObjectStoreError) throw cause
-      const isLasting = LASTING.includes(codeOf(cause))
-      const fix = isLasting ? '. Choose a folder that this user may read and write' : ''
-      throw new ObjectStoreError(isLasting ? 'refused' : 'unavailable', `${what} failed: ${cause.message}${fix}`, {
+      const isPermanent = PERMANENT_ERRORS.includes(codeOf(cause))
+      const fix = isPermanent ? '. Choose a folder that this user may read and write' : ''
+      throw new ObjectStoreError(isPermanent ? 'refused' : 'unavailable', `${what} failed: ${cause.message}${fix}`, {
         cause,
       })
     })

@@ -26,7 +26,7 @@ const FIRST_BACKOFF_MS = 100
 const MAX_XML_BYTES = 8 * 1024 * 1024
 const MAX_CONNECTIONS = 64
 
-const encoded = (text: string): string =>
+const uriEncode = (text: string): string =>
   encodeURIComponent(text.toWellFormed()).replaceAll(
     /[!'()*]/g,
     (one) => `%${one.charCodeAt(0).toString(16).toUpperCase()}`,
@@ -41,7 +41,7 @@ export class S3Requests {
   readonly #agent: http.Agent
   readonly #isSecure: boolean
   /** The inactivity timeout, short enough to leave time for a retry. */
-  readonly #silenceMs: number
+  readonly #idleTimeoutMs: number
   #region: string
 
   constructor(bucket: string, options: ObjectStoreOptions, timeoutMs: number) {
@@ -59,7 +59,7 @@ export class S3Requests {
     this.#sign = awsSigner(options)
     this.#isSecure = !endpoint?.startsWith('http:')
     this.#agent = new (this.#isSecure ? https : http).Agent({ keepAlive: true, maxSockets: MAX_CONNECTIONS })
-    this.#silenceMs = Math.ceil(timeoutMs / 3)
+    this.#idleTimeoutMs = Math.ceil(timeoutMs / 3)
     this.deadlines = new Deadlines(timeoutMs)
   }
 
@@ -126,14 +126,14 @@ export class S3Requests {
     // An IP address has no subdomains.
     const isInPath = pathStyle || /^(\[|[\d.:]+$)/.test(host)
     const bucket = isInPath ? `${host}${base}/${this.#bucket}` : `${this.#bucket}.${host}${base}`
-    const search = Object.entries(query).map(([name, value]) => `${name}=${encoded(value)}`)
-    const path = key.split('/').map(encoded).join('/')
+    const search = Object.entries(query).map(([name, value]) => `${name}=${uriEncode(value)}`)
+    const path = key.split('/').map(uriEncode).join('/')
     return new URL(`${protocol}//${bucket}/${path}${search.length === 0 ? '' : `?${search.join('&')}`}`)
   }
 
   #exchange(url: URL, { what, method, headers, body, maxBytes }: S3Request, signal: AbortSignal): Promise<S3Response> {
     return new Promise((resolve, reject) => {
-      const options = { method, headers, agent: this.#agent, signal, timeout: this.#silenceMs }
+      const options = { method, headers, agent: this.#agent, signal, timeout: this.#idleTimeoutMs }
       const sent = (this.#isSecure ? https : http).request(url, options, (response) => {
         const status = response.statusCode!
         const limit = status < 300 ? (maxBytes ?? MAX_XML_BYTES) : MAX_XML_BYTES
@@ -149,7 +149,7 @@ export class S3Requests {
         response.on('error', reject)
         response.on('end', () => resolve({ status, headers: response.headers, body: Buffer.concat(chunks, size) }))
       })
-      sent.on('timeout', () => sent.destroy(new Error(`it was silent for ${this.#silenceMs} ms`)))
+      sent.on('timeout', () => sent.destroy(new Error(`it was silent for ${this.#idleTimeoutMs} ms`)))
       sent.on('error', reject)
       sent.end(body)
     })

@@ -8,10 +8,10 @@ import {
   type StoredObject,
 } from '@ottla/base'
 import { awsDefaults } from './aws.ts'
-import { partOf, sizeOf } from './deadlines.ts'
+import { readRange, sizeOf } from './deadlines.ts'
 import { type Limits, MAX_GET_BYTES, type ObjectStoreOptions } from './options.ts'
 import { type S3Request, S3Requests } from './s3-requests.ts'
-import { elementsOf, escaped, textOf } from './xml.ts'
+import { elementsOf, escapeXml, textOf } from './xml.ts'
 
 const MAX_PARTS = 10_000
 const PARALLEL_PARTS = 4
@@ -63,8 +63,8 @@ export class S3Store implements ObjectStore {
     if (range === undefined) return (await this.#requests.send({ ...request, maxBytes: MAX_GET_BYTES })).body
     const { position, length } = range
     const end = position + length
-    const asked = { range: `bytes=${position}-${end - 1}` }
-    const { body, headers } = await this.#requests.send({ ...request, headers: asked, maxBytes: length })
+    const requested = { range: `bytes=${position}-${end - 1}` }
+    const { body, headers } = await this.#requests.send({ ...request, headers: requested, maxBytes: length })
     if (body.length < length) throw new ObjectStoreError('short', `${this.url}/${key} ends before byte ${end}`)
     if (!(headers['content-range'] ?? 'bytes 0-').startsWith(`bytes ${position}-`)) {
       throw new ObjectStoreError('refused', `${request.what} failed: the server sent another range`)
@@ -132,7 +132,7 @@ export class S3Store implements ObjectStore {
         const bytes = await this.#read(target, body, { position, length: Math.min(partSize, size - position) })
         const query = { partNumber: String(index + 1), uploadId }
         const { headers } = await this.#requests.send({ ...target, method: 'PUT', query, body: bytes })
-        parts[index] = `<Part><PartNumber>${index + 1}</PartNumber><ETag>${escaped(headers.etag ?? '')}</ETag></Part>`
+        parts[index] = `<Part><PartNumber>${index + 1}</PartNumber><ETag>${escapeXml(headers.etag ?? '')}</ETag></Part>`
       }
     }
     try {
@@ -154,7 +154,7 @@ export class S3Store implements ObjectStore {
   }
 
   #read({ what }: Target, body: Buffer | ObjectSource, range: ByteRange): Promise<Buffer> {
-    return this.#requests.deadlines.run(what, () => partOf(body, range))
+    return this.#requests.deadlines.run(what, () => readRange(body, range))
   }
 
   #target(operation: string, key: string): Target {

@@ -76,7 +76,7 @@ const optional =
   (value) =>
     value === undefined || check(value)
 
-const LINK: Readonly<Record<keyof MirrorLink, Check>> = {
+const LINK_FIELDS: Readonly<Record<keyof MirrorLink, Check>> = {
   id: isString,
   order: (value) => ['mirroring', 'paused', 'promoting', 'stopping'].includes(value as string),
   from: isString,
@@ -89,7 +89,7 @@ const LINK: Readonly<Record<keyof MirrorLink, Check>> = {
   bytesPerSecond: optional((value) => isCount(value) && value !== 0),
 }
 
-const MARK: Readonly<Record<keyof MirrorTopicState, Check>> = {
+const TOPIC_STATE_FIELDS: Readonly<Record<keyof MirrorTopicState, Check>> = {
   mirror: isString,
   linkId: isString,
   from: isString,
@@ -104,12 +104,12 @@ const MARK: Readonly<Record<keyof MirrorTopicState, Check>> = {
 
 /** Returns null if the value is not valid, or has a field that this version does not know. */
 export function parseMirrorLink(value: string): MirrorLink | null {
-  return parse<MirrorLink>(value, LINK)
+  return parse<MirrorLink>(value, LINK_FIELDS)
 }
 
 /** Returns null if the value is not valid, or has a field that this version does not know. */
 export function parseMirrorMark(value: string): MirrorTopicState | null {
-  return parse<MirrorTopicState>(value, MARK)
+  return parse<MirrorTopicState>(value, TOPIC_STATE_FIELDS)
 }
 
 /** Returns 0 if there is no valid floor. */
@@ -137,9 +137,9 @@ export function mirrorConfigsOf(configs: Iterable<readonly [string, string]>): M
   const marks = new Map<string, MirrorTopicState>()
   for (const [key, value] of configs) {
     const link = key.startsWith(MIRROR_LINK_PREFIX) ? parseMirrorLink(value) : null
-    const mark = key.startsWith(MIRROR_TOPIC_PREFIX) ? parseMirrorMark(value) : null
+    const topicState = key.startsWith(MIRROR_TOPIC_PREFIX) ? parseMirrorMark(value) : null
     if (link !== null) links.set(key.slice(MIRROR_LINK_PREFIX.length), link)
-    if (mark !== null) marks.set(key.slice(MIRROR_TOPIC_PREFIX.length), mark)
+    if (topicState !== null) marks.set(key.slice(MIRROR_TOPIC_PREFIX.length), topicState)
   }
   return { links, marks }
 }

@@ -11,7 +11,7 @@ import { anyBroker, controller } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import { CALL_OPTIONS } from './option-names.ts'
-import { type AdminCallOptions, many, type OneOrMany, Outcomes } from './partial.ts'
+import { type AdminCallOptions, type OneOrMany, Outcomes, toArray } from './partial.ts'
 
 /** Protocol codes. */
 const RESOURCES = { topic: 2, group: 3, cluster: 4, 'transactional-id': 5, 'delegation-token': 6, user: 7 } as const
@@ -92,8 +92,8 @@ export class Acls {
   async list(filter: Partial<Acl> = {}, options: AdminCallOptions = {}): Promise<Acl[]> {
     checkOptions('`acls.list`', options, CALL_OPTIONS)
     const type = DescribeAclsRequestType
-    const response = await this.#engine.call(type, type.create(filterOf(filter)), anyBroker, options)
-    return response.resources.flatMap((resource) => resource.acls.map((acl) => aclOf({ ...resource, ...acl })))
+    const response = await this.#engine.call(type, type.create(toWireFilter(filter)), anyBroker, options)
+    return response.resources.flatMap((resource) => resource.acls.map((acl) => fromWireAcl({ ...resource, ...acl })))
   }
 
   /**
@@ -102,8 +102,8 @@ export class Acls {
    */
   async create(acls: OneOrMany<NewAcl>, options: AdminCallOptions = {}): Promise<Acl[]> {
     checkOptions('`acls.create`', options, CALL_OPTIONS)
-    for (const acl of many(acls)) checkOptions('an ACL', acl, ACL_FIELDS)
-    const wanted = many(acls).map(
+    for (const acl of toArray(acls)) checkOptions('an ACL', acl, ACL_FIELDS)
+    const requested = toArray(acls).map(
       ({ pattern = 'literal', host = '*', permission = 'allow', ...acl }): Acl => ({
         pattern,
         host,
@@ -113,13 +113,13 @@ export class Acls {
     )
     const type = CreateAclsRequestType
     const body = type.create({
-      creations: wanted
+      creations: requested
         .map(bindingOf)
         .map(({ patternType, ...binding }) => ({ ...binding, resourcePatternType: patternType, unknownTags: null })),
     })
     const { results } = await this.#engine.call(type, body, controller, options)
     const outcomes = new Outcomes<Acl>()
-    for (const [index, acl] of wanted.entries()) {
+    for (const [index, acl] of requested.entries()) {
       outcomes.take(aclName(acl), results[index]!, { request: 'CreateAcls' }, () => acl)
     }
     return outcomes.settle()
@@ -140,14 +140,14 @@ export class Acls {
       )
     }
     const type = DeleteAclsRequestType
-    const body = type.create({ filters: [filterOf(filter)] })
+    const body = type.create({ filters: [toWireFilter(filter)] })
     const response = await this.#engine.call(type, body, controller, {
       ...options,
       errorOf: (found) => found.filterResults[0]?.errorCode ?? 0,
     })
     const outcomes = new Outcomes<Acl>()
     for (const match of response.filterResults[0]!.matchingAcls) {
-      const acl = aclOf(match)
+      const acl = fromWireAcl(match)
       outcomes.take(aclName(acl), match, { request: 'DeleteAcls' }, () => acl)
     }
     return outcomes.settle()
@@ -158,7 +158,7 @@ function aclName({ permission, principal, operation, resource, name }: Acl): str
   return `${permission} ${principal} ${operation} ${resource}:${name}`
 }
 
-function filterOf(filter: Partial<Acl>) {
+function toWireFilter(filter: Partial<Acl>) {
   checkOptions('an ACL filter', filter, ACL_FIELDS)
   const { resource, name, pattern, principal, host, operation, permission } = filter
   return {
@@ -176,7 +176,15 @@ function filterOf(filter: Partial<Acl>) {
 type WireAcl = Omit<DescribeAclsResponse['resources'][number], 'acls' | 'unknownTags'> &
   Omit<DescribeAclsResponse['resources'][number]['acls'][number], 'unknownTags'>
 
-function aclOf({ resourceType, resourceName, patternType, principal, host, operation, permissionType }: WireAcl): Acl {
+function fromWireAcl({
+  resourceType,
+  resourceName,
+  patternType,
+  principal,
+  host,
+  operation,
+  permissionType,
+}: WireAcl): Acl {
   return {
     resource: nameOf(RESOURCES, resourceType),
     name: resourceName,

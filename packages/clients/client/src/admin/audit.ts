@@ -95,7 +95,7 @@ export async function readAudit(
     if (topic === undefined || (event.resource?.type === 'TOPIC' && event.resource.name === topic)) each(event)
   }
   const takeAll = async (records: readonly { readonly value: Buffer | null }[]): Promise<null> => {
-    for (const { value } of records) take(eventOf(value))
+    for (const { value } of records) take(parseEvent(value))
     return null
   }
   await readRanges(kafka, ranges, takeAll, signal && { signal })
@@ -122,7 +122,7 @@ export async function readUses(kafka: Kafka, query: AuditQuery): Promise<UseRepo
       ...identity,
       hosts: [...new Set(before?.hosts).add(host)],
       bytes: (before?.bytes ?? 0) + details.bytes,
-      partitions: joined([...(before?.partitions ?? []), ...details.partitions]),
+      partitions: mergeRanges([...(before?.partitions ?? []), ...details.partitions]),
       firstTime: Math.min(before?.firstTime ?? Infinity, details.firstTime),
       lastTime: Math.max(before?.lastTime ?? 0, time),
     })
@@ -130,7 +130,7 @@ export async function readUses(kafka: Kafka, query: AuditQuery): Promise<UseRepo
   return { uses: [...uses.values()].sort((a, b) => b.lastTime - a.lastTime), warnings }
 }
 
-function joined(ranges: readonly OffsetRange[]): OffsetRange[] {
+function mergeRanges(ranges: readonly OffsetRange[]): OffsetRange[] {
   const all = new Map<number, OffsetRange>()
   for (const { partition, from, to } of ranges) {
     const other = all.get(partition) ?? { from, to }
@@ -146,7 +146,7 @@ function detailsOf({ event, details }: StoredAuditEvent): UseDetails | null {
 }
 
 /** Returns null if the record is not an audit event. */
-function eventOf(value: Buffer | null): StoredAuditEvent | null {
+function parseEvent(value: Buffer | null): StoredAuditEvent | null {
   try {
     const event = JSON.parse(String(value)) as StoredAuditEvent
     const use = detailsOf(event)

@@ -19,7 +19,7 @@ import type { Engine } from '../engine/engine.ts'
 import type { BrokerInfo } from '../engine/metadata.ts'
 import { brokerError, KafkaError } from '../errors.ts'
 import { CALL_OPTIONS, CHANGE_OPTIONS } from './option-names.ts'
-import { type AdminCallOptions, many, type OneOrMany } from './partial.ts'
+import { type AdminCallOptions, type OneOrMany, toArray } from './partial.ts'
 import type { ChangeOptions } from './topics.ts'
 
 export interface ClusterDescription {
@@ -209,7 +209,7 @@ export class Cluster {
     checkOptions('`cluster.logDirectories`', options, CALL_OPTIONS)
     if (brokerIds === undefined) await this.#engine.refresh()
     const ids =
-      brokerIds === undefined ? [...this.#engine.metadata.brokers.keys()].sort((a, b) => a - b) : many(brokerIds)
+      brokerIds === undefined ? [...this.#engine.metadata.brokers.keys()].sort((a, b) => a - b) : toArray(brokerIds)
     const type = DescribeLogDirsRequestType
     const lists = await Promise.all(
       ids.map(async (brokerId) => {

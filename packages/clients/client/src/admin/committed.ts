@@ -113,7 +113,7 @@ export async function deleteOffsets(
   return settlePartitions('OffsetDelete', groupId, response.topics)
 }
 
-interface AnsweredTopic {
+interface TopicResponse {
   readonly name: string
   readonly partitions: readonly { readonly partitionIndex: number; readonly errorCode: number }[]
 }
@@ -122,7 +122,7 @@ interface AnsweredTopic {
  * Returns the first coordinator error. It appears only per partition, but the engine needs it to rediscover the
  * coordinator.
  */
-function coordinatorError(topics: readonly AnsweredTopic[]): number {
+function coordinatorError(topics: readonly TopicResponse[]): number {
   const errorCode = topics[0]?.partitions[0]?.errorCode ?? ErrorCode.NONE
   return COORDINATOR_ERRORS.has(errorCode) ? errorCode : ErrorCode.NONE
 }
@@ -133,7 +133,7 @@ const COORDINATOR_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
 ])
 
-function settlePartitions(request: string, groupId: string, topics: readonly AnsweredTopic[]): TopicPartition[] {
+function settlePartitions(request: string, groupId: string, topics: readonly TopicResponse[]): TopicPartition[] {
   const outcomes = new Outcomes<TopicPartition>()
   for (const { name: topic, partitions } of topics) {
     for (const { partitionIndex: partition, errorCode } of partitions) {

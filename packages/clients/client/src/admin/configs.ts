@@ -10,7 +10,7 @@ import { anyBroker, broker, controller, type Destination } from '../engine/desti
 import type { Engine } from '../engine/engine.ts'
 import { brokerError } from '../errors.ts'
 import { CALL_OPTIONS, CHANGE_OPTIONS } from './option-names.ts'
-import { type AdminCallOptions, many, type OneOrMany, Outcomes } from './partial.ts'
+import { type AdminCallOptions, type OneOrMany, Outcomes, toArray } from './partial.ts'
 import type { ChangeOptions } from './topics.ts'
 
 /** The types of resources with configs, and their numbers in the protocol. */
@@ -97,7 +97,7 @@ export class Configs {
     })
     const { keys, documentation, ...call } = options
     const outcomes = new Outcomes<DescribedConfigs>()
-    const groups = byDestination(many(resources), anyBroker)
+    const groups = byDestination(toArray(resources), anyBroker)
     await Promise.all(
       groups.map(async ([to, list]) => {
         const body = DescribeConfigsRequestType.create({

@@ -4,9 +4,9 @@ import { checkOptions } from '../check-options.ts'
 import { isDeadLetterTopic, kindOf } from '../dead-letters/headers.ts'
 import { Ledger } from '../dead-letters/ledger.ts'
 import { beginsWithDeadLetter } from '../dead-letters/peek.ts'
-import { type DeadLetter, type LetterSource, lettersIn, rangesNow } from '../dead-letters/read.ts'
+import { currentRanges, type DeadLetter, type LetterSource, readDeadLetters } from '../dead-letters/read.ts'
 import { type RedriveOptions, type RedriveResult, redrive } from '../dead-letters/redrive.ts'
-import { Writer } from '../dead-letters/writer.ts'
+import { RedriveWriter } from '../dead-letters/writer.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import type { Groups } from './groups.ts'
@@ -31,7 +31,7 @@ export interface ReadDeadLettersOptions extends AdminCallOptions {
   readonly source?: LetterSource
 }
 
-const AT_ONCE = 16
+const PROBE_CONCURRENCY = 16
 /** Forged headers can have any number of reasons. */
 const MAX_SUMMARIES = 10_000
 
@@ -58,16 +58,17 @@ export class DeadLetters {
     const all = (await new Topics(this.#engine).list(options)).map(({ name }) => name)
     const others = all.filter((name) => !isDeadLetterTopic(name) && !isRedriveHelper(name))
     const found = new Set(all.filter(isDeadLetterTopic))
-    const look = async (name: string): Promise<void> => {
+    const probe = async (name: string): Promise<void> => {
       try {
-        const range = (await rangesNow(this.#engine, name, options)).find(({ from, to }) => from < to)
+        const range = (await currentRanges(this.#engine, name, options)).find(({ from, to }) => from < to)
         if (range !== undefined && (await beginsWithDeadLetter(this.#engine, range, range.from, options)))
           found.add(name)
       } catch (error) {
-        if (!(error instanceof KafkaError) || !NOT_FOR_THIS_USER.has(error.code)) throw error
+        if (!(error instanceof KafkaError) || !INACCESSIBLE_TOPIC_ERRORS.has(error.code)) throw error
       }
     }
-    for (let at = 0; at < others.length; at += AT_ONCE) await Promise.all(others.slice(at, at + AT_ONCE).map(look))
+    for (let at = 0; at < others.length; at += PROBE_CONCURRENCY)
+      await Promise.all(others.slice(at, at + PROBE_CONCURRENCY).map(probe))
     return all.filter((name) => found.has(name))
   }
 
@@ -82,8 +83,8 @@ export class DeadLetters {
     checkOptions('`deadLetters.read`', options, { ...CALL_OPTIONS, source: option.internal })
     const { source, ...call } = options
     const ledger = await this.#ledgerOf(topic, call)
-    for (const range of await rangesNow(this.#engine, topic, call)) {
-      for await (const letters of source?.(range) ?? lettersIn(this.#engine, range, call)) {
+    for (const range of await currentRanges(this.#engine, topic, call)) {
+      for await (const letters of source?.(range) ?? readDeadLetters(this.#engine, range, call)) {
         for (const letter of letters) yield { ...letter, isRedriven: ledger.has(letter) }
       }
     }
@@ -95,7 +96,7 @@ export class DeadLetters {
     const all = new Map<string, { -readonly [K in keyof DeadLetterSummary]: DeadLetterSummary[K] }>()
     for await (const letter of this.read(topic, options)) {
       let kind = { group: letter.group, origin: letter.origin, reason: kindOf(letter) }
-      if (all.size >= MAX_SUMMARIES && !all.has(JSON.stringify(kind))) kind = OTHERS
+      if (all.size >= MAX_SUMMARIES && !all.has(JSON.stringify(kind))) kind = OVERFLOW_SUMMARY
       const name = JSON.stringify(kind)
       const one = all.get(name) ?? { ...kind, waiting: 0, redriven: 0, newest: 0 }
       all.set(name, one)
@@ -125,7 +126,7 @@ export class DeadLetters {
     })
     const { signal, totalTimeoutMs } = options
     const call = { ...(signal && { signal }), ...(totalTimeoutMs === undefined ? {} : { totalTimeoutMs }) }
-    const source = options.source ?? ((range) => lettersIn(this.#engine, range, call))
+    const source = options.source ?? ((range) => readDeadLetters(this.#engine, range, call))
     return await redrive(this.#engine, topic, await this.#ledgerOf(topic, call), { ...options, source, call })
   }
 
@@ -137,11 +138,11 @@ export class DeadLetters {
   ): Promise<void> {
     checkOptions('`deadLetters.markRedriven`', options, CALL_OPTIONS)
     const ledger = await this.#ledgerOf(topic, options)
-    const present = await rangesNow(this.#engine, topic, options)
+    const present = await currentRanges(this.#engine, topic, options)
     if (!present.some((one) => one.partition === partition && one.from <= offset && offset < one.to)) {
       throw new KafkaError('OFFSET_OUT_OF_RANGE', `"${topic}" has no record ${partition}:${offset}`, { topic })
     }
-    await using writer = new Writer(this.#engine, ledger, present, options)
+    await using writer = new RedriveWriter(this.#engine, ledger, present, options)
     await writer.commit([{ partition, offset, span: [offset, offset + 1], to: null }])
   }
 
@@ -151,9 +152,11 @@ export class DeadLetters {
    */
   async groupsOf(original: string, options: AdminCallOptions = {}): Promise<string[]> {
     checkOptions('`deadLetters.groupsOf`', options, CALL_OPTIONS)
-    const listed = (await this.#groups.list(options)).filter(({ protocolType }) => !NO_READERS.has(protocolType))
+    const listed = (await this.#groups.list(options)).filter(
+      ({ protocolType }) => !NON_CONSUMER_PROTOCOLS.has(protocolType),
+    )
     const found = new Set<string>()
-    const look = async ({ groupId }: { readonly groupId: string }): Promise<void> => {
+    const probe = async ({ groupId }: { readonly groupId: string }): Promise<void> => {
       const only = ({ topic }: { readonly topic: string }): boolean => {
         if (topic === original) found.add(groupId)
         return false
@@ -162,7 +165,8 @@ export class DeadLetters {
       const { failed } = await partial(this.#groups.lag(groupId, { ...options, only }))
       for (const error of failed.values()) if (error.code !== 'GROUP_ID_NOT_FOUND') throw error
     }
-    for (let at = 0; at < listed.length; at += AT_ONCE) await Promise.all(listed.slice(at, at + AT_ONCE).map(look))
+    for (let at = 0; at < listed.length; at += PROBE_CONCURRENCY)
+      await Promise.all(listed.slice(at, at + PROBE_CONCURRENCY).map(probe))
     return [...found].sort()
   }
 
@@ -174,7 +178,7 @@ export class DeadLetters {
   }
 }
 
-const OTHERS = { group: null, origin: null, reason: 'other reasons' }
-const NOT_FOR_THIS_USER = new Set(['TOPIC_AUTHORIZATION_FAILED', 'UNKNOWN_TOPIC_OR_PARTITION'])
+const OVERFLOW_SUMMARY = { group: null, origin: null, reason: 'other reasons' }
+const INACCESSIBLE_TOPIC_ERRORS = new Set(['TOPIC_AUTHORIZATION_FAILED', 'UNKNOWN_TOPIC_OR_PARTITION'])
 /** Protocol types of Schema Registry and Connect worker groups, which consume no records. */
-const NO_READERS = new Set(['sr', 'connect'])
+const NON_CONSUMER_PROTOCOLS = new Set(['sr', 'connect'])

@@ -97,7 +97,7 @@ async function describeConsumerGroup(
     const group = response.groups[0]
     return group === undefined ? null : consumerGroup(group)
   } catch (error) {
-    if (error instanceof KafkaError && NOT_THIS_TYPE.has(error.errorCode)) return null
+    if (error instanceof KafkaError && WRONG_GROUP_TYPE_ERRORS.has(error.errorCode)) return null
     throw error
   }
 }
@@ -117,7 +117,7 @@ async function describeStreamsGroup(
     const group = response.groups[0]
     return group === undefined ? null : streamsGroup(group, await partitionCounts(engine, group, options))
   } catch (error) {
-    if (error instanceof KafkaError && NOT_THIS_TYPE.has(error.errorCode)) return null
+    if (error instanceof KafkaError && WRONG_GROUP_TYPE_ERRORS.has(error.errorCode)) return null
     throw error
   }
 }
@@ -137,12 +137,12 @@ export async function describeShareGroup(
     const group = response.groups[0]
     return group === undefined ? null : shareGroup(group)
   } catch (error) {
-    if (error instanceof KafkaError && NOT_THIS_TYPE.has(error.errorCode)) return null
+    if (error instanceof KafkaError && WRONG_GROUP_TYPE_ERRORS.has(error.errorCode)) return null
     throw error
   }
 }
 
-const NOT_THIS_TYPE: ReadonlySet<number> = new Set([
+const WRONG_GROUP_TYPE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.GROUP_ID_NOT_FOUND,
   ErrorCode.UNSUPPORTED_VERSION,
   ErrorCode.INVALID_GROUP_ID,
@@ -245,14 +245,14 @@ async function describeClassic(
       instanceId: member.groupInstanceId,
       clientId: member.clientId,
       host: member.clientHost,
-      assignment: group.protocolType === 'consumer' ? assignmentOf(member) : [],
+      assignment: group.protocolType === 'consumer' ? decodeAssignment(member) : [],
       ...(withUserData && group.protocolType === 'consumer' && userDataOf(member)),
     })),
   }
 }
 
 /** Decodes an assignment. It consists of a version and a message of this version. */
-function assignmentOf({
+function decodeAssignment({
   memberAssignment: bytes,
 }: DescribeGroupsResponse['groups'][number]['members'][number]): TopicPartition[] {
   if (bytes.length < VERSION_BYTES) return []

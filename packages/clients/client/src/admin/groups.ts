@@ -15,7 +15,7 @@ import {
 import { groupLag, type LagOptions, type PartitionLag } from './lag.ts'
 import type { OffsetPosition, Offsets } from './offsets.ts'
 import { CALL_OPTIONS } from './option-names.ts'
-import { type AdminCallOptions, many, type OneOrMany, Outcomes } from './partial.ts'
+import { type AdminCallOptions, type OneOrMany, Outcomes, toArray } from './partial.ts'
 import { type PartitionSelection, partitionName, partitionsOf } from './partitions.ts'
 import { deleteShareOffsets, setShareOffsets, shareOffsets } from './share-groups.ts'
 
@@ -83,7 +83,7 @@ export class Groups {
    */
   async describe(groupIds: OneOrMany<string>, options: DescribeGroupOptions = {}): Promise<GroupDescription[]> {
     checkOptions('`groups.describe`', options, { ...CALL_OPTIONS, userData: option.boolean })
-    return await each(many(groupIds), (groupId) => describeGroup(this.#engine, groupId, options))
+    return await callPerGroup(toArray(groupIds), (groupId) => describeGroup(this.#engine, groupId, options))
   }
 
   /**
@@ -92,7 +92,7 @@ export class Groups {
    */
   async committed(groupId: string, options: AdminCallOptions = {}): Promise<CommittedOffset[]> {
     checkOptions('`groups.committed`', options, CALL_OPTIONS)
-    const isShared = await this.#isShared(groupId, options)
+    const isShared = await this.#isShareGroup(groupId, options)
     return await (isShared ? shareOffsets : committedOffsets)(this.#engine, groupId, options)
   }
 
@@ -132,13 +132,13 @@ export class Groups {
       const before = current.get(partitionName(one)) ?? null
       const start = starts[index]!.offset
       const end = ends[index]!.offset
-      const wanted =
+      const requested =
         'offset' in target
           ? target.offset
           : 'shift' in target
             ? (before ?? start) + target.shift
             : found![index]!.offset
-      return { ...one, before, offset: Math.min(Math.max(wanted, start), end) }
+      return { ...one, before, offset: Math.min(Math.max(requested, start), end) }
     })
   }
 
@@ -152,8 +152,8 @@ export class Groups {
     options: AdminCallOptions = {},
   ): Promise<TopicPartition[]> {
     checkOptions('`groups.commit`', options, CALL_OPTIONS)
-    const isShared = await this.#isShared(groupId, options)
-    return await (isShared ? setShareOffsets : commitOffsets)(this.#engine, groupId, many(offsets), options)
+    const isShared = await this.#isShareGroup(groupId, options)
+    return await (isShared ? setShareOffsets : commitOffsets)(this.#engine, groupId, toArray(offsets), options)
   }
 
   /**
@@ -162,7 +162,7 @@ export class Groups {
    */
   async delete(groupIds: OneOrMany<string>, options: AdminCallOptions = {}): Promise<string[]> {
     checkOptions('`groups.delete`', options, CALL_OPTIONS)
-    return await each(many(groupIds), async (groupId) => {
+    return await callPerGroup(toArray(groupIds), async (groupId) => {
       const body = DeleteGroupsRequestType.create({ groupsNames: [groupId] })
       const { results } = await this.#engine.call(DeleteGroupsRequestType, body, groupCoordinator(groupId), {
         ...options,
@@ -187,8 +187,8 @@ export class Groups {
     options: AdminCallOptions = {},
   ): Promise<TopicPartition[]> {
     checkOptions('`groups.deleteOffsets`', options, CALL_OPTIONS)
-    if (await this.#isShared(groupId, options)) {
-      return await deleteShareOffsets(this.#engine, groupId, many(selection), options)
+    if (await this.#isShareGroup(groupId, options)) {
+      return await deleteShareOffsets(this.#engine, groupId, toArray(selection), options)
     }
     const partitions = await partitionsOf(this.#engine, selection, options)
     return await deleteOffsets(this.#engine, groupId, partitions, options)
@@ -204,7 +204,7 @@ export class Groups {
     options: AdminCallOptions = {},
   ): Promise<string[]> {
     checkOptions('`groups.removeMembers`', options, CALL_OPTIONS)
-    const members = many(instanceIds).map((groupInstanceId) => ({
+    const members = toArray(instanceIds).map((groupInstanceId) => ({
       memberId: '',
       groupInstanceId,
       reason: 'an administrator removed the member',
@@ -220,13 +220,13 @@ export class Groups {
     return outcomes.settle()
   }
 
-  async #isShared(groupId: string, options: AdminCallOptions): Promise<boolean> {
+  async #isShareGroup(groupId: string, options: AdminCallOptions): Promise<boolean> {
     return (await describeShareGroup(this.#engine, groupId, options)) !== null
   }
 }
 
 /** Sends one request per group, because the coordinators may differ. */
-async function each<T>(groupIds: readonly string[], call: (groupId: string) => Promise<T>): Promise<T[]> {
+async function callPerGroup<T>(groupIds: readonly string[], call: (groupId: string) => Promise<T>): Promise<T[]> {
   const results = await Promise.all(
     groupIds.map(async (groupId) => {
       try {

@@ -26,10 +26,10 @@ export const NO_CONTROLLER: HealthProblem = {
 }
 
 /** A follower fetches twice a second. If it was not caught up for this many ms, it lags or is down. */
-const LATE_MS = 3000
+const MAX_VOTER_LAG_MS = 3000
 /** A directory with less free space than both limits is full. */
-const FULL_BYTES = 100e6
-const FULL_SHARE = 0.01
+const MIN_FREE_BYTES = 100e6
+const MIN_FREE_RATIO = 0.01
 /** The timeout of each broker request. */
 const CALL = { totalTimeoutMs: 5000 } as const
 
@@ -38,7 +38,7 @@ export function isCaughtUp({ leaderId, voters }: Quorum, replica: QuorumReplica)
   const leader = voters.find(({ nodeId }) => nodeId === leaderId)
   if (replica === leader) return true
   const now = leader?.lastCaughtUp ?? Math.max(...voters.map(({ lastFetch }) => lastFetch ?? 0))
-  return replica.lastCaughtUp !== null && now - replica.lastCaughtUp < LATE_MS
+  return replica.lastCaughtUp !== null && now - replica.lastCaughtUp < MAX_VOTER_LAG_MS
 }
 
 /** `isController` reports whether an observer has the controller role. */
@@ -65,10 +65,10 @@ export function quorumProblems(quorum: Quorum, isController: (nodeId: number) =>
 
 export function directoryProblems(directories: readonly LogDirectory[]): HealthProblem[] {
   return directories.flatMap(({ brokerId, path, error, totalBytes, usableBytes }): HealthProblem[] => {
-    const place = { kind: 'directory', subject: `broker ${brokerId}` } as const
-    if (error !== null) return [{ ...place, problem: 'directory offline', details: `has lost ${path} (${error})` }]
-    if (usableBytes === null || usableBytes >= Math.min(FULL_BYTES, (totalBytes ?? 0) * FULL_SHARE)) return []
-    return [{ ...place, problem: 'disk full', details: `has only ${usableBytes} bytes left in ${path}` }]
+    const identity = { kind: 'directory', subject: `broker ${brokerId}` } as const
+    if (error !== null) return [{ ...identity, problem: 'directory offline', details: `has lost ${path} (${error})` }]
+    if (usableBytes === null || usableBytes >= Math.min(MIN_FREE_BYTES, (totalBytes ?? 0) * MIN_FREE_RATIO)) return []
+    return [{ ...identity, problem: 'disk full', details: `has only ${usableBytes} bytes left in ${path}` }]
   })
 }
 
@@ -81,7 +81,7 @@ export async function checkHealth(engine: Engine, admin: Admin): Promise<HealthP
   const { brokers } = await admin.cluster.describe()
   await engine.refresh()
   const running = brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id)
-  const reports = await Promise.all(running.map((id) => reportOf(engine, admin, id)))
+  const reports = await Promise.all(running.map((id) => probeBroker(engine, admin, id)))
   const responding = reports.filter(({ directories }) => !(directories instanceof KafkaError))
   const [quorum] = reports
     .flatMap((report) => (report.quorum === null || report.quorum instanceof KafkaError ? [] : report.quorum))
@@ -120,14 +120,14 @@ export async function controllersAmong(admin: Admin, brokerIds: readonly number[
   return succeeded.filter(({ entries }) => entries[0]?.value?.includes('controller')).map(({ name }) => Number(name))
 }
 
-interface Report {
+interface BrokerProbe {
   readonly id: number
   readonly directories: readonly LogDirectory[] | KafkaError
   /** null in a cluster with ZooKeeper. */
   readonly quorum: Quorum | KafkaError | null
 }
 
-async function reportOf(engine: Engine, admin: Admin, id: number): Promise<Report> {
+async function probeBroker(engine: Engine, admin: Admin, id: number): Promise<BrokerProbe> {
   const [directories, quorum] = await Promise.all([
     admin.cluster.logDirectories(id, CALL).catch(asProblem),
     // Without a controller, the broker holds this request. It must not block the others.

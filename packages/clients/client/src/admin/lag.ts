@@ -63,7 +63,7 @@ export async function groupLag(
   const committed: readonly (CommittedOffset | ShareOffset)[] = isShared
     ? await shareOffsets(engine, groupId, options)
     : await committedOffsets(engine, groupId, options)
-  const rows = new Map<string, Row>(
+  const rows = new Map<string, GroupPartition>(
     committed.map((one) => [partitionName(one), { ...one, committed: one, member: null }]),
   )
   for (const member of group.members) {
@@ -77,7 +77,7 @@ export async function groupLag(
       })
     }
   }
-  const sorted = [...rows.values()].filter(only).sort(inOrder)
+  const sorted = [...rows.values()].filter(only).sort(comparePartitions)
   const [starts, ends] = await Promise.all([
     partial(offsets.list(sorted, 'start', options)),
     partial(offsets.list(sorted, 'end', { ...options, isolation: 'committed' })),
@@ -101,14 +101,14 @@ export async function groupLag(
   return outcomes.settle()
 }
 
-interface Row extends TopicPartition {
+interface GroupPartition extends TopicPartition {
   readonly committed: CommittedOffset | ShareOffset | null
   readonly member: GroupMember | null
 }
 
 async function lagOf(
   engine: Engine,
-  { topic, partition, committed, member }: Row,
+  { topic, partition, committed, member }: GroupPartition,
   { start, end }: { readonly start: number; readonly end: number },
   time: boolean,
   options: AdminCallOptions,
@@ -126,22 +126,22 @@ async function lagOf(
 /** Returns the timestamp of the first record from `offset` on, in ms. null if it has none. */
 async function timestampAt(
   engine: Engine,
-  place: TopicPartition,
+  topicPartition: TopicPartition,
   offset: number,
   options: AdminCallOptions,
 ): Promise<number | null> {
   // One byte is enough, because a broker always sends at least one batch.
-  const { bytes } = await fetchBatches(engine, place, offset, 1, { ...options, givesUpAtQuota: true })
+  const { bytes } = await fetchBatches(engine, topicPartition, offset, 1, { ...options, givesUpAtQuota: true })
   for (let at = 0, size = nextBatch(bytes, 0); size > 0; at += size, size = nextBatch(bytes, at)) {
     if (lastOffsetOf(bytes, at) < offset) continue
-    const timestamp = timestampIn(bytes, at, offset) ?? maxTimestampOf(bytes, at)
+    const timestamp = findTimestamp(bytes, at, offset) ?? maxTimestampOf(bytes, at)
     return timestamp < 0 ? null : timestamp
   }
   return null
 }
 
 /** Allocates no record or header objects, because a small compressed batch can hold millions. */
-function timestampIn(bytes: Buffer, at: number, offset: number): number | null {
+function findTimestamp(bytes: Buffer, at: number, offset: number): number | null {
   if (batchMagic(bytes, at) < 2) {
     return readRecords(bytes, at, LIMITS).records?.find((record) => record.offset >= offset)?.timestamp ?? null
   }
@@ -153,6 +153,6 @@ function timestampIn(bytes: Buffer, at: number, offset: number): number | null {
   return null
 }
 
-function inOrder(a: TopicPartition, b: TopicPartition): number {
+function comparePartitions(a: TopicPartition, b: TopicPartition): number {
   return a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1
 }

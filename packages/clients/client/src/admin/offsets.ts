@@ -63,14 +63,14 @@ export class Offsets {
       isolation: option.knownAs(option.oneOf('committed', 'uncommitted'), 'isolationLevel'),
     })
     const partitions = await partitionsOf(this.#engine, selection, options)
-    const found = await this.#ask(partitions, position, options)
+    const found = await this.#listOffsets(partitions, position, options)
     const isTime = typeof position !== 'string'
-    const after = isTime ? partitions.filter((_, index) => isNothing(found[index]!)) : []
-    const ends = after.length === 0 ? [] : await this.#ask(after, 'end', options)
+    const after = isTime ? partitions.filter((_, index) => hasNoOffset(found[index]!)) : []
+    const ends = after.length === 0 ? [] : await this.#listOffsets(after, 'end', options)
     const outcomes = new Outcomes<PartitionOffset>()
     for (const [index, { topic, partition }] of partitions.entries()) {
       const first = found[index]!
-      const result = isTime && isNothing(first) ? ends.shift()! : first
+      const result = isTime && hasNoOffset(first) ? ends.shift()! : first
       if (result instanceof KafkaError) {
         outcomes.fail(partitionName({ topic, partition }), result)
         continue
@@ -81,7 +81,7 @@ export class Offsets {
     return outcomes.settle()
   }
 
-  async #ask(
+  async #listOffsets(
     partitions: readonly TopicPartition[],
     position: OffsetPosition,
     { isolation, ...call }: ListOffsetsOptions,
@@ -90,7 +90,7 @@ export class Offsets {
       typeof position === 'string' ? POSITIONS[position] : { timestamp: BigInt(Number(position)), since: 0 }
     const request = {
       body: (topics: ReadonlyMap<string, readonly TopicPartition[]>, version: number) => {
-        if (version < since) throw tooOld(position)
+        if (version < since) throw unsupportedPositionError(position)
         return ListOffsetsRequestType.create({
           replicaId: -1,
           isolationLevel: isolation === 'committed' ? 1 : 0,
@@ -107,9 +107,9 @@ export class Offsets {
           timeoutMs: 30_000,
         })
       },
-      answers: (response: { topics: readonly { name: string; partitions: readonly FoundOffset[] }[] }) =>
+      partitionResponses: (response: { topics: readonly { name: string; partitions: readonly FoundOffset[] }[] }) =>
         response.topics.flatMap(({ name, partitions: list }) =>
-          list.map((one) => ({ topic: name, partition: one.partitionIndex, answer: one })),
+          list.map((one) => ({ topic: name, partition: one.partitionIndex, partitionResponse: one })),
         ),
     }
     return await callLeaders(this.#engine, ListOffsetsRequestType, partitions, request, call)
@@ -123,11 +123,11 @@ interface FoundOffset {
   readonly timestamp: bigint
 }
 
-function isNothing(result: FoundOffset | KafkaError): boolean {
+function hasNoOffset(result: FoundOffset | KafkaError): boolean {
   return !(result instanceof KafkaError) && result.offset < 0
 }
 
-function tooOld(position: OffsetPosition): KafkaError {
+function unsupportedPositionError(position: OffsetPosition): KafkaError {
   return new KafkaError('UNSUPPORTED_VERSION', `the broker is too old to find the offset "${String(position)}"`, {
     errorCode: ErrorCode.UNSUPPORTED_VERSION,
     request: 'ListOffsets',

@@ -4,7 +4,7 @@ import { brokerError, KafkaError, type KafkaErrorDetails } from '../errors.ts'
 
 export type OneOrMany<T> = T | readonly T[]
 
-export function many<T>(values: OneOrMany<T>): readonly T[] {
+export function toArray<T>(values: OneOrMany<T>): readonly T[] {
   return Array.isArray(values) ? (values as readonly T[]) : [values as T]
 }
 

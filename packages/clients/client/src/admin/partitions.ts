@@ -1,7 +1,7 @@
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { groupBy } from '../group-by.ts'
-import { type AdminCallOptions, many, type OneOrMany } from './partial.ts'
+import { type AdminCallOptions, type OneOrMany, toArray } from './partial.ts'
 
 /** A topic name selects all partitions of the topic. */
 export type PartitionSelection = OneOrMany<string | TopicPartition>
@@ -12,7 +12,7 @@ export async function partitionsOf(
   selection: PartitionSelection,
   { signal }: AdminCallOptions = {},
 ): Promise<TopicPartition[]> {
-  const chosen = many(selection)
+  const chosen = toArray(selection)
   const names = new Set(chosen.filter((one): one is string => typeof one === 'string'))
   const infos = await engine.topics([...names], signal === undefined ? {} : { signal })
   const counts = new Map(infos.map(({ name, partitions }) => [name, partitions.length]))

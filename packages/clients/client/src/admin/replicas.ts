@@ -10,7 +10,7 @@ import type { TopicPartition } from '../engine/call-leaders.ts'
 import { broker, controller } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { CALL_OPTIONS } from './option-names.ts'
-import { type AdminCallOptions, many, type OneOrMany, Outcomes } from './partial.ts'
+import { type AdminCallOptions, type OneOrMany, Outcomes, toArray } from './partial.ts'
 import { byTopic, type PartitionSelection, partitionName, partitionsOf } from './partitions.ts'
 
 export interface Reassignment extends TopicPartition {
@@ -77,7 +77,7 @@ export class Replicas {
   ): Promise<TopicPartition[]> {
     checkOptions('`replicas.reassign`', options, CALL_OPTIONS)
     const type = AlterPartitionReassignmentsRequestType
-    const topics = Array.from(byTopic(many(moves)), ([name, list]) => ({
+    const topics = Array.from(byTopic(toArray(moves)), ([name, list]) => ({
       name,
       partitions: list.map(({ partition, replicas }) => ({
         partitionIndex: partition,
@@ -130,7 +130,7 @@ export class Replicas {
   ): Promise<TopicPartition[]> {
     checkOptions('`replicas.moveToDirectory`', options, CALL_OPTIONS)
     const type = AlterReplicaLogDirsRequestType
-    const topics = Array.from(byTopic(many(partitions)), ([name, list]) => ({
+    const topics = Array.from(byTopic(toArray(partitions)), ([name, list]) => ({
       name,
       partitions: list.map(({ partition }) => partition),
       unknownTags: null,

@@ -84,7 +84,7 @@ export async function setShareOffsets(
   }))
   const body = type.create({ groupId, topics })
   const { errorCode, responses } = await engine.call(type, body, groupCoordinator(groupId), { ...options, errorOf })
-  if (errorCode === ErrorCode.NON_EMPTY_GROUP) throw hasWorkers(groupId, 'AlterShareGroupOffsets')
+  if (errorCode === ErrorCode.NON_EMPTY_GROUP) throw nonEmptyGroupError(groupId, 'AlterShareGroupOffsets')
   const outcomes = new Outcomes<TopicPartition>()
   for (const { topicName: topic, partitions } of responses) {
     for (const { partitionIndex: partition, ...response } of partitions) {
@@ -110,7 +110,7 @@ export async function deleteShareOffsets(
   const type = DeleteShareGroupOffsetsRequestType
   const body = type.create({ groupId, topics: names.map((topicName) => ({ topicName, unknownTags: null })) })
   const { errorCode, responses } = await engine.call(type, body, groupCoordinator(groupId), { ...options, errorOf })
-  if (errorCode === ErrorCode.NON_EMPTY_GROUP) throw hasWorkers(groupId, 'DeleteShareGroupOffsets')
+  if (errorCode === ErrorCode.NON_EMPTY_GROUP) throw nonEmptyGroupError(groupId, 'DeleteShareGroupOffsets')
   const outcomes = new Outcomes<string>()
   for (const { topicName: topic, ...response } of responses) {
     outcomes.take(topic, response, { request: 'DeleteShareGroupOffsets', topic }, () => topic)
@@ -123,7 +123,7 @@ function errorOf({ errorCode }: { readonly errorCode: number }): number {
   return errorCode === ErrorCode.NON_EMPTY_GROUP ? ErrorCode.NONE : errorCode
 }
 
-function hasWorkers(groupId: string, request: string): KafkaError {
+function nonEmptyGroupError(groupId: string, request: string): KafkaError {
   const text = `the share group "${groupId}" has members. Stop its workers first`
   return brokerError(ErrorCode.NON_EMPTY_GROUP, text, { request })
 }

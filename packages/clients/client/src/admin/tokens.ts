@@ -53,14 +53,14 @@ export class Tokens {
       maxLifetimeMs,
       renewers: renewers.map((renewer) => ({ ...principalOf(renewer), unknownTags: null })),
     })
-    const made = await this.#engine.call(type, body, controller, call)
+    const created = await this.#engine.call(type, body, controller, call)
     return {
-      tokenId: made.tokenId,
-      hmac: Buffer.from(made.hmac),
-      owner: `${made.principalType}:${made.principalName}`,
-      issuedAt: made.issueTimestampMs,
-      expiresAt: made.expiryTimestampMs,
-      maxExpiresAt: made.maxTimestampMs,
+      tokenId: created.tokenId,
+      hmac: Buffer.from(created.hmac),
+      owner: `${created.principalType}:${created.principalName}`,
+      issuedAt: created.issueTimestampMs,
+      expiresAt: created.expiryTimestampMs,
+      maxExpiresAt: created.maxTimestampMs,
     }
   }
 

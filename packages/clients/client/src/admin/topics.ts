@@ -17,7 +17,7 @@ import { KafkaError } from '../errors.ts'
 import { type Topic } from '../topic.ts'
 import { Configs } from './configs.ts'
 import { CALL_OPTIONS, CHANGE_OPTIONS } from './option-names.ts'
-import { type AdminCallOptions, many, notController, type OneOrMany, Outcomes } from './partial.ts'
+import { type AdminCallOptions, notController, type OneOrMany, Outcomes, toArray } from './partial.ts'
 import { partitionName } from './partitions.ts'
 
 export interface NewTopic {
@@ -86,7 +86,7 @@ export class Topics {
    */
   async describe(names: OneOrMany<string>, options: AdminCallOptions = {}): Promise<TopicInfo[]> {
     checkOptions('`topics.describe`', options, CALL_OPTIONS)
-    const topics = many(names).map((name) => ({ topicId: ZERO_UUID, name, unknownTags: null }))
+    const topics = toArray(names).map((name) => ({ topicId: ZERO_UUID, name, unknownTags: null }))
     if (topics.length === 0) return []
     const body = MetadataRequestType.create({ topics, allowAutoTopicCreation: false })
     const response = await this.#engine.call(MetadataRequestType, body, anyBroker, options)
@@ -104,10 +104,10 @@ export class Topics {
    */
   async create(topics: OneOrMany<string | NewTopic>, options: ChangeOptions = {}): Promise<CreatedTopic[]> {
     checkOptions('`topics.create`', options, CHANGE_OPTIONS)
-    for (const topic of many(topics)) if (typeof topic !== 'string') checkOptions('a topic', topic, NEW_TOPIC_FIELDS)
-    const wanted = many(topics).map(creatable)
+    for (const topic of toArray(topics)) if (typeof topic !== 'string') checkOptions('a topic', topic, NEW_TOPIC_FIELDS)
+    const requested = toArray(topics).map(toCreatableTopic)
     let lacksDefaults = false
-    const request = (list: Creatable[]): Promise<CreateTopicsResponse> => {
+    const request = (list: CreatableTopic[]): Promise<CreateTopicsResponse> => {
       const body = (version: number): CreateTopicsRequest => {
         lacksDefaults = version < BROKER_DEFAULTS_VERSION && list.some(usesDefaults)
         return CreateTopicsRequestType.create({
@@ -119,8 +119,8 @@ export class Topics {
       const errorOf = (found: CreateTopicsResponse): number => notController(found.topics)
       return this.#engine.call(CreateTopicsRequestType, body, controller, { ...options, errorOf })
     }
-    let response = await request(wanted)
-    if (lacksDefaults) response = await request(await this.#withDefaults(wanted, options))
+    let response = await request(requested)
+    if (lacksDefaults) response = await request(await this.#withDefaults(requested, options))
     const outcomes = new Outcomes<CreatedTopic>()
     for (const topic of response.topics) {
       const { name, topicId: id, numPartitions: partitions, replicationFactor } = topic
@@ -131,7 +131,7 @@ export class Topics {
   }
 
   /** Brokers before 2.4 do not use their own defaults for new topics. */
-  async #withDefaults(topics: readonly Creatable[], { signal }: AdminCallOptions): Promise<Creatable[]> {
+  async #withDefaults(topics: readonly CreatableTopic[], { signal }: AdminCallOptions): Promise<CreatableTopic[]> {
     const [brokerId] = this.#engine.metadata.brokers.keys()
     const keys = ['num.partitions', 'default.replication.factor']
     const options = { keys, ...(signal && { signal }) }
@@ -154,7 +154,7 @@ export class Topics {
    */
   async delete(names: OneOrMany<string>, options: AdminCallOptions = {}): Promise<string[]> {
     checkOptions('`topics.delete`', options, CALL_OPTIONS)
-    const topicNames = [...many(names)]
+    const topicNames = [...toArray(names)]
     const topics = topicNames.map((name) => ({ name, topicId: ZERO_UUID, unknownTags: null }))
     const response = await this.#engine.call(
       DeleteTopicsRequestType,
@@ -206,7 +206,7 @@ export class Topics {
     options: AdminCallOptions = {},
   ): Promise<(TopicPartition & { readonly offset: number })[]> {
     checkOptions('`topics.deleteRecords`', options, CALL_OPTIONS)
-    const partitions = many(before)
+    const partitions = toArray(before)
     const results = await callLeaders(
       this.#engine,
       DeleteRecordsRequestType,
@@ -225,9 +225,9 @@ export class Topics {
             })),
             timeoutMs: SERVER_TIMEOUT_MS,
           }),
-        answers: (response) =>
+        partitionResponses: (response) =>
           response.topics.flatMap(({ name, partitions: list }) =>
-            list.map((one) => ({ topic: name, partition: one.partitionIndex, answer: one })),
+            list.map((one) => ({ topic: name, partition: one.partitionIndex, partitionResponse: one })),
           ),
       },
       options,
@@ -242,16 +242,16 @@ export class Topics {
   }
 }
 
-type Creatable = CreateTopicsRequest['topics'][number]
+type CreatableTopic = CreateTopicsRequest['topics'][number]
 
 /** From this version on, a topic can have -1 partitions or replicas, and the broker takes its defaults. */
 const BROKER_DEFAULTS_VERSION = 4
 
-function usesDefaults({ assignments, numPartitions, replicationFactor }: Creatable): boolean {
+function usesDefaults({ assignments, numPartitions, replicationFactor }: CreatableTopic): boolean {
   return assignments.length === 0 && (numPartitions === -1 || replicationFactor === -1)
 }
 
-function creatable(topic: string | NewTopic): Creatable {
+function toCreatableTopic(topic: string | NewTopic): CreatableTopic {
   const { name, partitions, replicationFactor, assignments, configs }: NewTopic =
     typeof topic === 'string' ? { name: topic } : topic
   return {

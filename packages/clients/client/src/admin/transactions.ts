@@ -109,9 +109,9 @@ export class Transactions {
             unknownTags: null,
           })),
         }),
-      answers: ({ topics }: DescribeProducersResponse) =>
+      partitionResponses: ({ topics }: DescribeProducersResponse) =>
         topics.flatMap(({ name, partitions: list }) =>
-          list.map((one) => ({ topic: name, partition: one.partitionIndex, answer: one })),
+          list.map((one) => ({ topic: name, partition: one.partitionIndex, partitionResponse: one })),
         ),
     }
     const results = await callLeaders(this.#engine, DescribeProducersRequestType, partitions, request, options)

@@ -25,10 +25,10 @@ export class AssignedPartition {
   /**
    * Records that the application did not process, for example because the partition was paused. They are redelivered.
    */
-  #returned: ConsumerRecord[] = []
+  #requeued: ConsumerRecord[] = []
   #bufferedBytes = 0
   /** The offset of the last corrupt batch, and how many times it was fetched. */
-  #damage = { offset: -1, times: 0 }
+  #corruption = { offset: -1, times: 0 }
   #paused = false
   #postponed = false
   #held = false
@@ -148,7 +148,7 @@ export class AssignedPartition {
   /** The offset of the next record for the application. -1 while unknown. */
   get position(): number {
     if (this.start !== null) return -1
-    return this.#returned.length > 0 ? this.#returned[0]!.offset : this.#reader.position
+    return this.#requeued.length > 0 ? this.#requeued[0]!.offset : this.#reader.position
   }
 
   /** True while the application processes records of this partition. */
@@ -162,7 +162,7 @@ export class AssignedPartition {
 
   /** True if there may be records for the application. */
   get hasRecords(): boolean {
-    return this.#chunks.length > 0 || this.#returned.length > 0
+    return this.#chunks.length > 0 || this.#requeued.length > 0
   }
 
   get isDeliverable(): boolean {
@@ -174,7 +174,7 @@ export class AssignedPartition {
     this.version++
     this.outOfRange = -1
     this.#postponed = false
-    this.#returned = []
+    this.#requeued = []
     this.start = typeof start === 'number' ? null : start
     this.processed = typeof start === 'number' ? start : -1
     this.processedEpoch = leaderEpoch
@@ -206,7 +206,7 @@ export class AssignedPartition {
       last = at
       at += size
     }
-    if (last < 0) throw this.#corrupt('the response has no whole batch')
+    if (last < 0) throw this.#corruptionError('the response has no whole batch')
     const old = batchMagic(bytes, last) < 2
     this.fetchOffset = Math.max(this.fetchOffset, (old ? lastOffsetOf(bytes, last) : batchLastOffset(bytes, last)) + 1)
     this.fetchedEpoch = old ? -1 : batchLeaderEpoch(bytes, last)
@@ -226,9 +226,9 @@ export class AssignedPartition {
   }
 
   #read(limit: number): ConsumerRecord[] {
-    if (this.#returned.length > 0) {
-      const returned = this.#returned
-      this.#returned = []
+    if (this.#requeued.length > 0) {
+      const returned = this.#requeued
+      this.#requeued = []
       return returned
     }
     const records: ConsumerRecord[] = []
@@ -236,7 +236,7 @@ export class AssignedPartition {
       if (!this.#reading) this.#reader.start(this.#chunks[0]!)
       this.#reading = this.#reader.read(records, limit)
       if (this.#reader.exceedsLimit && this.#onOversizedBatch !== null) this.#skipBatch(this.#onOversizedBatch)
-      if (this.#reader.error !== null) return this.#broken(records, this.#reader.error)
+      if (this.#reader.error !== null) return this.#handleCorruption(records, this.#reader.error)
       if (!this.#reading) this.#bufferedBytes -= this.#chunks.shift()!.bytes.length
       if (this.#reader.isListFull) break
     }
@@ -251,8 +251,8 @@ export class AssignedPartition {
   }
 
   /** Requeues unprocessed records for redelivery. */
-  giveBack(records: readonly ConsumerRecord[]): void {
-    this.#returned = [...records, ...this.#returned]
+  requeue(records: readonly ConsumerRecord[]): void {
+    this.#requeued = [...records, ...this.#requeued]
     this.onChange?.(this)
   }
 
@@ -268,18 +268,18 @@ export class AssignedPartition {
    * Returns the valid records before the corruption. The rest is refetched from the leader, in case it was corrupted in
    * transit. Throws if the corruption persists.
    */
-  #broken(records: ConsumerRecord[], error: string): ConsumerRecord[] {
+  #handleCorruption(records: ConsumerRecord[], error: string): ConsumerRecord[] {
     if (records.length > 0) return records
     const offset = this.#reader.position
-    const times = this.#damage.offset === offset ? this.#damage.times + 1 : 1
-    if (times === MAX_FETCHES || this.#reader.exceedsLimit) throw this.#corrupt(error)
-    this.#damage = { offset, times }
+    const times = this.#corruption.offset === offset ? this.#corruption.times + 1 : 1
+    if (times === MAX_CORRUPT_FETCHES || this.#reader.exceedsLimit) throw this.#corruptionError(error)
+    this.#corruption = { offset, times }
     this.#fetchFrom(offset, -1)
     this.preferredReplica = -1
     return records
   }
 
-  #corrupt(what: string): KafkaError {
+  #corruptionError(what: string): KafkaError {
     const { topic, partition } = this
     const at = this.#reader.position
     const advice = this.#reader.exceedsLimit
@@ -291,7 +291,7 @@ export class AssignedPartition {
 }
 
 /** The maximum number of fetch attempts for a corrupt batch. */
-const MAX_FETCHES = 3
+const MAX_CORRUPT_FETCHES = 3
 
 export function keyOf(topic: string, partition: number): string {
   return `${topic}/${partition}`

@@ -58,13 +58,13 @@ export class Batch<R extends ConsumerRecord<unknown, unknown>> implements Record
   }
 
   get isStale(): boolean {
-    const isStale = this.isVoid || this.from.paused || this.from.withheld
+    const isStale = this.isInvalidated || this.from.paused || this.from.withheld
     this.wasSeenStale ||= isStale
     return isStale
   }
 
   /** True after a seek or the partition's removal, when progress in this batch is irrelevant. */
-  get isVoid(): boolean {
+  get isInvalidated(): boolean {
     return this.from.version !== this.#version
   }
 
@@ -75,7 +75,7 @@ export class Batch<R extends ConsumerRecord<unknown, unknown>> implements Record
   resolve(record: ConsumerRecord<unknown, unknown>): void {
     this.resolvedOffset = record.offset
     // The progress in a removed partition counts if this consumer gets it back. See `GroupStarts`.
-    if (this.isVoid && this.from.removedAtVersion !== this.#version) return
+    if (this.isInvalidated && this.from.removedAtVersion !== this.#version) return
     const next = record.offset === this.raw.at(-1)!.offset ? Math.max(this.#end, record.offset + 1) : record.offset + 1
     this.from.resolve(next, record.leaderEpoch, record.timestamp)
   }

@@ -47,9 +47,9 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   readonly #topics: readonly Subscription[]
   readonly #create: boolean
   readonly #group: GroupSession | null
-  readonly #forms = new Map<string, Topic<unknown, unknown>>()
-  #begun: Promise<void> | null = null
-  #unfollow: () => void = () => {}
+  readonly #typedTopics = new Map<string, Topic<unknown, unknown>>()
+  #started: Promise<void> | null = null
+  #unsubscribeMetadata: () => void = () => {}
   #closing: Promise<void> | null = null
   #isRunning = false
 
@@ -63,13 +63,13 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     this.#settings = fetchSettingsOf(retry?.fetchOptions(options) ?? options, `consumer-${consumers++}`)
     this.#fetcher = new Fetcher(engine, this.#settings, () => this.#feed.wake())
     const spans = new Spans(engine, options.groupId, options.isTraced)
-    this.#feed = new Feed<R>(engine, this.#fetcher, this.#forms, retry, spans)
+    this.#feed = new Feed<R>(engine, this.#fetcher, this.#typedTopics, retry, spans)
     this.#feed.onSkipped = options.onSkipped
     this.#topics = [...(options.topics ?? []), ...(retry?.topics ?? [])]
     this.#create = options.allowAutoTopicCreation ?? true
     const group = groupSettingsOf(options)
     this.#group = group === null ? null : new GroupSession(engine, group, this.#settings, this.#fetcher, this.#feed)
-    for (const topic of this.#topics) this.#learnForm(topic)
+    for (const topic of this.#topics) this.#registerTypedTopic(topic)
     options.signal?.addEventListener('abort', () => this.stop(), { once: true })
     if (options.signal?.aborted === true) this.stop()
   }
@@ -104,7 +104,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    * INVALID_ARGUMENT without a `groupId`.
    */
   get groupMetadata(): ConsumerGroupMetadata {
-    return this.#needGroup().metadata
+    return this.#requireGroup().metadata
   }
 
   /**
@@ -112,14 +112,14 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    * offsets are committed for the group, but the partitions are not shared with other consumers.
    */
   assign(partitions: readonly Assignment[]): void {
-    const wanted = new Map<string, Assignment>()
+    const requested = new Map<string, Assignment>()
     const resumed: TopicPartition[] = []
     for (const one of partitions) {
-      this.#learnForm(one.topic)
-      wanted.set(keyOf(nameOf(one.topic), one.partition), one)
+      this.#registerTypedTopic(one.topic)
+      requested.set(keyOf(nameOf(one.topic), one.partition), one)
     }
-    for (const [key, partition] of this.#fetcher.partitions) if (!wanted.has(key)) this.#fetcher.remove(partition)
-    for (const [key, { topic, partition, offset }] of wanted) {
+    for (const [key, partition] of this.#fetcher.partitions) if (!requested.has(key)) this.#fetcher.remove(partition)
+    for (const [key, { topic, partition, offset }] of requested) {
       const known = this.#fetcher.partitions.get(key)
       if (known !== undefined && offset !== undefined) known.seek(offset)
       if (known !== undefined) continue
@@ -127,7 +127,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
       else this.#add(nameOf(topic), partition, offset ?? 'reset')
     }
     if (resumed.length > 0) this.#group!.read(resumed).catch((error: unknown) => this.#fetcher.fail(error as Error))
-    this.#group?.commitRegularly()
+    this.#group?.startAutoCommit()
     this.#fetcher.wake()
   }
 
@@ -139,7 +139,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    * if the group rebalances without this consumer.
    */
   async commit(what?: ConsumerRecord<unknown, unknown> | readonly OffsetAndMetadata[]): Promise<void> {
-    const group = this.#needGroup()
+    const group = this.#requireGroup()
     if (what === undefined || Array.isArray(what))
       return await group.commit(what as readonly OffsetAndMetadata[] | undefined)
     const { topic, partition, offset, leaderEpoch } = what as ConsumerRecord<unknown, unknown>
@@ -151,7 +151,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    * without a `groupId`.
    */
   committed(partitions: readonly TopicPartition[] = this.assignment): Promise<(OffsetAndMetadata | null)[]> {
-    return this.#needGroup().committed(partitions)
+    return this.#requireGroup().committed(partitions)
   }
 
   /**
@@ -262,7 +262,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
 
   async #close(): Promise<void> {
     this.#feed.stop()
-    this.#unfollow()
+    this.#unsubscribeMetadata()
     try {
       if (this.#group !== null) await this.#group.close()
       else if (this.#isRunning) await this.#feed.settle([...this.#fetcher.partitions.values()], CLOSE_TIMEOUT_MS)
@@ -275,19 +275,19 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
 
   #begin(): Promise<void> {
     if (this.#topics.length === 0 || this.#feed.stopped) return DONE
-    if (this.#group !== null) return this.#group.join(() => this.#topicsNow())
-    this.#begun ??= this.#readAll().catch((error: unknown) => {
-      this.#begun = null
+    if (this.#group !== null) return this.#group.join(() => this.#resolveTopics())
+    this.#started ??= this.#assignAllPartitions().catch((error: unknown) => {
+      this.#started = null
       throw error
     })
-    return this.#begun
+    return this.#started
   }
 
   /**
    * Returns the names of all topics in the subscription, including those that match a pattern. Throws if a topic is
    * missing.
    */
-  async #topicsNow(): Promise<string[]> {
+  async #resolveTopics(): Promise<string[]> {
     const patterns = this.#topics.filter((topic) => topic instanceof RegExp)
     const names = new Set(this.#topics.flatMap((topic) => (topic instanceof RegExp ? [] : nameOf(topic))))
     for (const name of (await this.#feed.retry?.redriveTopics(this.#create)) ?? []) names.add(name)
@@ -303,7 +303,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    * Without a group, this consumer reads all partitions of its topics. It reads partitions that are added later from
    * their start.
    */
-  async #readAll(): Promise<void> {
+  async #assignAllPartitions(): Promise<void> {
     const names = this.#topics.map(nameOf)
     const addMissing = (start: StartOffset | 'reset'): void => {
       if (this.#feed.stopped) return
@@ -316,12 +316,12 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     await this.#engine.topics(names, { create: this.#create })
     if (this.#feed.stopped) return
     addMissing('reset')
-    this.#unfollow = this.#engine.metadata.onChange((change) => {
+    this.#unsubscribeMetadata = this.#engine.metadata.onChange((change) => {
       if (change === 'refresh') addMissing('earliest')
     })
   }
 
-  #needGroup(): GroupSession {
+  #requireGroup(): GroupSession {
     if (this.#group !== null) return this.#group
     throw new KafkaError('INVALID_ARGUMENT', 'this consumer has no group, so it cannot commit offsets: set `groupId`')
   }
@@ -339,8 +339,8 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     )
   }
 
-  #learnForm(topic: Subscription): void {
-    if (typeof topic !== 'string' && !(topic instanceof RegExp)) this.#forms.set(topic.name, topic)
+  #registerTypedTopic(topic: Subscription): void {
+    if (typeof topic !== 'string' && !(topic instanceof RegExp)) this.#typedTopics.set(topic.name, topic)
   }
 
   #partition({ topic, partition }: TopicPartition): AssignedPartition {

@@ -11,7 +11,7 @@ export interface Deserialized {
   readonly error: KafkaError | null
 }
 
-type Changeable = Omit<ConsumerRecord, 'key' | 'value'> & { key: unknown; value: unknown }
+type MutableRecord = Omit<ConsumerRecord, 'key' | 'value'> & { key: unknown; value: unknown }
 
 export function deserialize(
   topic: Topic<unknown, unknown>,
@@ -21,13 +21,13 @@ export function deserialize(
   const records: ConsumerRecord<unknown, unknown>[] = []
   const slow: Promise<void>[] = []
   let error: KafkaError | null = null
-  const cut = (index: number, why: KafkaError): void => {
+  const cut = (index: number, reason: KafkaError): void => {
     if (index >= records.length && error !== null) return
     records.length = index
-    error = why
+    error = reason
   }
   for (const [i, record] of raw.entries()) {
-    const one: Changeable = { ...record }
+    const one: MutableRecord = { ...record }
     records.push(one)
     for (const part of ['key', 'value'] as const) {
       const bytes = record[part]
@@ -43,10 +43,10 @@ export function deserialize(
           const store = (value: unknown): void => {
             one[part] = value
           }
-          slow.push(result.then(store, (cause: unknown) => cut(i, unreadable(part, record, cause))))
+          slow.push(result.then(store, (cause: unknown) => cut(i, deserializationError(part, record, cause))))
         } else one[part] = result
       } catch (cause) {
-        cut(i, unreadable(part, record, cause))
+        cut(i, deserializationError(part, record, cause))
       }
     }
     if (error !== null) break
@@ -68,11 +68,15 @@ export function isTemporary(cause: unknown): boolean {
   return (cause as SerdeFailure)?.retriable === true
 }
 
-function unreadable(part: 'key' | 'value', { topic, partition, offset }: ConsumerRecord, cause: unknown): KafkaError {
-  const why = cause instanceof Error ? cause.message : String(cause)
-  if (lacksRegistry(cause)) return new KafkaError('INVALID_ARGUMENT', why, { topic, partition, cause })
+function deserializationError(
+  part: 'key' | 'value',
+  { topic, partition, offset }: ConsumerRecord,
+  cause: unknown,
+): KafkaError {
+  const reason = cause instanceof Error ? cause.message : String(cause)
+  if (lacksRegistry(cause)) return new KafkaError('INVALID_ARGUMENT', reason, { topic, partition, cause })
   const message =
-    `the ${part} of the record at offset ${offset} of topic "${topic}" partition ${partition} cannot be read: ${why}. ` +
+    `the ${part} of the record at offset ${offset} of topic "${topic}" partition ${partition} cannot be read: ${reason}. ` +
     `To skip this record, seek to offset ${offset + 1}.`
   return new KafkaError('INVALID_RECORD', message, { topic, partition, cause })
 }

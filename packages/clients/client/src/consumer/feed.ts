@@ -11,7 +11,7 @@ import type { ConsumerRecord } from './record.ts'
 import type { RetryPolicy } from './retry.ts'
 
 /** The maximum batch size when records are delivered individually. */
-export const RECORDS_AT_A_TIME = 500
+export const MAX_POLL_RECORDS = 500
 const YIELD_INTERVAL_MS = 1
 
 /**
@@ -22,7 +22,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   readonly #clock: Clock
   readonly #registry: RegistryConnection | undefined
   readonly #fetcher: Fetcher
-  readonly #forms: ReadonlyMap<string, Topic<unknown, unknown>>
+  readonly #typedTopics: ReadonlyMap<string, Topic<unknown, unknown>>
   /** The handling of records whose processing fails. null if such a failure stops the consumer. */
   readonly retry: RetryPolicy | null
   readonly spans: Spans
@@ -36,7 +36,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   constructor(
     engine: Engine,
     fetcher: Fetcher,
-    forms: ReadonlyMap<string, Topic<unknown, unknown>>,
+    typedTopics: ReadonlyMap<string, Topic<unknown, unknown>>,
     retry: RetryPolicy | null,
     spans: Spans,
   ) {
@@ -45,7 +45,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     this.#clock = engine.world.clock
     this.#registry = engine.options.registry
     this.#fetcher = fetcher
-    this.#forms = forms
+    this.#typedTopics = typedTopics
   }
 
   get stopped(): boolean {
@@ -69,7 +69,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   async take(limit: number, isOver: () => boolean = never): Promise<Batch<R> | null> {
     // Yield periodically, or a handler that never awaits would starve socket I/O. Yielding after every batch would be
     // too expensive with many small batches.
-    if (this.#recordsSinceYield >= RECORDS_AT_A_TIME || this.#clock.monotonic() >= this.#yieldAt) {
+    if (this.#recordsSinceYield >= MAX_POLL_RECORDS || this.#clock.monotonic() >= this.#yieldAt) {
       await new Promise<void>((resolve) => this.#clock.defer(resolve))
       this.#recordsSinceYield = 0
       this.#yieldAt = this.#clock.monotonic() + YIELD_INTERVAL_MS
@@ -89,7 +89,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   /** Releases a batch. Records after the first `done` are redelivered. */
   release(batch: Batch<R>, done: number): void {
     const partition = batch.from
-    if (!batch.isVoid && done < batch.raw.length) partition.giveBack(batch.raw.slice(done))
+    if (!batch.isInvalidated && done < batch.raw.length) partition.requeue(batch.raw.slice(done))
     partition.held = false
     this.wake()
   }
@@ -137,7 +137,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   async #read(partition: AssignedPartition, limit: number): Promise<Batch<R> | null> {
     const { position: before } = partition
     const isProcessed = partition.processed === before
-    const raw = this.#due(partition, partition.read(limit))
+    const raw = this.#takeDue(partition, partition.read(limit))
     this.#fetcher.wake()
     if (raw.length === 0) {
       // Skip offsets such as transaction markers, or the group would always lag by one.
@@ -149,20 +149,21 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     partition.held = true
     partition.activity++
     const shown = this.retry === null ? raw : raw.map((record) => this.retry!.original(record))
-    const form = this.#forms.get(shown[0]!.topic)
-    const refusal = this.retry?.refusalOf(raw[0]!) ?? null
-    if (form === undefined && refusal === null) return new Batch<R>(partition, raw, shown as readonly unknown[] as R[])
+    const typedTopic = this.#typedTopics.get(shown[0]!.topic)
+    const refusal = this.retry?.validateRedriven(raw[0]!) ?? null
+    if (typedTopic === undefined && refusal === null)
+      return new Batch<R>(partition, raw, shown as readonly unknown[] as R[])
     const { version } = partition
-    let result = refusal === null ? deserialize(form!, shown, this.#registry) : { records: [], error: refusal }
+    let result = refusal === null ? deserialize(typedTopic!, shown, this.#registry) : { records: [], error: refusal }
     if (result instanceof Promise) result = await result
     const { records, error } = result as Deserialized & { readonly records: R[] }
     if (partition.version === version) {
       if (error === null) return new Batch<R>(partition, raw, records)
-      partition.giveBack(raw.slice(records.length))
+      partition.requeue(raw.slice(records.length))
       if (records.length > 0) return new Batch<R>(partition, raw.slice(0, records.length), records)
     }
     try {
-      if (error !== null && partition.version === version) await this.#unreadable(partition, error)
+      if (error !== null && partition.version === version) await this.#handleUnreadable(partition, error)
     } finally {
       partition.held = false
       this.wake()
@@ -170,15 +171,15 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     return null
   }
 
-  async #unreadable(partition: AssignedPartition, error: KafkaError): Promise<void> {
+  async #handleUnreadable(partition: AssignedPartition, error: KafkaError): Promise<void> {
     if (this.retry === null || lacksRegistry(error.cause)) throw error
     const { version } = partition
     const [bad, ...others] = partition.read(1)
     const span = this.spans.process(this.retry.original(bad!))
     span?.fail(error)
-    await this.retry.putAside(bad!, error, isTemporary(error.cause), span)
+    await this.retry.routeFailure(bad!, error, isTemporary(error.cause), span)
     if (partition.version !== version) return
-    partition.giveBack(others)
+    partition.requeue(others)
     partition.resolve(bad!.offset + 1, bad!.leaderEpoch, bad!.timestamp)
   }
 
@@ -186,7 +187,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
    * Returns the leading records whose retry delay has elapsed. They all come from one original topic, because serdes
    * differ between topics.
    */
-  #due(partition: AssignedPartition, raw: readonly ConsumerRecord[]): readonly ConsumerRecord[] {
+  #takeDue(partition: AssignedPartition, raw: readonly ConsumerRecord[]): readonly ConsumerRecord[] {
     const { retry } = this
     if (retry === null || raw.length === 0 || !retry.owns(partition.topic)) return raw
     const now = this.#clock.now()
@@ -194,10 +195,10 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     const isNext = (record: ConsumerRecord): boolean =>
       retry.dueAt(record) <= now &&
       retry.original(record).topic === first &&
-      (record === raw[0] || retry.refusalOf(record) === null)
+      (record === raw[0] || retry.validateRedriven(record) === null)
     const end = raw.findIndex((record) => !isNext(record))
     if (end < 0) return raw
-    partition.giveBack(raw.slice(end))
+    partition.requeue(raw.slice(end))
     if (end === 0) this.#postpone(partition, retry.dueAt(raw[0]!))
     return raw.slice(0, end)
   }

@@ -38,10 +38,10 @@ export class FetchSession {
   #id = 0
   #epoch = 0
   /** The partitions of the next request. Those that advanced last come last, so that a size limit starves none. */
-  readonly #wanted = new Map<string, FetchTarget>()
+  readonly #desired = new Map<string, FetchTarget>()
   /** The partitions of the latest request, including those that the broker remembers from earlier ones. */
   readonly #sent = new Map<string, FetchTarget>()
-  /** The keys at which `#wanted` and `#sent` may differ. */
+  /** The keys at which `#desired` and `#sent` may differ. */
   readonly #changed = new Set<string>()
   readonly #topicNames = new Map<Uuid, string>()
 
@@ -50,7 +50,7 @@ export class FetchSession {
   }
 
   get isEmpty(): boolean {
-    return this.#wanted.size === 0
+    return this.#desired.size === 0
   }
 
   /** The partitions of the latest request. */
@@ -66,14 +66,14 @@ export class FetchSession {
   /** Adds or updates a partition, from the next request on. */
   set(target: FetchTarget): void {
     const { key } = target.partition
-    if (isSame(this.#wanted.get(key), target)) return
-    this.#wanted.delete(key)
-    this.#wanted.set(key, target)
+    if (isSame(this.#desired.get(key), target)) return
+    this.#desired.delete(key)
+    this.#desired.set(key, target)
     this.#changed.add(key)
   }
 
   delete({ key }: AssignedPartition): void {
-    if (this.#wanted.delete(key)) this.#changed.add(key)
+    if (this.#desired.delete(key)) this.#changed.add(key)
   }
 
   /** True if the latest request asks for the records that the partition needs next. */
@@ -105,7 +105,7 @@ export class FetchSession {
         sessionId,
         sessionEpoch,
         topics: this.#topics(updated, version),
-        forgottenTopicsData: forget(forgotten, version),
+        forgottenTopicsData: toForgottenTopics(forgotten, version),
       })
   }
 
@@ -114,21 +114,21 @@ export class FetchSession {
     let updated: FetchTarget[] = []
     let forgotten: FetchTarget[] = []
     for (const key of this.#changed) {
-      const wanted = this.#wanted.get(key)
+      const desired = this.#desired.get(key)
       const sent = this.#sent.get(key)
-      if (wanted === undefined) {
+      if (desired === undefined) {
         if (sent !== undefined) forgotten.push(sent)
         this.#sent.delete(key)
-      } else if (!isSame(sent, wanted)) {
+      } else if (!isSame(sent, desired)) {
         // The topic was recreated, or an upgrade has given it an id.
-        if (sent !== undefined && sent.topicId !== wanted.topicId) this.reset()
-        updated.push(wanted)
-        this.#sent.set(key, wanted)
+        if (sent !== undefined && sent.topicId !== desired.topicId) this.reset()
+        updated.push(desired)
+        this.#sent.set(key, desired)
       }
     }
     this.#changed.clear()
     if (this.#epoch === 0) {
-      updated = [...this.#wanted.values()]
+      updated = [...this.#desired.values()]
       forgotten = []
       this.#topicNames.clear()
     }
@@ -190,7 +190,7 @@ function isSame(a: FetchTarget | undefined, b: FetchTarget): boolean {
   )
 }
 
-function forget(sent: readonly FetchTarget[], version: number): FetchRequest['forgottenTopicsData'] {
+function toForgottenTopics(sent: readonly FetchTarget[], version: number): FetchRequest['forgottenTopicsData'] {
   const topics = new Map<string, FetchRequest['forgottenTopicsData'][number]>()
   for (const { partition, topicId } of sent) {
     // If a topic was recreated, there may be two topics with the same name. So use the id.

@@ -16,7 +16,7 @@ import type { FetchSettings } from './options.ts'
 import { resolveOffsets } from './start-offsets.ts'
 
 /** The fetch state for one broker. */
-interface Source {
+interface BrokerFetchState {
   readonly session: FetchSession
   waiting: boolean
   /** Partitions that probably have records on the broker, but are missing from the request that it holds. */
@@ -40,7 +40,7 @@ export class Fetcher {
   readonly #engine: Engine
   readonly #settings: FetchSettings
   readonly #partitions = new Map<string, AssignedPartition>()
-  readonly #sources = new Map<number, Source>()
+  readonly #sources = new Map<number, BrokerFetchState>()
   /** Partitions to re-evaluate before the next requests. */
   readonly #dirty = new Set<AssignedPartition>()
   #allDirty = false
@@ -57,7 +57,7 @@ export class Fetcher {
   /** A partition is fetched while it has fewer buffered bytes than this. */
   #prefetchBytes = 0
   readonly #onChange: () => void
-  #unfollow: (() => void) | null = null
+  #unsubscribeMetadata: (() => void) | null = null
   #resolving = false
   #scheduled = false
   #timer: Timer | null = null
@@ -91,7 +91,7 @@ export class Fetcher {
     partition.onChange = this.#track
     this.#track(partition)
     if (this.#closed) return
-    this.#unfollow ??= this.#engine.metadata.onChange((change) => {
+    this.#unsubscribeMetadata ??= this.#engine.metadata.onChange((change) => {
       if (change === 'refresh') this.#checkTopicIds()
       this.#reviewAll()
     })
@@ -122,7 +122,7 @@ export class Fetcher {
     partition.fetchGeneration++
     for (const set of [this.#ready, this.#unpositioned, this.#toResolve]) set.delete(partition)
     this.#account(partition, 0)
-    this.#withdraw(partition)
+    this.#removeFromSession(partition)
   }
 
   #account(partition: AssignedPartition, bytes: number): void {
@@ -164,13 +164,13 @@ export class Fetcher {
 
   close(): void {
     this.#closed = true
-    this.#unfollow?.()
+    this.#unsubscribeMetadata?.()
     this.#timer?.cancel()
     this.#engine.closeLane(this.#settings.lane)
-    this.#engine.closeLane(this.#hurryLane)
+    this.#engine.closeLane(this.#urgentLane)
   }
 
-  get #hurryLane(): string {
+  get #urgentLane(): string {
     return `${this.#settings.lane}-now`
   }
 
@@ -234,10 +234,10 @@ export class Fetcher {
     this.#toResolve.delete(partition)
     if (partition.notBefore > now) this.#reviewAllAt(partition.notBefore)
     const isSuspended = partition.paused || partition.withheld || partition.notBefore > now
-    if (isSuspended || partition.bufferedBytes >= this.#prefetchBytes) this.#withdraw(partition)
-    else if (partition.start === null) this.#enlist(partition, now)
+    if (isSuspended || partition.bufferedBytes >= this.#prefetchBytes) this.#removeFromSession(partition)
+    else if (partition.start === null) this.#addToSession(partition, now)
     else {
-      this.#withdraw(partition)
+      this.#removeFromSession(partition)
       // A partition without a leader must not delay the start offsets of the others.
       const isOffline = this.#engine.metadata.topic(partition.topic)?.partitions[partition.partition]?.leader === -1
       if (isOffline) this.#retryLater(partition)
@@ -246,14 +246,14 @@ export class Fetcher {
   }
 
   /** Leaves the partition out of future requests. The response to a request in flight still counts. */
-  #withdraw(partition: AssignedPartition): void {
+  #removeFromSession(partition: AssignedPartition): void {
     const source = this.#sources.get(partition.sourceId)
     source?.session.delete(partition)
     source?.urgent.delete(partition)
   }
 
   /** Includes the partition in the next request to its leader or preferred replica. */
-  #enlist(partition: AssignedPartition, now: number): void {
+  #addToSession(partition: AssignedPartition, now: number): void {
     const { metadata } = this.#engine
     const leader = metadata.leader(partition.topic, partition.partition)
     if (leader === null || !metadata.brokers.has(leader.leader)) {
@@ -277,9 +277,9 @@ export class Fetcher {
     if (source.waiting && !partition.caughtUp && !source.session.covers(partition)) source.urgent.set(partition, target)
   }
 
-  #moveTo(partition: AssignedPartition, id: number): Source {
+  #moveTo(partition: AssignedPartition, id: number): BrokerFetchState {
     if (partition.sourceId !== id) {
-      this.#withdraw(partition)
+      this.#removeFromSession(partition)
       partition.sourceId = id
       partition.fetchGeneration++
     }
@@ -291,7 +291,7 @@ export class Fetcher {
     return source
   }
 
-  #fetch(id: number, source: Source, maxBytes: number): void {
+  #fetch(id: number, source: BrokerFetchState, maxBytes: number): void {
     if (!source.waiting && !source.session.isEmpty) {
       source.waiting = true
       source.urgent.clear()
@@ -300,13 +300,13 @@ export class Fetcher {
       source.immediate = new FetchSession(this.#settings)
       for (const [partition, target] of source.urgent) {
         source.immediate.set(target)
-        this.#withdraw(partition)
+        this.#removeFromSession(partition)
       }
       void this.#send(id, source, source.immediate, maxBytes)
     }
   }
 
-  async #send(id: number, source: Source, session: FetchSession, maxBytes: number): Promise<void> {
+  async #send(id: number, source: BrokerFetchState, session: FetchSession, maxBytes: number): Promise<void> {
     const immediate = session === source.immediate
     const body = session.request(maxBytes, immediate)
     const { lane, fetchMaxWaitMs } = this.#settings
@@ -314,15 +314,15 @@ export class Fetcher {
     try {
       const response = await this.#engine.attempt(FetchRequestType, body, broker(id), {
         ...session.versionLimit,
-        lane: immediate ? this.#hurryLane : lane,
+        lane: immediate ? this.#urgentLane : lane,
         timeoutMs: requestTimeoutMs + fetchMaxWaitMs,
         errorOf: () => ErrorCode.NONE,
       })
-      if (session.accept(response)) this.#accept(response, session)
+      if (session.accept(response)) this.#handleResponse(response, session)
     } catch (error) {
       if (this.#closed) return
       session.reset()
-      this.#failed(error, session)
+      this.#handleFetchError(error, session)
     }
     if (immediate) {
       source.immediate = null
@@ -331,7 +331,7 @@ export class Fetcher {
     this.wake()
   }
 
-  #failed(error: unknown, session: FetchSession): void {
+  #handleFetchError(error: unknown, session: FetchSession): void {
     if (!(error instanceof KafkaError) || !error.retriable) {
       this.fail(error as Error)
       return
@@ -353,12 +353,12 @@ export class Fetcher {
   #retryLater(partition: AssignedPartition): void {
     const delayMs = backoffMs(partition.failures++, RETRY_MS, MAX_RETRY_MS)
     partition.notBefore = this.#engine.world.clock.monotonic() + delayMs
-    this.#withdraw(partition)
+    this.#removeFromSession(partition)
     this.#reviewAllAt(partition.notBefore)
     this.#engine.refresh([partition.topic]).catch(() => {})
   }
 
-  #accept(response: FetchResponse, session: FetchSession): void {
+  #handleResponse(response: FetchResponse, session: FetchSession): void {
     let total = 0
     for (const topic of response.responses) {
       for (const { records } of topic.partitions) total += records?.length ?? 0
@@ -374,8 +374,8 @@ export class Fetcher {
           partition.topicId = topic.topicId
           isBound = true
         }
-        if (data.errorCode !== ErrorCode.NONE) this.#refused(partition, data, response)
-        else news = this.#take(partition, data, total) || news
+        if (data.errorCode !== ErrorCode.NONE) this.#handlePartitionError(partition, data, response)
+        else news = this.#handlePartitionData(partition, data, total) || news
       }
     }
     // The metadata may have changed while the request was in flight.
@@ -384,7 +384,7 @@ export class Fetcher {
   }
 
   /** Returns true if there are new records. */
-  #take(partition: AssignedPartition, data: FetchResponsePartitionData, total: number): boolean {
+  #handlePartitionData(partition: AssignedPartition, data: FetchResponsePartitionData, total: number): boolean {
     partition.failures = 0
     partition.highWatermark = data.highWatermark
     partition.lastStableOffset = data.lastStableOffset
@@ -412,12 +412,12 @@ export class Fetcher {
     if (bytes.length === 0) return false
     const aborted = this.#settings.isolationLevel === 'read_committed' ? (data.abortedTransactions ?? []) : null
     // Copy small slices, which would otherwise retain the whole response buffer.
-    const own = bytes.length * SMALL_PART < total ? Buffer.from(bytes) : bytes
+    const own = bytes.length * COPY_RATIO < total ? Buffer.from(bytes) : bytes
     partition.add({ bytes: own, aborted })
     return true
   }
 
-  #refused(partition: AssignedPartition, data: FetchResponsePartitionData, response: FetchResponse): void {
+  #handlePartitionError(partition: AssignedPartition, data: FetchResponsePartitionData, response: FetchResponse): void {
     const { errorCode, currentLeader } = data
     const { topic, partition: index } = partition
     const fromFollower = partition.preferredReplica >= 0
@@ -454,4 +454,4 @@ const RETRY_MS = 100
 const MAX_RETRY_MS = 1000
 /** How long a preferred read replica stays valid, as in Kafka's client. */
 const PREFERRED_REPLICA_MS = 300_000
-const SMALL_PART = 4
+const COPY_RATIO = 4

@@ -46,15 +46,15 @@ export async function readRanges(
     open.delete(key)
     if (open.size === 0) consumer.stop()
   }
-  const look = (): Timer =>
+  const scheduleCompletionCheck = (): Timer =>
     clock.schedule(POLL_INTERVAL_MS, () => {
-      timer = look()
+      timer = scheduleCompletionCheck()
       if (busy) return
       for (const [key, range] of open) {
         if (range.to !== null && (consumer.position(range) ?? -1) >= range.to) finish(key)
       }
     })
-  let timer = look()
+  let timer = scheduleCompletionCheck()
   try {
     await consumer.run({
       eachBatch: async ({ records }) => {
@@ -64,8 +64,8 @@ export async function readRanges(
         const range = open.get(key)
         if (range !== undefined) {
           const { to } = range
-          const wanted = to === null ? records : records.filter(({ offset }) => offset < to)
-          if (wanted.length > 0 && (await each(wanted)) !== null) consumer.stop()
+          const inRange = to === null ? records : records.filter(({ offset }) => offset < to)
+          if (inRange.length > 0 && (await each(inRange)) !== null) consumer.stop()
           else if (to !== null && records.at(-1)!.offset >= to - 1) finish(key)
         }
         busy = false

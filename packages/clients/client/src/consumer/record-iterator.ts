@@ -1,6 +1,6 @@
 import type { OpenSpan } from '../tracing/spans.ts'
 import type { Batch } from './batch.ts'
-import { type Feed, RECORDS_AT_A_TIME } from './feed.ts'
+import { type Feed, MAX_POLL_RECORDS } from './feed.ts'
 import type { ConsumerRecord } from './record.ts'
 
 /**
@@ -46,7 +46,7 @@ export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implemen
     await this.#begin()
     for (;;) {
       this.#release()
-      const batch = await this.#feed.take(RECORDS_AT_A_TIME)
+      const batch = await this.#feed.take(MAX_POLL_RECORDS)
       if (batch === null) return { done: true, value: undefined }
       this.#batch = batch
       this.#next = 0

@@ -125,7 +125,7 @@ export class RetryPolicy {
    * Whoever may write to one dead letter topic can forge the group and the origin of a record there. Returns an error
    * for a redriven record that cannot have failed in this group.
    */
-  refusalOf(raw: ConsumerRecord): KafkaError | null {
+  validateRedriven(raw: ConsumerRecord): KafkaError | null {
     const from = raw.headers[HEADER.redrivenFrom]
     if (from === undefined || raw.topic !== this.#redriveTopic) return null
     const { topic } = this.original(raw)
@@ -159,7 +159,8 @@ export class RetryPolicy {
         return
       } catch (error) {
         const again = !isNonRetriable(error)
-        if (!again || failed + 1 >= attempts || isStale()) return await this.putAside(raw, error, again, span, attempt)
+        if (!again || failed + 1 >= attempts || isStale())
+          return await this.routeFailure(raw, error, again, span, attempt)
         await sleep(this.#engine.world.clock, backoffMs(failed, RETRY_MS, MAX_RETRY_MS))
       }
     }
@@ -170,7 +171,7 @@ export class RetryPolicy {
    * useless, so the record goes to the dead letter topic. Throws the error if there is no such topic. The record
    * stays in the trace of `span`, the failed attempt.
    */
-  async putAside(
+  async routeFailure(
     raw: ConsumerRecord,
     error: unknown,
     again: boolean,

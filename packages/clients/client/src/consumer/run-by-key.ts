@@ -1,5 +1,5 @@
 import type { Batch } from './batch.ts'
-import { type Feed, RECORDS_AT_A_TIME } from './feed.ts'
+import { type Feed, MAX_POLL_RECORDS } from './feed.ts'
 import type { ConsumerRecord } from './record.ts'
 
 type AnyRecord = ConsumerRecord<unknown, unknown>
@@ -15,8 +15,8 @@ export class KeyedRun<R extends AnyRecord> {
   readonly #hasFailed: () => boolean
   readonly #fail: (error: unknown) => void
   /** The waiting records of each key that is being processed. */
-  readonly #queues = new Map<string, Started<R>[]>()
-  readonly #rows = new Map<string, Started<R>[]>()
+  readonly #queues = new Map<string, PendingRecord<R>[]>()
+  readonly #partitionQueues = new Map<string, PendingRecord<R>[]>()
   #started = 0
   #wake: () => void = () => {}
 
@@ -37,17 +37,17 @@ export class KeyedRun<R extends AnyRecord> {
   async run(): Promise<void> {
     try {
       for (;;) {
-        const batch = await this.#feed.take(RECORDS_AT_A_TIME, this.#hasFailed)
+        const batch = await this.#feed.take(MAX_POLL_RECORDS, this.#hasFailed)
         if (batch === null) break
         await this.#start(batch)
       }
     } catch (error) {
       this.#fail(error)
     }
-    while (this.#started > 0) await this.#change()
+    while (this.#started > 0) await this.#awaitChange()
     // After a failure, deliver all unresolved records again.
-    for (const [first] of this.#rows.values()) {
-      if (first !== undefined && !first.batch.isVoid) this.#feed.rewind(first.batch.from, first.raw.offset)
+    for (const [first] of this.#partitionQueues.values()) {
+      if (first !== undefined && !first.batch.isInvalidated) this.#feed.rewind(first.batch.from, first.raw.offset)
     }
   }
 
@@ -58,12 +58,12 @@ export class KeyedRun<R extends AnyRecord> {
       const queue = this.#queues.get(key)
       const isFull = queue === undefined && this.#queues.size >= this.#concurrency
       if (isFull || this.#started >= this.#concurrency * WAITING_PER_CALL) {
-        await this.#change()
+        await this.#awaitChange()
         continue
       }
-      const row = this.#rowOf(batch)
-      const started = { batch, row, record: batch.records[next]!, raw: batch.raw[next++]!, done: false }
-      row.push(started)
+      const partitionQueue = this.#partitionQueueOf(batch)
+      const started = { batch, partitionQueue, record: batch.records[next]!, raw: batch.raw[next++]!, done: false }
+      partitionQueue.push(started)
       this.#started++
       batch.from.busy++
       if (queue !== undefined) queue.push(started)
@@ -80,10 +80,10 @@ export class KeyedRun<R extends AnyRecord> {
     for (let one = queue.shift(); one !== undefined; one = queue.shift()) {
       const { batch } = one
       try {
-        if (!this.#hasFailed() && !batch.isVoid) {
+        if (!this.#hasFailed() && !batch.isInvalidated) {
           await this.#feed.process(batch, one.raw, one.record, this.#eachRecord)
           one.done = true
-          resolveFirst(one.row)
+          resolveProcessedPrefix(one.partitionQueue)
         }
       } catch (error) {
         this.#fail(error)
@@ -97,39 +97,40 @@ export class KeyedRun<R extends AnyRecord> {
     this.#wake()
   }
 
-  #rowOf({ from }: Batch<R>): Started<R>[] {
+  #partitionQueueOf({ from }: Batch<R>): PendingRecord<R>[] {
     const name = `${from.key}#${from.version}`
-    let row = this.#rows.get(name)
-    if (row === undefined) {
-      for (const [old, [first]] of this.#rows) if (first?.batch.isVoid ?? true) this.#rows.delete(old)
-      row = []
-      this.#rows.set(name, row)
+    let partitionQueue = this.#partitionQueues.get(name)
+    if (partitionQueue === undefined) {
+      for (const [old, [first]] of this.#partitionQueues)
+        if (first?.batch.isInvalidated ?? true) this.#partitionQueues.delete(old)
+      partitionQueue = []
+      this.#partitionQueues.set(name, partitionQueue)
     }
-    return row
+    return partitionQueue
   }
 
-  #change(): Promise<void> {
+  #awaitChange(): Promise<void> {
     return new Promise((resolve) => {
       this.#wake = resolve
     })
   }
 }
 
-interface Started<R extends AnyRecord> {
+interface PendingRecord<R extends AnyRecord> {
   readonly batch: Batch<R>
-  readonly row: Started<R>[]
+  readonly partitionQueue: PendingRecord<R>[]
   readonly record: R
   readonly raw: ConsumerRecord
   done: boolean
 }
 
 /** Resolves a partition's processed prefix. Later records must wait, because a commit covers all earlier offsets. */
-function resolveFirst(row: Started<AnyRecord>[]): void {
+function resolveProcessedPrefix(partitionQueue: PendingRecord<AnyRecord>[]): void {
   let done = 0
-  while (row[done]?.done === true) done++
+  while (partitionQueue[done]?.done === true) done++
   if (done === 0) return
-  const last = row[done - 1]!
-  row.splice(0, done)
+  const last = partitionQueue[done - 1]!
+  partitionQueue.splice(0, done)
   last.batch.resolve(last.raw)
 }
 

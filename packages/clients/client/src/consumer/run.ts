@@ -1,5 +1,5 @@
 import type { Batch, RecordBatch } from './batch.ts'
-import { type Feed, RECORDS_AT_A_TIME } from './feed.ts'
+import { type Feed, MAX_POLL_RECORDS } from './feed.ts'
 import type { ConsumerRecord } from './record.ts'
 import { KeyedRun } from './run-by-key.ts'
 
@@ -43,7 +43,7 @@ export async function run<R extends AnyRecord>(feed: Feed<R>, options: RunOption
   const worker = async (): Promise<void> => {
     try {
       for (;;) {
-        const batch = await feed.take(eachBatch === undefined ? RECORDS_AT_A_TIME : Infinity, hasFailed)
+        const batch = await feed.take(eachBatch === undefined ? MAX_POLL_RECORDS : Infinity, hasFailed)
         if (batch === null) return
         if (eachBatch !== undefined) await processBatch(feed, batch, eachBatch, options.autoResolve ?? true)
         else await processRecords(feed, batch, eachRecord!, hasFailed)

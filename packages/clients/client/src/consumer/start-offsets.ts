@@ -14,20 +14,20 @@ export async function resolveOffsets(
   partitions: readonly AssignedPartition[],
   settings: FetchSettings,
 ): Promise<void> {
-  const asked = partitions.map((assigned) => {
+  const requested = partitions.map((assigned) => {
     const { topic, partition, version } = assigned
     return { assigned, topic, partition, version, timestamp: timestampOf(assigned, settings) }
   })
-  const found = await listOffsets(engine, asked, settings.isolationLevel)
+  const found = await listOffsets(engine, requested, settings.isolationLevel)
   // There is no record with this time or a later one, so begin with the next new record.
-  const atEnd = asked.filter((_, i) => isFound(found[i]!) && found[i].offset < 0)
+  const atEnd = requested.filter((_, i) => isFound(found[i]!) && found[i].offset < 0)
   const ends = await listOffsets(
     engine,
     atEnd.map((one) => ({ ...one, timestamp: LATEST })),
     settings.isolationLevel,
   )
   const endOf = new Map(atEnd.map((one, i) => [one, ends[i]!]))
-  for (const [i, one] of asked.entries()) {
+  for (const [i, one] of requested.entries()) {
     const result = endOf.get(one) ?? found[i]!
     if (one.assigned.version !== one.version) continue
     if (isFound(result)) begin(engine, one.assigned, result.offset)
@@ -56,9 +56,9 @@ export function listOffsets(
       createListOffsetsRequest({
         replicaId: -1,
         isolationLevel: isolationLevel === 'read_committed' ? 1 : 0,
-        topics: Array.from(topics, ([name, asked]) => ({
+        topics: Array.from(topics, ([name, requested]) => ({
           name,
-          partitions: asked.map(({ partition, timestamp }) => ({
+          partitions: requested.map(({ partition, timestamp }) => ({
             partitionIndex: partition,
             currentLeaderEpoch: -1,
             timestamp,
@@ -67,19 +67,19 @@ export function listOffsets(
           unknownTags: null,
         })),
       }),
-    *answers(response) {
+    *partitionResponses(response) {
       for (const { name, partitions } of response.topics) {
-        for (const one of partitions) yield { topic: name, partition: one.partitionIndex, answer: one }
+        for (const one of partitions) yield { topic: name, partition: one.partitionIndex, partitionResponse: one }
       }
     },
   })
 }
 
 function timestampOf({ start, topic, partition }: AssignedPartition, settings: FetchSettings): bigint {
-  const place = start === 'reset' ? resetOf(settings, topic) : (start as Exclude<StartOffset, number>)
-  if (place === 'earliest') return EARLIEST
-  if (place === 'latest') return LATEST
-  if (typeof place === 'object') return BigInt(place.timestamp)
+  const topicPartition = start === 'reset' ? resetOf(settings, topic) : (start as Exclude<StartOffset, number>)
+  if (topicPartition === 'earliest') return EARLIEST
+  if (topicPartition === 'latest') return LATEST
+  if (typeof topicPartition === 'object') return BigInt(topicPartition.timestamp)
   const message =
     `topic "${topic}" partition ${partition}: there is no committed offset, or its record is deleted, and \`autoOffsetReset\` ` +
     'is `none`. Seek to an offset, or set `autoOffsetReset` to `earliest` or `latest`.'

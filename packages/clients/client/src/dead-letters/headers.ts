@@ -21,7 +21,7 @@ interface Header {
   readonly value: Uint8Array | string | null
 }
 
-const FAMILIES = [
+const HEADER_CONVENTIONS = [
   // Kafka itself (KIP-1191) and Ottla's client.
   { prefix: '__dlq.errors.', topic: '__dlq.errors.topic', reasons: ['__dlq.errors.message'] },
   {
@@ -66,7 +66,7 @@ export function failureOf(headers: readonly Header[]): Failure {
     return value === null || typeof value === 'string' ? value : decoder.decode(value.subarray(0, bytes))
   }
   const group = text(HEADER.group, MAX_NAME_BYTES)
-  for (const { topic, reasons } of FAMILIES) {
+  for (const { topic, reasons } of HEADER_CONVENTIONS) {
     const reason = reasons.map((name) => text(name, MAX_REASON_BYTES)).find((one) => one !== null && one !== '') ?? null
     const origin = text(topic, MAX_NAME_BYTES)
     if (origin !== null || reason !== null) return { group, origin, reason }
@@ -84,7 +84,7 @@ export function originOf(headers: readonly Header[]): string | null {
 /** True for a header with the text of an error, which may contain values of the record. */
 export function quotesRecord({ key }: Header): boolean {
   if (key === '__rule.exception') return true
-  return /(?:message|stacktrace)$/.test(key) && FAMILIES.some(({ prefix }) => key.startsWith(prefix))
+  return /(?:message|stacktrace)$/.test(key) && HEADER_CONVENTIONS.some(({ prefix }) => key.startsWith(prefix))
 }
 
 /** The first line of the reason with numbers and ids masked, for grouping similar failures. */
@@ -96,7 +96,7 @@ export function kindOf({ reason }: Failure): string | null {
 
 /** The headers that the record had before it failed. */
 export function withoutFailure<T extends Header>(headers: readonly T[]): T[] {
-  return headers.filter(({ key }) => !FAMILIES.some(({ prefix }) => key.startsWith(prefix)))
+  return headers.filter(({ key }) => !HEADER_CONVENTIONS.some(({ prefix }) => key.startsWith(prefix)))
 }
 
 /** The group's own retry topic with zero delay. */

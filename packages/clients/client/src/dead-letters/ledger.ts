@@ -84,7 +84,7 @@ export class Ledger {
     spans: readonly Span[],
   ): ProducerRecord {
     const key = `${this.#info.id}/${partition}/${offset}`
-    return { partition: 0, key, value: JSON.stringify(joined(spans)) }
+    return { partition: 0, key, value: JSON.stringify(mergeSpans(spans)) }
   }
 
   /** Tombstones for some entries whose dead letters are deleted. */
@@ -99,8 +99,8 @@ export class Ledger {
     if (this.#exists) return
     const replicationFactor = this.#info.partitions[0]!.replicas.length
     const configs = { 'cleanup.policy': 'compact', 'compression.type': 'uncompressed' }
-    const wanted = { name: this.name, partitions: 1, replicationFactor, configs }
-    const { failed } = await partial(new Topics(this.#engine).create(wanted, this.#options))
+    const requested = { name: this.name, partitions: 1, replicationFactor, configs }
+    const { failed } = await partial(new Topics(this.#engine).create(requested, this.#options))
     for (const error of failed.values()) if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
     this.#exists = true
   }
@@ -119,7 +119,7 @@ export class Ledger {
 
   async #read(advance: () => Promise<void>): Promise<void> {
     await advance().catch((error: unknown) => {
-      throw error instanceof KafkaError && error.code === 'CORRUPT_MESSAGE' ? this.#unreadable() : error
+      throw error instanceof KafkaError && error.code === 'CORRUPT_MESSAGE' ? this.#invalidEntryError() : error
     })
     if (this.#hasUnknownId && this.#sourceId === undefined) {
       this.#sourceId = await this.#findSourceId()
@@ -127,14 +127,14 @@ export class Ledger {
       if (this.#sourceId !== null) this.#reader.rewind()
       await this.readTo(end)
     }
-    for (const [partition, spans] of this.#spans) this.#spans.set(partition, joined(spans))
+    for (const [partition, spans] of this.#spans) this.#spans.set(partition, mergeSpans(spans))
   }
 
   async #findSourceId(): Promise<string | null> {
     const { id, name } = this.#info
     try {
-      const mark = (await new Mirrors(this.#engine).stored(this.#options)).marks.get(name)
-      return mark !== undefined && (mark.writableTopicId ?? id) === id ? mark.sourceTopicId : null
+      const topicState = (await new Mirrors(this.#engine).stored(this.#options)).marks.get(name)
+      return topicState !== undefined && (topicState.writableTopicId ?? id) === id ? topicState.sourceTopicId : null
     } catch (error) {
       if (!(error instanceof KafkaError) || error.code !== 'CLUSTER_AUTHORIZATION_FAILED') throw error
       const message =
@@ -149,9 +149,9 @@ export class Ledger {
     if (id !== this.#info.id && id !== this.#sourceId) return void (this.#hasUnknownId = true)
     if (value === null) return void this.#entries.delete(key)
     const spans: unknown = JSON.parse(String(value))
-    if (!isSpanList(spans)) throw this.#unreadable()
+    if (!isSpanList(spans)) throw this.#invalidEntryError()
     this.#spanCount += spans.length
-    if (this.#spanCount > MAX_SPANS) throw this.#unreadable()
+    if (this.#spanCount > MAX_SPANS) throw this.#invalidEntryError()
     const partition = Number(number)
     const known = this.#spans.get(partition) ?? []
     for (const span of spans) known.push(span)
@@ -159,7 +159,7 @@ export class Ledger {
     this.#entries.set(key, { partition, to: spans.at(-1)![1] })
   }
 
-  #unreadable(): KafkaError {
+  #invalidEntryError(): KafkaError {
     const message =
       `the topic "${this.name}" has a record at or after offset ${this.#reader.position(0)} that no redrive has written. ` +
       `So it is unknown which records of "${this.#info.name}" are redriven. If you delete "${this.name}", all of them wait again`
@@ -172,7 +172,7 @@ function isSpanList(json: unknown): json is Span[] {
   return Array.isArray(json) && json.length > 0 && json.every(isSpan)
 }
 
-function joined(spans: readonly Span[]): Span[] {
+function mergeSpans(spans: readonly Span[]): Span[] {
   const all: [number, number][] = []
   for (const [from, to] of spans.toSorted((a, b) => a[0] - b[0])) {
     const last = all.at(-1)

@@ -18,16 +18,16 @@ import { failureOf } from './headers.ts'
 import { type Ledger, SMALL_BATCH } from './ledger.ts'
 
 const MAX_HEADERS = 1000
-const GLANCE_BYTES = 256 * 1024
+const PEEK_BYTES = 256 * 1024
 
 /** True if the first record of the batch at this offset has headers about a failure. */
 export async function beginsWithDeadLetter(
   engine: Engine,
-  place: TopicPartition,
+  topicPartition: TopicPartition,
   offset: number,
   options: AdminCallOptions,
 ): Promise<boolean> {
-  const { bytes } = await fetchBatches(engine, place, offset, 1, options)
+  const { bytes } = await fetchBatches(engine, topicPartition, offset, 1, options)
   if (nextBatch(bytes, 0) <= 0 || batchMagic(bytes, 0) < 2 || isControlBatch(bytes, 0)) return false
   const cursor = new RecordCursor()
   if (!cursor.open(bytes, 0, SMALL_BATCH) || !cursor.next() || cursor.headerCount > MAX_HEADERS) return false
@@ -48,7 +48,7 @@ export async function countWaiting(
   if (waiting.length === 0) return 0
   let count = waiting.reduce((sum, { from, to }) => sum + to - from, 0)
   const { from } = waiting[0]!
-  const { bytes, aborted: list } = await fetchBatches(engine, range, from, GLANCE_BYTES, {
+  const { bytes, aborted: list } = await fetchBatches(engine, range, from, PEEK_BYTES, {
     ...options,
     isCommitted: true,
   })

@@ -23,7 +23,7 @@ export interface DeadLetter extends Failure {
 export type LetterSource = (range: Range) => AsyncIterable<readonly DeadLetter[]>
 
 /** The topic's current offset ranges, up to the last stable offset. */
-export async function rangesNow(engine: Engine, topic: string, options: AdminCallOptions): Promise<Range[]> {
+export async function currentRanges(engine: Engine, topic: string, options: AdminCallOptions): Promise<Range[]> {
   const offsets = new Offsets(engine)
   const [starts, ends] = await Promise.all([
     offsets.list(topic, 'start', options),
@@ -36,15 +36,15 @@ export async function rangesNow(engine: Engine, topic: string, options: AdminCal
 }
 
 /** Throws CORRUPT_MESSAGE at a batch that cannot be read. */
-export async function* lettersIn(
+export async function* readDeadLetters(
   engine: Engine,
   range: Range,
   options: AdminCallOptions,
 ): AsyncGenerator<DeadLetter[]> {
-  for await (const records of committedRecords(engine, range, options)) yield records.map(letterOf)
+  for await (const records of committedRecords(engine, range, options)) yield records.map(toDeadLetter)
 }
 
-function letterOf({ partition, offset, timestamp, key, value, headers: byName }: ConsumerRecord): DeadLetter {
+function toDeadLetter({ partition, offset, timestamp, key, value, headers: byName }: ConsumerRecord): DeadLetter {
   const headers = Object.entries(byName).flatMap(([name, all]) =>
     [all].flat().map((one) => ({ key: name, value: one })),
   )

@@ -7,8 +7,8 @@ import type { ProducerRecord } from '../producer/record.ts'
 import { type Range } from '../store/committed-records.ts'
 import { HEADER, redriveTopicOf, withoutFailure } from './headers.ts'
 import type { Ledger, Span } from './ledger.ts'
-import { type DeadLetter, type LetterSource, rangesNow } from './read.ts'
-import { type Move, Writer } from './writer.ts'
+import { currentRanges, type DeadLetter, type LetterSource } from './read.ts'
+import { type Move, RedriveWriter } from './writer.ts'
 
 export interface RedriveOptions extends AdminCallOptions {
   /** Only the dead letters of this group. */
@@ -53,7 +53,7 @@ export async function redrive(
 ): Promise<RedriveResult> {
   const { group, filter, toOriginal, perSecond = Infinity, dryRun = false, call } = options
   if (!(perSecond > 0)) throw new KafkaError('INVALID_ARGUMENT', '`perSecond` must be more than 0')
-  const present = await rangesNow(engine, topic, call)
+  const present = await currentRanges(engine, topic, call)
   const topics = new Set((await engine.allTopics(call)).map(({ name }) => name))
   if (toOriginal !== undefined && (!topics.has(toOriginal) || toOriginal === topic)) {
     const code = toOriginal === topic ? 'INVALID_ARGUMENT' : 'UNKNOWN_TOPIC_OR_PARTITION'
@@ -61,15 +61,15 @@ export async function redrive(
   }
   const tally = new Tally(toOriginal === undefined)
   const size = Math.max(1, Math.min(MAX_RECORDS, Math.round(perSecond / 5)))
-  await using writer = new Writer(engine, ledger, present, call)
+  await using writer = new RedriveWriter(engine, ledger, present, call)
   for (const range of present) {
     let [moves, bytes] = [[] as Move[], 0]
     const flush = async (): Promise<void> => {
       call.signal?.throwIfAborted()
-      const made = dryRun ? moves : await writer.commit(moves)
-      for (const { to } of made) tally.moved(to!.topic)
+      const committed = dryRun ? moves : await writer.commit(moves)
+      for (const { to } of committed) tally.moved(to!.topic)
       options.onProgress?.(tally.result)
-      if (perSecond < Infinity && !dryRun) await sleep(engine.world.clock, (made.length / perSecond) * 1000)
+      if (perSecond < Infinity && !dryRun) await sleep(engine.world.clock, (committed.length / perSecond) * 1000)
       ;[moves, bytes] = [[], 0]
     }
     const [first] = ledger.waitingIn(range)
@@ -158,8 +158,8 @@ class Tally {
     this.#targets.set(topic, (this.#targets.get(topic) ?? 0) + 1)
   }
 
-  skipped(why: string): void {
-    const reason = this.#reasons.has(why) || this.#reasons.size < MAX_REASONS ? why : 'They have other reasons'
+  skipped(cause: string): void {
+    const reason = this.#reasons.has(cause) || this.#reasons.size < MAX_REASONS ? cause : 'They have other reasons'
     this.#reasons.set(reason, (this.#reasons.get(reason) ?? 0) + 1)
   }
 

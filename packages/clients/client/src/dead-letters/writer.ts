@@ -30,7 +30,7 @@ const QUIET_MS = 1200
 const ATTEMPTS = 8
 const FENCED = new Set(['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH', 'INVALID_TXN_STATE', 'TRANSACTION_ABORTABLE'])
 
-export class Writer {
+export class RedriveWriter {
   readonly #engine: Engine
   readonly #ledger: Ledger
   readonly #present: readonly Range[]

@@ -16,7 +16,7 @@ export interface TopicPartition {
 export interface PartitionRequest<Q, R, P extends TopicPartition, A extends { readonly errorCode: number }> {
   /** Builds the request for one leader. `topics` has its partitions by topic. */
   readonly body: (topics: ReadonlyMap<string, readonly P[]>, version: number) => Q
-  readonly answers: (response: R) => Iterable<TopicPartition & { readonly answer: A }>
+  readonly partitionResponses: (response: R) => Iterable<TopicPartition & { readonly partitionResponse: A }>
 }
 
 /**
@@ -38,7 +38,7 @@ export async function callLeaders<Q, R, P extends TopicPartition, A extends { re
   for (let left = partitions; ; ) {
     const groups = await byLeader(engine, left, deadline, results)
     const limited = { ...options, deadline }
-    await Promise.all([...groups].map(([id, group]) => ask(engine, type, id, group, request, limited, results)))
+    await Promise.all([...groups].map(([id, group]) => callLeader(engine, type, id, group, request, limited, results)))
     const mayAppear = engine.world.clock.monotonic() < missingUntil
     left = left.filter((partition) => {
       const result = results.get(partition)
@@ -87,7 +87,7 @@ async function byLeader<P extends TopicPartition, A>(
   return groups
 }
 
-async function ask<Q, R, P extends TopicPartition, A extends { readonly errorCode: number }>(
+async function callLeader<Q, R, P extends TopicPartition, A extends { readonly errorCode: number }>(
   engine: Engine,
   type: RequestType<Q, R>,
   brokerId: number,
@@ -107,14 +107,14 @@ async function ask<Q, R, P extends TopicPartition, A extends { readonly errorCod
     const earlier = results.get(partitions[0]!)
     const response = await deadline.within(attempt, () => (earlier instanceof KafkaError ? earlier : null))
     const responses = new Map<string, A>()
-    for (const { topic, partition, answer: one } of request.answers(response))
+    for (const { topic, partition, partitionResponse: one } of request.partitionResponses(response))
       responses.set(`${topic}/${partition}`, one)
-    for (const asked of partitions) {
-      const { topic, partition } = asked
+    for (const requested of partitions) {
+      const { topic, partition } = requested
       const one = responses.get(`${topic}/${partition}`)
       const errorCode = one?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR
       const failed = one === undefined || errorCode !== ErrorCode.NONE
-      results.set(asked, failed ? brokerError(errorCode, null, { ...details, topic, partition }) : one)
+      results.set(requested, failed ? brokerError(errorCode, null, { ...details, topic, partition }) : one)
     }
   } catch (error) {
     if (!(error instanceof KafkaError) || error.code === 'ABORTED') throw error

@@ -70,7 +70,7 @@ export class Channels {
   best(channels: readonly Channel[]): Channel {
     const now = this.#options.clock.monotonic()
     const doubt = ({ address }: Channel): number =>
-      Math.max(0, (this.#avoidedAt.get(formatAddress(address)) ?? -Infinity) + DOUBT_MS - now)
+      Math.max(0, (this.#avoidedAt.get(formatAddress(address)) ?? -Infinity) + AVOID_MS - now)
     const cost = (channel: Channel): number =>
       channel.load + (channel.connected ? 0 : NOT_CONNECTED_COST * (1 + channel.failures))
     return channels.reduce((best, next) => ((doubt(next) - doubt(best) || cost(next) - cost(best)) < 0 ? next : best))
@@ -110,7 +110,7 @@ const WRONG_NODE: ReadonlySet<number> = new Set([ErrorCode.NOT_LEADER_OR_FOLLOWE
 const NOT_CONNECTED_COST = 1000
 
 /** How long `avoid` deprioritizes a broker. */
-const DOUBT_MS = 120_000
+const AVOID_MS = 120_000
 
 /** Below this size, copying is cheaper than a vectored write. */
 const LINK_FROM = 16 * 1024

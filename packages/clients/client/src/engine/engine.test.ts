@@ -79,9 +79,9 @@ describe('the engine with a real node', () => {
               unknownTags: null,
             })),
           }),
-        *answers(response) {
+        *partitionResponses(response) {
           for (const { name, partitions } of response.topics) {
-            for (const one of partitions) yield { topic: name, partition: one.partitionIndex, answer: one }
+            for (const one of partitions) yield { topic: name, partition: one.partitionIndex, partitionResponse: one }
           }
         },
       },

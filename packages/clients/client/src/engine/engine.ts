@@ -34,7 +34,7 @@ export interface CallOptions<R> extends ChannelRequestOptions {
 }
 
 /** After these errors, another broker may have taken over. */
-const BROKEN: ReadonlySet<number> = new Set([
+const BROKER_FAILURE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NETWORK_EXCEPTION,
   ErrorCode.REQUEST_TIMED_OUT,
   ErrorCode.BROKER_NOT_AVAILABLE,
@@ -52,11 +52,11 @@ export class Engine {
   readonly #coordinators = new Map<string, Promise<number>>()
   #bootstrap: readonly Address[] = []
   /** The topics for the next metadata request. */
-  #wanted: WantedMetadata | null = null
+  #pendingRefresh: PendingRefresh | null = null
   #refreshing: Promise<void> = Promise.resolve()
   #ageTimer: Timer | null = null
   /** The broker that supplied the last metadata, and its count of consecutive refreshes of known topics. */
-  #source: { readonly address: Address; repeats: number } | null = null
+  #metadataSource: { readonly address: Address; repeats: number } | null = null
   #closed = false
 
   constructor(options: EngineOptions, world: ClientWorld) {
@@ -130,7 +130,7 @@ export class Engine {
     options: CallOptions<R> = {},
   ): Promise<R> {
     const request = nameOf(type)
-    const errorOf = options.errorOf ?? (answerError as (response: R) => number)
+    const errorOf = options.errorOf ?? (topLevelError as (response: R) => number)
     let channel: Channel | null = null
     let response: R
     try {
@@ -142,8 +142,8 @@ export class Engine {
       if (to.kind === 'any' && channel !== null && channel.failures > 0) this.avoid(channel.address)
       throw this.#explain(error, to, request, channel)
     }
-    if (type.key === MetadataRequestType.key && this.#source?.address !== channel.address)
-      this.#source = { address: channel.address, repeats: 0 }
+    if (type.key === MetadataRequestType.key && this.#metadataSource?.address !== channel.address)
+      this.#metadataSource = { address: channel.address, repeats: 0 }
     const errorCode = errorOf(response)
     if (errorCode === ErrorCode.NONE) return response
     if (errorCode === ErrorCode.REQUEST_TIMED_OUT) this.avoid(channel.address)
@@ -212,7 +212,7 @@ export class Engine {
   /** Invalidates the cached metadata or coordinator if the error shows that it is stale. */
   forget(to: Destination, errorCode: number): void {
     const { refresh } = errorInfo(errorCode)
-    const broken = BROKEN.has(errorCode)
+    const broken = BROKER_FAILURE_ERRORS.has(errorCode)
     if (to.kind === 'coordinator' && (broken || refresh === 'refresh'))
       this.#coordinators.delete(`${to.type}:${to.key}`)
     else if (errorCode === ErrorCode.REBOOTSTRAP_REQUIRED) this.metadata.forgetBrokers()
@@ -261,15 +261,15 @@ export class Engine {
    * lets the broker create missing topics, if its configuration allows that.
    */
   refresh(names?: readonly string[], create = false): Promise<void> {
-    let wanted = this.#wanted
-    if (wanted === null) {
-      wanted = { names: new Set(), create: false, done: this.#refreshing.then(() => this.#fetchMetadata()) }
-      this.#wanted = wanted
-      this.#refreshing = wanted.done.catch(() => {})
+    let requested = this.#pendingRefresh
+    if (requested === null) {
+      requested = { names: new Set(), create: false, done: this.#refreshing.then(() => this.#fetchMetadata()) }
+      this.#pendingRefresh = requested
+      this.#refreshing = requested.done.catch(() => {})
     }
-    wanted.create ||= create
-    for (const name of names ?? this.metadata.names()) wanted.names.add(name)
-    return wanted.done
+    requested.create ||= create
+    for (const name of names ?? this.metadata.names()) requested.names.add(name)
+    return requested.done
   }
 
   /** Closes all connections. In-flight requests are rejected. */
@@ -280,28 +280,29 @@ export class Engine {
   }
 
   async #fetchMetadata(): Promise<void> {
-    const { names, create } = this.#wanted!
-    this.#wanted = null
+    const { names, create } = this.#pendingRefresh!
+    this.#pendingRefresh = null
     const topics = Array.from(names, (name) => ({ topicId: ZERO_UUID, name, unknownTags: null }))
     const body = MetadataRequestType.create({ topics, allowAutoTopicCreation: create })
     const isRepeat = this.metadata.names().some((name) => names.has(name))
-    if (isRepeat && this.#source !== null && ++this.#source.repeats > MAX_REPEATS) this.#changeSource()
+    if (isRepeat && this.#metadataSource !== null && ++this.#metadataSource.repeats > MAX_REPEATS)
+      this.#rotateMetadataSource()
     const response = await this.call(MetadataRequestType, body, anyBroker)
-    if (this.metadata.learn(response) === 'stale') this.#changeSource()
+    if (this.metadata.learn(response) === 'stale') this.#rotateMetadataSource()
     this.#ageTimer?.cancel()
     if (this.#closed) return
     const { metadataMaxAgeMs = DEFAULT_METADATA_MAX_AGE_MS } = this.options
     this.#ageTimer = this.world.clock.schedule(metadataMaxAgeMs, () => {
       this.metadata.dropUnused()
-      this.#changeSource()
+      this.#rotateMetadataSource()
       this.refresh().catch(() => {})
     })
   }
 
   /** Rotates the metadata source, because a partitioned broker serves stale metadata without any error. */
-  #changeSource(): void {
-    if (this.#source !== null) this.avoid(this.#source.address)
-    this.#source = null
+  #rotateMetadataSource(): void {
+    if (this.#metadataSource !== null) this.avoid(this.#metadataSource.address)
+    this.#metadataSource = null
   }
 
   async #brokerInfo(id: number): Promise<BrokerInfo> {
@@ -373,7 +374,7 @@ function nameOf(type: { readonly name: string }): string {
   return type.name.replace(/Request$/, '')
 }
 
-interface WantedMetadata {
+interface PendingRefresh {
   readonly names: Set<string>
   create: boolean
   readonly done: Promise<void>
@@ -384,7 +385,7 @@ function details(failure: KafkaError): { errorCode: number; retriable: boolean; 
   return { errorCode, retriable, ...(request === null ? {} : { request }), ...(address === null ? {} : { address }) }
 }
 
-function answerError(response: { readonly errorCode?: number }): number {
+function topLevelError(response: { readonly errorCode?: number }): number {
   return response.errorCode ?? ErrorCode.NONE
 }
 

@@ -43,18 +43,18 @@ export interface FetchBatchesOptions extends CallOptions<FetchResponse> {
  */
 export async function fetchBatches(
   engine: Engine,
-  place: TopicPartition,
+  topicPartition: TopicPartition,
   offset: number,
   maxBytes: number,
   options: FetchBatchesOptions = {},
 ): Promise<FetchedBatches> {
   for (const deadline = engine.deadline(options.totalTimeoutMs, options.signal); ; ) {
-    const fetched = await fetchOnce(engine, place, offset, maxBytes, options)
+    const fetched = await fetchOnce(engine, topicPartition, offset, maxBytes, options)
     // A broker that waits for its object store responds without records and without an error.
     if (fetched.bytes.length > 0 || offset >= fetched.end) return fetched
-    if (offset >= (await localStart(engine, place, options))) return fetched
+    if (offset >= (await localStart(engine, topicPartition, options))) return fetched
     if (await deadline.backOff()) continue
-    const message = `offset ${offset} of ${place.topic}-${place.partition} is in an object store, and the broker did not get it in time`
+    const message = `offset ${offset} of ${topicPartition.topic}-${topicPartition.partition} is in an object store, and the broker did not get it in time`
     throw new KafkaError('REQUEST_TIMED_OUT', message, { errorCode: ErrorCode.REQUEST_TIMED_OUT, retriable: true })
   }
 }
@@ -116,9 +116,9 @@ async function fetchOnce(
     errorOf: ({ errorCode, responses, throttleTimeMs }) => {
       // Above its quota, a client gets an empty response without an error. That must not look like the end of the
       // partition.
-      const isHeldBack = responses.length === 0 && throttleTimeMs > 0 && !givesUpAtQuota
+      const isThrottled = responses.length === 0 && throttleTimeMs > 0 && !givesUpAtQuota
       return (
-        errorCode || (isHeldBack ? ErrorCode.THROTTLING_QUOTA_EXCEEDED : (responses[0]?.partitions[0]?.errorCode ?? 0))
+        errorCode || (isThrottled ? ErrorCode.THROTTLING_QUOTA_EXCEEDED : (responses[0]?.partitions[0]?.errorCode ?? 0))
       )
     },
   })

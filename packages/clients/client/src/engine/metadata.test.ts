@@ -4,7 +4,7 @@ import { Metadata } from './metadata.ts'
 
 const ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
 
-function answer(leaderId: number, leaderEpoch: number, errorCode = 0, topicId = ID): MetadataResponse {
+function partitionResponse(leaderId: number, leaderEpoch: number, errorCode = 0, topicId = ID): MetadataResponse {
   const partition = {
     errorCode: 0,
     partitionIndex: 0,
@@ -25,10 +25,10 @@ function answer(leaderId: number, leaderEpoch: number, errorCode = 0, topicId = 
 
 it('does not go back to an older leader, unless the topic was recreated', () => {
   const metadata = new Metadata()
-  metadata.learn(answer(1, 5))
-  metadata.learn(answer(2, 4))
+  metadata.learn(partitionResponse(1, 5))
+  metadata.learn(partitionResponse(2, 4))
   expect(metadata.leader('t', 0)).toMatchObject({ leader: 1, leaderEpoch: 5 })
-  metadata.learn(answer(2, 0, 0, 'AAAAAAAAAAAAAAAAAAAAAg'))
+  metadata.learn(partitionResponse(2, 0, 0, 'AAAAAAAAAAAAAAAAAAAAAg'))
   expect(metadata.leader('t', 0)).toMatchObject({ leader: 2, leaderEpoch: 0 })
   expect([metadata.topicById(ID), metadata.topicById('AAAAAAAAAAAAAAAAAAAAAg')?.name]).toEqual([null, 't'])
 })
@@ -36,17 +36,17 @@ it('does not go back to an older leader, unless the topic was recreated', () => 
 it('keeps what is newer than a stale response, until several responses insist on a replaced id', () => {
   const metadata = new Metadata()
   const other = 'AAAAAAAAAAAAAAAAAAAAAg'
-  metadata.learn(answer(1, 5))
-  metadata.learn(answer(0, 0, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION))
-  expect([metadata.learn(answer(2, 4)), metadata.leader('t', 0)?.leaderEpoch]).toEqual(['stale', 5])
-  expect(metadata.learn(answer(2, 0, 0, other))).toBe('current')
-  const ids = [1, 2, 3].map(() => [metadata.learn(answer(1, 5)), metadata.topic('t')?.id].join())
+  metadata.learn(partitionResponse(1, 5))
+  metadata.learn(partitionResponse(0, 0, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION))
+  expect([metadata.learn(partitionResponse(2, 4)), metadata.leader('t', 0)?.leaderEpoch]).toEqual(['stale', 5])
+  expect(metadata.learn(partitionResponse(2, 0, 0, other))).toBe('current')
+  const ids = [1, 2, 3].map(() => [metadata.learn(partitionResponse(1, 5)), metadata.topic('t')?.id].join())
   expect(ids).toEqual([`stale,${other}`, `stale,${other}`, `current,${ID}`])
 })
 
 it('uses the new leader from the response of a broker that is no longer the leader (KIP-951)', () => {
   const metadata = new Metadata()
-  metadata.learn(answer(1, 5))
+  metadata.learn(partitionResponse(1, 5))
   let changes = 0
   metadata.onChange(() => changes++)
   const third = [{ nodeId: 3, host: 'b3', port: 9092, rack: null }]
@@ -58,10 +58,10 @@ it('uses the new leader from the response of a broker that is no longer the lead
 
 it('discards deleted and unused topics', () => {
   const metadata = new Metadata()
-  metadata.learn(answer(1, 5))
-  metadata.learn(answer(0, 0, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION))
+  metadata.learn(partitionResponse(1, 5))
+  metadata.learn(partitionResponse(0, 0, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION))
   expect([metadata.topic('t'), metadata.topicError('t')]).toEqual([null, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION])
-  metadata.learn(answer(1, 5))
+  metadata.learn(partitionResponse(1, 5))
   for (let i = 0; i < 3; i++) metadata.dropUnused()
   expect(metadata.names()).toEqual([])
 })

@@ -29,7 +29,7 @@ export interface PartitionInfo {
 }
 
 /** The new leader in a Produce or Fetch response (KIP-951). */
-export interface NamedLeader {
+export interface LeaderHint {
   readonly leaderId: number
   readonly leaderEpoch: number
 }
@@ -114,7 +114,7 @@ export class Metadata {
     this.#brokers.clear()
     for (const { nodeId, host, port, rack } of response.brokers)
       this.#brokers.set(nodeId, { id: nodeId, host, port, rack })
-    const stale = response.topics.filter((topic) => !this.#learnTopic(topic))
+    const stale = response.topics.filter((topic) => !this.#updateTopic(topic))
     this.#changed('refresh')
     return stale.length > 0 ? 'stale' : 'current'
   }
@@ -126,7 +126,7 @@ export class Metadata {
   learnLeader(
     topic: string,
     partition: number,
-    named: NamedLeader,
+    named: LeaderHint,
     endpoints: readonly { nodeId: number; host: string; port: number; rack: string | null }[],
   ): boolean {
     const known = this.#topics.get(topic)
@@ -151,19 +151,19 @@ export class Metadata {
   }
 
   /** Returns false if the response is stale. */
-  #learnTopic(topic: MetadataResponseTopic): boolean {
+  #updateTopic(topic: MetadataResponseTopic): boolean {
     const { name, errorCode, topicId } = topic
     if (name === null) return true
     const known = this.#topics.get(name) ?? { info: null, last: null, replaced: null, usedInRound: this.#round }
     let { replaced } = known
     // Ids have no order. If several brokers insist on the replaced id, the other one was the stale one.
-    if (replaced?.id === topicId && ++replaced.reports < REPORTS_TO_GO_BACK) return false
+    if (replaced?.id === topicId && ++replaced.reports < REPORTS_TO_REVERT_ID) return false
     if (replaced !== null) replaced.reports = 0
     const { info: old, last: before, usedInRound } = known
     // Remove the topic only if it does not exist any more. After other errors, for example without a leader, it still
     // exists.
-    const gone = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-    const info = errorCode === ErrorCode.NONE ? topicInfo(topic, before) : gone ? null : old
+    const isDeleted = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    const info = errorCode === ErrorCode.NONE ? topicInfo(topic, before) : isDeleted ? null : old
     if (info !== null && before !== null && before.id !== info.id && before.id !== ZERO_UUID)
       replaced = { id: before.id, reports: 0 }
     this.#indexById(name, old, info)
@@ -184,7 +184,7 @@ export class Metadata {
   }
 }
 
-const REPORTS_TO_GO_BACK = 3
+const REPORTS_TO_REVERT_ID = 3
 
 interface KnownTopic {
   info: TopicInfo | null

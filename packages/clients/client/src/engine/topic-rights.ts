@@ -11,10 +11,10 @@ import { anyBroker } from './destination.ts'
 import type { Engine } from './engine.ts'
 
 /** The first version of Metadata that contains permissions. */
-const WITH_PERMISSIONS = 8
+const FIRST_VERSION_WITH_PERMISSIONS = 8
 const TIMEOUT_MS = 1000
 /** The last version of Metadata that contains the permissions for the cluster. */
-const WITH_CLUSTER_PERMISSIONS = 10
+const LAST_VERSION_WITH_CLUSTER_PERMISSIONS = 10
 const { READ, WRITE, ALTER, ALTER_CONFIGS } = AclOperation
 
 /** ACLs apply to names, so the topic need not exist. */
@@ -38,7 +38,11 @@ export async function rightsOfTopics(engine: Engine, names: readonly string[]): 
     allowAutoTopicCreation: false,
     includeTopicAuthorizedOperations: true,
   })
-  const { topics } = await engine.attempt({ ...MetadataRequestType, minVersion: WITH_PERMISSIONS }, body, anyBroker)
+  const { topics } = await engine.attempt(
+    { ...MetadataRequestType, minVersion: FIRST_VERSION_WITH_PERMISSIONS },
+    body,
+    anyBroker,
+  )
   const byName = new Map(topics.map((one) => [one.name, one]))
   return names.map((name) => {
     const found = byName.get(name)
@@ -52,8 +56,13 @@ export async function rightsOfTopics(engine: Engine, names: readonly string[]): 
 /** Whether the user has ALTER for the cluster (KIP-430). null if the broker is too old to report it. */
 export async function mayAlterCluster(engine: Engine): Promise<boolean | null> {
   const body = (version: number): MetadataRequest =>
-    MetadataRequestType.create({ topics: [], includeClusterAuthorizedOperations: version >= WITH_PERMISSIONS })
-  const response = await engine.call(MetadataRequestType, body, anyBroker, { maxVersion: WITH_CLUSTER_PERMISSIONS })
+    MetadataRequestType.create({
+      topics: [],
+      includeClusterAuthorizedOperations: version >= FIRST_VERSION_WITH_PERMISSIONS,
+    })
+  const response = await engine.call(MetadataRequestType, body, anyBroker, {
+    maxVersion: LAST_VERSION_WITH_CLUSTER_PERMISSIONS,
+  })
   const operations = response.clusterAuthorizedOperations
   return operations < 0 ? null : (operations & (1 << ALTER)) !== 0
 }
@@ -73,7 +82,7 @@ export async function unmaskRefusal(engine: Engine, topic: string, user: string 
 /** True if a broker promptly confirms that no schema registry has used this cluster. */
 export async function hasNoSchemas(engine: Engine): Promise<boolean> {
   let isMissing = false
-  const asking = topicRights(engine, SCHEMAS_TOPIC).then((rights) => (isMissing = rights.isMissing))
-  await settledWithin(engine.world.clock, TIMEOUT_MS, asking)
+  const pending = topicRights(engine, SCHEMAS_TOPIC).then((rights) => (isMissing = rights.isMissing))
+  await settledWithin(engine.world.clock, TIMEOUT_MS, pending)
   return isMissing
 }

@@ -1,7 +1,7 @@
 import { formatAddress, Mutex } from '@ottla/base'
 import { Channel, type ChannelOptions } from '@ottla/net'
 import { ApiKey, type FetchResponse, type ProduceRequest, type RequestType } from '@ottla/protocol'
-import { hasOwnCodecs, withOwnCompression, withOwnDecompression } from './compression.ts'
+import { hasCustomCodecs, withCustomCompression, withCustomDecompression } from './compression.ts'
 
 export interface ChannelHooks {
   /** `maxInFlightRequests` */
@@ -32,8 +32,8 @@ export class KafkaJsChannel extends Channel {
   ): Promise<R> {
     this.#hooks.onRequest(type.key, this.address)
     const send = (ready: Body<Q>): Promise<R> => this.#inTurn(() => super.request(type, ready, options))
-    if (type.key !== ApiKey.Fetch || !hasOwnCodecs()) return this.#prepared(type, body, send)
-    return send(body).then(async (response) => (await withOwnDecompression(response as FetchResponse)) as R)
+    if (type.key !== ApiKey.Fetch || !hasCustomCodecs()) return this.#prepared(type, body, send)
+    return send(body).then(async (response) => (await withCustomDecompression(response as FetchResponse)) as R)
   }
 
   override sendOnly<Q>(
@@ -45,8 +45,8 @@ export class KafkaJsChannel extends Channel {
   }
 
   #prepared<Q, T>({ key }: { readonly key: number }, body: Body<Q>, send: (body: Body<Q>) => Promise<T>): Promise<T> {
-    if (key !== ApiKey.Produce || !hasOwnCodecs()) return send(body)
-    const ready = this.#compressionMutex.runExclusive(() => withOwnCompression(body as ProduceRequest))
+    if (key !== ApiKey.Produce || !hasCustomCodecs()) return send(body)
+    const ready = this.#compressionMutex.runExclusive(() => withCustomCompression(body as ProduceRequest))
     return ready.then((request) => send(request as Q))
   }
 

@@ -12,7 +12,7 @@ import { kafkaJsError } from './convert-error.ts'
 import { KafkaJSConnectionError, KafkaJSError, KafkaJSNonRetriableError } from './errors.ts'
 import { Events } from './events.ts'
 import { engineLogger } from './logger.ts'
-import { type Retry, retrying, retryOf, totalTimeMs } from './retry.ts'
+import { type Retry, retryOf, totalTimeMs, withRetries } from './retry.ts'
 import { saslOptions } from './sasl.ts'
 import type { BrokersFunction, KafkaConfig, Logger, RetryOptions } from './types/client.ts'
 
@@ -83,9 +83,9 @@ export class Client<Names extends CommonEvents> {
     this.#disconnected = false
     const request = MetadataRequestType.create({ topics: [] })
     const { engine } = this
-    const ask = async () => await engine.attempt(MetadataRequestType, request, anyBroker)
+    const fetchMetadata = async () => await engine.attempt(MetadataRequestType, request, anyBroker)
     try {
-      await retrying(this.world, this.retry, ask, (reason, progress) => {
+      await withRetries(this.world, this.retry, fetchMetadata, (reason, progress) => {
         this.logger.error(
           `Failed to connect to seed broker, trying another broker from the list: ${reason.message}`,
           progress,
@@ -138,7 +138,7 @@ export class Client<Names extends CommonEvents> {
       onRequest,
     }
     const options = {
-      brokers: typeof brokers === 'function' ? () => askFor(brokers) : checked(brokers),
+      brokers: typeof brokers === 'function' ? () => resolveBrokers(brokers) : validateBrokers(brokers),
       isPlaintext: isPlaintext(config),
       tracing,
       openChannel: (own: ChannelOptions) => new KafkaJsChannel(own, hooks),
@@ -198,18 +198,18 @@ function worldOf({ ssl, socketFactory, world: given }: KafkaConfig, logger: Logg
   return { ...world, network }
 }
 
-async function askFor(brokers: BrokersFunction): Promise<readonly string[]> {
+async function resolveBrokers(brokers: BrokersFunction): Promise<readonly string[]> {
   let list: string[]
   try {
     list = await brokers()
   } catch (error) {
     throw new KafkaJSConnectionError(`Failed to connect: "config.brokers" threw: ${(error as Error).message}`)
   }
-  return checked(list)
+  return validateBrokers(list)
 }
 
 /** Checks `brokers`, because JavaScript programs have no types. */
-function checked(brokers: readonly string[] | undefined): readonly string[] {
+function validateBrokers(brokers: readonly string[] | undefined): readonly string[] {
   if (!Array.isArray(brokers)) throw new KafkaJSNonRetriableError('Failed to connect: brokers should not be null')
   if (brokers.length === 0) throw new KafkaJSNonRetriableError('Failed to connect: brokers array is empty')
   const index = brokers.findIndex((one) => typeof one !== 'string' || one === '')

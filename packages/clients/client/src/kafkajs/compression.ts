@@ -30,7 +30,7 @@ export const CompressionCodecs: {
 const BUILT_IN = { ...CompressionCodecs }
 const IDS = [CompressionTypes.GZIP, CompressionTypes.Snappy, CompressionTypes.LZ4, CompressionTypes.ZSTD]
 /** Byte offsets in the batch header. */
-const AT = { length: 8, crc: 17, attributes: 21 }
+const HEADER_OFFSETS = { length: 8, crc: 17, attributes: 21 }
 
 type Codec = ReturnType<ReturnType<typeof codec>>
 
@@ -41,35 +41,37 @@ function codec(type: CompressionTypes) {
   })
 }
 
-export function hasOwnCodecs(): boolean {
+export function hasCustomCodecs(): boolean {
   return IDS.some((id) => CompressionCodecs[id] !== BUILT_IN[id])
 }
 
 /** Recompresses batches with custom codecs. The producer itself can only use the synchronous built-in ones. */
-export async function withOwnCompression(request: ProduceRequest): Promise<ProduceRequest> {
+export async function withCustomCompression(request: ProduceRequest): Promise<ProduceRequest> {
   for (const partition of request.topicData.flatMap(({ partitionData }) => partitionData)) {
     const batch = inOnePiece(partition.records ?? [])
-    const own = ownCodecOf(batch)
+    const own = customCodecOf(batch)
     if (own === null) continue
     const buffer = decompress(batchCodec(batch, 0), batch.subarray(BATCH_HEADER_SIZE))
-    Object.assign(partition, { records: rebuilt(batch, await own.compress({ buffer }), batchAttributes(batch, 0)) })
+    Object.assign(partition, {
+      records: rebuildBatch(batch, await own.compress({ buffer }), batchAttributes(batch, 0)),
+    })
   }
   return request
 }
 
 /** Replaces the batches that the program's codecs can read by uncompressed ones. */
-export async function withOwnDecompression(response: FetchResponse): Promise<FetchResponse> {
+export async function withCustomDecompression(response: FetchResponse): Promise<FetchResponse> {
   for (const partition of response.responses.flatMap(({ partitions }) => partitions)) {
     const bytes = inOnePiece(partition.records ?? [])
     const batches: Buffer[] = []
     let [at, total] = [0, 0]
     for (let size = nextBatch(bytes, 0); size > 0 && total < MAX_BYTES; at += size, size = nextBatch(bytes, at)) {
       let batch = bytes.subarray(at, at + size)
-      const own = ownCodecOf(batch)
+      const own = customCodecOf(batch)
       // A corrupt batch must not get a new checksum.
       if (own !== null && batchError(batch, 0) === null) {
         const attributes = batchAttributes(batch, 0) ^ batchCodec(batch, 0)
-        batch = rebuilt(batch, await own.decompress(batch.subarray(BATCH_HEADER_SIZE)), attributes)
+        batch = rebuildBatch(batch, await own.decompress(batch.subarray(BATCH_HEADER_SIZE)), attributes)
       }
       batches.push(batch)
       total += batch.length
@@ -83,15 +85,15 @@ export async function withOwnDecompression(response: FetchResponse): Promise<Fet
 /** After this many uncompressed bytes of a partition, the rest is left for the next fetch. */
 const MAX_BYTES = 16 * 1024 * 1024
 
-function ownCodecOf(batch: Buffer): Codec | null {
+function customCodecOf(batch: Buffer): Codec | null {
   const id = batchMagic(batch, 0) < 2 ? undefined : IDS.find((one) => one === batchCodec(batch, 0))
   return id === undefined || CompressionCodecs[id] === BUILT_IN[id] ? null : (CompressionCodecs[id]() as Codec)
 }
 
-function rebuilt(batch: Buffer, records: Uint8Array, attributes: number): Buffer {
+function rebuildBatch(batch: Buffer, records: Uint8Array, attributes: number): Buffer {
   const whole = Buffer.concat([batch.subarray(0, BATCH_HEADER_SIZE), records])
-  whole.writeInt32BE(whole.length - AT.length - 4, AT.length)
-  whole.writeInt16BE(attributes, AT.attributes)
-  whole.writeUInt32BE(computeCrc(whole, 0), AT.crc)
+  whole.writeInt32BE(whole.length - HEADER_OFFSETS.length - 4, HEADER_OFFSETS.length)
+  whole.writeInt16BE(attributes, HEADER_OFFSETS.attributes)
+  whole.writeUInt32BE(computeCrc(whole, 0), HEADER_OFFSETS.crc)
   return whole
 }

@@ -55,8 +55,8 @@ function connectionError({ code, message, cause }: NetworkError, address: string
   if (cause === undefined && code === 'ETIMEDOUT') return new KafkaJSConnectionError('Connection timeout', broker)
   if (cause === undefined && code === 'ECONNRESET' && address !== null) {
     const colon = address.lastIndexOf(':')
-    const place = { host: address.slice(0, colon), port: Number(address.slice(colon + 1)) }
-    return new KafkaJSConnectionClosedError('Closed connection', place)
+    const location = { host: address.slice(0, colon), port: Number(address.slice(colon + 1)) }
+    return new KafkaJSConnectionClosedError('Closed connection', location)
   }
   // Node's error for a name with several addresses has no message.
   const own = (cause ?? {}) as { readonly code?: string; readonly message?: string }

@@ -19,22 +19,22 @@ export const Partitioners: {
 
 function partitionerOf(hash: (key: Buffer) => number): ICustomPartitioner {
   return () => {
-    const turns = new Map<string, number>()
+    const lastIndexes = new Map<string, number>()
     return ({ topic, partitionMetadata, message }) => {
       const { key, partition } = message
       if (partition !== undefined && partition !== null) return partition
       if (key !== undefined && key !== null) return positive(hash(bytesOf(key))) % partitionMetadata.length
       // Begin with a random partition. Otherwise many producers that start at the same time would all use the same one.
-      const previous = turns.get(topic) ?? new NodeRandom().bytes(4).readUInt32BE()
-      const turn = nextTurn(partitionMetadata, previous)
-      turns.set(topic, turn)
-      return partitionMetadata[turn]!.partitionId
+      const previous = lastIndexes.get(topic) ?? new NodeRandom().bytes(4).readUInt32BE()
+      const nextIndex = nextAvailableIndex(partitionMetadata, previous)
+      lastIndexes.set(topic, nextIndex)
+      return partitionMetadata[nextIndex]!.partitionId
     }
   }
 }
 
 /** Returns the index of the next partition with a leader, or simply the next index if none has one. */
-function nextTurn(partitions: readonly PartitionMetadata[], previous: number): number {
+function nextAvailableIndex(partitions: readonly PartitionMetadata[], previous: number): number {
   for (let step = 1; step <= partitions.length; step++) {
     const index = (previous + step) % partitions.length
     if (partitions[index]!.leader >= 0) return index

@@ -51,7 +51,7 @@ export function createProducer(
   if (idempotent && client.retry.retries < 1) {
     throw new KafkaJSNonRetriableError('Idempotent producer must allow retries to protect against transient errors')
   }
-  const sending = new Sending(client, options)
+  const sending = new ProducerPool(client, options)
   return {
     events: EVENTS,
     on: (name, listener) => client.events.on(name, listener as (event: unknown) => void),
@@ -85,7 +85,7 @@ interface Target {
  * In KafkaJS, each call can have its own `acks` and `timeout`. In this client, a producer has fixed values. So this
  * class creates a producer for each pair of values, and one for transactions.
  */
-class Sending {
+class ProducerPool {
   readonly #client: Client<ProducerEvents>
   readonly #options: ProducerConfig
   readonly #partitioner: (args: PartitionerArgs) => number
@@ -119,7 +119,7 @@ class Sending {
         idempotent,
         ...(timeout === undefined ? {} : { deliveryTimeoutMs: totalTimeMs(retry, timeout) }),
       }))
-      return await this.#place(engine, batch, producer)
+      return await this.#sendTo(engine, batch, producer)
     } catch (error) {
       throw kafkaJsError(error)
     }
@@ -152,7 +152,7 @@ class Sending {
         guarded(async () => {
           const batch = create()
           checkTopics(batch)
-          return await this.#place(engine, batch, inner)
+          return await this.#sendTo(engine, batch, inner)
         })
       return {
         send: (record) => send(() => oneTopic(record)),
@@ -207,7 +207,7 @@ class Sending {
     return producer
   }
 
-  async #place(engine: Engine, batch: ProducerBatch, target: Target): Promise<RecordMetadata[]> {
+  async #sendTo(engine: Engine, batch: ProducerBatch, target: Target): Promise<RecordMetadata[]> {
     const { topicMessages = [], compression = 0, acks } = batch
     const codec = { compression: CODECS[compression]! }
     if (topicMessages.length === 1) {

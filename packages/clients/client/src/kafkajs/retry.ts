@@ -31,19 +31,19 @@ export function retryOf(...options: readonly (RetryOptions | undefined)[]): Retr
 export function totalTimeMs(retry: Retry, requestTimeoutMs: number): number {
   let total = requestTimeoutMs
   let wait = retry.initialRetryTime
-  for (let left = Math.min(retry.retries, MANY); left > 0 && total < LONG_MS; left--) {
+  for (let left = Math.min(retry.retries, MAX_COUNTED_RETRIES); left > 0 && total < MAX_TOTAL_TIME_MS; left--) {
     total += wait
     wait = Math.min(wait * retry.multiplier, retry.maxRetryTime)
   }
-  return Math.min(total, LONG_MS)
+  return Math.min(total, MAX_TOTAL_TIME_MS)
 }
 
-const MANY = 1000
+const MAX_COUNTED_RETRIES = 1000
 /** The maximum time limit: a day. Timers do not support much longer times. */
-const LONG_MS = 86_400_000
+const MAX_TOTAL_TIME_MS = 86_400_000
 
 /** Repeats `work` according to `retry`. Throws KafkaJSNumberOfRetriesExceeded, or an error that is not retriable. */
-export async function retrying<T>(
+export async function withRetries<T>(
   world: { readonly clock: Clock; readonly random: Random },
   retry: Retry,
   work: () => Promise<T>,

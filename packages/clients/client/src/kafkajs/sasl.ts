@@ -48,11 +48,11 @@ function customMechanism({ mechanism, authenticationProvider }: Mechanism, logge
     exchange: async (send, { host, port }) => {
       const saslAuthenticate = async <T>({ request, response }: SaslAuthenticateArgs<T>): Promise<T | void> => {
         const message = await request.encode()
-        const answer = await send(message.subarray(LENGTH_BYTES))
+        const responseBytes = await send(message.subarray(LENGTH_BYTES))
         if (response === undefined) return
         const length = Buffer.alloc(LENGTH_BYTES)
-        length.writeInt32BE(answer.length)
-        return response.parse(await response.decode(Buffer.concat([length, answer])))
+        length.writeInt32BE(responseBytes.length)
+        return response.parse(await response.decode(Buffer.concat([length, responseBytes])))
       }
       const named = logger.namespace(`SaslAuthenticator-${name}`)
       await authenticationProvider({ host, port, logger: named, saslAuthenticate }).authenticate()

@@ -38,7 +38,7 @@ export function planDrain(brokers: readonly PlanBroker[], partitions: readonly P
     partitions,
   )
   for (const entry of plan.entries) if (entry.target.includes(id)) plan.replace(entry, id)
-  plan.evenLeaders((entry) => entry.replicas.includes(id))
+  plan.balanceLeaders((entry) => entry.replicas.includes(id))
   return plan.moves()
 }
 
@@ -46,9 +46,9 @@ export function planDrain(brokers: readonly PlanBroker[], partitions: readonly P
 export function planRebalance(brokers: readonly PlanBroker[], partitions: readonly PlacedPartition[]): Move[] {
   const plan = new Plan(brokers, partitions)
   plan.spreadOverRacks()
-  plan.evenReplicas()
-  plan.evenBytes()
-  plan.evenLeaders(() => true)
+  plan.balanceReplicas()
+  plan.balanceBytes()
+  plan.balanceLeaders(() => true)
   return plan.moves(needsElection)
 }
 
@@ -121,23 +121,23 @@ class Plan {
     }
   }
 
-  evenReplicas(): void {
+  balanceReplicas(): void {
     for (;;) {
       const loads = [...this.#loads.values()].sort((a, b) => b.entries.size - a.entries.size || b.bytes - a.bytes)
-      if (!this.#evenOne(loads)) return
+      if (!this.#moveOneReplica(loads)) return
     }
   }
 
   /** Moves one replica to a less loaded broker. Returns false if no move improves the balance. */
-  #evenOne(loads: readonly Load[]): boolean {
+  #moveOneReplica(loads: readonly Load[]): boolean {
     for (const full of loads) {
       for (const empty of loads.toReversed()) {
         if (full.entries.size - empty.entries.size < 2) break
-        const wanted = Math.max(0, (full.bytes - empty.bytes) / 2)
+        const ideal = Math.max(0, (full.bytes - empty.bytes) / 2)
         const entry = closest(
           [...full.entries].filter((one) => this.#canMove(one, full.id, empty.id)),
           (one) => one.bytes,
-          wanted,
+          ideal,
         )
         if (entry === null) continue
         this.#move(entry, full.id, empty.id)
@@ -148,7 +148,7 @@ class Plan {
   }
 
   /** Exchanges large replicas for small ones, so that the number of replicas stays the same. */
-  evenBytes(): void {
+  balanceBytes(): void {
     const total = [...this.#loads.values()].reduce((sum, { bytes }) => sum + bytes, 0)
     const tolerance = (BYTES_TOLERANCE * total) / this.#loads.size
     // Bound the iterations, because each swap may improve the balance only slightly.
@@ -179,7 +179,7 @@ class Plan {
   }
 
   /** Balances preferred leaders by reordering replicas, which copies no data. */
-  evenLeaders(mayChange: (entry: Entry) => boolean): void {
+  balanceLeaders(mayChange: (entry: Entry) => boolean): void {
     const led = new Map([...this.#loads.keys()].map((id) => [id, new Set<Entry>()]))
     for (const entry of this.entries) led.get(entry.target[0]!)?.add(entry)
     const lead = (entry: Entry, to: number): void => {
@@ -190,7 +190,7 @@ class Plan {
     for (let isEven = false; !isEven; ) {
       isEven = true
       for (const [id, entries] of [...led].sort(([, a], [, b]) => b.size - a.size)) {
-        const path = this.#pathToFewer(led, id, entries.size - 2, mayChange)
+        const path = this.#findLeaderTransferPath(led, id, entries.size - 2, mayChange)
         if (path === null) continue
         for (const { entry, to } of path) lead(entry, to)
         isEven = false
@@ -204,7 +204,7 @@ class Plan {
    * chain gets the next broker as its leader, so only the first and the last broker have a different number of leaders
    * after this.
    */
-  #pathToFewer(
+  #findLeaderTransferPath(
     led: ReadonlyMap<number, ReadonlySet<Entry>>,
     from: number,
     limit: number,
@@ -255,10 +255,10 @@ function pathTo(
   return path
 }
 
-function closest<T>(all: readonly T[], valueOf: (one: T) => number, wanted: number): T | null {
+function closest<T>(all: readonly T[], valueOf: (one: T) => number, ideal: number): T | null {
   let best: T | null = null
   for (const one of all) {
-    if (best === null || Math.abs(valueOf(one) - wanted) < Math.abs(valueOf(best) - wanted)) best = one
+    if (best === null || Math.abs(valueOf(one) - ideal) < Math.abs(valueOf(best) - ideal)) best = one
   }
   return best
 }

@@ -31,7 +31,7 @@ export async function runMoves(admin: Admin, moves: readonly Move[], options: Mo
     const waiting = [...moves]
     while (!signal.aborted && (waiting.length > 0 || running.size > 0)) {
       await start(admin, waiting.splice(0, MAX_RUNNING - running.size), running)
-      for (const move of await finished(admin, running)) {
+      for (const move of await takeCompleted(admin, running)) {
         arrived++
         arrivedBytes += copiedBytes(move)
       }
@@ -57,8 +57,8 @@ export function copiedBytes(move: Move): number {
 async function start(admin: Admin, moves: readonly Move[], running: Map<string, Move>): Promise<void> {
   if (moves.length === 0) return
   for (const move of moves) running.set(nameOf(move), move)
-  const wanted = moves.map(({ topic, partition, target }) => ({ topic, partition, replicas: target }))
-  const { failed } = await partial(admin.replicas.reassign(wanted))
+  const requested = moves.map(({ topic, partition, target }) => ({ topic, partition, replicas: target }))
+  const { failed } = await partial(admin.replicas.reassign(requested))
   for (const [name, error] of failed) {
     running.delete(name)
     // The topic was deleted after the plan was made.
@@ -67,7 +67,7 @@ async function start(admin: Admin, moves: readonly Move[], running: Map<string, 
 }
 
 /** Removes completed moves from `running` and elects their preferred leaders. */
-async function finished(admin: Admin, running: Map<string, Move>): Promise<Move[]> {
+async function takeCompleted(admin: Admin, running: Map<string, Move>): Promise<Move[]> {
   const open = new Set((await admin.replicas.reassignments()).map(nameOf))
   const done = [...running.values()].filter((move) => !open.has(nameOf(move)))
   for (const move of done) running.delete(nameOf(move))
@@ -89,7 +89,7 @@ async function bytesSoFar(admin: Admin, running: ReadonlyMap<string, Move>): Pro
 }
 
 async function cancel(admin: Admin, running: ReadonlyMap<string, Move>): Promise<void> {
-  const wanted = [...running.values()].map(({ topic, partition }) => ({ topic, partition, replicas: null }))
+  const requested = [...running.values()].map(({ topic, partition }) => ({ topic, partition, replicas: null }))
   // Some moves may be complete by now, so they cannot be cancelled.
-  await partial(admin.replicas.reassign(wanted))
+  await partial(admin.replicas.reassign(requested))
 }

@@ -7,16 +7,18 @@ import { added, type Move } from './plan.ts'
 
 const RATES = ['leader.replication.throttled.rate', 'follower.replication.throttled.rate']
 /** The metadata version 4.0-IV0. Older brokers may ignore a cluster-wide default of the rates. */
-const DEFAULT_RATES = 22
-const SENDING = 'leader.replication.throttled.replicas'
-const RECEIVING = 'follower.replication.throttled.replicas'
+const FIRST_LEVEL_WITH_DEFAULT_RATES = 22
+const LEADER_REPLICAS_CONFIG = 'leader.replication.throttled.replicas'
+const FOLLOWER_REPLICAS_CONFIG = 'follower.replication.throttled.replicas'
 
 /** After this, each broker sends and receives at most `bytesPerSecond` for the copies of these partitions. */
 export async function setThrottle(admin: Admin, moves: readonly Move[], bytesPerSecond: number): Promise<void> {
   const rates = Object.fromEntries(RATES.map((name) => [name, String(bytesPerSecond)]))
   // Only a broker itself can remove its own configs, so a broker that dies would keep them. Prefer the default.
   const features = await admin.cluster.features()
-  const hasDefault = features.some(({ name, level }) => name === 'metadata.version' && level >= DEFAULT_RATES)
+  const hasDefault = features.some(
+    ({ name, level }) => name === 'metadata.version' && level >= FIRST_LEVEL_WITH_DEFAULT_RATES,
+  )
   for (const name of hasDefault ? [''] : (await aliveBrokers(admin)).map(String)) {
     await admin.configs.change({ type: 'broker', name }, { set: rates })
   }
@@ -24,7 +26,10 @@ export async function setThrottle(admin: Admin, moves: readonly Move[], bytesPer
   for (const [name, list] of byTopic(copying)) {
     const pairs = (brokersOf: (move: Move) => readonly number[]): string =>
       list.flatMap((move) => brokersOf(move).map((id) => `${move.partition}:${id}`)).join(',')
-    const set = { [SENDING]: pairs(({ replicas }) => replicas), [RECEIVING]: pairs(added) }
+    const set = {
+      [LEADER_REPLICAS_CONFIG]: pairs(({ replicas }) => replicas),
+      [FOLLOWER_REPLICAS_CONFIG]: pairs(added),
+    }
     await admin.configs.change({ type: 'topic', name }, { set })
   }
 }
@@ -45,7 +50,9 @@ export async function removeThrottle(admin: Admin): Promise<boolean> {
 
 async function removeFrom(admin: Admin, resources: readonly ConfigResource[]): Promise<boolean> {
   // A topic may have been deleted after the list was read.
-  const { succeeded } = await partial(admin.configs.describe(resources, { keys: [...RATES, SENDING, RECEIVING] }))
+  const { succeeded } = await partial(
+    admin.configs.describe(resources, { keys: [...RATES, LEADER_REPLICAS_CONFIG, FOLLOWER_REPLICAS_CONFIG] }),
+  )
   let isRemoved = false
   for (const { type, name, entries } of succeeded) {
     const own = type === 'topic' ? 'topic' : name === '' ? 'dynamic-default-broker' : 'dynamic-broker'

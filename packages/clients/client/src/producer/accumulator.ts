@@ -17,7 +17,7 @@ export class Accumulator {
   readonly #sender: Sender
   readonly #pool = new BufferPool({ minBufferBytes: MIN_BATCH_BUFFER_BYTES })
   readonly #open = new Set<Batch>()
-  #whenRoom: (() => void)[] = []
+  #memoryWaiters: (() => void)[] = []
 
   constructor(clock: Clock, settings: ProducerSettings, sender: Sender) {
     this.#clock = clock
@@ -35,8 +35,8 @@ export class Accumulator {
   }
 
   /** Calls `run` once buffer memory is available. */
-  onceRoom(run: () => void): void {
-    this.#whenRoom.push(run)
+  onceMemoryAvailable(run: () => void): void {
+    this.#memoryWaiters.push(run)
   }
 
   append(queue: PartitionQueue, record: EncodedRecord, pendingSend: PendingSend, index: number): void {
@@ -53,7 +53,7 @@ export class Accumulator {
       this.#open.add(batch)
       batch.onSettled.push(() => {
         this.#open.delete(batch)
-        if (this.#whenRoom.length > 0 && !this.isFull) this.#clock.defer(this.#makeRoom)
+        if (this.#memoryWaiters.length > 0 && !this.isFull) this.#clock.defer(this.#notifyMemoryWaiters)
       })
       this.#sender.wake(queue)
     }
@@ -64,7 +64,7 @@ export class Accumulator {
     await Promise.all(Array.from(this.#open, (batch) => new Promise<void>((resolve) => batch.onSettled.push(resolve))))
   }
 
-  readonly #makeRoom = (): void => {
-    for (const run of this.#whenRoom.splice(0)) run()
+  readonly #notifyMemoryWaiters = (): void => {
+    for (const run of this.#memoryWaiters.splice(0)) run()
   }
 }

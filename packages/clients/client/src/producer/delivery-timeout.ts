@@ -4,14 +4,18 @@ import { KafkaError } from '../errors.ts'
 /** Creates the error for a record that was not confirmed within `deliveryTimeoutMs`. */
 export function deliveryTimeout(
   timeoutMs: number,
-  why: string,
+  reason: string,
   details: { readonly topic: string; readonly partition?: number; readonly cause?: unknown },
 ): KafkaError {
-  const place = `topic "${details.topic}"${details.partition === undefined ? '' : ` partition ${details.partition}`}`
-  return new KafkaError('REQUEST_TIMED_OUT', `a record for ${place} was not confirmed within ${timeoutMs} ms: ${why}`, {
-    errorCode: ErrorCode.REQUEST_TIMED_OUT,
-    retriable: true,
-    request: 'Produce',
-    ...details,
-  })
+  const destination = `topic "${details.topic}"${details.partition === undefined ? '' : ` partition ${details.partition}`}`
+  return new KafkaError(
+    'REQUEST_TIMED_OUT',
+    `a record for ${destination} was not confirmed within ${timeoutMs} ms: ${reason}`,
+    {
+      errorCode: ErrorCode.REQUEST_TIMED_OUT,
+      retriable: true,
+      request: 'Produce',
+      ...details,
+    },
+  )
 }

@@ -69,7 +69,7 @@ export class PartitionQueue {
   }
 
   /** True if more than one batch waits to be sent. */
-  get crowded(): boolean {
+  get hasBacklog(): boolean {
     return this.batches.length > this.#inFlight + 1
   }
 
@@ -101,15 +101,15 @@ export class PartitionQueue {
     return this.#inFlight === 0 || (this.#sentTo === leader && this.#inFlight < this.#window)
   }
 
-  /** Marks `next` as sent to a broker. With `identified`, the batch gets a sequence number. */
-  send(leader: number, identified: boolean): Batch {
+  /** Marks `next` as sent to a broker. With `isIdempotent`, the batch gets a sequence number. */
+  send(leader: number, isIdempotent: boolean): Batch {
     this.#sentTo = leader
     const batch = this.batches[this.#inFlight]!
     this.#inFlight++
     batch.inFlight = true
     batch.attempts++
     this.lastSentBytes = batch.size
-    if (identified && batch.identity.baseSequence < 0) {
+    if (isIdempotent && batch.identity.baseSequence < 0) {
       batch.identity = this.#identity()
       this.#nextSequence = incrementSequence(this.#nextSequence, batch.count)
     }
@@ -117,7 +117,7 @@ export class PartitionQueue {
   }
 
   /** Handles the response about a batch. Returns an error if the batch must be resent, and null otherwise. */
-  answered(batch: Batch, outcome: BatchOutcome): Error | null {
+  handleResponse(batch: Batch, outcome: BatchOutcome): Error | null {
     this.#inFlight--
     batch.inFlight = false
     const { errorCode } = outcome
@@ -131,14 +131,14 @@ export class PartitionQueue {
       this.#window = 1
       const details = { request: 'Produce', topic: this.topic, partition: this.index }
       const error = brokerError(errorCode, outcome.errorMessage, details)
-      retry = this.#refused(batch, errorCode, error)
+      retry = this.#handleError(batch, errorCode, error)
     }
     this.#recovered()
     return retry
   }
 
   /** Handles a request without a response. The batch may or may not have been stored. */
-  unanswered(batch: Batch, error: Error): void {
+  handleNoResponse(batch: Batch, error: Error): void {
     this.#inFlight--
     batch.inFlight = false
     this.#recovering = true
@@ -148,17 +148,17 @@ export class PartitionQueue {
   }
 
   /** Removes a batch and fails its records. The batch must not be in flight. */
-  giveUp(batch: Batch, error: Error): void {
+  failBatch(batch: Batch, error: Error): void {
     this.#remove(batch)
     batch.failed(error)
   }
 
   /** Removes all batches that are not in flight, and fails their records. */
   discard(error: Error): void {
-    for (const batch of this.batches.filter((one) => !one.inFlight)) this.giveUp(batch, error)
+    for (const batch of this.batches.filter((one) => !one.inFlight)) this.failBatch(batch, error)
   }
 
-  #refused(batch: Batch, errorCode: number, error: Error): Error | null {
+  #handleError(batch: Batch, errorCode: number, error: Error): Error | null {
     batch.lastError = error
     if (errorCode === ErrorCode.MESSAGE_TOO_LARGE && batch.count > 1) {
       this.batches.splice(this.batches.indexOf(batch), 1, ...batch.split())
@@ -172,7 +172,7 @@ export class PartitionQueue {
       return error
     }
     if (errorInfo(errorCode).retriable) return error
-    this.giveUp(batch, error)
+    this.failBatch(batch, error)
     return null
   }
 

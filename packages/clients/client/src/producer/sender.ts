@@ -18,7 +18,7 @@ import type { BatchOutcome, PartitionQueue } from './partition-queue.ts'
 import { type ProducerId, Transactions } from './transactions.ts'
 
 /** A sent batch with its queue. */
-interface Sent {
+interface InFlightBatch {
   readonly queue: PartitionQueue
   readonly batch: Batch
 }
@@ -106,11 +106,11 @@ export class Sender {
       if (discarding !== null) queue.discard(discarding)
       this.#expiresAt = Math.min(this.#expiresAt, this.#expire(queue, now))
       if (queue.batches.length === 0) this.#active.delete(queue)
-      this.#lineUp(queue, this.#destinationOf(queue, now))
+      this.#markReady(queue, this.#destinationOf(queue, now))
     }
     this.#dirty.clear()
-    for (const [leader, line] of this.#ready) {
-      if (line.size > 0 && !this.#isBusy(leader)) void this.#send(leader, this.#drain(leader, line))
+    for (const [leader, readyQueues] of this.#ready) {
+      if (readyQueues.size > 0 && !this.#isBusy(leader)) void this.#send(leader, this.#drain(leader, readyQueues))
     }
     if (this.#active.size > 0) this.#wakeAt(Math.min(this.#expiresAt, this.#delayed.peek()?.at ?? Infinity))
   }
@@ -148,7 +148,7 @@ export class Sender {
   }
 
   /** Moves the queue to the ready list of `leader`, or to none for -1. An existing entry keeps its position. */
-  #lineUp(queue: PartitionQueue, leader: number): void {
+  #markReady(queue: PartitionQueue, leader: number): void {
     if (queue.readyFor === leader) return
     this.#ready.get(queue.readyFor)?.delete(queue)
     queue.readyFor = leader
@@ -156,16 +156,16 @@ export class Sender {
   }
 
   /** Takes the batches for one request from the front of a ready list. */
-  #drain(leader: number, line: ReadonlySet<PartitionQueue>): Sent[] {
-    const batches: Sent[] = []
+  #drain(leader: number, readyQueues: ReadonlySet<PartitionQueue>): InFlightBatch[] {
+    const batches: InFlightBatch[] = []
     let bytes = 0
-    for (const queue of line) {
+    for (const queue of readyQueues) {
       bytes += queue.next!.size
       if (bytes > MAX_REQUEST_BYTES && batches.length > 0) {
         this.#schedule()
         break
       }
-      this.#lineUp(queue, -1)
+      this.#markReady(queue, -1)
       batches.push({ queue, batch: queue.send(leader, this.#settings.idempotent) })
       if (queue.next !== null) this.wake(queue)
     }
@@ -173,7 +173,7 @@ export class Sender {
   }
 
   #readyAt(queue: PartitionQueue, batch: Batch): number {
-    const full = queue.crowded || batch.size >= this.#settings.batchBytes || batch.attempts > 0 || this.flushing > 0
+    const full = queue.hasBacklog || batch.size >= this.#settings.batchBytes || batch.attempts > 0 || this.flushing > 0
     return Math.max(queue.notBefore, full ? 0 : batch.createdAt + this.#settings.lingerMs)
   }
 
@@ -187,15 +187,15 @@ export class Sender {
     for (const batch of queue.batches.slice()) {
       if (batch.createdAt + deliveryTimeoutMs > now) return batch.createdAt + deliveryTimeoutMs
       cause = batch.lastError ?? cause
-      const why = cause?.message ?? 'the brokers take records too slowly.'
-      const unsure = batch.attempts > 0 ? ' It may have been stored.' : ''
-      const error = deliveryTimeout(deliveryTimeoutMs, `${why}${unsure}`, {
+      const reason = cause?.message ?? 'the brokers take records too slowly.'
+      const caveat = batch.attempts > 0 ? ' It may have been stored.' : ''
+      const error = deliveryTimeout(deliveryTimeoutMs, `${reason}${caveat}`, {
         topic,
         partition,
         cause: cause ?? undefined,
       })
       // While requests are unanswered, the queue needs their batches to keep the order. Only the callers stop waiting.
-      if (batch.attempts === 0 || batch === queue.next) queue.giveUp(batch, error)
+      if (batch.attempts === 0 || batch === queue.next) queue.failBatch(batch, error)
       else batch.abandon(error)
     }
     return Infinity
@@ -257,13 +257,13 @@ export class Sender {
     for (const queue of this.#active) {
       if (!queue.needsId) continue
       for (const batch of queue.batches.slice()) {
-        if (final) queue.giveUp(batch, error)
+        if (final) queue.failBatch(batch, error)
         else batch.lastError = error
       }
     }
   }
 
-  async #send(leader: number, batches: readonly Sent[]): Promise<void> {
+  async #send(leader: number, batches: readonly InFlightBatch[]): Promise<void> {
     this.#inFlight.set(leader, (this.#inFlight.get(leader) ?? 0) + 1)
     const { acks } = this.#settings
     try {
@@ -271,12 +271,16 @@ export class Sender {
       const [request, maxVersion] = this.#requestOf(batches)
       if (acks === 0) {
         await channel.sendOnly(ProduceRequestType, request, { maxVersion })
-        for (const { queue, batch } of batches) queue.answered(batch, NO_ANSWER)
+        for (const { queue, batch } of batches) queue.handleResponse(batch, NO_ACK_OUTCOME)
       } else {
-        this.#answered(batches, await channel.request(ProduceRequestType, request, { maxVersion }), channel.address)
+        this.#handleResponse(
+          batches,
+          await channel.request(ProduceRequestType, request, { maxVersion }),
+          channel.address,
+        )
       }
     } catch (error) {
-      this.#failed(batches, leader, error)
+      this.#handleFailure(batches, leader, error)
     }
     this.#inFlight.set(leader, this.#inFlight.get(leader)! - 1)
     for (const { queue } of batches) this.#dirty.add(queue)
@@ -287,7 +291,7 @@ export class Sender {
    * Builds a request. Also returns its maximum version: after version 12 topics need an id, which old clusters do not
    * have.
    */
-  #requestOf(batches: readonly Sent[]): [ProduceRequest, number] {
+  #requestOf(batches: readonly InFlightBatch[]): [ProduceRequest, number] {
     const topics = new Map<string, ProduceRequest['topicData'][number]>()
     const { acks, transactionalId } = this.#settings
     let maxVersion = this.transactions?.maxProduceVersion ?? ProduceRequestType.maxVersion
@@ -306,12 +310,12 @@ export class Sender {
     return [{ transactionalId, acks, timeoutMs, topicData, unknownTags: null }, maxVersion]
   }
 
-  #answered(batches: readonly Sent[], response: ProduceResponse, from: Address): void {
+  #handleResponse(batches: readonly InFlightBatch[], response: ProduceResponse, from: Address): void {
     // Apache Kafka does not keep the order of the request.
-    const pending = new Map<string | null, Map<number, Sent>>()
+    const pending = new Map<string | null, Map<number, InFlightBatch>>()
     for (const sent of batches) {
       const { topic, index } = sent.queue
-      pending.set(topic, (pending.get(topic) ?? new Map<number, Sent>()).set(index, sent))
+      pending.set(topic, (pending.get(topic) ?? new Map<number, InFlightBatch>()).set(index, sent))
     }
     for (const { name, topicId, partitionResponses } of response.responses) {
       const topic = name === '' ? (this.#engine.metadata.topicById(topicId)?.name ?? null) : name
@@ -321,7 +325,7 @@ export class Sender {
         const sent = ofTopic.get(result.index)
         if (sent === undefined) continue
         ofTopic.delete(result.index)
-        if (MAY_BE_CUT_OFF.has(result.errorCode)) {
+        if (ISOLATED_LEADER_ERRORS.has(result.errorCode)) {
           // A leader that is partitioned from the cluster does not learn that it was replaced. Another broker knows the
           // new leader.
           this.#engine.avoid(from)
@@ -334,17 +338,21 @@ export class Sender {
     // batches.
     for (const ofTopic of pending.values()) {
       for (const { queue, batch } of ofTopic.values())
-        queue.unanswered(batch, new KafkaError('UNKNOWN_SERVER_ERROR', 'the response left a batch out'))
+        queue.handleNoResponse(batch, new KafkaError('UNKNOWN_SERVER_ERROR', 'the response left a batch out'))
     }
   }
 
-  #settle({ queue, batch }: Sent, result: ProduceResponsePartitionProduceResponse, response: ProduceResponse): void {
+  #settle(
+    { queue, batch }: InFlightBatch,
+    result: ProduceResponsePartitionProduceResponse,
+    response: ProduceResponse,
+  ): void {
     const { errorCode, baseOffset, logAppendTimeMs: appendTimeMs, logStartOffset } = result
     const errorMessage = result.recordErrors[0]?.batchIndexErrorMessage ?? result.errorMessage
     const outcome = { errorCode, errorMessage, baseOffset, appendTimeMs, logStartOffset }
-    const retry = queue.answered(batch, outcome)
+    const retry = queue.handleResponse(batch, outcome)
     if (retry === null) return
-    this.#postpone(queue, batch)
+    this.#backOff(queue, batch)
     if (errorInfo(errorCode).refresh !== 'metadata') return
     const known = this.#engine.metadata.learnLeader(
       queue.topic,
@@ -356,19 +364,19 @@ export class Sender {
     else this.#refresh(queue.topic)
   }
 
-  #failed(batches: readonly Sent[], leader: number, error: unknown): void {
+  #handleFailure(batches: readonly InFlightBatch[], leader: number, error: unknown): void {
     const broker = this.#engine.metadata.brokers.get(leader)
     const address = broker === undefined ? {} : { address: formatAddress(broker) }
     const failure = toKafkaError(error, { request: 'Produce', ...address })
     for (const { queue, batch } of batches) {
-      queue.unanswered(batch, failure)
-      if (failure instanceof KafkaError && failure.retriable) this.#postpone(queue, batch)
-      else queue.giveUp(batch, failure)
+      queue.handleNoResponse(batch, failure)
+      if (failure instanceof KafkaError && failure.retriable) this.#backOff(queue, batch)
+      else queue.failBatch(batch, failure)
     }
     for (const topic of new Set(batches.map(({ queue }) => queue.topic))) this.#refresh(topic)
   }
 
-  #postpone(queue: PartitionQueue, batch: Batch): void {
+  #backOff(queue: PartitionQueue, batch: Batch): void {
     const { clock, random } = this.#engine.world
     queue.notBefore = clock.monotonic() + backoffMs(batch.attempts - 1, RETRY_MS, MAX_RETRY_MS, random)
   }
@@ -396,12 +404,12 @@ const RETRY_MS = 100
 const MAX_RETRY_MS = 1000
 const DEFAULT_REQUEST_TIMEOUT_MS = 30_000
 const LAST_VERSION_WITH_NAMES = 12
-const MAY_BE_CUT_OFF: ReadonlySet<number> = new Set([
+const ISOLATED_LEADER_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.REQUEST_TIMED_OUT,
   ErrorCode.NOT_ENOUGH_REPLICAS,
   ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
 ])
-const NO_ANSWER: BatchOutcome = {
+const NO_ACK_OUTCOME: BatchOutcome = {
   errorCode: ErrorCode.NONE,
   errorMessage: null,
   baseOffset: -1,

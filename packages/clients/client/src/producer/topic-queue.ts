@@ -32,7 +32,7 @@ export class TopicQueue {
   readonly #partitioner: Partitioner
   readonly #queues: PartitionQueue[] = []
   #waiting: Pending[] = []
-  #asking = false
+  #isFetchingMetadata = false
   #blocked = false
   /** Active while sends are waiting. Fires no later than the oldest one's deadline. */
   #timer: Timer | null = null
@@ -61,25 +61,26 @@ export class TopicQueue {
    */
   pump(): void {
     this.#move()
-    this.#watch()
+    this.#scheduleExpiry()
   }
 
   #move(): void {
     for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
       if (next.records === null) return
       if (this.#accumulator.isFull) {
-        if (!this.#blocked) this.#accumulator.onceRoom(this.#unblock)
+        if (!this.#blocked) this.#accumulator.onceMemoryAvailable(this.#unblock)
         this.#blocked = true
         return
       }
       const info = this.#engine.metadata.topic(this.name)
       if (info === null) {
-        if (!this.#asking) void this.#ask()
+        if (!this.#isFetchingMetadata) void this.#fetchMetadata()
         return
       }
       this.#waiting.shift()
       const { records, pendingSend } = next
-      for (let index = 0; index < records.length; index++) this.#place(info, records[index]!, pendingSend, index)
+      for (let index = 0; index < records.length; index++)
+        this.#appendToPartition(info, records[index]!, pendingSend, index)
     }
   }
 
@@ -97,10 +98,10 @@ export class TopicQueue {
     for (const { pendingSend } of this.#waiting.splice(0, count)) {
       for (let left = pendingSend.size; left > 0; left--) pendingSend.failed(error)
     }
-    this.#watch()
+    this.#scheduleExpiry()
   }
 
-  #watch(): void {
+  #scheduleExpiry(): void {
     const oldest = this.#waiting[0]
     if (oldest === undefined) {
       this.#timer?.cancel()
@@ -117,12 +118,12 @@ export class TopicQueue {
     const { deliveryTimeoutMs } = this.#settings
     const now = this.#engine.world.clock.monotonic()
     const inTime = this.#waiting.findIndex(({ pendingSend }) => pendingSend.calledAt + deliveryTimeoutMs > now)
-    const error = deliveryTimeout(deliveryTimeoutMs, `${this.#obstacle()} It was not sent.`, { topic: this.name })
+    const error = deliveryTimeout(deliveryTimeoutMs, `${this.#blockedReason()} It was not sent.`, { topic: this.name })
     this.fail(error, inTime < 0 ? this.#waiting.length : inTime)
     this.pump()
   }
 
-  #obstacle(): string {
+  #blockedReason(): string {
     if (this.#waiting[0]?.records === null) return 'a serializer has not finished.'
     if (this.#accumulator.isFull) return 'the buffer (`bufferBytes`) is full of records that are not confirmed.'
     return this.#engine.problem('Metadata')?.message ?? 'the topic is missing, or no broker has sent its metadata.'
@@ -133,19 +134,19 @@ export class TopicQueue {
     this.pump()
   }
 
-  async #ask(): Promise<void> {
-    this.#asking = true
+  async #fetchMetadata(): Promise<void> {
+    this.#isFetchingMetadata = true
     try {
       await this.#engine.topics([this.name], { create: this.#settings.allowAutoTopicCreation })
-      this.#asking = false
+      this.#isFetchingMetadata = false
     } catch (error) {
-      this.#asking = false
+      this.#isFetchingMetadata = false
       this.fail(error as Error)
     }
     this.pump()
   }
 
-  #place(info: TopicInfo, record: PlacedRecord, pendingSend: PendingSend, index: number): void {
+  #appendToPartition(info: TopicInfo, record: PlacedRecord, pendingSend: PendingSend, index: number): void {
     const size = lengthOf(record.key) + lengthOf(record.value)
     const chosen = record.partition
     const partition = chosen >= 0 ? chosen : this.#partitioner.choose(info, this.#queues, record.key, size)

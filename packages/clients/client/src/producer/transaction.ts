@@ -5,7 +5,7 @@ import type { ProducerRecord, RecordOptions } from './record.ts'
 import type { CommittingGroup, OffsetToCommit, Transactions } from './transactions.ts'
 
 /** The functions of the producer that a transaction uses. */
-interface Host {
+interface TransactionContext {
   add<K, V>(
     topic: string | Topic<K, V>,
     records: readonly ProducerRecord<K, V>[],
@@ -21,10 +21,10 @@ export class Transaction {
   /** False after `commit` or `abort`. */
   isActive = true
   readonly #transactions: Transactions
-  readonly #host: Host
+  readonly #host: TransactionContext
 
   /** @internal */
-  constructor(transactions: Transactions, host: Host) {
+  constructor(transactions: Transactions, host: TransactionContext) {
     this.#transactions = transactions
     this.#host = host
   }

@@ -53,22 +53,22 @@ export class Transactions {
   readonly #engine: Engine
   readonly #timeoutMs: number
   /** Called when partitions were added to the transaction, so that their batches can be sent. */
-  readonly #onJoined: () => void
+  readonly #onPartitionsAdded: () => void
   #id: ProducerId | null = null
-  #joined = new Set<PartitionQueue>()
-  #wanted = new Set<PartitionQueue>()
-  #joining = false
+  #addedPartitions = new Set<PartitionQueue>()
+  #pendingPartitions = new Set<PartitionQueue>()
+  #isAddingPartitions = false
   #hasOffsets = false
   /** True if the cluster has `transaction.version` 2. */
-  #announcedByBrokers = false
+  #isTransactionV2 = false
   /** If set, the open transaction has failed and can only be aborted. */
   error: Error | null = null
 
-  constructor(engine: Engine, transactionalId: string, timeoutMs: number, onJoined: () => void) {
+  constructor(engine: Engine, transactionalId: string, timeoutMs: number, onPartitionsAdded: () => void) {
     this.#engine = engine
     this.transactionalId = transactionalId
     this.#timeoutMs = timeoutMs
-    this.#onJoined = onJoined
+    this.#onPartitionsAdded = onPartitionsAdded
   }
 
   /**
@@ -76,31 +76,31 @@ export class Transactions {
    * same id.
    */
   async begin(): Promise<void> {
-    if (this.#id === null) await this.#newEpoch()
+    if (this.#id === null) await this.#initProducerId()
     const coordinator = await this.#engine.connect(transactionCoordinator(this.transactionalId))
-    this.#announcedByBrokers = coordinator.featureLevel('transaction.version') >= 2
+    this.#isTransactionV2 = coordinator.featureLevel('transaction.version') >= 2
     this.error = null
   }
 
   /** The highest possible version of Produce. In later versions, the broker adds the partition to the transaction. */
   get maxProduceVersion(): number {
-    return this.#announcedByBrokers ? ProduceRequestType.maxVersion : LAST_PRODUCE_WITH_ANNOUNCED_PARTITIONS
+    return this.#isTransactionV2 ? ProduceRequestType.maxVersion : LAST_PRODUCE_WITH_ANNOUNCED_PARTITIONS
   }
 
   /**
    * Returns true if batches of this partition can be sent. Otherwise adds the partition to the transaction, and then
-   * calls `onJoined`.
+   * calls `onPartitionsAdded`.
    */
   admits(queue: PartitionQueue): boolean {
     if (this.#id === null || this.error !== null) return false
-    if (this.#joined.has(queue)) return true
+    if (this.#addedPartitions.has(queue)) return true
     queue.adopt(this.#id.producerId, this.#id.producerEpoch)
-    if (this.#announcedByBrokers) {
-      this.#joined.add(queue)
+    if (this.#isTransactionV2) {
+      this.#addedPartitions.add(queue)
       return true
     }
-    this.#wanted.add(queue)
-    if (!this.#joining) void this.#join()
+    this.#pendingPartitions.add(queue)
+    if (!this.#isAddingPartitions) void this.#addPartitions()
     return false
   }
 
@@ -109,7 +109,7 @@ export class Transactions {
     const { groupId, memberId = '', generationId = -1, groupInstanceId = null } = group
     const { transactionalId } = this
     this.#hasOffsets = true
-    if (!this.#announcedByBrokers) {
+    if (!this.#isTransactionV2) {
       const joined = AddOffsetsToTxnRequestType.create({ transactionalId, groupId, ...id })
       await this.#engine.call(AddOffsetsToTxnRequestType, joined, transactionCoordinator(transactionalId), {
         maxVersion: 3,
@@ -132,16 +132,16 @@ export class Transactions {
     const commit = (version: number): TxnOffsetCommitRequest =>
       TxnOffsetCommitRequestType.create({ transactionalId, groupId, ...id, ...(version < 3 ? {} : member), topics })
     await this.#engine.call(TxnOffsetCommitRequestType, commit, groupCoordinator(groupId), {
-      maxVersion: this.#announcedByBrokers ? LAST_COMMIT_WITH_NAMES : LAST_COMMIT_WITH_ANNOUNCED_GROUPS,
-      errorOf: ({ topics: answered }) =>
-        firstError(answered.flatMap((topic) => topic.partitions.map((one) => one.errorCode))),
+      maxVersion: this.#isTransactionV2 ? LAST_COMMIT_WITH_NAMES : LAST_COMMIT_WITH_ANNOUNCED_GROUPS,
+      errorOf: ({ topics: results }) =>
+        firstError(results.flatMap((topic) => topic.partitions.map((one) => one.errorCode))),
     })
   }
 
   /** Commits the transaction. No request may be in flight, and `error` must be null. */
   async commit(): Promise<void> {
     await this.#end(true)
-    this.#forget()
+    this.#reset()
   }
 
   /**
@@ -151,29 +151,29 @@ export class Transactions {
   async abort(dropped: boolean): Promise<void> {
     const failed = this.error !== null
     if (!failed && !dropped) await this.#end(false)
-    this.#forget()
-    if (failed || dropped) await this.#newEpoch()
+    this.#reset()
+    if (failed || dropped) await this.#initProducerId()
   }
 
   async #end(committed: boolean): Promise<void> {
-    if (this.#joined.size === 0 && !this.#hasOffsets) return
+    if (this.#addedPartitions.size === 0 && !this.#hasOffsets) return
     const { transactionalId } = this
     const request = EndTxnRequestType.create({ transactionalId, ...this.#id!, committed })
     const response = await this.#engine.call(EndTxnRequestType, request, transactionCoordinator(transactionalId), {
-      maxVersion: this.#announcedByBrokers ? EndTxnRequestType.maxVersion : LAST_END_THAT_KEEPS_THE_EPOCH,
+      maxVersion: this.#isTransactionV2 ? EndTxnRequestType.maxVersion : LAST_END_THAT_KEEPS_THE_EPOCH,
     })
     const { producerId, producerEpoch } = response
     if (producerId >= 0) this.#id = { producerId, producerEpoch }
   }
 
-  #forget(): void {
-    this.#joined = new Set()
-    this.#wanted.clear()
+  #reset(): void {
+    this.#addedPartitions = new Set()
+    this.#pendingPartitions.clear()
     this.#hasOffsets = false
     this.error = null
   }
 
-  async #newEpoch(): Promise<void> {
+  async #initProducerId(): Promise<void> {
     const { transactionalId } = this
     const known = this.#id ?? { producerId: -1, producerEpoch: -1 }
     // Versions before 3 do not have these fields.
@@ -192,10 +192,10 @@ export class Transactions {
     this.#id = { producerId, producerEpoch }
   }
 
-  async #join(): Promise<void> {
-    this.#joining = true
-    const queues = [...this.#wanted]
-    this.#wanted.clear()
+  async #addPartitions(): Promise<void> {
+    this.#isAddingPartitions = true
+    const queues = [...this.#pendingPartitions]
+    this.#pendingPartitions.clear()
     const topics = [...groupBy(queues, ({ topic }) => topic)].map(([name, ofTopic]) => ({
       name,
       partitions: ofTopic.map(({ index }) => index),
@@ -211,16 +211,16 @@ export class Transactions {
     try {
       await this.#engine.call(AddPartitionsToTxnRequestType, request, transactionCoordinator(transactionalId), {
         maxVersion: LAST_VERSION_OF_CLIENTS,
-        errorOf: ({ resultsByTopicV3AndBelow: answered }) =>
-          firstError(answered.flatMap((topic) => topic.resultsByPartition.map((one) => one.partitionErrorCode))),
+        errorOf: ({ resultsByTopicV3AndBelow: results }) =>
+          firstError(results.flatMap((topic) => topic.resultsByPartition.map((one) => one.partitionErrorCode))),
       })
-      for (const queue of queues) this.#joined.add(queue)
+      for (const queue of queues) this.#addedPartitions.add(queue)
     } catch (error) {
       this.error = error as Error
     }
-    this.#joining = false
-    if (this.#wanted.size > 0 && this.error === null) await this.#join()
-    this.#onJoined()
+    this.#isAddingPartitions = false
+    if (this.#pendingPartitions.size > 0 && this.error === null) await this.#addPartitions()
+    this.#onPartitionsAdded()
   }
 }
 

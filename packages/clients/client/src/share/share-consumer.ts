@@ -65,13 +65,13 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   readonly #spans: Spans
   readonly #lane = `share-${consumers++}`
   readonly #sessions = new Map<number, { readonly session: ShareSession; readonly done: Promise<void> }>()
-  readonly #forms: ReadonlyMap<string, Topic<unknown, unknown>>
+  readonly #typedTopics: ReadonlyMap<string, Topic<unknown, unknown>>
   #assigned: readonly TopicPartition[] = []
   readonly #queue: AcquiredRecord[] = []
   /** Wakes the workers that wait for records. */
-  readonly #idle: (() => void)[] = []
+  readonly #idleWorkers: (() => void)[] = []
   /** Wakes the sessions that wait until the queue is empty. */
-  readonly #full: (() => void)[] = []
+  readonly #blockedSessions: (() => void)[] = []
   readonly #onStop: (() => void)[] = []
   #stopped = false
   #error: Error | null = null
@@ -83,7 +83,9 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     this.#options = options
     this.#spans = new Spans(engine, options.groupId)
     const names = options.topics.map((topic) => (typeof topic === 'string' ? topic : topic.name))
-    this.#forms = new Map(options.topics.flatMap((topic) => (typeof topic === 'string' ? [] : [[topic.name, topic]])))
+    this.#typedTopics = new Map(
+      options.topics.flatMap((topic) => (typeof topic === 'string' ? [] : [[topic.name, topic]])),
+    )
     this.#member = new ShareMember(engine, options.groupId, names, (partitions) => {
       this.#assigned = partitions
       this.#distribute()
@@ -129,8 +131,8 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     const worker = async (): Promise<void> => {
       while (!this.#stopped) {
         const next = this.#queue.shift()
-        if (this.#queue.length === 0) wake(this.#full)
-        if (next === undefined) await new Promise<void>((resolve) => this.#idle.push(resolve))
+        if (this.#queue.length === 0) wake(this.#blockedSessions)
+        if (next === undefined) await new Promise<void>((resolve) => this.#idleWorkers.push(resolve))
         else await this.#process(next, eachRecord)
       }
     }
@@ -155,11 +157,11 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   ): Promise<void> {
     const span = this.#spans.process(record)
     try {
-      const form = this.#forms.get(record.topic)
+      const typedTopic = this.#typedTopics.get(record.topic)
       const { records, error } =
-        form === undefined
+        typedTopic === undefined
           ? { records: [record], error: null }
-          : await deserialize(form, [record], this.#engine.options.registry)
+          : await deserialize(typedTopic, [record], this.#engine.options.registry)
       if (error !== null) throw error
       const shown = {
         ...records[0],
@@ -212,11 +214,11 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
       lane: this.#lane,
       maxRecords: this.#options.maxRecords ?? 100,
       maxLockMs: this.#options.maxPollIntervalMs ?? MAX_POLL_INTERVAL_MS,
-      hasRoom: () => this.#queue.length === 0 && !this.#stopped,
-      untilRoom: () => this.#untilRoom(),
+      hasCapacity: () => this.#queue.length === 0 && !this.#stopped,
+      awaitCapacity: () => this.#awaitCapacity(),
       onRecords: (records) => {
         this.#queue.push(...records)
-        wake(this.#idle)
+        wake(this.#idleWorkers)
       },
     })
   }
@@ -230,10 +232,10 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
    * Waits until there may be room for records, but at most `ACKNOWLEDGE_MS`, because processed records must be
    * acknowledged.
    */
-  #untilRoom(): Promise<void> {
+  #awaitCapacity(): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.#engine.world.clock.schedule(ACKNOWLEDGE_MS, resolve)
-      this.#full.push(() => {
+      this.#blockedSessions.push(() => {
         timer.cancel()
         resolve()
       })
@@ -241,8 +243,8 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   }
 
   #wake(): void {
-    wake(this.#idle)
-    wake(this.#full)
+    wake(this.#idleWorkers)
+    wake(this.#blockedSessions)
   }
 }
 

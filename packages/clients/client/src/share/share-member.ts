@@ -49,15 +49,15 @@ export class ShareMember {
         )
         this.#epoch = response.memberEpoch
         const { topicPartitions } = response.assignment ?? { topicPartitions: null }
-        if (topicPartitions !== null) this.#onAssigned(await this.#named(topicPartitions))
+        if (topicPartitions !== null) this.#onAssigned(await this.#resolveTopicNames(topicPartitions))
         await this.#pause(response.heartbeatIntervalMs)
         continue
       } catch (error) {
         if (!(error instanceof KafkaError)) throw error
         errorCode = error.errorCode
-        if (!error.retriable && !FORGOTTEN.has(errorCode)) throw error
+        if (!error.retriable && !FENCED_ERRORS.has(errorCode)) throw error
       }
-      if (FORGOTTEN.has(errorCode)) this.#epoch = 0
+      if (FENCED_ERRORS.has(errorCode)) this.#epoch = 0
       if (!errorInfo(errorCode).retriable) continue
       this.#engine.forget(to, errorCode)
       await this.#pause(RETRY_MS)
@@ -88,7 +88,7 @@ export class ShareMember {
     })
   }
 
-  async #named(
+  async #resolveTopicNames(
     topics: readonly { readonly topicId: Uuid; readonly partitions: readonly number[] }[],
   ): Promise<TopicPartition[]> {
     const { metadata } = this.#engine
@@ -108,4 +108,4 @@ export class ShareMember {
 }
 
 const RETRY_MS = 200
-const FORGOTTEN: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])
+const FENCED_ERRORS: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])

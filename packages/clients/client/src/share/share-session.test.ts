@@ -78,8 +78,8 @@ it('delivers only acquired records, and acknowledges each of them', async () => 
     lane: 'l',
     maxRecords: 10,
     maxLockMs: 1000,
-    hasRoom: () => true,
-    untilRoom: () => Promise.resolve(),
+    hasCapacity: () => true,
+    awaitCapacity: () => Promise.resolve(),
     onRecords: (some) => {
       acquired.push(...some)
       const fates = [Acknowledge.accept, Acknowledge.accept, Acknowledge.reject]
@@ -128,8 +128,8 @@ it('rejects the records of an oversized batch, and releases those from a corrupt
     lane: 'l',
     maxRecords: 10,
     maxLockMs: 1000,
-    hasRoom: () => true,
-    untilRoom: () => Promise.resolve(),
+    hasCapacity: () => true,
+    awaitCapacity: () => Promise.resolve(),
     onRecords: (some) => {
       for (const { acknowledge } of some) acknowledge(Acknowledge.accept)
     },

@@ -25,12 +25,12 @@ export interface SharePartition {
 export interface AcquiredRecord {
   readonly record: ConsumerRecord
   readonly deliveryCount: number
-  readonly acknowledge: (how: Acknowledge) => void
+  readonly acknowledge: (acknowledgeType: Acknowledge) => void
 }
 
 interface Acknowledged {
   readonly offset: number
-  readonly how: Acknowledge
+  readonly acknowledgeType: Acknowledge
 }
 
 export interface ShareSessionOptions {
@@ -41,9 +41,9 @@ export interface ShareSessionOptions {
   /** The maximum time for which the locks of a record are renewed, in ms. */
   readonly maxLockMs: number
   /** Returns true if there is room for more records. */
-  readonly hasRoom: () => boolean
-  /** Resolves when `hasRoom` may have changed, or after a short time. */
-  readonly untilRoom: () => Promise<void>
+  readonly hasCapacity: () => boolean
+  /** Resolves when `hasCapacity` may have changed, or after a short time. */
+  readonly awaitCapacity: () => Promise<void>
   readonly onRecords: (records: readonly AcquiredRecord[]) => void
 }
 
@@ -55,7 +55,7 @@ export class ShareSession {
   readonly #engine: Engine
   readonly #brokerId: number
   readonly #options: ShareSessionOptions
-  #wanted = new Map<string, SharePartition>()
+  #desired = new Map<string, SharePartition>()
   #known = new Map<string, SharePartition>()
   #acknowledged = new Map<SharePartition, Acknowledged[]>()
   readonly #locks: ShareLocks
@@ -70,8 +70,8 @@ export class ShareSession {
   }
 
   read(partitions: readonly SharePartition[]): void {
-    const before = this.#wanted
-    this.#wanted = new Map(
+    const before = this.#desired
+    this.#desired = new Map(
       partitions.map((one) => {
         const key = `${one.topicId}/${one.partition}`
         return [key, before.get(key) ?? one]
@@ -85,9 +85,9 @@ export class ShareSession {
       try {
         const due = this.#locks.due(this.#engine.world.clock.monotonic())
         if (due.size > 0) await this.#renew(due)
-        if (this.#options.hasRoom() && this.#wanted.size > 0) await this.#fetch()
+        if (this.#options.hasCapacity() && this.#desired.size > 0) await this.#fetch()
         else {
-          await this.#options.untilRoom()
+          await this.#options.awaitCapacity()
           if (this.#acknowledged.size > 0) await this.#acknowledge(this.#takeAcknowledged())
         }
       } catch (error) {
@@ -112,9 +112,9 @@ export class ShareSession {
     const { groupId, memberId, maxRecords, lane } = this.#options
     const opens = this.#epoch === 0
     const known = opens ? new Map<string, SharePartition>() : this.#known
-    const wanted = this.#wanted
-    const added = difference(wanted, known)
-    const gone = difference(known, wanted)
+    const desired = this.#desired
+    const added = difference(desired, known)
+    const removed = difference(known, desired)
     const acknowledged = opens ? new Map<SharePartition, Acknowledged[]>() : this.#takeAcknowledged()
     const request = ShareFetchRequestType.create({
       groupId,
@@ -125,9 +125,9 @@ export class ShareSession {
       maxBytes: MAX_BYTES,
       maxRecords,
       batchSize: maxRecords,
-      shareAcquireMode: STRICT,
+      shareAcquireMode: RECORD_LIMIT_MODE,
       topics: topicsOf([...added, ...acknowledged.keys()], acknowledged),
-      forgottenTopicsData: gone.map((one) => ({
+      forgottenTopicsData: removed.map((one) => ({
         topicId: one.topicId,
         partitions: [one.partition],
         unknownTags: null,
@@ -140,12 +140,12 @@ export class ShareSession {
     }
     const response = await this.#engine.attempt(ShareFetchRequestType, body, broker(this.#brokerId), { lane })
     this.#locks.durationMs = canRenew ? response.acquisitionLockTimeoutMs : 0
-    this.#known = wanted
+    this.#known = desired
     this.#epoch = this.#epoch === LARGEST_EPOCH ? 1 : this.#epoch + 1
     const staleTopics = new Set<string>()
     for (const { topicId, partitions } of response.responses) {
       for (const data of partitions) {
-        const partition = wanted.get(`${topicId}/${data.partitionIndex}`)
+        const partition = desired.get(`${topicId}/${data.partitionIndex}`)
         if (partition === undefined) continue
         if (data.errorCode === ErrorCode.NONE) this.#take(partition, data)
         else staleTopics.add(partition.topic)
@@ -161,20 +161,20 @@ export class ShareSession {
     const now = this.#engine.world.clock.monotonic()
     for (const { offset, deliveryCount, found } of acquiredIn(partition.topic, data)) {
       if (typeof found === 'number') {
-        this.#note(partition, { offset, how: found })
+        this.#queueAcknowledgement(partition, { offset, acknowledgeType: found })
         continue
       }
       const unlock = this.#locks.add(partition, offset, now)
-      const acknowledge = (how: Acknowledge): void => {
+      const acknowledge = (acknowledgeType: Acknowledge): void => {
         unlock()
-        this.#note(partition, { offset, how })
+        this.#queueAcknowledgement(partition, { offset, acknowledgeType })
       }
       acquired.push({ record: found, deliveryCount, acknowledge })
     }
     this.#options.onRecords(acquired)
   }
 
-  #note(partition: SharePartition, one: Acknowledged): void {
+  #queueAcknowledgement(partition: SharePartition, one: Acknowledged): void {
     addToGroup(this.#acknowledged, partition, one)
   }
 
@@ -191,7 +191,7 @@ export class ShareSession {
     const renewals = new Map(
       Array.from(due, ([partition, offsets]) => [
         partition,
-        offsets.map((offset) => ({ offset, how: Acknowledge.renew })),
+        offsets.map((offset) => ({ offset, acknowledgeType: Acknowledge.renew })),
       ]),
     )
     const { responses } = await this.#acknowledge(renewals, { isRenewAck: true })
@@ -246,7 +246,7 @@ function topicsOf(
     topic.partitions.push({
       partitionIndex: one.partition,
       partitionMaxBytes: 0,
-      acknowledgementBatches: inRanges(acknowledged.get(one) ?? []),
+      acknowledgementBatches: toAcknowledgementBatches(acknowledged.get(one) ?? []),
       unknownTags: null,
     })
   }
@@ -254,15 +254,16 @@ function topicsOf(
 }
 
 /** Combines neighbouring records with the same acknowledgement into ranges. */
-function inRanges(
+function toAcknowledgementBatches(
   acknowledged: readonly Acknowledged[],
 ): Topics[number]['partitions'][number]['acknowledgementBatches'] {
   const ranges: Topics[number]['partitions'][number]['acknowledgementBatches'] = []
-  for (const { offset, how } of [...acknowledged].sort((a, b) => a.offset - b.offset)) {
+  for (const { offset, acknowledgeType } of [...acknowledged].sort((a, b) => a.offset - b.offset)) {
     const last = ranges.at(-1)
-    if (last !== undefined && last.lastOffset === offset - 1 && last.acknowledgeTypes[0] === how)
+    if (last !== undefined && last.lastOffset === offset - 1 && last.acknowledgeTypes[0] === acknowledgeType)
       last.lastOffset = offset
-    else ranges.push({ firstOffset: offset, lastOffset: offset, acknowledgeTypes: [how], unknownTags: null })
+    else
+      ranges.push({ firstOffset: offset, lastOffset: offset, acknowledgeTypes: [acknowledgeType], unknownTags: null })
   }
   return ranges
 }
@@ -270,7 +271,7 @@ function inRanges(
 const MAX_WAIT_MS = 500
 const MAX_BYTES = 16 * 1024 * 1024
 /** The broker must not send more than `maxRecords`, even if it has to divide a batch (KIP-1206). */
-const STRICT = 1
+const RECORD_LIMIT_MODE = 1
 const FINAL_EPOCH = -1
 const FIRST_VERSION_WITH_RENEWAL = 2
 const LARGEST_EPOCH = 2 ** 31 - 1

@@ -131,7 +131,7 @@ export class Spans {
     const api = this.#isOn ? openTelemetry() : null
     if (api === null) return null
     const parent = extract(api, record.headers)
-    const attributes = { ...placeOf(record), ...contentOf(record) }
+    const attributes = { ...positionAttributes(record), ...contentAttributes(record) }
     return this.#start(api, 'process', record.topic, attributes, parent, [parent]).adopt(record)
   }
 
@@ -140,7 +140,10 @@ export class Spans {
     const api = this.#isOn ? openTelemetry() : null
     if (api === null) return null
     const { topic, partition } = records[0]!
-    const attributes = { ...placeOf({ partition, offset: null }), 'messaging.batch.message_count': records.length }
+    const attributes = {
+      ...positionAttributes({ partition, offset: null }),
+      'messaging.batch.message_count': records.length,
+    }
     const parents = records.map(({ headers }) => extract(api, headers))
     return this.#start(api, 'process', topic, attributes, parents.length === 1 ? parents[0]! : ROOT, parents)
   }
@@ -161,13 +164,13 @@ export class Spans {
       const adopted = onlyAdopted ? contexts.get(record) : active
       if (adopted === undefined) return null
       const parent = spanIn(adopted) === undefined ? extract(api, record.headers, adopted) : adopted
-      return this.#start(api, 'send', topic, contentOf(record), parent, [])
+      return this.#start(api, 'send', topic, contentAttributes(record), parent, [])
     })
     try {
       const stored = await send(
         records.map((record, at) => (spans[at] ? { ...record, headers: spans[at].inject(record.headers) } : record)),
       )
-      for (const [at, span] of spans.entries()) span?.end(placeOf(stored[at]!))
+      for (const [at, span] of spans.entries()) span?.end(positionAttributes(stored[at]!))
       return stored
     } catch (error) {
       for (const span of spans) span?.fail(error)
@@ -202,12 +205,18 @@ export function adoptByHeaders(record: object): void {
   contexts.set(record, ROOT)
 }
 
-function placeOf({ partition, offset }: { readonly partition: number; readonly offset: number | null }): Attributes {
+function positionAttributes({
+  partition,
+  offset,
+}: {
+  readonly partition: number
+  readonly offset: number | null
+}): Attributes {
   const id = { 'messaging.destination.partition.id': String(partition) }
   return offset === null ? id : { ...id, 'messaging.kafka.offset': offset }
 }
 
-function contentOf({ key, value }: { readonly key?: unknown; readonly value: unknown }): Attributes {
+function contentAttributes({ key, value }: { readonly key?: unknown; readonly value: unknown }): Attributes {
   const text = typeof key === 'number' || typeof key === 'bigint' ? String(key) : textOf(key, MAX_KEY_BYTES)
   return {
     ...(text === undefined || /[\p{Cc}\ufffd]/u.test(text) ? {} : { 'messaging.kafka.message.key': text }),

@@ -7,7 +7,7 @@ import { encodeMetadata } from './offset-metadata.ts'
 /** The longest that a task waits for a lagging partition's records to be fetched. */
 const MAX_IDLE_MS = 1000
 /** The time slice after which a task yields to other work, such as heartbeats. */
-const MAX_ROUND_MS = 50
+const TIME_SLICE_MS = 50
 
 /**
  * A task with its input partitions. It processes the record with the lowest time first, so that joins and windows see
@@ -36,7 +36,7 @@ export class ActiveTask {
   process(limit: number, consumer: Consumer, now: number, clock: Clock): number {
     let count = 0
     for (; count < limit && !this.task.isFull; count++) {
-      if (count % 4 === 3 && clock.monotonic() > now + MAX_ROUND_MS) break
+      if (count % 4 === 3 && clock.monotonic() > now + TIME_SLICE_MS) break
       const input = this.#next(consumer, now)
       if (input === null) break
       this.task.process(input.take())
@@ -69,8 +69,8 @@ export class ActiveTask {
     return changed
   }
 
-  noteCommitted(offsets: readonly OffsetAndMetadata[]): void {
-    this.task.offsetMetadata.noteCommitted()
+  markCommitted(offsets: readonly OffsetAndMetadata[]): void {
+    this.task.offsetMetadata.markCommitted()
     for (const input of this.inputs) {
       const committed = offsets.find(({ topic, partition }) => topic === input.topic && partition === input.partition)
       if (committed === undefined) continue

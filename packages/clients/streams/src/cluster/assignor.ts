@@ -9,7 +9,7 @@ import {
 import { assignTasks, type SubTopologyTasks } from './task-assignor.ts'
 
 export interface AssignorOptions extends Pick<SubscriptionInfo, 'processId' | 'applicationServer'> {
-  readonly parts: readonly SubTopologyTasks[]
+  readonly subTopologies: readonly SubTopologyTasks[]
   /** Applies only while this member is the group leader. */
   readonly numStandbyReplicas: number
   readonly offsetSums: () => SubscriptionInfo['offsetSums']
@@ -40,7 +40,7 @@ export function taskAssignor(options: AssignorOptions): PartitionAssignor {
         unique: ++unique,
         errorCode: 0,
       }),
-    assign: (members, counts) => assignTasks(options.parts, counts, members, options.numStandbyReplicas),
+    assign: (members, counts) => assignTasks(options.subTopologies, counts, members, options.numStandbyReplicas),
     onAssignment(userData) {
       // The broker sends an empty assignment if the leader has none for this member.
       if (userData === null) return null

@@ -43,7 +43,7 @@ export class Input {
   }
 
   /** Returns unprocessed records to the consumer if the partition is revoked or the consumer stops. */
-  giveBackIfStale(): void {
+  releaseIfStale(): void {
     if (this.#batch?.isStale === true) this.close()
   }
 

@@ -45,28 +45,32 @@ export async function createInternalTopics(
   )
   const infos = await kafka.engine.topics(external, { create: true })
   const counts = new Map(infos.map(({ name, partitions }) => [name, partitions.length]))
-  const parts = topology.subTopologies()
-  countRepartitions(topology, parts, counts)
-  const wanted: NewTopic[] = Array.from(topology.internalTopics, (topic) => ({
+  const subTopologies = topology.subTopologies()
+  countRepartitions(topology, subTopologies, counts)
+  const required: NewTopic[] = Array.from(topology.internalTopics, (topic) => ({
     name: topicName(applicationId, topology, topic),
     partitions: counts.get(topic)!,
     configs: REPARTITION_CONFIGS,
   }))
-  if (hasReports) wanted.push({ name: reportTopic(applicationId), partitions: 1, configs: REPORT_CONFIGS })
-  for (const part of parts) {
-    const partitions = tasksOf(part, counts)
+  if (hasReports) required.push({ name: reportTopic(applicationId), partitions: 1, configs: REPORT_CONFIGS })
+  for (const part of subTopologies) {
+    const partitions = taskCount(part, counts)
     for (const store of storesOf(topology, part)) {
-      wanted.push({ name: changelogTopic(applicationId, store.name), partitions, configs: changelogConfigs(store) })
+      required.push({ name: changelogTopic(applicationId, store.name), partitions, configs: changelogConfigs(store) })
     }
   }
-  await create(kafka, wanted)
+  await create(kafka, required)
 }
 
 /**
  * A repartition topic has as many partitions as the largest input of the sub-topology that writes to it. This can
  * depend on other repartition topics. But for a join, it has as many as the other side.
  */
-function countRepartitions(topology: Topology, parts: readonly SubTopology[], counts: Map<string, number>): void {
+function countRepartitions(
+  topology: Topology,
+  subTopologies: readonly SubTopology[],
+  counts: Map<string, number>,
+): void {
   const joins = copartitionedTopics(topology)
   const fixed = new Set(topology.partitionCounts.keys())
   for (const [topic, count] of topology.partitionCounts) counts.set(topic, count)
@@ -75,7 +79,7 @@ function countRepartitions(topology: Topology, parts: readonly SubTopology[], co
       (topic) => !topology.internalTopics.has(topic) || topology.partitionCounts.has(topic),
     )
     const different = external.find((topic) => counts.get(topic) !== counts.get(external[0]!))
-    if (different !== undefined) throw differentCounts([external[0]!, different], counts)
+    if (different !== undefined) throw copartitionError([external[0]!, different], counts)
     if (external.length === 0) continue
     for (const topic of topics) {
       counts.set(topic, counts.get(external[0]!)!)
@@ -89,21 +93,21 @@ function countRepartitions(topology: Topology, parts: readonly SubTopology[], co
   }
   for (let changed = true; changed; ) {
     changed = false
-    for (const part of parts) {
+    for (const part of subTopologies) {
       for (const node of part.nodes) {
         const topic =
           node.type === 'sink' ? topicsOf(node).find((name) => topology.internalTopics.has(name)) : undefined
-        if (topic !== undefined && raise(topic, tasksOf(part, counts))) changed = true
+        if (topic !== undefined && raise(topic, taskCount(part, counts))) changed = true
       }
     }
     for (const topics of joins) {
-      const most = Math.max(...topics.map((topic) => counts.get(topic) ?? 0))
-      for (const topic of topics) if (raise(topic, most)) changed = true
+      const maxPartitions = Math.max(...topics.map((topic) => counts.get(topic) ?? 0))
+      for (const topic of topics) if (raise(topic, maxPartitions)) changed = true
     }
   }
 }
 
-function differentCounts(topics: readonly [string, string], counts: ReadonlyMap<string, number>): StreamsError {
+function copartitionError(topics: readonly [string, string], counts: ReadonlyMap<string, number>): StreamsError {
   const [one, other] = topics.map((topic) => `"${topic}" has ${counts.get(topic)} partitions`)
   return new StreamsError(
     'PARTITION_COUNT_MISMATCH',
@@ -111,17 +115,17 @@ function differentCounts(topics: readonly [string, string], counts: ReadonlyMap<
   )
 }
 
-function tasksOf({ nodes }: SubTopology, counts: ReadonlyMap<string, number>): number {
+function taskCount({ nodes }: SubTopology, counts: ReadonlyMap<string, number>): number {
   const topics = nodes.flatMap((node) => (node.type === 'source' ? node.topics : []))
   return Math.max(0, ...topics.map((topic) => counts.get(topic) ?? 0))
 }
 
-async function create(kafka: Kafka, wanted: readonly NewTopic[]): Promise<void> {
-  if (wanted.length === 0) return
-  const { failed } = await partial(kafka.admin().topics.create(wanted))
+async function create(kafka: Kafka, required: readonly NewTopic[]): Promise<void> {
+  if (required.length === 0) return
+  const { failed } = await partial(kafka.admin().topics.create(required))
   for (const error of failed.values()) if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
-  const infos = await kafka.engine.topics(wanted.map(({ name }) => name))
-  for (const [at, { name, partitions }] of wanted.entries()) {
+  const infos = await kafka.engine.topics(required.map(({ name }) => name))
+  for (const [at, { name, partitions }] of required.entries()) {
     const found = infos[at]!.partitions.length
     if (found === partitions) continue
     throw new StreamsError(

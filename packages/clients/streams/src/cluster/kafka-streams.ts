@@ -2,27 +2,27 @@ import { type RegistryConnection, randomUuid, sleep } from '@ottla/base'
 import type { StateDir } from '@ottla/streams-state'
 import { causeOf, isRegistryFailure, SchemaNotCachedError, StreamsError } from '../errors.ts'
 import { type QueryHandler, queryHandler } from '../queries/handler.ts'
-import { type Parts, Queries } from '../queries/queries.ts'
-import type { WindowRange } from '../queries/sent.ts'
+import type { WindowRange } from '../queries/messages.ts'
+import { Queries, type StorePartitions } from '../queries/queries.ts'
 import type { StreamsMetrics } from '../runtime/task.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import { DEFAULT_CACHE_BYTES } from '../state/record-cache.ts'
 import type { Topology } from '../topology/topology.ts'
 import type { Window } from '../windows.ts'
 import { GlobalStores } from './global-stores.ts'
+import { IncompatibleMembers } from './incompatible-members.ts'
 import { createInternalTopics } from './internal-topics.ts'
-import { OldMembers } from './old-members.ts'
 import { checkOptions, groupProtocolOf, type KafkaStreamsOptions } from './options.ts'
 import { Patterns } from './patterns.ts'
 import { prepareStores } from './prepare-stores.ts'
 import { ReadOnlyStore } from './read-only-store.ts'
-import { canStartAgain } from './retriable-errors.ts'
+import { isRecoverable } from './retriable-errors.ts'
 import { retryingRegistry } from './retrying-registry.ts'
 import { StreamThread } from './stream-thread.ts'
-import { joinFirstThread, OtherThread } from './threads.ts'
+import { connectToMainThread, StreamWorker } from './threads.ts'
 
 /** The backoff after a retriable failure. */
-const PAUSE_MS = 500
+const RETRY_BACKOFF_MS = 500
 
 /** The value of a key in one window or session. */
 export interface WindowResult<V> {
@@ -46,7 +46,7 @@ export class KafkaStreams {
   #metrics: StreamsMetrics = { droppedRecords: 0, restoredRecords: 0 }
   #thread: StreamThread | null = null
   /** Empty except on the main stream thread. */
-  #others: readonly OtherThread[] = []
+  #workers: readonly StreamWorker[] = []
   #processId: string | null = null
   #globals: GlobalStores | null = null
   #stateDir: StateDir | null = null
@@ -68,16 +68,16 @@ export class KafkaStreams {
       registry: this.#registry,
       applicationId,
       topology: () => this.#topology,
-      partsOf: (store) => this.#partsOf(store),
+      storePartitionsOf: (store) => this.#storePartitionsOf(store),
       processId: () => this.#processId,
-      threads: () => this.#others,
+      threads: () => this.#workers,
       askServer: options.askServer,
     })
   }
 
   /** Returns this process's counters since it started. */
   metrics(): Readonly<StreamsMetrics> {
-    const all = [this.#metrics, ...this.#others.map(({ metrics }) => metrics)]
+    const all = [this.#metrics, ...this.#workers.map(({ metrics }) => metrics)]
     const sum = (name: keyof StreamsMetrics): number => all.reduce((total, one) => total + one[name], 0)
     return { droppedRecords: sum('droppedRecords'), restoredRecords: sum('restoredRecords') }
   }
@@ -127,7 +127,7 @@ export class KafkaStreams {
         `other threads have a part of the store "${name}": use \`query\` or \`queryHandler\``,
       )
     }
-    return new ReadOnlyStore(() => [...this.#partsOf(name).values()] as unknown as KeyValueStore<K, V>[])
+    return new ReadOnlyStore(() => [...this.#storePartitionsOf(name).values()] as unknown as KeyValueStore<K, V>[])
   }
 
   /**
@@ -163,7 +163,7 @@ export class KafkaStreams {
       throw new StreamsError('INVALID_USAGE', `the store "${store}" has windows: use \`queryWindows\``)
   }
 
-  #partsOf(store: string): Parts {
+  #storePartitionsOf(store: string): StorePartitions {
     const global = this.#globals?.stores.get(store)
     if (global !== undefined) return new Map([[0, global]])
     const tasks = [...(this.#thread?.tasks.values() ?? [])]
@@ -177,14 +177,14 @@ export class KafkaStreams {
 
   async #stop(): Promise<void> {
     this.#isClosed = true
-    for (const other of this.#others) other.close()
+    for (const other of this.#workers) other.close()
     await this.#thread?.close()
   }
 
   async #run(): Promise<void> {
     const { kafka, applicationId, stateDir, numStreamThreads = 1, threadModule } = this.#options
     const stop = (): void => void this.#stop()
-    const role = joinFirstThread({ applicationId, answer: (one) => this.#queries.answerInThread(one), close: stop })
+    const role = connectToMainThread({ applicationId, query: (one) => this.#queries.queryThread(one), close: stop })
     if (stateDir !== undefined) {
       // Only applications with a `stateDir` load the native database.
       const state = await import('@ottla/streams-state').catch(withAdvice)
@@ -196,16 +196,16 @@ export class KafkaStreams {
     }
     const newId = randomUuid(kafka.engine.world.random)
     const processId = this.#stateDir?.processId(newId) ?? newId
-    this.#others = Array.from(
+    this.#workers = Array.from(
       { length: numStreamThreads - 1 },
-      (_, at) => new OtherThread(threadModule!, { applicationId, processId, number: at + 2 }),
+      (_, at) => new StreamWorker(threadModule!, { applicationId, processId, number: at + 2 }),
     )
     // If one thread ends, all of them end.
-    const ends = Promise.all(this.#others.map(({ ended }) => ended.finally(stop)))
+    const ends = Promise.all(this.#workers.map(({ ended }) => ended.finally(stop)))
     try {
       await this.#work(processId, 1)
     } finally {
-      for (const other of this.#others) other.close()
+      for (const other of this.#workers) other.close()
       await ends
     }
     for (const error of await ends) if (error !== null) throw error
@@ -221,7 +221,7 @@ export class KafkaStreams {
     const commitIntervalMs = this.#options.commitIntervalMs ?? (isExact ? 100 : 30_000)
     const { statestoreCacheMaxBytes = DEFAULT_CACHE_BYTES, numStreamThreads = 1 } = this.#options
     const purgeIntervalMs = this.#options.repartitionPurgeIntervalMs ?? 30_000
-    const oldMembers = new OldMembers(clock, logger, applicationId)
+    const oldMembers = new IncompatibleMembers(clock, logger, applicationId)
     const transactionalId = isExact ? `${applicationId}-${threadId}` : null
     const { reportIntervalMs = 5000, errorsDeadLetterQueueTopicName: deadLetterTopic } = this.#options
     const patterns = new Patterns(kafka, applicationId, this.#topology)
@@ -267,7 +267,7 @@ export class KafkaStreams {
         patterns.watch(() => void thread.close())
         await thread.run().finally(() => patterns.stop())
       } catch (error) {
-        if (OldMembers.refuse(error)) await oldMembers.wait(error)
+        if (IncompatibleMembers.refuse(error)) await oldMembers.wait(error)
         else await this.#recover(error)
       }
     }
@@ -279,14 +279,14 @@ export class KafkaStreams {
     if (this.#isClosed && isRegistryFailure(error)) return
     const notCached = causeOf(error, (one) => one instanceof SchemaNotCachedError) as SchemaNotCachedError | undefined
     if (notCached !== undefined) await notCached.loading
-    else if (!canStartAgain(error)) throw error
+    else if (!isRecoverable(error)) throw error
     const { kafka, applicationId } = this.#options
     const { clock, logger } = kafka.engine.world
     logger.log('warn', 'the application continues at its last commit', {
       applicationId,
       reason: (error as Error).message,
     })
-    await sleep(clock, PAUSE_MS)
+    await sleep(clock, RETRY_BACKOFF_MS)
   }
 }
 

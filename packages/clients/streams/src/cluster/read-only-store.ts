@@ -3,16 +3,16 @@ import type { ValueAndTimestamp } from '../state/store.ts'
 
 /** A read-only view of a store across the local tasks. */
 export class ReadOnlyStore<K, V> {
-  readonly #parts: () => readonly KeyValueStore<K, V>[]
+  readonly #stores: () => readonly KeyValueStore<K, V>[]
 
   /** @internal */
-  constructor(parts: () => readonly KeyValueStore<K, V>[]) {
-    this.#parts = parts
+  constructor(stores: () => readonly KeyValueStore<K, V>[]) {
+    this.#stores = stores
   }
 
   /** Returns the value of a key, or null. */
   get(key: K): V | null {
-    for (const part of this.#parts()) {
+    for (const part of this.#stores()) {
       const found = part.get(key)
       if (found !== null) return found.value
     }
@@ -21,6 +21,6 @@ export class ReadOnlyStore<K, V> {
 
   /** All keys with their values. `timestamp` is the time of the newest record in the value. */
   *all(): Generator<ValueAndTimestamp<V> & { readonly key: K }> {
-    for (const part of this.#parts()) yield* part.all()
+    for (const part of this.#stores()) yield* part.all()
   }
 }

@@ -4,7 +4,7 @@ import type { OutputRecord } from '../record.ts'
 /** Backpressure: processing pauses above this many unacknowledged records. */
 const MAX_UNCONFIRMED = 50_000
 /** Errors of a single record. The other records of its topic can be stored. */
-const REFUSALS: ReadonlySet<string> = new Set(['INVALID_RECORD', 'INVALID_TIMESTAMP', 'MESSAGE_TOO_LARGE'])
+const RECORD_ERRORS: ReadonlySet<string> = new Set(['INVALID_RECORD', 'INVALID_TIMESTAMP', 'MESSAGE_TOO_LARGE'])
 
 /** Collects the output of all tasks and sends it in order. */
 export class RecordCollector {
@@ -74,7 +74,7 @@ export class RecordCollector {
     // The group has given the tasks to other members, so the thread has aborted its transaction.
     if (error instanceof KafkaError && error.code === 'ABORTED') return
     try {
-      if (refused === undefined || !(error instanceof KafkaError && REFUSALS.has(error.code))) throw error
+      if (refused === undefined || !(error instanceof KafkaError && RECORD_ERRORS.has(error.code))) throw error
       refused(error)
     } catch (failure) {
       this.#error ??= failure

@@ -14,9 +14,9 @@ test('waits for the end of a transaction that has written to the changelog', asy
   await transaction.send('app-counts-changelog', { key: 'EU', value: '7' })
 
   const found: string[] = []
-  const marks: number[] = []
+  const checkpoints: number[] = []
   const saved = {
-    restored: (_topic: string, _partition: number, offset: number) => void marks.push(offset),
+    restored: (_topic: string, _partition: number, offset: number) => void checkpoints.push(offset),
     saveRestored: () => {},
     endRestore: () => {},
   }
@@ -41,7 +41,7 @@ test('waits for the end of a transaction that has written to the changelog', asy
   expect(found).toEqual(['7'])
   // Now the changelog also has the marker of the transaction, with the offset 1.
   await restoreAll()
-  expect(marks).toEqual([0, 1, 0, 1])
+  expect(checkpoints).toEqual([0, 1, 0, 1])
 })
 
 test('says what to change if the application no longer fits its changelogs', async () => {

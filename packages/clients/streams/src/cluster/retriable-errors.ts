@@ -6,7 +6,7 @@ export function isRebalancing(error: unknown): boolean {
 }
 
 /** After these errors, a new member with a new producer can continue at the last commit. */
-export function canStartAgain(error: unknown): error is KafkaError {
+export function isRecoverable(error: unknown): error is KafkaError {
   return error instanceof KafkaError && (error.retriable || REBALANCING.has(error.code) || FENCED.has(error.code))
 }
 

@@ -8,7 +8,7 @@ import { StateDir } from '@ottla/streams-state'
 import { startKafka } from '@ottla/testing'
 import { expect, test, vi } from 'vitest'
 
-const form = { key: string(), value: json<number>() }
+const serdes = { key: string(), value: json<number>() }
 const changelog = 'adder-sums-changelog'
 const patience = { timeout: 30_000 }
 
@@ -37,7 +37,7 @@ test('after a kill, the sums are exact, and only the missing part of the changel
   await using kafka = new Kafka({ brokers: server.brokers })
   const totals: number[] = []
   const options = {
-    topics: [topic('totals', form)],
+    topics: [topic('totals', serdes)],
     autoOffsetReset: 'earliest',
     isolationLevel: 'read_committed',
   } as const
@@ -45,7 +45,7 @@ test('after a kill, the sums are exact, and only the missing part of the changel
   const reading = reader.run({ eachRecord: ({ value }) => void totals.push(value!) })
   const send = (count: number) =>
     kafka.producer().sendBatch(
-      topic('numbers', form),
+      topic('numbers', serdes),
       Array.from({ length: count }, () => ({ key: 'a', value: 1 })),
     )
 
@@ -54,7 +54,7 @@ test('after a kill, the sums are exact, and only the missing part of the changel
   first.start()
   await send(1000)
   const saved = new StateDir(join(stateDir, 'adder'))
-  const offset = () => saved.table('sums/0').mark?.offset ?? 0
+  const offset = () => saved.table('sums/0').checkpoint?.offset ?? 0
   await vi.waitFor(() => expect(offset()).toBeGreaterThanOrEqual(1000), patience)
   await send(5000)
   await vi.waitFor(() => expect(totals.length).toBeGreaterThan(1000), patience)

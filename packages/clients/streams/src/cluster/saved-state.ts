@@ -52,20 +52,21 @@ export class SavedState {
       this.#kafka.engine.metadata.topic(changelogTopic(this.#applicationId, name)),
     )
     return (changelogs[0]?.partitions ?? []).flatMap((_, partition) => {
-      const marks = stores.map(({ name }) => this.#dir.markOf(`${name}/${partition}`))
-      if (marks.some((mark, at) => mark === null || mark.topicId !== changelogs[at]?.id)) return []
-      return [[taskId(subTopology, partition), marks.reduce((sum, mark) => sum + mark!.offset, 0)]]
+      const checkpoints = stores.map(({ name }) => this.#dir.checkpointOf(`${name}/${partition}`))
+      if (checkpoints.some((checkpoint, at) => checkpoint === null || checkpoint.topicId !== changelogs[at]?.id))
+        return []
+      return [[taskId(subTopology, partition), checkpoints.reduce((sum, checkpoint) => sum + checkpoint!.offset, 0)]]
     })
   }
 
   /** Returns the offset to restore from. A table whose checkpoint does not match the changelog is rebuilt. */
   missing(table: StateTable, topic: string, { from, to }: Range): number {
-    const { mark } = table
+    const { checkpoint } = table
     const { clock } = this.#kafka.engine.world
     const { layout, restoreOnlyWrites } = this.#stores.get(topic)!
-    const isSame = mark !== null && mark.topicId === this.#idOf(topic) && mark.layout === layout
-    const fits = isSame && mark.offset >= from && mark.offset <= to
-    if (fits && (mark.offset === to || clock.now() - mark.savedAt < MAX_AGE_MS)) return mark.offset
+    const isSame = checkpoint !== null && checkpoint.topicId === this.#idOf(topic) && checkpoint.layout === layout
+    const fits = isSame && checkpoint.offset >= from && checkpoint.offset <= to
+    if (fits && (checkpoint.offset === to || clock.now() - checkpoint.savedAt < MAX_AGE_MS)) return checkpoint.offset
     if (restoreOnlyWrites) this.#dir.beginLoad(table)
     else table.clear()
     return from
@@ -103,7 +104,7 @@ export class SavedState {
 
   /** Call when a task has read its changelogs. Then its tables can be read. */
   async endRestore(task: SavedTask): Promise<void> {
-    for (const one of this.#marksOf([task])) if (one.table.isLoading) await this.#dir.endLoad(one)
+    for (const one of this.#checkpointsOf([task])) if (one.table.isLoading) await this.#dir.endLoad(one)
   }
 
   /** Call when a task cannot read its changelogs. */
@@ -127,21 +128,21 @@ export class SavedState {
   }
 
   async #write(tasks: readonly SavedTask[]): Promise<StateTable[]> {
-    const changed = this.#marksOf(tasks).filter(({ table }) => table.hasChanges)
+    const changed = this.#checkpointsOf(tasks).filter(({ table }) => table.hasChanges)
     // Otherwise changes without a known offset would trigger writes indefinitely.
     for (const { tables } of tasks) for (const table of tables.values()) table.changedBytes = 0
     return await this.#dir.write(changed)
   }
 
   /** Returns the tables whose offsets are known. */
-  #marksOf(tasks: readonly SavedTask[]): TableCheckpoint[] {
+  #checkpointsOf(tasks: readonly SavedTask[]): TableCheckpoint[] {
     const savedAt = this.#kafka.engine.world.clock.now()
     return tasks.flatMap(({ tables, partition }) =>
       Array.from(tables).flatMap(([store, table]) => {
         const topic = changelogTopic(this.#applicationId, store)
         const offset = this.#offsets.get(`${topic}/${partition}`) ?? null
         const { layout } = this.#stores.get(topic)!
-        return offset === null ? [] : { table, mark: { topicId: this.#idOf(topic), offset, savedAt, layout } }
+        return offset === null ? [] : { table, checkpoint: { topicId: this.#idOf(topic), offset, savedAt, layout } }
       }),
     )
   }

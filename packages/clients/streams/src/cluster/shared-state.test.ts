@@ -31,7 +31,7 @@ test('a copy is not saved before it is complete, even if this member had the tas
   await saved.save([before.task], [], true)
   const other = dir.table('s/0')
   other.set(key, null, 0)
-  await dir.write([{ table: other, mark: { topicId: 'a', offset: 9, savedAt: 0 } }])
+  await dir.write([{ table: other, checkpoint: { topicId: 'a', offset: 9, savedAt: 0 } }])
 
   const copy = open()
   copy.table.set(key, value, 0)

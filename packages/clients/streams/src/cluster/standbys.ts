@@ -6,7 +6,7 @@ import { follow, type RestoreOptions, restore } from './restore.ts'
 const INTERVAL_MS = 1000
 
 /** The group revokes a standby shortly before promoting it to active, so it is retained for this long. */
-const KEEP_MS = 15_000
+const REVOKED_RETENTION_MS = 15_000
 
 interface StandbyOptions extends RestoreOptions {
   /** Creates the task, or returns null if the topology has no such task. */
@@ -62,7 +62,7 @@ class StandbyTask {
 /** Standby tasks replicate the state of other members' tasks from the changelogs, for fast failover. */
 export class Standbys {
   readonly #options: StandbyOptions
-  readonly #copies = new Map<string, StandbyTask>()
+  readonly #standbys = new Map<string, StandbyTask>()
   /** The tasks that this member runs itself. */
   readonly #active = new Set<string>()
   /** The assigned standby tasks, each with its expiry time. */
@@ -75,12 +75,12 @@ export class Standbys {
 
   /** The fully restored standby tasks. */
   get tasks(): Task[] {
-    return [...this.#copies.values()].flatMap(({ task, offsets }) => (offsets === null ? [] : task))
+    return [...this.#standbys.values()].flatMap(({ task, offsets }) => (offsets === null ? [] : task))
   }
 
   /** Returns the changelog offset sum of each restored standby. */
   offsetSums(): [id: string, sum: number][] {
-    return [...this.#copies].flatMap(([id, { offsets }]) =>
+    return [...this.#standbys].flatMap(([id, { offsets }]) =>
       offsets === null ? [] : [[id, [...offsets.values()].reduce((sum, offset) => sum + offset, 0)]],
     )
   }
@@ -92,7 +92,7 @@ export class Standbys {
   }
 
   assign(ids: readonly string[]): void {
-    const end = this.#options.kafka.engine.world.clock.monotonic() + KEEP_MS
+    const end = this.#options.kafka.engine.world.clock.monotonic() + REVOKED_RETENTION_MS
     for (const [id, until] of this.#assigned) this.#assigned.set(id, Math.min(until, end))
     for (const id of ids) this.#assigned.set(id, Number.POSITIVE_INFINITY)
   }
@@ -101,8 +101,8 @@ export class Standbys {
   async activate(id: string): Promise<StandbyTask | null> {
     this.#active.add(id)
     this.#assigned.delete(id)
-    const copy = await this.#end(id)
-    return copy === null || copy.hasFailed || copy.offsets === null ? null : copy
+    const standby = await this.#end(id)
+    return standby === null || standby.hasFailed || standby.offsets === null ? null : standby
   }
 
   /** Call when this member has ended a task. */
@@ -112,25 +112,25 @@ export class Standbys {
 
   async close(): Promise<void> {
     this.#timer?.cancel()
-    await Promise.all([...this.#copies.keys()].map((id) => this.#end(id)))
+    await Promise.all([...this.#standbys.keys()].map((id) => this.#end(id)))
   }
 
   async #end(id: string): Promise<StandbyTask | null> {
-    const copy = this.#copies.get(id)
+    const standby = this.#standbys.get(id)
     // No other task may write the same tables until this standby has stopped.
-    await copy?.end()
-    if (this.#copies.get(id) === copy) this.#copies.delete(id)
-    return copy ?? null
+    await standby?.end()
+    if (this.#standbys.get(id) === standby) this.#standbys.delete(id)
+    return standby ?? null
   }
 
   #update(): void {
     const now = this.#options.kafka.engine.world.clock.monotonic()
     for (const [id, until] of this.#assigned) if (until <= now) this.#assigned.delete(id)
-    for (const [id, { hasFailed }] of this.#copies) if (hasFailed || !this.#assigned.has(id)) void this.#end(id)
+    for (const [id, { hasFailed }] of this.#standbys) if (hasFailed || !this.#assigned.has(id)) void this.#end(id)
     for (const id of this.#assigned.keys()) {
-      const task = this.#copies.has(id) || this.#active.has(id) ? null : this.#options.open(id)
-      if (task !== null) this.#copies.set(id, new StandbyTask(task, this.#options))
+      const task = this.#standbys.has(id) || this.#active.has(id) ? null : this.#options.open(id)
+      if (task !== null) this.#standbys.set(id, new StandbyTask(task, this.#options))
     }
-    for (const copy of this.#copies.values()) copy.readCommittedTimes(this.#options)
+    for (const standby of this.#standbys.values()) standby.readCommittedTimes(this.#options)
   }
 }

@@ -55,7 +55,7 @@ export interface ThreadOptions {
 }
 
 /** The number of records that one task processes before the next task has its turn. */
-const RECORDS_AT_A_TIME = 500
+const MAX_RECORDS_PER_TASK = 500
 /** The poll interval while a task waits for a lagging input. */
 const POLL_INTERVAL_MS = 20
 /** The least time between two flushes of the record cache without a commit, in ms. */
@@ -72,7 +72,7 @@ export class StreamThread {
   readonly #saved: SavedState | null
   readonly #restoring: RestoreOptions
   readonly #standbys: Standbys
-  readonly #parts: readonly (SubTopology & SubTopologyTasks)[]
+  readonly #subTopologies: readonly (SubTopology & SubTopologyTasks)[]
   readonly #purge: RepartitionPurge
   readonly #inputs = new Map<string, Input>()
   readonly #counts = new Map<string, StepCounts>()
@@ -85,7 +85,7 @@ export class StreamThread {
   /** The wall-clock time of the next punctuation. */
   #nextTimer = Number.POSITIVE_INFINITY
   #isAwake = false
-  #rouse: () => void = () => {}
+  #wakeUp: () => void = () => {}
   #isClosed = false
   #error: unknown = null
 
@@ -94,7 +94,7 @@ export class StreamThread {
     this.#options = options
     this.#cache = { maxBytes: options.cacheMaxBytes, bytes: 0 }
     this.#clock = kafka.engine.world.clock
-    this.#parts = topology.subTopologies().map((part) => ({
+    this.#subTopologies = topology.subTopologies().map((part) => ({
       ...part,
       topics: sourceTopics(applicationId, topology, part),
       hasState: storesOf(topology, part).length > 0,
@@ -135,15 +135,15 @@ export class StreamThread {
       partitionAssignors: [
         taskAssignor({
           ...options,
-          parts: this.#parts,
+          subTopologies: this.#subTopologies,
           applicationServer: options.applicationServer ?? '',
           offsetSums: () => this.#offsetSums(),
           onStandbyTasks: (tasks) => this.#standbys.assign(tasks),
         }),
       ],
-      onPartitionsAssigned: (partitions) => this.#open(partitions),
-      onPartitionsRevoked: (partitions) => this.#mutex.runExclusive(() => this.#giveUp(partitions)),
-      onPartitionsLost: (partitions) => this.#mutex.runExclusive(() => this.#lose(partitions)),
+      onPartitionsAssigned: (partitions) => this.#onAssigned(partitions),
+      onPartitionsRevoked: (partitions) => this.#mutex.runExclusive(() => this.#onRevoked(partitions)),
+      onPartitionsLost: (partitions) => this.#mutex.runExclusive(() => this.#onLost(partitions)),
     })
     this.#reports = new Reports({
       ...options,
@@ -168,7 +168,7 @@ export class StreamThread {
     reading.catch((error: unknown) => this.#fail(error))
     try {
       while (!this.#isClosed) {
-        if ((await this.#mutex.runExclusive(() => this.#round())) === 0) await this.#rest()
+        if ((await this.#mutex.runExclusive(() => this.#runOnce())) === 0) await this.#waitForWork()
         else await new Promise<void>((resolve) => this.#clock.defer(resolve))
       }
     } catch (error) {
@@ -191,7 +191,7 @@ export class StreamThread {
   }
 
   get #topics(): string[] {
-    return this.#parts.flatMap(({ topics }) => topics)
+    return this.#subTopologies.flatMap(({ topics }) => topics)
   }
 
   get #isolationLevel(): 'read_committed' | 'read_uncommitted' {
@@ -204,7 +204,7 @@ export class StreamThread {
   }
 
   /** Returns the number of processed records. */
-  async #round(): Promise<number> {
+  async #runOnce(): Promise<number> {
     if (this.#error !== null) throw this.#error as Error
     this.#options.globals.check()
     this.#resumeWaiting()
@@ -213,10 +213,10 @@ export class StreamThread {
     // Processors may emit records on startup, so they start here, inside a transaction.
     for (const { task } of tasks) task.start()
     this.#nextTimer = Math.min(...tasks.map(({ task }) => task.punctuate() ?? Number.POSITIVE_INFINITY))
-    for (const input of this.#inputs.values()) input.giveBackIfStale()
+    for (const input of this.#inputs.values()) input.releaseIfStale()
     const hasWork = !this.#recordCollector.isEmpty || tasks.some(({ isWaiting }) => isWaiting)
     if (hasWork) await this.#begin()
-    const counts = tasks.map((task) => task.process(RECORDS_AT_A_TIME, this.#consumer, now, this.#clock))
+    const counts = tasks.map((task) => task.process(MAX_RECORDS_PER_TASK, this.#consumer, now, this.#clock))
     if (counts.every((count) => count === 0)) this.#flushIfIdle(now)
     await this.#recordCollector.send(this.#transaction)
     // The disk gets changes only after a commit.
@@ -251,21 +251,21 @@ export class StreamThread {
   }
 
   /** Waits for new records, or until something else is due. */
-  async #rest(): Promise<void> {
+  async #waitForWork(): Promise<void> {
     const isWaiting = this.#wantsIdleFlush || [...this.tasks.values()].some((task) => task.isWaiting)
     const untilCommit = Math.max(0, this.#nextCommit - this.#clock.monotonic())
     if (!this.#isAwake) {
       await new Promise<void>((resolve) => {
         const untilTimer = Math.max(0, this.#nextTimer - this.#clock.now())
-        const rouse = (): void => {
+        const wakeUp = (): void => {
           timer.cancel()
           alarm?.cancel()
           resolve()
         }
-        const timer = this.#clock.schedule(isWaiting ? POLL_INTERVAL_MS : Math.min(untilCommit, untilTimer), rouse)
+        const timer = this.#clock.schedule(isWaiting ? POLL_INTERVAL_MS : Math.min(untilCommit, untilTimer), wakeUp)
         // A test may advance the clock to the next punctuation.
-        const alarm = this.#nextTimer === Infinity ? null : this.#clock.scheduleAt?.(this.#nextTimer, rouse)
-        this.#rouse = rouse
+        const alarm = this.#nextTimer === Infinity ? null : this.#clock.scheduleAt?.(this.#nextTimer, wakeUp)
+        this.#wakeUp = wakeUp
       })
     }
     this.#isAwake = false
@@ -273,7 +273,7 @@ export class StreamThread {
 
   #wake(): void {
     this.#isAwake = true
-    this.#rouse()
+    this.#wakeUp()
   }
 
   async #take(batch: RecordBatch): Promise<void> {
@@ -311,7 +311,7 @@ export class StreamThread {
         return
       }
     }
-    for (const task of tasks) task.noteCommitted(offsets)
+    for (const task of tasks) task.markCommitted(offsets)
     this.#purge.committed(offsets)
     await this.#saved?.save(
       tasks.map(({ task }) => task),
@@ -320,13 +320,13 @@ export class StreamThread {
     )
   }
 
-  async #open(partitions: readonly TopicPartition[]): Promise<void> {
+  async #onAssigned(partitions: readonly TopicPartition[]): Promise<void> {
     const waiting = this.#options.waitingTopics?.() ?? []
     this.#consumer.pause(partitions.filter(({ topic }) => waiting.includes(topic)))
     // This ends a transaction that an earlier process with the same id has left open. Otherwise, reading the changelogs
     // would wait for its timeout.
     await this.#mutex.runExclusive(() => this.#begin())
-    const opened = this.#parts.flatMap((part) => {
+    const opened = this.#subTopologies.flatMap((part) => {
       const own = partitions.filter(({ topic }) => part.topics.includes(topic))
       return [...new Set(own.map(({ partition }) => partition))].map((number) =>
         this.#openTask(
@@ -342,7 +342,7 @@ export class StreamThread {
   /** Tells the leader of a classic group how much of each task's state this member has. */
   #offsetSums(): Map<string, number> {
     const running = [...this.tasks].filter(([, { task }]) => task.stores.size > 0).map(([id]) => [id, RUNNING] as const)
-    const saved = this.#parts.flatMap(
+    const saved = this.#subTopologies.flatMap(
       (part) => this.#saved?.offsetSums(part.id, storesOf(this.#options.topology, part)) ?? [],
     )
     return new Map([...saved, ...this.#standbys.offsetSums(), ...running])
@@ -351,7 +351,7 @@ export class StreamThread {
   #newStandby(id: string): Task | null {
     const [subTopology, partition] = id.split('_').map(Number)
     // During an update of the application, the leader of a classic group may have another topology.
-    const part = this.#parts.find((one) => one.id === subTopology)
+    const part = this.#subTopologies.find((one) => one.id === subTopology)
     return part === undefined ? null : this.#newTask(part, partition!)
   }
 
@@ -410,16 +410,16 @@ export class StreamThread {
     const inputs = topics.filter((topic) => partition < (metadata.topic(topic)?.partitions.length ?? 0))
     const committed = await this.#consumer.committed(inputs.map((topic) => ({ topic, partition })))
     for (const [name, time] of decodeMetadata(committed)) offsetMetadata.set(name, time)
-    offsetMetadata.noteCommitted()
+    offsetMetadata.markCommitted()
   }
 
-  async #giveUp(partitions: readonly TopicPartition[]): Promise<void> {
+  async #onRevoked(partitions: readonly TopicPartition[]): Promise<void> {
     if (this.#error === null) await this.#commit(true)
     this.#drop(this.#tasksWith(partitions))
   }
 
   /** The group has removed this member, so others may have its tasks already. */
-  async #lose(partitions: readonly TopicPartition[]): Promise<void> {
+  async #onLost(partitions: readonly TopicPartition[]): Promise<void> {
     this.#drop(this.#tasksWith(partitions))
     if (this.#transaction === null) return
     this.#recordCollector.clear()

@@ -6,11 +6,11 @@ import { json, Kafka, string, topic } from '@ottla/client'
 import { KafkaStreams, StreamsBuilder } from '../index.ts'
 
 const [broker, stateDir] = process.argv.slice(2)
-const form = { key: string(), value: json<number>() }
+const serdes = { key: string(), value: json<number>() }
 const builder = new StreamsBuilder()
 let isFirst = true
 builder
-  .stream(topic('numbers', form))
+  .stream(topic('numbers', serdes))
   .peek(() => {
     if (isFirst) console.log(streams.metrics().restoredRecords)
     isFirst = false
@@ -18,7 +18,7 @@ builder
   .groupByKey()
   .reduce((sum, value) => sum + value, { store: 'sums' })
   .toStream()
-  .to(topic('totals', form))
+  .to(topic('totals', serdes))
 const streams = new KafkaStreams(builder.build(), {
   kafka: new Kafka({ brokers: [broker!] }),
   applicationId: 'adder',

@@ -10,7 +10,7 @@ import {
 } from './member-info.ts'
 import { assignTasks } from './task-assignor.ts'
 
-const parts = [
+const subTopologies = [
   { id: 0, topics: ['in'], hasState: false },
   { id: 1, topics: ['left', 'right'], hasState: true },
 ]
@@ -44,22 +44,25 @@ const copies = (shares: Map<string, MemberAssignment>) =>
   Array.from(shares.values(), ({ userData }) => decodeAssignmentInfo(userData!).standbyTasks)
 
 test('a task moves in two rebalances, even if its old member still has its state', () => {
-  const alone = assignTasks(parts, counts, [member('a')], 0)
-  const first = assignTasks(parts, counts, [member('a', alone.get('a')), member('b')], 0)
+  const alone = assignTasks(subTopologies, counts, [member('a')], 0)
+  const first = assignTasks(subTopologies, counts, [member('a', alone.get('a')), member('b')], 0)
   expect(inputs(first)).toEqual(['in0 left0 right0', ''])
   const old = member('a', first.get('a'), { offsetSums: new Map([['1_1', 70]]) })
-  expect(inputs(assignTasks(parts, counts, [old, member('b')], 0))).toEqual(['in0 left0 right0', 'in1 left1 right1'])
+  expect(inputs(assignTasks(subTopologies, counts, [old, member('b')], 0))).toEqual([
+    'in0 left0 right0',
+    'in1 left1 right1',
+  ])
 })
 
 test('a free task goes to the member with the newest state', () => {
   const withSums = (id: string, first: number, second: number) =>
     member(id, undefined, { offsetSums: new Map(Object.entries({ '1_0': first, '1_1': second })) })
-  const shares = assignTasks([parts[1]!], counts, [withSums('a', 5, 9), withSums('b', 6, 8)], 0)
+  const shares = assignTasks([subTopologies[1]!], counts, [withSums('a', 5, 9), withSums('b', 6, 8)], 0)
   expect(inputs(shares)).toEqual(['left1 right1', 'left0 right0'])
 })
 
 test('only other processes get the copy of a task', () => {
-  const shares = assignTasks([parts[1]!], counts, [member('a1'), member('a2'), member('b1')], 2)
+  const shares = assignTasks([subTopologies[1]!], counts, [member('a1'), member('a2'), member('b1')], 2)
   expect(inputs(shares)).toEqual(['left0 right0', 'left1 right1', ''])
   expect(copies(shares)).toEqual([[], [], ['1_0', '1_1']])
 })
@@ -69,21 +72,23 @@ test('a member with a later version gets a response, and one with an earlier ver
     ...member('b'),
     userData: Buffer.from([0, 0, 0, version, 0, 0, 0, version]),
   })
-  const shares = assignTasks(parts, counts, [member('a'), withVersion(12)], 0)
+  const shares = assignTasks(subTopologies, counts, [member('a'), withVersion(12)], 0)
   expect(shares.get('b')!.userData!.toString('hex', 0, 8)).toBe('0000000b0000000b')
-  expect(() => assignTasks(parts, counts, [member('a'), withVersion(10)], 0)).toThrow('Kafka Streams 3.1 or earlier')
+  expect(() => assignTasks(subTopologies, counts, [member('a'), withVersion(10)], 0)).toThrow(
+    'Kafka Streams 3.1 or earlier',
+  )
 })
 
-test('a member honors a Java leader\'s follow-up rebalance time and shutdown request', () => {
-  const options = { parts, processId: idOf('a'), applicationServer: '', numStandbyReplicas: 0 }
+test("a member honors a Java leader's follow-up rebalance time and shutdown request", () => {
+  const options = { subTopologies, processId: idOf('a'), applicationServer: '', numStandbyReplicas: 0 }
   const { onAssignment } = taskAssignor({ ...options, offsetSums: () => new Map(), onStandbyTasks: () => {} })
-  const bytes = assignTasks(parts, counts, [member('a')], 0).get('a')!.userData!
+  const bytes = assignTasks(subTopologies, counts, [member('a')], 0).get('a')!.userData!
   expect(onAssignment!(bytes)).toBeNull()
   bytes.writeBigInt64BE(600_000n, bytes.length - 8)
   expect(onAssignment!(bytes)).toBe(600_000)
 
   const stopped = assignTasks(
-    parts,
+    subTopologies,
     counts,
     [member('a'), member('b', undefined, { errorCode: SHUTDOWN_REQUESTED })],
     0,

@@ -40,7 +40,7 @@ interface Member extends GroupMemberInfo {
  * copy. `counts` has the number of partitions of each topic.
  */
 export function assignTasks(
-  parts: readonly SubTopologyTasks[],
+  subTopologies: readonly SubTopologyTasks[],
   counts: ReadonlyMap<string, number>,
   group: readonly GroupMemberInfo[],
   replicas: number,
@@ -49,7 +49,7 @@ export function assignTasks(
     .toSorted((a, b) => (a.memberId < b.memberId ? -1 : 1))
     .map((one): Member => ({ ...one, info: decodeSubscriptionInfo(one.userData!), active: [], standby: [] }))
   const errorCode = members.some(({ info }) => info?.errorCode === SHUTDOWN_REQUESTED) ? SHUTDOWN_REQUESTED : 0
-  if (errorCode === 0) place(tasksOf(parts, counts, members), members, replicas)
+  if (errorCode === 0) distributeTasks(tasksOf(subTopologies, counts, members), members, replicas)
   const hosts = hostsOf(members)
   return new Map(
     members.map(({ memberId, active, standby }) => [
@@ -64,7 +64,7 @@ export function assignTasks(
 
 /** `assignBalanced` moves the last tasks first, so unowned tasks come last and sub-topologies are interleaved. */
 function tasksOf(
-  parts: readonly SubTopologyTasks[],
+  subTopologies: readonly SubTopologyTasks[],
   counts: ReadonlyMap<string, number>,
   members: readonly Member[],
 ): Task[] {
@@ -76,7 +76,7 @@ function tasksOf(
   }
   const tasks: Task[] = []
   for (let partition = 0, end = Math.max(0, ...counts.values()); partition < end; partition++) {
-    for (const { id, topics, hasState } of parts) {
+    for (const { id, topics, hasState } of subTopologies) {
       const inputs = topics.filter((topic) => partition < (counts.get(topic) ?? 0))
       const owner = inputs.map((topic) => owners.get(`${topic}/${partition}`)).find((one) => one !== undefined)
       const partitions = inputs.map((topic) => ({ topic, partition }))
@@ -87,28 +87,28 @@ function tasksOf(
 }
 
 /** Fills `active` and `standby` of the members. */
-function place(tasks: readonly Task[], members: readonly Member[], replicas: number): void {
+function distributeTasks(tasks: readonly Task[], members: readonly Member[], replicas: number): void {
   /** The processes that host each task, as active or standby. */
   const holders = new Map(tasks.map((task) => [task, new Set<string>()]))
-  const share = (wanted: readonly Task[], give: (task: Task, member: Member) => void): void => {
+  const distribute = (wanted: readonly Task[], give: (task: Task, member: Member) => void): void => {
     const items = wanted.map((task) => {
       const free = members.filter((member) => !holders.get(task)!.has(processOf(member)))
       const best = free.find((member) => member === task.owner) ?? withNewestState(free, task)
-      return { takers: free.map((member) => members.indexOf(member)), owner: members.indexOf(best!) }
+      return { candidates: free.map((member) => members.indexOf(member)), owner: members.indexOf(best!) }
     })
-    for (const [at, taker] of assignBalanced(items, members.length).entries()) {
-      if (taker === -1) continue
-      holders.get(wanted[at]!)!.add(processOf(members[taker]!))
-      give(wanted[at]!, members[taker]!)
+    for (const [at, assignee] of assignBalanced(items, members.length).entries()) {
+      if (assignee === -1) continue
+      holders.get(wanted[at]!)!.add(processOf(members[assignee]!))
+      give(wanted[at]!, members[assignee]!)
     }
   }
-  share(tasks, (task, member) => {
+  distribute(tasks, (task, member) => {
     // If another member still has the task, the new one gets it in the next rebalance.
     if ((task.owner ?? member) === member) member.active.push(task)
   })
   const withState = tasks.filter(({ hasState }) => hasState)
   for (let copy = 0; copy < Math.min(replicas, members.length - 1); copy++) {
-    share(withState, (task, member) => void member.standby.push(task))
+    distribute(withState, (task, member) => void member.standby.push(task))
   }
 }
 

@@ -3,11 +3,11 @@
 import { pathToFileURL } from 'node:url'
 import { parentPort, Worker, workerData } from 'node:worker_threads'
 import { StreamsError } from '../errors.ts'
-import type { Question, SentResponse } from '../queries/sent.ts'
+import type { QueryResponse, StoreQuery } from '../queries/messages.ts'
 import type { StreamsMetrics } from '../runtime/task.ts'
 
 /** The data that the main stream thread passes to a worker. */
-interface Setup {
+interface WorkerSetup {
   readonly module: string
   readonly applicationId: string
   readonly processId: string
@@ -19,15 +19,15 @@ interface Setup {
   readonly isLoaded?: true
 }
 
-type Request = 'close' | { readonly id: number; readonly question: Question }
+type Request = 'close' | { readonly id: number; readonly storeQuery: StoreQuery }
 
 interface Reply {
   readonly id: number
-  readonly answer: SentResponse | undefined
+  readonly response: QueryResponse | undefined
 }
 
 /** Inlined as a string so that it survives bundling. `process.exit` ends only the thread. */
-const CODE = `
+const BOOTSTRAP_CODE = `
 import('node:worker_threads').then(async ({ workerData: { streamsThread: setup } }) => {
   const { default: create } = await import(setup.module)
   const streams = typeof create === 'function' ? await create() : null
@@ -38,26 +38,30 @@ import('node:worker_threads').then(async ({ workerData: { streamsThread: setup }
 }).catch((error) => process.nextTick(() => { throw error }))`
 
 /** The main stream thread's handle for starting, querying and stopping a worker thread. */
-export class OtherThread {
+export class StreamWorker {
   readonly metrics: Readonly<StreamsMetrics>
   /** Resolves to the error of the thread, or to null after `close`. */
   readonly ended: Promise<Error | null>
   readonly #worker: Worker
-  readonly #waiting = new Map<number, (answer: SentResponse | undefined) => void>()
+  readonly #waiting = new Map<number, (response: QueryResponse | undefined) => void>()
   #nextId = 0
   /** False while the thread loads its module, and after its end. */
   #isListening = false
   #isClosed = false
 
-  constructor(module: string | URL, identity: Pick<Setup, 'applicationId' | 'processId' | 'number'>) {
+  constructor(module: string | URL, identity: Pick<WorkerSetup, 'applicationId' | 'processId' | 'number'>) {
     const url = String(module).startsWith('file:') ? String(module) : pathToFileURL(String(module)).href
     const counters = new Float64Array(new SharedArrayBuffer(16))
-    const streamsThread: Setup = { ...identity, module: url, counters }
-    this.metrics = metricsIn(counters)
-    this.#worker = new Worker(CODE, { eval: true, argv: process.argv.slice(2), workerData: { streamsThread } })
+    const streamsThread: WorkerSetup = { ...identity, module: url, counters }
+    this.metrics = sharedMetrics(counters)
+    this.#worker = new Worker(BOOTSTRAP_CODE, {
+      eval: true,
+      argv: process.argv.slice(2),
+      workerData: { streamsThread },
+    })
     this.#worker.on('message', (reply: Reply | 'listening') => {
       if (reply === 'listening') this.#isListening = true
-      else this.#answer(reply)
+      else this.#handleReply(reply)
     })
     let cause: unknown = null
     this.#worker.on('error', (error) => {
@@ -66,7 +70,7 @@ export class OtherThread {
     this.ended = new Promise((resolve) => {
       this.#worker.on('exit', () => {
         this.#isListening = false
-        for (const id of this.#waiting.keys()) this.#answer({ id, answer: undefined })
+        for (const id of this.#waiting.keys()) this.#handleReply({ id, response: undefined })
         const reason = cause instanceof Error ? cause.message : 'it has ended by itself'
         const message = `thread ${identity.number} with the \`threadModule\` ${url} has failed: ${reason}`
         resolve(cause === null && this.#isClosed ? null : new StreamsError('THREAD_FAILED', message, { cause }))
@@ -75,10 +79,10 @@ export class OtherThread {
   }
 
   /** Resolves to undefined if the thread does not have the partition. */
-  async ask(question: Question): Promise<SentResponse | undefined> {
+  async query(storeQuery: StoreQuery): Promise<QueryResponse | undefined> {
     if (!this.#isListening) return undefined
     const id = this.#nextId++
-    this.#send({ id, question })
+    this.#send({ id, storeQuery })
     return await new Promise((resolve) => this.#waiting.set(id, resolve))
   }
 
@@ -92,25 +96,25 @@ export class OtherThread {
     this.#worker.postMessage(request)
   }
 
-  #answer({ id, answer }: Reply): void {
-    this.#waiting.get(id)!(answer)
+  #handleReply({ id, response }: Reply): void {
+    this.#waiting.get(id)!(response)
     this.#waiting.delete(id)
   }
 }
 
-interface Program {
+interface WorkerApplication {
   readonly applicationId: string
-  readonly answer: (question: Question) => SentResponse | undefined
+  readonly query: (storeQuery: StoreQuery) => QueryResponse | undefined
   readonly close: () => void
 }
 
-export interface ThreadRole extends Pick<Setup, 'processId' | 'number'> {
+export interface ThreadRole extends Pick<WorkerSetup, 'processId' | 'number'> {
   readonly metrics: StreamsMetrics
 }
 
-/** In a thread started by `OtherThread`, begins serving its requests. Returns null in any other thread. */
-export function joinFirstThread({ applicationId, answer, close }: Program): ThreadRole | null {
-  const setup = (workerData as { readonly streamsThread?: Setup } | null)?.streamsThread
+/** In a thread started by `StreamWorker`, begins serving its requests. Returns null in any other thread. */
+export function connectToMainThread({ applicationId, query, close }: WorkerApplication): ThreadRole | null {
+  const setup = (workerData as { readonly streamsThread?: WorkerSetup } | null)?.streamsThread
   if (setup === undefined) return null
   if (!setup.isLoaded)
     throw new StreamsError('INVALID_CONFIG', 'it must not call `run`: move this call to another file')
@@ -123,13 +127,13 @@ export function joinFirstThread({ applicationId, answer, close }: Program): Thre
   const port = parentPort!
   port.on('message', (request: Request) => {
     if (request === 'close') close()
-    else port.postMessage({ id: request.id, answer: answer(request.question) } satisfies Reply)
+    else port.postMessage({ id: request.id, response: query(request.storeQuery) } satisfies Reply)
   })
   port.postMessage('listening')
-  return { processId: setup.processId, number: setup.number, metrics: metricsIn(setup.counters) }
+  return { processId: setup.processId, number: setup.number, metrics: sharedMetrics(setup.counters) }
 }
 
-function metricsIn(counters: Float64Array): StreamsMetrics {
+function sharedMetrics(counters: Float64Array): StreamsMetrics {
   return {
     get droppedRecords() {
       return counters[0]!

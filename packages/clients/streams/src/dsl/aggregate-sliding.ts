@@ -40,7 +40,7 @@ export function aggregateSliding<K, V, A>(
       if (timestamp + timeDifferenceMs < closed) return context.drop(record, 'its window is closed')
       const run = (): Awaitable<(readonly [Change<A>, A | null])[]> => {
         const found = store.fetchRange(key, Math.max(0, timestamp - 2 * timeDifferenceMs), timestamp + 1)
-        const find = timestamp < timeDifferenceMs ? findFirst : findChanges
+        const find = timestamp < timeDifferenceMs ? findEarlyChanges : findChanges
         const results = find(found, timestamp, timeDifferenceMs, initial).map((change) => {
           const isLate = change.isAdding && change.start + timeDifferenceMs < closed
           const result = change.isAdding && !isLate ? next(key, value, change.old) : change.old
@@ -64,15 +64,20 @@ export function aggregateSliding<K, V, A>(
   }
 }
 
-type Found<A> = ValueAndTimestamp<A> & { readonly start: number }
+type StoredWindow<A> = ValueAndTimestamp<A> & { readonly start: number }
 
-type Find = <A>(found: readonly Found<A>[], time: number, size: number, initial: () => A | null) => Change<A>[]
+type FindChanges = <A>(
+  found: readonly StoredWindow<A>[],
+  time: number,
+  size: number,
+  initial: () => A | null,
+) => Change<A>[]
 
 /** `found` has the windows of the key that begin up to twice the size before the record. */
-const findChanges: Find = (found, time, size, initial) => {
+const findChanges: FindChanges = (found, time, size, initial) => {
   const changes = found
     .filter(({ start }) => start <= time && start + size >= time)
-    .map((window) => adding(window, time))
+    .map((window) => addToWindow(window, time))
     .reverse()
   const ending = found.find(({ start }) => start + size === time)
   // An earlier record had the same timestamp, so all its windows exist.
@@ -91,16 +96,16 @@ const findChanges: Find = (found, time, size, initial) => {
     changes.push({ start: time - size, old, timestamp: time, isAdding: true })
   }
   const later = found.findLast(({ start }) => start <= time && start + size > time)
-  return [...changes, ...following(found, later, time)]
+  return [...changes, ...rightWindow(found, later, time)]
 }
 
 /** No window begins before time 0, so the first window has all records up to its size. */
-const findFirst: Find = (found, time, _size, initial) => {
+const findEarlyChanges: FindChanges = (found, time, _size, initial) => {
   const first = found.find(({ start }) => start === 0)
   const others = found.filter(({ start }) => start > 0 && start <= time)
-  const changes = others.map((window) => adding(window, time))
+  const changes = others.map((window) => addToWindow(window, time))
   const later = others.at(-1) ?? first
-  changes.push(...following(found, later, time))
+  changes.push(...rightWindow(found, later, time))
   if (first !== undefined && first.timestamp < time) {
     const start = first.timestamp + 1
     if (!found.some((window) => window.start === start)) {
@@ -108,17 +113,21 @@ const findFirst: Find = (found, time, _size, initial) => {
     }
   }
   changes.push(
-    first === undefined ? { start: 0, old: initial(), timestamp: time, isAdding: true } : adding(first, time),
+    first === undefined ? { start: 0, old: initial(), timestamp: time, isAdding: true } : addToWindow(first, time),
   )
   return changes
 }
 
-function adding<A>({ start, value, timestamp }: Found<A>, time: number): Change<A> {
+function addToWindow<A>({ start, value, timestamp }: StoredWindow<A>, time: number): Change<A> {
   return { start, old: value, timestamp: Math.max(timestamp, time), isAdding: true }
 }
 
 /** The record's right window, if it is missing and not empty. `later` is a window that contains its records. */
-function following<A>(found: readonly Found<A>[], later: Found<A> | undefined, time: number): Change<A>[] {
+function rightWindow<A>(
+  found: readonly StoredWindow<A>[],
+  later: StoredWindow<A> | undefined,
+  time: number,
+): Change<A>[] {
   const start = time + 1
   if (later === undefined || later.timestamp <= time || found.some((window) => window.start === start)) return []
   return [{ start, old: later.value, timestamp: later.timestamp, isAdding: false }]

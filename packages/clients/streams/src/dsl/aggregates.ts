@@ -13,8 +13,8 @@ export interface Grouping {
 }
 
 /** What an aggregation adds to the topology. */
-interface Parts<K, A> {
-  readonly form: KeyValueSerdes<K, A>
+interface AggregationSpec<K, A> {
+  readonly serdes: KeyValueSerdes<K, A>
   readonly store: StoreBuilder
   readonly supplier: ProcessorSupplier
   readonly view: TableView<K, A>
@@ -24,16 +24,16 @@ interface Parts<K, A> {
 
 /** Adds aggregations of one group to the graph, with a repartition topic before them if keys have changed. */
 export class Aggregates<K, V> {
-  readonly form: KeyValueSerdes<K, V>
+  readonly serdes: KeyValueSerdes<K, V>
   readonly #graph: Graph
   readonly #node: GraphNode
   readonly #grouping: Grouping
   #repartition: GraphNode | null = null
 
-  constructor(graph: Graph, node: GraphNode, form: KeyValueSerdes<K, V>, grouping: Grouping) {
+  constructor(graph: Graph, node: GraphNode, serdes: KeyValueSerdes<K, V>, grouping: Grouping) {
     this.#graph = graph
     this.#node = node
-    this.form = form
+    this.serdes = serdes
     this.#grouping = grouping
   }
 
@@ -46,12 +46,12 @@ export class Aggregates<K, V> {
   table<K2, A>(
     prefix: string,
     options: StoreOptions<A>,
-    make: (store: string, value: KeyValueSerdes<K2, A>['value']) => Parts<K2, A>,
+    make: (store: string, value: KeyValueSerdes<K2, A>['value']) => AggregationSpec<K2, A>,
   ): KTable<K2, A> {
     const storeName = this.#graph.storeName(prefix, options.store)
     const name = this.#graph.name(prefix, options.name)
     const {
-      form,
+      serdes,
       store,
       supplier,
       view,
@@ -68,14 +68,14 @@ export class Aggregates<K, V> {
         topology.needsOffsetMetadata ||= needsOffsetMetadata
       },
     })
-    return new KTable(this.#graph, node, form, { sendOldValues: () => true, view: () => view })
+    return new KTable(this.#graph, node, serdes, { sendOldValues: () => true, view: () => view })
   }
 
   /** All aggregations of a group with a name share one repartition topic. */
   source(storeName: string): GraphNode {
     const { isRekeyed, name } = this.#grouping
     if (!isRekeyed) return this.#node
-    const node = repartitionNode(this.#graph, this.#node, name ?? storeName, this.form)
+    const node = repartitionNode(this.#graph, this.#node, name ?? storeName, this.serdes)
     if (this.#repartition !== null && name !== undefined) {
       this.#graph.addAgain(this.#repartition)
       return this.#repartition

@@ -60,7 +60,7 @@ class Batches {
   /** The number of records that wait or are in a call. */
   readonly #open = new Map<ProcessorContext, number>()
   #calls = 0
-  #isPlanned = false
+  #isScheduled = false
 
   constructor(mapper: BatchMapper, limits: Limits) {
     this.#mapper = mapper
@@ -77,18 +77,18 @@ class Batches {
 
   add(task: ProcessorContext, key: unknown, value: unknown): Promise<unknown> {
     this.#open.set(task, (this.#open.get(task) ?? 0) + 1)
-    this.#plan(task.clock)
+    this.#scheduleCalls(task.clock)
     return new Promise((resolve, reject) => {
       this.#waiting.push({ task, key, identity: identityOf(key) ?? Symbol(), value, resolve, reject })
     })
   }
 
   /** Defers the calls until the tasks have enqueued their records and observed earlier failures. */
-  #plan(clock: Clock | undefined): void {
-    if (this.#isPlanned) return
-    this.#isPlanned = true
+  #scheduleCalls(clock: Clock | undefined): void {
+    if (this.#isScheduled) return
+    this.#isScheduled = true
     const start = (): void => {
-      this.#isPlanned = false
+      this.#isScheduled = false
       while (this.#calls < this.#limits.concurrency) {
         const batch = this.#take()
         if (batch.length === 0) return
@@ -129,7 +129,7 @@ class Batches {
       this.#release(item)
     }
     this.#calls--
-    this.#plan(clock)
+    this.#scheduleCalls(clock)
   }
 
   async #resultsOf(batch: readonly Item[], clock: Clock | undefined): Promise<readonly unknown[]> {

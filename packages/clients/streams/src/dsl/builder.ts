@@ -28,7 +28,7 @@ export class StreamsBuilder {
    * `key` and `value` are the serdes for which a step does not choose one. Default: strings for keys, JSON for values.
    */
   constructor(defaults: Partial<KeyValueSerdes<unknown, unknown>> = {}) {
-    this.#graph = new Graph(defaults, (graph, node, form) => new KStream(graph, node, form))
+    this.#graph = new Graph(defaults, (graph, node, serdes) => new KStream(graph, node, serdes))
   }
 
   /**
@@ -45,7 +45,7 @@ export class StreamsBuilder {
     const sources = (pattern === undefined ? [topics].flat() : []) as readonly Source<K, V>[]
     if (sources.length === 0 && pattern === undefined)
       throw new StreamsError('INVALID_TOPOLOGY', '`stream` needs at least one topic')
-    const form = this.#formOf(sources[0] ?? '', options)
+    const serdes = this.#formOf(sources[0] ?? '', options)
     const names = sources.map(nameOf)
     const name = this.#graph.name('KSTREAM-SOURCE-', options.name)
     const node = this.#graph.add({
@@ -54,10 +54,10 @@ export class StreamsBuilder {
       topics: pattern === undefined ? names : [String(pattern)],
       consumed: options as ConsumedOptions,
       write: (topology) => {
-        topology.addSource({ ...sourceOf(name, names, form, options), pattern })
+        topology.addSource({ ...sourceOf(name, names, serdes, options), pattern })
       },
     })
-    return new KStream(this.#graph, node, form)
+    return new KStream(this.#graph, node, serdes)
   }
 
   /**
@@ -67,13 +67,13 @@ export class StreamsBuilder {
     topic: Source<K, V>,
     options: TableOptions<V> & SourceOptions<K, V> = {},
   ): KTable<K, V> {
-    const { store, source, name, form } = this.#tableOf(topic, options)
+    const { store, source, name, serdes } = this.#tableOf(topic, options)
     const writeSource = (topology: Topology): string => {
       topology.addSource(source)
       return source.name
     }
     const isStored = options.store !== undefined
-    const parts = sourceTable(this.#graph, { ...options, name, parent: null, store, isStored, form, writeSource })
+    const parts = sourceTable(this.#graph, { ...options, name, parent: null, store, isStored, serdes, writeSource })
     return new KTable(this.#graph, ...parts)
   }
 
@@ -82,10 +82,10 @@ export class StreamsBuilder {
    * of partitions.
    */
   globalTable<K = string, V = unknown>(topic: Source<K, V>, options: GlobalTableOptions = {}): GlobalKTable<K, V> {
-    const { store, source, name, form } = this.#tableOf(topic, options)
+    const { store, source, name, serdes } = this.#tableOf(topic, options)
     const supplier = tableSource({ store, oldValues: false })
     this.#write(name, (topology) =>
-      topology.addGlobalStore({ store: keyValueStore(store, form), source, name, supplier }),
+      topology.addGlobalStore({ store: keyValueStore(store, serdes), source, name, supplier }),
     )
     return new GlobalKTable(store)
   }
@@ -126,11 +126,11 @@ export class StreamsBuilder {
   }
 
   #tableOf<K, V>(topic: Source<K, V>, options: StoreOptions<V> & SourceOptions<K, V>) {
-    const form = this.#formOf(topic, options)
+    const serdes = this.#formOf(topic, options)
     const store = this.#graph.storeName(`${nameOf(topic)}-`, options.store)
     const source = this.#graph.name('KSTREAM-SOURCE-', options.name && `${options.name}-source`)
     const name = this.#graph.name('KTABLE-SOURCE-', options.name)
-    return { store, source: sourceOf(source, [nameOf(topic)], form, options), name, form }
+    return { store, source: sourceOf(source, [nameOf(topic)], serdes, options), name, serdes }
   }
 
   #formOf<K, V>(source: Source<K, V>, { key, value }: SourceOptions<K, V>): KeyValueSerdes<K, V> {

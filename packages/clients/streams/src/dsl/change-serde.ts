@@ -1,7 +1,7 @@
 import { readVarint, sizeOfVarint, writeVarint } from '@ottla/base'
 import type { Serde } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
-import { handled } from '../runtime/ordered-calls.ts'
+import { markHandled } from '../runtime/ordered-calls.ts'
 import { encodeLater } from '../serdes.ts'
 import { type Awaitable, after } from './stream-steps.ts'
 import { bothOf, type Change } from './table-steps.ts'
@@ -18,7 +18,7 @@ export function changeSerde<V>(inner: Serde<V>): Serde<Change<V>> {
   return {
     serialize: ({ newValue, oldValue }, context) =>
       after(
-        bothOf(handled(encodeLater(inner, newValue, context)), encodeLater(inner, oldValue, context)),
+        bothOf(markHandled(encodeLater(inner, newValue, context)), encodeLater(inner, oldValue, context)),
         ([newBytes, oldBytes]) => {
           if (newBytes === null) return Buffer.concat([oldBytes!, Buffer.of(OLD)])
           if (oldBytes === null) return Buffer.concat([newBytes, Buffer.of(NEW)])
@@ -38,7 +38,7 @@ export function changeSerde<V>(inner: Serde<V>): Serde<Change<V>> {
       const at = { position: 0 }
       const size = readVarint(bytes, at, end)
       const split = at.position + size
-      return changeOf(handled(read(at.position, split)), read(split, end))
+      return changeOf(markHandled(read(at.position, split)), read(split, end))
     },
   }
 }

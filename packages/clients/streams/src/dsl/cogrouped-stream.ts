@@ -12,33 +12,33 @@ import type { StoreOptions, WindowStoreOptions } from './options.ts'
 import { type Awaitable, passThrough } from './stream-steps.ts'
 import { KTable } from './table.ts'
 import { storeView, type TableView } from './table-view.ts'
-import { sessionParts, timeWindowParts } from './window-parts.ts'
+import { sessionWindowSpec, timeWindowSpec } from './window-specs.ts'
 
-type Next<K, A> = Aggregation<K, unknown, A>['next']
+type Aggregator<K, A> = Aggregation<K, unknown, A>['next']
 
-interface Part<K, A> {
+interface CogroupInput<K, A> {
   readonly group: Aggregates<K, unknown>
-  readonly next: Next<K, A>
+  readonly next: Aggregator<K, A>
 }
 
 /** The definition of the result table. `step` aggregates one input stream. */
-interface Result<K, K2, A> {
-  readonly form: KeyValueSerdes<K2, A>
+interface CogroupSpec<K, K2, A> {
+  readonly serdes: KeyValueSerdes<K2, A>
   readonly store: StoreBuilder
   readonly view: TableView<K2, A>
   readonly graceMs?: number
-  readonly step: (next: Next<K, A>) => ProcessorSupplier
+  readonly step: (next: Aggregator<K, A>) => ProcessorSupplier
 }
 
 /** Groups of several streams, whose values are combined into one result for each key. */
 export class CogroupedKStream<K, A> {
   readonly #graph: Graph
-  readonly #parts: readonly Part<K, A>[]
+  readonly #inputs: readonly CogroupInput<K, A>[]
 
   /** @internal */
-  constructor(graph: Graph, parts: readonly Part<K, A>[]) {
+  constructor(graph: Graph, parts: readonly CogroupInput<K, A>[]) {
     this.#graph = graph
-    this.#parts = parts
+    this.#inputs = parts
   }
 
   /** Adds the records of another stream. The function adds their values to the result. */
@@ -46,14 +46,14 @@ export class CogroupedKStream<K, A> {
     group: KGroupedStream<K, V>,
     aggregator: (key: K, value: V, result: A) => Awaitable<A>,
   ): CogroupedKStream<K, A> {
-    return new CogroupedKStream(this.#graph, [...this.#parts, ...group.cogroup(aggregator).#parts])
+    return new CogroupedKStream(this.#graph, [...this.#inputs, ...group.cogroup(aggregator).#inputs])
   }
 
   /** Combines the values of all streams. `initializer` returns the result before the first value. */
   aggregate(initializer: () => A, options: StoreOptions<A> = {}): KTable<K, A> {
-    return this.#table(options, (store, form) => ({
-      form,
-      store: withCache(keyValueStore(store, form), options),
+    return this.#table(options, (store, serdes) => ({
+      serdes,
+      store: withCache(keyValueStore(store, serdes), options),
       view: storeView(store),
       step: (next) => aggregate(store, { initial: initializer, next }),
     }))
@@ -72,8 +72,8 @@ export class CogroupedKStream<K, A> {
   #byTime(windows: TimeWindows | SlidingWindows): TimeWindowedCogroupedKStream<K, A> {
     return {
       aggregate: (initializer, options = {}) =>
-        this.#table(options, (store, form) => {
-          const parts = timeWindowParts<K, unknown, A>(windows, store, form, options)
+        this.#table(options, (store, serdes) => {
+          const parts = timeWindowSpec<K, unknown, A>(windows, store, serdes, options)
           return { ...parts, step: (next) => parts.step({ initial: initializer, next }) }
         }),
     }
@@ -82,8 +82,8 @@ export class CogroupedKStream<K, A> {
   #bySession(windows: SessionWindows): SessionWindowedCogroupedKStream<K, A> {
     return {
       aggregate: (initializer, merger, options = {}) =>
-        this.#table(options, (store, form) => {
-          const parts = sessionParts<K, unknown, A>(windows, store, form, options)
+        this.#table(options, (store, serdes) => {
+          const parts = sessionWindowSpec<K, unknown, A>(windows, store, serdes, options)
           const merge = merger as (key: K, one: A | null, other: A) => Awaitable<A>
           return { ...parts, step: (next) => parts.step({ initial: initializer, next, merge }) }
         }),
@@ -92,16 +92,16 @@ export class CogroupedKStream<K, A> {
 
   #table<K2>(
     options: StoreOptions<A>,
-    make: (store: string, form: KeyValueSerdes<K, A>) => Result<K, K2, A>,
+    make: (store: string, serdes: KeyValueSerdes<K, A>) => CogroupSpec<K, K2, A>,
   ): KTable<K2, A> {
     const graph = this.#graph
     const prefix = 'COGROUPKSTREAM-AGGREGATE-'
     const storeName = graph.storeName(prefix, options.store)
-    const sources = this.#parts.map(({ group }) => group.source(storeName))
-    const { key } = this.#parts[0]!.group.form
+    const sources = this.#inputs.map(({ group }) => group.source(storeName))
+    const { key } = this.#inputs[0]!.group.serdes
     const result = make(storeName, { key, value: options.value ?? graph.defaults.value } as KeyValueSerdes<K, A>)
-    const { form, store, view, graceMs } = result
-    const steps = this.#parts.map(({ next }, at) => {
+    const { serdes, store, view, graceMs } = result
+    const steps = this.#inputs.map(({ next }, at) => {
       const name = graph.name(prefix, options.name && `${options.name}-cogroup-agg-${at}`)
       const supplier = result.step(next)
       return graph.add({
@@ -121,7 +121,7 @@ export class CogroupedKStream<K, A> {
         topology.addStep({ name, supplier: passThrough, parents }).copartition(name)
       },
     })
-    return new KTable(graph, node, form, { sendOldValues: () => true, view: () => view })
+    return new KTable(graph, node, serdes, { sendOldValues: () => true, view: () => view })
   }
 }
 

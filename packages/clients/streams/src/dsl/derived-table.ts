@@ -6,7 +6,7 @@ import type { KeyValueStore } from '../state/key-value-store.ts'
 import { tableStore } from '../state/versioned-store.ts'
 import type { Graph, GraphNode } from './graph.ts'
 import type { ProcessorOptions, StoreOptions } from './options.ts'
-import type { TableParts } from './source-table.ts'
+import type { TableArguments } from './source-table.ts'
 import { type Awaitable, after } from './stream-steps.ts'
 import { bothOf, type Change, forwarder, type TableStep } from './table-steps.ts'
 import { storeView, type TableView } from './table-view.ts'
@@ -17,13 +17,13 @@ export type Derive<K, V, V2> = (record: StreamRecord<K, V | null>) => Awaitable<
 export interface Derivation<K, V, V2> extends StoreOptions<V2>, ProcessorOptions {
   readonly historyRetentionMs?: number | undefined
   readonly name: string
-  readonly form: KeyValueSerdes<K, V2>
+  readonly serdes: KeyValueSerdes<K, V2>
   /** Each task calls it once. */
   readonly open: (context: ProcessorContext) => Derive<K, V, V2>
   /** Suppresses tombstones for keys that the new table never contained. */
   readonly isFilter?: boolean
   /** True if the function uses stores. Then its calls must not overlap. */
-  readonly isAlone?: boolean
+  readonly isExclusive?: boolean
 }
 
 export function derivedTable<K, V, V2>(
@@ -31,12 +31,12 @@ export function derivedTable<K, V, V2>(
   parent: GraphNode,
   before: TableStep<K, V>,
   derivation: Derivation<K, V, V2>,
-): TableParts<K, V2> {
-  const { name, form, store, historyRetentionMs, stores = [], isFilter = false } = derivation
+): TableArguments<K, V2> {
+  const { name, serdes, store, historyRetentionMs, stores = [], isFilter = false } = derivation
   const isVersioned = before.isVersioned === true
   // In a versioned table, each delete is a version.
   const state = { oldValues: isFilter && before.sendOldValues(false), skipsDeletes: isFilter && !isVersioned }
-  const kept = store === undefined ? [] : [tableStore(store, form, derivation)]
+  const kept = store === undefined ? [] : [tableStore(store, serdes, derivation)]
   const node = graph.add({
     name,
     store,
@@ -55,11 +55,11 @@ export function derivedTable<K, V, V2>(
       return state.oldValues
     },
   }
-  return [node, form, step]
+  return [node, serdes, step]
 }
 
 function derivedStep<K, V, V2>(
-  { open, store: storeName, isAlone = false }: Derivation<K, V, V2>,
+  { open, store: storeName, isExclusive = false }: Derivation<K, V, V2>,
   state: { readonly oldValues: boolean; readonly skipsDeletes: boolean },
 ): ProcessorSupplier {
   return (context) => {
@@ -74,7 +74,7 @@ function derivedStep<K, V, V2>(
         after(derive({ ...record, value: change.newValue }), (newValue) =>
           bothOf<V2 | null, V2 | null>(newValue, needsOld ? derive({ ...record, value: change.oldValue }) : null),
         )
-      context.call(isAlone ? { ...record, key: null } : record, run, ([newValue, derived]) => {
+      context.call(isExclusive ? { ...record, key: null } : record, run, ([newValue, derived]) => {
         const oldValue = state.oldValues && store !== null ? (store.get(key)?.value ?? null) : derived
         if (state.skipsDeletes && state.oldValues && newValue === null && oldValue === null) return
         const result = store?.update(key, newValue, timestamp, record)

@@ -6,14 +6,14 @@ import type { Partitioner } from '../topology/topology.ts'
 import * as steps from './foreign-key-steps.ts'
 import type { Graph, GraphNode } from './graph.ts'
 import type { StoreOptions } from './options.ts'
-import { sourceTable, type TableParts } from './source-table.ts'
+import { sourceTable, type TableArguments } from './source-table.ts'
 import type { Awaitable } from './stream-steps.ts'
 import { responseSerde, type SubscriptionResponse, subscriptionSerde } from './subscription.ts'
 import type { TableView } from './table-view.ts'
 
 interface Side<K, V> {
   readonly node: GraphNode
-  readonly form: KeyValueSerdes<K, V>
+  readonly serdes: KeyValueSerdes<K, V>
   readonly view: TableView<K, V>
 }
 
@@ -31,49 +31,51 @@ export function joinForeignKey<K, V, F, O, R>(
   joiner: (value: V, foreignValue: O | null, key: K) => Awaitable<R>,
   isLeft: boolean,
   options: StoreOptions<R>,
-): TableParts<K, R> {
+): TableArguments<K, R> {
   const named = (suffix: string, prefix: string): string => graph.name(prefix, options.name && options.name + suffix)
-  const subscriptions = subscriptionSerde(left.form.key)
-  const responses = responseSerde(right.form.value)
+  const subscriptions = subscriptionSerde(left.serdes.key)
+  const responses = responseSerde(right.serdes.value)
 
   const requests = `${named('-subscription-registration', `${PREFIX}SUBSCRIPTION-REGISTRATION-`)}-topic`
-  const hash = steps.hashWith(left.form.value, requests)
-  const subscribe = steps.subscribe(foreignKeyOf, { key: right.form.key, topic: requests }, hash, isLeft)
+  const hash = steps.hashWith(left.serdes.value, requests)
+  const subscribe = steps.subscribe(foreignKeyOf, { key: right.serdes.key, topic: requests }, hash, isLeft)
   const registration = named('-subscription-registration-processor', `${PREFIX}SUBSCRIPTION-REGISTRATION-`)
   const subscribing = graph.add(step(registration, subscribe, [left.node]))
   const requested = throughTopic(graph, {
     topic: requests,
-    form: { key: right.form.key, value: subscriptions } as KeyValueSerdes<unknown, unknown>,
+    serdes: { key: right.serdes.key, value: subscriptions } as KeyValueSerdes<unknown, unknown>,
     sink: named('-subscription-registration-sink', 'KTABLE-SINK-'),
     source: named('-subscription-registration-source', 'KTABLE-SOURCE-'),
     parents: [subscribing],
   })
 
   const storeName = named('-subscription-store', `${PREFIX}SUBSCRIPTION-STATE-STORE-`)
-  const store = subscriptionStore(storeName, { key: right.form.key, value: subscriptions }, left.form)
+  const store = subscriptionStore(storeName, { key: right.serdes.key, value: subscriptions }, left.serdes)
   const receive = named('-subscription-receive', `${PREFIX}SUBSCRIPTION-PROCESSOR-`)
-  const receiving = graph.add(step(receive, steps.keepSubscriptions(storeName), [requested], [store]))
-  const answerOne = named('-subscription-join-foreign', `${PREFIX}SUBSCRIPTION-PROCESSOR-`)
-  const answering = graph.add(joinStep(answerOne, steps.answerSubscription(right.view), receiving, right.view))
-  const answerAll = named('-foreign-join-subscription', `${PREFIX}SUBSCRIPTION-PROCESSOR-`)
-  const changing = graph.add(step(answerAll, steps.answerAll(storeName), [right.node], [store]))
+  const receiving = graph.add(step(receive, steps.storeSubscriptions(storeName), [requested], [store]))
+  const subscriptionJoin = named('-subscription-join-foreign', `${PREFIX}SUBSCRIPTION-PROCESSOR-`)
+  const responding = graph.add(
+    joinStep(subscriptionJoin, steps.respondToSubscription(right.view), receiving, right.view),
+  )
+  const notifySubscribers = named('-foreign-join-subscription', `${PREFIX}SUBSCRIPTION-PROCESSOR-`)
+  const changing = graph.add(step(notifySubscribers, steps.notifySubscribers(storeName), [right.node], [store]))
 
-  const answered = throughTopic(graph, {
+  const responseSource = throughTopic(graph, {
     topic: `${named('-subscription-response', `${PREFIX}SUBSCRIPTION-RESPONSE-`)}-topic`,
-    form: { key: left.form.key, value: responses } as KeyValueSerdes<unknown, unknown>,
+    serdes: { key: left.serdes.key, value: responses } as KeyValueSerdes<unknown, unknown>,
     sink: named('-subscription-response-sink', 'KTABLE-SINK-'),
     source: named('-subscription-response-source', 'KTABLE-SOURCE-'),
-    parents: [answering, changing],
+    parents: [responding, changing],
     partitioner: (_key, value) => (value as SubscriptionResponse<O>).partition,
   })
   const resolve = named('-subscription-response-resolver', `${PREFIX}SUBSCRIPTION-RESPONSE-RESOLVER-PROCESSOR-`)
   const join = steps.joinResponse(left.view, hash, joiner, isLeft)
-  const parent = graph.add(joinStep(resolve, join, answered, left.view))
+  const parent = graph.add(joinStep(resolve, join, responseSource, left.view))
 
   const name = named('-result', `${PREFIX}OUTPUT-`)
   const result = graph.storeName(`${PREFIX}OUTPUT-`, options.store)
-  const form = { key: left.form.key, value: options.value ?? graph.defaults.value } as KeyValueSerdes<K, R>
-  return sourceTable(graph, { ...options, name, parent, store: result, isStored: options.store !== undefined, form })
+  const serdes = { key: left.serdes.key, value: options.value ?? graph.defaults.value } as KeyValueSerdes<K, R>
+  return sourceTable(graph, { ...options, name, parent, store: result, isStored: options.store !== undefined, serdes })
 }
 
 function step(
@@ -107,9 +109,9 @@ function joinStep(
   }
 }
 
-interface Passage {
+interface RepartitionSpec {
   readonly topic: string
-  readonly form: KeyValueSerdes<unknown, unknown>
+  readonly serdes: KeyValueSerdes<unknown, unknown>
   readonly sink: string
   readonly source: string
   readonly parents: readonly GraphNode[]
@@ -117,8 +119,8 @@ interface Passage {
 }
 
 /** Writes records to an internal topic and reads them back. */
-function throughTopic(graph: Graph, { topic, form, sink, source, parents, partitioner }: Passage): GraphNode {
-  const options = { topic, ...form, partitioner }
+function throughTopic(graph: Graph, { topic, serdes, sink, source, parents, partitioner }: RepartitionSpec): GraphNode {
+  const options = { topic, ...serdes, partitioner }
   const written = graph.add({
     name: sink,
     parents,
@@ -130,7 +132,7 @@ function throughTopic(graph: Graph, { topic, form, sink, source, parents, partit
     name: source,
     parents: [written],
     write: (topology) => {
-      topology.addSource({ name: source, topics: [topic], ...form })
+      topology.addSource({ name: source, topics: [topic], ...serdes })
     },
   })
 }

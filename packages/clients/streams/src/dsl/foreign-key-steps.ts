@@ -52,17 +52,17 @@ export function subscribe<K, V, F>(
           if (isLeft) {
             if (newValue === null && oldValue === null) return
             if (oldKey !== null && !isSame(oldKey, newKey)) send(oldKey, INSTRUCTIONS.unsubscribe)
-            send(newKey, INSTRUCTIONS.answer)
+            send(newKey, INSTRUCTIONS.propagate)
             return
           }
           if (newKey === null) {
             if (newValue !== null) context.drop(record, 'its foreign key is null')
-            if (oldKey !== null) send(oldKey, INSTRUCTIONS.unsubscribeAndAnswer)
+            if (oldKey !== null) send(oldKey, INSTRUCTIONS.unsubscribeAndPropagate)
           } else if (oldKey === null || isSame(oldKey, newKey)) {
-            send(newKey, INSTRUCTIONS.answerIfPresent)
+            send(newKey, INSTRUCTIONS.propagateIfPresent)
           } else {
             send(oldKey, INSTRUCTIONS.unsubscribe)
-            send(newKey, INSTRUCTIONS.answer)
+            send(newKey, INSTRUCTIONS.propagate)
           }
         },
       )
@@ -71,16 +71,16 @@ export function subscribe<K, V, F>(
 }
 
 /** Keeps the subscriptions, for later changes of the second table. */
-export function keepSubscriptions<F, K>(storeName: string): ProcessorSupplier {
+export function storeSubscriptions<F, K>(storeName: string): ProcessorSupplier {
   return (context) => {
     const store = context.store<SubscriptionStore<F, K>>(storeName)
     return (record) => {
       const { key, value } = record as StreamRecord<F | null, Subscription<K>>
       const { instruction } = value
       if (key !== null) {
-        const isEnd = instruction === INSTRUCTIONS.unsubscribe || instruction === INSTRUCTIONS.unsubscribeAndAnswer
+        const isEnd = instruction === INSTRUCTIONS.unsubscribe || instruction === INSTRUCTIONS.unsubscribeAndPropagate
         store.put(key, value, isEnd, record)
-      } else if (instruction !== INSTRUCTIONS.answer) {
+      } else if (instruction !== INSTRUCTIONS.propagate) {
         return context.drop(record, 'its foreign key is null')
       }
       return context.forward(record)
@@ -89,7 +89,7 @@ export function keepSubscriptions<F, K>(storeName: string): ProcessorSupplier {
 }
 
 /** Answers a new subscription with the current value of the second table. */
-export function answerSubscription<F, K, O>(view: TableView<F, O>): ProcessorSupplier {
+export function respondToSubscription<F, K, O>(view: TableView<F, O>): ProcessorSupplier {
   return (context) => {
     const get = view.open(context, 'flushed')
     return (record) => {
@@ -101,8 +101,8 @@ export function answerSubscription<F, K, O>(view: TableView<F, O>): ProcessorSup
         record,
         () => found,
         (stored) => {
-          if (stored === null && instruction === INSTRUCTIONS.answerIfPresent) return
-          const isEnd = instruction === INSTRUCTIONS.unsubscribeAndAnswer
+          if (stored === null && instruction === INSTRUCTIONS.propagateIfPresent) return
+          const isEnd = instruction === INSTRUCTIONS.unsubscribeAndPropagate
           const foreignValue = isEnd ? null : (stored?.value ?? null)
           const response = { hash, foreignValue, partition }
           const time = Math.max(timestamp, stored?.timestamp ?? timestamp)
@@ -114,7 +114,7 @@ export function answerSubscription<F, K, O>(view: TableView<F, O>): ProcessorSup
 }
 
 /** Notifies all subscribed rows of a change in the foreign table. */
-export function answerAll<F, K, O>(storeName: string): ProcessorSupplier {
+export function notifySubscribers<F, K, O>(storeName: string): ProcessorSupplier {
   return (context) => {
     const store = context.store<SubscriptionStore<F, K>>(storeName)
     return (record) => {

@@ -21,7 +21,7 @@ export interface GraphNode {
   readonly consumed?: ConsumedOptions
 }
 
-type NewStream = (graph: Graph, node: GraphNode, form: KeyValueSerdes<unknown, unknown>) => KStream<unknown, unknown>
+type NewStream = (graph: Graph, node: GraphNode, serdes: KeyValueSerdes<unknown, unknown>) => KStream<unknown, unknown>
 
 /**
  * All operations of an application. The topology is written at the end, because later operations can change earlier
@@ -52,8 +52,8 @@ export class Graph {
     return chosen ?? this.name(`${prefix}STATE-STORE-`)
   }
 
-  newStream<K, V>(node: GraphNode, form: KeyValueSerdes<K, V>): KStream<K, V> {
-    return this.#newStream(this, node, form as KeyValueSerdes<unknown, unknown>) as KStream<K, V>
+  newStream<K, V>(node: GraphNode, serdes: KeyValueSerdes<K, V>): KStream<K, V> {
+    return this.#newStream(this, node, serdes as KeyValueSerdes<unknown, unknown>) as KStream<K, V>
   }
 
   add(node: GraphNode): GraphNode {
@@ -77,7 +77,7 @@ export class Graph {
       const topics = node.topics.join('\n')
       const same = first.get(topics)
       if (same === undefined) first.set(topics, node)
-      else if (readsAlike(node.consumed, same.consumed)) replaced.set(node, same)
+      else if (hasSameOptions(node.consumed, same.consumed)) replaced.set(node, same)
       else
         throw new StreamsError(
           'INVALID_TOPOLOGY',
@@ -105,7 +105,7 @@ export class Graph {
   }
 }
 
-function readsAlike(one: ConsumedOptions = {}, other: ConsumedOptions = {}): boolean {
+function hasSameOptions(one: ConsumedOptions = {}, other: ConsumedOptions = {}): boolean {
   const [policy, otherPolicy] = [one, other].map((options) => JSON.stringify(options.offsetResetPolicy ?? 'earliest'))
   return one.timestampExtractor === other.timestampExtractor && policy === otherPolicy
 }

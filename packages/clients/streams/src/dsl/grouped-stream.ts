@@ -19,9 +19,9 @@ export class KGroupedStream<K, V> {
   readonly #aggregates: Aggregates<K, V>
 
   /** @internal */
-  constructor(graph: Graph, node: GraphNode, form: KeyValueSerdes<K, V>, grouping: Grouping) {
+  constructor(graph: Graph, node: GraphNode, serdes: KeyValueSerdes<K, V>, grouping: Grouping) {
     this.#graph = graph
-    this.#aggregates = new Aggregates(graph, node, form, grouping)
+    this.#aggregates = new Aggregates(graph, node, serdes, grouping)
   }
 
   /** Counts the records of each key. */
@@ -31,7 +31,7 @@ export class KGroupedStream<K, V> {
 
   /** Combines the values of each key. The first value of a key is its first result. */
   reduce(reducer: (aggregate: V, value: V) => Awaitable<V>, options: StoreOptions<V> = {}): KTable<K, V> {
-    const value = options.value ?? this.#aggregates.form.value
+    const value = options.value ?? this.#aggregates.serdes.value
     return this.#table('KSTREAM-REDUCE-', reducing<K, V>(reducer), { ...options, value })
   }
 
@@ -71,9 +71,9 @@ export class KGroupedStream<K, V> {
 
   #table<A>(prefix: string, aggregation: Aggregation<K, V, A>, options: StoreOptions<A>): KTable<K, A> {
     return this.#aggregates.table(prefix, options, (store, value) => {
-      const form = { key: this.#aggregates.form.key, value }
+      const serdes = { key: this.#aggregates.serdes.key, value }
       const supplier = aggregate(store, aggregation)
-      return { form, store: withCache(keyValueStore(store, form), options), supplier, view: storeView(store) }
+      return { serdes, store: withCache(keyValueStore(store, serdes), options), supplier, view: storeView(store) }
     })
   }
 }

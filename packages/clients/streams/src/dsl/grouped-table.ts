@@ -10,22 +10,28 @@ import { aggregateChanges, type ChangeAggregation } from './table-groups.ts'
 import type { TableStep } from './table-steps.ts'
 import { storeView } from './table-view.ts'
 
-type NewTable = <K, V>(node: GraphNode, form: KeyValueSerdes<K, V>, step: TableStep<K, V>) => KTable<K, V>
+type NewTable = <K, V>(node: GraphNode, serdes: KeyValueSerdes<K, V>, step: TableStep<K, V>) => KTable<K, V>
 
 /** A table regrouped by a new key. Aggregations need a subtractor, which removes the old value when a row changes. */
 export class KGroupedTable<K, V> {
   readonly #graph: Graph
   readonly #node: GraphNode
-  readonly #form: KeyValueSerdes<K, V>
+  readonly #serdes: KeyValueSerdes<K, V>
   readonly #name: string | undefined
   readonly #newTable: NewTable
   #repartition: GraphNode | null = null
 
   /** @internal */
-  constructor(graph: Graph, node: GraphNode, form: KeyValueSerdes<K, V>, name: string | undefined, newTable: NewTable) {
+  constructor(
+    graph: Graph,
+    node: GraphNode,
+    serdes: KeyValueSerdes<K, V>,
+    name: string | undefined,
+    newTable: NewTable,
+  ) {
     this.#graph = graph
     this.#node = node
-    this.#form = form
+    this.#serdes = serdes
     this.#name = name
     this.#newTable = newTable
   }
@@ -51,7 +57,7 @@ export class KGroupedTable<K, V> {
       add: (_key, value, result) => (result === null ? value : adder(result, value)),
       remove: (_key, value, result) => subtractor(result, value),
     }
-    return this.#table('KTABLE-REDUCE-', reducing, { ...options, value: options.value ?? this.#form.value })
+    return this.#table('KTABLE-REDUCE-', reducing, { ...options, value: options.value ?? this.#serdes.value })
   }
 
   /** Combines the values of each group into a result of another type. `subtractor` takes a value out again. */
@@ -70,7 +76,7 @@ export class KGroupedTable<K, V> {
     const store = graph.storeName('KTABLE-AGGREGATE-', options.store)
     const parent = this.#source(store, options.name)
     const name = graph.name(prefix, options.name)
-    const form = { key: this.#form.key, value: options.value ?? graph.defaults.value } as KeyValueSerdes<K, A>
+    const serdes = { key: this.#serdes.key, value: options.value ?? graph.defaults.value } as KeyValueSerdes<K, A>
     const supplier = aggregateChanges(store, aggregation)
     const node = graph.add({
       name,
@@ -79,10 +85,10 @@ export class KGroupedTable<K, V> {
       write: (topology, parents) => {
         topology
           .addStep({ name, supplier, parents })
-          .addStateStore(withCache(keyValueStore(store, form), options), name)
+          .addStateStore(withCache(keyValueStore(store, serdes), options), name)
       },
     })
-    return this.#newTable(node, form, { sendOldValues: () => true, view: () => storeView(store) })
+    return this.#newTable(node, serdes, { sendOldValues: () => true, view: () => storeView(store) })
   }
 
   /** All aggregations of a group with a name share one repartition topic. */
@@ -95,8 +101,8 @@ export class KGroupedTable<K, V> {
       return this.#repartition
     }
     const topic = `${this.#name ?? store}-repartition`
-    const key = this.#form.key as KeyValueSerdes<unknown, unknown>['key']
-    const value = changeSerde(this.#form.value) as KeyValueSerdes<unknown, unknown>['value']
+    const key = this.#serdes.key as KeyValueSerdes<unknown, unknown>['key']
+    const value = changeSerde(this.#serdes.value) as KeyValueSerdes<unknown, unknown>['value']
     this.#repartition = graph.add({
       name: source,
       parents: [this.#node],

@@ -8,7 +8,7 @@ import type { Graph, GraphNode } from './graph.ts'
 
 interface Side<K, V> {
   readonly node: GraphNode
-  readonly form: KeyValueSerdes<K, V>
+  readonly serdes: KeyValueSerdes<K, V>
 }
 
 interface JoinOptions {
@@ -44,21 +44,21 @@ export function joinStreams<K, L, R>(
   const retentionMs = beforeMs + afterMs + graceMs
   const storeName = (generated: string, suffix: string): string =>
     `${store === undefined ? generated : store + suffix}-store`
-  const leftStore = joinStore(storeName(generatedLeft, suffixLeft), left.form, retentionMs)
-  const rightStore = joinStore(storeName(generatedRight, suffixRight), right.form, retentionMs)
+  const leftStore = joinStore(storeName(generatedLeft, suffixLeft), left.serdes, retentionMs)
+  const rightStore = joinStore(storeName(generatedRight, suffixRight), right.serdes, retentionMs)
   const waiting = waits
     ? unmatchedStore(
         storeName(
           generatedLeft.replace(/^.*-/, 'KSTREAM-OUTERSHARED-'),
           keeps.right ? '-outer-shared-join' : '-left-shared-join',
         ),
-        left.form,
-        right.form,
+        left.serdes,
+        right.serdes,
         { left: afterMs + graceMs, right: beforeMs + graceMs },
       )
     : null
-  graph.add(keeping(keepLeft, left.node, leftStore))
-  graph.add(keeping(keepRight, right.node, rightStore))
+  graph.add(windowStoreNode(keepLeft, left.node, leftStore))
+  graph.add(windowStoreNode(keepRight, right.node, rightStore))
   const joinLeft = named(suffixLeft) ?? generatedLeft
   const joinRight = named(suffixRight) ?? generatedRight
   const common = { joiner, waiting: waiting?.name, beforeMs, afterMs }
@@ -89,7 +89,7 @@ export function joinStreams<K, L, R>(
 }
 
 /** Forwards a record, then stores it for the other side to match. */
-function keeping<K, V>(name: string, parent: GraphNode, store: ReturnType<typeof joinStore<K, V>>): GraphNode {
+function windowStoreNode<K, V>(name: string, parent: GraphNode, store: ReturnType<typeof joinStore<K, V>>): GraphNode {
   const supplier: ProcessorSupplier = (context) => {
     const kept = context.store<JoinStore<K, V>>(store.name)
     return (record) => {
@@ -106,7 +106,7 @@ function keeping<K, V>(name: string, parent: GraphNode, store: ReturnType<typeof
   }
 }
 
-interface Search<K, L, R> {
+interface JoinSideOptions<K, L, R> {
   readonly joiner: Joiner<L, R, K>
   readonly isLeft: boolean
   /** True if unmatched records are emitted. */
@@ -119,7 +119,7 @@ interface Search<K, L, R> {
   readonly afterMs: number
 }
 
-function findMatches<K, L, R>(search: Search<K, L, R>): ProcessorSupplier {
+function findMatches<K, L, R>(search: JoinSideOptions<K, L, R>): ProcessorSupplier {
   const { joiner, isLeft, keeps, beforeMs, afterMs } = search
   return (context) => {
     const others = context.store<JoinStore<K, unknown>>(search.others)
@@ -130,18 +130,18 @@ function findMatches<K, L, R>(search: Search<K, L, R>): ProcessorSupplier {
         () => joiner(left as L | null, right as R | null, record.key as K),
         (value) => context.forward({ ...record, value }),
       )
-    const joinAlone = (record: StreamRecord, isLeft: boolean, value: unknown): void =>
+    const emitUnmatched = (record: StreamRecord, isLeft: boolean, value: unknown): void =>
       isLeft ? join(record, value, null) : join(record, null, value)
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, unknown>
       if (waiting !== null) waiting.newestTime = Math.max(waiting.newestTime, timestamp)
       if (value === null || value === undefined) return context.drop(record, 'its value is null')
       if (key === null || key === undefined) {
-        return keeps ? joinAlone(record, isLeft, value) : context.drop(record, 'its key is null')
+        return keeps ? emitUnmatched(record, isLeft, value) : context.drop(record, 'its key is null')
       }
       if (timestamp === waiting?.newestTime) {
         for (const one of waiting.takeClosed(isLeft, timestamp)) {
-          joinAlone({ ...record, key: one.key, timestamp: one.timestamp }, one.isLeft, one.value)
+          emitUnmatched({ ...record, key: one.key, timestamp: one.timestamp }, one.isLeft, one.value)
         }
       }
       const found = others.fetch(key, timestamp - beforeMs, timestamp + afterMs)
@@ -153,7 +153,7 @@ function findMatches<K, L, R>(search: Search<K, L, R>): ProcessorSupplier {
       }
       if (found.length > 0 || !keeps) return undefined
       // There is no outer join buffer, or the record's join window has already passed.
-      if (waiting === null || timestamp + afterMs < waiting.newestTime) return joinAlone(record, isLeft, value)
+      if (waiting === null || timestamp + afterMs < waiting.newestTime) return emitUnmatched(record, isLeft, value)
       return waiting.add({ isLeft, key, value, timestamp }, timestamp)
     }
   }

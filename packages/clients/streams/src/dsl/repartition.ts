@@ -15,7 +15,7 @@ export function repartitionNode<K, V>(
   graph: Graph,
   parent: GraphNode,
   base: string,
-  form: KeyValueSerdes<K, V>,
+  serdes: KeyValueSerdes<K, V>,
   { numberOfPartitions, partitioner }: RepartitionOptions<K, V> = {},
 ): GraphNode {
   const topic = base.endsWith(SUFFIX) ? base : base + SUFFIX
@@ -23,7 +23,7 @@ export function repartitionNode<K, V>(
   const generated = [graph.name('KSTREAM-SINK-'), graph.name('KSTREAM-FILTER-'), graph.name('KSTREAM-SOURCE-')] as const
   const isGenerated = /^KSTREAM.*-[0-9]{10}$/.test(base)
   const [sink, filter, source] = isGenerated ? generated : [`${topic}-sink`, `${topic}-filter`, `${topic}-source`]
-  const { key, value } = form as KeyValueSerdes<unknown, unknown>
+  const { key, value } = serdes as KeyValueSerdes<unknown, unknown>
   return {
     name: source,
     parents: [parent],

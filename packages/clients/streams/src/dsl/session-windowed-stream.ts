@@ -6,7 +6,7 @@ import { emitFinal } from './emit-final.ts'
 import type { WindowStoreOptions } from './options.ts'
 import type { Awaitable } from './stream-steps.ts'
 import type { KTable } from './table.ts'
-import { sessionParts } from './window-parts.ts'
+import { sessionWindowSpec } from './window-specs.ts'
 
 /**
  * The records of each key and session. If two sessions become one, both are deleted from the table, and the new one is
@@ -43,7 +43,7 @@ export class SessionWindowedKStream<K, V> {
     reducer: (aggregate: V, value: V) => Awaitable<V>,
     options: WindowStoreOptions<V> = {},
   ): KTable<Windowed<K>, V> {
-    const value = options.value ?? this.#aggregates.form.value
+    const value = options.value ?? this.#aggregates.serdes.value
     const reduction = reducing<K, V>(reducer)
     const merge = (key: K, one: V | null, other: V): Awaitable<V | null> => reduction.next(key, other, one)
     return this.#table('KSTREAM-REDUCE-', { ...reduction, merge }, { ...options, value })
@@ -68,13 +68,13 @@ export class SessionWindowedKStream<K, V> {
     aggregation: SessionAggregation<K, V, A>,
     options: WindowStoreOptions<A>,
   ): KTable<Windowed<K>, A> {
-    const { key } = this.#aggregates.form
+    const { key } = this.#aggregates.serdes
     const keeping = { ...options, emit: this.#emit }
     return this.#aggregates.table(prefix, options, (store, value) => {
-      const { step, closing, ...parts } = sessionParts<K, V, A>(this.#windows, store, { key, value }, keeping)
+      const { step, closing, ...spec } = sessionWindowSpec<K, V, A>(this.#windows, store, { key, value }, keeping)
       const supplier = step(aggregation)
-      if (this.#emit === 'onWindowUpdate') return { ...parts, supplier }
-      return { ...parts, supplier: emitFinal(store, supplier, closing), needsOffsetMetadata: true }
+      if (this.#emit === 'onWindowUpdate') return { ...spec, supplier }
+      return { ...spec, supplier: emitFinal(store, supplier, closing), needsOffsetMetadata: true }
     })
   }
 }

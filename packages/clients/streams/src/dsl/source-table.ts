@@ -11,7 +11,7 @@ interface SourceTableOptions<K, V> {
   readonly store: string
   /** False: the table gets the store only if a downstream step needs it. */
   readonly isStored: boolean
-  readonly form: KeyValueSerdes<K, V>
+  readonly serdes: KeyValueSerdes<K, V>
   /** Set if the table is versioned. */
   readonly historyRetentionMs?: number | undefined
   readonly caching?: boolean | undefined
@@ -20,12 +20,12 @@ interface SourceTableOptions<K, V> {
 }
 
 /** The arguments of `KTable`, after the graph. */
-export type TableParts<K, V> = [node: GraphNode, form: KeyValueSerdes<K, V>, step: TableStep<K, V>]
+export type TableArguments<K, V> = [node: GraphNode, serdes: KeyValueSerdes<K, V>, step: TableStep<K, V>]
 
 /** Makes a table of the latest value of each key. */
-export function sourceTable<K, V>(graph: Graph, options: SourceTableOptions<K, V>): TableParts<K, V> {
-  const { name, parent, store, isStored, form, historyRetentionMs, writeSource } = options
-  const builder = tableStore(store, form, options)
+export function sourceTable<K, V>(graph: Graph, options: SourceTableOptions<K, V>): TableArguments<K, V> {
+  const { name, parent, store, isStored, serdes, historyRetentionMs, writeSource } = options
+  const builder = tableStore(store, serdes, options)
   const state: { store: string | null; oldValues: boolean } = { store: isStored ? store : null, oldValues: false }
   const node = graph.add({
     name,
@@ -47,5 +47,5 @@ export function sourceTable<K, V>(graph: Graph, options: SourceTableOptions<K, V
     state.store = store
     return storeView(store)
   }
-  return [node, form, { sendOldValues, view, isVersioned: historyRetentionMs !== undefined }]
+  return [node, serdes, { sendOldValues, view, isVersioned: historyRetentionMs !== undefined }]
 }

@@ -37,8 +37,11 @@ function step<K, V, R>(
     }
 }
 
-export function filter<K, V>(predicate: (key: K, value: V) => Awaitable<boolean>, wanted: boolean): ProcessorSupplier {
-  return step(predicate, (result, record) => (Boolean(result) === wanted ? [record] : []))
+export function filter<K, V>(
+  predicate: (key: K, value: V) => Awaitable<boolean>,
+  expected: boolean,
+): ProcessorSupplier {
+  return step(predicate, (result, record) => (Boolean(result) === expected ? [record] : []))
 }
 
 export function map<K, V>(mapper: (key: K, value: V) => Awaitable<readonly [unknown, unknown]>): ProcessorSupplier {

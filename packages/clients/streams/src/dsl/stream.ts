@@ -48,7 +48,7 @@ const INNER = { left: false, right: false }
 export class KStream<K, V> {
   readonly #graph: Graph
   readonly #node: GraphNode
-  readonly #form: KeyValueSerdes<K, V>
+  readonly #serdes: KeyValueSerdes<K, V>
   /**
    * True if the key may have changed since the last topic. Then records with the same key can be in different
    * partitions.
@@ -57,21 +57,21 @@ export class KStream<K, V> {
   #repartition: GraphNode | null = null
 
   /** @internal */
-  constructor(graph: Graph, node: GraphNode, form: KeyValueSerdes<K, V>, isRekeyed = false) {
+  constructor(graph: Graph, node: GraphNode, serdes: KeyValueSerdes<K, V>, isRekeyed = false) {
     this.#graph = graph
     this.#node = node
-    this.#form = form
+    this.#serdes = serdes
     this.#isRekeyed = isRekeyed
   }
 
   /** Keeps the records for which the function returns true. */
   filter(predicate: (key: K, value: V) => Awaitable<boolean>, options: StepOptions = {}): KStream<K, V> {
-    return this.#then('KSTREAM-FILTER-', options, steps.filter(predicate, true), this.#form)
+    return this.#then('KSTREAM-FILTER-', options, steps.filter(predicate, true), this.#serdes)
   }
 
   /** Omits the records for which the function returns true. */
   filterNot(predicate: (key: K, value: V) => Awaitable<boolean>, options: StepOptions = {}): KStream<K, V> {
-    return this.#then('KSTREAM-FILTER-', options, steps.filter(predicate, false), this.#form)
+    return this.#then('KSTREAM-FILTER-', options, steps.filter(predicate, false), this.#serdes)
   }
 
   /** Changes keys and values: the function returns `[key, value]`. To change only values, `mapValues` is cheaper. */
@@ -92,8 +92,8 @@ export class KStream<K, V> {
 
   /** Changes only the values. The keys stay, so downstream steps need no repartition topic. */
   mapValues<V2>(mapper: (value: V, key: K) => Awaitable<V2>, options: ValueOptions<V2> = {}): KStream<K, V2> {
-    const form = { key: this.#form.key, value: this.#newForm(options).value }
-    return this.#then('KSTREAM-MAPVALUES-', options, steps.mapValues(mapper), form)
+    const serdes = { key: this.#serdes.key, value: this.#newForm(options).value }
+    return this.#then('KSTREAM-MAPVALUES-', options, steps.mapValues(mapper), serdes)
   }
 
   /**
@@ -104,8 +104,8 @@ export class KStream<K, V> {
    *     texts.mapValuesInBatches((values, { signal }) => embed(values, signal), { maxBatchSize: 64, concurrency: 4 })
    */
   mapValuesInBatches<V2>(mapper: BatchMapper<K, V, V2>, options: BatchOptions<V2> = {}): KStream<K, V2> {
-    const form = { key: this.#form.key, value: this.#newForm(options).value }
-    return this.#then('KSTREAM-MAPVALUES-', options, batchStep(mapper as BatchMapper, options), form)
+    const serdes = { key: this.#serdes.key, value: this.#newForm(options).value }
+    return this.#then('KSTREAM-MAPVALUES-', options, batchStep(mapper as BatchMapper, options), serdes)
   }
 
   /** Maps each value to zero or more values with the same key. */
@@ -113,8 +113,8 @@ export class KStream<K, V> {
     mapper: (value: V, key: K) => Awaitable<Iterable<V2>>,
     options: ValueOptions<V2> = {},
   ): KStream<K, V2> {
-    const form = { key: this.#form.key, value: this.#newForm(options).value }
-    return this.#then('KSTREAM-FLATMAPVALUES-', options, steps.flatMapValues(mapper), form)
+    const serdes = { key: this.#serdes.key, value: this.#newForm(options).value }
+    return this.#then('KSTREAM-FLATMAPVALUES-', options, steps.flatMapValues(mapper), serdes)
   }
 
   /** Gives each record a new key. A later join or aggregation repartitions the stream. */
@@ -124,12 +124,12 @@ export class KStream<K, V> {
 
   /** Calls the function for each record, for example to log it. */
   peek(action: (key: K, value: V) => unknown, options: StepOptions = {}): KStream<K, V> {
-    return this.#then('KSTREAM-PEEK-', options, steps.peek(action), this.#form)
+    return this.#then('KSTREAM-PEEK-', options, steps.peek(action), this.#serdes)
   }
 
   /** Calls the function for each record. This is a terminal operation. */
   forEach(action: (key: K, value: V) => unknown, options: StepOptions = {}): void {
-    this.#then('KSTREAM-FOREACH-', options, steps.peek(action), this.#form)
+    this.#then('KSTREAM-FOREACH-', options, steps.peek(action), this.#serdes)
   }
 
   /** Prints each record as `[label]: key, value`. This is a terminal operation. */
@@ -142,7 +142,7 @@ export class KStream<K, V> {
   merge(other: KStream<K, V>, options: StepOptions = {}): KStream<K, V> {
     const name = this.#graph.name('KSTREAM-MERGE-', options.name)
     const node = this.#add(name, steps.passThrough, this.#node, other.#node)
-    return new KStream(this.#graph, node, this.#form, this.#isRekeyed || other.#isRekeyed)
+    return new KStream(this.#graph, node, this.#serdes, this.#isRekeyed || other.#isRekeyed)
   }
 
   /**
@@ -161,7 +161,7 @@ export class KStream<K, V> {
     const parent = this.#add(splitter, split(parts.map(([name, takes]) => [splitter + name, takes])), this.#node)
     const streams = parts.map(([name]) => {
       const node = this.#add(graph.name('', splitter + name), steps.passThrough, parent)
-      return [name, new KStream(graph, node, this.#form, this.#isRekeyed)] as const
+      return [name, new KStream(graph, node, this.#serdes, this.#isRekeyed)] as const
     })
     return Object.fromEntries(streams) as Record<N, KStream<K, V>>
   }
@@ -176,7 +176,7 @@ export class KStream<K, V> {
   ): void {
     const name = this.#graph.name('KSTREAM-SINK-', options.name)
     const isTyped = typeof topic === 'object'
-    const { key, value } = (isTyped ? topic : this.#chosenForm(options)) as KeyValueSerdes<unknown, unknown>
+    const { key, value } = (isTyped ? topic : this.#resolveSerdes(options)) as KeyValueSerdes<unknown, unknown>
     const target = (isTyped ? topic.name : topic) as string | TopicNameExtractor
     const partitioner = options.partitioner as Partitioner | undefined
     this.#graph.add({
@@ -201,11 +201,11 @@ export class KStream<K, V> {
         `\`numberOfPartitions\` is ${count}: it must be an integer, and at least 1`,
       )
     }
-    const form = this.#chosenForm(options)
+    const serdes = this.#resolveSerdes(options)
     return new KStream(
       this.#graph,
-      this.#graph.add(repartitionNode(this.#graph, this.#node, name, form, options)),
-      form,
+      this.#graph.add(repartitionNode(this.#graph, this.#node, name, serdes, options)),
+      serdes,
     )
   }
 
@@ -213,16 +213,16 @@ export class KStream<K, V> {
   toTable(options: TableOptions<V> = {}): KTable<K, V> {
     const name = this.#graph.name('KSTREAM-TOTABLE-', options.name)
     const store = this.#graph.storeName('KSTREAM-TOTABLE-', options.store)
-    const form = { key: this.#form.key, value: options.value ?? this.#form.value }
+    const serdes = { key: this.#serdes.key, value: options.value ?? this.#serdes.value }
     let parent = this.#node
-    if (this.#isRekeyed) parent = this.#graph.add(repartitionNode(this.#graph, parent, name, form))
+    if (this.#isRekeyed) parent = this.#graph.add(repartitionNode(this.#graph, parent, name, serdes))
     const parts = sourceTable(this.#graph, {
       ...options,
       name,
       parent,
       store,
       isStored: options.store !== undefined,
-      form,
+      serdes,
     })
     return new KTable(this.#graph, ...parts)
   }
@@ -309,14 +309,14 @@ export class KStream<K, V> {
   ): KStream<K, V2> {
     const name = options.name ?? this.#graph.name('KSTREAM-PROCESSVALUES-')
     const node = this.#process(name, processorStep(processor, true), options)
-    const form = { key: this.#form.key, value: this.#newForm(options).value }
-    return new KStream(this.#graph, node, form, this.#isRekeyed)
+    const serdes = { key: this.#serdes.key, value: this.#newForm(options).value }
+    return new KStream(this.#graph, node, serdes, this.#isRekeyed)
   }
 
   /** Groups the records by their key. The name is also that of the repartition topic, if the group needs one. */
   groupByKey(options: KeyValueOptions<K, V> = {}): KGroupedStream<K, V> {
-    const form = this.#chosenForm(options)
-    return new KGroupedStream(this.#graph, this.#node, form, { isRekeyed: this.#isRekeyed, name: options.name })
+    const serdes = this.#resolveSerdes(options)
+    return new KGroupedStream(this.#graph, this.#node, serdes, { isRekeyed: this.#isRekeyed, name: options.name })
   }
 
   /** Groups the records by a new key. */
@@ -326,8 +326,8 @@ export class KStream<K, V> {
   ): KGroupedStream<K2, V> {
     const name = this.#graph.name('KSTREAM-KEY-SELECT-', options.name)
     const node = this.#add(name, steps.selectKey(selector), this.#node)
-    const form = { key: this.#rekeyed(options).key, value: options.value ?? this.#form.value }
-    return new KGroupedStream(this.#graph, node, form, { isRekeyed: true, name: options.name })
+    const serdes = { key: this.#rekeyed(options).key, value: options.value ?? this.#serdes.value }
+    return new KGroupedStream(this.#graph, node, serdes, { isRekeyed: true, name: options.name })
   }
 
   /** `rest` has the other arguments of `join` or `leftJoin`. They depend on the kind of the other side. */
@@ -365,8 +365,8 @@ export class KStream<K, V> {
         topology.addStep({ name, supplier, parents })
       },
     })
-    const form = { key: this.#form.key, value: this.#newForm(options).value }
-    return new KStream(this.#graph, node, form, this.#isRekeyed)
+    const serdes = { key: this.#serdes.key, value: this.#newForm(options).value }
+    return new KStream(this.#graph, node, serdes, this.#isRekeyed)
   }
 
   #joinStream<O, V2>(
@@ -377,10 +377,10 @@ export class KStream<K, V> {
     keeps: typeof INNER,
   ): KStream<K, V2> {
     const { name, store } = options
-    const left = { node: this.#joinable(name && `${name}-left`), form: this.#form }
-    const right = { node: other.#joinable(name && `${name}-right`), form: other.#form }
+    const left = { node: this.#joinable(name && `${name}-left`), serdes: this.#serdes }
+    const right = { node: other.#joinable(name && `${name}-right`), serdes: other.#serdes }
     const node = joinStreams(this.#graph, left, right, joiner, windows, { name, store, keeps })
-    return new KStream(this.#graph, node, { key: this.#form.key, value: this.#newForm(options).value })
+    return new KStream(this.#graph, node, { key: this.#serdes.key, value: this.#newForm(options).value })
   }
 
   #join<T, V2>(
@@ -399,7 +399,7 @@ export class KStream<K, V> {
     const parent = this.#joinable(options.name)
     const name = this.#graph.name(isLeft ? 'KSTREAM-LEFTJOIN-' : 'KSTREAM-JOIN-', options.name)
     const view = table.view()
-    const buffer = gracePeriodMs === undefined ? [] : [graceBuffer(`${name}-Buffer`, this.#form, gracePeriodMs)]
+    const buffer = gracePeriodMs === undefined ? [] : [graceBuffer(`${name}-Buffer`, this.#serdes, gracePeriodMs)]
     const node = this.#graph.add({
       name,
       parents: [parent],
@@ -409,13 +409,13 @@ export class KStream<K, V> {
         topology.addStores([...view.stores, ...buffer], name).copartition(name)
       },
     })
-    return new KStream(this.#graph, node, { key: this.#form.key, value: this.#newForm(options).value })
+    return new KStream(this.#graph, node, { key: this.#serdes.key, value: this.#newForm(options).value })
   }
 
   /** Adds a repartition topic if keys have changed. All joins of this stream without a name share one. */
   #joinable(name: string | undefined): GraphNode {
     if (!this.#isRekeyed) return this.#node
-    const node = repartitionNode(this.#graph, this.#node, name ?? this.#node.name, this.#form)
+    const node = repartitionNode(this.#graph, this.#node, name ?? this.#node.name, this.#serdes)
     if (name !== undefined) return this.#graph.add(node)
     this.#repartition ??= this.#graph.add(node)
     return this.#repartition
@@ -425,11 +425,11 @@ export class KStream<K, V> {
     prefix: string,
     options: StepOptions,
     supplier: ProcessorSupplier,
-    form: KeyValueSerdes<K2, V2>,
+    serdes: KeyValueSerdes<K2, V2>,
     isRekeyed = false,
   ): KStream<K2, V2> {
     const node = this.#add(this.#graph.name(prefix, options.name), supplier, this.#node)
-    return new KStream(this.#graph, node, form, isRekeyed || this.#isRekeyed)
+    return new KStream(this.#graph, node, serdes, isRekeyed || this.#isRekeyed)
   }
 
   #add(name: string, supplier: ProcessorSupplier, ...parents: readonly GraphNode[]): GraphNode {
@@ -457,11 +457,11 @@ export class KStream<K, V> {
     return { key: key ?? defaults.key, value: value ?? defaults.value } as KeyValueSerdes<K2, V2>
   }
 
-  #chosenForm({ key = this.#form.key, value = this.#form.value }: KeyValueOptions<K, V>): KeyValueSerdes<K, V> {
+  #resolveSerdes({ key = this.#serdes.key, value = this.#serdes.value }: KeyValueOptions<K, V>): KeyValueSerdes<K, V> {
     return { key, value }
   }
 
   #rekeyed<K2>(options: KeyOptions<K2>): KeyValueSerdes<K2, V> {
-    return { key: this.#newForm(options).key, value: this.#form.value }
+    return { key: this.#newForm(options).key, value: this.#serdes.value }
   }
 }

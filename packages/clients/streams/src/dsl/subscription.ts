@@ -8,9 +8,9 @@ import { after } from './stream-steps.ts'
 export const INSTRUCTIONS = {
   unsubscribe: 0,
   /** The response has no value, so that the result is deleted. */
-  unsubscribeAndAnswer: 1,
-  answer: 2,
-  answerIfPresent: 3,
+  unsubscribeAndPropagate: 1,
+  propagate: 2,
+  propagateIfPresent: 3,
 } as const
 
 /** A row of the first table asks for the value of its foreign key, and for all later changes of it. */

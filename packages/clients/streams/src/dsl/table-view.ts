@@ -17,18 +17,18 @@ export type ValueGetter<K, V> = (key: K, asOf?: number) => Awaitable<ValueAndTim
  * A join of two tables reads `flushed` values: those that the table has forwarded. A newer value may never leave the
  * cache, or leave it later. Then the join would keep a wrong result, or count a change twice (KAFKA-4609).
  */
-type Reading = 'newest' | 'flushed'
+type ReadMode = 'newest' | 'flushed'
 
 /** The current values of a table, for joins. */
 export interface TableView<K, V> {
   /** The stores that `open` reads. */
   readonly stores: readonly string[]
-  readonly open: (context: ProcessorContext, reading?: Reading) => ValueGetter<K, V>
+  readonly open: (context: ProcessorContext, reading?: ReadMode) => ValueGetter<K, V>
 }
 
 /** Reads the values of a table from its store. */
 export function storeView<K, V>(store: string): TableView<K, V> {
-  const open = (context: ProcessorContext, reading?: Reading): ValueGetter<K, V> => {
+  const open = (context: ProcessorContext, reading?: ReadMode): ValueGetter<K, V> => {
     const values = context.store<KeyValueStore<K, V>>(store)
     return (key, asOf) => (reading === 'flushed' ? values.getFlushed(key, asOf) : values.get(key, asOf))
   }
@@ -37,7 +37,7 @@ export function storeView<K, V>(store: string): TableView<K, V> {
 
 /** Reads the values of a windowed table. */
 export function windowView<K, V>(store: string): TableView<Windowed<K>, V> {
-  const open = (context: ProcessorContext, reading?: Reading): ValueGetter<Windowed<K>, V> => {
+  const open = (context: ProcessorContext, reading?: ReadMode): ValueGetter<Windowed<K>, V> => {
     const values = context.store<WindowStore<K, V>>(store)
     return ({ key, window }) =>
       reading === 'flushed' ? values.fetchFlushed(key, window.start) : values.fetch(key, window.start)
@@ -47,7 +47,7 @@ export function windowView<K, V>(store: string): TableView<Windowed<K>, V> {
 
 /** Reads the values of a table with sessions. */
 export function sessionView<K, V>(store: string): TableView<Windowed<K>, V> {
-  const open = (context: ProcessorContext, reading?: Reading): ValueGetter<Windowed<K>, V> => {
+  const open = (context: ProcessorContext, reading?: ReadMode): ValueGetter<Windowed<K>, V> => {
     const values = context.store<SessionStore<K, V>>(store)
     return ({ key, window }) => {
       const value = reading === 'flushed' ? values.fetchFlushed(key, window) : values.fetch(key, window)

@@ -32,14 +32,14 @@ import { storeView, type TableView } from './table-view.ts'
 export class KTable<K, V> {
   readonly #graph: Graph
   readonly #node: GraphNode
-  readonly #form: KeyValueSerdes<K, V>
+  readonly #serdes: KeyValueSerdes<K, V>
   readonly #step: TableStep<K, V>
 
   /** @internal */
-  constructor(graph: Graph, node: GraphNode, form: KeyValueSerdes<K, V>, step: TableStep<K, V>) {
+  constructor(graph: Graph, node: GraphNode, serdes: KeyValueSerdes<K, V>, step: TableStep<K, V>) {
     this.#graph = graph
     this.#node = node
-    this.#form = form
+    this.#serdes = serdes
     this.#step = step
   }
 
@@ -60,7 +60,7 @@ export class KTable<K, V> {
   toStream<K2>(first: StepOptions | ((key: K, value: V) => Awaitable<K2>) = {}, second: KeyOptions<K2> = {}): unknown {
     const { name } = typeof first === 'function' ? second : first
     const node = this.#add(this.#graph.name('KTABLE-TOSTREAM-', name), tableToStream())
-    const stream = this.#graph.newStream(node, this.#form)
+    const stream = this.#graph.newStream(node, this.#serdes)
     return typeof first === 'function'
       ? stream.selectKey(first as (key: K, value: V) => Awaitable<K2>, second.key && { key: second.key })
       : stream
@@ -93,7 +93,7 @@ export class KTable<K, V> {
     options: TableOptions<V2> & ProcessorOptions = {},
   ): KTable<K, V2> {
     const open: Derivation<K, V, V2>['open'] = (context) => openTransformer(transformer, context)
-    return this.#derive('KTABLE-TRANSFORMVALUES-', options, { open, isAlone: true })
+    return this.#derive('KTABLE-TRANSFORMVALUES-', options, { open, isExclusive: true })
   }
 
   #filter(
@@ -105,7 +105,7 @@ export class KTable<K, V> {
       value === null ? null : after(predicate(key, value), (kept) => (Boolean(kept) === wanted ? value : null))
     return this.#derive(
       'KTABLE-FILTER-',
-      { value: this.#form.value, ...options },
+      { value: this.#serdes.value, ...options },
       { open: () => derive, isFilter: true },
     )
   }
@@ -113,11 +113,11 @@ export class KTable<K, V> {
   #derive<V2>(
     prefix: string,
     options: TableOptions<V2>,
-    work: Pick<Derivation<K, V, V2>, 'open' | 'isFilter' | 'isAlone'>,
+    work: Pick<Derivation<K, V, V2>, 'open' | 'isFilter' | 'isExclusive'>,
   ): KTable<K, V2> {
     const graph = this.#graph
-    const form = { key: this.#form.key, value: options.value ?? graph.defaults.value } as KeyValueSerdes<K, V2>
-    const derivation = { ...options, ...work, name: graph.name(prefix, options.name), form }
+    const serdes = { key: this.#serdes.key, value: options.value ?? graph.defaults.value } as KeyValueSerdes<K, V2>
+    const derivation = { ...options, ...work, name: graph.name(prefix, options.name), serdes }
     return new KTable(graph, ...derivedTable(graph, this.#node, this.#step, derivation))
   }
 
@@ -142,7 +142,7 @@ export class KTable<K, V> {
       name,
       parents: [this.#node],
       write: (topology, parents) => {
-        topology.addStep({ name, supplier, parents }).addStateStore(suppressBuffer(store, this.#form), name)
+        topology.addStep({ name, supplier, parents }).addStateStore(suppressBuffer(store, this.#serdes), name)
       },
     })
     const view = (): never => {
@@ -151,7 +151,7 @@ export class KTable<K, V> {
         'a table cannot be joined after `suppress`: use `toStream().toTable()` between them',
       )
     }
-    return new KTable(graph, node, this.#form, { sendOldValues: () => true, view })
+    return new KTable(graph, node, this.#serdes, { sendOldValues: () => true, view })
   }
 
   /**
@@ -166,8 +166,11 @@ export class KTable<K, V> {
     const node = this.#add(graph.name('KTABLE-SELECT-', options.name), regroup(selector))
     this.#step.sendOldValues(true)
     const { defaults } = graph
-    const form = { key: options.key ?? defaults.key, value: options.value ?? defaults.value } as KeyValueSerdes<K2, V2>
-    return new KGroupedTable(graph, node, form, options.name, (...parts) => new KTable(graph, ...parts))
+    const serdes = { key: options.key ?? defaults.key, value: options.value ?? defaults.value } as KeyValueSerdes<
+      K2,
+      V2
+    >
+    return new KGroupedTable(graph, node, serdes, options.name, (...parts) => new KTable(graph, ...parts))
   }
 
   /** Joins the values of two tables with the same keys. The new table has the keys that are in both. */
@@ -224,8 +227,8 @@ export class KTable<K, V> {
     const foreign = other as KTable<unknown, unknown>
     foreign.#step.sendOldValues(true)
     this.#step.sendOldValues(true)
-    const left = { node: this.#node, form: this.#form, view: this.view() }
-    const right = { node: foreign.#node, form: foreign.#form, view: foreign.view() }
+    const left = { node: this.#node, serdes: this.#serdes, view: this.view() }
+    const right = { node: foreign.#node, serdes: foreign.#serdes, view: foreign.view() }
     const parts = joinForeignKey(this.#graph, left, right, foreignKeyOf, joiner, !needs.right, options)
     return new KTable(this.#graph, ...parts)
   }
@@ -245,7 +248,7 @@ export class KTable<K, V> {
     const left = this.view()
     const right = other.view()
     const state = { oldValues: false }
-    const form = { key: this.#form.key, value: value ?? graph.defaults.value } as KeyValueSerdes<K, R>
+    const serdes = { key: this.#serdes.key, value: value ?? graph.defaults.value } as KeyValueSerdes<K, R>
     const reversed = (otherValue: O | null, own: V | null, key: K): unknown => joiner(own, otherValue, key)
     const node = graph.add({
       name: merge,
@@ -258,11 +261,11 @@ export class KTable<K, V> {
           .addStep({ name: joinThis, supplier: forLeft, parents: [this.#node.name] })
           .addStep({ name: joinOther, supplier: forRight, parents: [other.#node.name] })
           .addStep({ name: merge, supplier: mergeChanges(store), parents: [joinThis, joinOther] })
-        if (store !== undefined) topology.addStateStore(withCache(keyValueStore(store, form), { caching }), merge)
+        if (store !== undefined) topology.addStateStore(withCache(keyValueStore(store, serdes), { caching }), merge)
         topology.connectStores(joinThis, right.stores).connectStores(joinOther, left.stores).copartition(merge)
       },
     })
-    return new KTable(graph, node, form, {
+    return new KTable(graph, node, serdes, {
       view: () => (store === undefined ? joinedView(left, right, joiner, needs) : storeView(store)),
       sendOldValues: () => {
         this.#step.sendOldValues(true)

@@ -12,7 +12,7 @@ import { emitFinal } from './emit-final.ts'
 import type { WindowStoreOptions } from './options.ts'
 import type { Awaitable } from './stream-steps.ts'
 import type { KTable } from './table.ts'
-import { timeWindowParts } from './window-parts.ts'
+import { timeWindowSpec } from './window-specs.ts'
 
 /** The records of each key and window. */
 export class TimeWindowedKStream<K, V> {
@@ -56,7 +56,7 @@ export class TimeWindowedKStream<K, V> {
     reducer: (aggregate: V, value: V) => Awaitable<V>,
     options: WindowStoreOptions<V> = {},
   ): KTable<Windowed<K>, V> {
-    const value = options.value ?? this.#aggregates.form.value
+    const value = options.value ?? this.#aggregates.serdes.value
     return this.#table('KSTREAM-REDUCE-', reducing<K, V>(reducer), { ...options, value })
   }
 
@@ -71,13 +71,13 @@ export class TimeWindowedKStream<K, V> {
   }
 
   #table<A>(prefix: string, aggregation: Aggregation<K, V, A>, options: WindowStoreOptions<A>): KTable<Windowed<K>, A> {
-    const { key } = this.#aggregates.form
+    const { key } = this.#aggregates.serdes
     const keeping = { ...options, emit: this.#emit }
     return this.#aggregates.table(prefix, options, (store, value) => {
-      const { step, closing, ...parts } = timeWindowParts<K, V, A>(this.#windows, store, { key, value }, keeping)
+      const { step, closing, ...spec } = timeWindowSpec<K, V, A>(this.#windows, store, { key, value }, keeping)
       const supplier = step(aggregation)
-      if (this.#emit === 'onWindowUpdate') return { ...parts, supplier }
-      return { ...parts, supplier: emitFinal(store, supplier, closing), needsOffsetMetadata: true }
+      if (this.#emit === 'onWindowUpdate') return { ...spec, supplier }
+      return { ...spec, supplier: emitFinal(store, supplier, closing), needsOffsetMetadata: true }
     })
   }
 }

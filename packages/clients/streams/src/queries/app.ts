@@ -1,8 +1,8 @@
 import { parseJson } from '@ottla/base'
 import { type App, type Context, createApi, HttpError, respond } from '@ottla/http'
 import { StreamsError } from '../errors.ts'
+import type { QueryResponse, WindowRange } from './messages.ts'
 import type { Queries } from './queries.ts'
-import type { SentResponse, WindowRange } from './sent.ts'
 
 const DEFAULT_LIMIT = 1000
 
@@ -37,13 +37,13 @@ export function queryApp(queries: Queries): App {
   return app
 }
 
-async function find({ queries, path, limit, range }: Call, wanted: Buffer | null): Promise<object[]> {
-  return await queries.find(path['store']!, wanted, limit, range)
+async function find({ queries, path, limit, range }: Call, requestedKey: Buffer | null): Promise<object[]> {
+  return await queries.find(path['store']!, requestedKey, limit, range)
 }
 
 /** A key with a schema is written as JSON, or as it is if it is a string. Other keys are their own bytes. */
 async function keyBytes(queries: Queries, store: string, key: string): Promise<Buffer> {
-  if (queries.formOf(store).key.prepare === undefined) return Buffer.from(key)
+  if (queries.serdesOf(store).key.prepare === undefined) return Buffer.from(key)
   let reason = ''
   for (const read of [() => key, () => parseJson(key)]) {
     try {
@@ -56,9 +56,9 @@ async function keyBytes(queries: Queries, store: string, key: string): Promise<B
   throw new HttpError(400, `the key does not fit the store "${store}": ${reason}. Write it as JSON`)
 }
 
-async function responseOf({ queries, path, query, limit, range }: Call): Promise<SentResponse> {
-  const place = { store: path['store']!, partition: Number(path['partition']) }
-  const response = await queries.answerInProcess({ ...place, key: query.get('key'), limit, ...range })
+async function responseOf({ queries, path, query, limit, range }: Call): Promise<QueryResponse> {
+  const location = { store: path['store']!, partition: Number(path['partition']) }
+  const response = await queries.queryProcess({ ...location, key: query.get('key'), limit, ...range })
   if (response === undefined) throw new HttpError(421, 'this process does not have the partition')
   return response
 }

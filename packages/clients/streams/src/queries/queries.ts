@@ -3,24 +3,24 @@ import { type GroupDescription, type Kafka, KafkaError, partitionOfKey, type Ser
 import { tryGet } from '@ottla/http/light'
 import { decodeSubscriptionInfo } from '../cluster/member-info.ts'
 import type { KafkaStreamsOptions } from '../cluster/options.ts'
-import type { OtherThread } from '../cluster/threads.ts'
+import type { StreamWorker } from '../cluster/threads.ts'
 import { StreamsError } from '../errors.ts'
 import { GLOBAL_STORES } from '../memory-registry.ts'
 import { changelogTopic, sourceTopics } from '../runtime/topic-names.ts'
 import { encodeLater, type KeyValueSerdes } from '../serdes.ts'
 import type { Entry, StateStore } from '../state/store.ts'
 import type { Topology } from '../topology/topology.ts'
-import { type Question, readEntries, type SentResponse, sendEntries, type WindowRange } from './sent.ts'
+import { decodeEntries, encodeEntries, type QueryResponse, type StoreQuery, type WindowRange } from './messages.ts'
 
 /** How long a query waits for a migrating task. */
-const LIMIT_MS = 10_000
-const PAUSE_MS = 200
+const QUERY_TIMEOUT_MS = 10_000
+const RETRY_BACKOFF_MS = 200
 
 /** This thread's instances of a store, by partition. */
-export type Parts = ReadonlyMap<number, StateStore>
+export type StorePartitions = ReadonlyMap<number, StateStore>
 
 /** An entry with its key and value decoded. */
-type Found = Omit<Entry, 'key' | 'value'> & { readonly key: unknown; readonly value: unknown }
+type DecodedEntry = Omit<Entry, 'key' | 'value'> & { readonly key: unknown; readonly value: unknown }
 
 export interface QueryOptions {
   readonly kafka: Kafka
@@ -28,10 +28,10 @@ export interface QueryOptions {
   readonly applicationId: string
   /** The topics of patterns can change. */
   readonly topology: () => Topology
-  readonly partsOf: (store: string) => Parts
+  readonly storePartitionsOf: (store: string) => StorePartitions
   /** null before the application runs. */
   readonly processId: () => string | null
-  readonly threads: () => readonly OtherThread[]
+  readonly threads: () => readonly StreamWorker[]
   readonly askServer: KafkaStreamsOptions['askServer']
 }
 
@@ -46,13 +46,13 @@ export class Queries {
 
   /** The names of the stores that queries can read. */
   get stores(): string[] {
-    return Array.from(this.#options.topology().stores.values()).flatMap(({ name, form }) => (form ? [name] : []))
+    return Array.from(this.#options.topology().stores.values()).flatMap(({ name, serdes }) => (serdes ? [name] : []))
   }
 
   /** Throws if queries cannot read the store. */
-  formOf(store: string): KeyValueSerdes<unknown, unknown> {
-    const form = this.#options.topology().stores.get(store)?.form
-    if (form !== undefined) return form
+  serdesOf(store: string): KeyValueSerdes<unknown, unknown> {
+    const serdes = this.#options.topology().stores.get(store)?.serdes
+    if (serdes !== undefined) return serdes
     throw new StreamsError(
       'UNKNOWN_STORE',
       `there is no store "${store}" for queries: there are ${this.stores.join(', ') || 'none'}`,
@@ -60,7 +60,7 @@ export class Queries {
   }
 
   async encodeKey(store: string, key: unknown): Promise<Buffer> {
-    return (await encodeLater(this.formOf(store).key, key, this.#contextOf(store, 'key')))!
+    return (await encodeLater(this.serdesOf(store).key, key, this.#contextOf(store, 'key')))!
   }
 
   #contextOf(store: string, part: SerdeContext['part']): SerdeContext {
@@ -78,16 +78,16 @@ export class Queries {
   }
 
   /** Returns undefined if this thread does not have the partition. */
-  answerInThread(question: Question): SentResponse | undefined {
-    const part = this.#options.partsOf(question.store).get(question.partition)
-    return part && sendEntries(entriesOf(part, question))
+  queryThread(storeQuery: StoreQuery): QueryResponse | undefined {
+    const part = this.#options.storePartitionsOf(storeQuery.store).get(storeQuery.partition)
+    return part && encodeEntries(entriesOf(part, storeQuery))
   }
 
   /** Resolves to undefined if no thread of this process has the partition. */
-  async answerInProcess(question: Question): Promise<SentResponse | undefined> {
-    const own = this.answerInThread(question)
-    if (own !== undefined || this.#isGlobal(question.store)) return own
-    const responses = await Promise.all(this.#options.threads().map((thread) => thread.ask(question)))
+  async queryProcess(storeQuery: StoreQuery): Promise<QueryResponse | undefined> {
+    const own = this.queryThread(storeQuery)
+    if (own !== undefined || this.#isGlobal(storeQuery.store)) return own
+    const responses = await Promise.all(this.#options.threads().map((thread) => thread.query(storeQuery)))
     return responses.find((response) => response !== undefined)
   }
 
@@ -95,17 +95,17 @@ export class Queries {
    * Resolves to the first `limit` entries of a key, or with null to those of all keys in all processes. Windows are
    * sorted by their starts.
    */
-  async find(store: string, key: Buffer | null, limit: number, range: WindowRange = {}): Promise<Found[]> {
+  async find(store: string, key: Buffer | null, limit: number, range: WindowRange = {}): Promise<DecodedEntry[]> {
     const { fromMs = Number.NEGATIVE_INFINITY, toMs = Number.POSITIVE_INFINITY } = range
     const count = await this.#countOf(store)
     const partitions = key === null ? Array.from({ length: count }, (_, at) => at) : [partitionOfKey(key, count)]
-    const question = { store, key: key?.toString('base64url') ?? null, limit, fromMs, toMs }
-    const responses = await Promise.all(partitions.map((partition) => this.#answer({ ...question, partition })))
-    const entries = responses.flatMap(readEntries).slice(0, limit)
+    const storeQuery = { store, key: key?.toString('base64url') ?? null, limit, fromMs, toMs }
+    const responses = await Promise.all(partitions.map((partition) => this.#execute({ ...storeQuery, partition })))
+    const entries = responses.flatMap(decodeEntries).slice(0, limit)
     entries.sort((a, b) => (a.window?.start ?? 0) - (b.window?.start ?? 0))
-    const form = this.formOf(store)
+    const serdes = this.serdesOf(store)
     const read = (entry: Entry, part: SerdeContext['part']): unknown =>
-      form[part].deserialize(entry[part], this.#contextOf(store, part))
+      serdes[part].deserialize(entry[part], this.#contextOf(store, part))
     return await Promise.all(
       entries.map(async (one) => ({ ...one, key: await read(one, 'key'), value: await read(one, 'value') })),
     )
@@ -119,13 +119,13 @@ export class Queries {
     return changelog!.partitions.length
   }
 
-  async #answer(question: Question): Promise<SentResponse> {
-    const { store, partition } = question
+  async #execute(storeQuery: StoreQuery): Promise<QueryResponse> {
+    const { store, partition } = storeQuery
     const { clock } = this.#options.kafka.engine.world
-    const end = clock.monotonic() + LIMIT_MS
+    const end = clock.monotonic() + QUERY_TIMEOUT_MS
     for (;;) {
-      let response = await this.answerInProcess(question)
-      if (response === undefined) response = await this.#ask(question)
+      let response = await this.queryProcess(storeQuery)
+      if (response === undefined) response = await this.#queryOwner(storeQuery)
       if (response !== undefined) return response
       this.#members = null
       if (clock.monotonic() > end) {
@@ -134,13 +134,13 @@ export class Queries {
           `no process has partition ${partition} of the store "${store}" now: try again later`,
         )
       }
-      await sleep(clock, PAUSE_MS)
+      await sleep(clock, RETRY_BACKOFF_MS)
     }
   }
 
   /** Queries the partition's owner. Resolves to undefined if it does not currently host the partition. */
-  async #ask(question: Question): Promise<SentResponse | undefined> {
-    const { store, partition } = question
+  async #queryOwner(storeQuery: StoreQuery): Promise<QueryResponse | undefined> {
+    const { store, partition } = storeQuery
     const { applicationId, topology } = this.#options
     // This thread is still reading its topic.
     if (this.#isGlobal(store)) return undefined
@@ -163,11 +163,11 @@ export class Queries {
         `another process has partition ${partition} of the store "${store}": set \`applicationServer\` in all processes, so that they can ask each other`,
       )
     }
-    const { key, limit, fromMs, toMs } = question
+    const { key, limit, fromMs, toMs } = storeQuery
     const rest = `?limit=${limit}&fromMs=${fromMs}&toMs=${toMs}${key === null ? '' : `&key=${key}`}`
     const path = `/stores/${encodeURIComponent(store)}/partitions/${partition}${rest}`
     const response = await (this.#options.askServer?.(server, path) ?? tryGet(`http://${server}${path}`))
-    return response?.status === 200 ? (JSON.parse(response.text) as SentResponse) : undefined
+    return response?.status === 200 ? (JSON.parse(response.text) as QueryResponse) : undefined
   }
 
   async #describeMembers(): Promise<GroupDescription['members']> {
@@ -182,7 +182,7 @@ export class Queries {
   }
 }
 
-function entriesOf(store: StateStore, { key, limit, fromMs, toMs }: Question): Entry[] {
+function entriesOf(store: StateStore, { key, limit, fromMs, toMs }: StoreQuery): Entry[] {
   const entries: Entry[] = []
   for (const entry of store.lookUp!(key === null ? null : Buffer.from(key, 'base64url'))) {
     if (entries.length >= limit) break

@@ -6,7 +6,7 @@ import { StreamsError } from '../errors.ts'
 import type { InputRecord, Origin, OutputRecord, StreamRecord } from '../record.ts'
 import { encodeLater, SessionWindowedSerde, toBuffer, WindowedSerde } from '../serdes.ts'
 import type { SinkNode, SourceNode } from '../topology/topology.ts'
-import { handled, isPromise } from './ordered-calls.ts'
+import { isPromise, markHandled } from './ordered-calls.ts'
 import type { ProcessorContext, Step } from './processor.ts'
 
 /** What serdes know about a topic. */
@@ -34,7 +34,7 @@ export function reader(
   }
   return (input, origin) => {
     const { headers } = input
-    const key = input.key && handled(node.key.deserialize(input.key, { topic, part: 'key', registry, headers }))
+    const key = input.key && markHandled(node.key.deserialize(input.key, { topic, part: 'key', registry, headers }))
     const value = input.value && node.value.deserialize(input.value, { topic, part: 'value', registry, headers })
     if (!isPromise(key) && !isPromise(value)) return finish(key, value, input, origin)
     return Promise.all([key, value]).then((both) => finish(...both, input, origin))
@@ -51,11 +51,11 @@ function withoutSchemaIds(node: SourceNode, headers: RecordHeaders): RecordHeade
 /** `advance` gets the time of each record before downstream steps get the record. */
 export function sourceStep(
   node: SourceNode,
-  place: TopicContext,
+  topicContext: TopicContext,
   context: ProcessorContext,
   advance: (time: number) => void,
 ): (record: InputRecord) => void {
-  const read = reader(node, place)
+  const read = reader(node, topicContext)
   const use = (record: StreamRecord): void => {
     if (record.timestamp < 0 && node.timestampExtractor !== undefined) context.drop(record, 'its time is negative')
     else {
@@ -74,7 +74,7 @@ export interface SinkOutput {
   readonly topic: SinkNode['topic']
   readonly send: (record: OutputRecord) => void
   readonly partitionCount: (topic: string) => Awaitable<number>
-  readonly placeOf: (topic: string) => TopicContext
+  readonly topicContextOf: (topic: string) => TopicContext
   /** Called if a broker rejects a record. Undefined: the application must always stop. */
   readonly refused: ((origin: Origin, error: unknown) => void) | undefined
 }
@@ -83,7 +83,7 @@ export function sinkStep(node: SinkNode, context: ProcessorContext, output: Sink
   const { send, partitionCount, refused } = output
   const { partitioner } = node
   const windowed = node.key instanceof WindowedSerde || node.key instanceof SessionWindowedSerde ? node.key : null
-  const place = (
+  const topicContext = (
     record: StreamRecord,
     topic: string,
     key: Buffer | null,
@@ -103,7 +103,7 @@ export function sinkStep(node: SinkNode, context: ProcessorContext, output: Sink
     return after(partitionCount(topic), (count) => {
       const chosen = partitioner?.(record.key, record.value, count, topic)
       if (chosen !== undefined)
-        return [chosen].flat().map((one) => ({ ...written, partition: checked(one, count, topic) }))
+        return [chosen].flat().map((one) => ({ ...written, partition: validatePartition(one, count, topic) }))
       // All windows of a key have the partition of the key.
       const inner = written.key && windowed?.innerBytes(written.key)
       return [inner ? { ...written, partition: partitionOfKey(inner, count) } : written]
@@ -111,14 +111,14 @@ export function sinkStep(node: SinkNode, context: ProcessorContext, output: Sink
   }
   const write = (record: StreamRecord): Awaitable<OutputRecord[]> => {
     const topic = typeof output.topic === 'string' ? output.topic : chosenTopic(output.topic, record)
-    const { registry, isInternal = false } = output.placeOf(topic)
+    const { registry, isInternal = false } = output.topicContextOf(topic)
     let sent = record
     const addHeader: SerdeContext['addHeader'] = (name, one) => {
       sent = { ...sent, headers: { ...sent.headers, [name]: toBuffer(one) } }
     }
-    const key = handled(encodeLater(node.key, record.key, { topic, part: 'key', registry, isInternal, addHeader }))
+    const key = markHandled(encodeLater(node.key, record.key, { topic, part: 'key', registry, isInternal, addHeader }))
     const value = encodeLater(node.value, record.value, { topic, part: 'value', registry, isInternal, addHeader })
-    return after(bothOf(key, value), (both) => place(sent, topic, ...both))
+    return after(bothOf(key, value), (both) => topicContext(sent, topic, ...both))
   }
   const sendAll = (records: readonly OutputRecord[]): void => {
     for (const record of records) send(record)
@@ -135,7 +135,7 @@ function chosenTopic(choose: Exclude<SinkNode['topic'], string>, record: StreamR
   )
 }
 
-function checked(partition: number, count: number, topic: string): number {
+function validatePartition(partition: number, count: number, topic: string): number {
   if (Number.isInteger(partition) && partition >= 0 && partition < count) return partition
   throw new StreamsError(
     'INVALID_USAGE',

@@ -17,7 +17,7 @@ export class OffsetMetadata {
   }
 
   /** Call after each commit, and after you have set the times of the last commit. */
-  noteCommitted(): void {
+  markCommitted(): void {
     for (const listener of this.#listeners) listener()
   }
 }

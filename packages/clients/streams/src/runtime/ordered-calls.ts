@@ -117,7 +117,7 @@ export function isPromise<T>(value: T | Promise<T>): value is Promise<T> {
 }
 
 /** Prevents an unhandled rejection if a later call throws before this result is awaited. */
-export function handled<T>(result: T): T {
+export function markHandled<T>(result: T): T {
   if (isPromise(result)) result.then(undefined, () => {})
   return result
 }

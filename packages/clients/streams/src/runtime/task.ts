@@ -260,12 +260,12 @@ export class Task {
   }
 
   #addSource(node: SourceNode, topic: string, context: ProcessorContext): void {
-    const step = sourceStep(node, this.#placeOf(topic), context, (time) => this.#advance(time))
-    const read = node.timestampExtractor && reader(node, this.#placeOf(topic))
+    const step = sourceStep(node, this.#topicContextOf(topic), context, (time) => this.#advance(time))
+    const read = node.timestampExtractor && reader(node, this.#topicContextOf(topic))
     this.#sources.set(topic, { process: this.#guarded(node, step, originOf, this.#countsOf(node)), read })
   }
 
-  #placeOf(topic: string): TopicContext {
+  #topicContextOf(topic: string): TopicContext {
     return { topic, registry: this.#options.registry, isInternal: this.#internalTopics.has(topic) }
   }
 
@@ -281,7 +281,13 @@ export class Task {
     const canSkip = (handlers.productionExceptionHandler ?? 'fail') !== 'fail'
     const refused = canSkip ? (origin: Origin, error: unknown) => this.#skip(node, origin, error) : undefined
     const topic = typeof node.topic === 'string' ? topicName(applicationId, topology, node.topic) : node.topic
-    return sinkStep(node, context, { topic, send, partitionCount, refused, placeOf: (name) => this.#placeOf(name) })
+    return sinkStep(node, context, {
+      topic,
+      send,
+      partitionCount,
+      refused,
+      topicContextOf: (name) => this.#topicContextOf(name),
+    })
   }
 
   #contextOf(node: TopologyNode): ProcessorContext {

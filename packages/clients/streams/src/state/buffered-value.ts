@@ -26,13 +26,13 @@ export function encodeBuffered(value: BufferedValue): Buffer {
   return Buffer.concat([
     int64(timestamp),
     int64(origin.offset),
-    ...sized(Buffer.from(origin.topic)),
+    ...lengthPrefixed(Buffer.from(origin.topic)),
     int32(origin.partition),
     int32(list.length),
-    ...list.flatMap(([name, one]) => [...sized(Buffer.from(name)), ...sized(one)]),
-    ...sized(prior),
-    ...(isSame ? [int32(SAME_AS_PRIOR)] : sized(oldValue)),
-    ...sized(newValue),
+    ...list.flatMap(([name, one]) => [...lengthPrefixed(Buffer.from(name)), ...lengthPrefixed(one)]),
+    ...lengthPrefixed(prior),
+    ...(isSame ? [int32(SAME_AS_PRIOR)] : lengthPrefixed(oldValue)),
+    ...lengthPrefixed(newValue),
     int64(time),
   ])
 }
@@ -69,7 +69,7 @@ export function listOf(headers: RecordHeaders): (readonly [name: string, value: 
   )
 }
 
-function sized(bytes: Buffer | null): Buffer[] {
+function lengthPrefixed(bytes: Buffer | null): Buffer[] {
   return bytes === null ? [int32(NONE)] : [int32(bytes.length), bytes]
 }
 

@@ -3,7 +3,7 @@ import { type KeyValueSerdes, readLong, writeLong } from '../serdes.ts'
 import { decodeBuffered, encodeBuffered } from './buffered-value.ts'
 import type { Changelog, Serialized, StateStore, StoreBuilder } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
-import { KeptNumber, type Table } from './table.ts'
+import { PersistentNumber, type Table } from './table.ts'
 
 /**
  * A key of the changelog has a zero (1), the time (8), the key of the record, and a sequence number (4). The table has
@@ -18,18 +18,18 @@ export class GraceBuffer<K, V> implements StateStore {
   readonly #codec: StoreCodec<K, V>
   readonly #graceMs: number
   readonly #log: Changelog
-  readonly #newest: KeptNumber
-  readonly #number: KeptNumber
+  readonly #newest: PersistentNumber
+  readonly #number: PersistentNumber
   /** A lower bound on the buffered timestamps, which lets scans skip deleted rows. */
   #from = 0
 
-  constructor(form: KeyValueSerdes<K, V>, graceMs: number, codecOf: CodecOf, log: Changelog, table: Table) {
+  constructor(serdes: KeyValueSerdes<K, V>, graceMs: number, codecOf: CodecOf, log: Changelog, table: Table) {
     this.#table = table
-    this.#codec = codecOf(form)
+    this.#codec = codecOf(serdes)
     this.#graceMs = graceMs
     this.#log = log
-    this.#newest = new KeptNumber(table, 'newest', -1)
-    this.#number = new KeptNumber(table, 'number', 0)
+    this.#newest = new PersistentNumber(table, 'newest', -1)
+    this.#number = new PersistentNumber(table, 'number', 0)
   }
 
   /** Buffers a record, or returns false if its grace period has elapsed. */
@@ -80,13 +80,13 @@ function prefixOf(time: number): Buffer {
 
 export function graceBuffer<K, V>(
   name: string,
-  form: KeyValueSerdes<K, V>,
+  serdes: KeyValueSerdes<K, V>,
   graceMs: number,
 ): StoreBuilder<GraceBuffer<K, V>> {
   return {
     name,
     layout: 'grace',
     topicConfigs: { 'cleanup.policy': 'compact' },
-    create: (codecOf, log, table) => new GraceBuffer(form, graceMs, codecOf, log, table),
+    create: (codecOf, log, table) => new GraceBuffer(serdes, graceMs, codecOf, log, table),
   }
 }

@@ -2,7 +2,7 @@ import type { RawRecord, StreamRecord } from '../record.ts'
 import { type KeyValueSerdes, readLong } from '../serdes.ts'
 import type { Changelog, StateStore, StoreBuilder, ValueAndTimestamp } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
-import { KeptNumber, type Table } from './table.ts'
+import { PersistentNumber, type Table } from './table.ts'
 import { DAY_MS, layoutOf, TimedTable } from './timed-table.ts'
 import { WINDOW_SUFFIX, windowKey } from './window-store.ts'
 
@@ -12,12 +12,12 @@ export class JoinStore<K, V> implements StateStore {
   readonly #codec: StoreCodec<K, V>
   readonly #log: Changelog
   /** Each record has a sequence number, because records can have the same key and time. */
-  readonly #number: KeptNumber
+  readonly #number: PersistentNumber
 
-  constructor(form: KeyValueSerdes<K, V>, retentionMs: number, codecOf: CodecOf, log: Changelog, table: Table) {
-    this.#codec = codecOf(form)
+  constructor(serdes: KeyValueSerdes<K, V>, retentionMs: number, codecOf: CodecOf, log: Changelog, table: Table) {
+    this.#codec = codecOf(serdes)
     this.#rows = new TimedTable(table, { retentionMs })
-    this.#number = new KeptNumber(table, 'number', 0)
+    this.#number = new PersistentNumber(table, 'number', 0)
     this.#log = log
   }
 
@@ -49,13 +49,13 @@ export class JoinStore<K, V> implements StateStore {
 
 export function joinStore<K, V>(
   name: string,
-  form: KeyValueSerdes<K, V>,
+  serdes: KeyValueSerdes<K, V>,
   retentionMs: number,
 ): StoreBuilder<JoinStore<K, V>> {
   return {
     name,
     layout: layoutOf('join', { retentionMs }),
     topicConfigs: { 'cleanup.policy': 'delete', 'retention.ms': String(retentionMs + DAY_MS) },
-    create: (codecOf, log, table) => new JoinStore(form, retentionMs, codecOf, log, table),
+    create: (codecOf, log, table) => new JoinStore(serdes, retentionMs, codecOf, log, table),
   }
 }

@@ -19,10 +19,10 @@ export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
   readonly #log: Changelog
 
   /** @internal */
-  constructor(form: KeyValueSerdes<K, V>, codecOf: CodecOf, log: Changelog, table: Table, cache?: StoreCache) {
+  constructor(serdes: KeyValueSerdes<K, V>, codecOf: CodecOf, log: Changelog, table: Table, cache?: StoreCache) {
     this.cache = cache ?? null
     this.table = table
-    this.codec = codecOf(form)
+    this.codec = codecOf(serdes)
     this.#log = log
   }
 
@@ -105,12 +105,12 @@ export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
 }
 
 /** Defines a state store for processors. It has a changelog topic, so its state survives a restart. */
-export function keyValueStore<K, V>(name: string, form: KeyValueSerdes<K, V>): StoreBuilder<KeyValueStore<K, V>> {
+export function keyValueStore<K, V>(name: string, serdes: KeyValueSerdes<K, V>): StoreBuilder<KeyValueStore<K, V>> {
   return {
     name,
-    form: form as unknown as KeyValueSerdes<unknown, unknown>,
+    serdes: serdes as unknown as KeyValueSerdes<unknown, unknown>,
     restoreOnlyWrites: true,
     topicConfigs: { 'cleanup.policy': 'compact' },
-    create: (codecOf, log, table, cache) => new KeyValueStore(form, codecOf, log, table, cache),
+    create: (codecOf, log, table, cache) => new KeyValueStore(serdes, codecOf, log, table, cache),
   }
 }

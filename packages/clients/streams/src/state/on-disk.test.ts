@@ -55,9 +55,9 @@ async function run(dir: StateDir | null): Promise<{ output: string[]; task: Task
     const [topic, key] = [next(3) === 0 ? 'right' : 'left', Buffer.from(`key ${next(4)}`)]
     const timestamp = 1000 + offset * 30 - next(400)
     task.process({ topic, partition: 0, offset, key, value: Buffer.from(`${offset}`), timestamp, headers: NO_HEADERS })
-    task.offsetMetadata.noteCommitted()
-    const mark = { topicId: 'a', offset, savedAt: 0 }
-    if (offset % 25 === 0) await dir?.write(Array.from(task.tables.values(), (table) => ({ table, mark })))
+    task.offsetMetadata.markCommitted()
+    const checkpoint = { topicId: 'a', offset, savedAt: 0 }
+    if (offset % 25 === 0) await dir?.write(Array.from(task.tables.values(), (table) => ({ table, checkpoint })))
   }
   return { output, task }
 }

@@ -24,7 +24,7 @@ export class SessionStore<K, V> implements StateStore, CachingStore<V> {
   readonly #log: Changelog
 
   constructor(
-    form: KeyValueSerdes<K, V>,
+    serdes: KeyValueSerdes<K, V>,
     options: TimedOptions,
     codecOf: CodecOf,
     log: Changelog,
@@ -32,7 +32,7 @@ export class SessionStore<K, V> implements StateStore, CachingStore<V> {
     cache?: StoreCache,
   ) {
     this.cache = cache ?? null
-    this.#codec = codecOf(form)
+    this.#codec = codecOf(serdes)
     this.rows = new TimedTable(table, options)
     this.#log = log
   }
@@ -106,15 +106,15 @@ export class SessionStore<K, V> implements StateStore, CachingStore<V> {
 
 export function sessionStore<K, V>(
   name: string,
-  form: KeyValueSerdes<K, V>,
+  serdes: KeyValueSerdes<K, V>,
   options: TimedOptions,
 ): StoreBuilder<SessionStore<K, V>> {
   return {
     name,
-    form: form as unknown as KeyValueSerdes<unknown, unknown>,
+    serdes: serdes as unknown as KeyValueSerdes<unknown, unknown>,
     hasWindows: true,
     layout: layoutOf('sessions', options),
     topicConfigs: { 'cleanup.policy': 'compact,delete', 'retention.ms': String(options.retentionMs + DAY_MS) },
-    create: (codecOf, log, table, cache) => new SessionStore(form, options, codecOf, log, table, cache),
+    create: (codecOf, log, table, cache) => new SessionStore(serdes, options, codecOf, log, table, cache),
   }
 }

@@ -1,7 +1,7 @@
 import type { RegistryConnection } from '@ottla/base'
 import type { Serde, SerdeContext } from '@ottla/client'
 import { isRegistryFailure, StreamsError } from '../errors.ts'
-import { handled, isPromise } from '../runtime/ordered-calls.ts'
+import { isPromise, markHandled } from '../runtime/ordered-calls.ts'
 import { decode, encode, type KeyValueSerdes, toBuffer } from '../serdes.ts'
 import type { Serialized, Stored, ValueAndTimestamp } from './store.ts'
 
@@ -17,8 +17,8 @@ export class Codecs {
 
   /** A subject has one schema, so other data in the same topic needs a `suffix`, which only changes the subject. */
   of(topic: string): CodecOf {
-    return (form, suffix = '') => {
-      const codec = new StoreCodec(form, topic + suffix, this.#registry)
+    return (serdes, suffix = '') => {
+      const codec = new StoreCodec(serdes, topic + suffix, this.#registry)
       if (codec.needsRegistry)
         this.#byTopic.set(topic, [...(this.#byTopic.get(topic) ?? []), codec as StoreCodec<unknown, unknown>])
       return codec
@@ -47,7 +47,7 @@ export class Codecs {
 }
 
 /** Makes a codec for the changelog of a store. */
-export type CodecOf = <K, V>(form: KeyValueSerdes<K, V>, suffix?: string) => StoreCodec<K, V>
+export type CodecOf = <K, V>(serdes: KeyValueSerdes<K, V>, suffix?: string) => StoreCodec<K, V>
 
 /** Keys and values of a store as the bytes of its changelog topic. */
 export class StoreCodec<K, V> {
@@ -95,7 +95,7 @@ export class StoreCodec<K, V> {
     // An ASCII string is already its own latin1 encoding, which saves two copies per store access.
     if (typeof encoded === 'string' && Buffer.byteLength(encoded) === encoded.length) return encoded
     if (encoded !== null && !isPromise(encoded)) return toBuffer(encoded).toString('latin1')
-    void handled(encoded)
+    void markHandled(encoded)
     // This throws the right error.
     return this.encodeKey(key).toString('latin1')
   }

@@ -36,7 +36,7 @@ export interface StoreBuilder<S extends StateStore = StateStore> {
   /** A type-level marker with no runtime value. */
   readonly '~store'?: S
   /** @internal Set if queries can read the store. */
-  readonly form?: KeyValueSerdes<unknown, unknown>
+  readonly serdes?: KeyValueSerdes<unknown, unknown>
   /** @internal True if the store has a value for each key and window. */
   readonly hasWindows?: boolean
   /** @internal Identifies the key encoding. A persisted table with another layout is rebuilt from the changelog. */

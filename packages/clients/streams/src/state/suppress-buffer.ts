@@ -27,9 +27,9 @@ export class SuppressBuffer<K, V> implements StateStore {
   readonly #log: Changelog
   readonly #table: Table
 
-  constructor(form: KeyValueSerdes<K, V>, codecOf: CodecOf, log: Changelog, table: Table) {
+  constructor(serdes: KeyValueSerdes<K, V>, codecOf: CodecOf, log: Changelog, table: Table) {
     this.#table = table
-    this.#codec = codecOf(form)
+    this.#codec = codecOf(serdes)
     this.#log = log
   }
 
@@ -46,8 +46,8 @@ export class SuppressBuffer<K, V> implements StateStore {
     const waiting = this.#values.get(id)
     const prior = waiting === undefined ? oldValue : waiting.prior
     // Without the input record itself, which would need more memory than the result.
-    const place = { topic: origin.topic, partition: origin.partition, offset: origin.offset }
-    this.#set(id, { time: waiting?.time ?? time, timestamp, headers, origin: place, prior, oldValue, newValue })
+    const position = { topic: origin.topic, partition: origin.partition, offset: origin.offset }
+    this.#set(id, { time: waiting?.time ?? time, timestamp, headers, origin: position, prior, oldValue, newValue })
     this.#changed.add(id)
   }
 
@@ -121,10 +121,10 @@ function sizeOf(id: string, { prior, oldValue, newValue, headers, origin }: Buff
   return 28 + id.length + values + origin.topic.length + inHeaders
 }
 
-export function suppressBuffer<K, V>(name: string, form: KeyValueSerdes<K, V>): StoreBuilder<SuppressBuffer<K, V>> {
+export function suppressBuffer<K, V>(name: string, serdes: KeyValueSerdes<K, V>): StoreBuilder<SuppressBuffer<K, V>> {
   return {
     name,
     topicConfigs: { 'cleanup.policy': 'compact' },
-    create: (codecOf, log, table) => new SuppressBuffer(form, codecOf, log, table),
+    create: (codecOf, log, table) => new SuppressBuffer(serdes, codecOf, log, table),
   }
 }

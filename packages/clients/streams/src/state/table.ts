@@ -60,7 +60,7 @@ export function afterPrefix(prefix: string): string {
  * A number that a store keeps in its table, so that it is saved together with the rows. The keys of these rows must not
  * begin with the byte 255.
  */
-export class KeptNumber {
+export class PersistentNumber {
   readonly #table: Table
   readonly #id: string
   readonly #initial: number

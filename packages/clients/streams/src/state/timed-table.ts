@@ -1,8 +1,8 @@
 import type { Stored } from './store.ts'
 import {
   afterPrefix,
-  KeptNumber,
   NO_BYTES,
+  PersistentNumber,
   readTime,
   SIZE_LENGTH,
   sizedId,
@@ -51,7 +51,7 @@ export class TimedTable {
   readonly #retentionMs: number
   readonly #segmentMs: number
   readonly #byTime: boolean
-  readonly #newest: KeptNumber
+  readonly #newest: PersistentNumber
   /** The segments before this one are deleted. */
   #firstSegment = Number.NEGATIVE_INFINITY
   /** A step reads a row and then writes it. With the same string, a `Map` needs to hash it only once. */
@@ -62,7 +62,7 @@ export class TimedTable {
     this.#retentionMs = retentionMs
     this.#segmentMs = Math.max(retentionMs, MIN_SEGMENT_MS)
     this.#byTime = byTime
-    this.#newest = new KeptNumber(table, 'newest', -1)
+    this.#newest = new PersistentNumber(table, 'newest', -1)
   }
 
   /** Retains rows from this time on, even after they expire. */

@@ -30,7 +30,7 @@ export class UnmatchedStore<K, L, R> implements StateStore {
   /** A lower bound on the stored keys, which lets scans skip deleted rows. */
   #first = ''
   /** As in Java, the scan for closed records runs only once this timestamp's window has closed. null if unknown. */
-  #lookAfter: number | null = null
+  #minTimestamp: number | null = null
   readonly #waitMs: WaitMs
   readonly #left: StoreCodec<K, L>
   readonly #right: StoreCodec<K, R>
@@ -55,7 +55,7 @@ export class UnmatchedStore<K, L, R> implements StateStore {
   add({ isLeft, key, value, timestamp }: Unmatched<K>, now: number): void {
     const id = this.#idOf(isLeft, key, timestamp)
     const bytes = isLeft ? this.#left.encodeValue(value as L) : this.#right.encodeValue(value as R)
-    this.#lookAfter = Math.min(this.#lookAfter ?? timestamp, timestamp)
+    this.#minTimestamp = Math.min(this.#minTimestamp ?? timestamp, timestamp)
     const before = this.#table.get(id)
     const withSide = Buffer.concat([Buffer.of(Number(isLeft)), bytes!])
     this.#set(id, encodeList([...(before === null ? [] : decodeList(before.value)), withSide]), now)
@@ -74,15 +74,15 @@ export class UnmatchedStore<K, L, R> implements StateStore {
    */
   takeClosed(isLeft: boolean, now: number): Unmatched<K>[] {
     const ownWait = isLeft ? this.#waitMs.left : this.#waitMs.right
-    if (this.#lookAfter !== null && this.#lookAfter + ownWait >= this.newestTime) return []
-    this.#lookAfter = null
+    if (this.#minTimestamp !== null && this.#minTimestamp + ownWait >= this.newestTime) return []
+    this.#minTimestamp = null
     const taken: Unmatched<K>[] = []
     const open = { left: false, right: false }
     let firstKept: string | null = null
     for (const { id, value: values } of this.#table.range(this.#first, AFTER_ALL)) {
       const bytes = Buffer.from(id, 'latin1')
       const timestamp = readLong(bytes, 0)
-      this.#lookAfter = timestamp
+      this.#minTimestamp = timestamp
       if (open.left && open.right) break
       const side = bytes[PREFIX - 1] === 1 ? 'left' : 'right'
       if (timestamp + this.#waitMs[side] >= this.newestTime) {

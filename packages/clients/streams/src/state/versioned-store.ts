@@ -4,7 +4,16 @@ import { KeyValueStore, keyValueStore, type PutResult } from './key-value-store.
 import { withCache } from './record-cache.ts'
 import type { Changelog, StoreBuilder, Stored } from './store.ts'
 import type { CodecOf } from './store-codec.ts'
-import { afterPrefix, KeptNumber, type Row, SIZE_LENGTH, sizedId, type Table, TIME_LENGTH, timeId } from './table.ts'
+import {
+  afterPrefix,
+  PersistentNumber,
+  type Row,
+  SIZE_LENGTH,
+  sizedId,
+  type Table,
+  TIME_LENGTH,
+  timeId,
+} from './table.ts'
 import { DAY_MS } from './timed-table.ts'
 
 /** The first byte of a row says whether the key has a value in this version. */
@@ -14,12 +23,12 @@ const PRESENT = Buffer.of(1)
 /** A store with one row per key and timestamp. Timestamps are negated in keys, so the newest version sorts first. */
 class VersionedStore<K, V> extends KeyValueStore<K, V> {
   readonly #historyMs: number
-  readonly #newest: KeptNumber
+  readonly #newest: PersistentNumber
 
-  constructor(form: KeyValueSerdes<K, V>, historyMs: number, codecOf: CodecOf, log: Changelog, table: Table) {
-    super(form, codecOf, log, table)
+  constructor(serdes: KeyValueSerdes<K, V>, historyMs: number, codecOf: CodecOf, log: Changelog, table: Table) {
+    super(serdes, codecOf, log, table)
     this.#historyMs = historyMs
-    this.#newest = new KeptNumber(table, 'newest', -1)
+    this.#newest = new PersistentNumber(table, 'newest', -1)
   }
 
   override getById(id: string, asOf: number = Number.POSITIVE_INFINITY): Stored | null {
@@ -65,11 +74,11 @@ function storedIn({ value, timestamp }: Row): Stored | null {
 /** Returns the store of a table. With `historyRetentionMs`, it is versioned, and has no cache. */
 export function tableStore<K, V>(
   name: string,
-  form: KeyValueSerdes<K, V>,
+  serdes: KeyValueSerdes<K, V>,
   options: { readonly historyRetentionMs?: number | undefined; readonly caching?: boolean | undefined },
 ): StoreBuilder<KeyValueStore<K, V>> {
   const { historyRetentionMs: historyMs } = options
-  const plain = keyValueStore(name, form)
+  const plain = keyValueStore(name, serdes)
   if (historyMs === undefined) return withCache(plain, options)
   if (!(historyMs >= 0))
     throw new StreamsError('INVALID_TOPOLOGY', `\`historyRetentionMs\` is ${historyMs}: it must not be negative`)
@@ -78,6 +87,6 @@ export function tableStore<K, V>(
     restoreOnlyWrites: false,
     layout: `versions, ${historyMs} ms`,
     topicConfigs: { ...plain.topicConfigs, 'min.compaction.lag.ms': String(historyMs + DAY_MS) },
-    create: (codecOf, log, table) => new VersionedStore(form, historyMs, codecOf, log, table),
+    create: (codecOf, log, table) => new VersionedStore(serdes, historyMs, codecOf, log, table),
   }
 }

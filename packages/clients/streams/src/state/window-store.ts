@@ -13,7 +13,7 @@ import { DAY_MS, layoutOf, type TimedOptions, TimedTable } from './timed-table.t
  */
 export const WINDOW_SUFFIX = 12
 /** `Long.MAX_VALUE`: Java's changelog retention for unlimited windows. */
-const FOR_EVER = '9223372036854775807'
+const UNLIMITED_RETENTION = '9223372036854775807'
 
 export function windowKey(key: Buffer, start: number, number: number): Buffer {
   const bytes = Buffer.allocUnsafe(key.length + WINDOW_SUFFIX)
@@ -63,7 +63,7 @@ export class WindowStore<K, V> implements StateStore, CachingStore<V> {
   readonly #sizeMs: number
 
   constructor(
-    form: KeyValueSerdes<K, V>,
+    serdes: KeyValueSerdes<K, V>,
     options: WindowOptions,
     codecOf: CodecOf,
     log: Changelog,
@@ -71,7 +71,7 @@ export class WindowStore<K, V> implements StateStore, CachingStore<V> {
     cache?: StoreCache,
   ) {
     this.cache = cache ?? null
-    this.#codec = codecOf(form)
+    this.#codec = codecOf(serdes)
     this.rows = new TimedTable(table, options)
     this.#log = log
     this.#sizeMs = options.sizeMs
@@ -141,17 +141,17 @@ export class WindowStore<K, V> implements StateStore, CachingStore<V> {
 
 export function windowStore<K, V>(
   name: string,
-  form: KeyValueSerdes<K, V>,
+  serdes: KeyValueSerdes<K, V>,
   options: WindowOptions,
 ): StoreBuilder<WindowStore<K, V>> {
   const hasEnd = options.retentionMs < Number.MAX_SAFE_INTEGER
-  const retention = hasEnd ? String(options.retentionMs + DAY_MS) : FOR_EVER
+  const retention = hasEnd ? String(options.retentionMs + DAY_MS) : UNLIMITED_RETENTION
   return {
     name,
-    form: form as unknown as KeyValueSerdes<unknown, unknown>,
+    serdes: serdes as unknown as KeyValueSerdes<unknown, unknown>,
     hasWindows: true,
     layout: layoutOf('windows', options),
     topicConfigs: { 'cleanup.policy': 'compact,delete', 'retention.ms': retention },
-    create: (codecOf, log, table, cache) => new WindowStore(form, options, codecOf, log, table, cache),
+    create: (codecOf, log, table, cache) => new WindowStore(serdes, options, codecOf, log, table, cache),
   }
 }

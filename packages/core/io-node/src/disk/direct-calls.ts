@@ -8,7 +8,7 @@ export class DirectCalls {
   readonly #monotonic: () => number
   #starts = 0
   /** The number of calls that still go to the pool because a direct call was slow. */
-  #toPool = 0
+  #pooledCallsLeft = 0
   /** The ms that direct calls have taken in this turn of the event loop. */
   #usedMs = 0
 
@@ -27,9 +27,9 @@ export class DirectCalls {
 
   /** True if the next call should run synchronously through `run`. */
   takesNext(): boolean {
-    if (this.#starts === 0 || this.#usedMs >= MS_IN_A_TURN) return false
-    if (this.#toPool === 0) return true
-    this.#toPool--
+    if (this.#starts === 0 || this.#usedMs >= TIME_SLICE_MS) return false
+    if (this.#pooledCallsLeft === 0) return true
+    this.#pooledCallsLeft--
     return false
   }
 
@@ -40,8 +40,8 @@ export class DirectCalls {
       return call()
     } finally {
       const ms = this.#monotonic() - began
-      this.#usedMs += Math.max(ms, LEAST_MS)
-      if (ms > SLOW_MS) this.#toPool = CALLS_AFTER_A_SLOW_ONE
+      this.#usedMs += Math.max(ms, MIN_CHARGE_MS)
+      if (ms > SLOW_MS) this.#pooledCallsLeft = POOLED_CALLS_AFTER_SLOW
     }
   }
 
@@ -52,8 +52,8 @@ export class DirectCalls {
 
 /** A call that takes longer has probably waited for the disk. */
 const SLOW_MS = 0.3
-const CALLS_AFTER_A_SLOW_ONE = 30
+const POOLED_CALLS_AFTER_SLOW = 30
 /** The event loop must stay responsive, because the node may already be in the quorum. */
-const MS_IN_A_TURN = 5
+const TIME_SLICE_MS = 5
 /** The minimum charge per call, which accounts for the caller's work between calls. */
-const LEAST_MS = 0.01
+const MIN_CHARGE_MS = 0.01

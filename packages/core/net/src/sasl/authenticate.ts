@@ -37,7 +37,7 @@ export function authenticatorOf(options: SaslOptions, world: SaslWorld): Authent
         body,
       )
       const { errorCode, errorMessage, sessionLifetimeMs, authBytes } = response
-      if (errorCode !== ErrorCode.NONE) throw refusalOf(errorCode, errorMessage, `SASL ${name}`, address)
+      if (errorCode !== ErrorCode.NONE) throw authenticationError(errorCode, errorMessage, `SASL ${name}`, address)
       lifetimeMs = sessionLifetimeMs
       return authBytes
     }
@@ -46,7 +46,7 @@ export function authenticatorOf(options: SaslOptions, world: SaslWorld): Authent
   }
 }
 
-function refusalOf(errorCode: number, errorMessage: string | null, request: string, address: string): Error {
+function authenticationError(errorCode: number, errorMessage: string | null, request: string, address: string): Error {
   const { name, text } = errorInfo(errorCode)
   const reason = (errorMessage || text).replace(/\.$/, '')
   const advice = errorCode === ErrorCode.SASL_AUTHENTICATION_FAILED ? ' Check user name, password and mechanism.' : ''

@@ -81,6 +81,6 @@ function attributes(message: string): Map<string, string> {
   return new Map(message.split(',').map((part) => [part.slice(0, 1), part.slice(2)]))
 }
 
-function untrusted(why: string): AuthenticationError {
-  return new AuthenticationError(ErrorCode.SASL_AUTHENTICATION_FAILED, `the broker did not prove who it is: ${why}.`)
+function untrusted(reason: string): AuthenticationError {
+  return new AuthenticationError(ErrorCode.SASL_AUTHENTICATION_FAILED, `the broker did not prove who it is: ${reason}.`)
 }

@@ -2,10 +2,10 @@
 import { type Uuid, ZERO_UUID } from '@ottla/base'
 
 const SLOTS = 64
-const read: { readonly words: Int32Array; readonly texts: Uuid[] } = remembered()
-const written: { readonly words: Int32Array; readonly texts: Uuid[] } = remembered()
+const readCache: { readonly words: Int32Array; readonly texts: Uuid[] } = createCache()
+const writeCache: { readonly words: Int32Array; readonly texts: Uuid[] } = createCache()
 
-function remembered(): { readonly words: Int32Array; readonly texts: Uuid[] } {
+function createCache(): { readonly words: Int32Array; readonly texts: Uuid[] } {
   return { words: new Int32Array(4 * SLOTS), texts: Array.from({ length: SLOTS }, () => ZERO_UUID) }
 }
 
@@ -14,7 +14,7 @@ export function readUuid(buffer: Buffer, at: number): Uuid {
   const b = buffer.readInt32LE(at + 4)
   const c = buffer.readInt32LE(at + 8)
   const d = buffer.readInt32LE(at + 12)
-  const { words, texts } = read
+  const { words, texts } = readCache
   const slot = (a ^ d ^ (d >>> 24)) & (SLOTS - 1)
   const first = 4 * slot
   if (words[first] === a && words[first + 1] === b && words[first + 2] === c && words[first + 3] === d) {
@@ -31,7 +31,7 @@ export function readUuid(buffer: Buffer, at: number): Uuid {
 
 /** Returns false if `text` is not a uuid. */
 export function writeUuid(text: Uuid, buffer: Buffer, at: number): boolean {
-  const { words, texts } = written
+  const { words, texts } = writeCache
   // The 21st character is the last with six significant bits, so it also spreads small ids.
   const slot = text.charCodeAt(20) & (SLOTS - 1)
   const first = 4 * slot

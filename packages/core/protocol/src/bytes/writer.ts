@@ -92,27 +92,27 @@ export class Writer {
   }
 
   int8(value: number): void {
-    if ((value << 24) >> 24 !== value) throw notA('int8', value)
+    if ((value << 24) >> 24 !== value) throw outOfRangeError('int8', value)
     this.#byte(value)
   }
 
   int16(value: number): void {
-    if ((value << 16) >> 16 !== value) throw notA('int16', value)
+    if ((value << 16) >> 16 !== value) throw outOfRangeError('int16', value)
     this.#short(value)
   }
 
   uint16(value: number): void {
-    if ((value & 0xffff) !== value) throw notA('uint16', value)
+    if ((value & 0xffff) !== value) throw outOfRangeError('uint16', value)
     this.#short(value)
   }
 
   int32(value: number): void {
-    if ((value | 0) !== value) throw notA('int32', value)
+    if ((value | 0) !== value) throw outOfRangeError('int32', value)
     this.#word(value)
   }
 
   uint32(value: number): void {
-    if (value >>> 0 !== value) throw notA('uint32', value)
+    if (value >>> 0 !== value) throw outOfRangeError('uint32', value)
     this.#word(value | 0)
   }
 
@@ -121,7 +121,7 @@ export class Writer {
    * a number.
    */
   int64(value: number): void {
-    if (!Number.isInteger(value) || value < -TWO_63 || value > TWO_63) throw notA('int64', value)
+    if (!Number.isInteger(value) || value < -TWO_63 || value > TWO_63) throw outOfRangeError('int64', value)
     if (value === TWO_63) {
       this.#word(0x7fffffff)
       this.#word(-1)
@@ -152,7 +152,7 @@ export class Writer {
   }
 
   uvarint(value: number): void {
-    if (value >>> 0 !== value) throw notA('uvarint', value)
+    if (value >>> 0 !== value) throw outOfRangeError('uvarint', value)
     this.#reserve(5)
     this.#putUvarint(value)
   }
@@ -384,6 +384,6 @@ export function uvarintSize(value: number): number {
   return value < 0x80 ? 1 : value < 0x4000 ? 2 : value < 0x20_0000 ? 3 : value < 0x1000_0000 ? 4 : 5
 }
 
-function notA(type: string, value: number): ProtocolError {
+function outOfRangeError(type: string, value: number): ProtocolError {
   return new ProtocolError(`${value} is no ${type}`)
 }

@@ -91,10 +91,10 @@ class FrameReader {
     } else {
       // One byte of input gives at most 255 bytes of output. For small frames this is a better limit than the block
       // size.
-      const most = Math.min(maxBlockSize, 255 * size)
-      const room = Math.min(most, output.room)
+      const maxOutputSize = Math.min(maxBlockSize, 255 * size)
+      const room = Math.min(maxOutputSize, output.room)
       const block = decodeBlock('lz4', input, position, end, room)
-      if (block === null) throw output.badBlock(room < most)
+      if (block === null) throw output.badBlock(room < maxOutputSize)
       output.append(block)
     }
     this.position = end

@@ -1,11 +1,11 @@
 /** The scratch buffer shared by all decoders. Reusing it avoids garbage collection pressure. */
 
-let kept: Buffer = Buffer.allocUnsafeSlow(16 * 1024)
+let scratch: Buffer = Buffer.allocUnsafeSlow(16 * 1024)
 const MAX_KEPT_BYTES = 4 << 20
 
 /** The buffer still contains the previous output. */
 export function workBuffer(): Buffer {
-  return kept
+  return scratch
 }
 
 /**
@@ -15,7 +15,7 @@ export function workBuffer(): Buffer {
 export function largerWorkBuffer(buffer: Buffer, length: number, size: number): Buffer {
   const larger = Buffer.allocUnsafeSlow(size)
   buffer.copy(larger, 0, 0, length)
-  if (size <= MAX_KEPT_BYTES) kept = larger
+  if (size <= MAX_KEPT_BYTES) scratch = larger
   return larger
 }
 
@@ -25,5 +25,5 @@ export function largerWorkBuffer(buffer: Buffer, length: number, size: number): 
  */
 export function resultOf(buffer: Buffer, length: number, borrows: boolean): Buffer {
   const result = buffer.subarray(0, length)
-  return borrows || buffer !== kept ? result : Buffer.from(result)
+  return borrows || buffer !== scratch ? result : Buffer.from(result)
 }

@@ -50,7 +50,9 @@ export const gzip: Codec = {
     const usual = gzipDecoder.decode(bytes, maxOutput, borrows)
     if (usual !== null) return usual
     try {
-      return guarded('gzip', maxOutput, () => zlib.gunzipSync(bytes, { maxOutputLength: Math.max(1, maxOutput) }))
+      return withCompressionErrors('gzip', maxOutput, () =>
+        zlib.gunzipSync(bytes, { maxOutputLength: Math.max(1, maxOutput) }),
+      )
     } catch (error) {
       // Only this error of zlib can mean that other bytes follow the last member. All other errors mean that the data
       // is corrupt.
@@ -139,9 +141,9 @@ function gzipHeaderEnd(bytes: Buffer, start: number): number | null {
 
 function inflateRaw(bytes: Buffer, maxOutput: number): { readonly output: Buffer; readonly consumed: number } {
   let consumed = 0
-  const output = guarded('gzip', maxOutput, () => {
+  const output = withCompressionErrors('gzip', maxOutput, () => {
     const options = { maxOutputLength: Math.max(1, maxOutput), info: true }
-    const result = zlib.inflateRawSync(bytes, options) as unknown as Informed
+    const result = zlib.inflateRawSync(bytes, options) as unknown as ZlibInfoResult
     consumed = result.engine.bytesWritten
     return result.buffer
   })
@@ -149,7 +151,7 @@ function inflateRaw(bytes: Buffer, maxOutput: number): { readonly output: Buffer
 }
 
 /** The result of node:zlib with the option `info`. Its types do not contain this. */
-interface Informed {
+interface ZlibInfoResult {
   readonly buffer: Buffer
   readonly engine: { readonly bytesWritten: number }
 }
@@ -168,7 +170,7 @@ export function hasZstd(): boolean {
 }
 
 function zstdFrame(frame: Buffer, maxOutput: number): Buffer {
-  return guarded('zstd', maxOutput, () =>
+  return withCompressionErrors('zstd', maxOutput, () =>
     zlib.zstdDecompressSync(frame, {
       maxOutputLength: Math.max(1, maxOutput),
       params: { [zlib.constants.ZSTD_d_windowLogMax]: ZSTD_MAX_WINDOW_LOG },
@@ -184,7 +186,7 @@ function requireZstd(): void {
   }
 }
 
-function guarded(name: string, maxOutput: number, run: () => Buffer): Buffer {
+function withCompressionErrors(name: string, maxOutput: number, run: () => Buffer): Buffer {
   let output: Buffer
   try {
     output = run()

@@ -131,10 +131,10 @@ function readWrapped(bytes: Buffer, magic: number, outer: LegacyRecord, appendTi
   if (base < 0n) {
     return failed(`Found invalid wrapper offset ${outer.offsetExact} below its last inner offset ${last.offsetExact}`)
   }
-  return { error: null, records: records.map((record) => movedBy(record, base)) }
+  return { error: null, records: records.map((record) => withBaseOffset(record, base)) }
 }
 
-function movedBy(record: LegacyRecord, base: bigint): LegacyRecord {
+function withBaseOffset(record: LegacyRecord, base: bigint): LegacyRecord {
   const offsetExact = base + record.offsetExact
   return { ...record, offset: Number(offsetExact), offsetExact }
 }

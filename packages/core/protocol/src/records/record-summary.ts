@@ -31,10 +31,10 @@ export interface SummaryRules {
 export interface RecordFault {
   readonly errorCode: number
   readonly errorMessage: string
-  readonly recordErrors: readonly WrongRecord[]
+  readonly recordErrors: readonly RecordError[]
 }
 
-interface WrongRecord {
+interface RecordError {
   readonly batchIndex: number
   readonly message: string
 }
@@ -84,7 +84,7 @@ export function summarizeRecords(
   const compressed = batchCodec(batch, 0) !== CompressionCodec.NONE
   const { maxRecordBytes } = rules
   const mayBeTooLarge = compressed && cursor.bytes.length > maxRecordBytes
-  const told: WrongRecord[] = []
+  const errors: RecordError[] = []
   let wrong = 0
   let hasInvalidTimestamp = false
   let maxTimestamp = NO_TIMESTAMP
@@ -94,27 +94,27 @@ export function summarizeRecords(
     const { timestamp } = cursor
     if (mayBeTooLarge && cursor.recordLength > maxRecordBytes) {
       const message = `The record has ${cursor.recordLength} bytes after decompression, but max.decompressed.message.bytes is ${maxRecordBytes}`
-      return faulty(ErrorCode.INVALID_RECORD, message, [{ batchIndex: cursor.recordsRead - 1, message }])
+      return faultSummary(ErrorCode.INVALID_RECORD, message, [{ batchIndex: cursor.recordsRead - 1, message }])
     }
     if (needsKeys && cursor.keyLength < 0) {
       if (++wrong <= MAX_RECORD_ERRORS) {
-        tell(told, `Compacted topic cannot accept message without key in topic partition ${rules.where}`)
+        addRecordError(errors, `Compacted topic cannot accept message without key in topic partition ${rules.where}`)
       }
     } else if (createTime && timestamp !== NO_TIMESTAMP) {
       if (timestamp < earliest || timestamp > latest) {
         hasInvalidTimestamp = true
-        if (++wrong <= MAX_RECORD_ERRORS) tell(told, outOfRange(rules))
+        if (++wrong <= MAX_RECORD_ERRORS) addRecordError(errors, outOfRange(rules))
       }
     } else if (stamped) {
       hasInvalidTimestamp = true
-      if (++wrong <= MAX_RECORD_ERRORS) tell(told, stampedByClient(compressed))
+      if (++wrong <= MAX_RECORD_ERRORS) addRecordError(errors, invalidTimestampTypeMessage(compressed))
     }
     if (timestamp > maxTimestamp) maxTimestamp = timestamp
     if (cursor.offset !== expected) isConsecutive = false
     expected++
   }
   if (cursor.error !== null) return unreadable(ErrorCode.INVALID_RECORD)
-  if (wrong > 0) return rejected(told, wrong, hasInvalidTimestamp)
+  if (wrong > 0) return rejected(errors, wrong, hasInvalidTimestamp)
   const recompressed = needsRecompression(batch, rules.compression) ? recompress(batch, rules.compression!) : null
   return { fault: null, maxTimestamp, isConsecutive, work: cursor.work, recompressed }
 }
@@ -130,29 +130,37 @@ export function needsRecompression(batch: Buffer, compression: Compression | nul
 function unreadable(errorCode: number): RecordSummary {
   const message = cursor.error!
   const recordErrors = [{ batchIndex: cursor.recordsRead, message }]
-  if (cursor.tooLarge) return faulty(ErrorCode.MESSAGE_TOO_LARGE, message, recordErrors)
-  return faulty(errorCode, message, cursor.hasTooManyHeaders ? recordErrors : [])
+  if (cursor.tooLarge) return faultSummary(ErrorCode.MESSAGE_TOO_LARGE, message, recordErrors)
+  return faultSummary(errorCode, message, cursor.hasTooManyHeaders ? recordErrors : [])
 }
 
-function faulty(errorCode: number, errorMessage: string, recordErrors: readonly WrongRecord[] = []): RecordSummary {
+function faultSummary(
+  errorCode: number,
+  errorMessage: string,
+  recordErrors: readonly RecordError[] = [],
+): RecordSummary {
   return { fault: { errorCode, errorMessage, recordErrors } }
 }
 
-function tell(told: WrongRecord[], message: string): void {
-  told.push({ batchIndex: cursor.recordsRead - 1, message })
+function addRecordError(errors: RecordError[], message: string): void {
+  errors.push({ batchIndex: cursor.recordsRead - 1, message })
 }
 
-function rejected(told: readonly WrongRecord[], count: number, hasInvalidTimestamp: boolean): RecordSummary {
+function rejected(errors: readonly RecordError[], count: number, hasInvalidTimestamp: boolean): RecordSummary {
   if (hasInvalidTimestamp) {
-    return faulty(ErrorCode.INVALID_TIMESTAMP, 'One or more records have been rejected due to invalid timestamp', told)
+    return faultSummary(
+      ErrorCode.INVALID_TIMESTAMP,
+      'One or more records have been rejected due to invalid timestamp',
+      errors,
+    )
   }
-  const shown = told
+  const shown = errors
     .slice(0, 3)
     .map((error) => `RecordError(batchIndex=${error.batchIndex}, message='${error.message}')`)
-  return faulty(
+  return faultSummary(
     ErrorCode.INVALID_RECORD,
     `One or more records have been rejected due to ${count} record errors in total, and only showing the first three errors at most: [${shown.join(', ')}]`,
-    told,
+    errors,
   )
 }
 
@@ -174,7 +182,7 @@ function outOfRange(rules: SummaryRules): string {
  * The error if the batch claims to have a broker's timestamp. Kafka's text contains the class of the record, which
  * depends on the codec.
  */
-function stampedByClient(compressed: boolean): string {
+function invalidTimestampTypeMessage(compressed: boolean): string {
   const { offset, timestampExact, keyLength, valueLength } = cursor
   const [kind, ofNull] = compressed ? ['PartialDefaultRecord', -1] : ['DefaultRecord', 0]
   const [key, value] = [Math.max(keyLength, ofNull), Math.max(valueLength, ofNull)]

@@ -1,7 +1,7 @@
 import { forEachConcurrently } from '@ottla/base'
 import { CUT_PHASES, topicPolicy } from '@ottla/base/system-topics'
 import type { Kafka, TopicPartition } from '@ottla/client'
-import { committedRecords, rangesNow } from '@ottla/client/internal'
+import { committedRecords, currentRanges } from '@ottla/client/internal'
 import { hasCode } from '../archive.ts'
 import type { SourceTopic } from '../source.ts'
 import { CONCURRENCY } from '../work.ts'
@@ -27,7 +27,7 @@ export async function cutOrder(kafka: Kafka, topics: readonly SourceTopic[]): Pr
 async function isCustomSchemaTopic({ engine }: Kafka, { name, configs, partitions }: SourceTopic): Promise<boolean> {
   if (topicPolicy(name).owner !== null || partitions.length !== 1 || configs['cleanup.policy'] !== 'compact')
     return false
-  const [range] = await rangesNow(engine, name, {})
+  const [range] = await currentRanges(engine, name, {})
   for await (const records of committedRecords(engine, range!, {}, { skipsOversized: true })) {
     if (records.length > 0) return records.some(({ key }) => REGISTRY_KEY.test(String(key)))
   }

@@ -74,7 +74,7 @@ export class Mirrors {
   ): Promise<void> {
     if (!NAME.test(name)) throw invalid(`"${name}" is not a valid mirror name. Use letters, digits, ".", "_" and "-"`)
     const { random } = this.#engine.world
-    const link = checked({
+    const link = validateLink({
       exclude: DEFAULT_MIRROR_EXCLUDE,
       schemas: true,
       acls: false,
@@ -85,12 +85,17 @@ export class Mirrors {
     const { links, hasFloor } = await this.stored(options)
     if (links.has(name)) throw invalid(`the mirror "${name}" exists already`)
     const set = { [MIRROR_LINK_PREFIX + name]: JSON.stringify(link) }
-    for (const [topic, mark] of marks) {
-      set[MIRROR_TOPIC_PREFIX + topic] = JSON.stringify({ mirror: name, linkId: link.id, from: link.from, ...mark })
+    for (const [topic, topicState] of marks) {
+      set[MIRROR_TOPIC_PREFIX + topic] = JSON.stringify({
+        mirror: name,
+        linkId: link.id,
+        from: link.from,
+        ...topicState,
+      })
     }
     if (!hasFloor) set[PRODUCER_ID_FLOOR] = String(randomProducerIdFloor(random))
     await this.#configs.change(ALL_BROKERS, { set }, options)
-    const stored = await this.#untilStored(name, link, options)
+    const stored = await this.#awaitPropagation(name, link, options)
     if (stored) return
     await this.#configs.change(ALL_BROKERS, { reset: Object.keys(set) }, options)
     throw new KafkaError(
@@ -105,8 +110,8 @@ export class Mirrors {
     const { links, marks } = await this.stored(options)
     if (links.size === 0) return []
     const [topics] = await Promise.all([new Topics(this.#engine).list(options), this.#reports.catchUp(options)])
-    const facts = { marks, topics, reports: this.#reports, nowMs: this.#engine.world.clock.now() }
-    return [...links].map(([name, link]) => statusOf({ name, link, ...facts }))
+    const inputs = { marks, topics, reports: this.#reports, nowMs: this.#engine.world.clock.now() }
+    return [...links].map(([name, link]) => statusOf({ name, link, ...inputs }))
   }
 
   /** Returns the status of one mirror. Brokers report every two seconds, and immediately when a state changes. */
@@ -129,21 +134,21 @@ export class Mirrors {
     options: AdminCallOptions = {},
   ): Promise<void> {
     checkOptions('`mirrors.update`', options, CALL_OPTIONS)
-    const fields = Object.entries({ ...(await this.#running(name, options)), ...changes })
-    const link = checked(Object.fromEntries(fields.filter(([, value]) => value !== null)))
+    const fields = Object.entries({ ...(await this.#requireRunning(name, options)), ...changes })
+    const link = validateLink(Object.fromEntries(fields.filter(([, value]) => value !== null)))
     await this.#store(name, link, options)
   }
 
   /** Stops copying until `resume`. The topics stay read-only. */
   async pause(name: string, options: AdminCallOptions = {}): Promise<void> {
     checkOptions('`mirrors.pause`', options, CALL_OPTIONS)
-    await this.#store(name, { ...(await this.#running(name, options)), order: 'paused' }, options)
+    await this.#store(name, { ...(await this.#requireRunning(name, options)), order: 'paused' }, options)
   }
 
   /** Resumes a paused mirror, or cancels a pending promotion. */
   async resume(name: string, options: AdminCallOptions = {}): Promise<void> {
     checkOptions('`mirrors.resume`', options, CALL_OPTIONS)
-    await this.#store(name, { ...(await this.#running(name, options)), order: 'mirroring' }, options)
+    await this.#store(name, { ...(await this.#requireRunning(name, options)), order: 'mirroring' }, options)
   }
 
   /**
@@ -204,7 +209,7 @@ export class Mirrors {
     return links.get(name) ?? noSuchMirror(name, [...links.keys()])
   }
 
-  async #running(name: string, options: AdminCallOptions): Promise<MirrorLink> {
+  async #requireRunning(name: string, options: AdminCallOptions): Promise<MirrorLink> {
     const link = await this.#link(name, options)
     if (link.order === 'stopping') throw invalid(`the mirror "${name}" was stopped, and cannot run again`)
     return link
@@ -212,14 +217,14 @@ export class Mirrors {
 
   async #store(name: string, link: MirrorLink, options: AdminCallOptions): Promise<void> {
     await this.#configs.change(ALL_BROKERS, { set: { [MIRROR_LINK_PREFIX + name]: JSON.stringify(link) } }, options)
-    await this.#untilStored(name, link, options)
+    await this.#awaitPropagation(name, link, options)
   }
 
   /**
    * Waits until the link is visible on every broker, because the next call may reach any of them. Resolves to false if
    * a broker hides the value, as Apache Kafka does.
    */
-  async #untilStored(name: string, link: MirrorLink, options: AdminCallOptions): Promise<boolean> {
+  async #awaitPropagation(name: string, link: MirrorLink, options: AdminCallOptions): Promise<boolean> {
     const key = MIRROR_LINK_PREFIX + name
     const isShownBy = async (brokerId: number): Promise<boolean> => {
       const deadline = this.#engine.deadline(BROKER_WAIT_MS, options.signal)
@@ -242,7 +247,7 @@ export function randomProducerIdFloor(random: Random): number {
   return MIN_PRODUCER_ID_FLOOR + Math.floor(random.float() * (MAX_PRODUCER_ID_FLOOR - MIN_PRODUCER_ID_FLOOR))
 }
 
-function checked(fields: object): MirrorLink {
+function validateLink(fields: object): MirrorLink {
   const link = parseMirrorLink(JSON.stringify(fields))
   if (link === null) throw invalid('a setting of the mirror is missing, unknown or has the wrong type')
   for (const address of link.from.split(',')) parseAddress(address)

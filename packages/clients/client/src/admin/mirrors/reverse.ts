@@ -18,17 +18,19 @@ export interface ReversePlan {
 export async function planReverse(current: Admin, old: Admin, name: string): Promise<ReversePlan> {
   const { state, topics, exclude = '', groups, schemas = true, acls = false } = await current.mirrors.describe(name)
   if (state !== 'stopped') throw invalid(`the mirror "${name}" is ${state}. Promote it first, or fail over`)
-  const [stored, own, theirs] = await Promise.all([
+  const [stored, own, oldCluster] = await Promise.all([
     current.mirrors.stored(),
     current.cluster.describe(),
     old.cluster.describe(),
   ])
   const ids = new Map((await current.topics.list()).map((topic) => [topic.name, topic.id]))
   const stopped = [...stored.marks].filter(
-    ([topic, mark]) => mark.linkId === stored.links.get(name)!.id && mark.writableTopicId === ids.get(topic),
+    ([topic, topicState]) =>
+      topicState.linkId === stored.links.get(name)!.id && topicState.writableTopicId === ids.get(topic),
   )
-  const source = stopped[0]?.[1].sourceClusterId ?? theirs.clusterId
-  if (source !== theirs.clusterId) throw invalid(`the old source is the cluster ${source}, and not ${theirs.clusterId}`)
+  const source = stopped[0]?.[1].sourceClusterId ?? oldCluster.clusterId
+  if (source !== oldCluster.clusterId)
+    throw invalid(`the old source is the cluster ${source}, and not ${oldCluster.clusterId}`)
   const found = await partial(old.topics.describe(stopped.map(([topic]) => topic)))
   for (const error of found.failed.values()) if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
   const marks = new Map<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>()

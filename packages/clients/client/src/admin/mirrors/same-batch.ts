@@ -15,14 +15,14 @@ import {
 } from '@ottla/protocol'
 
 /** Compaction keeps these fields of a batch. */
-const KEPT = [batchBaseOffset, batchNextOffset, batchProducerIdExact, batchProducerEpoch, batchBaseSequence]
+const PRESERVED_FIELDS = [batchBaseOffset, batchNextOffset, batchProducerIdExact, batchProducerEpoch, batchBaseSequence]
 
-/** `own` is the last batch of the mirror. `theirs` is the first batch of a fetch from the last offset of `own`. */
-export function agrees(own: Buffer, theirs: Buffer): boolean {
+/** `mirrorBatch` is the last batch of the mirror. `sourceBatch` is the first batch of a fetch from the last offset of `mirrorBatch`. */
+export function agrees(mirrorBatch: Buffer, sourceBatch: Buffer): boolean {
   // Only compaction leaves an offset gap. A source that lost records reuses their offsets.
-  if (batchBaseOffset(theirs, 0) >= batchNextOffset(own, 0)) return true
-  if (KEPT.some((field) => field(own, 0) !== field(theirs, 0))) return false
-  return batchCrc(own, 0) === batchCrc(theirs, 0) || isRewritten(own) || isRewritten(theirs)
+  if (batchBaseOffset(sourceBatch, 0) >= batchNextOffset(mirrorBatch, 0)) return true
+  if (PRESERVED_FIELDS.some((field) => field(mirrorBatch, 0) !== field(sourceBatch, 0))) return false
+  return batchCrc(mirrorBatch, 0) === batchCrc(sourceBatch, 0) || isRewritten(mirrorBatch) || isRewritten(sourceBatch)
 }
 
 function isRewritten(batch: Buffer): boolean {

@@ -80,7 +80,7 @@ const STATES: Readonly<Record<ReportedState, MirrorPartitionStatus['state']>> = 
   failed: 'failed',
 }
 
-export interface MirrorFacts {
+export interface MirrorStatusInputs {
   readonly name: string
   readonly link: MirrorLink
   readonly marks: ReadonlyMap<string, MirrorTopicState>
@@ -89,19 +89,19 @@ export interface MirrorFacts {
   readonly nowMs: number
 }
 
-export function statusOf({ name, link, marks, topics, reports, nowMs }: MirrorFacts): MirrorStatus {
+export function statusOf({ name, link, marks, topics, reports, nowMs }: MirrorStatusInputs): MirrorStatus {
   const { id, order, ...settings } = link
   const own = [...marks.values()].filter(({ linkId }) => linkId === id)
   const reported = reports.ofPartitions(id)
   const partitions = topics.flatMap((topic) => {
-    const mark = marks.get(topic.name)
-    if (mark?.linkId !== id || (mark.writableTopicId ?? topic.id) !== topic.id) return []
+    const topicState = marks.get(topic.name)
+    if (topicState?.linkId !== id || (topicState.writableTopicId ?? topic.id) !== topic.id) return []
     return topic.partitions
-      .filter(({ index }) => index < (mark.stoppedAt?.length ?? Infinity))
+      .filter(({ index }) => index < (topicState.stoppedAt?.length ?? Infinity))
       .map(({ index }) => ({
         topic: topic.name,
         partition: index,
-        ...partitionStatus(mark, index, reported.get(reportedName(topic.id, index)), nowMs),
+        ...partitionStatus(topicState, index, reported.get(reportedName(topic.id, index)), nowMs),
       }))
   })
   const report = reports.ofLink(id)
@@ -123,19 +123,19 @@ export function statusOf({ name, link, marks, topics, reports, nowMs }: MirrorFa
     problems: isStopped ? [] : (report?.problems ?? []),
     warnings: isStopped ? [] : (report?.warnings ?? []),
     waitingFor: isStopped ? null : (report?.waitingFor ?? null),
-    abortedTransactions: own.reduce((sum, mark) => sum + (mark.abortedTransactions ?? 0), 0),
+    abortedTransactions: own.reduce((sum, topicState) => sum + (topicState.abortedTransactions ?? 0), 0),
     partitions,
   }
 }
 
 function partitionStatus(
-  mark: MirrorTopicState,
+  topicState: MirrorTopicState,
   index: number,
   report: (PartitionReport & { readonly atMs: number }) | undefined,
   nowMs: number,
 ): Omit<MirrorPartitionStatus, keyof TopicPartition> {
-  const isWritable = mark.writableTopicId !== undefined
-  const end = mark.stoppedAt?.[index] ?? report?.end ?? null
+  const isWritable = topicState.writableTopicId !== undefined
+  const end = topicState.stoppedAt?.[index] ?? report?.end ?? null
   const { sourceEnd = null, lastContactMs = null, caughtUpMs = null, gap = null } = report ?? {}
   const lag = end === null || sourceEnd === null ? null : Math.max(0, sourceEnd - end)
   const known = { end, sourceEnd, lag, lastContactMs, gap }

@@ -56,7 +56,7 @@ export interface PartitionAssignor {
 }
 
 /** Sorts members like Kafka's assignors: first static members by instance id, then the others by member id. */
-export function inOrder(members: readonly GroupMemberInfo[]): GroupMemberInfo[] {
+export function sortMembers(members: readonly GroupMemberInfo[]): GroupMemberInfo[] {
   return [...members].sort((a, b) => {
     if (a.groupInstanceId !== null && b.groupInstanceId !== null) return compare(a.groupInstanceId, b.groupInstanceId)
     if (a.groupInstanceId !== null) return -1

@@ -24,7 +24,7 @@ export class ClassicMember implements Membership, RebalanceHandler {
   /** The last assignment of this member. null before the first one. */
   #lastAssignment: readonly TopicPartition[] | null = null
   /** Triggers the follow-up rebalance that the assignor requested. */
-  #nextRound: Timer | null = null
+  #followUpRebalance: Timer | null = null
 
   constructor(
     engine: Engine,
@@ -59,7 +59,7 @@ export class ClassicMember implements Membership, RebalanceHandler {
   async leave(): Promise<void> {
     await this.#rebalancer.leave()
     this.#leader.stop()
-    this.#nextRound?.cancel()
+    this.#followUpRebalance?.cancel()
   }
 
   async prepare(): Promise<void> {
@@ -93,19 +93,19 @@ export class ClassicMember implements Membership, RebalanceHandler {
   /** Revoked partitions need a second rebalance to reach their new owners. */
   async take(assignment: Buffer): Promise<boolean> {
     const { partitions, userData } = decodeAssignment(assignment)
-    this.#tellAssignor(userData)
+    this.#notifyAssignor(userData)
     // KafkaJS gives each member partitions of all topics, also of those that the member has not subscribed to.
     const assigned = partitions.filter(({ topic }) => this.#topics.includes(topic))
     if (assigned.length < partitions.length)
       this.#assignee.unsubscribed?.([...new Set(partitions.map(({ topic }) => topic))], this.#topics)
     const { owned } = this.#assignee
-    const wanted = new Set(assigned.map(({ topic, partition }) => keyOf(topic, partition)))
+    const target = new Set(assigned.map(({ topic, partition }) => keyOf(topic, partition)))
     const had = new Set(owned.map(({ topic, partition }) => keyOf(topic, partition)))
-    const gone = owned.filter(({ topic, partition }) => !wanted.has(keyOf(topic, partition)))
-    if (gone.length > 0) await this.#assignee.revoked(gone)
+    const revoked = owned.filter(({ topic, partition }) => !target.has(keyOf(topic, partition)))
+    if (revoked.length > 0) await this.#assignee.revoked(revoked)
     this.#lastAssignment = assigned
     await this.#assignee.assigned(assigned.filter(({ topic, partition }) => !had.has(keyOf(topic, partition))))
-    return gone.length > 0
+    return revoked.length > 0
   }
 
   async release(): Promise<void> {
@@ -119,16 +119,16 @@ export class ClassicMember implements Membership, RebalanceHandler {
 
   failed(error: Error): void {
     this.#leader.stop()
-    this.#nextRound?.cancel()
+    this.#followUpRebalance?.cancel()
     this.#assignee.failed(error)
   }
 
-  #tellAssignor(userData: Buffer | null): void {
+  #notifyAssignor(userData: Buffer | null): void {
     const { clock } = this.#engine.world
     const assignor = this.#assignors.find(({ name }) => name === this.identity.assignor)
     const time = assignor?.onAssignment?.(userData) ?? null
-    this.#nextRound?.cancel()
+    this.#followUpRebalance?.cancel()
     if (time !== null)
-      this.#nextRound = clock.schedule(Math.max(0, time - clock.now()), () => this.#rebalancer.rejoin())
+      this.#followUpRebalance = clock.schedule(Math.max(0, time - clock.now()), () => this.#rebalancer.rejoin())
   }
 }

@@ -25,7 +25,7 @@ export interface RebalanceHandler {
   /** The supported protocols in order of preference, each with its metadata for the leader. */
   protocols(): JoinGroupRequest['protocols']
   /** Computes the assignment. Called only on the group leader. */
-  assign(answer: JoinGroupResponse): Promise<SyncGroupRequest['assignments']>
+  assign(response: JoinGroupResponse): Promise<SyncGroupRequest['assignments']>
   /** Applies the assignment of this member. Resolves to true if another rebalance is needed. */
   take(assignment: Buffer): Promise<boolean>
   /** Stops all work, because the member leaves the group. */
@@ -37,7 +37,7 @@ export interface RebalanceHandler {
 }
 
 /** The outcome of a protocol step: a response, or an instruction to rejoin, possibly with a new member id. */
-type Step<T> = { readonly answer: T } | 'again' | 'as a new member'
+type StepOutcome<T> = { readonly response: T } | 'again' | 'as a new member'
 
 /**
  * The member side of the classic group protocol. In each rebalance, all members send JoinGroup, the leader computes the
@@ -46,7 +46,7 @@ type Step<T> = { readonly answer: T } | 'again' | 'as a new member'
 export class ClassicRebalancer {
   readonly #engine: Engine
   readonly #options: MembershipOptions
-  readonly #work: RebalanceHandler
+  readonly #handler: RebalanceHandler
   #memberId = ''
   #generation = -1
   #protocol = ''
@@ -57,12 +57,12 @@ export class ClassicRebalancer {
   #wakeup: AbortController | null = null
   #rejoin = false
   /** When this member sent the last request that the group has accepted, in ms of the monotonic clock. */
-  #heardAtMs = 0
+  #lastContactMs = 0
 
   constructor(engine: Engine, options: MembershipOptions, work: RebalanceHandler) {
     this.#engine = engine
     this.#options = options
-    this.#work = work
+    this.#handler = work
   }
 
   get identity(): ConsumerGroupMetadata {
@@ -82,11 +82,11 @@ export class ClassicRebalancer {
     // This ends a JoinGroup request that waits for other members.
     this.#engine.closeLane(this.#options.lane)
     await this.#working
-    await this.#work.release()
-    await this.#sayGoodbye()
+    await this.#handler.release()
+    await this.#sendLeaveGroup()
   }
 
-  async #sayGoodbye(): Promise<void> {
+  async #sendLeaveGroup(): Promise<void> {
     const { groupId, groupInstanceId } = this.#options
     if (this.#memberId === '' || groupInstanceId !== null) return
     const memberId = this.#memberId
@@ -116,55 +116,55 @@ export class ClassicRebalancer {
     try {
       while (!this.#left) {
         this.#rejoin = false
-        await this.#keepAlive(this.#work.prepare())
-        if (!this.#left && (await this.#join())) await this.#heartbeats()
+        await this.#keepAlive(this.#handler.prepare())
+        if (!this.#left && (await this.#join())) await this.#heartbeatLoop()
       }
     } catch (error) {
       this.#left = true
-      await this.#work.lost()
-      await this.#sayGoodbye()
-      this.#work.failed(error as Error)
+      await this.#handler.lost()
+      await this.#sendLeaveGroup()
+      this.#handler.failed(error as Error)
     }
   }
 
   /** Performs JoinGroup and SyncGroup. Returns false if the member must rejoin. */
   async #join(): Promise<boolean> {
-    const heardAtMs = this.#heardAtMs
-    const joined = await this.#ask(
+    const lastContactMs = this.#lastContactMs
+    const joined = await this.#sendToCoordinator(
       JoinGroupRequestType,
       (version) => this.#joinRequest(version),
-      (answer) => {
-        if (answer.errorCode !== ErrorCode.MEMBER_ID_REQUIRED) return answer.errorCode
-        this.#memberId = answer.memberId
+      (response) => {
+        if (response.errorCode !== ErrorCode.MEMBER_ID_REQUIRED) return response.errorCode
+        this.#memberId = response.memberId
         return ErrorCode.REBALANCE_IN_PROGRESS
       },
     )
-    if (!(await this.#isDone(joined))) return false
-    const { answer } = joined as { answer: JoinGroupResponse }
-    if (this.#mayHaveBeenRemoved(answer, heardAtMs)) {
-      await this.#sayGoodbye()
-      return await this.#isDone('as a new member')
+    if (!(await this.#handleOutcome(joined))) return false
+    const { response } = joined as { response: JoinGroupResponse }
+    if (this.#mayHaveBeenRemoved(response, lastContactMs)) {
+      await this.#sendLeaveGroup()
+      return await this.#handleOutcome('as a new member')
     }
-    this.#memberId = answer.memberId
-    this.#generation = answer.generationId
-    this.#protocol = answer.protocolName ?? ''
-    this.#leaderId = answer.leader
-    const assignments = answer.leader === answer.memberId ? await this.#work.assign(answer) : []
+    this.#memberId = response.memberId
+    this.#generation = response.generationId
+    this.#protocol = response.protocolName ?? ''
+    this.#leaderId = response.leader
+    const assignments = response.leader === response.memberId ? await this.#handler.assign(response) : []
     if (this.#left) return false
-    const synced = await this.#ask(
+    const synced = await this.#sendToCoordinator(
       SyncGroupRequestType,
       SyncGroupRequestType.create({
         ...this.identity,
-        protocolType: this.#work.protocolType,
+        protocolType: this.#handler.protocolType,
         protocolName: this.#protocol,
         assignments,
       }),
       ({ errorCode }) => errorCode,
     )
-    if (!(await this.#isDone(synced))) return false
-    const { assignment } = (synced as { answer: { assignment: Buffer } }).answer
+    if (!(await this.#handleOutcome(synced))) return false
+    const { assignment } = (synced as { response: { assignment: Buffer } }).response
     let isIncomplete = false
-    await this.#keepAlive(this.#work.take(assignment).then((again) => void (isIncomplete = again)))
+    await this.#keepAlive(this.#handler.take(assignment).then((again) => void (isIncomplete = again)))
     if (isIncomplete) this.#rejoin = true
     return true
   }
@@ -173,13 +173,13 @@ export class ClassicRebalancer {
    * A KIP-848 group silently readmits an evicted member on JoinGroup. The member could then commit, under the new
    * generation, work that another member has redone. Such a group has no leader and responds immediately.
    */
-  #mayHaveBeenRemoved({ leader }: JoinGroupResponse, heardAtMs: number): boolean {
-    const silentMs = this.#engine.world.clock.monotonic() - heardAtMs
+  #mayHaveBeenRemoved({ leader }: JoinGroupResponse, lastContactMs: number): boolean {
+    const silentMs = this.#engine.world.clock.monotonic() - lastContactMs
     return leader === '' && this.#generation >= 0 && silentMs >= this.#options.sessionTimeoutMs
   }
 
   #noteResponse(errorCode: number, sentAtMs: number): void {
-    if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.REBALANCE_IN_PROGRESS) this.#heardAtMs = sentAtMs
+    if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.REBALANCE_IN_PROGRESS) this.#lastContactMs = sentAtMs
   }
 
   #joinRequest(version: number): JoinGroupRequest {
@@ -193,22 +193,22 @@ export class ClassicRebalancer {
       rebalanceTimeoutMs,
       memberId: this.#memberId,
       groupInstanceId,
-      protocolType: this.#work.protocolType,
-      protocols: this.#work.protocols(),
+      protocolType: this.#handler.protocolType,
+      protocols: this.#handler.protocols(),
     })
   }
 
   /** Sends heartbeats until the next rebalance begins. */
-  async #heartbeats(): Promise<void> {
+  async #heartbeatLoop(): Promise<void> {
     while (!this.#left && !this.#rejoin) {
       await this.#pause(this.#options.heartbeatIntervalMs)
       if (this.#left || this.#rejoin) return
-      const beat = await this.#ask(
+      const heartbeat = await this.#sendToCoordinator(
         HeartbeatRequestType,
         HeartbeatRequestType.create(this.identity),
-        (answer) => answer.errorCode,
+        (response) => response.errorCode,
       )
-      if (!(await this.#isDone(beat))) return
+      if (!(await this.#handleOutcome(heartbeat))) return
     }
   }
 
@@ -216,7 +216,7 @@ export class ClassicRebalancer {
   async #keepAlive(work: Promise<void>): Promise<void> {
     const { clock } = this.#engine.world
     const { groupId, heartbeatIntervalMs, lane } = this.#options
-    const beat = (): void => {
+    const heartbeat = (): void => {
       if (this.#generation < 0) return
       const request = HeartbeatRequestType.create(this.identity)
       const sentAtMs = clock.monotonic()
@@ -224,18 +224,18 @@ export class ClassicRebalancer {
         () => this.#noteResponse(ErrorCode.NONE, sentAtMs),
         (error: unknown) => error instanceof KafkaError && this.#noteResponse(error.errorCode, sentAtMs),
       )
-      timer = clock.schedule(heartbeatIntervalMs, beat)
+      timer = clock.schedule(heartbeatIntervalMs, heartbeat)
     }
-    let timer = clock.schedule(heartbeatIntervalMs, beat)
+    let timer = clock.schedule(heartbeatIntervalMs, heartbeat)
     await work.finally(() => timer.cancel())
   }
 
   /** Sends a request to the coordinator, and repeats it after retriable errors. Throws non-retriable errors. */
-  async #ask<Q, R>(
+  async #sendToCoordinator<Q, R>(
     type: RequestType<Q, R>,
     body: Q | ((version: number) => Q),
-    errorOf: (answer: R) => number,
-  ): Promise<Step<R>> {
+    errorOf: (response: R) => number,
+  ): Promise<StepOutcome<R>> {
     const { groupId, lane, rebalanceTimeoutMs } = this.#options
     const to = groupCoordinator(groupId)
     // The broker responds only when all members have joined.
@@ -246,10 +246,10 @@ export class ClassicRebalancer {
       // The client also retries some errors that Kafka's table does not mark, for example if the coordinator is fenced.
       let isRetriable = false
       try {
-        const answer = await this.#engine.attempt(type, body, to, options)
-        errorCode = errorOf(answer)
+        const response = await this.#engine.attempt(type, body, to, options)
+        errorCode = errorOf(response)
         this.#noteResponse(errorCode, sentAtMs)
-        if (errorCode === ErrorCode.NONE) return { answer }
+        if (errorCode === ErrorCode.NONE) return { response }
       } catch (error) {
         if (this.#left) return 'again'
         if (!(error instanceof KafkaError) || !error.retriable) throw error
@@ -260,7 +260,7 @@ export class ClassicRebalancer {
       if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID || errorCode === ErrorCode.ILLEGAL_GENERATION)
         return 'as a new member'
       if (!isRetriable && !errorInfo(errorCode).retriable)
-        throw this.#refusal(errorCode, type.name.replace(/Request$/, ''))
+        throw this.#toError(errorCode, type.name.replace(/Request$/, ''))
       this.#engine.forget(to, errorCode)
       await this.#pause(backoffMs(retries, RETRY_MS, MAX_RETRY_MS))
       if (this.#left) return 'again'
@@ -268,18 +268,18 @@ export class ClassicRebalancer {
   }
 
   /** Returns false if the rebalance must begin again. If the group has removed this member, its work is lost. */
-  async #isDone(step: Step<unknown>): Promise<boolean> {
+  async #handleOutcome(step: StepOutcome<unknown>): Promise<boolean> {
     if (typeof step === 'object') return true
     if (step === 'as a new member') {
       // Drop the assignment first, because the group would accept any commit without a member id.
-      await this.#work.lost()
+      await this.#handler.lost()
       this.#memberId = ''
       this.#generation = -1
     }
     return false
   }
 
-  #refusal(errorCode: number, request: string): KafkaError {
+  #toError(errorCode: number, request: string): KafkaError {
     return brokerError(errorCode, ADVICE.get(errorCode) ?? null, {
       request: `${request} of group "${this.#options.groupId}"`,
     })

@@ -30,44 +30,44 @@ export class ConsumerHeartbeats implements Heartbeats {
   readonly #engine: Engine
   readonly #options: MembershipOptions
   /** The topics in the last acknowledged heartbeat. null after an error. */
-  #toldTopics: readonly string[] | null = null
-  #toldOwned: string | null = null
+  #sentTopics: readonly string[] | null = null
+  #sentOwned: string | null = null
 
   constructor(engine: Engine, options: MembershipOptions) {
     this.#engine = engine
     this.#options = options
   }
 
-  async send({ identity, topics, owned }: HeartbeatState, ask: SendToCoordinator): Promise<HeartbeatResult> {
+  async send({ identity, topics, owned }: HeartbeatState, sendRequest: SendToCoordinator): Promise<HeartbeatResult> {
     const { rebalanceTimeoutMs, clientRack } = this.#options
     const ownedById = this.#byId(owned)
     const ownedText = JSON.stringify(ownedById)
-    const everything = this.#toldOwned === null
+    const everything = this.#sentOwned === null
     const request = type.create({
       ...memberFields(identity),
       rackId: everything && clientRack !== '' ? clientRack : null,
       rebalanceTimeoutMs: everything ? rebalanceTimeoutMs : -1,
-      subscribedTopicNames: this.#toldTopics === topics ? null : [...topics],
-      topicPartitions: this.#toldOwned === ownedText ? null : ownedById,
+      subscribedTopicNames: this.#sentTopics === topics ? null : [...topics],
+      topicPartitions: this.#sentOwned === ownedText ? null : ownedById,
     })
-    const response = await ask(type, request)
+    const response = await sendRequest(type, request)
     if (response.errorCode !== ErrorCode.NONE) return { ...response, target: null }
-    this.#toldTopics = topics
-    this.#toldOwned = ownedText
+    this.#sentTopics = topics
+    this.#sentOwned = ownedText
     if (response.assignment === null) return { ...response, target: null }
-    const target = await this.#named(response.assignment.topicPartitions, topics)
+    const target = await this.#resolveTopicNames(response.assignment.topicPartitions, topics)
     const count = response.assignment.topicPartitions.reduce((sum, { partitions }) => sum + partitions.length, 0)
-    if (target.length < count) this.#toldOwned = null
+    if (target.length < count) this.#sentOwned = null
     return { ...response, target }
   }
 
   reset(): void {
-    this.#toldTopics = null
-    this.#toldOwned = null
+    this.#sentTopics = null
+    this.#sentOwned = null
   }
 
-  leave(identity: ConsumerGroupMetadata, ask: SendToCoordinator): Promise<unknown> {
-    return ask(type, type.create(memberFields(identity)))
+  leave(identity: ConsumerGroupMetadata, sendRequest: SendToCoordinator): Promise<unknown> {
+    return sendRequest(type, type.create(memberFields(identity)))
   }
 
   #byId(owned: readonly TopicPartition[]): { topicId: Uuid; partitions: number[]; unknownTags: null }[] {
@@ -81,7 +81,7 @@ export class ConsumerHeartbeats implements Heartbeats {
    * Adds the names of topics. Topics that are still unknown after a refresh are omitted. A later heartbeat contains
    * them again.
    */
-  async #named(
+  async #resolveTopicNames(
     assigned: readonly { readonly topicId: Uuid; readonly partitions: readonly number[] }[],
     topics: readonly string[],
   ): Promise<TopicPartition[]> {

@@ -55,7 +55,7 @@ export class ConsumerMember implements Membership {
   }
 
   start(): void {
-    this.#working = this.#work()
+    this.#working = this.#heartbeatLoop()
   }
 
   subscribe(topics: readonly string[]): void {
@@ -71,26 +71,26 @@ export class ConsumerMember implements Membership {
     await this.#working
     await this.#reconciled
     await this.#assignee.revoked(this.#assignee.owned)
-    await this.#sayGoodbye()
+    await this.#sendLeave()
   }
 
-  async #sayGoodbye(): Promise<void> {
+  async #sendLeave(): Promise<void> {
     if (!this.#mayBeMember) return
     const { groupId, groupInstanceId } = this.#options
-    const identity = { ...this.identity, generationId: groupInstanceId === null ? LEAVE : LEAVE_FOR_NOW }
-    const ask: SendToCoordinator = (type, request) =>
+    const identity = { ...this.identity, generationId: groupInstanceId === null ? LEAVE_EPOCH : STATIC_LEAVE_EPOCH }
+    const sendRequest: SendToCoordinator = (type, request) =>
       this.#engine.call(type, request, groupCoordinator(groupId), { totalTimeoutMs: LEAVE_TIMEOUT_MS })
     // Ignore errors. Without this request, the broker only has to wait until the session of this member expires.
-    await this.#heartbeats.leave(identity, ask).catch(() => {})
+    await this.#heartbeats.leave(identity, sendRequest).catch(() => {})
   }
 
-  async #work(): Promise<void> {
+  async #heartbeatLoop(): Promise<void> {
     const firstTry = this.#engine.world.clock.monotonic()
     let retries = 0
     try {
       while (!this.#left) {
         if (this.#failure !== null) throw this.#failure
-        const errorCode = await this.#beat()
+        const errorCode = await this.#heartbeat()
         if (errorCode === ErrorCode.NONE) {
           retries = 0
           continue
@@ -98,16 +98,16 @@ export class ConsumerMember implements Membership {
         if (this.#left) return
         const to = groupCoordinator(this.#options.groupId)
         this.#heartbeats.reset()
-        if (FORGOTTEN.has(errorCode)) {
-          await this.#forgotten()
+        if (FENCED_ERRORS.has(errorCode)) {
+          await this.#handleFenced()
           continue
         }
         // If a member crashes, its instance id stays in use until its session expires.
         const waited = this.#engine.world.clock.monotonic() - firstTry
-        const occupied = errorCode === ErrorCode.UNRELEASED_INSTANCE_ID && waited < OCCUPIED_MS
+        const occupied = errorCode === ErrorCode.UNRELEASED_INSTANCE_ID && waited < UNRELEASED_INSTANCE_TIMEOUT_MS
         // The coordinator is missing among the brokers while it is fenced.
         const retriable = errorInfo(errorCode).retriable || errorCode === ErrorCode.BROKER_NOT_AVAILABLE
-        if (!retriable && !occupied) throw this.#refusal(errorCode)
+        if (!retriable && !occupied) throw this.#toError(errorCode)
         this.#engine.forget(to, errorCode)
         await this.#pause(backoffMs(retries++, RETRY_MS, MAX_RETRY_MS))
       }
@@ -115,17 +115,17 @@ export class ConsumerMember implements Membership {
       this.#left = true
       await this.#reconciled
       await this.#assignee.lost(this.#assignee.owned)
-      await this.#sayGoodbye()
+      await this.#sendLeave()
       this.#assignee.failed(error as Error)
     }
   }
 
   /** Sends a heartbeat, and waits until the next one is due. Returns the error code of the response. */
-  async #beat(): Promise<number> {
+  async #heartbeat(): Promise<number> {
     const { groupId, lane } = this.#options
     const { owned } = this.#assignee
     const topics = this.#topics
-    const ask: SendToCoordinator = async (type, request) => {
+    const sendRequest: SendToCoordinator = async (type, request) => {
       const response = await this.#engine.attempt(type, request, groupCoordinator(groupId), {
         lane,
         errorOf: () => ErrorCode.NONE,
@@ -140,7 +140,7 @@ export class ConsumerMember implements Membership {
     // Even without a response, the broker may have accepted this member.
     this.#mayBeMember = true
     try {
-      response = await this.#heartbeats.send({ identity: this.identity, topics, owned }, ask)
+      response = await this.#heartbeats.send({ identity: this.identity, topics, owned }, sendRequest)
     } catch (error) {
       if (this.#left) return ErrorCode.NETWORK_EXCEPTION
       if (!(error instanceof KafkaError) || !error.retriable) throw error
@@ -166,11 +166,11 @@ export class ConsumerMember implements Membership {
     try {
       while (!this.#left) {
         const { owned } = this.#assignee
-        const wanted = new Set(this.#target.map(({ topic, partition }) => keyOf(topic, partition)))
+        const targetKeys = new Set(this.#target.map(({ topic, partition }) => keyOf(topic, partition)))
         const had = new Set(owned.map(({ topic, partition }) => keyOf(topic, partition)))
-        const gone = owned.filter(({ topic, partition }) => !wanted.has(keyOf(topic, partition)))
+        const revoked = owned.filter(({ topic, partition }) => !targetKeys.has(keyOf(topic, partition)))
         const added = this.#target.filter(({ topic, partition }) => !had.has(keyOf(topic, partition)))
-        if (gone.length > 0) await this.#assignee.revoked(gone)
+        if (revoked.length > 0) await this.#assignee.revoked(revoked)
         else if (added.length > 0) await this.#assignee.assigned(added)
         else return
         // Send a heartbeat now, because the broker waits for the new list of partitions.
@@ -184,7 +184,7 @@ export class ConsumerMember implements Membership {
     }
   }
 
-  async #forgotten(): Promise<void> {
+  async #handleFenced(): Promise<void> {
     this.#target = []
     const { owned } = this.#assignee
     await this.#assignee.lost(owned)
@@ -193,7 +193,7 @@ export class ConsumerMember implements Membership {
     this.#mayBeMember = false
   }
 
-  #refusal(errorCode: number): KafkaError {
+  #toError(errorCode: number): KafkaError {
     return brokerError(errorCode, this.#errorMessage, {
       request: `${this.#heartbeats.name} of group "${this.#options.groupId}"`,
     })
@@ -205,12 +205,12 @@ export class ConsumerMember implements Membership {
   }
 }
 
-const LEAVE = -1
+const LEAVE_EPOCH = -1
 /** The epoch with which a static member leaves temporarily. */
-const LEAVE_FOR_NOW = -2
+const STATIC_LEAVE_EPOCH = -2
 const RETRY_MS = 100
 const MAX_RETRY_MS = 1000
-const OCCUPIED_MS = 90_000
+const UNRELEASED_INSTANCE_TIMEOUT_MS = 90_000
 const LEAVE_TIMEOUT_MS = 2000
 /** After these errors, the broker has removed this member. It must rejoin. */
-const FORGOTTEN: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])
+const FENCED_ERRORS: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])

@@ -122,8 +122,10 @@ export async function commitOffsets(
   const response = await engine.call(OffsetCommitRequestType, body, groupCoordinator(groupId), {
     ...(body.topics.some(({ topicId }) => topicId === ZERO_UUID) ? BY_NAME : {}),
     ...(totalTimeoutMs === undefined ? {} : { totalTimeoutMs }),
-    errorOf: ({ topics: answered }) => {
-      const first = answered.flatMap(({ partitions }) => partitions).find(({ errorCode }) => WHOLE.has(errorCode))
+    errorOf: ({ topics: results }) => {
+      const first = results
+        .flatMap(({ partitions }) => partitions)
+        .find(({ errorCode }) => REQUEST_LEVEL_ERRORS.has(errorCode))
       return first?.errorCode ?? ErrorCode.NONE
     },
   })
@@ -138,7 +140,7 @@ export async function commitOffsets(
 }
 
 /** Retriable errors of the whole request. After them, the engine repeats it. */
-const WHOLE: ReadonlySet<number> = new Set([
+const REQUEST_LEVEL_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_COORDINATOR,
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,

@@ -30,11 +30,11 @@ export class GroupSession implements Assignee {
   #joined: Promise<void> | null = null
   #topics: readonly string[] = []
   /** Revoked partitions whose records are still being processed. */
-  #leftovers: { readonly partition: AssignedPartition; readonly identity: ConsumerGroupMetadata }[] = []
+  #revokedInProgress: { readonly partition: AssignedPartition; readonly identity: ConsumerGroupMetadata }[] = []
   #closed = false
   #commitTimer: Timer | null = null
   #topicsTimer: Timer | null = null
-  readonly #watch: PollTimer
+  readonly #pollTimer: PollTimer
   readonly #starts: GroupStarts
   /** `close` calls these functions. */
   readonly #onClose = new Set<() => void>()
@@ -55,8 +55,8 @@ export class GroupSession implements Assignee {
     this.#feed = feed
     this.#starts = new GroupStarts(engine, fetch)
     const { clock } = engine.world
-    this.#watch = new PollTimer(clock, settings.maxPollIntervalMs, fetcher.partitions, (partition) => {
-      this.#hung(partition).catch((error: unknown) => this.failed(error as Error))
+    this.#pollTimer = new PollTimer(clock, settings.maxPollIntervalMs, fetcher.partitions, (partition) => {
+      this.#onPollTimeout(partition).catch((error: unknown) => this.failed(error as Error))
     })
   }
 
@@ -70,26 +70,26 @@ export class GroupSession implements Assignee {
    * identity under which they were delivered, so that the group rejects their offsets.
    */
   get metadata(): ConsumerGroupMetadata {
-    this.#leftovers = this.#leftovers.filter(({ partition }) => partition.isInUse)
-    return this.#leftovers[0]?.identity ?? this.identity
+    this.#revokedInProgress = this.#revokedInProgress.filter(({ partition }) => partition.isInUse)
+    return this.#revokedInProgress[0]?.identity ?? this.identity
   }
 
   get owned(): readonly TopicPartition[] {
     return Array.from(this.#fetcher.partitions.values(), ({ topic, partition }) => ({ topic, partition }))
   }
 
-  /** Joins the group. `topicsNow` returns the current topics, because new topics may match a pattern. */
-  join(topicsNow: () => Promise<readonly string[]>): Promise<void> {
-    this.#joined ??= this.#join(topicsNow).catch((error: unknown) => {
+  /** Joins the group. `resolveTopics` returns the current topics, because new topics may match a pattern. */
+  join(resolveTopics: () => Promise<readonly string[]>): Promise<void> {
+    this.#joined ??= this.#join(resolveTopics).catch((error: unknown) => {
       this.#joined = null
       throw error
     })
     return this.#joined
   }
 
-  async #join(topicsNow: () => Promise<readonly string[]>): Promise<void> {
-    const topics = await topicsNow()
-    await this.#starts.noteTopics(topics)
+  async #join(resolveTopics: () => Promise<readonly string[]>): Promise<void> {
+    const topics = await resolveTopics()
+    await this.#starts.recordInitialTopics(topics)
     if (this.#closed) return
     const { groupId, protocol, streamsGroup } = this.#settings
     const serves = streamsGroup === null ? servesConsumerProtocol : servesStreamsProtocol
@@ -97,8 +97,8 @@ export class GroupSession implements Assignee {
     if (this.#closed) return
     this.#topics = topics
     this.#start(isNew)
-    this.#follow(topicsNow, topics)
-    this.commitRegularly()
+    this.#watchTopics(resolveTopics, topics)
+    this.startAutoCommit()
   }
 
   #start(isNew: boolean): void {
@@ -110,14 +110,14 @@ export class GroupSession implements Assignee {
       ? new ConsumerMember(this.#engine, options, this.#topics, this, heartbeats)
       : new ClassicMember(this.#engine, options, this.#topics, this.#settings.assignors, this)
     this.#membership.start()
-    this.#watch.start()
+    this.#pollTimer.start()
   }
 
   /** Leaves the group after `maxPollIntervalMs` is exceeded, and rejoins when the handler returns. */
-  async #hung({ topic, partition }: AssignedPartition): Promise<void> {
+  async #onPollTimeout({ topic, partition }: AssignedPartition): Promise<void> {
     const membership = this.#membership
     if (membership === null || this.#closed) return
-    this.#watch.stop()
+    this.#pollTimer.stop()
     const { identity } = membership
     this.#membership = null
     const { groupId, maxPollIntervalMs } = this.#settings
@@ -125,10 +125,10 @@ export class GroupSession implements Assignee {
       `this consumer leaves its group, because it has processed the same records for longer than ${maxPollIntervalMs} ms. Other members get its partitions. ` +
       'Find out why it takes so long, or raise `maxPollIntervalMs`'
     this.#engine.world.logger.log('error', message, { groupId, topic, partition })
-    const going = [...this.#fetcher.partitions.values()]
+    const removed = [...this.#fetcher.partitions.values()]
     await this.#drop(this.owned, identity)
     await membership.leave()
-    while (!this.#closed && (await this.#feed.settle(going, SETTLE_MS)));
+    while (!this.#closed && (await this.#feed.settle(removed, SETTLE_MS)));
     if (!this.#closed && !this.#feed.stopped) this.#start(membership instanceof ConsumerMember)
   }
 
@@ -138,7 +138,7 @@ export class GroupSession implements Assignee {
     for (const run of this.#onClose) run()
     this.#topicsTimer?.cancel()
     this.#commitTimer?.cancel()
-    this.#watch.stop()
+    this.#pollTimer.stop()
     if (this.#membership === null) return await this.revoked(this.owned)
     if (this.#settings.autoCommit) await this.#commitBeforeLeaving()
     // The membership may have failed meanwhile.
@@ -180,7 +180,7 @@ export class GroupSession implements Assignee {
   }
 
   async assigned(partitions: readonly TopicPartition[]): Promise<void> {
-    await this.read(partitions, () => this.#hook(this.#settings.hooks.onPartitionsAssigned?.(partitions)))
+    await this.read(partitions, () => this.#awaitCallback(this.#settings.hooks.onPartitionsAssigned?.(partitions)))
   }
 
   unsubscribed(assigned: readonly string[], subscribed: readonly string[]): void {
@@ -196,14 +196,18 @@ export class GroupSession implements Assignee {
     const topics = partitions.map(({ topic }) => topic)
     const fresh = topics.length === 0 ? null : this.#engine.refresh(topics)
     const [committed] = await Promise.all([this.committed(partitions), fresh])
-    const added = partitions.map((place, i) => {
-      const assigned = this.#starts.open(place, committed[i]!, former.get(keyOf(place.topic, place.partition)))
+    const added = partitions.map((topicPartition, i) => {
+      const assigned = this.#starts.open(
+        topicPartition,
+        committed[i]!,
+        former.get(keyOf(topicPartition.topic, topicPartition.partition)),
+      )
       assigned.withheld = true
       this.#fetcher.add(assigned)
       return assigned
     })
     // Commit now, because the next record may outlast the session, too.
-    if (former.size > 0) await this.#commitProcessed(added).catch((error: unknown) => this.#notCommitted(error))
+    if (former.size > 0) await this.#commitProcessed(added).catch((error: unknown) => this.#logCommitFailure(error))
     await ready()
     for (const assigned of added) assigned.withheld = this.#feed.stopped
     this.#fetcher.wake()
@@ -211,14 +215,14 @@ export class GroupSession implements Assignee {
 
   async revoked(partitions: readonly TopicPartition[]): Promise<void> {
     if (partitions.length === 0) return
-    const going = this.#find(partitions)
+    const removed = this.#find(partitions)
     // The remaining time is for the commit and for the application.
-    const late = await this.#feed.settle(going, this.#hasWaited ? 0 : 0.8 * this.#settings.rebalanceTimeoutMs)
+    const late = await this.#feed.settle(removed, this.#hasWaited ? 0 : 0.8 * this.#settings.rebalanceTimeoutMs)
     if (late) this.#log('warn', 'records are still being processed, and another member will process them again')
     if (this.#settings.autoCommit)
-      await this.#commitProcessed(going).catch((error: unknown) => this.#notCommitted(error))
-    await this.#hook(this.#settings.hooks.onPartitionsRevoked?.(partitions))
-    this.#remove(going, this.identity)
+      await this.#commitProcessed(removed).catch((error: unknown) => this.#logCommitFailure(error))
+    await this.#awaitCallback(this.#settings.hooks.onPartitionsRevoked?.(partitions))
+    this.#remove(removed, this.identity)
   }
 
   async lost(partitions: readonly TopicPartition[]): Promise<void> {
@@ -235,15 +239,15 @@ export class GroupSession implements Assignee {
   }
 
   async #drop(partitions: readonly TopicPartition[], identity: ConsumerGroupMetadata): Promise<void> {
-    const going = this.#find(partitions)
+    const removed = this.#find(partitions)
     // Without `autoCommit`, a processed record is not final: it may be part of a transaction that is now aborted.
-    if (this.#settings.autoCommit) this.#starts.noteLost(going, this.#settings.maxPollIntervalMs + SETTLE_MS)
-    this.#remove(going, identity)
-    if (partitions.length > 0) await this.#hook(this.#settings.hooks.onPartitionsLost?.(partitions))
+    if (this.#settings.autoCommit) this.#starts.rememberLost(removed, this.#settings.maxPollIntervalMs + SETTLE_MS)
+    this.#remove(removed, identity)
+    if (partitions.length > 0) await this.#awaitCallback(this.#settings.hooks.onPartitionsLost?.(partitions))
   }
 
   /** Waits for the application. After `close` the wait has a limit, because this code may itself wait for `close`. */
-  async #hook(result: unknown): Promise<void> {
+  async #awaitCallback(result: unknown): Promise<void> {
     if (result === undefined) return
     const { clock } = this.#engine.world
     const work = Promise.resolve(result)
@@ -281,14 +285,14 @@ export class GroupSession implements Assignee {
     }
     this.#membership = null
     this.#joined = null
-    this.#watch.stop()
+    this.#pollTimer.stop()
     this.#topicsTimer?.cancel()
     this.#fetcher.fail(error)
   }
 
   #remove(partitions: readonly AssignedPartition[], identity: ConsumerGroupMetadata): void {
     for (const partition of partitions) {
-      if (partition.isInUse) this.#leftovers.push({ partition, identity })
+      if (partition.isInUse) this.#revokedInProgress.push({ partition, identity })
       this.#fetcher.remove(partition)
     }
   }
@@ -329,35 +333,35 @@ export class GroupSession implements Assignee {
     }
   }
 
-  commitRegularly(): void {
+  startAutoCommit(): void {
     const { autoCommit, autoCommitIntervalMs } = this.#settings
     if (!autoCommit || this.#closed || this.#commitTimer !== null) return
     this.#commitTimer = this.#engine.world.clock.schedule(autoCommitIntervalMs, () => {
       this.#commitProcessed([...this.#fetcher.partitions.values()])
-        .catch((error: unknown) => this.#notCommitted(error))
+        .catch((error: unknown) => this.#logCommitFailure(error))
         .finally(() => {
           this.#commitTimer = null
-          this.commitRegularly()
+          this.startAutoCommit()
         })
     })
   }
 
-  #follow(topicsNow: () => Promise<readonly string[]>, before: readonly string[]): void {
+  #watchTopics(resolveTopics: () => Promise<readonly string[]>, before: readonly string[]): void {
     const { metadataMaxAgeMs = DEFAULT_METADATA_MAX_AGE_MS } = this.#engine.options
     this.#topicsTimer = this.#engine.world.clock.schedule(metadataMaxAgeMs, () => {
-      topicsNow()
+      resolveTopics()
         .catch(() => before)
         .then((topics) => {
           if (this.#joined === null || this.#feed.stopped) return
           if (topics.join() !== before.join()) this.#membership?.subscribe(topics)
           this.#topics = topics
-          this.#follow(topicsNow, topics)
+          this.#watchTopics(resolveTopics, topics)
         })
         .catch((error: unknown) => this.failed(error as Error))
     })
   }
 
-  #notCommitted(error: unknown): void {
+  #logCommitFailure(error: unknown): void {
     const reason = error instanceof Error ? error.message : String(error)
     // This is only temporary if the group is rebalancing. The next commit includes the same records.
     const level = isNotMember(error) ? 'info' : 'warn'

@@ -21,14 +21,14 @@ export class GroupStarts {
   }
 
   /** Call before the consumer joins. */
-  async noteTopics(topics: readonly string[]): Promise<void> {
+  async recordInitialTopics(topics: readonly string[]): Promise<void> {
     if (this.#first !== null) return
     await this.#engine.refresh(topics)
     this.#first = new Map(topics.map((name) => [name, this.#engine.metadata.topic(name)]))
   }
 
   /** Keeps the progress in these partitions for `keepMs`, in case this member gets them back. */
-  noteLost(partitions: readonly AssignedPartition[], keepMs: number): void {
+  rememberLost(partitions: readonly AssignedPartition[], keepMs: number): void {
     const until = this.#engine.world.clock.monotonic() + keepMs
     for (const assigned of partitions) this.#lost.set(assigned.key, { assigned, until })
   }

@@ -26,11 +26,11 @@ export interface Heartbeats {
   /** The name of the request, for errors. */
   readonly name: string
   /** The first heartbeat contains all fields. The others contain only changes. */
-  send(beat: HeartbeatState, ask: SendToCoordinator): Promise<HeartbeatResult>
+  send(state: HeartbeatState, sendRequest: SendToCoordinator): Promise<HeartbeatResult>
   /** Call after an error. Then the next heartbeat contains all fields. */
   reset(): void
   /** `generationId` holds the special epoch for leaving the group. */
-  leave(identity: ConsumerGroupMetadata, ask: SendToCoordinator): Promise<unknown>
+  leave(identity: ConsumerGroupMetadata, sendRequest: SendToCoordinator): Promise<unknown>
 }
 
 /** Returns the fields that all heartbeats have. */

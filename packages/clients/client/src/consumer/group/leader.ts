@@ -10,7 +10,7 @@ export class GroupLeader {
   readonly #engine: Engine
   readonly #assignors: readonly PartitionAssignor[]
   readonly #onNewPartitions: () => void
-  #unfollow: () => void = () => {}
+  #unsubscribeMetadata: () => void = () => {}
   #timer: Timer | null = null
 
   /** Calls `onNewPartitions` when the number of partitions has changed, so that the assignment is out of date. */
@@ -22,8 +22,8 @@ export class GroupLeader {
 
   stop(): void {
     this.#timer?.cancel()
-    this.#unfollow()
-    this.#unfollow = () => {}
+    this.#unsubscribeMetadata()
+    this.#unsubscribeMetadata = () => {}
   }
 
   async assign(response: JoinGroupResponse): Promise<SyncGroupRequest['assignments']> {
@@ -43,13 +43,13 @@ export class GroupLeader {
     const topics = [...new Set(members.flatMap((member) => member.topics))]
     await this.#engine.refresh(topics)
     const partitions = this.#count(topics)
-    this.#unfollow = this.#engine.metadata.onChange(() => {
+    this.#unsubscribeMetadata = this.#engine.metadata.onChange(() => {
       const now = this.#count(topics)
       if (topics.every((topic) => now.get(topic) === partitions.get(topic))) return
       this.stop()
       this.#onNewPartitions()
     })
-    if (partitions.size < topics.length) this.#lookFor(topics, 0)
+    if (partitions.size < topics.length) this.#pollMissingTopics(topics, 0)
     // A static leader has restarted within its session timeout. The assignment of the group stays the same (KIP-814).
     if (response.skipAssignment) return []
     const shares = await assignor.assign(members, partitions)
@@ -62,9 +62,9 @@ export class GroupLeader {
   }
 
   /** Nobody fetches from a missing topic, so nothing else would notice soon that it was created. */
-  #lookFor(topics: readonly string[], attempts: number): void {
+  #pollMissingTopics(topics: readonly string[], attempts: number): void {
     this.#timer = this.#engine.world.clock.schedule(backoffMs(attempts, POLL_INTERVAL_MS, MAX_POLL_INTERVAL_MS), () => {
-      this.#lookFor(topics, attempts + 1)
+      this.#pollMissingTopics(topics, attempts + 1)
       this.#engine.refresh(topics).catch(() => {})
     })
   }

@@ -1,5 +1,5 @@
 import type { TopicPartition } from '../../engine/call-leaders.ts'
-import { inOrder, type PartitionAssignor } from './assignor.ts'
+import { type PartitionAssignor, sortMembers } from './assignor.ts'
 
 /**
  * For each topic, every member gets a range of partitions. Partitions with the same number in different topics go to
@@ -10,7 +10,7 @@ export const range: PartitionAssignor = {
   assign(members, partitions) {
     const shares = new Map<string, TopicPartition[]>(members.map(({ memberId }) => [memberId, []]))
     for (const [topic, count] of partitions) {
-      const readers = inOrder(members).filter(({ topics }) => topics.includes(topic))
+      const readers = sortMembers(members).filter(({ topics }) => topics.includes(topic))
       let next = 0
       for (const [i, { memberId }] of readers.entries()) {
         const share = Math.floor(count / readers.length) + (i < count % readers.length ? 1 : 0)

@@ -1,10 +1,10 @@
 import type { TopicPartition } from '../../engine/call-leaders.ts'
-import { allPartitions, compare, type GroupMemberInfo, inOrder, type PartitionAssignor } from './assignor.ts'
+import { allPartitions, compare, type GroupMemberInfo, type PartitionAssignor, sortMembers } from './assignor.ts'
 
 /** Assigns the partitions of all topics to the members in turn. */
 export const roundRobin: PartitionAssignor = {
   name: 'roundrobin',
-  assign: (members, partitions) => dealOut(inOrder(members), partitions),
+  assign: (members, partitions) => assignRoundRobin(sortMembers(members), partitions),
 }
 
 /**
@@ -15,13 +15,13 @@ export const kafkaJsRoundRobin: PartitionAssignor = {
   name: 'RoundRobinAssigner',
   subscriptionVersion: 0,
   assign: (members, partitions) =>
-    dealOut(
+    assignRoundRobin(
       [...members].sort((a, b) => compare(a.memberId, b.memberId)),
       partitions,
     ),
 }
 
-function dealOut(
+function assignRoundRobin(
   members: readonly GroupMemberInfo[],
   partitions: ReadonlyMap<string, number>,
 ): Map<string, TopicPartition[]> {

@@ -1,6 +1,6 @@
 import { assignBalanced } from '@ottla/base'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
-import { allPartitions, type GroupMemberInfo, inOrder, type PartitionAssignor } from './assignor.ts'
+import { allPartitions, type GroupMemberInfo, type PartitionAssignor, sortMembers } from './assignor.ts'
 import { readStickyData, stickyData } from './sticky-data.ts'
 
 /**
@@ -10,7 +10,7 @@ import { readStickyData, stickyData } from './sticky-data.ts'
 export const sticky: PartitionAssignor = {
   name: 'sticky',
   userData: stickyData,
-  assign: (members, partitions) => distribute(members.map(withRemembered), partitions).shares,
+  assign: (members, partitions) => distribute(members.map(withPreviousAssignment), partitions).assignments,
 }
 
 /** Like `sticky`, but members continue to read during a rebalance. They stop only for partitions that move. */
@@ -27,20 +27,20 @@ export const cooperativeSticky: PartitionAssignor = {
       const { userData, generation } = member
       return generation < 0 && userData?.length === 4 ? { ...member, generation: userData.readInt32BE(0) } : member
     })
-    const { shares, owners } = distribute(known, partitions)
+    const { assignments, owners } = distribute(known, partitions)
     // Omit partitions that another member still reads. They get their new owner in the next rebalance.
-    for (const [memberId, share] of shares) {
-      shares.set(
+    for (const [memberId, assignment] of assignments) {
+      assignments.set(
         memberId,
-        share.filter((partition) => (owners.get(nameOf(partition)) ?? memberId) === memberId),
+        assignment.filter((partition) => (owners.get(nameOf(partition)) ?? memberId) === memberId),
       )
     }
-    return shares
+    return assignments
   },
 }
 
 interface Distribution {
-  readonly shares: Map<string, TopicPartition[]>
+  readonly assignments: Map<string, TopicPartition[]>
   /** The member that currently reads each partition. */
   readonly owners: ReadonlyMap<string, string>
 }
@@ -49,7 +49,7 @@ interface Distribution {
  * Members with the sticky assignor own no partitions during a rebalance. Their previous partitions are in their user
  * data.
  */
-function withRemembered(member: GroupMemberInfo): GroupMemberInfo {
+function withPreviousAssignment(member: GroupMemberInfo): GroupMemberInfo {
   const remembered = member.owned.length === 0 ? readStickyData(member.userData) : null
   return remembered === null ? member : { ...member, ...remembered }
 }
@@ -57,7 +57,7 @@ function withRemembered(member: GroupMemberInfo): GroupMemberInfo {
 function distribute(members: readonly GroupMemberInfo[], partitions: ReadonlyMap<string, number>): Distribution {
   const all = allPartitions(members, partitions)
   const owners = currentOwners(members, partitions)
-  const sorted = inOrder(members)
+  const sorted = sortMembers(members)
   const numbers = new Map(sorted.map(({ memberId }, i) => [memberId, i]))
   const readers = new Map<string, number[]>()
   for (const topic of new Set(all.map(({ topic }) => topic))) {
@@ -67,14 +67,14 @@ function distribute(members: readonly GroupMemberInfo[], partitions: ReadonlyMap
     )
   }
   const items = all.map((partition) => ({
-    takers: readers.get(partition.topic)!,
+    candidates: readers.get(partition.topic)!,
     owner: numbers.get(owners.get(nameOf(partition)) ?? '') ?? -1,
   }))
-  const shares = new Map<string, TopicPartition[]>(sorted.map(({ memberId }) => [memberId, []]))
-  for (const [i, taker] of assignBalanced(items, sorted.length).entries()) {
-    shares.get(sorted[taker]!.memberId)!.push(all[i]!)
+  const assignments = new Map<string, TopicPartition[]>(sorted.map(({ memberId }) => [memberId, []]))
+  for (const [i, assignee] of assignBalanced(items, sorted.length).entries()) {
+    assignments.get(sorted[assignee]!.memberId)!.push(all[i]!)
   }
-  return { shares, owners }
+  return { assignments, owners }
 }
 
 /**

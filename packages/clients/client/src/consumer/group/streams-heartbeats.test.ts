@@ -22,10 +22,10 @@ test('a member gets its tasks even if the response with them is lost', async () 
   const options = { rebalanceTimeoutMs: 60_000, clientRack: '' } as MembershipOptions
   const group = { subtopologies: [subtopology], processId: 'one', userEndpoint: null, onStandbyTasks: () => {} }
   const heartbeats = new StreamsHeartbeats(kafka.engine, options, group)
-  const ask: SendToCoordinator = (type, request) => kafka.engine.call(type, request, groupCoordinator('app'))
+  const sendRequest: SendToCoordinator = (type, request) => kafka.engine.call(type, request, groupCoordinator('app'))
   const identity = { groupId: 'app', memberId: 'member', generationId: 0, groupInstanceId: null }
   const beat = async (): Promise<unknown> => {
-    const { memberEpoch, target } = await heartbeats.send({ identity, topics: ['orders'], owned: [] }, ask)
+    const { memberEpoch, target } = await heartbeats.send({ identity, topics: ['orders'], owned: [] }, sendRequest)
     identity.generationId = memberEpoch
     return target
   }

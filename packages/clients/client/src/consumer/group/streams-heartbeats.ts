@@ -44,8 +44,8 @@ export async function servesStreamsProtocol(engine: Engine, groupId: string): Pr
  */
 const FATAL_STATUSES: ReadonlySet<number> = new Set([0, 2, 4])
 /** The heartbeat interval while the group is not ready or a new member has no tasks. */
-const SOON_MS = 200
-const EAGER_BEATS = 25
+const FAST_HEARTBEAT_MS = 200
+const MAX_FAST_HEARTBEATS = 25
 
 /**
  * The messages of KIP-1071. The broker assigns tasks. A task reads the same partition of all topics of a sub-topology.
@@ -60,8 +60,8 @@ export class StreamsHeartbeats implements Heartbeats {
   #standby: Tasks = []
   #warmup: Tasks = []
   #endpointEpoch = 0
-  #told: string | null = null
-  #beatsWithoutTasks = 0
+  #sentTasks: string | null = null
+  #heartbeatsWithoutTasks = 0
   /** The broker sends each assignment only once, so it may be in a response that was lost. */
   #mayHaveMissed = false
 
@@ -77,45 +77,46 @@ export class StreamsHeartbeats implements Heartbeats {
     )
   }
 
-  async send({ identity, owned }: HeartbeatState, ask: SendToCoordinator): Promise<HeartbeatResult> {
+  async send({ identity, owned }: HeartbeatState, sendRequest: SendToCoordinator): Promise<HeartbeatResult> {
     const isJoining = identity.generationId === 0
-    if (isJoining) this.#keepCopies([], [])
+    if (isJoining) this.#setStandbyTasks([], [])
     const tasks = { activeTasks: this.#tasksOf(owned), standbyTasks: this.#standby, warmupTasks: this.#warmup }
     const text = JSON.stringify(tasks)
     const request = type.create({
       ...memberFields(identity),
       endpointInformationEpoch: this.#endpointEpoch,
-      ...((isJoining || text !== this.#told) && tasks),
+      ...((isJoining || text !== this.#sentTasks) && tasks),
       ...(isJoining && this.#joinFields()),
     })
-    const response = await ask(type, request)
+    const response = await sendRequest(type, request)
     if (response.errorCode !== ErrorCode.NONE) return { ...response, target: null }
-    this.#told = text
+    this.#sentTasks = text
     this.#endpointEpoch = response.endpointInformationEpoch
     const fatal = response.status?.find(({ statusCode }) => FATAL_STATUSES.has(statusCode))
     if (fatal !== undefined) {
       throw new KafkaError('INVALID_ARGUMENT', `the group "${identity.groupId}" cannot work: ${fatal.statusDetail}`)
     }
-    const assigned = response.activeTasks === null && this.#mayHaveMissed ? await lookUp(identity, ask) : response
+    const assigned =
+      response.activeTasks === null && this.#mayHaveMissed ? await describeAssignment(identity, sendRequest) : response
     const { activeTasks, standbyTasks, warmupTasks } = assigned
     if (activeTasks !== null) this.#mayHaveMissed = false
-    if (activeTasks !== null) this.#keepCopies(standbyTasks ?? [], warmupTasks ?? [])
-    const isWaiting = owned.length === 0 && this.#beatsWithoutTasks++ < EAGER_BEATS
+    if (activeTasks !== null) this.#setStandbyTasks(standbyTasks ?? [], warmupTasks ?? [])
+    const isWaiting = owned.length === 0 && this.#heartbeatsWithoutTasks++ < MAX_FAST_HEARTBEATS
     // After a change, the broker waits for this member to report its standby tasks.
     const heartbeatIntervalMs = Math.min(
       response.heartbeatIntervalMs,
-      isWaiting || activeTasks !== null ? SOON_MS : Infinity,
+      isWaiting || activeTasks !== null ? FAST_HEARTBEAT_MS : Infinity,
     )
     return { ...response, heartbeatIntervalMs, target: activeTasks && (await this.#partitionsOf(activeTasks)) }
   }
 
   reset(): void {
-    this.#told = null
+    this.#sentTasks = null
     this.#mayHaveMissed = true
   }
 
-  leave(identity: ConsumerGroupMetadata, ask: SendToCoordinator): Promise<unknown> {
-    return ask(type, type.create(memberFields(identity)))
+  leave(identity: ConsumerGroupMetadata, sendRequest: SendToCoordinator): Promise<unknown> {
+    return sendRequest(type, type.create(memberFields(identity)))
   }
 
   #joinFields(): Partial<StreamsGroupHeartbeatRequest> {
@@ -131,7 +132,7 @@ export class StreamsHeartbeats implements Heartbeats {
     }
   }
 
-  #keepCopies(standby: Tasks, warmup: Tasks): void {
+  #setStandbyTasks(standby: Tasks, warmup: Tasks): void {
     this.#standby = standby
     this.#warmup = warmup
     const all = [...standby, ...warmup]
@@ -152,25 +153,26 @@ export class StreamsHeartbeats implements Heartbeats {
 
   async #partitionsOf(tasks: Tasks): Promise<TopicPartition[]> {
     const countOf = (topic: string): number => this.#engine.metadata.topic(topic)?.partitions.length ?? 0
-    const wanted = tasks.flatMap(({ subtopologyId, partitions }) =>
+    const candidates = tasks.flatMap(({ subtopologyId, partitions }) =>
       (this.#topics.get(subtopologyId) ?? []).flatMap((topic) => partitions.map((partition) => ({ topic, partition }))),
     )
     // A topic may have fewer partitions than the task's other topics, or the metadata may be stale.
-    const unsure = wanted.filter(({ topic, partition }) => partition >= countOf(topic))
-    if (unsure.length > 0) await this.#engine.refresh([...new Set(unsure.map(({ topic }) => topic))])
-    return wanted.filter(({ topic, partition }) => partition < countOf(topic))
+    const unknownPartitions = candidates.filter(({ topic, partition }) => partition >= countOf(topic))
+    if (unknownPartitions.length > 0)
+      await this.#engine.refresh([...new Set(unknownPartitions.map(({ topic }) => topic))])
+    return candidates.filter(({ topic, partition }) => partition < countOf(topic))
   }
 }
 
 /**
  * Reads the assignment of a member from the description of its group. All lists are null if that is not possible now.
  */
-async function lookUp(
+async function describeAssignment(
   { groupId, memberId }: ConsumerGroupMetadata,
-  ask: SendToCoordinator,
+  sendRequest: SendToCoordinator,
 ): Promise<Record<'activeTasks' | 'standbyTasks' | 'warmupTasks', Tasks | null>> {
   const describe = StreamsGroupDescribeRequestType
-  const { groups } = await ask(describe, describe.create({ groupIds: [groupId] }))
+  const { groups } = await sendRequest(describe, describe.create({ groupIds: [groupId] }))
   const member = groups[0]?.members.find((one) => one.memberId === memberId)
   return member?.assignment ?? { activeTasks: null, standbyTasks: null, warmupTasks: null }
 }

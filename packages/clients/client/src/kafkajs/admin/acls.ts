@@ -5,7 +5,7 @@ import type { Engine } from '../../engine/engine.ts'
 import { brokerError } from '../../errors.ts'
 import { AclOperationTypes, AclPermissionTypes, AclResourceTypes, ResourcePatternTypes } from '../constants.ts'
 import type { Acl, AclEntry, AclFilter, DeleteAclResponse, DescribeAclResponse } from '../types/admin.ts'
-import { checkFilled, checkNumber, invalid } from './check.ts'
+import { checkNotEmpty, checkNumber, invalid } from './check.ts'
 
 export async function describeAcls(engine: Engine, filter: AclFilter): Promise<DescribeAclResponse> {
   for (const name of NAMES) {
@@ -39,11 +39,11 @@ export async function createAcls(engine: Engine, { acl }: { acl: AclEntry[] }): 
 
 export async function deleteAcls(engine: Engine, { filters }: { filters: AclFilter[] }): Promise<DeleteAclResponse> {
   checkAcls('ACL Filter', filters)
-  const wanted = filters.map((filter) => {
+  const requested = filters.map((filter) => {
     const { resourceTypeFilter, resourceNameFilter, patternTypeFilter, ...rest } = filterOf(filter)
     return { resourceTypeFilter, resourceNameFilter, patternTypeFilter, ...rest, unknownTags: null }
   })
-  const body = DeleteAclsRequestType.create({ filters: wanted })
+  const body = DeleteAclsRequestType.create({ filters: requested })
   const { filterResults } = await engine.call(DeleteAclsRequestType, body, controller, {
     errorOf: (response) => notController(response.filterResults),
   })
@@ -78,7 +78,7 @@ function filterOf(filter: AclFilter) {
 }
 
 function checkAcls(what: 'ACL' | 'ACL Filter', entries: readonly AclFilter[]): void {
-  checkFilled(what, entries)
+  checkNotEmpty(what, entries)
   for (const name of NAMES) {
     if (entries.every((entry) => isText(entry[name], what === 'ACL Filter'))) continue
     throw invalid(`Invalid ${what} array, the ${name}s have to be a valid string`)

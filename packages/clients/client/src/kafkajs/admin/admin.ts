@@ -27,7 +27,7 @@ const EVENTS: AdminEvents = {
 }
 
 /** The KafkaJS admin throws the broker's error itself, whereas its producer and consumer wrap it in a retry error. */
-function throwRefusal(error: Error): never {
+function throwBrokerError(error: Error): never {
   throw error instanceof KafkaJSNumberOfRetriesExceeded && error.cause instanceof KafkaJSProtocolError
     ? error.cause
     : error
@@ -39,7 +39,7 @@ export function createAdmin(config: KafkaConfig, logger: Logger, { retry }: Admi
   const call =
     <Args extends readonly unknown[], Result>(work: (engine: Engine, ...args: Args) => Promise<Result>) =>
     (...args: Args): Promise<Result> =>
-      client.run((engine) => work(engine, ...args)).catch(throwRefusal)
+      client.run((engine) => work(engine, ...args)).catch(throwBrokerError)
   return {
     events: EVENTS,
     on: (name, listener) => client.events.on(name, listener as (event: unknown) => void),

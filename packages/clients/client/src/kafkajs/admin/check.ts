@@ -11,7 +11,7 @@ export function checkArray(what: string, items: unknown): void {
   if (!Array.isArray(items)) throw invalid(`Invalid ${what} array ${String(items)}`)
 }
 
-export function checkFilled(what: string, items: readonly unknown[]): void {
+export function checkNotEmpty(what: string, items: readonly unknown[]): void {
   checkArray(what, items)
   if (items.length === 0) throw invalid(`Empty ${what} array`)
 }

@@ -19,7 +19,7 @@ export async function describeConfigs(
         ],
         includeSynonyms,
       })
-      const to = placeOf(type, name, anyBroker)
+      const to = destinationOf(type, name, anyBroker)
       const { results } = await engine.call(DescribeConfigsRequestType, body, to)
       return results.map(({ errorCode, errorMessage, resourceType, resourceName, configs }) => {
         if (errorCode !== ErrorCode.NONE) throw brokerError(errorCode, errorMessage, { request: 'DescribeConfigs' })
@@ -60,7 +60,7 @@ export async function alterConfigs(
       const configs = configEntries.map((entry) => ({ name: entry.name, value: entry.value, unknownTags: null }))
       const one = { resourceType: type, resourceName: name, configs, unknownTags: null }
       const body = AlterConfigsRequestType.create({ resources: [one], validateOnly })
-      const { responses } = await engine.call(AlterConfigsRequestType, body, placeOf(type, name, controller))
+      const { responses } = await engine.call(AlterConfigsRequestType, body, destinationOf(type, name, controller))
       return responses.map(({ errorCode, errorMessage, resourceType, resourceName }) => {
         if (errorCode !== ErrorCode.NONE) throw brokerError(errorCode, errorMessage, { request: 'AlterConfigs' })
         return { errorCode, errorMessage, resourceType, resourceName }
@@ -71,7 +71,7 @@ export async function alterConfigs(
 }
 
 /** Returns the destination of a request. For the configs of a broker, it is that broker. */
-function placeOf(type: ConfigResourceTypes, name: string, others: Destination): Destination {
+function destinationOf(type: ConfigResourceTypes, name: string, others: Destination): Destination {
   const isBroker = type === ConfigResourceTypes.BROKER || type === ConfigResourceTypes.BROKER_LOGGER
   return isBroker ? broker(Number(name)) : others
 }

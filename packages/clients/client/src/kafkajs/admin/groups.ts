@@ -63,7 +63,8 @@ export async function deleteGroups(engine: Engine, groupIds: string[]): Promise<
     groupIds.map(async (groupId) => {
       const body = DeleteGroupsRequestType.create({ groupsNames: [groupId] })
       const response = await engine.call(DeleteGroupsRequestType, body, groupCoordinator(groupId), {
-        errorOf: ({ results: [result] }) => (MOVED.has(result?.errorCode ?? 0) ? result!.errorCode : ErrorCode.NONE),
+        errorOf: ({ results: [result] }) =>
+          COORDINATOR_ERRORS.has(result?.errorCode ?? 0) ? result!.errorCode : ErrorCode.NONE,
       })
       return { groupId, errorCode: response.results[0]?.errorCode ?? ErrorCode.NONE }
     }),
@@ -74,7 +75,7 @@ export async function deleteGroups(engine: Engine, groupIds: string[]): Promise<
   throw new KafkaJSDeleteGroupsError('Error in DeleteGroups', groups)
 }
 
-const MOVED: ReadonlySet<number> = new Set([
+const COORDINATOR_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_COORDINATOR,
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
@@ -105,12 +106,12 @@ async function committed(
   names: readonly string[],
 ): Promise<{ topic: string; partitions: FetchOffsetsPartition[] }[]> {
   const infos = await engine.topics(names)
-  const wanted = infos.map(({ name, partitions }) => ({
+  const requested = infos.map(({ name, partitions }) => ({
     name,
     partitionIndexes: partitions.map(({ index }) => index),
     unknownTags: null,
   }))
-  const body = OffsetFetchRequestType.create({ groupId, topics: names.length === 0 ? null : wanted })
+  const body = OffsetFetchRequestType.create({ groupId, topics: names.length === 0 ? null : requested })
   // From version 8 on, the request has another format, for several groups.
   const response = await engine.call(OffsetFetchRequestType, body, groupCoordinator(groupId), { maxVersion: 7 })
   return response.topics.map(({ name: topic, partitions }) => ({

@@ -39,15 +39,15 @@ export async function realOffsets(
   topic: string,
   entries: readonly SeekEntry[],
 ): Promise<{ topic: string; partition: number; offset: number }[]> {
-  const wanted = entries.map(({ partition, offset }) => ({ topic, partition, offset: Number(offset) }))
+  const requested = entries.map(({ partition, offset }) => ({ topic, partition, offset: Number(offset) }))
   for (const [number, position] of [
     [END, 'end'],
     [START, 'start'],
   ] as const) {
-    const symbolic = wanted.filter(({ offset }) => offset === number)
+    const symbolic = requested.filter(({ offset }) => offset === number)
     if (symbolic.length === 0) continue
     const found = await new Offsets(engine).list(symbolic, position)
     for (const [index, entry] of symbolic.entries()) entry.offset = found[index]!.offset
   }
-  return wanted
+  return requested
 }

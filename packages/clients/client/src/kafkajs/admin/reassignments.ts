@@ -57,12 +57,12 @@ export async function listPartitionReassignments(
     checkTopics(topics)
     for (const { topic, partitions } of topics) checkPartitions(topic, partitions)
   }
-  const wanted = topics?.map(({ topic, partitions }) => ({
+  const requested = topics?.map(({ topic, partitions }) => ({
     name: topic,
     partitionIndexes: partitions,
     unknownTags: null,
   }))
-  const body = ListPartitionReassignmentsRequestType.create({ timeoutMs: timeout, topics: wanted ?? null })
+  const body = ListPartitionReassignmentsRequestType.create({ timeoutMs: timeout, topics: requested ?? null })
   const response = await engine.call(ListPartitionReassignmentsRequestType, body, controller)
   return {
     topics: response.topics.map(({ name: topic, partitions }) => ({

@@ -22,7 +22,7 @@ import { partitionMetadata } from '../metadata.ts'
 import { protocolError } from '../protocol-errors.ts'
 import type { Admin, ITopicConfig } from '../types/admin.ts'
 import type { Logger } from '../types/client.ts'
-import { checkArray, checkConfigEntries, checkFilled, checkName, checkTopics, invalid } from './check.ts'
+import { checkArray, checkConfigEntries, checkName, checkNotEmpty, checkTopics, invalid } from './check.ts'
 import { END } from './offsets.ts'
 
 type Options<Call extends keyof Admin> = Admin[Call] extends (options: infer O) => unknown ? O : never
@@ -48,7 +48,7 @@ export async function createTopics(engine: Engine, options: Options<'createTopic
     throw new KafkaJSAggregateError('Topic creation errors', errors)
   }
   const names = topics.map(({ topic }) => topic)
-  if (waitForLeaders && !validateOnly) await leadersOf(engine, names, timeout)
+  if (waitForLeaders && !validateOnly) await awaitLeaders(engine, names, timeout)
   return true
 }
 
@@ -66,7 +66,7 @@ function newTopic({ topic, numPartitions, replicationFactor, replicaAssignment, 
 }
 
 /** Waits until every partition has a leader. */
-async function leadersOf(engine: Engine, names: readonly string[], timeoutMs: number): Promise<void> {
+async function awaitLeaders(engine: Engine, names: readonly string[], timeoutMs: number): Promise<void> {
   const { clock } = engine.world
   for (const end = clock.monotonic() + timeoutMs; ; await sleep(clock, POLL_MS)) {
     const { succeeded } = await partial(new Topics(engine).describe(names))
@@ -88,7 +88,7 @@ export async function deleteTopics(engine: Engine, { topics }: Options<'deleteTo
 
 export async function createPartitions(engine: Engine, options: Options<'createPartitions'>): Promise<boolean> {
   const { topicPartitions, validateOnly = false, timeout = DEFAULT_TIMEOUT_MS } = options
-  checkFilled('topic partitions', topicPartitions)
+  checkNotEmpty('topic partitions', topicPartitions)
   checkTopics(topicPartitions, 'topic partitions')
   const topics = topicPartitions.map(({ topic, count, assignments }) => ({
     name: topic,

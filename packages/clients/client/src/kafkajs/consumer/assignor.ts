@@ -27,11 +27,11 @@ export function assignorOf(
     assign: async (members, partitions) => {
       await engine.topics([...partitions.keys()])
       const assignments = await assigner.assign({
-        members: members.map(({ memberId, topics: wanted, userData }) => ({
+        members: members.map(({ memberId, topics: requested, userData }) => ({
           memberId,
           memberMetadata: MemberMetadata.encode({
             version: 0,
-            topics: [...wanted],
+            topics: [...requested],
             userData: userData ?? Buffer.alloc(0),
           }),
         })),
@@ -51,7 +51,7 @@ function partitionsOf(memberAssignment: Buffer): TopicPartition[] {
 function clusterOf(engine: Engine): Cluster {
   const { metadata } = engine
   const partitions = (topic: string) => partitionMetadata(metadata.topic(topic)?.partitions ?? [])
-  const ask = async (topics: string[]): Promise<void> => {
+  const fetchMetadata = async (topics: string[]): Promise<void> => {
     await engine.topics(topics)
   }
   return {
@@ -59,13 +59,13 @@ function clusterOf(engine: Engine): Cluster {
     isConnected: () => metadata.brokers.size > 0,
     refreshMetadata: () => engine.refresh(),
     refreshMetadataIfNecessary: async () => {},
-    addTargetTopic: (topic) => ask([topic]),
-    addMultipleTargetTopics: ask,
+    addTargetTopic: (topic) => fetchMetadata([topic]),
+    addMultipleTargetTopics: fetchMetadata,
     findTopicPartitionMetadata: partitions,
-    findLeaderForPartitions: (topic, wanted) => {
+    findLeaderForPartitions: (topic, requested) => {
       const leaders: Record<string, number[]> = {}
       for (const { partitionId, leader } of partitions(topic)) {
-        if (leader >= 0 && wanted.includes(partitionId)) leaders[leader] = [...(leaders[leader] ?? []), partitionId]
+        if (leader >= 0 && requested.includes(partitionId)) leaders[leader] = [...(leaders[leader] ?? []), partitionId]
       }
       return leaders
     },

@@ -4,21 +4,21 @@
  */
 import { KafkaJSNonRetriableError } from '../errors.ts'
 
-interface Place {
+interface PartitionPosition {
   readonly topic: string
   readonly partition: number
   readonly offset: string
 }
 
 /** Checks the argument of `seek`. -1 and -2 are allowed: they mean the end and the start. */
-export function checkSeek(place: Place): void {
-  checkPlace(place, -2)
+export function checkSeek(position: PartitionPosition): void {
+  checkPosition(position, -2)
 }
 
-export function checkCommit(places: readonly (Place & { readonly metadata?: string | null })[]): void {
-  for (const place of places) {
-    checkPlace(place, 0)
-    const { metadata = null } = place
+export function checkCommit(positions: readonly (PartitionPosition & { readonly metadata?: string | null })[]): void {
+  for (const position of positions) {
+    checkPosition(position, 0)
+    const { metadata = null } = position
     if (metadata !== null && typeof metadata !== 'string') {
       throw invalid(`Invalid offset metadata, expected string or null, received ${String(metadata)}`)
     }
@@ -40,7 +40,7 @@ export function checkSelection(
   }
 }
 
-function checkPlace({ topic, partition, offset }: Place, lowest: number): void {
+function checkPosition({ topic, partition, offset }: PartitionPosition, lowest: number): void {
   checkTopic(topic)
   if (partition === undefined || Number.isNaN(Number(partition))) {
     throw invalid(`Invalid partition, expected a number received ${partition}`)

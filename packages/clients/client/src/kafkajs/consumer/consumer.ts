@@ -46,8 +46,8 @@ export function createConsumer(config: KafkaConfig, root: Logger, options: Consu
     metadataMaxAge,
     maxInFlightRequests,
     tracing,
-    onRequest: (apiKey, address) => session.sawRequest(apiKey, address),
-    onExchange: (exchange) => session.sawExchange(exchange),
+    onRequest: (apiKey, address) => session.handleRequest(apiKey, address),
+    onExchange: (exchange) => session.handleExchange(exchange),
   })
   const session = new Session(client, options)
   return {
@@ -64,16 +64,16 @@ export function createConsumer(config: KafkaConfig, root: Logger, options: Consu
     stop: () => session.stop(),
     commitOffsets: async (offsets) => {
       checkCommit(offsets)
-      const places = offsets.map(({ topic, partition, offset, metadata }) => {
+      const positions = offsets.map(({ topic, partition, offset, metadata }) => {
         return { topic, partition: Number(partition), offset: Number(offset), ...(metadata ? { metadata } : {}) }
       })
-      await session.commit(places).catch((error: unknown) => {
+      await session.commit(positions).catch((error: unknown) => {
         throw kafkaJsError(error)
       })
     },
-    seek: (place) => {
-      checkSeek(place)
-      session.seek(place)
+    seek: (position) => {
+      checkSeek(position)
+      session.seek(position)
     },
     describeGroup: () => client.run((engine) => describeGroup(engine, options.groupId)),
     pause: (topics) => {

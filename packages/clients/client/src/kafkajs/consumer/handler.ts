@@ -7,12 +7,12 @@ import type { Spans } from '../../tracing/spans.ts'
 import type { Logger } from '../types/client.ts'
 import type { ConsumerEvents, ConsumerRunConfig } from '../types/consumer.ts'
 import { batchOf, messageOf } from './batch.ts'
-import { isUncommitted, offsetsOf, type Progress, type Track } from './progress.ts'
+import { isUncommitted, offsetsOf, type PartitionProgress, type Progress } from './progress.ts'
 
 type Batch = EngineBatch<ConsumerRecord>
 
 /** The consumer operations that message handlers depend on. */
-export interface Host {
+export interface HandlerContext {
   readonly progress: Progress
   readonly spans: Spans
   readonly clock: Clock
@@ -36,14 +36,14 @@ export interface Host {
  * that commit, and share the next one. Otherwise each fetch would cost one round trip per partition.
  */
 export class Handler {
-  readonly #host: Host
+  readonly #host: HandlerContext
   readonly #config: ConsumerRunConfig
   /** Settles after the last background commit. It never rejects. */
   #backgroundCommits: Promise<void> = Promise.resolve()
   /** The progress of finished batches, queued for the next background commit. */
-  readonly #queued: { readonly track: Track; readonly release: () => void }[] = []
+  readonly #queued: { readonly track: PartitionProgress; readonly release: () => void }[] = []
 
-  constructor(config: ConsumerRunConfig, host: Host) {
+  constructor(config: ConsumerRunConfig, host: HandlerContext) {
     this.#host = host
     this.#config = config
   }
@@ -86,14 +86,14 @@ export class Handler {
     }
     this.#host.emit('END_BATCH_PROCESS', { ...event, duration: this.#host.clock.now() - begin })
     const last = records.at(-1)!.offset
-    if (!batch.isVoid && batch.resolvedOffset === last && batch.from.position > last + 1)
+    if (!batch.isInvalidated && batch.resolvedOffset === last && batch.from.position > last + 1)
       reportSkipped(batch.from, (name, payload) => this.#host.emit(name, payload))
     if (this.#config.autoCommit === false) return
     if (this.#host.hasWaitingBatch()) this.#commitInBackground(track)
     else await this.#commit()
   }
 
-  async #eachMessage(batch: Batch, track: Track): Promise<void> {
+  async #eachMessage(batch: Batch, track: PartitionProgress): Promise<void> {
     const { topic, partition, records } = batch
     const common = { topic, partition, heartbeat: heartbeatOf(batch), pause: () => this.#host.pause(topic, partition) }
     for (const record of records) {
@@ -106,7 +106,7 @@ export class Handler {
     }
   }
 
-  async #eachBatch(batch: Batch, track: Track): Promise<void> {
+  async #eachBatch(batch: Batch, track: PartitionProgress): Promise<void> {
     const { topic, partition, records } = batch
     let next = 0
     await this.#config.eachBatch!({
@@ -121,9 +121,9 @@ export class Handler {
       pause: () => this.#host.pause(topic, partition),
       commitOffsetsIfNecessary: async (offsets) => {
         if (offsets === undefined) await this.#commitIfNecessary()
-        else await this.#host.commit(placesOf(offsets.topics))
+        else await this.#host.commit(flattenOffsets(offsets.topics))
       },
-      uncommittedOffsets: () => offsetsOf(this.#host.progress.uncommitted().map(placeOf)),
+      uncommittedOffsets: () => offsetsOf(this.#host.progress.uncommitted().map(positionOf)),
       isRunning: () => this.#host.isRunning(),
       isStale: () => batch.isStale,
     })
@@ -131,7 +131,7 @@ export class Handler {
     if (this.#config.eachBatchAutoResolve !== false && !batch.wasSeenStale) this.#resolve(batch, track, records.at(-1)!)
   }
 
-  #resolve(batch: Batch, track: Track, record: ConsumerRecord): void {
+  #resolve(batch: Batch, track: PartitionProgress, record: ConsumerRecord): void {
     batch.resolve(record)
     this.#host.progress.resolve(track, record.offset)
   }
@@ -145,7 +145,7 @@ export class Handler {
    * Commits finished batches only: a running `eachBatch` may resolve offsets before it has stored its results. The
    * partition is retained meanwhile, because a late commit would overwrite the final one of a rebalance or `stop`.
    */
-  #commitInBackground(track: Track): void {
+  #commitInBackground(track: PartitionProgress): void {
     if (!isUncommitted(track)) return
     this.#queued.push({ track, release: this.#host.retain(track.assigned) })
     if (this.#queued.length === 1) this.#backgroundCommits = this.#backgroundCommits.then(() => this.#commitQueued())
@@ -167,18 +167,18 @@ export class Handler {
   }
 
   /** Returns true if offsets were committed. */
-  async #sendCommit(tracks: readonly Track[]): Promise<boolean> {
+  async #sendCommit(tracks: readonly PartitionProgress[]): Promise<boolean> {
     if (tracks.length === 0) return false
-    const places = tracks.map(placeOf)
+    const positions = tracks.map(positionOf)
     try {
-      await this.#host.commit(places)
+      await this.#host.commit(positions)
     } catch (error) {
       // Ignore this error: the next owner of the partitions begins at the last commit.
       if (!isNotMember(error)) throw error
       this.#host.logger.warn('Offsets are not committed, because the group is rebalancing')
       return false
     }
-    this.#host.progress.committed(tracks.map((track, index) => ({ track, offset: places[index]!.offset })))
+    this.#host.progress.committed(tracks.map((track, index) => ({ track, offset: positions[index]!.offset })))
     return true
   }
 }
@@ -186,7 +186,7 @@ export class Handler {
 /** KafkaJS reports transaction markers and aborted messages as an empty batch. Programs wait for its lag of 0. */
 export function reportSkipped(
   { topic, partition, highWatermark, position }: AssignedPartition,
-  emit: Host['emit'],
+  emit: HandlerContext['emit'],
 ): void {
   const event = {
     topic,
@@ -207,7 +207,7 @@ function heartbeatOf(batch: Batch): () => Promise<void> {
   return async () => batch.touch()
 }
 
-function placeOf({ assigned: { topic, partition }, next }: Track): {
+function positionOf({ assigned: { topic, partition }, next }: PartitionProgress): {
   topic: string
   partition: number
   offset: number
@@ -215,7 +215,7 @@ function placeOf({ assigned: { topic, partition }, next }: Track): {
   return { topic, partition, offset: next }
 }
 
-function placesOf(
+function flattenOffsets(
   topics: readonly { readonly topic: string; readonly partitions: readonly { partition: number; offset: string }[] }[],
 ): OffsetAndMetadata[] {
   return topics.flatMap(({ topic, partitions }) =>

@@ -10,24 +10,24 @@ type Selection = readonly { readonly topic: string; readonly partitions?: readon
  */
 export class Pauses {
   /** By topic: whether the whole topic is paused, and the partitions that are exceptions. */
-  readonly #topics = new Map<string, { readonly all: boolean; readonly but: Set<number> }>()
+  readonly #topics = new Map<string, { readonly all: boolean; readonly exceptions: Set<number> }>()
 
   has({ topic, partition }: TopicPartition): boolean {
     const found = this.#topics.get(topic)
-    return found !== undefined && found.all !== found.but.has(partition)
+    return found !== undefined && found.all !== found.exceptions.has(partition)
   }
 
   change(selection: Selection, paused: boolean): void {
     for (const { topic, partitions } of selection) {
       if (partitions === undefined) {
-        this.#topics.set(topic, { all: paused, but: new Set() })
+        this.#topics.set(topic, { all: paused, exceptions: new Set() })
         continue
       }
-      const known = this.#topics.get(topic) ?? { all: false, but: new Set() }
+      const known = this.#topics.get(topic) ?? { all: false, exceptions: new Set() }
       this.#topics.set(topic, known)
       for (const partition of partitions) {
-        if (known.all === paused) known.but.delete(partition)
-        else known.but.add(partition)
+        if (known.all === paused) known.exceptions.delete(partition)
+        else known.exceptions.add(partition)
       }
     }
   }

@@ -4,7 +4,7 @@ import { groupBy } from '../../group-by.ts'
 import type { Offsets } from '../types/offsets.ts'
 
 /** The position of the application in one partition, since it got the partition or called `seek`. */
-export interface Track {
+export interface PartitionProgress {
   readonly assigned: AssignedPartition
   /** The `version` of the partition to which the offsets belong. */
   readonly version: number
@@ -14,22 +14,22 @@ export interface Track {
 }
 
 /** False once the partition is removed or repositioned: by `seek`, truncation or the recreation of its topic. */
-function isCurrent({ assigned, version }: Track): boolean {
+function isCurrent({ assigned, version }: PartitionProgress): boolean {
   return assigned.version === version
 }
 
-export function isUncommitted(track: Track): boolean {
+export function isUncommitted(track: PartitionProgress): boolean {
   return isCurrent(track) && track.next >= 0 && track.next !== track.committed
 }
 
 /** Tracks processed and committed offsets. */
 export class Progress {
   readonly #clock: Clock
-  readonly #tracks = new Map<string, Track>()
+  readonly #tracks = new Map<string, PartitionProgress>()
   /**
    * The partitions that may have something to commit. A commit follows every batch, so it must not visit the others.
    */
-  readonly #changed = new Set<Track>()
+  readonly #changed = new Set<PartitionProgress>()
   #messages = 0
   #committedAt: number
 
@@ -38,7 +38,7 @@ export class Progress {
     this.#committedAt = clock.monotonic()
   }
 
-  track(assigned: AssignedPartition): Track {
+  track(assigned: AssignedPartition): PartitionProgress {
     const known = this.#tracks.get(assigned.key)
     if (known?.assigned === assigned && isCurrent(known)) return known
     this.forget(assigned)
@@ -55,7 +55,7 @@ export class Progress {
     this.#tracks.delete(key)
   }
 
-  resolve(track: Track, offset: number): void {
+  resolve(track: PartitionProgress, offset: number): void {
     track.next = offset + 1
     if (isCurrent(track)) this.#changed.add(track)
     this.#messages++
@@ -70,12 +70,12 @@ export class Progress {
     return interval !== null && this.#clock.monotonic() >= this.#committedAt + interval
   }
 
-  uncommitted(): Track[] {
+  uncommitted(): PartitionProgress[] {
     for (const track of this.#changed) if (!isUncommitted(track)) this.#changed.delete(track)
     return [...this.#changed]
   }
 
-  committed(offsets: readonly { readonly track: Track; readonly offset: number }[]): void {
+  committed(offsets: readonly { readonly track: PartitionProgress; readonly offset: number }[]): void {
     for (const { track, offset } of offsets) {
       track.committed = offset
       // Concurrent commits can complete out of order.
@@ -92,10 +92,10 @@ export class Progress {
 
 /** Converts positions to the format of KafkaJS. It declares partitions as numbers here, but they are strings. */
 export function offsetsOf(
-  places: readonly { readonly topic: string; readonly partition: number; readonly offset: number }[],
+  positions: readonly { readonly topic: string; readonly partition: number; readonly offset: number }[],
 ): Offsets {
   return {
-    topics: [...groupBy(places, ({ topic }) => topic)].map(([topic, ofTopic]) => ({
+    topics: [...groupBy(positions, ({ topic }) => topic)].map(([topic, ofTopic]) => ({
       topic,
       partitions: ofTopic.map(({ partition, offset }) => ({
         partition: String(partition) as unknown as number,

@@ -38,8 +38,8 @@ export class Session {
   /** null unless the consumer has joined its group. */
   #fetches: FetchEvents | null = null
   /** False if the application has no message handler. */
-  #reads = true
-  #roundBegan = 0
+  #hasHandler = true
+  #rebalanceStartedAt = 0
   #onJoined: () => void = () => {}
 
   constructor(client: Client<ConsumerEvents>, options: ConsumerConfig) {
@@ -69,8 +69,8 @@ export class Session {
       this.#client.logger.warn('consumer#run was called, but the consumer is already running', { groupId })
       return
     }
-    this.#reads = Boolean(config.eachMessage ?? config.eachBatch)
-    if (!this.#reads) {
+    this.#hasHandler = Boolean(config.eachMessage ?? config.eachBatch)
+    if (!this.#hasHandler) {
       const message =
         'consumer#run was called without `eachMessage` and `eachBatch`, so this consumer reads no messages'
       this.#client.logger.warn(message, { groupId })
@@ -97,45 +97,45 @@ export class Session {
     return closed
   }
 
-  seek(place: TopicPartitionOffset): void {
-    const consumer = this.#need()
-    if (consumer.isAssigned(place)) consumer.seek(place, startOf(place))
-    else this.#seeks.set(`${place.topic}/${place.partition}`, place)
+  seek(position: TopicPartitionOffset): void {
+    const consumer = this.#requireConsumer()
+    if (consumer.isAssigned(position)) consumer.seek(position, startOf(position))
+    else this.#seeks.set(`${position.topic}/${position.partition}`, position)
   }
 
   pause(selection: Selection, paused: boolean): void {
-    const consumer = this.#need()
+    const consumer = this.#requireConsumer()
     this.#pauses.change(selection, paused)
     const selected = selection.flatMap(
       ({ topic, partitions }) =>
         partitions?.map((partition) => ({ topic, partition })) ??
-        consumer.assignment.filter((place) => place.topic === topic),
+        consumer.assignment.filter((position) => position.topic === topic),
     )
     this.#applyPauses(
       consumer,
-      selected.filter((place) => consumer.isAssigned(place)),
+      selected.filter((position) => consumer.isAssigned(position)),
     )
   }
 
   async commit(offsets: readonly OffsetAndMetadata[]): Promise<void> {
-    const consumer = this.#need()
+    const consumer = this.#requireConsumer()
     await consumer.commit(offsets)
     this.#emit('COMMIT_OFFSETS', { ...this.#member(consumer), ...offsetsOf(offsets) })
   }
 
   /** Emits the events that KafkaJS has before requests. */
-  sawRequest(apiKey: number, address: Address): void {
+  handleRequest(apiKey: number, address: Address): void {
     if (apiKey === ApiKey.Fetch) this.#fetches?.began(address)
     if (apiKey === ApiKey.JoinGroup && this.#consumer !== null) this.#rebalancing(this.#consumer)
   }
 
   /** Emits the events that KafkaJS has after responses. */
-  sawExchange({ apiKey, address, durationMs }: Exchange): void {
+  handleExchange({ apiKey, address, durationMs }: Exchange): void {
     if (apiKey === ApiKey.Fetch) this.#fetches?.ended(address, durationMs)
     if (apiKey === ApiKey.Heartbeat && this.#consumer !== null) this.#emit('HEARTBEAT', this.#member(this.#consumer))
   }
 
-  #need(): EngineConsumer {
+  #requireConsumer(): EngineConsumer {
     if (this.#consumer !== null) return this.#consumer
     throw new KafkaJSNonRetriableError('Consumer group was not initialized, consumer#run must be called first')
   }
@@ -151,15 +151,15 @@ export class Session {
 
   async #start(config: ConsumerRunConfig): Promise<void> {
     const { engine, world, logger } = this.#client
-    this.#roundBegan = world.clock.monotonic()
+    this.#rebalanceStartedAt = world.clock.monotonic()
     const consumer: EngineConsumer = new EngineConsumer(engine, {
       ...engineOptions(this.#options, config, this.#subscriptions, engine, logger),
       isTraced: false,
       onSkipped: (partition) => reportSkipped(partition, (event, payload) => this.#emit(event, payload)),
       onUnsubscribedTopics: (assigned, subscribed) => this.#unsubscribed(consumer, assigned, subscribed),
       onPartitionsAssigned: (partitions) => this.#assigned(consumer, partitions),
-      onPartitionsRevoked: (partitions) => this.#gone(consumer, partitions),
-      onPartitionsLost: (partitions) => this.#gone(consumer, partitions),
+      onPartitionsRevoked: (partitions) => this.#onRevoked(consumer, partitions),
+      onPartitionsLost: (partitions) => this.#onRevoked(consumer, partitions),
     })
     this.#consumer = consumer
     logger.info('Starting')
@@ -174,11 +174,11 @@ export class Session {
 
   /** Called when the consumer gets partitions. Their messages are delivered after this function has returned. */
   #assigned(consumer: EngineConsumer, partitions: readonly TopicPartition[]): void {
-    for (const place of partitions) {
-      const name = `${place.topic}/${place.partition}`
+    for (const position of partitions) {
+      const name = `${position.topic}/${position.partition}`
       const sought = this.#seeks.get(name)
       this.#seeks.delete(name)
-      if (sought !== undefined) consumer.seek(place, startOf(sought))
+      if (sought !== undefined) consumer.seek(position, startOf(sought))
     }
     this.#applyPauses(consumer, consumer.assignment)
     const { groupId, memberId, leaderId = '', assignor = '' } = consumer.groupMetadata
@@ -191,7 +191,7 @@ export class Session {
       isLeader: leaderId === memberId,
       memberAssignment,
       groupProtocol: assignor,
-      duration: Math.round(this.#client.world.clock.monotonic() - this.#roundBegan),
+      duration: Math.round(this.#client.world.clock.monotonic() - this.#rebalanceStartedAt),
     }
     this.#emit('GROUP_JOIN', payload)
     this.#client.logger.namespace('ConsumerGroup').info('Consumer has joined the group', payload)
@@ -212,8 +212,8 @@ export class Session {
     this.#client.logger.namespace('ConsumerGroup').warn('Consumer group received unsubscribed topics', payload)
   }
 
-  #gone(consumer: EngineConsumer, partitions: readonly TopicPartition[]): void {
-    for (const place of partitions) this.#progress.forget(place)
+  #onRevoked(consumer: EngineConsumer, partitions: readonly TopicPartition[]): void {
+    for (const position of partitions) this.#progress.forget(position)
     this.#rebalancing(consumer)
   }
 
@@ -222,16 +222,16 @@ export class Session {
     if (this.#consumer !== consumer || this.#fetches === null) return
     this.#fetches.close()
     this.#fetches = null
-    this.#roundBegan = this.#client.world.clock.monotonic()
+    this.#rebalanceStartedAt = this.#client.world.clock.monotonic()
     const { groupId, memberId } = consumer.groupMetadata
     this.#client.logger.namespace('Runner').warn('The group is rebalancing, re-joining', { memberId })
     this.#emit('REBALANCING', { groupId, memberId })
   }
 
   #applyPauses(consumer: EngineConsumer, partitions: readonly TopicPartition[]): void {
-    const isPaused = (place: TopicPartition): boolean => !this.#reads || this.#pauses.has(place)
+    const isPaused = (position: TopicPartition): boolean => !this.#hasHandler || this.#pauses.has(position)
     consumer.pause(partitions.filter(isPaused))
-    consumer.resume(partitions.filter((place) => !isPaused(place)))
+    consumer.resume(partitions.filter((position) => !isPaused(position)))
   }
 
   /** Runs the consumer until `stop`, or until the application's handler has failed as often as `retry` allows. */

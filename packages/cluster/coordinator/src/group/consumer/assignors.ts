@@ -27,11 +27,11 @@ const uniform: Assignor = (members, partitions) => {
   }
   const keys: PartitionKey[] = []
   const items = [...partitions].flatMap(([topicId, count]) => {
-    const takers = [...members.keys()].filter((i) => members[i]!.topics.has(topicId))
+    const candidates = [...members.keys()].filter((i) => members[i]!.topics.has(topicId))
     return Array.from({ length: count }, (_, partition) => {
       const key = partitionKey(topicId, partition)
       keys.push(key)
-      return { takers, owner: owners.get(key) ?? -1 }
+      return { candidates, owner: owners.get(key) ?? -1 }
     })
   })
   const result = new Map(members.map(({ memberId }) => [memberId, new Set<PartitionKey>()]))

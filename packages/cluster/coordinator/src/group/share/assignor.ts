@@ -21,20 +21,20 @@ export function assignShares(
 ): Map<string, Set<PartitionKey>> {
   const canRead = ({ topics }: ShareAssignorMember, partition: PartitionKey): boolean => topics.has(topicOf(partition))
   const result = new Map(members.map(({ memberId }) => [memberId, new Set<PartitionKey>()]))
-  const takers = assignBalanced(
+  const assignees = assignBalanced(
     partitions.map((partition) => ({
-      takers: indexesOf(members, (member) => canRead(member, partition)),
+      candidates: indexesOf(members, (member) => canRead(member, partition)),
       owner: members.findIndex((member) => member.owned.has(partition) && canRead(member, partition)),
     })),
     members.length,
   )
-  for (const [i, assignee] of takers.entries())
+  for (const [i, assignee] of assignees.entries())
     if (assignee >= 0) result.get(members[assignee]!.memberId)!.add(partitions[i]!)
 
   const idle = members.filter(({ memberId }) => result.get(memberId)!.size === 0)
   const taken = assignBalanced(
     idle.map((member) => ({
-      takers: indexesOf(partitions, (partition) => canRead(member, partition)),
+      candidates: indexesOf(partitions, (partition) => canRead(member, partition)),
       owner: partitions.findIndex((partition) => member.owned.has(partition) && canRead(member, partition)),
     })),
     partitions.length,

@@ -3,11 +3,11 @@ import { KafkaError } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 
 /** Longer than the default session timeout (45 s), after which dead members expire. */
-const LIMIT_MS = 60_000
-const PAUSE_MS = 1000
+const TIMEOUT_MS = 60_000
+const RETRY_BACKOFF_MS = 1000
 
 /** Waits for incompatible members, such as those with another group protocol, to leave the group. */
-export class OldMembers {
+export class IncompatibleMembers {
   readonly #clock: Clock
   readonly #logger: Logger
   readonly #applicationId: string
@@ -28,14 +28,14 @@ export class OldMembers {
   async wait(cause: unknown): Promise<void> {
     const applicationId = this.#applicationId
     const now = this.#clock.monotonic()
-    if (now - this.#last > LIMIT_MS) {
+    if (now - this.#last > TIMEOUT_MS) {
       this.#since = now
       this.#logger.log('warn', 'the application waits for the old members of its group', {
         applicationId,
         reason: 'they have another topology or another group protocol, so they must leave first',
-        limitMs: LIMIT_MS,
+        limitMs: TIMEOUT_MS,
       })
-    } else if (now - this.#since > LIMIT_MS) {
+    } else if (now - this.#since > TIMEOUT_MS) {
       throw new StreamsError(
         'INCOMPATIBLE_GROUP',
         `the group "${applicationId}" has members of another kind: plain consumers, or an application with another topology or \`groupProtocol\`. Stop them, or choose another applicationId`,
@@ -43,6 +43,6 @@ export class OldMembers {
       )
     }
     this.#last = now
-    await sleep(this.#clock, PAUSE_MS)
+    await sleep(this.#clock, RETRY_BACKOFF_MS)
   }
 }

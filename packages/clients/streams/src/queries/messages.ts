@@ -10,7 +10,7 @@ export interface WindowRange {
 }
 
 /** A query for the first `limit` entries of a store partition. */
-export interface Question extends Required<WindowRange> {
+export interface StoreQuery extends Required<WindowRange> {
   readonly store: string
   readonly partition: number
   /** In base64url. null asks for all keys. */
@@ -19,13 +19,13 @@ export interface Question extends Required<WindowRange> {
 }
 
 /** Keys and values are in base64. */
-export type SentResponse = readonly (Omit<Entry, 'key' | 'value'> & { readonly key: string; readonly value: string })[]
+export type QueryResponse = readonly (Omit<Entry, 'key' | 'value'> & { readonly key: string; readonly value: string })[]
 
-export function sendEntries(entries: readonly Entry[]): SentResponse {
+export function encodeEntries(entries: readonly Entry[]): QueryResponse {
   return entries.map((one) => ({ ...one, key: one.key.toString('base64'), value: one.value.toString('base64') }))
 }
 
-export function readEntries(response: SentResponse): Entry[] {
+export function decodeEntries(response: QueryResponse): Entry[] {
   return response.map((one) => ({
     ...one,
     key: Buffer.from(one.key, 'base64'),

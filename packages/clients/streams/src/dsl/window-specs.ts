@@ -14,8 +14,8 @@ import type { WindowCloser } from './emit-final.ts'
 import { sessionView, type TableView, windowView } from './table-view.ts'
 
 /** `G` is the kind of aggregation. */
-export interface WindowParts<K, A, G> {
-  readonly form: KeyValueSerdes<Windowed<K>, A>
+export interface WindowSpec<K, A, G> {
+  readonly serdes: KeyValueSerdes<Windowed<K>, A>
   readonly store: StoreBuilder
   readonly view: TableView<Windowed<K>, A>
   readonly graceMs: number
@@ -23,7 +23,7 @@ export interface WindowParts<K, A, G> {
   readonly closing: WindowCloser
 }
 
-interface Keeping {
+interface WindowSpecOptions {
   /** Default: each update. */
   readonly emit?: EmitStrategy
   readonly retentionMs?: number | undefined
@@ -31,12 +31,12 @@ interface Keeping {
 }
 
 /** `needed` is the time for which records can change a window. */
-function retentionOf(store: string, wanted: number | undefined, needed: number): number {
-  if (wanted === undefined) return needed
-  if (Number.isSafeInteger(wanted) && wanted >= needed) return wanted
+function retentionOf(store: string, requestedMs: number | undefined, needed: number): number {
+  if (requestedMs === undefined) return needed
+  if (Number.isSafeInteger(requestedMs) && requestedMs >= needed) return requestedMs
   throw new StreamsError(
     'INVALID_TOPOLOGY',
-    `\`retentionMs\` of "${store}" is ${wanted}: its windows need an integer of at least ${needed}`,
+    `\`retentionMs\` of "${store}" is ${requestedMs}: its windows need an integer of at least ${needed}`,
   )
 }
 
@@ -44,22 +44,22 @@ function isPresent(value: unknown): boolean {
   return value !== null && value !== undefined
 }
 
-export function timeWindowParts<K, V, A>(
+export function timeWindowSpec<K, V, A>(
   windows: TimeWindows | SlidingWindows,
   store: string,
   { key, value }: KeyValueSerdes<K, A>,
-  { emit, retentionMs: wanted, caching = true }: Keeping,
-): WindowParts<K, A, Aggregation<K, V, A>> {
+  { emit, retentionMs: requestedMs, caching = true }: WindowSpecOptions,
+): WindowSpec<K, A, Aggregation<K, V, A>> {
   const { graceMs } = windows
   const isSliding = windows instanceof SlidingWindows
   const sizeMs = isSliding ? windows.timeDifferenceMs : windows.sizeMs
   // A sliding window's end is inclusive, so it closes 1 ms later.
   const closesAfterMs = isSliding ? sizeMs + 1 : sizeMs
   // A record can begin a sliding window after one that ended up to twice the size ago.
-  const retentionMs = retentionOf(store, wanted, isSliding ? 2 * sizeMs + graceMs : sizeMs + graceMs)
+  const retentionMs = retentionOf(store, requestedMs, isSliding ? 2 * sizeMs + graceMs : sizeMs + graceMs)
   const byTime = emit === 'onWindowClose'
   return {
-    form: { key: new WindowedSerde(key, sizeMs), value },
+    serdes: { key: new WindowedSerde(key, sizeMs), value },
     store: withCache(windowStore(store, { key, value }, { sizeMs, retentionMs, byTime }), {
       caching: caching && !(byTime && isSliding),
     }),
@@ -83,17 +83,17 @@ export function timeWindowParts<K, V, A>(
   }
 }
 
-export function sessionParts<K, V, A>(
+export function sessionWindowSpec<K, V, A>(
   windows: SessionWindows,
   store: string,
   { key, value }: KeyValueSerdes<K, A>,
-  { emit, retentionMs: wanted, caching = true }: Keeping,
-): WindowParts<K, A, SessionAggregation<K, V, A>> {
+  { emit, retentionMs: requestedMs, caching = true }: WindowSpecOptions,
+): WindowSpec<K, A, SessionAggregation<K, V, A>> {
   const closesAfterMs = windows.gapMs + windows.graceMs
-  const retentionMs = retentionOf(store, wanted, closesAfterMs)
+  const retentionMs = retentionOf(store, requestedMs, closesAfterMs)
   const byTime = emit === 'onWindowClose'
   return {
-    form: { key: new SessionWindowedSerde(key), value },
+    serdes: { key: new SessionWindowedSerde(key), value },
     store: withCache(sessionStore(store, { key, value }, { retentionMs, byTime }), { caching: caching && !byTime }),
     view: sessionView(store),
     graceMs: closesAfterMs,
