@@ -54,14 +54,13 @@ export async function* follow<R extends RecordPosition>(
   query: NonNullable<Call['query']>,
   options: EventOptions,
 ): AsyncGenerator<R & { readonly cursor: string }, void> {
-  const { from, keys = [], signal } = options
-  if (options.keys?.length === 0) throw new RangeError('`keys` is empty. For all keys, leave it out')
+  const { signal } = options
+  const selection = selectionQuery(options)
   let { cursor } = options
   /** For deduplication: with many partitions, not every event has an id, so a reconnect can repeat records. */
   const offsets: number[] = []
-  const start = from instanceof Date ? from.toISOString() : from
   for (let failures = 0; signal?.aborted !== true; failures++) {
-    const all = [...query, ['from', start], ['cursor', cursor], ...keys.map((key) => ['key', key])] as typeof query
+    const all = [...query, ...selection, ['cursor', cursor]] as typeof query
     try {
       let isOpen = false
       for await (const { event, id, data } of eventsOf(connection, path, all, signal)) {
@@ -72,18 +71,34 @@ export async function* follow<R extends RecordPosition>(
         const value = data === undefined ? null : parse(data)
         if (event !== undefined) handleControlEvent(connection, event, value, options)
         const record = event === undefined ? (value as R | null) : null
-        if (record === null || record.offset <= (offsets[record.partition] ?? -1)) continue
-        offsets[record.partition] = record.offset
+        if (record === null || !advance(offsets, record)) continue
         yield { ...record, cursor: cursor! }
         if (signal?.aborted as boolean) return
       }
     } catch (error) {
       if (signal?.aborted as boolean) return
-      if (!(error instanceof GatewayError && error.retriable)) throw error
+      if (!isRetriable(error)) throw error
       options.onRetry?.(error)
       await backOff(failures, signal)
     }
   }
+}
+
+function selectionQuery({ from, keys }: EventOptions): NonNullable<Call['query']> {
+  if (keys?.length === 0) throw new RangeError('`keys` is empty. For all keys, leave it out')
+  const start = from instanceof Date ? from.toISOString() : from
+  return [['from', start], ...(keys ?? []).map((key) => ['key', key] as const)]
+}
+
+/** Records the partition's latest offset. Returns false for a duplicate. */
+function advance(offsets: number[], { partition, offset }: RecordPosition): boolean {
+  if (offset <= (offsets[partition] ?? -1)) return false
+  offsets[partition] = offset
+  return true
+}
+
+function isRetriable(error: unknown): error is GatewayError {
+  return error instanceof GatewayError && error.retriable
 }
 
 function handleControlEvent(

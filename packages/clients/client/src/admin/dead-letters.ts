@@ -1,4 +1,4 @@
-import { option } from '@ottla/base'
+import { forEachConcurrently, option } from '@ottla/base'
 import { isRedriveHelper } from '@ottla/base/system-topics'
 import { checkOptions } from '../check-options.ts'
 import { isDeadLetterTopic, kindOf } from '../dead-letters/headers.ts'
@@ -67,8 +67,7 @@ export class DeadLetters {
         if (!(error instanceof KafkaError) || !INACCESSIBLE_TOPIC_ERRORS.has(error.code)) throw error
       }
     }
-    for (let at = 0; at < others.length; at += PROBE_CONCURRENCY)
-      await Promise.all(others.slice(at, at + PROBE_CONCURRENCY).map(probe))
+    await forEachConcurrently(others, PROBE_CONCURRENCY, probe)
     return all.filter((name) => found.has(name))
   }
 
@@ -165,8 +164,7 @@ export class DeadLetters {
       const { failed } = await partial(this.#groups.lag(groupId, { ...options, only }))
       for (const error of failed.values()) if (error.code !== 'GROUP_ID_NOT_FOUND') throw error
     }
-    for (let at = 0; at < listed.length; at += PROBE_CONCURRENCY)
-      await Promise.all(listed.slice(at, at + PROBE_CONCURRENCY).map(probe))
+    await forEachConcurrently(listed, PROBE_CONCURRENCY, probe)
     return [...found].sort()
   }
 

@@ -51,7 +51,7 @@ export async function redrive(
   ledger: Ledger,
   options: RedriveOptions & { readonly source: LetterSource; readonly call: AdminCallOptions },
 ): Promise<RedriveResult> {
-  const { group, filter, toOriginal, perSecond = Infinity, dryRun = false, call } = options
+  const { toOriginal, perSecond = Infinity, dryRun = false, call } = options
   if (!(perSecond > 0)) throw new KafkaError('INVALID_ARGUMENT', '`perSecond` must be more than 0')
   const present = await currentRanges(engine, topic, call)
   const topics = new Set((await engine.allTopics(call)).map(({ name }) => name))
@@ -63,31 +63,41 @@ export async function redrive(
   const size = Math.max(1, Math.min(MAX_RECORDS, Math.round(perSecond / 5)))
   await using writer = new RedriveWriter(engine, ledger, present, call)
   for (const range of present) {
-    let [moves, bytes] = [[] as Move[], 0]
+    let moves: Move[] = []
+    let bytes = 0
     const flush = async (): Promise<void> => {
       call.signal?.throwIfAborted()
       const committed = dryRun ? moves : await writer.commit(moves)
       for (const { to } of committed) tally.moved(to!.topic)
       options.onProgress?.(tally.result)
       if (perSecond < Infinity && !dryRun) await sleep(engine.world.clock, (committed.length / perSecond) * 1000)
-      ;[moves, bytes] = [[], 0]
+      moves = []
+      bytes = 0
     }
     const [first] = ledger.waitingIn(range)
     if (first === undefined) continue
     for await (const [letter, span] of withSpans({ ...range, from: first.from }, options.source)) {
-      if (ledger.has(letter) || (group !== undefined && letter.group !== group) || filter?.(letter) === false) continue
+      if (ledger.has(letter) || !isSelected(letter, options)) continue
       const to = targetOf(letter, topic, toOriginal, topics)
       if (typeof to === 'string') {
         tally.skipped(to)
         continue
       }
       moves.push({ partition: letter.partition, offset: letter.offset, span, to })
-      for (const part of [letter, ...letter.headers]) bytes += (part.key?.length ?? 0) + (part.value?.length ?? 0)
+      bytes += sizeOf(letter)
       if (moves.length >= size || bytes >= MAX_BYTES) await flush()
     }
     if (moves.length > 0) await flush()
   }
   return tally.result
+}
+
+function isSelected(letter: DeadLetter, { group, filter }: RedriveOptions): boolean {
+  return (group === undefined || letter.group === group) && filter?.(letter) !== false
+}
+
+function sizeOf(letter: DeadLetter): number {
+  return [letter, ...letter.headers].reduce((sum, { key, value }) => sum + (key?.length ?? 0) + (value?.length ?? 0), 0)
 }
 
 /** Yields each record with the offsets up to the next one, so the spans of all records cover the whole range. */
