@@ -197,4 +197,4 @@ test('TLS on a port without TLS', () => fails({ brokers: [plain], tls: true }, /
 test('no TLS on a port with TLS', () => fails({ brokers: [tls] }, /TLS/i))
 test('the server killed under load', () => killedUnderLoad(server))
 test('Ottla killed under load', killedOttla)
-test('no SASL on a port with SASL', () => fails({ brokers: [sasl] }, /may want .sasl/))
+test('no SASL on a port with SASL', () => fails({ brokers: [sasl] }, /may require .sasl/))
