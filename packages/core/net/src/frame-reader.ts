@@ -25,7 +25,10 @@ export class FrameReader {
   /** The start of a frame, until the `PEEK_BYTES` that the sink needs for admission have arrived. */
   #peek: Buffer | null = null
   #peeked = 0
-  /** True if the host reads into `#partialFrame`. The host may get its target long before the read, so this must be stored. */
+  /**
+   * True if the host reads into `#partialFrame`. The host may get its target long before the read, so this must be
+   * stored.
+   */
   #readsIntoPartial = false
   #stopped = false
 

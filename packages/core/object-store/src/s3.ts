@@ -63,8 +63,8 @@ export class S3Store implements ObjectStore {
     if (range === undefined) return (await this.#requests.send({ ...request, maxBytes: MAX_GET_BYTES })).body
     const { position, length } = range
     const end = position + length
-    const requested = { range: `bytes=${position}-${end - 1}` }
-    const { body, headers } = await this.#requests.send({ ...request, headers: requested, maxBytes: length })
+    const rangeHeader = { range: `bytes=${position}-${end - 1}` }
+    const { body, headers } = await this.#requests.send({ ...request, headers: rangeHeader, maxBytes: length })
     if (body.length < length) throw new ObjectStoreError('short', `${this.url}/${key} ends before byte ${end}`)
     if (!(headers['content-range'] ?? 'bytes 0-').startsWith(`bytes ${position}-`)) {
       throw new ObjectStoreError('refused', `${request.what} failed: the server sent another range`)

@@ -76,10 +76,10 @@ export function listOffsets(
 }
 
 function timestampOf({ start, topic, partition }: AssignedPartition, settings: FetchSettings): bigint {
-  const topicPartition = start === 'reset' ? resetOf(settings, topic) : (start as Exclude<StartOffset, number>)
-  if (topicPartition === 'earliest') return EARLIEST
-  if (topicPartition === 'latest') return LATEST
-  if (typeof topicPartition === 'object') return BigInt(topicPartition.timestamp)
+  const position = start === 'reset' ? resetOf(settings, topic) : (start as Exclude<StartOffset, number>)
+  if (position === 'earliest') return EARLIEST
+  if (position === 'latest') return LATEST
+  if (typeof position === 'object') return BigInt(position.timestamp)
   const message =
     `topic "${topic}" partition ${partition}: there is no committed offset, or its record is deleted, and \`autoOffsetReset\` ` +
     'is `none`. Seek to an offset, or set `autoOffsetReset` to `earliest` or `latest`.'

@@ -17,12 +17,15 @@ import {
 /** Compaction keeps these fields of a batch. */
 const PRESERVED_FIELDS = [batchBaseOffset, batchNextOffset, batchProducerIdExact, batchProducerEpoch, batchBaseSequence]
 
-/** `mirrorBatch` is the last batch of the mirror. `sourceBatch` is the first batch of a fetch from the last offset of `mirrorBatch`. */
-export function agrees(mirrorBatch: Buffer, sourceBatch: Buffer): boolean {
+/**
+ * `mirror` is the last batch of the mirror. `source` is the first batch of a fetch from the last offset of
+ * `mirror`.
+ */
+export function agrees(mirror: Buffer, source: Buffer): boolean {
   // Only compaction leaves an offset gap. A source that lost records reuses their offsets.
-  if (batchBaseOffset(sourceBatch, 0) >= batchNextOffset(mirrorBatch, 0)) return true
-  if (PRESERVED_FIELDS.some((field) => field(mirrorBatch, 0) !== field(sourceBatch, 0))) return false
-  return batchCrc(mirrorBatch, 0) === batchCrc(sourceBatch, 0) || isRewritten(mirrorBatch) || isRewritten(sourceBatch)
+  if (batchBaseOffset(source, 0) >= batchNextOffset(mirror, 0)) return true
+  if (PRESERVED_FIELDS.some((field) => field(mirror, 0) !== field(source, 0))) return false
+  return batchCrc(mirror, 0) === batchCrc(source, 0) || isRewritten(mirror) || isRewritten(source)
 }
 
 function isRewritten(batch: Buffer): boolean {
