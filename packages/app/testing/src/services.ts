@@ -93,7 +93,7 @@ export class Services {
 
   async close(): Promise<void> {
     const { brokers, running } = this.#cluster
-    // The services write their last offsets and leave their groups. Without brokers they would try for a minute.
+    // Services commit offsets and leave their groups on close, which would block for a minute without brokers.
     if ((this.registry ?? this.gateway ?? this.connect ?? this.sql) !== null && running.length * 2 <= brokers.length) {
       await Promise.all(brokers.filter(({ isRunning }) => !isRunning).map((broker) => broker.start()))
     }

@@ -1,4 +1,4 @@
-/** Writes the numbers of Avro and of Confluent's wire format. */
+/** Binary primitives for Avro and Confluent's wire format. */
 const INITIAL_CAPACITY = 64
 
 export class ByteWriter {
@@ -19,7 +19,7 @@ export class ByteWriter {
     this.#bytes.set(bytes, at)
   }
 
-  /** A zigzag number with seven bits in each byte. */
+  /** Writes a zigzag varint. */
   long(value: number | bigint): void {
     // Several times faster than bigint arithmetic.
     if (typeof value === 'number' && Number.isInteger(value) && Math.abs(value) < 2 ** 48) {

@@ -51,7 +51,7 @@ export interface NamedSchema {
 export interface Problem {
   /** The name of the rule, for example `READER_FIELD_MISSING_DEFAULT_VALUE`. */
   readonly rule: string
-  /** The place in the schema: a JSON pointer, or the name of a message and field. */
+  /** The location in the schema: a JSON pointer, or a message and field name. */
   readonly path: string
   readonly message: string
 }

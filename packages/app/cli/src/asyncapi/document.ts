@@ -46,7 +46,7 @@ function channelOf({ info: { name, partitions }, entry, configs, key, value }: C
     ?.split(',')
     .map((one) => one.trim())
     .filter(Boolean)
-  // A larger number would be rounded.
+  // Larger values would lose precision as JSON numbers.
   const numbers = NUMERIC_CONFIGS.map((one) => [one, Number(configs.get(one) ?? Number.NaN)] as const).filter(
     ([, number]) => Number.isSafeInteger(number),
   )

@@ -1,4 +1,4 @@
-/** Which clusters `ottla console` shows, and the registry and the worker of each. */
+/** Selects the clusters that `ottla console` shows, with their registry, Connect and SQL URLs. */
 import { isClusterName } from '@ottla/console'
 import { defaultConnect, defaultRegistry, defaultSql } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'

@@ -6,7 +6,7 @@ import { kafkaOptionsOf as convert } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import { redactResolvedValues, resolveOwnReferences } from '@ottla/io-node/config-providers'
 
-/** The properties with which a profile names its services for `ottla console` and `ottla sql`. */
+/** Profile properties that hold the service URLs for `ottla console` and `ottla sql`. */
 export const CONSOLE_URLS = {
   registry: 'console.registry.url',
   connect: 'console.connect.url',

@@ -1,4 +1,4 @@
-/** The option that names a schema registry, and its client. */
+/** The `--registry` option and its client. */
 import { defaultRegistry } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import { RegistryClient, SchemaError, type StoredVersion } from '@ottla/schema'

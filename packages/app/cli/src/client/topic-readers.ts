@@ -8,7 +8,7 @@ export interface Reader {
 }
 
 const DESCRIBE_CONCURRENCY = 20
-/** Registries and workers of Kafka Connect have groups with other protocols. */
+/** Consumer protocol types, which excludes the groups of registries and Connect workers. */
 const CONSUMERS: ReadonlySet<string> = new Set(['', 'consumer', 'streams', 'share'])
 
 /** The groups that the user may describe, by topic and sorted by id. Rejects with KafkaError. */

@@ -189,7 +189,7 @@ async function lastRecord(kafka: Kafka, topic: string): Promise<ConsumerRecord |
     const at = ends.findIndex(({ offset }, index) => offset > starts[index]!.offset)
     if (at === -1) return null
     const { partition, offset: to } = ends[at]!
-    // The last offsets may be markers of transactions, or tombstones.
+    // The last offsets may be transaction markers or tombstones.
     const range = { topic, partition, from: Math.max(starts[at]!.offset, to - 5), to }
     const keep = async (records: readonly ConsumerRecord[]): Promise<null> => {
       const last = records.findLast(({ value }) => value !== null)

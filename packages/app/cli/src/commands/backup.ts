@@ -1,4 +1,4 @@
-/** `ottla backup`: copies of a cluster in a bucket or folder. */
+/** `ottla backup`: backs up a cluster to a bucket or directory, and restores it. */
 import {
   BackupError,
   cancelRestore,

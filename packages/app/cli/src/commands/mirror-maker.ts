@@ -1,4 +1,4 @@
-/** `ottla mirror-maker`: runs the file of Apache Kafka's MirrorMaker 2. */
+/** `ottla mirror-maker`: runs a MirrorMaker 2 properties file. */
 import { ConfigError, list } from '@ottla/connect'
 import { type Backlog, mirrorMakerStatus, startMirrorMaker } from '@ottla/connect/mirror-maker'
 import { CliError, ShutdownSignal } from '@ottla/host/process'

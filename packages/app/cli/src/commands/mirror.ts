@@ -1,4 +1,4 @@
-/** `ottla mirror`: copies of the topics of another cluster, with the same offsets. */
+/** `ottla mirror`: offset-preserving replication from another cluster. */
 import type { Command } from 'commander'
 import { addReverse } from '../mirror/reverse.ts'
 import { addSettings } from '../mirror/settings.ts'

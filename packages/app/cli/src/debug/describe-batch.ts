@@ -193,7 +193,7 @@ function headerOfRecordJson(header: RecordHeader): JsonValue {
   ])
 }
 
-/** A builder that writes the same header for any records. Uncompressed. */
+/** An uncompressed builder that reproduces this batch's header. */
 function builderLike(buffer: Buffer, at: number, size: number): BatchBuilder {
   const maxTimestamp = batchMaxTimestampExact(buffer, at)
   const baseTimestamp = batchBaseTimestampExact(buffer, at)

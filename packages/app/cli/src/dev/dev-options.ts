@@ -30,7 +30,7 @@ export interface DevOptions {
   readonly json?: boolean
 }
 
-/** The keys of server.properties that follow from the options. */
+/** The broker configs that the options imply. */
 export function configOf({ durability, audit }: DevOptions): Record<string, string> {
   return {
     'ottla.durability': durability,
@@ -46,7 +46,7 @@ export function otherPort(port: number): number {
   return port < 50_000 ? port + 10_000 : port - 10_000
 }
 
-/** A path as a user would write it. */
+/** The shortest form of a path, for display. */
 export function displayPath(path: string): string {
   const short = relative(process.cwd(), path)
   return short === '' ? '.' : short.startsWith('..') ? path : short

@@ -26,7 +26,7 @@ export interface Step {
 
 export interface Erasure {
   readonly id: string
-  /** null: no topic is searched. */
+  /** null disables the topic search. */
   readonly topics: Pattern | null
   readonly backups: readonly string[]
 }

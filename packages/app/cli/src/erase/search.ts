@@ -4,11 +4,11 @@ import { type PartitionRange, readRanges } from '@ottla/client/internal'
 import { Progress } from '../client/progress.ts'
 
 export interface KeyMatches {
-  /** Without tombstones. */
+  /** Excludes tombstones. */
   records: number
   /** The partitions of these records. */
   readonly partitions: Set<number>
-  /** The largest timestamp, also of a tombstone. */
+  /** The largest timestamp, including tombstones. */
   newestMs: number
 }
 

@@ -8,7 +8,7 @@ import { CONNECTION, type Tool, withCluster, words } from './tool.ts'
 const TUNING = words(`
   batch-size message-send-max-retries retry-backoff-ms timeout request-timeout-ms max-block-ms metadata-expiry-ms max-memory-bytes
   max-partition-memory-bytes socket-buffer-size`)
-/** How many records may wait for their acknowledgement. */
+/** The maximum number of unacknowledged records. */
 const MAX_IN_FLIGHT = 10_000
 const CREATION_MS = 3000
 

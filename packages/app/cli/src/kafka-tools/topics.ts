@@ -58,7 +58,7 @@ async function list(kafka: Kafka, options: ToolOptions): Promise<void> {
   printLine((await selectTopics(kafka, options)).map(({ name }) => name).join('\n'))
 }
 
-/** The topics that --topic, --topic-id and --exclude-internal choose. Throws CliError if --topic fits none. */
+/** The topics selected by --topic, --topic-id and --exclude-internal. Throws CliError if --topic matches none. */
 async function selectTopics(kafka: Kafka, options: ToolOptions, mustExist = false): Promise<TopicInfo[]> {
   const all = await kafka.admin().topics.list({ internal: !options.has('exclude-internal') })
   const id = options.value('topic-id')

@@ -42,7 +42,7 @@ export async function prompt(options: PromptOptions): Promise<void> {
     historySize: HISTORY_SIZE,
     completer: (line) => completionsOf(typed + line, terminal.line.slice(terminal.cursor), names),
   })
-  // The history has whole statements, and not their lines.
+  // The history stores whole statements rather than individual lines.
   let shown: string[] = []
   terminal.on('history', (lines) => (shown = Object.assign(lines, { length: 0 }, history.statements)))
   let isOpen = true

@@ -43,7 +43,7 @@ function planDeletions(existing: readonly Acl[], desired: ReadonlyMap<string, Ac
   const onCluster = (operations: readonly Acl['operation'][]): Acl[] =>
     allowed.filter(({ resource, operation }) => resource === 'cluster' && operations.includes(operation))
   const needed = [
-    // The nodes, and the services that write internal topics.
+    // The principals of nodes, and of services that write internal topics.
     ...onCluster(['cluster-action', 'all']),
     ...allowed.filter(
       ({ resource, name, operation }) =>

@@ -105,7 +105,7 @@ export class Entry {
     })
   }
 
-  /** A config. The items of a list are joined with commas. */
+  /** Reads a config value, joining list items with commas. */
   setting(): string {
     if (!isSeq(this.#node)) return this.string()
     return this.items()

@@ -9,11 +9,11 @@ export type ApiName = keyof typeof ApiKey
 /** Kafka's name of an error code, for example `'NOT_LEADER_OR_FOLLOWER'`. */
 export type ErrorName = Exclude<keyof typeof ErrorCode, 'NONE'>
 
-/** Which requests a fault hits. Requests between nodes are never hit. */
+/** Selects the requests that a fault applies to. Inter-node requests are never affected. */
 export interface FaultOptions {
   /** The number of requests. `Infinity` means all, until `cancel`. Default 1. */
   readonly times?: number
-  /** Only requests that name this topic. The fault hits the whole request, also its other topics. */
+  /** Only requests that include this topic. The fault affects the whole request, including other topics. */
   readonly topic?: string | { readonly name: string }
   /** Only requests of this client. */
   readonly clientId?: string
@@ -22,7 +22,7 @@ export interface FaultOptions {
 }
 
 export interface Fault {
-  /** The number of requests that it has hit. */
+  /** The number of requests affected so far. */
   readonly hits: number
   /** Disables the fault, so `stop` does not report it as unused. */
   cancel(): void

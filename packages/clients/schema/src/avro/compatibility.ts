@@ -52,7 +52,7 @@ class Comparison {
 
   #named(reader: NamedType, writer: NamedType, path: string): Problem[] {
     const pairs = this.#memo.get(reader) ?? new Map<NamedType, readonly Problem[]>()
-    // One problem is enough the second time. All of them would make the list grow exponentially with nested types.
+    // Report one problem on repeat visits, or the list would grow exponentially with nesting.
     const known = pairs.get(writer)?.slice(0, 1)
     if (known !== undefined) return known
     this.#memo.set(reader, pairs.set(writer, []))

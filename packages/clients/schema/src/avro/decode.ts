@@ -129,7 +129,7 @@ class Decoder {
     }
   }
 
-  /** The scale of a decimal is that of its writer. */
+  /** Decimals use the writer's scale. */
   #bytes(bytes: Buffer, writer: Avro, reader: Avro): Buffer | Decimal {
     const readerField = this.#isCheck ? null : decimalOf(reader)
     return readerField === null

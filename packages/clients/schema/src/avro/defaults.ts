@@ -52,7 +52,7 @@ export class DefaultValidator {
     const results = this.#known.get(type) ?? new Map<unknown, boolean>()
     const known = results.get(value)
     if (known !== undefined) return known
-    // A default that contains itself would never end, so it does not fit.
+    // A self-referential default is infinite, and therefore invalid.
     this.#known.set(type, results.set(value, false))
     const fits = type.fields.every((field) => {
       const given = fieldOrDefault(value, field)

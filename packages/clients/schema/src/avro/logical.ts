@@ -1,4 +1,4 @@
-/** Avro's logical types. As the specification says, one with wrong attributes counts as its plain type. */
+/** Avro logical types. Per the specification, an invalid one falls back to its underlying type. */
 import { type TimeKind } from '../times.ts'
 import type { Avro } from './types.ts'
 
@@ -52,7 +52,7 @@ export function storedTime(type: Avro, date: Date): bigint | null {
   return kind === 'date' ? BigInt(Math.floor(ms / Number(DAY / MILLI))) : (BigInt(ms) * MILLI) / nanos
 }
 
-/** False if the same stored integer means another time or another decimal in these types. */
+/** False if the two types interpret the same stored integer with different time units or scales. */
 export function haveSameUnit(one: Avro, other: Avro): boolean {
   const [left, right] = [timeUnitOf(one), timeUnitOf(other)]
   if (left !== null && right !== null) return left[0] === right[0] && left[1] === right[1]

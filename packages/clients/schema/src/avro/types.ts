@@ -9,7 +9,7 @@ interface Common {
 }
 
 export interface Named extends Common {
-  /** With the namespace. */
+  /** Fully qualified. */
   readonly name: string
   readonly doc: string | null
   readonly aliases: readonly string[]
@@ -50,7 +50,7 @@ export interface Field extends Common {
   readonly doc: string | null
   readonly aliases: readonly string[]
   readonly type: Avro
-  /** undefined: there is none. null is a default. */
+  /** undefined means no default. null is a valid default. */
   readonly default: unknown
   readonly order: string
 }

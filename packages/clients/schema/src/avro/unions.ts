@@ -9,7 +9,7 @@ import { type Avro, isNamed, shortName, type Union } from './types.ts'
 interface Branches {
   readonly isAmbiguous: boolean
   readonly names: ReadonlyMap<Avro, string>
-  /** Also has the names with a namespace. */
+  /** Includes fully qualified names. */
   readonly byName: ReadonlyMap<string, Avro>
 }
 

@@ -11,7 +11,7 @@ export interface RuleContext {
   readonly subject?: string
   /** True for the internal topics of Streams. */
   readonly isInternal?: boolean | undefined
-  /** Without it, the action DLQ only throws. */
+  /** If absent, the DLQ action only throws. */
   readonly sendDeadLetter?: RegistryConnection['sendDeadLetter']
   /** If true, the reader fetches no keys and leaves encrypted fields as ciphertext. */
   readonly keepsCiphertext?: boolean

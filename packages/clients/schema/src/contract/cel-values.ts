@@ -1,4 +1,4 @@
-/** Decoded values as values of CEL, and back. CEL does not mix `int` and `double`, so the schema decides the type. */
+/** Converts decoded values to and from CEL. CEL does not mix `int` and `double`, so the schema picks the type. */
 import { type CelInput, type CelValue, celUint, isCelList, isCelMap, isCelUint } from '@bufbuild/cel'
 import { create } from '@bufbuild/protobuf'
 import { isReflectMessage } from '@bufbuild/protobuf/reflect'

@@ -14,7 +14,7 @@ const MAX_LENGTH = 10_000
 const MAX_DEPTH = 32
 const STRING_OR_SIGN =
   /\b[bB]?[rR][bB]?(?:""".*?"""|'''.*?'''|"[^"]*"|'[^']*')|""".*?"""|'''.*?'''|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\/\/[^\n]*|[;()[\]{}]/gs
-/** Operators built into the planner. */
+/** Operators built into the CEL planner. */
 const OPERATORS = new Set(['_[_]', '_&&_', '_||_', '_?_:_', '@not_strictly_false'])
 
 const env = celEnv({

@@ -163,7 +163,7 @@ class FieldWalker {
       if (place === null) return value
       return this.#visit(value, { ...fieldOf(place, shape), parent: place.parent, outerTags: place.outerTags })
     }
-    // Only Protobuf has a record that is not set.
+    // Only Protobuf has unset messages.
     if (value === null) return null
     if (shape.type === 'ARRAY' ? !Array.isArray(value) : !isPlainObject(value))
       throw new TypeError(`${place?.fullName ?? 'the value'} does not have the type of its schema`)

@@ -1,6 +1,6 @@
 /**
- * Several schemas can describe one JSON value, through `$ref`, `allOf` and alternatives. A shape stands for all of
- * them, so each value is visited once, with the tags of all.
+ * Through `$ref`, `allOf` and alternatives, several schemas can describe one value. A shape merges them, so that each
+ * value is visited once with all its tags.
  */
 import type { JsonDocument } from '../json/document.ts'
 import { matches } from '../json/pattern.ts'

@@ -31,7 +31,7 @@ export function whenReady<T>(work: () => T | Promise<T>, attempts = 1): T | Prom
   }
 }
 
-/** The result returns what `load` has loaded, or throws `Pending`. */
+/** Returns a getter that throws `Pending` until `load` has resolved. */
 export function lazily<T>(load: () => Promise<T>): () => T {
   let [loaded, loading]: [T | undefined, Promise<unknown> | undefined] = [undefined, undefined]
   return () => {

@@ -77,7 +77,7 @@ const Stored = v.strictObject({
 
 export const isEncryption = ({ type }: { readonly type?: unknown }): boolean => /^ENCRYPT/i.test(String(type))
 
-/** A rule without tags is for all fields. */
+/** A rule without tags applies to all fields. */
 export function appliesTo({ tags }: Rule, field: Pick<Field, 'tags'>): boolean {
   return tags.length === 0 || tags.some((tag) => field.tags.includes(tag))
 }
@@ -88,7 +88,7 @@ export function enabledRules(ruleSet: RuleSet | undefined, ...groups: Group[]): 
   return groups.flatMap((group) => ruleSet?.[group] ?? []).filter(({ disabled }) => disabled !== true)
 }
 
-/** True if the schema has encrypted data, so that no message may show a value. */
+/** True if the schema has encrypted fields, in which case errors must not quote values. */
 export function hasSecrets(ruleSet: RuleSet | undefined): boolean {
   return enabledRules(ruleSet, 'domainRules', 'encodingRules').some(isEncryption)
 }

@@ -44,7 +44,7 @@ export interface Shape {
   }
   /** The properties with which a value of this union can name its branch. */
   readonly wrappers?: readonly string[]
-  /** Only in JSON: the branches, and also the records and lists that a value can be although no type names them. */
+  /** JSON only: the branches, plus object and array shapes that are allowed without a declared type. */
   readonly possible?: () => readonly Shape[]
   /** True if a list or map cannot hold null, so that such an item is removed. */
   readonly dropsNull?: boolean

@@ -18,7 +18,7 @@ const gcmOf = (key: Buffer): 'aes-128-gcm' | 'aes-256-gcm' => (key.length === 16
 export const overheadOf = (algorithm: Algorithm): number =>
   algorithm === 'AES256_SIV' ? TAG_BYTES : NONCE_BYTES + TAG_BYTES
 
-/** The length of the key chooses the algorithm. */
+/** The key length determines the algorithm. */
 export function encrypt(key: Buffer, plain: Uint8Array): Buffer {
   // One empty piece of associated data is not the same as none.
   if (key.length === SIV_KEY) return Buffer.from(aessiv(key, EMPTY).encrypt(plain))

@@ -24,7 +24,7 @@ class Comparison {
     spend(2 * STEP)
     if (reader === writer || reader.kind === 'anything' || writer.kind === 'nothing') return []
     const pairs = this.#memo.get(reader) ?? new Map<View, readonly Problem[]>()
-    // One problem is enough the second time. All of them would make the list grow exponentially with nested schemas.
+    // Report one problem on repeat visits, or the list would grow exponentially with nesting.
     const known = pairs.get(writer)?.slice(0, 1)
     if (known !== undefined) return known
     this.#memo.set(reader, pairs.set(writer, []))

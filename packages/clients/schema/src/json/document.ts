@@ -37,7 +37,7 @@ interface Index {
 export class JsonDocument {
   readonly root: unknown
   readonly #index: Index
-  /** By `$id` or `$anchor` as it is written, wherever it is. Many schemas rely on this, though no draft has it. */
+  /** Indexed by literal `$id` or `$anchor`, ignoring scope. No draft allows this, but many schemas rely on it. */
   readonly #named = new Map<string, JsonObject>()
 
   private constructor(text: string, name: string, index: Index, draft: Draft) {

@@ -1,7 +1,7 @@
 /** The keywords of JSON Schema from draft 4 to 2020-12: the form of their values, and the drafts that have them. */
 import { isObject, type JsonObject, numberOf } from '../json-text.ts'
 
-/** 4, 6, 7, 2019 or 2020. null if a schema names none: it has the keywords of all drafts, and the `$ref` of draft 7. */
+/** 4, 6, 7, 2019 or 2020. null (no `$schema`) accepts the keywords of all drafts, with draft 7's `$ref`. */
 export type Draft = number | null
 
 const DRAFTS: Readonly<Record<string, number>> = {

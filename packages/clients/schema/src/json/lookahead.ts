@@ -34,7 +34,7 @@ export function compileLookahead(source: string): (text: string) => boolean {
   }
 }
 
-/** Takes the tokens up to the end of the group. */
+/** Parses up to the end of the group. */
 function alternatives(tokens: string[], depth: number): Matcher {
   if (depth > MAX_DEPTH) throw new SchemaError('INVALID_SCHEMA', 'its groups are nested too deeply')
   const choices: Matcher[][] = [[]]

@@ -48,7 +48,7 @@ class Validator {
     this.#work = work
   }
 
-  /** Adds to `outer` only if the value fits. */
+  /** Adds the evaluated keys to `outer` only if the value is valid. */
   apply(schema: unknown, value: unknown, path: string, outer: Evaluated): string | null {
     if (--this.#work.left < 0) throw new RangeError(TOO_MUCH_WORK)
     spend(STEP)

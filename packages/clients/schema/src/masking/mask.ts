@@ -107,7 +107,7 @@ function referredTags(versions: readonly KnownSchema[], referred: readonly Known
   })
 }
 
-/** In JSON, a pattern also fits properties that the schema does not name. */
+/** In JSON, a pattern also matches undeclared properties. */
 function hasTagsInMetadata({ metadata }: KnownSchema): boolean {
   return Object.values(metadata?.tags ?? {}).some((tags) => tags.length > 0)
 }

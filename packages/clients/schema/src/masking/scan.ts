@@ -13,7 +13,7 @@ export interface Finding {
   /** The proposed tag. */
   readonly tag: string
   readonly matches: number
-  /** The number of values that are neither null nor empty. */
+  /** The number of non-null, non-empty values. */
   readonly values: number
 }
 

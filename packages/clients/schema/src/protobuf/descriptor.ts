@@ -69,10 +69,7 @@ export const TYPES: readonly string[] =
 export const MESSAGE: number = TYPES.indexOf('message')
 export const ENUM: number = TYPES.indexOf('enum')
 
-/**
- * Returns the name of the oneof of a field, or null. An optional field of proto3 has one that only exists in the
- * descriptor.
- */
+/** The field's oneof, or null. Ignores the synthetic oneof of a proto3 optional field. */
 export function oneofOf(message: ProtoMessage, field: ProtoField): string | null {
   if (!Object.hasOwn(field, 'oneofIndex') || field.proto3Optional === true) return null
   return message.oneofDecl[field.oneofIndex!]?.name ?? null

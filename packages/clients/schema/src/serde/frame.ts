@@ -1,6 +1,6 @@
 /**
- * How a record names its schema: with the id before the data, or with the GUID in a header. These are the formats of
- * Confluent's serializers. This is also the entry point `/frame`, which loads no codec.
+ * Confluent's wire formats: a schema id before the payload, or a GUID in a header. This module is also the `/frame`
+ * entry point, which loads no codec.
  */
 import { ByteReader, ByteWriter } from '../bytes.ts'
 
@@ -27,7 +27,7 @@ export interface Frame {
   readonly rest: () => ByteReader
 }
 
-/** The bytes before the data. */
+/** The wire format prefix that precedes the payload. */
 export function prefix({ id }: Pick<Registered, 'id'>, indexes: readonly number[] | null): Buffer {
   const out = new ByteWriter()
   out.byte(WITH_ID)
@@ -52,7 +52,7 @@ export interface SchemaPayload {
   readonly bytes: Buffer
 }
 
-/** `headerValue` belongs to `headerName`. Of several, the last counts. Returns null if there is no schema. */
+/** `headerValue` is the value of the `headerName` header, whose last occurrence wins. null if there is no schema. */
 export function namedSchema(bytes: Buffer, headerValue: unknown): SchemaPayload | null {
   const last: unknown = Array.isArray(headerValue) ? headerValue.at(-1) : headerValue
   const fromHeader = Buffer.isBuffer(last) ? frameOf(last) : null

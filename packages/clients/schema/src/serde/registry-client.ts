@@ -14,7 +14,7 @@ interface Reference {
   readonly version: number
 }
 
-/** A version of a subject, as a registry responds. */
+/** A subject version as the registry returns it. */
 export interface StoredVersion {
   readonly subject: string
   readonly version: number
@@ -52,13 +52,13 @@ export class RegistryClient {
     this.contracts = new Contracts(this, this.#connection)
   }
 
-  /** Registers a schema if the subject does not have it yet. With `isNew` false, it must be there already. */
+  /** Registers a schema unless the subject has it. If `isNew` is false, only looks it up. */
   async register(subject: string, schemaType: string, schema: string, isNew: boolean): Promise<Registered> {
     const path = `/subjects/${encodeURIComponent(subject)}${isNew ? '/versions' : ''}`
     return await this.#once(`${path} ${schema}`, () => this.call<Registered>('POST', path, { schemaType, schema }))
   }
 
-  /** The latest version of a subject, as it was at the first call. null if there was none, or if it had no rules. */
+  /** The subject's latest version, cached from the first call. null if there was none, or it had no rules. */
   async latestContract(subject: string): Promise<KnownSchema | null> {
     return await this.#once(`latest ${subject}`, () => this.#latest(subject))
   }
@@ -89,7 +89,7 @@ export class RegistryClient {
     return (await this.cached<Registered>(path)).id
   }
 
-  /** The ids of all versions of a subject, also of the deleted ones. */
+  /** The ids of all versions of a subject, including deleted ones. */
   async idsOf(subject: string): Promise<number[]> {
     const path = `/subjects/${encodeURIComponent(subject)}/versions`
     return await this.#once(`ids ${path}`, async () => {

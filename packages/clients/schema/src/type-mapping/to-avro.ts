@@ -1,7 +1,4 @@
-/**
- * Schemas of Connect as Avro, in the form of Confluent's AvroConverter. So programs that read Avro can restore the
- * schema of Connect.
- */
+/** Converts Connect schemas to Avro like Confluent's AvroConverter, so that readers can restore them. */
 import { stringifyJson } from '@ottla/base'
 import {
   decimalPrecision,
@@ -70,7 +67,7 @@ class Writer {
 
   #union({ fields = [], optional, default: fallback }: Schema): unknown[] {
     const branches = fields.map((field) => {
-      // A union can have only one string and one bytes. So beside these, an enum and a fixed keep their types.
+      // A union allows only one string and one bytes branch, so an enum or fixed beside them keeps its type.
       const isAlone = fields.every((other) => other === field || other.schema.type !== field.schema.type)
       return (isAlone ? null : this.#named(field)) ?? this.#required(field.schema)
     })

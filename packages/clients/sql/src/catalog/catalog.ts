@@ -9,7 +9,7 @@ export interface PersistentQuery {
   readonly statement: string
   /** True if its statement has created the sink. */
   readonly ownsSink: boolean
-  /** The source of `from` and of each join, as they were at its start. Undeclared topics have their sampled columns. */
+  /** The `from` and join sources at creation time. Undeclared topics have their sampled columns. */
   readonly sources: readonly Source[]
   readonly sink: Source
   /** The group of its Streams application: `sql-TOPIC-CHECKSUM`. Its internal topics begin with it. */
@@ -40,7 +40,7 @@ export class Catalog {
   static readonly EMPTY: Catalog = new Catalog(new Map(), new Map(), 0)
 
   readonly sources: ReadonlyMap<string, Source>
-  /** By their ids, the oldest first. */
+  /** Keyed by id, oldest first. */
   readonly queries: ReadonlyMap<string, PersistentQuery>
   /** The number of commands so far. */
   readonly version: number
@@ -57,7 +57,7 @@ export class Catalog {
     return catalog
   }
 
-  /** A name without quotes is found in upper case, or else as it is written. */
+  /** An unquoted name is looked up in upper case first, then as written. */
   source(name: Pick<Name, 'text' | 'isQuoted'>): Source | undefined {
     return this.sources.get(declaredName(name)) ?? this.sources.get(name.text)
   }

@@ -27,14 +27,14 @@ export interface Source {
   readonly value: Encoding
   /** For keys with a window. Sessions have no size. */
   readonly window: { readonly type: 'tumbling' | 'hopping' | 'session'; readonly sizeMs: number } | null
-  /** The column with the time of each row. null: the time of the record. */
+  /** The event time column, or null for the record timestamp. */
   readonly timestamp: { readonly column: string; readonly pattern: string | null } | null
   readonly isReadOnly: boolean
   /** The text that has declared it. Empty for an undeclared topic. */
   readonly statement: string
 }
 
-/** False for undeclared topics, and for the results of queries over them: their records decide what they contain. */
+/** False for undeclared topics and for results derived from them, whose types vary per record. */
 export const isTyped = (source: Pick<Source, 'key'>): boolean => source.key.format !== 'AUTO'
 
 export const keyColumns = ({ columns }: Pick<Source, 'columns'>): Column[] =>

@@ -35,7 +35,7 @@ export interface CallOptions {
 
 /** Each method rejects with SqlServerError, or with the reason of its signal. */
 export class SqlClient {
-  /** Without a login, and without a slash at its end. */
+  /** Without credentials or a trailing slash. */
   readonly url: string
   readonly #headers: Record<string, string>
 

@@ -68,7 +68,7 @@ async function encoder(
   }
 }
 
-/** The bytes of Kafka Streams: the start of a window after the key, and for a session first its end. */
+/** Kafka Streams' windowed key format: the key, the end (sessions only), then the start. */
 function withWindow(key: Buffer, { start, end }: Window, type: string): Buffer {
   const times = Buffer.alloc(type === 'session' ? 16 : 8)
   times.writeBigInt64BE(BigInt(end))

@@ -42,7 +42,7 @@ function encodingOf(name: string): BufferEncoding {
   return found
 }
 
-/** The key of an undeclared topic is a string if its bytes look like one. */
+/** Keys of undeclared topics arrive as strings if their bytes look like text. */
 function applyByteOrder(value: Value, order = 'BIG_ENDIAN'): Buffer {
   if (!/^(?:big|little)_endian$/i.test(order)) throw new SqlError("the order is 'BIG_ENDIAN' or 'LITTLE_ENDIAN'")
   const bytes = typeof value === 'string' || Buffer.isBuffer(value) ? Buffer.from(value) : null

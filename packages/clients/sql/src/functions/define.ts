@@ -18,7 +18,7 @@ interface Kinds {
 }
 
 export type Kind = keyof Kinds
-/** With `?`, the argument may be missing. */
+/** A `?` suffix marks an optional parameter. */
 type Param = Kind | `${Kind}?`
 
 type Arg<P> = P extends `${infer K extends Kind}?` ? Kinds[K] | undefined : P extends Kind ? Kinds[P] : never
@@ -32,7 +32,7 @@ export interface SqlFunction {
   readonly returns: Returns
   /** The last argument may be repeated. */
   readonly isVariadic: boolean
-  /** `run` gets nulls, too. */
+  /** Calls `run` even if an argument is null. */
   readonly takesNull: boolean
   readonly run: (...args: readonly Value[]) => Value
 }

@@ -38,7 +38,7 @@ export function isLike(text: string, pattern: string, escapeChar?: string): bool
 const ANY_STRING = 'any string'
 const ANY_CHARACTER = 'any character'
 
-/** After the escape sign, a character stands for itself. */
+/** The escape character makes the next character literal. */
 function tokenizePattern(pattern: string, escapeChar: string | undefined): string[] {
   const parts: string[] = []
   let isEscaped = false

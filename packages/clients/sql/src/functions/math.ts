@@ -35,7 +35,7 @@ export const mathFunctions: Functions = {
   geo_distance: define(['number', 'number', 'number', 'number', 'text?'], DOUBLE, distance),
 }
 
-/** Rounding can add a digit. With `isWhole`, a double without a number of digits becomes an integer. */
+/** Rounding can add a digit. With `isWhole`, a double without a scale argument becomes an integer. */
 function roundedType(isWhole: boolean): (types: readonly SqlType[]) => SqlType {
   return ([type, digits]) => {
     const dropsFraction = isWhole && digits === undefined

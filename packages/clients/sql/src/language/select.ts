@@ -59,7 +59,7 @@ function resolveSelectItem(expression: Expression, items: Select['items'], isGro
   return named.find((item) => !isGroup || !uses(item.expression, text))?.expression ?? expression
 }
 
-/** In `select id as key, as_value(id) as id ... group by id`, the group is that of the source's column. */
+/** In `select id as key, as_value(id) as id ... group by id`, `id` refers to the source column. */
 function uses(expression: Expression, name: string): boolean {
   if (expression.type === 'column') return expression.path.at(-1)!.toUpperCase() === name.toUpperCase()
   return expression.type === 'call' && expression.args.some((arg) => uses(arg, name))

@@ -4,7 +4,7 @@ import { duration } from './durations.ts'
 import type { WindowClause } from './syntax.ts'
 
 const EXAMPLE = 'window tumbling (1 minute), window hopping (1 hour, advance by 5 minutes), window session (30 minutes)'
-/** As in ksqlDB, late records count until a day after the start of their window, unless the query has a grace. */
+/** As in ksqlDB, a window without a grace period accepts late records until a day after its start. */
 const DAY_MS = 86_400_000
 /** Each window that contains a record costs one state update. */
 const MAX_WINDOWS = 10_000

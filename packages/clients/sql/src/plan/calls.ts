@@ -23,7 +23,7 @@ const KINDS: Readonly<Record<Kind, readonly [(type: SqlType) => boolean, (value:
   map: [({ kind }) => kind === 'MAP', isObject],
 }
 
-/** Their work does not grow with their first argument. */
+/** Functions whose cost is independent of their first argument's size. */
 const CHEAP = ['[]', 'is null', 'array_length']
 
 export function compileCall<Input>(

@@ -27,7 +27,7 @@ export interface Context {
 
 /** One component of a result's key. */
 export interface KeyPart extends CompiledExpression<Rows> {
-  /** The expressions that have its value. The first one that the query selects becomes the key column. */
+  /** Equivalent expressions. The first that the query selects becomes the key column. */
   readonly identities: readonly string[]
   /** Its name in `*`, and its text in messages. */
   readonly name: string
@@ -55,7 +55,7 @@ export function nullOnError<Input>(
 
 const STEPS_PER_ERROR = 500
 
-/** All expressions for a row share one budget. Beyond it, a row of a declared source is skipped and reported. */
+/** A row's expressions share one budget. If it runs out, a row of a declared source is skipped and reported. */
 export function withRowBudget<T>({ scope, onProblem, onSteps }: Context, work: () => T, skipped: T, steps?: number): T {
   try {
     return withStepLimit(work, steps, onSteps)

@@ -28,7 +28,7 @@ import { Scope } from './scope.ts'
 /** In a table, a result replaces the last one with the same key. In a stream, each result is a new row. */
 export interface QueryPlan extends Output {
   readonly builder: StreamsBuilder
-  /** The query with what it implies, such as the order of windows. */
+  /** The query with implied clauses added, such as window ordering. */
   readonly select: Select
   readonly kind: SourceKind
   readonly window: Source['window']

@@ -14,7 +14,7 @@ import type { RecordReader } from './records.ts'
 /** The number of records per partition from which columns are inferred. */
 const SAMPLE_SIZE = 50
 
-/** The first source and the first bounds are those of `from`. */
+/** Index 0 is the `from` source. */
 export interface Inputs {
   readonly sources: Source[]
   readonly bounds: Bounds[]

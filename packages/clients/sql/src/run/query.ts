@@ -42,9 +42,7 @@ export interface Progress {
 
 /** Shows the results of a query. */
 export interface View {
-  /**
-   * Gets new rows. With groups, it gets rows that have changed, and those of removed groups have the field `_deleted`.
-   */
+  /** Receives new or changed rows. Rows of removed groups have a `_deleted` field. */
   readonly add: (rows: readonly JsonObject[], isCaughtUp: boolean) => Promise<void>
   /** Called when all records that existed at the start are processed. */
   readonly caughtUp: (progress: Progress) => Promise<void>
@@ -53,7 +51,7 @@ export interface View {
 export interface OpenOptions {
   /** Ends after the records that exist now, also with `emit changes`. */
   readonly exit?: boolean
-  /** A table with `emit changes` passes on each change, as ksqlDB does, and not only the last one of each key. */
+  /** With `emit changes`, emits every table update as ksqlDB does, not only the latest per key. */
   readonly allChanges?: boolean
   /**
    * Receives the estimated memory use in bytes, and may throw to abort the query. If set, the query also uses smaller
@@ -184,7 +182,7 @@ export class Query {
     return historyOf(kafka, bounds[at]!, this.select.start ?? usual)
   }
 
-  /** With a table, the limit is for its rows. */
+  /** For a table, the limit applies to its rows rather than its changes. */
   get #isFull(): boolean {
     const { limit } = this.select
     return this.table === null && limit !== null && this.#progress.rows + this.#changes.length >= limit

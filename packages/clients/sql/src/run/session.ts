@@ -32,7 +32,7 @@ export class Session {
     return this.#catalog
   }
 
-  /** By their ids. */
+  /** Keyed by query id. */
   get running(): ReadonlyMap<string, RunningQuery> {
     return this.#running
   }

@@ -62,7 +62,7 @@ export function digitsOf(type: SqlType): readonly [precision: number, scale: num
   return type.kind === 'DECIMAL' && type.precision !== undefined ? [type.precision, type.scale ?? 0] : null
 }
 
-/** The type that holds the values of all these types, or null. `ANY` fits each type. */
+/** The common supertype, or null. `ANY` is compatible with every type. */
 export function commonType(types: readonly SqlType[]): SqlType | null {
   return types.reduce<SqlType | null>((one, other) => one && widen(one, other), ANY)
 }
