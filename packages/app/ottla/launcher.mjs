@@ -12,6 +12,22 @@ if (!runsServers && ['dev', 'start', 'storage'].includes(first)) {
   console.error(`ottla ${first} needs Node 22.18 or newer; this is Node ${process.versions.node}`)
   process.exit(1)
 }
+// Node 20 lacks these built-ins. Only the command adds them: a library must not patch an application's globals.
+Promise.withResolvers ??= () => {
+  const resolvers = {}
+  const promise = new Promise((resolve, reject) => void Object.assign(resolvers, { resolve, reject }))
+  return { promise, ...resolvers }
+}
+Map.groupBy ??= (items, keyOf) => {
+  const groups = new Map()
+  let index = 0
+  for (const item of items) {
+    const key = keyOf(item, index++)
+    if (groups.has(key)) groups.get(key).push(item)
+    else groups.set(key, [item])
+  }
+  return groups
+}
 // `npx ottla dev &` and then `kill %1` ends only npx. The broker must notice that.
 if (process.env.npm_lifecycle_event === 'npx' && /^\W*ottla\b/.test(process.env.npm_lifecycle_script ?? '')) {
   const npx = npmProcess()
