@@ -76,11 +76,12 @@ function matchAt(text: string, position: number, syntax: Token['syntax']): strin
 }
 
 const digits = (min: number, max: number): RegExp => new RegExp(`\\d{${min},${max}}`, 'y')
-const padded = (value: number, width: number): string => String(value).padStart(width, '0')
+const padded = (value: number, width: number): string =>
+  (value < 0 ? '-' : '') + String(Math.abs(value)).padStart(width, '0')
 
 function letterToken(letter: string, width: number, isLegacy: boolean): Token {
   if (letter === 'L') return letterToken('M', width, isLegacy)
-  if (letter === 'u' && !isLegacy) return letterToken('y', width, isLegacy)
+  if (letter === 'u' && !isLegacy) return numberToken('y', width, isLegacy, (local) => local.getUTCFullYear())
   if (letter === 'e' && width > 2) return nameToken('E', width)
   if (letter === 'Z') return width === 5 && !isLegacy ? offsetToken('X', 3) : offsetToken('x', 2)
   if ('Xxz'.includes(letter)) return offsetToken(letter, width)
@@ -91,8 +92,7 @@ function letterToken(letter: string, width: number, isLegacy: boolean): Token {
 
 const MAX_DIGITS: Fields = { y: 4, Y: 4, D: 3 }
 
-function numberToken(field: string, width: number, isLegacy: boolean): Token {
-  const valueOf = FIELDS[field]!
+function numberToken(field: string, width: number, isLegacy: boolean, valueOf = FIELDS[field]!): Token {
   const isShortYear = width === 2 && 'yY'.includes(field)
   const syntax = digits(isLegacy ? 1 : width, isShortYear ? 2 : Math.max(width, MAX_DIGITS[field] ?? 2))
   if (!isShortYear) return { field, syntax, format: (local) => padded(valueOf(local), width), parse: Number }
@@ -102,9 +102,10 @@ function numberToken(field: string, width: number, isLegacy: boolean): Token {
 
 function nameToken(field: string, width: number): Token {
   const names = NAMES[field]!
+  const spellings = names.filter((name) => name !== '').flatMap((name) => [name, name.slice(0, 3)])
   return {
     field,
-    syntax: field === 'a' ? /[AP]M/iy : /[a-z]+/iy,
+    syntax: new RegExp(spellings.join('|'), 'iy'),
     format: (local) => names[FIELDS[field]!(local)]!.slice(0, width < 4 ? 3 : undefined),
     parse: (text) => {
       const matches = (name: string): boolean => name.toLowerCase() === text.toLowerCase()

@@ -52,3 +52,17 @@ it('resolves the gaps and overlaps of daylight saving time', () => {
   expect(berlin.fromLocal(Date.parse('2026-03-29T02:30Z'), 'later')).toBe(Date.parse('2026-03-29T01:30Z'))
   expect(() => TimeZone.of('Europe/Nowhere')).toThrow('no time zone')
 })
+
+it.each([
+  ["yyyy-dd-MMM'T'HH", '2024-30-DecT12'],
+  ['EEEEMMMMddyyyyHH', 'MondayDECEMBER30202412'],
+])('parses a name that other letters follow: %s', (pattern, text) => {
+  expect(legacy(pattern).parse(text)).toEqual(instant('2024-12-30T12:00Z'))
+})
+
+it('writes y as the year of the era, and u as a signed year', () => {
+  const time = instant('-000043-03-15T00:00Z')
+  expect(legacy('yyyy-MM-dd G').format(time)).toBe('0044-03-15 BC')
+  expect(legacy('yyyy-MM-dd G').parse('0044-03-15 BC')).toEqual(time)
+  expect(modern('yyyy uuuu').format(time)).toBe('0044 -0043')
+})

@@ -6,7 +6,8 @@ export type Fields = Partial<Record<string, number>>
 
 export const FIELDS: Readonly<Record<string, (date: Date) => number>> = {
   G: (date) => Number(date.getUTCFullYear() > 0),
-  y: (date) => date.getUTCFullYear(),
+  // The year of the era: the ISO year 0 is 1 BC.
+  y: (date) => Math.max(date.getUTCFullYear(), 1 - date.getUTCFullYear()),
   Y: (date) => endOfWeek(date).getUTCFullYear(),
   M: (date) => date.getUTCMonth() + 1,
   w: (date) => Math.ceil(dayOfYear(endOfWeek(date)) / 7),
