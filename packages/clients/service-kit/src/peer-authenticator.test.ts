@@ -28,3 +28,25 @@ it('S54: binds a single-use ticket to its scope and claim, and lets only one of 
   const claims = await Promise.all([1, 2].map(() => receiver.redeemTicket(['PUT'], ticket, 'once')))
   expect(new Set(claims)).toEqual(new Set(['none', null]))
 })
+
+it('shares one read of the topic among forged tickets, and still finds a ticket issued during that read', async () => {
+  const topic: string[] = []
+  const response = Promise.withResolvers<void>()
+  let reads = 0
+  const receiver: PeerAuthenticator = new PeerAuthenticator({
+    write: async () => {},
+    catchUp: async () => {
+      reads++
+      const hashes = [...topic]
+      await response.promise
+      for (const hash of hashes) receiver.add(hash)
+    },
+  })
+  const forged = Array.from({ length: 100 }, (_, index) => receiver.redeemTicket([], `any.${index}`, 'once'))
+  await expect.poll(() => reads).toBeGreaterThan(0)
+  const genuine = receiver.redeemTicket([], await peerOf(topic).issueTicket([], 'none'), 'once')
+  response.resolve()
+  expect(new Set(await Promise.all(forged))).toEqual(new Set([null]))
+  expect(await genuine).toBe('none')
+  expect(reads).toBe(2)
+})

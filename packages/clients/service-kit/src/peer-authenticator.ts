@@ -1,5 +1,5 @@
 import { createHash, randomUUID } from 'node:crypto'
-import { LruCache } from '@ottla/base'
+import { LruCache, Mutex } from '@ottla/base'
 
 /** A proof is needed only shortly after it was written. */
 const MAX_PROOFS = 10_000
@@ -20,6 +20,8 @@ interface ProofLog {
 export class PeerAuthenticator {
   readonly #log: ProofLog
   readonly #proofs = new LruCache<string, true>({ maxSize: MAX_PROOFS })
+  readonly #catchUps = new Mutex()
+  #queuedCatchUp: Promise<void> | null = null
 
   constructor(log: ProofLog) {
     this.#log = log
@@ -51,11 +53,23 @@ export class PeerAuthenticator {
   /** Resolves to the ticket's claim, or to null unless a peer has issued the ticket for this scope. */
   async redeemTicket(scope: readonly string[], ticket: string, use: 'once' | 'repeatedly'): Promise<string | null> {
     const hash = sha256(JSON.stringify([...scope, ticket]))
-    if (!this.#proofs.has(hash)) await this.#log.catchUp()
+    if (!this.#proofs.has(hash)) await this.#sharedCatchUp()
     // There is no await between the test and the deletion, so concurrent requests cannot both redeem a ticket.
     if (!this.#proofs.has(hash)) return null
     if (use === 'once') this.#proofs.delete(hash)
     return ticket.split('.')[0]!
+  }
+
+  /**
+   * Anyone can send a forged ticket, so requests must not control the load on the brokers. They share the next read,
+   * because the running one may have begun before their ticket was written.
+   */
+  #sharedCatchUp(): Promise<void> {
+    this.#queuedCatchUp ??= this.#catchUps.runExclusive(() => {
+      this.#queuedCatchUp = null
+      return this.#log.catchUp()
+    })
+    return this.#queuedCatchUp
   }
 }
 
