@@ -17,6 +17,7 @@ const BY_TYPE = new Map<unknown, PrimitiveType>([
 const BY_HINT = new Map<unknown, string>(Object.entries(PRIMITIVES).map(([kind, [, hint = kind]]) => [hint, kind]))
 /** Keywords that can add properties which depend on the value. */
 const CONDITIONAL = ['if', 'dependentSchemas', 'patternProperties']
+const CONSTRAINT = /^(?:required|format|pattern|multipleOf|not|description)$|^(?:min|max|exclusive)/
 
 /**
  * JSON is readable without its type, so a schema that is too large has the type `any`. With `isConservative`, so does
@@ -85,16 +86,23 @@ class Mapper {
       if (!isObject(schema) || seen.has(schema)) continue
       seen.add(schema)
       if (this.#isConservative && 'allOf' in schema) return { parts: [], isNullable }
-      const { $ref, allOf, oneOf = schema['anyOf'] } = schema
+      const { $ref, allOf } = schema
+      const branches = this.#branchesOf(schema)
       if (typeof $ref === 'string') stack.push(this.#document.find($ref, schema).schema)
       if (isOnlyReference(schema, this.#document.infoOf(schema).resource.draft)) continue
-      const choices = listOf(oneOf).filter((choice) => !isObject(choice) || choice['type'] !== 'null')
+      const choices = branches.filter((choice) => !isObject(choice) || choice['type'] !== 'null')
       if (choices.length > 1) return { parts: [], isNullable }
-      isNullable ||= choices.length < listOf(oneOf).length || typeNames(schema).includes('null')
+      isNullable ||= choices.length < branches.length || typeNames(schema).includes('null')
       for (const inner of [...listOf(allOf), ...choices].reverse()) stack.push(inner)
       if (!this.#isConservative || choices.length === 0 || Array.isArray(schema['type'])) parts.push(schema)
     }
     return { parts, isNullable }
+  }
+
+  /** Omits a choice that only restricts values, such as between two formats, because it does not affect the type. */
+  #branchesOf({ anyOf, oneOf = anyOf }: JsonObject): readonly unknown[] {
+    const branches = listOf(oneOf)
+    return this.#isConservative || branches.some(mayAffectType) ? branches : []
   }
 
   #structureOf(parts: readonly JsonObject[]): DataType {
@@ -141,6 +149,13 @@ function listOf(value: unknown): readonly unknown[] {
   const items: readonly unknown[] = Array.isArray(value) ? value : []
   spend(items.length)
   return items
+}
+
+function mayAffectType(schema: unknown): boolean {
+  if (!isObject(schema)) return true
+  const keywords = Object.keys(schema)
+  spend(STEP * (1 + keywords.length))
+  return keywords.some((keyword) => !CONSTRAINT.test(keyword))
 }
 
 function valuesOf(parts: readonly JsonObject[], keyword: string): unknown[] {
