@@ -68,7 +68,7 @@ export class Subscriptions {
   }
 
   /**
-   * The subscription begins with its first `next`, and `return` ends it at once. `next` rejects with a
+   * The subscription begins with its first `next`, and `return` ends it immediately. `next` rejects with a
    * SubscriptionError. A record that the serdes of the topic cannot read is skipped, with a warning in the log.
    */
   subscribe<K, V>(topic: Topic<K, V>, options: SubscribeOptions<K, V> = {}): AsyncIterableIterator<TopicEvent<K, V>> {

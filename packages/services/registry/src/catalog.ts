@@ -95,7 +95,7 @@ export class Catalog {
     }
   }
 
-  /** The text of a schema in the form that a client asks for. */
+  /** The schema text in the requested format. */
   textOf(version: Version, format: string | null): string {
     const other = format === null || format === '' ? null : this.schemas.stored(version).textAs(format)
     return other ?? version.schema

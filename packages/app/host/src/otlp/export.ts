@@ -37,7 +37,7 @@ export function exportMetrics({ protocol, intervalMs, node, metrics, clock, logg
   const report = (problem: string | null): void => {
     if (problem === lastProblem) return
     lastProblem = problem
-    if (problem === null) logger.log('info', 'the receiver takes the metrics again')
+    if (problem === null) logger.log('info', 'the OTLP receiver is accepting metrics again')
     else
       logger.log('warn', 'the metrics were not sent: check the receiver and OTEL_EXPORTER_OTLP_ENDPOINT', { problem })
   }

@@ -22,11 +22,11 @@ export function otlpSettings(env: NodeJS.ProcessEnv): OtlpSettings | string | nu
 
   // With a wrong address, the library would send the metrics to localhost.
   if (endpoint !== undefined && !(URL.canParse(endpoint) && /^https?:\/\//i.test(endpoint))) {
-    return 'the endpoint is no address: set OTEL_EXPORTER_OTLP_ENDPOINT to something like http://collector:4318'
+    return 'the endpoint is not a URL: set OTEL_EXPORTER_OTLP_ENDPOINT to something like http://collector:4318'
   }
   const protocol = ofMetrics('PROTOCOL') ?? 'http/protobuf'
   if (protocol !== 'http/protobuf' && protocol !== 'http/json') {
-    return `Ottla does not have the protocol ${protocol}: set OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf, and use the collector's port for HTTP (4318)`
+    return `Ottla does not support the protocol ${protocol}: set OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf, and use the collector's port for HTTP (4318)`
   }
   const intervalMs = Number(read('METRIC_EXPORT_INTERVAL') ?? DEFAULT_INTERVAL_MS)
   if (!(intervalMs >= 1 && intervalMs <= LONGEST_INTERVAL_MS)) {

@@ -8,7 +8,7 @@ const MAX_CONNECTIONS = 20_000
 export function gatewayPortOptions(allowedOrigins: readonly string[] = []): Omit<LazyServiceOptions, 'host' | 'port'> {
   for (const origin of allowedOrigins) {
     if (origin !== 'null' && URL.parse(origin)?.origin === origin) continue
-    throw new CliError(`"${origin}" is no origin: write it like https://shop.example or http://localhost:3000`, {
+    throw new CliError(`"${origin}" is not an origin: write it like https://shop.example or http://localhost:3000`, {
       exitCode: 2,
     })
   }

@@ -7,7 +7,7 @@ export const alertRoutes: readonly Route[] = [
     method: 'GET',
     path: '/api/alerts',
     summary: 'The rules of `ottla watch`, and the problems that they have found since the console was opened',
-    query: { after: `Only problems that stayed for so many ms: ${AFTER_MS.join(', ')}. Default 0` },
+    query: { after: `Only problems that lasted at least this many ms: ${AFTER_MS.join(', ')}. Default 0` },
     responseType: 'AlertList',
     run: async ({ watcher, alerts, clock, query }): Promise<AlertList> => {
       const afterMs = Number(query.get('after') ?? 0)

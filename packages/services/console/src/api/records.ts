@@ -26,7 +26,7 @@ const SEARCH = {
   partition: 'Only this partition',
   isolation:
     '`committed` returns only the records that a consumer with read_committed gets: no aborted ones, and none from the first open transaction of a partition on. Default `uncommitted`',
-  limit: `The search ends after so many records. Default ${DEFAULT_LIMIT}`,
+  limit: `The maximum number of records. Default ${DEFAULT_LIMIT}`,
   after: 'The field `next` of an earlier response: the search continues there',
   ...UNMASK,
 }

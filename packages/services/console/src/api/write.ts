@@ -55,7 +55,7 @@ export const writeRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}/made-up-value',
-    summary: 'Makes up a value that fits the newest schema of the subject TOPIC-value. Nothing is written',
+    summary: 'Generates a sample value for the newest schema of the subject TOPIC-value. Nothing is written',
     responseType: 'SampleValue',
     run: async (call): Promise<SampleValue> => await generateSample(call, await topicForSchema(call)),
   },

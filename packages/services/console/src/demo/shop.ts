@@ -36,10 +36,8 @@ const SLOW_MS = 90
 const SLOW_PHASE_MS = 120_000
 const FAST_PHASE_MS = 40_000
 const FAILURE_RATE = 0.01
-/**
- * The example in the field for filters looks for failed orders with a total over 1000. The first order is one of them.
- */
 const REDRIVE_TOPICS = [ledgerTopicOf(FAILED), ...Object.values(GROUPS).map(redriveTopicOf)]
+/** The example filter searches for failed orders with a total over 1000. The first order matches it. */
 const FAILED_EVERY = 20
 const MACHINE_EVERY = 7
 const MACHINE_PRICE = 1200
@@ -227,7 +225,7 @@ export class Shop {
     work.catch((error: unknown) => {
       if (this.#end.signal.aborted) return
       const reason = error instanceof Error ? error.message : String(error)
-      this.#logger.log('warn', 'console: a part of the demo has ended', { error: reason })
+      this.#logger.log('warn', 'console: a demo task has stopped', { error: reason })
     })
   }
 }

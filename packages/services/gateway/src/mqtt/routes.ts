@@ -15,7 +15,7 @@ export class Routes {
       const isLevel = (level: string, index: number): boolean =>
         level === '+' || (level === '#' && index === filter.length - 1) || !/[+#]/.test(level)
       if (at > 0 && filter.every(isLevel) && KAFKA_TOPIC.test(topic)) return { filter, topic }
-      throw new GatewayError(400, `"${route}" is no route: write a filter of MQTT and a topic, like rooms/+/heat=heat`)
+      throw new GatewayError(400, `"${route}" is not a route: use MQTT_FILTER=TOPIC, such as rooms/+/heat=heat`)
     })
   }
 
@@ -23,12 +23,12 @@ export class Routes {
   topicOf(name: string): string {
     // U+FFFD indicates invalid UTF-8.
     if (name === '' || /[+#\uFFFD]/.test(name) || name.includes('\0')) {
-      throw new MqttError(Reason.badTopic, 'A topic of MQTT is UTF-8, is not empty, and has no + or #')
+      throw new MqttError(Reason.badTopic, 'An MQTT topic must be non-empty UTF-8 without + or #')
     }
     const levels = name.split('/')
     if (this.#routes.length === 0) {
       if (KAFKA_TOPIC.test(levels[0]!)) return levels[0]!
-      throw new MqttError(Reason.badTopic, 'Begin the topic with a topic of Kafka, or give the gateway a route')
+      throw new MqttError(Reason.badTopic, 'The first topic level must name a Kafka topic, unless the gateway has a route')
     }
     const route = this.#routes.find(({ filter }) => matches(filter, levels))
     if (route === undefined) throw new MqttError(Reason.badTopic, 'No route of the gateway matches this topic')

@@ -54,7 +54,7 @@ export async function resolveWriter(caller: Caller, choice: SchemaChoice): Promi
     const known = await schemaForWriter(registry, subject, found)
     // Otherwise a caller could avoid the compatibility rules of the subject.
     if (id !== undefined && (await registry.find(subject, known)) === null) {
-      throw wrongSchema(`${id} is no version of the subject ${subject}`)
+      throw wrongSchema(`${id} is not a version of the subject ${subject}`)
     }
     return { subject, id: found, known }
   })
@@ -113,7 +113,7 @@ export function plainBytes(value: unknown, format: Format, name: string): Buffer
   if (isObject(value) && Object.keys(value).length === 1 && 'base64' in value) return base64Bytes(value['base64'], name)
   if (typeof value === 'string' && format !== 'binary') {
     // A lone surrogate would be encoded as U+FFFD, so distinct keys could collide.
-    if (!value.isWellFormed()) throw new GatewayError(42_203, `${name} has half of a surrogate pair, so it is no text`)
+    if (!value.isWellFormed()) throw new GatewayError(42_203, `${name} contains an unpaired surrogate`)
     return Buffer.from(value)
   }
   if (format === 'auto') return jsonBytes(value)

@@ -85,7 +85,7 @@ export class Instance {
     const consumer = this.#consumer!
     const committed = await consumer.committed(partitions)
     const { autoOffsetReset: reset } = this.settings
-    // With a known start, a seek can follow at once.
+    // With a known start offset, a seek can follow immediately.
     const start = (at: number): StartOffset | undefined =>
       committed[at]?.offset ?? (reset === 'none' ? undefined : reset)
     consumer.assign(partitions.map((one, at) => (start(at) === undefined ? one : { ...one, offset: start(at)! })))

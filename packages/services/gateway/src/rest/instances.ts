@@ -53,7 +53,7 @@ export class Instances {
     const key = keyOf(caller, group, name)
     const entry = this.#entries.get(key)
     if (entry === undefined) throw notFound()
-    if (entry.calls >= MAX_WAITING_CALLS) throw new GatewayError(429, 'A consumer answers one call at a time')
+    if (entry.calls >= MAX_WAITING_CALLS) throw new GatewayError(429, 'A consumer handles one call at a time')
     entry.calls++
     entry.idle?.cancel()
     try {

@@ -116,7 +116,7 @@ async function stream(exchange: Exchange): Promise<null> {
       // Release the whitespace between objects.
       exchange.memory.reserve(inRecords + objects.size - before - chunk.length)
     }
-    if (objects.size > 0 || count === 0) throw new GatewayError(400, 'The body ends before a record does')
+    if (objects.size > 0 || count === 0) throw new GatewayError(400, 'The body ends without a complete record')
     await drained(responses)
   } catch (error) {
     await drained(responses)

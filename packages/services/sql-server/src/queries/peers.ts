@@ -56,7 +56,7 @@ export class Peers {
   async check(ticket: string | undefined, queryId: string): Promise<void> {
     const issuedAt = await this.#log.authenticator.redeemTicket([this.address, queryId], ticket ?? '', 'repeatedly')
     if (issuedAt !== null && Math.abs(this.#clock.now() - Number(issuedAt)) <= TICKET_LIFETIME_MS) return
-    throw new ServerError(FORBIDDEN, 'only another SQL server may ask this')
+    throw new ServerError(FORBIDDEN, 'only another SQL server may call this endpoint')
   }
 
   #ticketFor(address: string, queryId: string): Promise<string> {

@@ -27,7 +27,7 @@ export async function change(statement: Change, call: Call): Promise<EntityBody>
     if (removes) await finish(command, catalog, call)
     return { '@type': 'currentStatus', commandId, commandStatus: statusOf(command), commandSequenceNumber: offset }
   }
-  throw new ServerError(50_300, 'other statements change the catalog all the time. Try again')
+  throw new ServerError(50_300, 'the statement conflicted repeatedly with concurrent catalog changes. Try again')
 }
 
 /** Authorizes the command and checks limits, before anything changes in the cluster. */
@@ -53,7 +53,7 @@ async function check(command: Command, catalog: Catalog, { caller, server }: Cal
   if (added !== undefined && after.sources.size > limits.sources)
     throw new SqlError(`there are ${limits.sources} streams and tables already. Drop one of them`)
   if (started.some(({ applicationId }) => log.leftovers.has(applicationId)))
-    throw new ServerError(50_300, 'the state of the same query, which has ended, is not deleted yet. Try again soon')
+    throw new ServerError(50_300, 'the state of a previous run of this query is still being deleted. Try again soon')
 }
 
 async function finish(command: Command, before: Catalog, { server, environment }: Call): Promise<void> {

@@ -6,7 +6,7 @@ import { computeLayout, type Point } from './layout.ts'
 /** Wide enough for typical status texts, so that nodes do not move when the text changes. */
 const MIN_WIDTH = 120
 const MAX_WIDTH = 560
-/** The border and the padding of a box. */
+/** The border and the padding of a node. */
 const PADDING = 22
 /** The width of the sidebar and the margins. */
 const PAGE_CHROME_PX = 276

@@ -107,7 +107,7 @@ function stack(column: Slot[], side: 'left' | 'right'): void {
   let top = 0
   for (const slot of column) {
     const half = (slot.node === null ? LANE_HEIGHT : NODE_HEIGHT) / 2
-    // A box with many neighbours stays beside the first one, where the reader sees it without scrolling.
+    // A node with many neighbours stays beside the first, where it is visible without scrolling.
     const wanted = slot[side].length === 0 ? 0 : Math.min(...slot[side].map(({ middle }) => middle))
     slot.middle = Math.max(wanted, top + half)
     top = slot.middle + half + ROW_GAP
