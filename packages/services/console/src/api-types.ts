@@ -72,20 +72,20 @@ export interface ClusterEvent {
 }
 
 /** The last ten minutes in 30 equal buckets, newest last. null means unknown. */
-export type Recent = readonly (number | null)[]
+export type TimeSeries = readonly (number | null)[]
 
 export interface Load {
   /** Records per second. */
-  readonly written: Recent
-  readonly read: Recent
+  readonly written: TimeSeries
+  readonly read: TimeSeries
   /** The total consumer lag, in records. */
-  readonly unread: Recent
+  readonly unread: TimeSeries
   /** Bytes of all replicas. */
-  readonly stored: Recent
+  readonly stored: TimeSeries
   /** How full the fullest disk is, from 0 to 1. */
-  readonly disk: Recent
+  readonly disk: TimeSeries
   /** The round-trip time of a small request, in ms. */
-  readonly latencyMs: Recent
+  readonly latencyMs: TimeSeries
 }
 
 export interface TopicRow {
@@ -106,7 +106,7 @@ export interface TopicRow {
   readonly bytes: Int64 | null
   /** Records per second. */
   readonly written: number | null
-  readonly recent: Recent
+  readonly recent: TimeSeries
   /** When the console saw the topic grow. Before that, the newest timestamp of its records. */
   readonly lastWrite: number | null
   /** `delete`, `compact` or both. */
@@ -143,7 +143,7 @@ export interface GroupRow {
   /** The direction of the lag. null until there are enough samples. */
   readonly trend: 'grows' | 'shrinks' | 'steady' | null
   /** Time lag in seconds. */
-  readonly recent: Recent
+  readonly recent: TimeSeries
 }
 
 export interface GroupList {
@@ -175,8 +175,8 @@ export interface LastBackup {
 /** How much a topic is written and read. */
 export interface TopicLoad {
   /** Records per second over the last ten minutes, in 120 buckets. `read` sums the commits of all groups. */
-  readonly written: Recent
-  readonly read: Recent
+  readonly written: TimeSeries
+  readonly read: TimeSeries
   /** The records appended to each partition since `since`. null if its leader did not respond. */
   readonly byPartition: readonly (number | null)[]
   readonly since: number
@@ -228,7 +228,7 @@ export interface GroupPage {
   /** The id of a broker. */
   readonly coordinator: number
   readonly members: readonly MemberRow[]
-  readonly parts: readonly GroupPart[]
+  readonly parts: readonly GroupPartition[]
   /** The topic for records that a share group could not process. null if it has none. */
   readonly deadLetters: string | null
   /** For a share group, the lowest count first. null if unknown: only the leaders of the partitions know it. */
@@ -240,9 +240,9 @@ export interface GroupPage {
   /** When retention removes the oldest unread record, in ms from now. null if never. */
   readonly expiresInMs: number | null
   /** The last ten minutes in 120 buckets. */
-  readonly behind: Recent
-  readonly written: Recent
-  readonly read: Recent
+  readonly behind: TimeSeries
+  readonly written: TimeSeries
+  readonly read: TimeSeries
 }
 
 /** The processor nodes of a Streams application, with metrics summed over its threads. */
@@ -306,21 +306,21 @@ export interface Rebalance {
   /** The console polls, so it knows only bounds on the duration. `atMostMs` is null unless it observed both ends. */
   readonly atLeastMs: number
   readonly atMostMs: number | null
-  readonly joined: SomeMembers
-  readonly left: SomeMembers
+  readonly joined: MemberSample
+  readonly left: MemberSample
   /** The number of members after it. */
   readonly members: number
   /** The number of reassigned partitions. null unless the console observed both ends. */
   readonly moved: number | null
 }
 
-export interface SomeMembers {
+export interface MemberSample {
   readonly count: number
   /** The first ones, each with its `group.instance.id` or else its client id. */
   readonly names: readonly string[]
 }
 
-export interface GroupPart {
+export interface GroupPartition {
   readonly topic: string
   readonly partition: number
   /** The offset of the next record for the group. null if it has committed none. */
@@ -418,7 +418,7 @@ export interface FeatureRow {
 }
 
 /** Broker-local state that the Kafka protocol does not expose. */
-export interface BrokerFacts {
+export interface BrokerLocalState {
   readonly broker: number
   readonly clusterId: string
   readonly connections: readonly OpenConnection[]
@@ -495,13 +495,13 @@ export interface ConnectorRow {
 export interface ConnectorPage {
   readonly time: number
   readonly connector: ConnectorRow
-  readonly parts: readonly ConnectorPart[]
+  readonly parts: readonly ConnectorTaskRow[]
   /** The source offsets. null for sinks, and if the worker does not report them. */
   readonly positions: readonly ConnectorPosition[] | null
 }
 
 /** The connector itself, or one of its tasks. */
-export interface ConnectorPart {
+export interface ConnectorTaskRow {
   /** null for the connector itself. */
   readonly id: number | null
   readonly state: string

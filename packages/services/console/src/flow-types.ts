@@ -12,10 +12,10 @@ export interface TagFlow {
 export interface TagPath {
   readonly tag: string
   /** Confirmed nodes first. */
-  readonly stops: readonly TagStop[]
+  readonly stops: readonly LineageNode[]
 }
 
-export interface TagStop {
+export interface LineageNode {
   readonly kind: 'topic' | 'group'
   readonly name: string
   /** True for a topic whose latest schema has the tag, and for a group that reads such a topic. Else: possible. */

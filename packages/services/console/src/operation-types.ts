@@ -1,5 +1,5 @@
 /** API types for charts, alerts and the audit log. This file may import only other API types. */
-import type { Recent } from './api-types.ts'
+import type { TimeSeries } from './api-types.ts'
 
 /** Metrics over time. Each series divides `spanMs` into equal buckets, newest last. */
 export interface Charts {
@@ -19,27 +19,27 @@ export interface Charts {
 /** For several brokers, `writeMs`, `slowWriteMs` and `busy` are the highest values. All others are sums. */
 export interface BrokerSeries {
   /** Per second. */
-  readonly recordsIn: Recent
-  readonly bytesIn: Recent
-  readonly bytesOut: Recent
+  readonly recordsIn: TimeSeries
+  readonly bytesIn: TimeSeries
+  readonly bytesOut: TimeSeries
   /** Failures within produce and fetch requests, per second. */
-  readonly failedWrites: Recent
-  readonly failedReads: Recent
+  readonly failedWrites: TimeSeries
+  readonly failedReads: TimeSeries
   /** The median and the 99th percentile of the time for the last 1,024 Produce requests. */
-  readonly writeMs: Recent
-  readonly slowWriteMs: Recent
+  readonly writeMs: TimeSeries
+  readonly slowWriteMs: TimeSeries
   /** Partitions that miss a replica, and those with fewer replicas than `min.insync.replicas`. */
-  readonly underReplicated: Recent
-  readonly underMinIsr: Recent
+  readonly underReplicated: TimeSeries
+  readonly underMinIsr: TimeSeries
   /** Replicas that are damaged, or are being copied again. */
-  readonly damagedReplicas: Recent
+  readonly damagedReplicas: TimeSeries
   /** Replicas that were copied again since the broker started. */
-  readonly repairedReplicas: Recent
-  readonly connections: Recent
+  readonly repairedReplicas: TimeSeries
+  readonly connections: TimeSeries
   /** Event loop utilization, from 0 to 1. */
-  readonly busy: Recent
+  readonly busy: TimeSeries
   /** Resident bytes of the process. */
-  readonly memory: Recent
+  readonly memory: TimeSeries
 }
 
 export interface OwnCharts {

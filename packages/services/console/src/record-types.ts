@@ -29,7 +29,7 @@ export interface RecordRow {
 }
 
 /** The outcome for a record that a live search sent while its transaction was open. */
-export interface DecidedRecord {
+export interface RecordOutcome {
   readonly partition: number
   readonly offset: Int64
   readonly transaction: TransactionState
@@ -40,7 +40,7 @@ export interface FoundRecords {
   /** Only the new ones. */
   readonly records: readonly RecordRow[]
   /** Only in a live search. */
-  readonly decided?: readonly DecidedRecord[]
+  readonly decided?: readonly RecordOutcome[]
   /** A search that continues at `next` does not count these records again. */
   readonly searched: number
   readonly bytes: number
@@ -52,7 +52,7 @@ export interface FoundRecords {
   /** Records that a live search left out, because there were too many. */
   readonly skipped: number
   /** Partitions that could not be read, or not to their end. `next` does not have them. */
-  readonly leftOut: readonly LeftOut[]
+  readonly leftOut: readonly SkippedPartition[]
   /**
    * Not null if the filter saw only the bytes of values that name a schema, so that matches may be missing. The text
    * gives the reason for one of them.
@@ -64,7 +64,7 @@ export interface FoundRecords {
   readonly next: string
 }
 
-export interface LeftOut {
+export interface SkippedPartition {
   readonly partition: number
   /** For example `broker 3 does not respond`. */
   readonly reason: string

@@ -61,7 +61,7 @@ export async function connectStart(options: ConnectStartOptions): Promise<void> 
     await service.open()
     process.stdout.write(`connect: ${service.url}\n`)
     const stop = new ShutdownSignal()
-    await stop.wanted
+    await stop.requested
     stop.close()
   } finally {
     await service.close()

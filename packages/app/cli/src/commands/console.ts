@@ -88,7 +88,7 @@ async function show(options: ConsoleOptions): Promise<void> {
   })
   process.stdout.write(lines.join(''))
   const stop = new ShutdownSignal()
-  await stop.wanted
+  await stop.requested
   stop.close()
   for (const { access } of all) await access?.login.close()
   await Promise.all(all.map(({ shown }) => shown.close()))

@@ -68,7 +68,7 @@ async function run(topics: string[], options: ConsumeOptions): Promise<void> {
   )
   using stop = new ShutdownSignal()
   const interrupted = new AbortController()
-  void stop.wanted.then(() => interrupted.abort())
+  void stop.requested.then(() => interrupted.abort())
   await withKafka(options, async (kafka) => {
     const each = async (records: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
       const readable =

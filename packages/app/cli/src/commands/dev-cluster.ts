@@ -68,7 +68,7 @@ export async function devCluster(options: DevOptions): Promise<void> {
   }
   try {
     const started = Promise.all(brokers.map((broker) => broker.start())).then(() => true)
-    if (await Promise.race([started, stop.wanted.then(() => false)])) {
+    if (await Promise.race([started, stop.requested.then(() => false)])) {
       if (options.connector.length > 0) await connect.open()
       const applied = await applyProject?.(addresses(), { registry, connect })
       if (applied !== undefined) process[options.json === true ? 'stderr' : 'stdout'].write(applied)
@@ -87,7 +87,7 @@ export async function devCluster(options: DevOptions): Promise<void> {
       process.stdout.write(options.json === true ? json(ready) : banner(ready, styleFor(process.stdout, process.env)))
       await runStored(addresses(), options, { connect, sql })
     }
-    print(`  stopping (${await stop.wanted})\n`)
+    print(`  stopping (${await stop.requested})\n`)
   } finally {
     stop.close()
     await stopAll()

@@ -81,7 +81,7 @@ async function run(options: GatewayOptions): Promise<void> {
     const devices = mqttPort === undefined ? '' : `devices: ${await listen(mqttPort)}\n`
     const [bootstrap] = cluster.brokers as readonly [string]
     process.stdout.write(`gateway of ${bootstrap}: ${server.url}\n${devices}`)
-    await stop.wanted
+    await stop.requested
   } finally {
     stop.close()
     await server.close()

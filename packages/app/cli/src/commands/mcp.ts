@@ -120,7 +120,7 @@ async function serve(options: Options): Promise<void> {
 async function serveStdio(options: McpOptions, stop: ShutdownSignal): Promise<void> {
   if (process.stdin.isTTY) note('Waiting for an MCP client on standard input. An agent starts this command: see --help')
   const server = mcpOverStdio(options)
-  await Promise.race([stop.wanted, new Promise((resolve) => process.stdin.once('end', resolve))])
+  await Promise.race([stop.requested, new Promise((resolve) => process.stdin.once('end', resolve))])
   await server.close()
 }
 
@@ -148,7 +148,7 @@ async function serveHttp(
     others: () => ({ fetch }),
   })
   process.stdout.write(`MCP server: http://${HOST}:${http.address.port}/mcp\n`)
-  await stop.wanted
+  await stop.requested
   await handler.close()
   await http.close()
 }

@@ -51,7 +51,7 @@ async function run(file: string, options: Options): Promise<void> {
   const stop = new ShutdownSignal()
   try {
     await using _running = await startMirrorMaker(properties, { clusters, logger: 'info' })
-    await stop.wanted
+    await stop.requested
   } finally {
     stop.close()
   }

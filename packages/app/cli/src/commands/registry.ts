@@ -63,7 +63,7 @@ async function run(options: RegistryOptions): Promise<void> {
   try {
     await server.open()
     process.stdout.write(`schema registry of ${bootstrap}: ${server.url}\n`)
-    await stop.wanted
+    await stop.requested
   } finally {
     stop.close()
     await server.close()

@@ -51,7 +51,7 @@ export async function runSqlServer(options: SqlServerOptions): Promise<void> {
     await server.open()
     const [bootstrap] = cluster.brokers as readonly [string]
     process.stdout.write(`SQL server of ${bootstrap}: ${server.url}\n`)
-    await stop.wanted
+    await stop.requested
   } finally {
     stop.close()
     await server.close()

@@ -103,7 +103,7 @@ async function run(given: string | undefined, options: SqlOptions): Promise<void
   if (loss !== null) await confirm(loss, options.yes)
   using stop = new ShutdownSignal()
   const interrupted = new AbortController()
-  void stop.wanted.then(() => interrupted.abort())
+  void stop.requested.then(() => interrupted.abort())
   // Queries are long-running, so they use longer timeouts than other commands.
   const isLong = statements?.some(
     (one) => (one.type === 'create' && one.select !== null) || one.type === 'insert select',

@@ -46,14 +46,14 @@ async function run(options: WatchOptions): Promise<void> {
     const alerts = new Alerts(kafka, clock, afterMs)
     note('watching; Ctrl-C ends')
     let isOver = false
-    void stop.wanted.then(() => {
+    void stop.requested.then(() => {
       isOver = true
     })
     while (!isOver) {
       const news = await alerts.poll()
       for (const alert of news) print(`${new Date(clock.now()).toISOString()} ${messageOf(alert)}\n`)
       await webhook?.send(news.map((alert) => ({ ...alert, text: messageOf(alert) })))
-      await settledWithin(clock, everyMs, stop.wanted)
+      await settledWithin(clock, everyMs, stop.requested)
     }
     alerts.close()
   })

@@ -47,7 +47,7 @@ async function consume(kafka: Kafka, options: ToolOptions, settings: ReadonlyMap
   if (partition !== undefined) consumer.assign([{ topic: topics[0]!, partition, offset: startOf(options) }])
   const stop = (): void => consumer.stop()
   using signals = new ShutdownSignal()
-  void signals.wanted.then(stop)
+  void signals.requested.then(stop)
   const limit = options.number('max-messages') ?? -1
   const timeoutMs = options.number('timeout-ms') ?? -1
   let count = 0

@@ -110,7 +110,7 @@ export class LazyConsole {
     ])
     const functions: ConsoleParentFunctions = {
       settingsOf: (user) => this.#settingsOf(user),
-      facts: async () => ({
+      localState: async () => ({
         connections: this.#clients.list(),
         inFlight: node()!.broker.shares.partitions.deliveries(),
       }),

@@ -36,7 +36,7 @@ export interface Sender {
 }
 
 /** What the consoles may call in their node. */
-export interface ConsoleParentFunctions extends AuditFunctions, Pick<OwnBroker, 'facts' | 'history' | 'audit'> {
+export interface ConsoleParentFunctions extends AuditFunctions, Pick<OwnBroker, 'localState' | 'history' | 'audit'> {
   readonly settingsOf: (user: KnownUser | null) => UserSettings
   readonly log: Logger['log']
 }
@@ -153,7 +153,7 @@ class UserConsoles {
     const parent = this.#parent
     return {
       id: this.#settings.nodeId,
-      facts: () => parent.facts(),
+      localState: () => parent.localState(),
       history: (spanMs) => parent.history(spanMs),
       audit: () => parent.audit(),
       auditTopic: this.#settings.auditTopic,

@@ -109,7 +109,7 @@ export class RunningNode {
     addProcessMetrics(options.metrics)
     const waiting = new AbortController()
     // A broker may wait for controllers that never start. A signal ends this wait.
-    void stop.wanted.then((why) => waiting.abort(new StoppedError(why)))
+    void stop.requested.then((why) => waiting.abort(new StoppedError(why)))
     const { config, clock, logger } = options
     const security = nodeSecurity(config, clock, logger.child('network'))
     const webConsole = new LazyConsole({
@@ -169,7 +169,7 @@ export class RunningNode {
 
   /** Waits for a signal or a fatal error, stops the node, and resolves to the exit code. */
   async untilStopped(onStopping: (why: string) => void): Promise<number> {
-    const why = await Promise.race([this.#stop.wanted, this.#fatal])
+    const why = await Promise.race([this.#stop.requested, this.#fatal])
     const failed = why instanceof Error
     onStopping(failed ? errorText(why) : why)
     await this.close()

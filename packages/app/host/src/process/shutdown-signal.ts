@@ -7,14 +7,14 @@ const PARENT_POLL_MS = 250
 
 export class ShutdownSignal {
   /** Resolves to the reason when shutdown is requested. */
-  readonly wanted: Promise<string>
+  readonly requested: Promise<string>
   #request: (why: string) => void = () => {}
   #parentPoll: NodeJS.Timeout | null = null
   readonly #stopListening: () => void
 
   /** The first signal requests a graceful shutdown. A second one exits immediately. */
   constructor() {
-    this.wanted = new Promise((resolve) => {
+    this.requested = new Promise((resolve) => {
       this.#request = resolve
     })
     let requestedAt = Number.POSITIVE_INFINITY

@@ -1,12 +1,12 @@
 /** Lines over time. The right edge is "now". */
 import type { VNode } from 'preact'
-import type { Recent } from '../../src/api-types.ts'
+import type { TimeSeries } from '../../src/api-types.ts'
 import { timeOfDay, zoneOffsetMs } from '../format.ts'
 
 export interface Line {
   /** `written`, `read` or `behind`: the class of the line. */
   readonly kind: string
-  readonly values: Recent
+  readonly values: TimeSeries
 }
 
 interface PlotProps {
@@ -49,7 +49,7 @@ export function Plot({ label, lines, height, format, minScale = 1, marked = null
   )
 }
 
-function pathOf(values: Recent, top: number, height: number): string {
+function pathOf(values: TimeSeries, top: number, height: number): string {
   const step = WIDTH / (values.length - 1)
   let last = Number.NEGATIVE_INFINITY
   return values

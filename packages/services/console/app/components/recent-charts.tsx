@@ -1,7 +1,7 @@
 /** Charts of the last ten minutes, one below the other. */
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren, VNode } from 'preact'
-import type { Recent } from '../../src/api-types.ts'
+import type { TimeSeries } from '../../src/api-types.ts'
 import { rate, timeOfDay } from '../format.ts'
 import { Plot, TimeAxis } from './plot.tsx'
 
@@ -13,14 +13,14 @@ interface TimeCursor {
   readonly marked: number | null
   /** `now`, or `at 12:03:44`. */
   readonly when: string
-  readonly valueOf: (values: Recent) => string
+  readonly valueOf: (values: TimeSeries) => string
 }
 
 interface RecentChartsProps {
   readonly time: number
   /** Records per second. */
-  readonly written: Recent
-  readonly read: Recent
+  readonly written: TimeSeries
+  readonly read: TimeSeries
   readonly height: number
   /** An additional chart above the throughput chart. */
   readonly above?: (mark: TimeCursor) => ComponentChildren
@@ -44,7 +44,7 @@ export function RecentCharts({ time, written, read, height, above }: RecentChart
     else if (key === 'ArrowRight') moveTo((mark.value ?? last) + 1)
   }
   // The newest bucket may still be empty.
-  const valueOf = (values: Recent): string =>
+  const valueOf = (values: TimeSeries): string =>
     rate((marked === null ? values.findLast((value) => value !== null) : values[marked]) ?? null)
   const when = marked === null ? 'now' : `at ${timeOfDay(time - (1 - marked / last) * SPAN_MS, true)}`
   return (

@@ -1,8 +1,8 @@
 import type { VNode } from 'preact'
-import type { Recent } from '../../src/api-types.ts'
+import type { TimeSeries } from '../../src/api-types.ts'
 
 interface SparklineProps {
-  readonly values: Recent
+  readonly values: TimeSeries
   readonly width: number
   readonly height: number
 }
@@ -26,7 +26,7 @@ export function Sparkline({ values, width, height }: SparklineProps): VNode {
 }
 
 /** Downsamples to `buckets` values by merging neighbours. */
-export function downsample(values: Recent, buckets: number): Recent {
+export function downsample(values: TimeSeries, buckets: number): TimeSeries {
   const size = values.length / buckets
   return Array.from({ length: buckets }, (_, at) => {
     const some = values.slice(at * size, (at + 1) * size).filter((value) => value !== null)

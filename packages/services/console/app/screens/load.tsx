@@ -1,11 +1,11 @@
 import type { VNode } from 'preact'
-import type { Load, Recent } from '../../src/api-types.ts'
+import type { Load, TimeSeries } from '../../src/api-types.ts'
 import { bytes, count, exact, exactBytes, rate, UNKNOWN } from '../format.ts'
 import { Sparkline } from '../parts/sparkline.tsx'
 
 interface Tile {
   readonly label: string
-  readonly values: (load: Load) => Recent
+  readonly values: (load: Load) => TimeSeries
   /** The number and its unit. */
   readonly format: (value: number) => string
   /** The text on hover, if `format` may round the number. */

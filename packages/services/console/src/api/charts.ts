@@ -1,4 +1,4 @@
-import type { Recent } from '../api-types.ts'
+import type { TimeSeries } from '../api-types.ts'
 import type { AllBrokers } from '../brokers/all-brokers.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { BrokerSeries, Charts, OwnCharts } from '../operation-types.ts'
@@ -73,7 +73,7 @@ async function ownCharts({ self: { id, history } }: AllBrokers, clusterId: strin
   return { broker: id, clusterId, series: await history(spanMs) }
 }
 
-function aggregate(all: readonly Recent[], isHighest: boolean): Recent {
+function aggregate(all: readonly TimeSeries[], isHighest: boolean): TimeSeries {
   return Array.from({ length: BUCKETS }, (_, at) => {
     const values = all.flatMap((one) => one[at] ?? [])
     return values.length === 0 ? null : isHighest ? Math.max(...values) : sum(values)

@@ -1,5 +1,5 @@
 /** Routes for connected clients. */
-import type { BrokerFacts, ClientList, ClientRow } from '../api-types.ts'
+import type { BrokerLocalState, ClientList, ClientRow } from '../api-types.ts'
 import type { AllBrokers } from '../brokers/all-brokers.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { ClusterSnapshot } from '../watch/snapshot.ts'
@@ -12,17 +12,17 @@ export const clientRoutes: readonly Route[] = [
     responseType: 'ClientList',
     run: async (call): Promise<ClientList> => {
       const snapshot = await call.watcher.latest()
-      const facts = await call.brokers?.gatherState(snapshot.cluster, call.signal)
-      if (facts == null) return { time: snapshot.time, clients: null, silent: [] }
-      return { time: snapshot.time, clients: clientRows(facts.known, snapshot), silent: facts.silent }
+      const localState = await call.brokers?.gatherState(snapshot.cluster, call.signal)
+      if (localState == null) return { time: snapshot.time, clients: null, silent: [] }
+      return { time: snapshot.time, clients: clientRows(localState.known, snapshot), silent: localState.silent }
     },
   },
   {
     method: 'GET',
     path: '/api/broker',
     summary: 'What only this broker knows: its open connections, and the records that share groups are working on',
-    responseType: 'BrokerFacts',
-    run: async (call): Promise<BrokerFacts> => {
+    responseType: 'BrokerLocalState',
+    run: async (call): Promise<BrokerLocalState> => {
       const [brokers, clusterId] = await ownBroker(call)
       return await brokers.own(clusterId)
     },
@@ -37,9 +37,9 @@ export async function ownBroker({ kafka, brokers }: Call): Promise<[brokers: All
 }
 
 /** One row for all connections of a client from one address. */
-function clientRows(facts: readonly BrokerFacts[], { groups }: ClusterSnapshot): ClientRow[] {
+function clientRows(localState: readonly BrokerLocalState[], { groups }: ClusterSnapshot): ClientRow[] {
   const rows = new Map<string, ClientRow>()
-  const all = facts.flatMap(({ broker, connections }) => connections.map((one) => ({ ...one, broker })))
+  const all = localState.flatMap(({ broker, connections }) => connections.map((one) => ({ ...one, broker })))
   for (const { id, software, version, host, principal, since, writes, rates, broker } of all) {
     const key = JSON.stringify([id, software, version, host, principal])
     const row = rows.get(key)

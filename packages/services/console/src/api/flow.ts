@@ -58,7 +58,7 @@ async function flow(given: Call): Promise<Flow> {
   const { watcher, brokers, declared } = given
   const snapshot = await watcher.latest()
   const call = { ...given, signal: AbortSignal.any([given.signal, AbortSignal.timeout(WAIT_MS)]) }
-  const [facts, connect, found] = await Promise.all([
+  const [localState, connect, found] = await Promise.all([
     brokers?.gatherState(snapshot.cluster, given.signal),
     connectorsOf(call, snapshot),
     declared.of({
@@ -80,7 +80,7 @@ async function flow(given: Call): Promise<Flow> {
   const { byGroup, producers } = inferProducers(
     groups,
     connect.sources,
-    facts?.known.flatMap((one) => one.connections) ?? [],
+    localState?.known.flatMap((one) => one.connections) ?? [],
   )
   const names = new Set([...snapshot.topics.values()].filter(isShown).map(({ info }) => info.name))
   const shown = (topics: Iterable<string>): string[] => [...new Set(topics)].filter((name) => names.has(name)).sort()
@@ -101,9 +101,9 @@ async function flow(given: Call): Promise<Flow> {
       .map((one) => ({ ...one, writes: shown(one.writes) }))
       .filter(({ kind, writes }) => kind === 'connector' || writes.length > 0)
       .sort((a, b) => (a.id < b.id ? -1 : 1)),
-    hasClients: facts !== undefined,
+    hasClients: localState !== undefined,
     gaps: [
-      ...(facts?.silent ?? []).map(
+      ...(localState?.silent ?? []).map(
         (id) => `The clients of broker ${id} are missing, because its console does not respond.`,
       ),
       ...connect.gaps,

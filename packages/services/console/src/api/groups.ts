@@ -132,17 +132,17 @@ interface ShareState {
 
 async function fetchShareState({ brokers, kafka, path, signal }: Call, snapshot: ClusterSnapshot): Promise<ShareState> {
   const group = decodeGroupSegment(path['group']!)
-  const [facts, described] = await Promise.all([
+  const [localState, described] = await Promise.all([
     brokers?.gatherState(snapshot.cluster, signal),
     kafka
       .admin()
       .configs.describe({ type: 'group', name: group }, { keys: [DEAD_LETTERS], signal })
       .catch(notAvailable),
   ])
-  const inFlight = facts?.known.flatMap((one) => one.inFlight.filter((part) => part.group === group)) ?? null
+  const inFlight = localState?.known.flatMap((one) => one.inFlight.filter((part) => part.group === group)) ?? null
   // Only partition leaders know the in-flight records, so one unresponsive broker makes the counts incomplete.
   return {
-    inFlight: facts?.silent.length === 0 ? inFlight : null,
+    inFlight: localState?.silent.length === 0 ? inFlight : null,
     deadLetters: described?.[0]?.entries[0]?.value || null,
   }
 }

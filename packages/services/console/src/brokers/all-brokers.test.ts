@@ -18,7 +18,7 @@ it('sends the password only to addresses from the files of the brokers', async (
   const brokers = [1, 2].map((id) => ({ id, host: 'localhost', port: 9092, rack: null, isFenced: false }))
   const gatherState = async (source: ConfigSource): Promise<unknown> => {
     const admin = { configs: { describe: () => Promise.resolve([{ entries: [{ value, source }] }]) } }
-    const own = { id: 1, facts: () => ({ connections: [], inFlight: [] }), authorization: 'Basic secret' }
+    const own = { id: 1, localState: () => ({ connections: [], inFlight: [] }), authorization: 'Basic secret' }
     const all = new AllBrokers(admin as unknown as Admin, new NodeClock(), own as unknown as OwnBroker)
     return await all.gatherState(
       { clusterId: 'c', brokers } as unknown as ClusterDescription,
@@ -39,7 +39,12 @@ it('sends the password to another machine only if a setting allows it', async ()
   const requests = async (value: string, settings: Partial<OwnBroker>): Promise<unknown[]> => {
     sent.mockClear()
     const admin = { configs: { describe: () => Promise.resolve([{ entries: [{ value, source: 'static-broker' }] }]) } }
-    const own = { id: 1, facts: () => ({ connections: [], inFlight: [] }), authorization: 'Basic secret', ...settings }
+    const own = {
+      id: 1,
+      localState: () => ({ connections: [], inFlight: [] }),
+      authorization: 'Basic secret',
+      ...settings,
+    }
     const all = new AllBrokers(admin as unknown as Admin, new NodeClock(), own as unknown as OwnBroker)
     const { signal } = new AbortController()
     await all.gatherState(cluster, signal)
@@ -62,7 +67,7 @@ it('finds a broker that has another port after a restart', async () => {
   })
   onTestFinished(() => sent.mockRestore())
   const describe = () => Promise.resolve([{ entries: [{ value: `127.0.0.1:${port}`, source: 'static-broker' }] }])
-  const own = { id: 1, facts: () => ({}), authorization: null } as unknown as OwnBroker
+  const own = { id: 1, localState: () => ({}), authorization: null } as unknown as OwnBroker
   const all = new AllBrokers({ configs: { describe } } as unknown as Admin, { monotonic: () => now } as NodeClock, own)
   const brokers = [1, 2].map((id) => ({ id, host: 'localhost', isFenced: false }))
   const gatherState = () =>

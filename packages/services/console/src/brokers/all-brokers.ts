@@ -3,7 +3,7 @@
 import type { Clock } from '@ottla/base'
 import { parseJson, responseText } from '@ottla/base'
 import type { Admin, ClusterDescription } from '@ottla/client'
-import type { BrokerFacts } from '../api-types.ts'
+import type { BrokerLocalState } from '../api-types.ts'
 import type { OwnBroker } from './own-broker.ts'
 
 const TIMEOUT_MS = 1000
@@ -22,7 +22,7 @@ const ADDRESS = 'ottla.http.address'
 const LOOPBACK = /^(?:127\.\d+\.\d+\.\d+|localhost|\[::1\]|)$/
 
 /** Identifies the sender of a response. */
-type BrokerIdentity = Pick<BrokerFacts, 'broker' | 'clusterId'>
+type BrokerIdentity = Pick<BrokerLocalState, 'broker' | 'clusterId'>
 
 export interface AllResponses<T> {
   readonly known: readonly T[]
@@ -43,7 +43,7 @@ export class AllBrokers {
   /** When each broker got its first request since it was last missing. */
   readonly #firstRequestMs = new Map<number, number>()
   /** The last responses, by the id of the broker and the path. */
-  readonly #last = new Map<string, { readonly facts: BrokerIdentity; readonly atMs: number }>()
+  readonly #last = new Map<string, { readonly localState: BrokerIdentity; readonly atMs: number }>()
 
   constructor(admin: Admin, clock: Clock, own: OwnBroker) {
     this.#admin = admin
@@ -51,11 +51,11 @@ export class AllBrokers {
     this.self = own
   }
 
-  async own(clusterId: string): Promise<BrokerFacts> {
-    return { broker: this.self.id, clusterId, ...(await this.self.facts()) }
+  async own(clusterId: string): Promise<BrokerLocalState> {
+    return { broker: this.self.id, clusterId, ...(await this.self.localState()) }
   }
 
-  async gatherState(cluster: ClusterDescription, signal: AbortSignal): Promise<AllResponses<BrokerFacts>> {
+  async gatherState(cluster: ClusterDescription, signal: AbortSignal): Promise<AllResponses<BrokerLocalState>> {
     return await this.gather(cluster, '/api/broker', await this.own(cluster.clusterId), signal)
   }
 
@@ -106,17 +106,17 @@ export class AllBrokers {
     signal: AbortSignal,
   ): Promise<BrokerIdentity | null> {
     const address = this.#addresses.get(id)
-    let facts = await this.#request(id, path, cluster.clusterId, signal)
-    if (facts === 'missing') {
+    let localState = await this.#request(id, path, cluster.clusterId, signal)
+    if (localState === 'missing') {
       this.#firstRequestMs.delete(id)
       // After a restart, the broker may have another port.
       await this.#lookUp(cluster.brokers, LOOKUP_MS)
-      if (this.#addresses.get(id) !== address) facts = await this.#request(id, path, cluster.clusterId, signal)
+      if (this.#addresses.get(id) !== address) localState = await this.#request(id, path, cluster.clusterId, signal)
     }
     const [key, atMs] = [`${id} ${path}`, this.#clock.monotonic()]
-    if (typeof facts !== 'string') this.#last.set(key, { facts, atMs })
+    if (typeof localState !== 'string') this.#last.set(key, { localState, atMs })
     const last = this.#last.get(key)
-    return last !== undefined && atMs - last.atMs < STALE_RESPONSE_TTL_MS ? last.facts : null
+    return last !== undefined && atMs - last.atMs < STALE_RESPONSE_TTL_MS ? last.localState : null
   }
 
   /** `missing`: the console of this broker is not at the known address. */
@@ -139,9 +139,9 @@ export class AllBrokers {
     try {
       const headers = authorization === null ? {} : { authorization }
       const response = await fetch(`http://${address}${path}`, { headers, redirect: 'error', signal: limit })
-      const facts = parseJson(await responseText(response)) as BrokerIdentity
+      const localState = parseJson(await responseText(response)) as BrokerIdentity
       // Another application may have the port now.
-      return facts.broker === id && facts.clusterId === clusterId ? facts : 'missing'
+      return localState.broker === id && localState.clusterId === clusterId ? localState : 'missing'
     } catch {
       return limit.aborted ? 'slow' : 'missing'
     }

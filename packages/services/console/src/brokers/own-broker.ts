@@ -1,11 +1,11 @@
-import type { BrokerFacts } from '../api-types.ts'
+import type { BrokerLocalState } from '../api-types.ts'
 import type { BrokerSeries } from '../operation-types.ts'
 import type { OwnEntry } from '../recorders/recent-audit.ts'
 
 /** The broker-local state available to an embedded console. The Kafka protocol does not expose it. */
 export interface OwnBroker {
   readonly id: number
-  readonly facts: () => Promise<Omit<BrokerFacts, 'broker' | 'clusterId'>>
+  readonly localState: () => Promise<Omit<BrokerLocalState, 'broker' | 'clusterId'>>
   readonly history: (spanMs: number) => Promise<BrokerSeries>
   readonly audit: () => Promise<readonly OwnEntry[]>
   /** The value of `ottla.audit.topic`. */

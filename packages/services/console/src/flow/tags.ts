@@ -3,7 +3,7 @@
  * What an application copies to its output is unknown, so everything downstream is only "possible".
  */
 import type { Flow } from '../api-types.ts'
-import type { TagField, TagPath, TagStop } from '../flow-types.ts'
+import type { LineageNode, TagField, TagPath } from '../flow-types.ts'
 
 export interface TopicField extends TagField {
   readonly topic: string
@@ -29,12 +29,12 @@ export function tagPaths({ topics, groups }: Pick<Flow, 'topics' | 'groups'>, al
         for (const written of group.writes) reached.add(written)
       }
     }
-    const ofTopics = Array.from(reached, (name): TagStop => {
+    const ofTopics = Array.from(reached, (name): LineageNode => {
       const own = (known.get(name) ?? []).map(({ field, isEncrypted }) => ({ field, isEncrypted }))
       const from = [...readers].filter(({ writes }) => writes.includes(name)).map(({ id }) => id)
       return { kind: 'topic', name, isKnown: own.length > 0, fields: own, from }
     })
-    const ofGroups = Array.from(readers, ({ id, reads: names }): TagStop => {
+    const ofGroups = Array.from(readers, ({ id, reads: names }): LineageNode => {
       const sure = names.filter((name) => known.has(name))
       const from = sure.length > 0 ? sure : names.filter((name) => reached.has(name))
       return { kind: 'group', name: id, isKnown: sure.length > 0, fields: [], from }

@@ -246,7 +246,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "text"
     ]
   },
-  "Recent": {
+  "TimeSeries": {
     "type": "array",
     "items": {
       "anyOf": [
@@ -264,26 +264,26 @@ export const schemas: Readonly<Record<string, object>> = {
     "type": "object",
     "properties": {
       "written": {
-        "$ref": "#/components/schemas/Recent",
+        "$ref": "#/components/schemas/TimeSeries",
         "description": "Records per second."
       },
       "read": {
-        "$ref": "#/components/schemas/Recent"
+        "$ref": "#/components/schemas/TimeSeries"
       },
       "unread": {
-        "$ref": "#/components/schemas/Recent",
+        "$ref": "#/components/schemas/TimeSeries",
         "description": "The total consumer lag, in records."
       },
       "stored": {
-        "$ref": "#/components/schemas/Recent",
+        "$ref": "#/components/schemas/TimeSeries",
         "description": "Bytes of all replicas."
       },
       "disk": {
-        "$ref": "#/components/schemas/Recent",
+        "$ref": "#/components/schemas/TimeSeries",
         "description": "How full the fullest disk is, from 0 to 1."
       },
       "latencyMs": {
-        "$ref": "#/components/schemas/Recent",
+        "$ref": "#/components/schemas/TimeSeries",
         "description": "The round-trip time of a small request, in ms."
       }
     },
@@ -360,7 +360,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "description": "Records per second."
       },
       "recent": {
-        "$ref": "#/components/schemas/Recent"
+        "$ref": "#/components/schemas/TimeSeries"
       },
       "lastWrite": {
         "anyOf": [
@@ -569,7 +569,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "description": "The direction of the lag. null until there are enough samples."
       },
       "recent": {
-        "$ref": "#/components/schemas/Recent",
+        "$ref": "#/components/schemas/TimeSeries",
         "description": "Time lag in seconds."
       }
     },
@@ -693,11 +693,11 @@ export const schemas: Readonly<Record<string, object>> = {
     "type": "object",
     "properties": {
       "written": {
-        "$ref": "#/components/schemas/Recent",
+        "$ref": "#/components/schemas/TimeSeries",
         "description": "Records per second over the last ten minutes, in 120 buckets. `read` sums the commits of all groups."
       },
       "read": {
-        "$ref": "#/components/schemas/Recent"
+        "$ref": "#/components/schemas/TimeSeries"
       },
       "byPartition": {
         "type": "array",
@@ -915,7 +915,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "parts": {
         "type": "array",
         "items": {
-          "$ref": "#/components/schemas/GroupPart"
+          "$ref": "#/components/schemas/GroupPartition"
         }
       },
       "deadLetters": {
@@ -970,14 +970,14 @@ export const schemas: Readonly<Record<string, object>> = {
         "description": "When retention removes the oldest unread record, in ms from now. null if never."
       },
       "behind": {
-        "$ref": "#/components/schemas/Recent",
+        "$ref": "#/components/schemas/TimeSeries",
         "description": "The last ten minutes in 120 buckets."
       },
       "written": {
-        "$ref": "#/components/schemas/Recent"
+        "$ref": "#/components/schemas/TimeSeries"
       },
       "read": {
-        "$ref": "#/components/schemas/Recent"
+        "$ref": "#/components/schemas/TimeSeries"
       }
     },
     "required": [
@@ -1211,10 +1211,10 @@ export const schemas: Readonly<Record<string, object>> = {
         ]
       },
       "joined": {
-        "$ref": "#/components/schemas/SomeMembers"
+        "$ref": "#/components/schemas/MemberSample"
       },
       "left": {
-        "$ref": "#/components/schemas/SomeMembers"
+        "$ref": "#/components/schemas/MemberSample"
       },
       "members": {
         "type": "number",
@@ -1243,7 +1243,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "moved"
     ]
   },
-  "SomeMembers": {
+  "MemberSample": {
     "type": "object",
     "properties": {
       "count": {
@@ -1262,7 +1262,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "names"
     ]
   },
-  "GroupPart": {
+  "GroupPartition": {
     "type": "object",
     "properties": {
       "topic": {
@@ -1662,7 +1662,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "highest"
     ]
   },
-  "BrokerFacts": {
+  "BrokerLocalState": {
     "type": "object",
     "properties": {
       "broker": {
@@ -1972,7 +1972,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "parts": {
         "type": "array",
         "items": {
-          "$ref": "#/components/schemas/ConnectorPart"
+          "$ref": "#/components/schemas/ConnectorTaskRow"
         }
       },
       "positions": {
@@ -1997,7 +1997,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "positions"
     ]
   },
-  "ConnectorPart": {
+  "ConnectorTaskRow": {
     "type": "object",
     "properties": {
       "id": {
@@ -3112,7 +3112,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "problem"
     ]
   },
-  "DecidedRecord": {
+  "RecordOutcome": {
     "type": "object",
     "properties": {
       "partition": {
@@ -3145,7 +3145,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "decided": {
         "type": "array",
         "items": {
-          "$ref": "#/components/schemas/DecidedRecord"
+          "$ref": "#/components/schemas/RecordOutcome"
         },
         "description": "Only in a live search."
       },
@@ -3174,7 +3174,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "leftOut": {
         "type": "array",
         "items": {
-          "$ref": "#/components/schemas/LeftOut"
+          "$ref": "#/components/schemas/SkippedPartition"
         },
         "description": "Partitions that could not be read, or not to their end. `next` does not have them."
       },
@@ -3210,7 +3210,7 @@ export const schemas: Readonly<Record<string, object>> = {
     ],
     "description": "One line of a search response. The counts are cumulative."
   },
-  "LeftOut": {
+  "SkippedPartition": {
     "type": "object",
     "properties": {
       "partition": {
@@ -3692,53 +3692,53 @@ export const schemas: Readonly<Record<string, object>> = {
     "type": "object",
     "properties": {
       "recordsIn": {
-        "$ref": "#/components/schemas/Recent",
+        "$ref": "#/components/schemas/TimeSeries",
         "description": "Per second."
       },
       "bytesIn": {
-        "$ref": "#/components/schemas/Recent"
+        "$ref": "#/components/schemas/TimeSeries"
       },
       "bytesOut": {
-        "$ref": "#/components/schemas/Recent"
+        "$ref": "#/components/schemas/TimeSeries"
       },
       "failedWrites": {
-        "$ref": "#/components/schemas/Recent",
+        "$ref": "#/components/schemas/TimeSeries",
         "description": "Failures within produce and fetch requests, per second."
       },
       "failedReads": {
-        "$ref": "#/components/schemas/Recent"
+        "$ref": "#/components/schemas/TimeSeries"
       },
       "writeMs": {
-        "$ref": "#/components/schemas/Recent",
+        "$ref": "#/components/schemas/TimeSeries",
         "description": "The median and the 99th percentile of the time for the last 1,024 Produce requests."
       },
       "slowWriteMs": {
-        "$ref": "#/components/schemas/Recent"
+        "$ref": "#/components/schemas/TimeSeries"
       },
       "underReplicated": {
-        "$ref": "#/components/schemas/Recent",
+        "$ref": "#/components/schemas/TimeSeries",
         "description": "Partitions that miss a replica, and those with fewer replicas than `min.insync.replicas`."
       },
       "underMinIsr": {
-        "$ref": "#/components/schemas/Recent"
+        "$ref": "#/components/schemas/TimeSeries"
       },
       "damagedReplicas": {
-        "$ref": "#/components/schemas/Recent",
+        "$ref": "#/components/schemas/TimeSeries",
         "description": "Replicas that are damaged, or are being copied again."
       },
       "repairedReplicas": {
-        "$ref": "#/components/schemas/Recent",
+        "$ref": "#/components/schemas/TimeSeries",
         "description": "Replicas that were copied again since the broker started."
       },
       "connections": {
-        "$ref": "#/components/schemas/Recent"
+        "$ref": "#/components/schemas/TimeSeries"
       },
       "busy": {
-        "$ref": "#/components/schemas/Recent",
+        "$ref": "#/components/schemas/TimeSeries",
         "description": "Event loop utilization, from 0 to 1."
       },
       "memory": {
-        "$ref": "#/components/schemas/Recent",
+        "$ref": "#/components/schemas/TimeSeries",
         "description": "Resident bytes of the process."
       }
     },
@@ -4683,7 +4683,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "stops": {
         "type": "array",
         "items": {
-          "$ref": "#/components/schemas/TagStop"
+          "$ref": "#/components/schemas/LineageNode"
         },
         "description": "Confirmed nodes first."
       }
@@ -4694,7 +4694,7 @@ export const schemas: Readonly<Record<string, object>> = {
     ],
     "description": "Where the fields with one tag go."
   },
-  "TagStop": {
+  "LineageNode": {
     "type": "object",
     "properties": {
       "kind": {

@@ -1,6 +1,6 @@
 /** A few metrics of a broker over the last 24 hours, in memory. */
 import type { Clock, MetricId, MetricRegistry, Timer } from '@ottla/base'
-import type { Recent } from '../api-types.ts'
+import type { TimeSeries } from '../api-types.ts'
 import type { BrokerSeries } from '../operation-types.ts'
 
 const SAMPLE_INTERVAL_MS = 5000
@@ -48,7 +48,7 @@ export class MetricHistory {
   last(spanMs: number): BrokerSeries {
     const width = Math.max(1, Math.round(spanMs / BUCKETS / SAMPLE_INTERVAL_MS))
     const first = (Math.floor(this.#newest / width) - BUCKETS + 1) * width
-    const partsOf = ({ values, shows }: Series): Recent =>
+    const partsOf = ({ values, shows }: Series): TimeSeries =>
       Array.from({ length: BUCKETS }, (_, part) => {
         let [sum, peak, known] = [0, 0, 0]
         for (let step = first + part * width; step < first + (part + 1) * width; step++) {

@@ -4,15 +4,15 @@ import { type Kafka, KafkaError, type OffsetPosition, partial } from '@ottla/cli
 import { ErrorCode } from '@ottla/protocol'
 import type { LivenessProbe } from '../brokers/liveness-probe.ts'
 import { ApiError } from '../http/route.ts'
-import type { FoundRecords, LeftOut } from '../record-types.ts'
+import type { FoundRecords, SkippedPartition } from '../record-types.ts'
 import { describeSkipped } from './left-out.ts'
 
 const METADATA_MS = 1000
 
 export class UnreadableError extends ApiError {
-  readonly leftOut: readonly LeftOut[]
+  readonly leftOut: readonly SkippedPartition[]
 
-  constructor(leftOut: readonly LeftOut[], advice = '') {
+  constructor(leftOut: readonly SkippedPartition[], advice = '') {
     super(503, 'PARTITIONS_UNAVAILABLE', `${describeSkipped(leftOut)} ${advice}`.trim())
     this.leftOut = leftOut
   }
@@ -21,7 +21,7 @@ export class UnreadableError extends ApiError {
 export interface FoundOffsets {
   /** By partition. */
   readonly offsets: ReadonlyMap<number, number>
-  readonly leftOut: readonly LeftOut[]
+  readonly leftOut: readonly SkippedPartition[]
 }
 
 export class Leaders {
@@ -47,7 +47,7 @@ export class Leaders {
     if (partition !== null && partition >= info!.partitions.length) await this.#checkPartition(topic, partition)
     const requested = partition === null ? info!.partitions.map(({ index }) => index) : [partition]
     const isolation = isCommitted ? 'committed' : 'uncommitted'
-    const leftOut: LeftOut[] = []
+    const leftOut: SkippedPartition[] = []
     for (;;) {
       const asked = requested.filter((one) => !leftOut.some((left) => left.partition === one))
       const locations = asked.map((one) => ({ topic, partition: one }))
@@ -132,7 +132,7 @@ export class Leaders {
     // Otherwise the client would wait a minute for the topic, blocking other searches.
     if (engine.metadata.topicError(topic) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
       throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `the topic "${topic}" has been deleted`)
-    const leftOut = this.#leadersOf(topic, partitions).flatMap((id, at): LeftOut[] => {
+    const leftOut = this.#leadersOf(topic, partitions).flatMap((id, at): SkippedPartition[] => {
       if (id === undefined || (id >= 0 && !silent.has(id))) return []
       return [{ partition: partitions[at]!, reason: id < 0 ? 'there is no leader' : `broker ${id} does not respond` }]
     })

@@ -1,6 +1,6 @@
 /** Merges concurrent partition scans by timestamp. */
 import type { Clock } from '@ottla/base'
-import type { FoundRecords, LeftOut, RecordRow } from '../record-types.ts'
+import type { FoundRecords, RecordRow, SkippedPartition } from '../record-types.ts'
 import { mergeSkipped } from './left-out.ts'
 import type { PartitionScan } from './scan.ts'
 
@@ -10,7 +10,7 @@ const REPORT_MS = 250
 /** Ends after `limit` records, or when all scans are done. `leftOut` lists the partitions without a scan. */
 export async function* merge(
   scans: readonly PartitionScan[],
-  leftOut: readonly LeftOut[],
+  leftOut: readonly SkippedPartition[],
   isBackwards: boolean,
   limit: number,
   clock: Clock,
@@ -56,7 +56,7 @@ function firstOf(scans: readonly PartitionScan[], rank: (time: number | null) =>
 
 function report(
   scans: readonly PartitionScan[],
-  atStart: readonly LeftOut[],
+  atStart: readonly SkippedPartition[],
   records: readonly RecordRow[],
   reached: number | null,
 ): FoundRecords {

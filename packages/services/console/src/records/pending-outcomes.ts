@@ -1,5 +1,5 @@
 /** Tracks records that a live search sent while their transaction was open, and resolves the outcome later. */
-import type { DecidedRecord, RecordRow } from '../record-types.ts'
+import type { RecordOutcome, RecordRow } from '../record-types.ts'
 import type { Leaders } from './leaders.ts'
 import { PartitionScan, type ScanOptions } from './scan.ts'
 
@@ -26,13 +26,13 @@ export class PendingOutcomes {
   }
 
   /** Returns each outcome once. Sends no request while nothing is pending. */
-  async decide(partition: number | null): Promise<DecidedRecord[]> {
+  async decide(partition: number | null): Promise<RecordOutcome[]> {
     if (this.#offsets.size === 0) return []
     const { offsets: ends } = await this.#leaders.offsets(this.#options.topic, partition, 'end', true)
     return (await Promise.all(Array.from(ends, ([one, end]) => this.#decideBefore(one, end)))).flat()
   }
 
-  async #decideBefore(partition: number, lastStableOffset: number): Promise<DecidedRecord[]> {
+  async #decideBefore(partition: number, lastStableOffset: number): Promise<RecordOutcome[]> {
     const offsets = this.#offsets.get(partition)
     if (offsets === undefined || offsets[0]! >= lastStableOffset) return []
     const end = Math.min(lastStableOffset, offsets[0]! + MAX_OFFSETS, offsets.at(-1)! + 1)

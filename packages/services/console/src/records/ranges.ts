@@ -1,6 +1,6 @@
 /** Where a search begins and ends in each partition. */
 import { ApiError } from '../http/route.ts'
-import type { LeftOut } from '../record-types.ts'
+import type { SkippedPartition } from '../record-types.ts'
 import type { Watcher } from '../watch/watcher.ts'
 import { type Leaders, UnreadableError } from './leaders.ts'
 import { mergeSkipped } from './left-out.ts'
@@ -31,7 +31,7 @@ export async function rangesOf(
   leaders: Leaders,
   watcher: Watcher,
   { topic, start, at, partition, after, isCommitted }: RangeRequest,
-): Promise<{ ranges: Range[]; leftOut: LeftOut[] }> {
+): Promise<{ ranges: Range[]; leftOut: SkippedPartition[] }> {
   const isBackwards = start === 'newest'
   const [starts, ends] = await Promise.all([
     leaders.offsets(topic, partition, 'start'),

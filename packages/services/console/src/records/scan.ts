@@ -2,7 +2,7 @@
 import { sleep } from '@ottla/base'
 import { KafkaError } from '@ottla/client'
 import { type Engine, type FetchedBatches, fetchBatches } from '@ottla/client/internal'
-import type { LeftOut, RecordRow } from '../record-types.ts'
+import type { RecordRow, SkippedPartition } from '../record-types.ts'
 import type { SearchJob, SearchResult } from '../search/batches.ts'
 import { type Leaders, UnreadableError } from './leaders.ts'
 import { type Batches, committedBatches } from './outcomes.ts'
@@ -43,7 +43,7 @@ export class PartitionScan {
   /** The time of the last record that was searched. */
   reached: number | null = null
   /** Contains this partition if the scan ended early because the leader was lost. */
-  leftOut: readonly LeftOut[] = []
+  leftOut: readonly SkippedPartition[] = []
   /** Why the filter saw only the bytes of a value that names a schema. */
   undecoded: string | null = null
   /** True if a searched record has masked fields. */

@@ -33,7 +33,7 @@ export async function schemaValues(job: ValuesJob, registry: string | null): Pro
   )
   const client = new RegistryClient(registry, REGISTRY_TIMEOUT_MS)
   const known = await client.byId(schemaId)
-  const makeUp = sampleGenerator(schemaId, known)
+  const generate = sampleGenerator(schemaId, known)
   const end = performance.now() + JOB_MS
   const values: Uint8Array[] = []
   let [text, size] = ['', 0]
@@ -42,7 +42,7 @@ export async function schemaValues(job: ValuesJob, registry: string | null): Pro
     for (const given of texts) {
       const value =
         given === null
-          ? makeUp({ random: Math.random, now, isComplete: isExample })
+          ? generate({ random: Math.random, now, isComplete: isExample })
           : { text: '', unsent: encodeJsonText(given, schemaId, known) }
       // An example is not produced, and the user can still edit it to satisfy the rules.
       const bytes = isExample ? Buffer.alloc(0) : await bytesToSend(client, value.unsent, { topic, part: 'value' })

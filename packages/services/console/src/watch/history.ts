@@ -1,5 +1,5 @@
 /** Ring buffers of recent samples. All series share the poll timestamps. */
-import type { Recent } from '../api-types.ts'
+import type { TimeSeries } from '../api-types.ts'
 
 /** Ten minutes at one poll every two seconds. */
 const MAX_SAMPLES = 300
@@ -38,7 +38,7 @@ export class History {
    * The maximum in each bucket of the last ten minutes. The last bucket is shown as "now", so it holds the latest
    * sample, or null if that is missing.
    */
-  levels(name: string, now: number, buckets: number = BUCKETS): Recent {
+  levels(name: string, now: number, buckets: number = BUCKETS): TimeSeries {
     const highest = Array.from({ length: buckets }, (): number | null => null)
     for (const { time, value } of this.#samples(name)) {
       const at = buckets - 1 - Math.floor((now - time) / (RECENT_MS / buckets))
@@ -49,7 +49,7 @@ export class History {
   }
 
   /** A counter's rate per second in each bucket of the last ten minutes. */
-  rates(name: string, now: number, spanMs: number = RECENT_MS, buckets: number = BUCKETS): Recent {
+  rates(name: string, now: number, spanMs: number = RECENT_MS, buckets: number = BUCKETS): TimeSeries {
     const width = spanMs / buckets
     const grown = new Float64Array(buckets)
     const known = new Float64Array(buckets)

@@ -1,6 +1,6 @@
 /** Detects rebalances by comparing snapshots. One between two polls shows only if members or assignments changed. */
 import type { GroupMember } from '@ottla/client'
-import type { Rebalance, RebalanceList, SomeMembers } from '../api-types.ts'
+import type { MemberSample, Rebalance, RebalanceList } from '../api-types.ts'
 import { isRebalancing } from './group-status.ts'
 import type { ClusterSnapshot, GroupState } from './snapshot.ts'
 
@@ -9,7 +9,7 @@ const MAX_TOTAL = 2000
 const MAX_NAMES = 10
 /** While its coordinator changes, a group can be missing in the list. */
 const FORGET_MS = 60_000
-const NO_MEMBERS: SomeMembers = { count: 0, names: [] }
+const NO_MEMBERS: MemberSample = { count: 0, names: [] }
 
 type Members = readonly GroupMember[]
 type ObservedGroup = Pick<GroupState, 'state' | 'members' | 'isDescribed'>
@@ -125,7 +125,7 @@ function onlyIn(these: Members, others: Members): Members {
   return these.filter((member) => !ids.has(idOf(member)))
 }
 
-function withMore({ count, names }: SomeMembers, more: Members): SomeMembers {
+function withMore({ count, names }: MemberSample, more: Members): MemberSample {
   const all = [...names, ...more.map(({ instanceId, clientId }) => instanceId ?? clientId)]
   return { count: count + more.length, names: all.slice(0, MAX_NAMES) }
 }

@@ -1,5 +1,5 @@
 /** Determines whether a group's lag is growing or shrinking. */
-import type { GroupRow, Recent } from '../api-types.ts'
+import type { GroupRow, TimeSeries } from '../api-types.ts'
 
 /** The time between two values of `unread`. */
 export const TREND_STEP_MS = 2000
@@ -20,7 +20,7 @@ const STEADY: Trend = { word: 'steady', perSecond: 0 }
  * A healthy group's lag is a sawtooth that drops at each commit, so this compares two windows longer than the commit
  * interval. A change counts only if both the minimum and the maximum have moved.
  */
-export function trendOf(unread: Recent, writtenPerSecond: number, lateMs: number, isLate: boolean): Trend {
+export function trendOf(unread: TimeSeries, writtenPerSecond: number, lateMs: number, isLate: boolean): Trend {
   const first = unread.findIndex((value) => value !== null)
   const steps = Math.min(Math.ceil(lateMs / TREND_STEP_MS), Math.floor((unread.length - first) / 2))
   if (first < 0 || steps < MIN_STEPS) return { word: null, perSecond: 0 }

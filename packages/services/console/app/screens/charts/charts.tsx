@@ -1,7 +1,7 @@
 /** Metrics over time, without requiring Prometheus. */
 import { type Signal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
-import type { Recent } from '../../../src/api-types.ts'
+import type { TimeSeries } from '../../../src/api-types.ts'
 import type { Charts as ChartsData } from '../../../src/operation-types.ts'
 import { Choice } from '../../components/choice.tsx'
 import { Failure } from '../../components/notice.tsx'
@@ -95,7 +95,7 @@ interface PanelsProps<T> {
 }
 
 /** The pointer or the arrow keys move a time cursor that all charts share. */
-function Panels<T extends Record<keyof T, Recent>>({ panels, ...rest }: PanelsProps<T>): VNode {
+function Panels<T extends Record<keyof T, TimeSeries>>({ panels, ...rest }: PanelsProps<T>): VNode {
   const mark = useSignal<number | null>(null)
   const onKeyDown = ({ key }: KeyboardEvent): void => {
     if (key === 'Escape') mark.value = null
@@ -124,15 +124,15 @@ interface ChartProps<T> extends Omit<PanelsProps<T>, 'panels'> {
   readonly mark: Signal<number | null>
 }
 
-function Chart<T extends Record<keyof T, Recent>>({ panel, series, now, spanMs, mark }: ChartProps<T>): VNode {
+function Chart<T extends Record<keyof T, TimeSeries>>({ panel, series, now, spanMs, mark }: ChartProps<T>): VNode {
   const { title, format, minScale, isTrouble = false } = panel
   const lines = panel.lines.map(([id, name], at) => {
-    const values: Recent = series?.[id] ?? [null, null]
+    const values: TimeSeries = series?.[id] ?? [null, null]
     const isBad = isTrouble && values.some((value) => value !== null && value > 0)
     return { name, values, kind: at > 0 ? 'written' : isBad ? 'behind' : 'read' }
   })
   const marked = mark.value === null ? null : Math.round(mark.value * (lines[0]!.values.length - 1))
-  const valueOf = (values: Recent): string => {
+  const valueOf = (values: TimeSeries): string => {
     // The newest bucket may still be empty.
     const value = marked === null ? (values.at(-1) ?? values.at(-2)) : values[marked]
     return value === null || value === undefined ? UNKNOWN : format(value)

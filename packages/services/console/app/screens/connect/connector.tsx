@@ -1,6 +1,6 @@
 /** One connector: its tasks, failures and offsets. */
 import type { ComponentChildren, VNode } from 'preact'
-import type { ConnectorPage, ConnectorPart, ConnectorPosition, ConnectorRow } from '../../../src/api-types.ts'
+import type { ConnectorPage, ConnectorPosition, ConnectorRow, ConnectorTaskRow } from '../../../src/api-types.ts'
 import { Action } from '../../components/action.tsx'
 import { Duration } from '../../components/duration.tsx'
 import { ConnectorState } from '../../components/status.tsx'
@@ -62,7 +62,7 @@ export function ConnectorSettings({ name }: { readonly name: string }): VNode {
 
 const STATES: Readonly<Record<string, string>> = { running: 'ok', failed: 'bad' }
 
-const taskColumns: readonly Column<ConnectorPart>[] = [
+const taskColumns: readonly Column<ConnectorTaskRow>[] = [
   { id: 'task', head: 'Task', cell: ({ id }) => id },
   {
     id: 'state',
@@ -78,7 +78,7 @@ const positionColumns: readonly Column<ConnectorPosition>[] = [
 ]
 
 /** Tasks often fail for the same reason. */
-function Failures({ parts }: { readonly parts: readonly ConnectorPart[] }): VNode | null {
+function Failures({ parts }: { readonly parts: readonly ConnectorTaskRow[] }): VNode | null {
   const reasons = new Map(parts.flatMap((part) => (part.reason === null ? [] : [[part.reason, part] as const])))
   if (reasons.size === 0) return null
   return (

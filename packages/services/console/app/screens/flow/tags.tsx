@@ -1,7 +1,7 @@
 /** The lineage of classified fields. */
 import type { VNode } from 'preact'
 import type { FlowGroup } from '../../../src/api-types.ts'
-import type { TagFlow, TagStop } from '../../../src/flow-types.ts'
+import type { LineageNode, TagFlow } from '../../../src/flow-types.ts'
 import { hrefOf } from '../../../src/http/group-path.ts'
 import { Choice } from '../../components/choice.tsx'
 import { Failure } from '../../components/notice.tsx'
@@ -87,13 +87,13 @@ function Path({ flow, paths }: TagFlow): VNode {
   )
 }
 
-function describeTopic({ isKnown, fields, from }: TagStop): string {
+function describeTopic({ isKnown, fields, from }: LineageNode): string {
   if (!isKnown) return `no schema of this topic has the tag, but ${from.join(', ')} may copy the fields into it.`
   const named = fields.map(({ field, isEncrypted }) => `${field} (${isEncrypted ? 'encrypted' : 'not encrypted'})`)
   return `this topic has ${named.join(', ')}.`
 }
 
-function describeGroup({ from }: TagStop, { kind, connector }: FlowGroup): string {
+function describeGroup({ from }: LineageNode, { kind, connector }: FlowGroup): string {
   const reads = `this ${ROLES[kind]} reads ${from.join(', ')}.`
   return connector === null ? reads : `${reads} Through ${connector}, the fields may leave Kafka.`
 }

@@ -1,4 +1,4 @@
-import type { ClientRow, MemberRow, Rebalance, SomeMembers } from '../../../src/api-types.ts'
+import type { ClientRow, MemberRow, MemberSample, Rebalance } from '../../../src/api-types.ts'
 import { count, duration, UNKNOWN } from '../../format.ts'
 
 /** `0–3, 7`. The numbers are sorted. */
@@ -22,7 +22,7 @@ export function libraryOf(
 
 const MAX_NAMES = 3
 
-function describeMembers({ count: amount, names }: SomeMembers, verb: string): string[] {
+function describeMembers({ count: amount, names }: MemberSample, verb: string): string[] {
   if (amount === 0) return []
   const shown = [...Map.groupBy(names, (name) => name)].slice(0, MAX_NAMES)
   const rest = amount - shown.flatMap(([, all]) => all).length

@@ -1,6 +1,6 @@
 /** The group's committed offsets, by topic and member. */
 import type { VNode } from 'preact'
-import type { GroupPage, GroupPart, MemberRow } from '../../../src/api-types.ts'
+import type { GroupPage, GroupPartition, MemberRow } from '../../../src/api-types.ts'
 import { Count } from '../../components/amount.tsx'
 import { Axis, LagBar, TimeLag } from '../../components/lag.tsx'
 import { GroupState } from '../../components/status.tsx'
@@ -73,7 +73,7 @@ function Topic({ topic, data }: TopicProps): VNode {
 }
 
 /** Summarizes the lag, and names the member if one alone is responsible. */
-function summary(parts: readonly GroupPart[], members: readonly MemberRow[], lateMs: number): string {
+function summary(parts: readonly GroupPartition[], members: readonly MemberRow[], lateMs: number): string {
   const late = parts.filter(({ lagMs }) => lagMs !== null && lagMs >= lateMs)
   const unread = parts.reduce((sum, one) => sum + Number(one.unread), 0)
   if (late.length === 0) return `${plural(parts.length, 'partition')}, a lag of ${plural(unread, 'record')}`
@@ -90,7 +90,7 @@ interface ReaderProps {
   /** True if the lag of the group grows. The console does not know the trend of each member. */
   readonly isGrowing: boolean
   readonly member: MemberRow | null
-  readonly parts: readonly GroupPart[]
+  readonly parts: readonly GroupPartition[]
 }
 
 /** A member's status for its partitions of one topic. */

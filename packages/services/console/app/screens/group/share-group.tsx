@@ -1,12 +1,12 @@
 /** The members of a share group share each partition, so this page shows deliveries instead of assignments. */
 import type { VNode } from 'preact'
-import type { Deliveries, GroupPage, GroupPart } from '../../../src/api-types.ts'
+import type { Deliveries, GroupPage, GroupPartition } from '../../../src/api-types.ts'
 import { Count } from '../../components/amount.tsx'
 import { TimeLag } from '../../components/lag.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { count, plural, UNKNOWN } from '../../format.ts'
 
-const partColumns: readonly Column<GroupPart>[] = [
+const partColumns: readonly Column<GroupPartition>[] = [
   {
     id: 'topic',
     head: 'Topic',
@@ -128,7 +128,7 @@ export function ShareGroupProgress({ data }: { readonly data: GroupPage }): VNod
   )
 }
 
-function summary(parts: readonly GroupPart[]): string {
+function summary(parts: readonly GroupPartition[]): string {
   const open = parts.reduce((sum, { unread }) => sum + Number(unread), 0)
   if (parts.some(({ inFlight }) => inFlight === null)) return `${plural(open, 'record')} not done`
   const taken = parts.reduce((sum, { inFlight }) => sum + inFlight!, 0)

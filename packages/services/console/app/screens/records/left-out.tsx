@@ -1,9 +1,9 @@
 import type { VNode } from 'preact'
-import type { LeftOut } from '../../../src/record-types.ts'
+import type { SkippedPartition } from '../../../src/record-types.ts'
 import { describeSkipped } from '../../../src/records/left-out.ts'
 
 /** Names the partitions whose records are missing in the list. */
-export function SkippedPartitionsNotice({ leftOut }: { readonly leftOut: readonly LeftOut[] }): VNode | null {
+export function SkippedPartitionsNotice({ leftOut }: { readonly leftOut: readonly SkippedPartition[] }): VNode | null {
   if (leftOut.length === 0) return null
   return <Incomplete text={`${describeSkipped(leftOut)} The list and its export miss these records.`} />
 }
@@ -25,6 +25,6 @@ function Incomplete({ text }: { readonly text: string }): VNode {
 }
 
 /** The query parameter that lets an export omit these partitions. */
-export function omitPartitionsParameter(leftOut: readonly LeftOut[]): string {
+export function omitPartitionsParameter(leftOut: readonly SkippedPartition[]): string {
   return leftOut.length === 0 ? '' : `&without=${leftOut.map(({ partition }) => partition).join(',')}`
 }

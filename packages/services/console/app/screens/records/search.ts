@@ -1,7 +1,7 @@
 /** The state of a record search, which loads more as the user scrolls. */
 import { type ReadonlySignal, useSignal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
-import type { DecidedRecord, FoundRecords, LeftOut, RecordRow } from '../../../src/record-types.ts'
+import type { FoundRecords, RecordOutcome, RecordRow, SkippedPartition } from '../../../src/record-types.ts'
 import { mergeSkipped } from '../../../src/records/left-out.ts'
 import type { CallError } from '../../state/api.ts'
 import { readLines } from '../../state/lines.ts'
@@ -16,7 +16,7 @@ export interface Search {
   readonly perSecond: number
   readonly reached: number | null
   readonly skipped: number
-  readonly leftOut: readonly LeftOut[]
+  readonly leftOut: readonly SkippedPartition[]
   readonly undecoded: string | null
   readonly isMasked: boolean
   /** True if a found record belongs to a transaction. */
@@ -123,7 +123,7 @@ export function useSearch(path: string | null, isLive: boolean, isReading: () =>
   }
 }
 
-function applyOutcomes(search: Search, decided: readonly DecidedRecord[]): Search {
+function applyOutcomes(search: Search, decided: readonly RecordOutcome[]): Search {
   if (decided.length === 0) return search
   const states = new Map(decided.map((one) => [recordPosition(one), one.transaction]))
   const renew = (record: RecordRow): RecordRow => {
