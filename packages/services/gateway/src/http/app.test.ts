@@ -82,7 +82,7 @@ it('refuses to start with insecure settings', async () => {
   await expect(another({ cluster: { brokers: cluster.brokers, tls: { cert: 'x' } } })).rejects.toThrow('certificate')
   await expect(another({ secret: 'short' })).rejects.toThrow('32 characters')
   for (const origin of ['*', 'null', 'https://shop.example/']) {
-    await expect(another({ allowedOrigins: [origin] })).rejects.toThrow('is no origin')
+    await expect(another({ allowedOrigins: [origin] })).rejects.toThrow('is not an origin')
   }
 })
 

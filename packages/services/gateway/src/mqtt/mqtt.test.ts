@@ -305,7 +305,7 @@ it('the first route that matches chooses the topic', () => {
   const names = ['rooms/küche 1/heat', 'rooms', 'rooms/a/heat/b', 'x/a=b']
   expect(names.map((name) => routes.topicOf(name))).toEqual(['heat', 'rooms', 'rooms', 'other'])
   for (const name of ['$SYS/a=b', 'x', 'x/a=b/c']) expect(() => routes.topicOf(name)).toThrow('No route')
-  for (const route of ['a', '#/a=b', 'a+=b', 'a=b c', '=a']) expect(() => new Routes([route])).toThrow('is no route')
+  for (const route of ['a', '#/a=b', 'a+=b', 'a=b c', '=a']) expect(() => new Routes([route])).toThrow('is not a route')
 })
 
 it('a byte semaphore grants permits in order, and also acquires them from its parent', async () => {
