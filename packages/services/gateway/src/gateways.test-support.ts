@@ -69,7 +69,8 @@ export async function listen(url: string, headers: Record<string, string> = {}):
   const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader()
   const close = (): void => void reader.cancel().catch(() => {})
   onTestFinished(close)
-  let [blocks, rest] = [[] as string[], '']
+  let blocks = [] as string[]
+  let rest = ''
   const next = async (): Promise<Sent | null> => {
     while (blocks.length === 0) {
       const { done, value } = await reader.read()

@@ -57,7 +57,8 @@ export class RuleState {
       if (versions.size === 0) this.subjects.delete(subject)
       return
     }
-    const [isMarked, bytes] = [text.includes(MARKER), estimateMemory(subject, text)]
+    const isMarked = text.includes(MARKER)
+    const bytes = estimateMemory(subject, text)
     const isFull = this.#bytes - freed + bytes > MAX_BYTES + (isMarked ? RESERVED_BYTES : 0)
     if (isFull || (freed === 0 && versions.size >= MAX_VERSIONS)) {
       throw new Error('this broker has no room for more schemas, and ignores it. Delete schemas permanently')

@@ -31,7 +31,8 @@ export function limitConnections(server: Server, maxConnections: number = MAX_CO
       spare.forget()
       spare.socket.destroy()
     }
-    const [address, key] = [socket.remoteAddress ?? '', connectionKey(socket)]
+    const address = socket.remoteAddress ?? ''
+    const key = connectionKey(socket)
     const forget = (): void => {
       byAddress.delete(address, connection)
       if (byKey.get(key) === connection) byKey.delete(key)

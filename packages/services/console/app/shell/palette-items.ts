@@ -120,7 +120,9 @@ export function searchItems(
   const words = wanted.split(/\s+/).map((word) => ({ word, other: ` ${word}` }))
   const chosen = new Set(recent)
   const ranks: PaletteItem[][] = [[], [], [], [], [], []]
-  let [original, name, others] = ['', '', words]
+  let original = ''
+  let name = ''
+  let others = words
   for (const item of items) {
     if (kinds?.includes(item.kind) === false) continue
     // Actions follow their topic or group in the list, so they reuse its name match.

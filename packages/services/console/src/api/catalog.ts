@@ -36,7 +36,8 @@ export const catalogRoutes: readonly Route[] = [
     responseType: 'TopicEntry',
     body: EntryBody,
     run: async ({ kafka, path, body, logger }): Promise<TopicEntry> => {
-      const [topic, entry] = [path['topic']!, entryOf(body)]
+      const topic = path['topic']!
+      const entry = entryOf(body)
       if ((await topicRights(kafka.engine, topic)).isMissing)
         throw new ApiError(404, 'NOT_FOUND', `There is no topic ${topic}.`)
       await writeCatalog(kafka, topic, entry)

@@ -90,7 +90,8 @@ export const groupRoutes: readonly Route[] = [
     run: async ({ kafka, path, body }): Promise<ResetPlan> => {
       const fields = validateInput(Reset, body)
       const { groups } = kafka.admin()
-      const [group, topics] = [decodeGroupSegment(path['group']!), fields.topics]
+      const group = decodeGroupSegment(path['group']!)
+      const topics = fields.topics
       if (fields.group === null)
         return { offsets: (await groups.planReset(group, topics, targetOf(fields))).map(toPlannedPosition) }
       const other = fields.group

@@ -63,7 +63,8 @@ export const schemaRoutes: readonly Route[] = [
     responseType: 'Done',
     body: NewLevel,
     run: withPermission('WRITE', async (subjects, call) => {
-      const [subject, level] = [call.path['subject']!, validateInput(NewLevel, call.body).level]
+      const subject = call.path['subject']!
+      const level = validateInput(NewLevel, call.body).level
       await subjects.setLevel(subject, level)
       return await completeChange(call, 'compatibility changed', { subject, level: level ?? 'default' })
     }),

@@ -113,7 +113,8 @@ export class AllBrokers {
       await this.#lookUp(cluster.brokers, LOOKUP_MS)
       if (this.#addresses.get(id) !== address) localState = await this.#request(id, path, cluster.clusterId, signal)
     }
-    const [key, atMs] = [`${id} ${path}`, this.#clock.monotonic()]
+    const key = `${id} ${path}`
+    const atMs = this.#clock.monotonic()
     if (typeof localState !== 'string') this.#last.set(key, { localState, atMs })
     const last = this.#last.get(key)
     return last !== undefined && atMs - last.atMs < STALE_RESPONSE_TTL_MS ? last.localState : null

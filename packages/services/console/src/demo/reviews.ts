@@ -53,7 +53,8 @@ export class Reviews {
     for (let number = 0; !end.aborted; number++) {
       const isOld = number < OLD_RECORDS
       const id = isOld ? first : second
-      const [product, stars] = [PRODUCTS[number % PRODUCTS.length]!, 1 + Math.floor(Math.sqrt(Math.random()) * 5)]
+      const product = PRODUCTS[number % PRODUCTS.length]!
+      const stars = 1 + Math.floor(Math.sqrt(Math.random()) * 5)
       const review = {
         customer_id: `customer-${Math.floor(Math.random() * 500)}`,
         product,

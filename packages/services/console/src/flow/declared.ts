@@ -41,7 +41,8 @@ export class DeclaredTopics {
     for (const [name, topic] of snapshot.topics) {
       const group = reporters.get(name)
       if (group === undefined && !isDeadLetter(topic)) continue
-      const [old, ends] = [this.#read.get(topic.info.id), [...topic.ends].join()]
+      const old = this.#read.get(topic.info.id)
+      const ends = [...topic.ends].join()
       const hasTopology = group !== undefined && old !== undefined && old.uses.length > 0
       if (old?.ends === ends || (hasTopology && snapshot.time - old.time < TOPOLOGY_MS)) continue
       try {

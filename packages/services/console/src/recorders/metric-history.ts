@@ -50,7 +50,9 @@ export class MetricHistory {
     const first = (Math.floor(this.#newest / width) - BUCKETS + 1) * width
     const partsOf = ({ values, shows }: Series): TimeSeries =>
       Array.from({ length: BUCKETS }, (_, part) => {
-        let [sum, peak, known] = [0, 0, 0]
+        let sum = 0
+        let peak = 0
+        let known = 0
         for (let step = first + part * width; step < first + (part + 1) * width; step++) {
           const value = step > 0 && this.#steps[step % MAX_SAMPLES] === step ? values[step % MAX_SAMPLES]! : Number.NaN
           if (Number.isNaN(value)) continue

@@ -19,7 +19,9 @@ export async function* tail(
   const { topic, isCommitted, signal } = options
   const positions = new Map<number, number>()
   const undecided = new PendingOutcomes(leaders, options)
-  let [searched, bytes, skipped] = [0, 0, 0]
+  let searched = 0
+  let bytes = 0
+  let skipped = 0
   let undecoded: string | null = null
   while (!signal.aborted) {
     const decided = await undecided.decide(partition)

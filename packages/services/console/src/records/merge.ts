@@ -60,7 +60,8 @@ function report(
   records: readonly RecordRow[],
   reached: number | null,
 ): FoundRecords {
-  let [searched, bytes] = [0, 0]
+  let searched = 0
+  let bytes = 0
   const next: string[] = []
   for (const scan of scans) {
     searched += scan.passed

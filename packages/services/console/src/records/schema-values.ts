@@ -36,7 +36,8 @@ export async function schemaValues(job: ValuesJob, registry: string | null): Pro
   const generate = sampleGenerator(schemaId, known)
   const end = performance.now() + JOB_MS
   const values: Uint8Array[] = []
-  let [text, size] = ['', 0]
+  let text = ''
+  let size = 0
   try {
     await schemaForWriter(client, `${topic}-value`, schemaId)
     for (const given of texts) {

@@ -79,7 +79,8 @@ export class Masking {
   /** Returns null if no tag applies to the record. */
   of(record: Candidate): MaskedRecord | null {
     const origin = record.headers.length === 0 ? null : originOf(record.headers)
-    const [key, value] = [this.#part(record, 'key', origin), this.#part(record, 'value', origin)]
+    const key = this.#part(record, 'key', origin)
+    const value = this.#part(record, 'value', origin)
     if (key === null && value === null) return null
     const masked = Buffer.from(this.#tools.library.MASKED)
     return { key, value, headers: record.headers.map((one) => (quotesRecord(one) ? { ...one, value: masked } : one)) }

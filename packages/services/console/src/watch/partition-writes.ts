@@ -22,7 +22,8 @@ export class PartitionWrites {
     const old = topics.get(info.name)
     const byPartition = info.partitions.map(({ index }) => {
       const isNew = old?.info.id !== info.id || index >= old.info.partitions.length
-      const [from, to] = [isNew ? 0 : old.ends.get(index), ends.get(index)]
+      const from = isNew ? 0 : old.ends.get(index)
+      const to = ends.get(index)
       return from === undefined || to === undefined ? null : Math.max(0, to - from)
     })
     return { since: time, byPartition }

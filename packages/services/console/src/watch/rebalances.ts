@@ -141,7 +141,8 @@ function movedBetween(before: Members, after: Members): number {
         ]),
       ),
     )
-  const [then, now] = [pairsOf(before), pairsOf(after)]
+  const then = pairsOf(before)
+  const now = pairsOf(after)
   return new Set([...then, ...now].filter(([pair]) => then.has(pair) !== now.has(pair)).map(([, location]) => location))
     .size
 }

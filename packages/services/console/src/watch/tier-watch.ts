@@ -27,7 +27,8 @@ export class TierWatch {
 
   /** null if the topic is not tiered, or if the values are unknown. */
   of({ info, starts, ends }: TopicState, partition: number, { slow }: ClusterSnapshot): RemotePartition | null {
-    const [start, end] = [starts.get(partition), ends.get(partition)]
+    const start = starts.get(partition)
+    const end = ends.get(partition)
     if (this.#isAllowed !== true || slow.configs.get(info.name)?.isTiered !== true) return null
     return start === undefined || end === undefined ? null : this.#usage.of(info.id, partition, start, end)
   }

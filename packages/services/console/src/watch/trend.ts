@@ -29,9 +29,11 @@ export function trendOf(unread: TimeSeries, writtenPerSecond: number, lateMs: nu
   const span = (back: number): number[] =>
     unread.slice(unread.length - back - steps, unread.length - back).filter((value) => value !== null)
   const compare = (back: number): Trend => {
-    const [before, now] = [span(back), span(0)]
+    const before = span(back)
+    const now = span(0)
     if (before.length === 0 || now.length === 0) return { word: null, perSecond: 0 }
-    const [low, high] = [Math.min(...now) - Math.min(...before), Math.max(...now) - Math.max(...before)]
+    const low = Math.min(...now) - Math.min(...before)
+    const high = Math.max(...now) - Math.max(...before)
     if (low * high <= 0 || Math.abs(high) <= noise) return STEADY
     return { word: high > 0 ? 'grows' : 'shrinks', perSecond: ((low + high) / 2 / (back * TREND_STEP_MS)) * 1000 }
   }

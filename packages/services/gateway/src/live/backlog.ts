@@ -1,4 +1,5 @@
 /** Catch-up reads for listeners that have fallen behind the shared buffer. Each uses its own client. */
+import { Semaphore } from '@ottla/base'
 import type { TopicPartition } from '@ottla/client'
 import type { Caller } from '@ottla/service-kit'
 import { readAt } from '../records/read.ts'
@@ -31,7 +32,7 @@ export interface SnapshotRange {
 export class Backlog {
   readonly #chunks = new Set<Chunk>()
   #size = 0
-  readonly #lanes = new WeakMap<Caller, Promise<unknown>[]>()
+  readonly #semaphores = new WeakMap<Caller, Semaphore>()
 
   /** Call `drop` after use. The chunk is empty if `isWanted` returns false when the read is dequeued. */
   read(
@@ -40,14 +41,12 @@ export class Backlog {
     state: SnapshotRange | null,
     isWanted: () => boolean,
   ): Promise<Chunk> {
-    const lanes = this.#lanes.get(caller) ?? Array.from({ length: READS_PER_CALLER }, () => Promise.resolve())
-    this.#lanes.set(caller, lanes)
-    const reading = lanes.shift()!.then(async () => {
+    const semaphore = this.#semaphores.get(caller) ?? new Semaphore(READS_PER_CALLER)
+    this.#semaphores.set(caller, semaphore)
+    return semaphore.runExclusive(async () => {
       if (!isWanted()) return { entries: null, next: location.offset, gap: null, size: 0 }
       return this.#keep(await (state === null ? readChunk(caller, location) : readSnapshot(caller, location, state)))
     })
-    lanes.push(reading.then(nothing, nothing))
-    return reading
   }
 
   drop(chunk: Chunk): void {
@@ -66,8 +65,6 @@ export class Backlog {
   }
 }
 
-function nothing(): void {}
-
 async function readChunk({ kafka }: Caller, location: TopicPartition & { readonly offset: number }): Promise<Chunk> {
   const { records, next, gap } = await readAt(kafka, location, location.offset, FETCH_BYTES)
   const entries = records.map((record) => new Entry(record))
@@ -81,7 +78,8 @@ async function readSnapshot(
   { until, needsTombstones }: SnapshotRange,
 ): Promise<Chunk> {
   const latest = new Map<string | number, Entry>()
-  let [next, size] = [location.offset, 0]
+  let next = location.offset
+  let size = 0
   while (next < until && size < SNAPSHOT_CHUNK_BYTES) {
     const chunk = await readChunk(caller, { ...location, offset: next })
     if (chunk.gap !== null && next === location.offset) return chunk

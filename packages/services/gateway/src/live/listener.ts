@@ -106,7 +106,8 @@ export class Listener implements Subscriber {
     const count = this.#topics.reduce((sum, { feed }) => sum + feed.tails.length, 0)
     for (let left = count; left > 0; left--) {
       this.#roundRobin = (this.#roundRobin + 1) % count
-      let [at, partition] = [0, this.#roundRobin]
+      let at = 0
+      let partition = this.#roundRobin
       while (partition >= this.#topics[at]!.feed.tails.length) partition -= this.#topics[at++]!.feed.tails.length
       const topic = this.#topics[at]!
       const tail = topic.feed.tails[partition]!
@@ -196,7 +197,8 @@ function batchAt({ batches }: Tail, offset: number): readonly Entry[] {
 
 /** The index of the first item at or after an offset. */
 function firstAt<T>(items: readonly T[], offset: number, entryOf: (item: T) => Entry): number {
-  let [low, high] = [0, items.length]
+  let low = 0
+  let high = items.length
   while (low < high) {
     const middle = (low + high) >>> 1
     if (entryOf(items[middle]!).record.offset < offset) low = middle + 1

@@ -11,7 +11,8 @@ export class Routes {
   constructor(routes: readonly string[]) {
     this.#routes = routes.map((route) => {
       const at = route.lastIndexOf('=')
-      const [filter, topic] = [route.slice(0, at).split('/'), route.slice(at + 1)]
+      const filter = route.slice(0, at).split('/')
+      const topic = route.slice(at + 1)
       const isLevel = (level: string, index: number): boolean =>
         level === '+' || (level === '#' && index === filter.length - 1) || !/[+#]/.test(level)
       if (at > 0 && filter.every(isLevel) && KAFKA_TOPIC.test(topic)) return { filter, topic }
@@ -28,7 +29,10 @@ export class Routes {
     const levels = name.split('/')
     if (this.#routes.length === 0) {
       if (KAFKA_TOPIC.test(levels[0]!)) return levels[0]!
-      throw new MqttError(Reason.badTopic, 'The first topic level must name a Kafka topic, unless the gateway has a route')
+      throw new MqttError(
+        Reason.badTopic,
+        'The first topic level must name a Kafka topic, unless the gateway has a route',
+      )
     }
     const route = this.#routes.find(({ filter }) => matches(filter, levels))
     if (route === undefined) throw new MqttError(Reason.badTopic, 'No route of the gateway matches this topic')

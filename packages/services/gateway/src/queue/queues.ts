@@ -99,7 +99,8 @@ export class Queues {
       const topic = await fetchTopic(caller.kafka, options.topic)
       const membership = this.#join(caller, options)
       const leaders = [...new Set(topic.partitions.map(({ leader }) => leader))].filter((id) => id >= 0)
-      const [first, beganMs] = [this.#roundRobin++, clock.monotonic()]
+      const first = this.#roundRobin++
+      const beganMs = clock.monotonic()
       for (const at of leaders.keys()) {
         const brokerId = leaders[(first + at) % leaders.length]!
         const waitMs = Math.ceil(Math.max(0, Math.min(BROKER_WAIT_MS, untilMs - clock.monotonic())))

@@ -70,7 +70,8 @@ export async function partJson(
   part: KeyOrValue,
   view: View,
 ): Promise<Rendered> {
-  const [bytes, format] = [record[part], view[part]]
+  const bytes = record[part]
+  const format = view[part]
   if (bytes === null) return { json: 'null' }
   if (format === 'binary') return { json: binaryJson(bytes) }
   if (format === 'string') return { json: textJson(bytes) }

@@ -178,7 +178,8 @@ export function consumerRoutes(instances: Instances, ownUrl: string | null): Rou
 async function create(exchange: Exchange, instances: Instances, ownUrl: string | null): Promise<Reply> {
   const { incoming, caller } = exchange
   const body = await exchange.json(NewConsumer, 42_204)
-  const [group, id] = [exchange.params['group']!, body.id ?? body.name ?? `rest-consumer-${randomUUID()}`]
+  const group = exchange.params['group']!
+  const id = body.id ?? body.name ?? `rest-consumer-${randomUUID()}`
   const path = `/consumers/${encodeURIComponent(group)}/instances/${encodeURIComponent(id.toWellFormed())}`
   instances.create(caller, group, id, {
     format: body.format.toLowerCase() as (typeof EMBEDDED)[number],

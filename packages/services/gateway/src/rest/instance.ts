@@ -111,7 +111,8 @@ export class Instance {
     // A new read implies that the caller has processed the previous records.
     if (this.settings.autoCommit) await settledWithin(this.#clock, timeoutMs, this.commit().catch(onCommitError))
     const taken: ConsumerRecord[] = []
-    let [bytes, memory] = [0, 0]
+    let bytes = 0
+    let memory = 0
     for (;;) {
       for (const [key, batch] of this.#waiting) {
         for (; batch.at < batch.records.length; batch.at++) {

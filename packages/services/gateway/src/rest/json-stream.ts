@@ -1,7 +1,10 @@
 import { bodyTooLarge, MAX_BODY_BYTES } from '@ottla/http'
 import { GatewayError } from '../errors.ts'
 
-const [QUOTE, BACKSLASH, OPEN, CLOSE] = [0x22, 0x5c, 0x7b, 0x7d]
+const QUOTE = 0x22
+const BACKSLASH = 0x5c
+const OPEN = 0x7b
+const CLOSE = 0x7d
 const SPACES = [0x20, 0x09, 0x0a, 0x0d]
 
 /** Splits a stream of concatenated JSON objects, without validating them. */

@@ -73,7 +73,8 @@ async function produce(exchange: Exchange, inPath: number | null): Promise<Reply
   const records: Outgoing[] = []
   for (const [at, record] of body.records.entries()) {
     const partition = inPath ?? record.partition ?? null
-    const [key, value] = [await bytesOf(record.key, 'key', at), await bytesOf(record.value, 'value', at)]
+    const key = await bytesOf(record.key, 'key', at)
+    const value = await bytesOf(record.value, 'value', at)
     records.push(partition === null ? { key, value } : { key, value, partition })
     exchange.memory.reserveRecord(records[at]!)
   }
@@ -96,7 +97,8 @@ function writerFor(
   part: KeyOrValue,
   format: EmbeddedFormat,
 ): Promise<Writer> | null {
-  const [text, id] = [body[`${part}_schema`] ?? undefined, body[`${part}_schema_id`] ?? undefined]
+  const text = body[`${part}_schema`] ?? undefined
+  const id = body[`${part}_schema_id`] ?? undefined
   const type = SCHEMA_TYPES[format]
   if (text === undefined && id === undefined) {
     if (type === undefined || body.records.every((record) => (record[part] ?? null) === null)) return null

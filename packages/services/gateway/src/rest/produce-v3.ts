@@ -136,7 +136,8 @@ async function send(
 ): Promise<{ readonly result: Promise<string>; readonly size: number }> {
   const { caller, topic, params, clock } = exchange
   const body = validateInput(Produce, parseJsonBody(limitJsonValues(bytes), 'exact'))
-  const [key, value] = [await encode(exchange, body.key, 'key'), await encode(exchange, body.value, 'value')]
+  const key = await encode(exchange, body.key, 'key')
+  const value = await encode(exchange, body.value, 'value')
   const timestamp = body.timestamp == null ? clock.now() : Date.parse(body.timestamp)
   if (!(timestamp >= 0)) throw new GatewayError(400, '`timestamp` must be a time from 1970 on')
   const headers: Record<string, (Buffer | null)[]> = Object.create(null) as never

@@ -1,5 +1,7 @@
 /** The thread in which a broker checks records against their contract. */
+
 import { parentPort } from 'node:worker_threads'
+import { LruCache } from '@ottla/base'
 import { formats, framed, type KnownSchema, type NamedSchema, namedSchema, SchemaError } from '@ottla/schema'
 import { compileStoredCheck, type Versions } from '@ottla/schema/stored-check'
 
@@ -34,19 +36,18 @@ const MAX_ERRORS = 100
 const MAX_CACHED_LENGTH = 4_000_000
 const CHECK_LENGTH = 4000
 
-const checks = new Map<string, Check>()
-let cachedLength = 0
+const checks = new LruCache<string, { check: Check; size: number }>({
+  maxSize: MAX_CACHED_LENGTH,
+  // Even an oversized schema is cached, so that it is not compiled for every batch.
+  sizeOf: ({ size }) => Math.min(size, MAX_CACHED_LENGTH),
+})
 
 function checkOf(versions: Job['versions']): Check {
   const name = [versions.own.token, versions.lastAlike.token, versions.latest.token].join()
-  if (checks.has(name)) return checks.get(name)!
-  if (cachedLength > MAX_CACHED_LENGTH) {
-    checks.clear()
-    cachedLength = 0
-  }
-  cachedLength += CHECK_LENGTH + JSON.stringify(versions.own).length
-  checks.set(name, compileCheck(versions))
-  return checks.get(name)!
+  return checks.getOrCompute(name, () => ({
+    check: compileCheck(versions),
+    size: CHECK_LENGTH + JSON.stringify(versions.own).length,
+  })).check
 }
 
 function compileCheck(versions: Job['versions']): Check {
@@ -77,7 +78,8 @@ parentPort!.on('message', ({ versions, bytes, lengths, maxMs }: Job) => {
   const began = performance.now()
   const check = checkOf(versions)
   const errors: [number, string][] = []
-  let [at, position] = [0, bytes.byteOffset]
+  let at = 0
+  let position = bytes.byteOffset
   const next = (length: number): Buffer => Buffer.from(bytes.buffer, (position += length) - length, length)
   do {
     const header = next(lengths[2 * at]!)

@@ -149,7 +149,8 @@ async function register({ registry, path, query, body, enforcing }: Call): Promi
 /** Finds the version of an artifact that has the text in the body. */
 function search(call: Call): object {
   const { registry, query, body } = call
-  const [group, artifact] = [query.get('groupId'), query.get('artifactId')]
+  const group = query.get('groupId')
+  const artifact = query.get('artifactId')
   const subject = subjectOf(group, artifact)
   // The request has no references, and the text cannot be parsed without them.
   const references = registry.catalog.versions(subject).at(-1)?.references

@@ -66,7 +66,8 @@ export function dataKeyRoutes(keys: DataKeys): Route[] {
   const kekOf = (call: Call, deleted = flag(call, 'deleted')): Stored<Kek> => keys.kek(call.path['kek']!, deleted)
   /** All versions, or the one of the path. -1 is the latest. */
   const deksOf = (call: Call, deleted = flag(call, 'deleted'), version = call.path['version']): Stored<Dek>[] => {
-    const [subject, algorithm] = [call.path['subject']!, call.query.get('algorithm') ?? DEFAULT_ALGORITHM]
+    const subject = call.path['subject']!
+    const algorithm = call.query.get('algorithm') ?? DEFAULT_ALGORITHM
     const all = keys.deks({ kekName: call.path['kek']!, subject, algorithm }, deleted)
     const isLatest = version === '-1' || version === 'latest'
     const found = isLatest

@@ -23,7 +23,8 @@ export async function insertStream(c: SqlContext, call: Call): Promise<void> {
     limits.clientTimeoutMs,
   )
   let encode: Awaited<ReturnType<typeof rowEncoder>> | null = null
-  let [seq, acks] = [0, 0]
+  let seq = 0
+  let acks = 0
   const ack = (body: object): string =>
     (isArray && acks++ > 0 ? ',' : '') + JSON.stringify(body) + (isArray ? '' : '\n')
   const refusal = (error: unknown, at: number): string => {

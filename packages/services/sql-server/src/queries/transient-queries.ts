@@ -131,7 +131,8 @@ async function send(query: Query, { signal, caller }: Call, output: Output): Pro
   const { table, ends } = query
   const { clock } = caller.kafka.engine.world
   let sending: Promise<void> | null = null
-  let [isChanged, isOver] = [false, false]
+  let isChanged = false
+  let isOver = false
   // Only the newest state of a table counts, so a slow reader does not hold up the query.
   const sendTables = async (): Promise<void> => {
     while (isChanged && !isOver) {

@@ -36,7 +36,8 @@ async function check(command: Command, catalog: Catalog, { caller, server }: Cal
   const after = catalog.with(command)
   const missingIn = (one: Catalog, other: Catalog) =>
     [...one.queries.values()].filter(({ id }) => !other.queries.has(id))
-  const [started, ended] = [missingIn(after, catalog), missingIn(catalog, after)]
+  const started = missingIn(after, catalog)
+  const ended = missingIn(catalog, after)
   const added = command.type === 'create' ? command.source : undefined
   const removed = catalog.sources.get(command.type === 'drop' ? command.name : (added?.name ?? ''))
   const topics = [...[...started, ...ended].flatMap(topicsOf), ...[added, removed].flatMap((one) => one?.topic ?? [])]

@@ -17,7 +17,8 @@ import {
 export function CheckAccess(): VNode {
   const resource = query('resource') || 'topic'
   const operation = query('operation') || OPERATIONS[resource]![0]![0]
-  const [user, name] = [query('user'), resource === 'cluster' ? 'kafka-cluster' : query('name')]
+  const user = query('user')
+  const name = resource === 'cluster' ? 'kafka-cluster' : query('name')
   const set =
     (field: string) =>
     ({ currentTarget }: { currentTarget: HTMLInputElement | HTMLSelectElement }): void =>

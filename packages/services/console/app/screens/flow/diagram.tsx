@@ -36,7 +36,8 @@ function ConnectedComponent({ graph }: { readonly graph: Graph }): VNode {
     <div style={{ width: `${width}px`, height: `${height}px` }}>
       <svg width={width} height={height} aria-hidden="true">
         {links.map(({ from, to, points }) => {
-          const [source, target] = [nodes.get(from)!, nodes.get(to)!]
+          const source = nodes.get(from)!
+          const target = nodes.get(to)!
           const strokeWidth = `${thickness(source.speed + target.speed)}px`
           const isDashed = graph.edges.some((edge) => edge.from === from && edge.to === to && edge.isPossible === true)
           return (

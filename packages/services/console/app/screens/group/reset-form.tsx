@@ -18,7 +18,8 @@ function target(): string {
 
 /** False while a value is missing. */
 export function isComplete(): boolean {
-  const [to, value] = [target(), query('value')]
+  const to = target()
+  const value = query('value')
   if (to === 'start' || to === 'end') return true
   if (to === 'group') return value !== ''
   return to === 'time' ? !Number.isNaN(parseDateTimeInput(value)) : /^-?\d+$/.test(value)
@@ -26,14 +27,16 @@ export function isComplete(): boolean {
 
 /** The new position as a part of the request. */
 export function targetOf(): object {
-  const [to, value] = [target(), query('value')]
+  const to = target()
+  const value = query('value')
   if (to === 'time') return { time: parseDateTimeInput(value) }
   return to === 'offset' || to === 'shift' || to === 'group' ? { [to]: value } : { to }
 }
 
 /** The new position as an option of `ottla group reset`. null if the command has none for it. */
 export function toOption(): string | null {
-  const [to, value] = [target(), query('value')]
+  const to = target()
+  const value = query('value')
   if (to === 'group') return null
   if (to === 'time') return `@${new Date(parseDateTimeInput(value)).toISOString()}`
   if (to === 'shift') return value.startsWith('-') ? value : `+${value}`

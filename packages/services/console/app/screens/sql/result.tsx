@@ -58,7 +58,8 @@ function Chart({ result }: { readonly result: SqlResult }): VNode | null {
   if (measure === undefined || result.rows.length < 2) return null
   const { isLine, points } = chartOf(result, measure)
   const values = points.map(({ value }) => value ?? 0)
-  const [low, high] = [Math.min(0, ...values), Math.max(0, ...values)]
+  const low = Math.min(0, ...values)
+  const high = Math.max(0, ...values)
   const percent = (value: number): string => `${(100 * value) / (high - low || 1)}%`
   return (
     <figure>
