@@ -187,8 +187,10 @@ export class Device {
   /** Resolves once the message is queued in the producer, which preserves the order. */
   async #publish(packet: IPublishPacket): Promise<void> {
     const { qos, messageId = 0 } = packet
-    if (qos === 2) throw new MqttError(Reason.badQos, 'Use QoS 1. The gateway does not keep the sessions that QoS 2 requires')
-    if (packet.properties?.topicAlias !== undefined) throw new MqttError(Reason.badAlias, 'Topic aliases are not supported')
+    if (qos === 2)
+      throw new MqttError(Reason.badQos, 'Use QoS 1. The gateway does not keep the sessions that QoS 2 requires')
+    if (packet.properties?.topicAlias !== undefined)
+      throw new MqttError(Reason.badAlias, 'Topic aliases are not supported')
     if (qos === 1 && messageId === 0) throw new MqttError(Reason.protocolError, 'QoS 1 needs a packet id')
     // A PUBACK makes the device discard the message, so it is sent only for non-retriable errors.
     const getsPuback = ({ reason }: MqttError): boolean =>

@@ -50,7 +50,11 @@ class Runner {
         failures = this.error === null ? 0 : failures + 1
         this.error = (error as Error).message.slice(0, MAX_MESSAGE_LENGTH)
         const delayMs = Math.round(backoffMs(failures, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS, random))
-        logger.log('error', 'a query has failed and will be restarted', { query: query.id, reason: this.error, delayMs })
+        logger.log('error', 'a query has failed and will be restarted', {
+          query: query.id,
+          reason: this.error,
+          delayMs,
+        })
         await new Promise<void>((resolve) => {
           const timer = clock.schedule(delayMs, resolve)
           this.#wake = () => {

@@ -2,7 +2,7 @@ import { startKafka } from '@ottla/testing'
 import { expect, it, vi } from 'vitest'
 import { Kafka, type PartitionAssignor } from '../../index.ts'
 
-it('passes the leader\'s user data to the assignor, and starts the rebalance that it requests', async () => {
+it("passes the leader's user data to the assignor, and starts the rebalance that it requests", async () => {
   await using server = await startKafka({ topics: ['t'] })
   await using kafka = new Kafka({ brokers: server.brokers })
   const told: string[] = []
