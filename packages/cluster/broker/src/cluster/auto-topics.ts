@@ -4,7 +4,7 @@
  * internal topics without waiting.
  */
 
-import { type Clock, type Logger, settledWithin } from '@ottla/base'
+import { type Clock, type Logger, LruCache, settledWithin } from '@ottla/base'
 import { GROUP_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import type { ActiveController } from '@ottla/controller'
 import type { BaseCall } from '@ottla/dispatch'
@@ -56,7 +56,7 @@ export class AutoTopics {
   readonly #options: AutoTopicsOptions
   /** The topics that are being created, by name. */
   readonly #inFlight = new Map<string, Promise<void>>()
-  readonly #failures = new Map<string, Failure>()
+  readonly #failures = new LruCache<string, Failure>({ maxSize: MAX_REPORTED })
 
   constructor(options: AutoTopicsOptions) {
     this.#options = options
@@ -135,7 +135,6 @@ export class AutoTopics {
 
   #report(name: string, errorCode: number, errorMessage: string | null): void {
     const isReported = this.#failures.has(name)
-    if (!isReported && this.#failures.size === MAX_REPORTED) this.#failures.clear()
     this.#failures.set(name, { reason: errorMessage ?? `error ${errorCode}`, at: this.#options.clock.monotonic() })
     if (isReported) return
     const remedy =
