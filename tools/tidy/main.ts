@@ -10,6 +10,7 @@ import { type Finding, readFiles } from './files.ts'
 import { functions } from './functions.ts'
 import { layering } from './layering.ts'
 import { links } from './links.ts'
+import { vocabulary } from './vocabulary.ts'
 import { foreignWords } from './words.ts'
 
 const files = readFiles(join(import.meta.dirname, '..', '..'))
@@ -20,6 +21,7 @@ const findings: Finding[] = [
   errorWording,
   functions,
   foreignWords,
+  vocabulary,
   apis,
   scripts,
   documents,

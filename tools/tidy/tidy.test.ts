@@ -8,6 +8,7 @@ import type { Finding, SourceFile } from './files.ts'
 import { functions } from './functions.ts'
 import { layering } from './layering.ts'
 import { links } from './links.ts'
+import { vocabulary } from './vocabulary.ts'
 import { foreignWords } from './words.ts'
 
 const file = (path: string, text: string): SourceFile => ({ path, text })
@@ -194,4 +195,9 @@ describe('errorWording', () => {
 it('rejects a layer table in which a package imports from a higher group', () => {
   const files = [file('packages/clients/backup/src/a.ts', ''), file('packages/cluster/metadata/src/a.ts', '')]
   expect(messages(layering(files))).toEqual(['backup imports metadata, which is in a higher group'])
+})
+
+it('finds private synonyms in declared names', () => {
+  const source = file('packages/core/base/src/a.ts', 'const patienceMs = 1\nconst artifacts = []\n')
+  expect(messages(vocabulary([source]))).toEqual(['patienceMs: write timeout instead of "patience"'])
 })
