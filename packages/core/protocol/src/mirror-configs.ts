@@ -108,7 +108,7 @@ export function parseMirrorLink(value: string): MirrorLink | null {
 }
 
 /** Returns null if the value is not valid, or has a field that this version does not know. */
-export function parseMirrorMark(value: string): MirrorTopicState | null {
+export function parseMirrorTopicState(value: string): MirrorTopicState | null {
   return parse<MirrorTopicState>(value, TOPIC_STATE_FIELDS)
 }
 
@@ -121,7 +121,7 @@ export function parseProducerIdFloor(value: string | undefined): number {
 /** True if this is a valid value for a config that begins with `MIRROR_CONFIG_PREFIX`. */
 export function isMirrorConfig(key: string, value: string): boolean {
   if (key.startsWith(MIRROR_LINK_PREFIX)) return parseMirrorLink(value) !== null
-  if (key.startsWith(MIRROR_TOPIC_PREFIX)) return parseMirrorMark(value) !== null
+  if (key.startsWith(MIRROR_TOPIC_PREFIX)) return parseMirrorTopicState(value) !== null
   return key === PRODUCER_ID_FLOOR && parseProducerIdFloor(value) > 0
 }
 
@@ -137,7 +137,7 @@ export function mirrorConfigsOf(configs: Iterable<readonly [string, string]>): M
   const marks = new Map<string, MirrorTopicState>()
   for (const [key, value] of configs) {
     const link = key.startsWith(MIRROR_LINK_PREFIX) ? parseMirrorLink(value) : null
-    const topicState = key.startsWith(MIRROR_TOPIC_PREFIX) ? parseMirrorMark(value) : null
+    const topicState = key.startsWith(MIRROR_TOPIC_PREFIX) ? parseMirrorTopicState(value) : null
     if (link !== null) links.set(key.slice(MIRROR_LINK_PREFIX.length), link)
     if (topicState !== null) marks.set(key.slice(MIRROR_TOPIC_PREFIX.length), topicState)
   }

@@ -1,5 +1,5 @@
 /** The restrictions on a current or former mirror topic. `@ottla/mirror` replicates the records. */
-import { MIRROR_TOPIC_PREFIX, PRODUCER_ID_FLOOR, parseMirrorMark, parseProducerIdFloor } from '@ottla/protocol'
+import { MIRROR_TOPIC_PREFIX, PRODUCER_ID_FLOOR, parseMirrorTopicState, parseProducerIdFloor } from '@ottla/protocol'
 
 export type TopicMirror =
   /** `refusal` is the error message for clients. `restoreId` identifies a backup restore in progress. */
@@ -21,7 +21,7 @@ export function topicMirrorOf(
   const key = MIRROR_TOPIC_PREFIX + topic
   const value = defaults.get(key)
   if (value === undefined) return null
-  const mark = parseMirrorMark(value)
+  const mark = parseMirrorTopicState(value)
   if (mark === null) {
     return { isReadOnly: true, refusal: `Topic ${topic} is read-only, because the broker config ${key} is not valid.` }
   }
