@@ -54,9 +54,9 @@ export function differenceOfTransactions(
     const record = transactionCodec.decode(key, value)!
     put(log, record.transactionalId, record.value)
   }
-  const facts = (steps: Iterable<[string, Step]>): string[] =>
+  const description = (steps: Iterable<[string, Step]>): string[] =>
     Array.from(steps, ([id, step]) => `${id} ${textOf(step)}`)
-  return differenceOf(facts(transactions.entries()), facts(log))
+  return differenceOf(description(transactions.entries()), description(log))
 }
 
 type Generation = { readonly generation: number; readonly members: readonly { readonly memberId: string }[] }

@@ -95,10 +95,10 @@ export class Fetchers {
   /** Refreshes the source's metadata if a partition has an error or the client is new. */
   async #refresh(engine: Engine, ready: readonly PartitionCopy[]): Promise<void> {
     const isUnknown = ({ mirrored }: PartitionCopy): boolean => engine.metadata.topic(mirrored.partition.topic) === null
-    const hasObstacle = [...this.#copies.values()].some(
+    const isBlocked = [...this.#copies.values()].some(
       ({ mirrored }) => mirrored.isCopying && mirrored.blockedReason !== null,
     )
-    if (!ready.some(isUnknown) && (!hasObstacle || this.#clock.monotonic() < this.#refreshAfterMs)) return
+    if (!ready.some(isUnknown) && (!isBlocked || this.#clock.monotonic() < this.#refreshAfterMs)) return
     await engine.refresh([...new Set(Array.from(this.#copies.keys(), ({ partition }) => partition.topic))])
     this.#refreshAfterMs = this.#clock.monotonic() + METADATA_BACKOFF_MS
     this.#source.responded()
