@@ -2,16 +2,20 @@ import type { Kafka, TopicPartition } from '@ottla/client'
 import { SimBucket } from '@ottla/io-sim'
 import { expect, it, vi } from 'vitest'
 import { Archive } from '../archive.ts'
-import { BackupError } from '../format.ts'
+import { BackupError, type Run } from '../format.ts'
 import { startSource } from '../source.test-support.ts'
 import { RecordsBackup } from './records.ts'
 
 /** Backs up all topics. `beforeCut` runs after the topics are listed and before their end offsets are read. */
-function backUp(kafka: Kafka, beforeCut: () => unknown = () => {}): ReturnType<RecordsBackup['run']> {
+function backUp(
+  kafka: Kafka,
+  beforeCut: () => unknown = () => {},
+  previous: Run | null = null,
+): ReturnType<RecordsBackup['run']> {
   const { clock } = kafka.engine.world
   const archive = new Archive(new SimBucket().connect(clock), clock)
   const attempt = { kafka, archive, prefix: 'records/', chunkBytes: 1 << 20, warn: () => {} }
-  return new RecordsBackup(attempt, null, () => true, {}).run(async () => {
+  return new RecordsBackup(attempt, previous, () => true, {}).run(async () => {
     await beforeCut()
     return []
   })
@@ -65,4 +69,33 @@ it('fails if a topic is recreated during the run, and succeeds on the next run',
   }
   await expect(backUp(kafka, recreate)).rejects.toThrow(BackupError)
   expect((await backUp(kafka)).topics).toMatchObject([{ name: 'orders', partitions: [{ cut: 1 }] }])
+})
+
+it('takes the cut again if retention deletes records before they are copied', async () => {
+  const kafka = await startSource(['orders'])
+  await kafka.producer().send('orders', { value: 'a' })
+  const expire = vi.fn(() => kafka.admin().topics.deleteRecords({ topic: 'orders', partition: 0, offset: 1 }))
+  await backUp(kafka, expire)
+  expect(expire).toHaveBeenCalledTimes(2)
+})
+
+it('copies a compacted topic again if its tombstones may have expired since the previous run', async () => {
+  const configs = { expired: ['compact', '1'], recent: ['compact', '86400000'], plain: ['delete', '1'] } as const
+  const kafka = await startSource(Object.keys(configs))
+  const previous = await backUp(kafka)
+  for (const [name, [policy, retentionMs]] of Object.entries(configs)) {
+    await kafka
+      .admin()
+      .configs.change(
+        { type: 'topic', name },
+        { set: { 'cleanup.policy': policy, 'delete.retention.ms': retentionMs } },
+      )
+    await kafka.producer().send(name, { key: 'k', value: 'a' })
+  }
+  const { topics } = await backUp(kafka, undefined, previous as Run)
+  expect(Object.fromEntries(topics.map(({ name, partitions }) => [name, partitions[0]]))).toMatchObject({
+    expired: { base: 'recopied', end: 1 },
+    recent: { base: 'continued', end: 1 },
+    plain: { base: 'continued', end: 1 },
+  })
 })
