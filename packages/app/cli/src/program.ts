@@ -75,7 +75,7 @@ function addDev(root: Command): void {
     .option('--sql-port <port>', 'port of the SQL server (default: 8088); 0 takes a free one', port)
     .option('--connector <file or package>', 'a connector of your own for Kafka Connect; may be repeated', collect, [])
     .option('--no-connectors', 'runs no connectors, so that you can change or delete one that stops Kafka Connect')
-    .addOption(new Option('--port <port>').hideHelp().argParser(whichPort))
+    .addOption(new Option('--port <port>').hideHelp().argParser(rejectAmbiguousPort))
     .addOption(new Option('--data <dir>', 'directory for the data (default: ./.ottla)').conflicts('memory'))
     .option('--memory', 'keep everything in memory')
     .option('--project <file>', 'applies this project file at the start (default: ./ottla.yaml, if it exists)')
@@ -251,7 +251,7 @@ function collect(value: string, before: readonly string[]): string[] {
   return [...before, value]
 }
 
-function whichPort(): never {
+function rejectAmbiguousPort(): never {
   throw new InvalidArgumentError('Write --kafka-port, or --http-port for the port of the metrics.')
 }
 

@@ -64,11 +64,11 @@ function lifetime(history: History, topicId: string, sameName: readonly CreateTo
   const deletions = history.of('delete-topic')
   const index = sameName.findIndex((made) => made.topicId === topicId)
   const previous = sameName[index - 1]
-  const gone = deletions.find((op) => op.topicId === topicId && op.outcome === 'ok')
+  const isDeleting = deletions.find((op) => op.topicId === topicId && op.outcome === 'ok')
   return {
     topicId,
     from: deletions.find((op) => op.topicId === previous?.topicId)?.invoked ?? -1,
     // Another broker may learn of the deletion at any later time.
-    to: history.hasSeveralBrokers ? Infinity : (gone?.completed ?? Infinity),
+    to: history.hasSeveralBrokers ? Infinity : (isDeleting?.completed ?? Infinity),
   }
 }

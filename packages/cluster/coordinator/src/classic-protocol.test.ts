@@ -75,7 +75,7 @@ class Groups extends ShardWorld {
 
   heartbeat(groupId: string, memberId: string, generationId: number): number {
     const request = createHeartbeatRequest({ groupId, memberId, generationId })
-    return this.answer((shard) => ({ records: [], reply: shard.heartbeat(request) }))
+    return this.execute((shard) => ({ records: [], reply: shard.heartbeat(request) }))
   }
 
   /**
@@ -105,7 +105,7 @@ class Groups extends ShardWorld {
         }),
       ],
     })
-    const reply = this.answer((shard, now) => shard.commitOffsets(request, 9, now))
+    const reply = this.execute((shard, now) => shard.commitOffsets(request, 9, now))
     return typeof reply === 'number' ? reply : reply[0]!.partitions.map((partition) => partition.errorCode)
   }
 
@@ -230,7 +230,7 @@ describe('joining', () => {
       groups.advance(6_000)
       expect(replies[0]!.errorCode).toBe(ErrorCode.NONE)
       expect(replies[0]!.memberId.startsWith(`${instance}-`)).toBe(true)
-      groups.answer((shard, now) =>
+      groups.execute((shard, now) =>
         shard.leave('g', [{ memberId: replies[0]!.memberId, groupInstanceId: instance }], now),
       )
     }
@@ -367,7 +367,7 @@ describe('assignments', () => {
   it('each leaving member has its own result', () => {
     const groups = new Groups()
     const [leader] = groups.stableGroup('g', 1)
-    const results = groups.answer((shard, now) =>
+    const results = groups.execute((shard, now) =>
       shard.leave(
         'g',
         [
@@ -479,7 +479,7 @@ describe('offsets', () => {
   it('a deleted group has no offsets any more', () => {
     const groups = new Groups()
     groups.commitOffsets('g', [{}])
-    expect(groups.answer((shard) => shard.deleteGroup('g'))).toBe(ErrorCode.NONE)
+    expect(groups.execute((shard) => shard.deleteGroup('g'))).toBe(ErrorCode.NONE)
     expect(groups.fetchOffsets('g', [0])[0]!.committedOffset).toBe(-1n)
     expect(groups.shard.listGroups([], [])).toEqual([])
   })
@@ -500,7 +500,7 @@ describe('offsets', () => {
         }),
       ],
     })
-    groups.answer((shard, now) => shard.commitOffsets(commit, 9, now))
+    groups.execute((shard, now) => shard.commitOffsets(commit, 9, now))
     for (let i = 0; i < 6; i++) {
       groups.advance(1_200_000)
       expect(groups.heartbeat('g', id, 1)).toBe(ErrorCode.NONE)

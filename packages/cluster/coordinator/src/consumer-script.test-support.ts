@@ -87,7 +87,7 @@ class Player {
       case 'state':
         return [this.#state()]
       case 'delete':
-        return [`delete ${errorName(world.answer((shard) => shard.deleteGroup('g')))}`]
+        return [`delete ${errorName(world.execute((shard) => shard.deleteGroup('g')))}`]
       case 'tick':
         world.advance(milliseconds(words[0]!))
         return []
@@ -139,7 +139,7 @@ class Player {
       generationIdOrMemberEpoch: this.#epochOf(args),
       topics: [createOffsetCommitRequestTopic({ name, partitions })],
     })
-    const reply = this.#world.answer((shard, now) => shard.commitOffsets(request, 9, now))
+    const reply = this.#world.execute((shard, now) => shard.commitOffsets(request, 9, now))
     return typeof reply === 'number' ? reply : reply[0]!.partitions[0]!.errorCode
   }
 }

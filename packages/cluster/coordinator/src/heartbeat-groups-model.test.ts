@@ -46,8 +46,8 @@ const KINDS: readonly Kind[] = [
     isExclusive: true,
     send(world, memberId, memberEpoch, has) {
       const whole = { rebalanceTimeoutMs, subscribedTopicNames: ['lines'], topicPartitions: byTopic(has) }
-      const answer = beat(world, { memberId, memberEpoch, ...whole })
-      return { ...answer, work: answer.assignment && partitionSet(answer.assignment.topicPartitions) }
+      const execute = beat(world, { memberId, memberEpoch, ...whole })
+      return { ...execute, work: execute.assignment && partitionSet(execute.assignment.topicPartitions) }
     },
     members: (world) => world.shard.describeConsumerGroup('g').members,
   },
@@ -75,8 +75,8 @@ const KINDS: readonly Kind[] = [
         subscribedTopicNames: ['lines'],
       })
       const call = { request, context: { apiVersion: 1, clientId: 'c', clientHost: '/127.0.0.1' } }
-      const { response, uninitialized } = world.answer((shard, now) => shard.shares.heartbeat(call, now))
-      if (uninitialized.length > 0) world.answer((shard) => shard.shares.initialized('g', uninitialized))
+      const { response, uninitialized } = world.execute((shard, now) => shard.shares.heartbeat(call, now))
+      if (uninitialized.length > 0) world.execute((shard) => shard.shares.initialized('g', uninitialized))
       return { ...response, work: response.assignment && partitionSet(response.assignment.topicPartitions) }
     },
     members: (world) => world.shard.shares.describe('g').members,
@@ -157,10 +157,10 @@ class Model {
   #send(id: string, epoch: number, has: ReadonlySet<string>, isLost: boolean): Reply {
     const { world } = this
     world.autoCommit = !isLost
-    const answer = this.#kind.send(world, id, epoch, has)
+    const execute = this.#kind.send(world, id, epoch, has)
     world.fail(ErrorCode.COORDINATOR_NOT_AVAILABLE)
     world.autoCommit = true
-    return answer
+    return execute
   }
 }
 

@@ -220,14 +220,14 @@ class Model {
       groupInstanceId: client.instance,
       generationId: client.generation,
     })
-    const error = this.world.answer((shard) => ({ records: [], reply: shard.heartbeat(request) }))
+    const error = this.world.execute((shard) => ({ records: [], reply: shard.heartbeat(request) }))
     if (error === ErrorCode.UNKNOWN_MEMBER_ID || error === ErrorCode.FENCED_INSTANCE_ID) client.memberId = ''
   }
 
   #leave(client: Client): void {
     if (client.memberId === '') return
     const leaving = [{ memberId: client.memberId, groupInstanceId: client.instance }]
-    this.world.answer((shard, now) => shard.leave(client.group, leaving, now))
+    this.world.execute((shard, now) => shard.leave(client.group, leaving, now))
     client.memberId = ''
   }
 
@@ -245,7 +245,7 @@ class Model {
         }),
       ],
     })
-    const reply = this.world.answer((shard, now) => shard.commitOffsets(request, 9, now))
+    const reply = this.world.execute((shard, now) => shard.commitOffsets(request, 9, now))
     if (typeof reply === 'number') return
     const current = this.offsets.get(client.group) ?? new Set()
     // After the acknowledgement, no older offset may be read.

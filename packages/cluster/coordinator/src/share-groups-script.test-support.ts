@@ -198,16 +198,16 @@ class Player {
             partitions: [createAlterShareGroupOffsetsRequestPartition(data)],
           })
         })
-        const answer = await shares.alterOffsets(createAlterShareGroupOffsetsRequest({ groupId: GROUP, topics }))
-        const codes = answer.responses.map(({ partitions }) => partitions[0]!.errorCode)
-        this.#trace.push(`alter ${[answer.errorCode, ...codes].map(errorName).join(' ')}`)
+        const execute = await shares.alterOffsets(createAlterShareGroupOffsetsRequest({ groupId: GROUP, topics }))
+        const codes = execute.responses.map(({ partitions }) => partitions[0]!.errorCode)
+        this.#trace.push(`alter ${[execute.errorCode, ...codes].map(errorName).join(' ')}`)
         return
       }
       case 'forget': {
         const topics = [createDeleteShareGroupOffsetsRequestTopic({ topicName: word })]
-        const answer = await shares.deleteOffsets(createDeleteShareGroupOffsetsRequest({ groupId: GROUP, topics }))
-        const codes = answer.responses.map(({ errorCode }) => errorCode)
-        this.#trace.push(`forget ${[answer.errorCode, ...codes].map(errorName).join(' ')}`)
+        const execute = await shares.deleteOffsets(createDeleteShareGroupOffsetsRequest({ groupId: GROUP, topics }))
+        const codes = execute.responses.map(({ errorCode }) => errorCode)
+        this.#trace.push(`forget ${[execute.errorCode, ...codes].map(errorName).join(' ')}`)
         return
       }
       case 'delete': {

@@ -101,7 +101,7 @@ class Player {
         return
       }
       case 'delete':
-        this.#trace.push(`delete ${errorName(world.answer((shard) => shard.deleteGroup('g')))}`)
+        this.#trace.push(`delete ${errorName(world.execute((shard) => shard.deleteGroup('g')))}`)
         return
       case 'tick':
         world.advance(milliseconds(member))
@@ -144,7 +144,7 @@ class Player {
     const partitions = [createOffsetCommitRequestPartition({ partitionIndex: Number(partition), committedOffset: 7n })]
     const topics = [createOffsetCommitRequestTopic({ name, partitions })]
     const request = createOffsetCommitRequest({ groupId: 'g', memberId, generationIdOrMemberEpoch, topics })
-    const reply = this.#world.answer((shard, now) => shard.commitOffsets(request, 9, now))
+    const reply = this.#world.execute((shard, now) => shard.commitOffsets(request, 9, now))
     this.#trace.push(`commit ${errorName(typeof reply === 'number' ? reply : reply[0]!.partitions[0]!.errorCode)}`)
   }
 }

@@ -19,10 +19,10 @@ import { pluralize } from './print.ts'
 type KeyOrValue = 'key' | 'value'
 
 /** The limits for one topic. */
-const MAX_MS = 30_000
+const SAMPLE_TIMEOUT_MS = 30_000
 const MAX_BYTES = 64 * 1024 * 1024
 /** A larger key or value is omitted. */
-const MAX_PART_BYTES = 1024 * 1024
+const MAX_PAYLOAD_BYTES = 1024 * 1024
 
 export interface Sample {
   readonly records: number
@@ -39,7 +39,7 @@ export async function sampleTopic(
   sampleSize: number,
 ): Promise<Sample> {
   const reader = new RecordScanner(registry)
-  const signal = AbortSignal.timeout(MAX_MS)
+  const signal = AbortSignal.timeout(SAMPLE_TIMEOUT_MS)
   let [records, bytes] = [0, 0]
   let failure: string | null = null
   const take = async (batch: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
@@ -105,7 +105,7 @@ class RecordScanner {
     const bytes = record[part]
     if (bytes === null) return
     // The error may quote record data, so it is only counted.
-    const isRead = bytes.length <= MAX_PART_BYTES && (await this.#read(record, part, bytes).catch(() => false))
+    const isRead = bytes.length <= MAX_PAYLOAD_BYTES && (await this.#read(record, part, bytes).catch(() => false))
     if (!isRead && part === 'value') this.undecoded++
   }
 

@@ -19,7 +19,7 @@ export interface ListedUser {
   readonly mayChange: boolean
 }
 
-const ONLY_READS = /,\s*read$/
+const READ_ONLY_SUFFIX = /,\s*read$/
 
 /** True if a client with these options authenticates. */
 export function hasCredentials({ sasl, tls }: KafkaOptions): boolean {
@@ -33,8 +33,8 @@ export async function readUsers(file: string): Promise<ListedUser[]> {
   })
   const users = Array.from(parseProperties(text), ([name, value]) => ({
     name,
-    password: value.replace(ONLY_READS, ''),
-    mayChange: !ONLY_READS.test(value),
+    password: value.replace(READ_ONLY_SUFFIX, ''),
+    mayChange: !READ_ONLY_SUFFIX.test(value),
   }))
   const unresolved = users.find(({ password }) => hasPlaceholder(password))
   if (unresolved !== undefined) {
@@ -47,7 +47,7 @@ export async function readUsers(file: string): Promise<ListedUser[]> {
   throw new CliError(`--users ${file}: write a line NAME=PASSWORD for each user`, { exitCode: 2 })
 }
 
-export function verifyAmong(users: readonly ListedUser[]): Verify<ServiceUser> {
+export function createListVerifier(users: readonly ListedUser[]): Verify<ServiceUser> {
   const hash = (text: string): Buffer => createHash('sha256').update(text).digest()
   return (credentials) => {
     if ('bearer' in credentials) return Promise.resolve(null)

@@ -14,7 +14,7 @@ import { NodeClock, networksOf } from '@ottla/server'
 import { ClientPool, unlessRejected } from '@ottla/service-kit'
 import type { FetchHandler } from '../http/server.ts'
 import { CliError } from '../process/cli-error.ts'
-import { hasCredentials, type ListedUser, readUsers, type ServiceUser, verifyAmong } from './listed-users.ts'
+import { createListVerifier, hasCredentials, type ListedUser, readUsers, type ServiceUser } from './listed-users.ts'
 import { protectedApp, protectedConsole } from './protected-app.ts'
 import { ServiceAudit } from './service-audit.ts'
 
@@ -30,7 +30,7 @@ export class ServiceLogin {
 
   private constructor(source: UserSource, proxies: readonly IpNetwork[], cookiePath = '/') {
     const clock = new NodeClock()
-    const verify = 'users' in source ? verifyAmong(source.users) : verifyAtCluster(source.clients, source.topic)
+    const verify = 'users' in source ? createListVerifier(source.users) : verifyAtCluster(source.clients, source.topic)
     this.#source = source
     this.#audit = new ServiceAudit(clock, 'users' in source ? source.users : [])
     this.#authenticator = new Authenticator({

@@ -16,7 +16,7 @@ export class CliError extends Error {
  * Errors whose message says what is wrong and what to do. They are listed by name, because importing their classes
  * would load packages that the command may not need.
  */
-const EXPECTED: ReadonlySet<string> = new Set([
+const USER_FACING_ERRORS: ReadonlySet<string> = new Set([
   'AuthenticationError',
   'CliError',
   'ConfigError',
@@ -46,7 +46,7 @@ export function errorText(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   // It has one line for each problem.
   if (error.name === 'ProjectError') return asTyped(error.message.replaceAll('\n', '\n       '))
-  if (EXPECTED.has(error.name)) return asTyped(error.message.replaceAll('\n', ' '))
+  if (USER_FACING_ERRORS.has(error.name)) return asTyped(error.message.replaceAll('\n', ' '))
   return diskErrorText(error) ?? error.stack ?? error.message
 }
 

@@ -124,8 +124,8 @@ export class Admin {
       )
       op.broker = broker
       const { errorCode } = response.responses[0]!
-      const gone = errorCode === ErrorCode.UNKNOWN_TOPIC_ID || errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-      return gone ? ErrorCode.NONE : errorCode
+      const isDeleting = errorCode === ErrorCode.UNKNOWN_TOPIC_ID || errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+      return isDeleting ? ErrorCode.NONE : errorCode
     })
   }
 

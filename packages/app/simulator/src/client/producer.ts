@@ -74,10 +74,10 @@ export class Producer {
   }
 
   /**
-   * Sends this number of batches. Resolves when each one is acknowledged, refused or given up. `gone` returns true when
+   * Sends this number of batches. Resolves when each one is acknowledged, refused or given up. `isDeleting` returns true when
    * the topic is being deleted.
    */
-  async produce(at: PartitionRef, batches: number, gone: () => boolean): Promise<void> {
+  async produce(at: PartitionRef, batches: number, isDeleting: () => boolean): Promise<void> {
     if (this.#options.idempotent) await this.#ensureId()
     let open = Array.from({ length: batches }, () => this.#batch(at))
     const { clock } = this.#client.world
@@ -86,16 +86,16 @@ export class Producer {
       // A broker that does not know the producer accepts any sequence number. If the first batch were refused, the
       // second would take its place. So send the first batch alone.
       const sent = this.#options.idempotent && !this.#known.has(keyOf(at)) ? open.slice(0, 1) : open
-      const rest = [...(await this.#sendAll(at, sent, gone)), ...open.slice(sent.length)]
+      const rest = [...(await this.#sendAll(at, sent, isDeleting)), ...open.slice(sent.length)]
       if (!this.#options.idempotent) return
       // The broker expects every sequence number. If a batch is given up, the producer needs a new id.
       const givenUp = open.some(
         ({ op }) => op.outcome === 'refused' || (op.outcome === 'unknown' && op.completed < Infinity),
       )
-      if (rest.length > 0 && !gone() && clock.monotonic() > deadline) {
+      if (rest.length > 0 && !isDeleting() && clock.monotonic() > deadline) {
         throw new Unreachable(`${at.topic}-${at.partition} accepts no batch of ${this.#client.name}`)
       }
-      if (givenUp || (rest.length > 0 && gone())) {
+      if (givenUp || (rest.length > 0 && isDeleting())) {
         for (const { op } of rest) this.#history.end(op, 'unknown', 'given up')
         this.#id = null
         return
@@ -179,7 +179,7 @@ export class Producer {
   }
 
   /** Sends all batches without waiting in between. Returns the batches to send again. */
-  async #sendAll(at: PartitionRef, batches: readonly Batch[], gone: () => boolean): Promise<Batch[]> {
+  async #sendAll(at: PartitionRef, batches: readonly Batch[], isDeleting: () => boolean): Promise<Batch[]> {
     const peer = await this.#client.leader(at)
     const minVersion = batches.some(({ codec }) => codec === CompressionCodec.ZSTD) ? FIRST_VERSION_WITH_ZSTD : 3
     const version = this.#client.versionFor(peer, ProduceRequestType as MessageType<unknown>, minVersion)
@@ -224,17 +224,17 @@ export class Producer {
         }
       }),
     )
-    return this.#settle(batches, responses, gone)
+    return this.#settle(batches, responses, isDeleting)
   }
 
   /** Ends the batches that failed for good. Returns the batches to send again. */
-  #settle(batches: readonly Batch[], responses: readonly (number | string)[], gone: () => boolean): Batch[] {
+  #settle(batches: readonly Batch[], responses: readonly (number | string)[], isDeleting: () => boolean): Batch[] {
     const again: Batch[] = []
     for (const [index, batch] of batches.entries()) {
       const response = responses[index]!
       if (response === ErrorCode.NONE) continue
       const { op } = batch
-      if (this.#options.idempotent && this.#repeats(response, again.length > 0) && !gone()) {
+      if (this.#options.idempotent && this.#repeats(response, again.length > 0) && !isDeleting()) {
         again.push(batch)
         continue
       }

@@ -40,7 +40,7 @@ function has(id: string, memberEpoch: number, partitions: number[], since = 1): 
   return consumer('CurrentMemberAssignment', id, value)
 }
 
-const gone = (id: string): GroupRecord => consumer('MemberMetadata', id, null)
+const isDeleting = (id: string): GroupRecord => consumer('MemberMetadata', id, null)
 
 function offset(topic: string, committed: bigint | null): GroupRecord {
   const value = committed === null ? null : createOffsetCommitValue({ offset: committed })
@@ -78,13 +78,13 @@ it.each([
   ['G6', 'a partition is ahead of its member', [has('a', 1, [0], 1)], [has('a', 1, [0], 2)]],
   ['G6', 'a stable member lacks its target', [has('a', 1, [])], [has('a', 2, [])]],
   ['G7', 'an instance id has two members', [member('a', 'i'), member('b', 'j')], [member('a', 'i'), member('b', 'i')]],
-  ['G8', 'a member is removed twice', [gone('a')], [gone('a'), gone('a')]],
+  ['G8', 'a member is removed twice', [isDeleting('a')], [isDeleting('a'), isDeleting('a')]],
   ['G11', 'the offset of a topic in use expires', [offset('u', null)], [offset('t', null)]],
   [
     'G11',
     'a group with members is deleted',
-    [gone('a'), gone('b')],
-    [gone('a'), gone('b'), consumer('Metadata', '', null)],
+    [isDeleting('a'), isDeleting('b')],
+    [isDeleting('a'), isDeleting('b'), consumer('Metadata', '', null)],
   ],
 ])('%s finds that %s', (rule, _, sound, broken) => {
   expect(brokenBy(sound)).toEqual([])

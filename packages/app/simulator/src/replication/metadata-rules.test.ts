@@ -55,9 +55,9 @@ describe('the rules of the metadata', () => {
   })
 
   it('without ISR and ELR, the leader has all committed records, also if it is the last known leader', () => {
-    const gone = imageOf({ leader: -1, isr: [], lastKnownElr: [1] })
-    expect(broken(gone, imageOf({ isr: [1] }))).toEqual(['I14'])
-    expect(broken(gone, imageOf({ leader: 3, isr: [3] }))).toEqual([])
+    const isDeleting = imageOf({ leader: -1, isr: [], lastKnownElr: [1] })
+    expect(broken(isDeleting, imageOf({ isr: [1] }))).toEqual(['I14'])
+    expect(broken(isDeleting, imageOf({ leader: 3, isr: [3] }))).toEqual([])
   })
 
   it('a replica that reports lost records is not eligible, and the next leader must still have them all', () => {

@@ -97,7 +97,7 @@ export class ProduceFetch {
     return async () => {
       const at = this.#topics.pick(client.random)
       const batches = 1 + client.random.below(5)
-      await producer.produce(at, batches, () => this.#topics.isGone(at))
+      await producer.produce(at, batches, () => this.#topics.isDeleted(at))
       return batches
     }
   }
@@ -116,7 +116,7 @@ export class ProduceFetch {
       })
       for (const { at, byName, error, fetchOffset, logStartOffset } of reads) {
         // Keep fetching a deleted topic until the consumer gets the error.
-        if (this.#topics.isGone(at)) {
+        if (this.#topics.isDeleted(at)) {
           if (byName || (error !== null && TOPIC_IS_GONE.has(error))) consumer.drop(at)
         } else if (error === 'OFFSET_OUT_OF_RANGE') {
           const start =
@@ -131,9 +131,9 @@ export class ProduceFetch {
   async #reassign(client: Client, consumer: Consumer, offsets: OffsetsClient): Promise<void> {
     const { random, world } = client
     if (consumer.partitions.length >= MAX_ASSIGNED) consumer.drop(random.pick(consumer.partitions))
-    const gone = random.chance(0.2) ? this.#topics.pickGone(random) : null
-    if (gone !== null) {
-      consumer.seek(gone, 0)
+    const isDeleting = random.chance(0.2) ? this.#topics.pickDeleted(random) : null
+    if (isDeleting !== null) {
+      consumer.seek(isDeleting, 0)
       return
     }
     const at = this.#topics.pick(random)
@@ -185,7 +185,7 @@ export class ProduceFetch {
     if (this.#topics.live.length >= MAX_TOPICS) return
     const name = this.#topics.nextName(client.random)
     const { topic, topicId, partitions } = await admin.createTopic(name, 1 + client.random.below(3))
-    this.#topics.all.push({ topic, topicId, partitions, gone: false, deleted: false })
+    this.#topics.all.push({ topic, topicId, partitions, isDeleting: false, deleted: false })
   }
 
   /** Never deletes the first topic, so that there is always one. */
@@ -193,7 +193,7 @@ export class ProduceFetch {
     const others = this.#topics.live.slice(1)
     if (others.length < 2) return
     const victim = client.random.pick(others)
-    victim.gone = true
+    victim.isDeleting = true
     await admin.deleteTopic(victim.topic, victim.topicId, this.#topics.isReused(victim.topic))
     victim.deleted = true
     // Create the next topic at once, while files and offsets of the old one may still exist.

@@ -7,39 +7,39 @@ export interface KnownTopic {
   readonly topicId: string
   partitions: number
   /** True after somebody began to delete the topic. */
-  gone: boolean
+  isDeleting: boolean
   /** True when the deletion is certain, so that the name is free. */
   deleted: boolean
 }
 
 /** Every second name is reused, and every third topic may have a retention. */
-const REUSED = 2
-const EXPIRING = 3
+const REUSE_EVERY = 2
+const RETENTION_EVERY = 3
 
 export class Topics {
   readonly all: KnownTopic[] = []
-  #made = 0
+  #createdCount = 0
 
   get live(): KnownTopic[] {
-    return this.all.filter(({ gone }) => !gone)
+    return this.all.filter(({ isDeleting }) => !isDeleting)
   }
 
   /** A new name, or the name of a deleted topic. */
   nextName(random: SimRandom): string {
     const free = this.#freeNames()
-    return free.length > 0 && random.chance(0.7) ? random.pick(free) : `topic-${this.#made++}`
+    return free.length > 0 && random.chance(0.7) ? random.pick(free) : `topic-${this.#createdCount++}`
   }
 
   isReused(topic: string): boolean {
-    return numberOf(topic) % REUSED === 0
+    return numberOf(topic) % REUSE_EVERY === 0
   }
 
   mayExpire(topic: string): boolean {
-    return numberOf(topic) % EXPIRING === EXPIRING - 1
+    return numberOf(topic) % RETENTION_EVERY === RETENTION_EVERY - 1
   }
 
-  isGone(at: PartitionRef): boolean {
-    return this.all.some(({ topicId, gone }) => gone && topicId === at.topicId)
+  isDeleted(at: PartitionRef): boolean {
+    return this.all.some(({ topicId, isDeleting }) => isDeleting && topicId === at.topicId)
   }
 
   /** A partition of any topic that nobody deletes. */
@@ -49,10 +49,10 @@ export class Topics {
   }
 
   /** A partition of a topic that is being deleted or was deleted. null if there is none. */
-  pickGone(random: SimRandom): PartitionRef | null {
-    const gone = this.all.filter((topic) => topic.gone)
-    if (gone.length === 0) return null
-    const { topic, topicId, partitions } = random.pick(gone)
+  pickDeleted(random: SimRandom): PartitionRef | null {
+    const isDeleting = this.all.filter((topic) => topic.isDeleting)
+    if (isDeleting.length === 0) return null
+    const { topic, topicId, partitions } = random.pick(isDeleting)
     return { topic, topicId, partition: random.below(partitions) }
   }
 

@@ -79,7 +79,7 @@ function plan(given: Select, { sources, read, now, onProblem, onSteps, lifetime 
     const keys = select.partitionBy.length > 0 ? keysFor(select.partitionBy, base) : keysOf(0, scope)
     return finish(planStateless(select, keys, base, lifetime === 'persistent'), keys)
   }
-  const isByValues = select.joins.length > 0 && (scope.isTyped || isOnOwnKey(select, scope))
+  const isByValues = select.joins.length > 0 && (scope.isTyped || joinsOnSourceKey(select, scope))
   let relation = firstRelation(base, isByValues ? 'values' : 'bytes')
   if ('stream' in relation)
     relation = { stream: relation.stream.filter((_key, [row]) => row!.value !== null, { name: 'has-value' }) }
@@ -116,7 +116,7 @@ function plan(given: Select, { sources, read, now, onProblem, onSteps, lifetime 
 }
 
 /** True if the first join is on the key of the first source. */
-function isOnOwnKey({ joins }: Select, scope: Scope): boolean {
+function joinsOnSourceKey({ joins }: Select, scope: Scope): boolean {
   const on = joins[0]?.on
   const [own] = keysOf(0, scope)
   return on?.type === 'call' && on.args.some((side) => own?.identities.includes(identity(side, scope)))

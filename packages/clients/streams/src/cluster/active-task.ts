@@ -1,8 +1,8 @@
 import type { Clock } from '@ottla/base'
 import { type Consumer, KafkaError, type OffsetAndMetadata } from '@ottla/client'
 import type { Task } from '../runtime/task.ts'
-import type { Input } from './input.ts'
 import { encodeMetadata } from './offset-metadata.ts'
+import type { RecordQueue } from './record-queue.ts'
 
 /** The longest that a task waits for a lagging partition's records to be fetched. */
 const MAX_IDLE_MS = 1000
@@ -17,11 +17,11 @@ export class ActiveTask {
   /** The sub-topology and the partition, for example `0_2`. */
   readonly id: string
   readonly task: Task
-  readonly inputs: readonly Input[]
-  readonly #committed = new Map<Input, number>()
+  readonly inputs: readonly RecordQueue[]
+  readonly #committed = new Map<RecordQueue, number>()
   #idleSince: number | null = null
 
-  constructor(id: string, task: Task, inputs: readonly Input[]) {
+  constructor(id: string, task: Task, inputs: readonly RecordQueue[]) {
     this.id = id
     this.task = task
     this.inputs = inputs
@@ -79,10 +79,10 @@ export class ActiveTask {
     }
   }
 
-  #next(consumer: Consumer, now: number): Input | null {
+  #next(consumer: Consumer, now: number): RecordQueue | null {
     if (this.inputs.length === 1) return this.inputs[0]!.head && this.inputs[0]!
-    let next: Input | null = null
-    const missing: Input[] = []
+    let next: RecordQueue | null = null
+    const missing: RecordQueue[] = []
     for (const input of this.inputs) {
       const { head } = input
       if (head === null) missing.push(input)
@@ -100,7 +100,7 @@ export class ActiveTask {
   }
 
   /** True if the brokers have more records for one of these inputs, or if this is not known yet. */
-  #hasMore(inputs: readonly Input[], consumer: Consumer): boolean {
+  #hasMore(inputs: readonly RecordQueue[], consumer: Consumer): boolean {
     const lags = consumer.lag()
     return inputs.some(({ topic, partition }) => {
       const lag = lags.find((one) => one.topic === topic && one.partition === partition)

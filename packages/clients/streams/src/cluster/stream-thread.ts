@@ -11,12 +11,12 @@ import type { Topology } from '../topology/topology.ts'
 import { ActiveTask } from './active-task.ts'
 import { taskAssignor } from './assignor.ts'
 import type { GlobalStores } from './global-stores.ts'
-import { Input } from './input.ts'
 import { storesOf } from './internal-topics.ts'
 import { RUNNING, taskId } from './member-info.ts'
 import { decodeMetadata } from './offset-metadata.ts'
 import { resetOffsets } from './offset-reset.ts'
 import { RecordCollector } from './record-collector.ts'
+import { RecordQueue } from './record-queue.ts'
 import { RepartitionPurge } from './repartition-purge.ts'
 import { Reports } from './reports.ts'
 import { type RestoreOptions, restore } from './restore.ts'
@@ -74,7 +74,7 @@ export class StreamThread {
   readonly #standbys: Standbys
   readonly #subTopologies: readonly (SubTopology & SubTopologyTasks)[]
   readonly #purge: RepartitionPurge
-  readonly #inputs = new Map<string, Input>()
+  readonly #inputs = new Map<string, RecordQueue>()
   readonly #counts = new Map<string, StepCounts>()
   readonly #reports: Reports
   readonly #cache: CacheBudget
@@ -397,7 +397,7 @@ export class StreamThread {
     await this.#readCommittedTimes(task)
     await restore(task, this.#restoring, copy?.offsets)
     await resetOffsets(this.#consumer, part, partitions, this.#clock.now())
-    const inputs = partitions.map(({ topic }) => new Input(topic, partition))
+    const inputs = partitions.map(({ topic }) => new RecordQueue(topic, partition))
     for (const input of inputs) this.#inputs.set(`${input.topic}/${partition}`, input)
     this.tasks.set(id, new ActiveTask(id, task, inputs))
     this.#wake()

@@ -112,7 +112,7 @@ function commit(world: ShardWorld, memberId: string, memberEpoch: number, versio
     generationIdOrMemberEpoch: memberEpoch,
     topics: [createOffsetCommitRequestTopic({ name: 't', partitions })],
   })
-  const reply = world.answer((shard, now) => shard.commitOffsets(request, version, now))
+  const reply = world.execute((shard, now) => shard.commitOffsets(request, version, now))
   return typeof reply === 'number' ? reply : reply[0]!.partitions[0]!.errorCode
 }
 
@@ -161,10 +161,10 @@ describe('groups of the consumer protocol', () => {
       errorCode: ErrorCode.GROUP_ID_NOT_FOUND,
       errorMessage: 'Group g is not a classic group.',
     })
-    expect(world.answer((shard) => shard.deleteGroup(groupId))).toBe(ErrorCode.NON_EMPTY_GROUP)
+    expect(world.execute((shard) => shard.deleteGroup(groupId))).toBe(ErrorCode.NON_EMPTY_GROUP)
     expect(world.log).toHaveLength(4)
     // An administrator may remove any member.
-    const left = world.answer((shard, now) => shard.leave(groupId, [{ memberId: 'm', groupInstanceId: null }], now))
+    const left = world.execute((shard, now) => shard.leave(groupId, [{ memberId: 'm', groupInstanceId: null }], now))
     expect(left[0]!.errorCode).toBe(ErrorCode.NONE)
   })
 
@@ -195,7 +195,7 @@ describe('groups of the consumer protocol', () => {
   it('are deleted with all their records, in the order that Kafka can read', () => {
     const world = worldWith(epoch(3), target(3))
     commit(world, '', -1)
-    expect(world.answer((shard) => shard.deleteGroup(groupId))).toBe(ErrorCode.NONE)
+    expect(world.execute((shard) => shard.deleteGroup(groupId))).toBe(ErrorCode.NONE)
     const types = world.log.slice(3).map((each) => (each.kind === 'consumer' ? each.record.type : each.kind))
     expect(types).toEqual(['offset', 'ConsumerGroupTargetAssignmentMetadata', 'ConsumerGroupMetadata'])
     world.reload()

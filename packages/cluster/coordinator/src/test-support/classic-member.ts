@@ -41,7 +41,7 @@ export class ClassicMember {
 
   leave(): void {
     const { id: memberId } = this
-    this.#world.answer((shard, now) => shard.leave('g', [{ memberId, groupInstanceId: null }], now))
+    this.#world.execute((shard, now) => shard.leave('g', [{ memberId, groupInstanceId: null }], now))
     this.owned.clear()
   }
 
@@ -83,9 +83,9 @@ export class ClassicMember {
       assignments,
     })
     this.#world.run((shard) =>
-      shard.sync(request, (answer) => {
-        if (answer.errorCode === ErrorCode.NONE) this.#synced(answer.assignment)
-        else this.#failed(answer.errorCode, this.id)
+      shard.sync(request, (response) => {
+        if (response.errorCode === ErrorCode.NONE) this.#synced(response.assignment)
+        else this.#failed(response.errorCode, this.id)
       }),
     )
   }

@@ -16,7 +16,7 @@ export function beat(
 ): ConsumerGroupHeartbeatResponse {
   const whole = createConsumerGroupHeartbeatRequest({ groupId: 'g', ...request })
   const context = { apiVersion: 1, clientId: 'c', clientHost: '/127.0.0.1' }
-  return world.answer((shard, now) =>
+  return world.execute((shard, now) =>
     shard.consumerHeartbeat({ request: whole, context, describable: () => EVERYTHING }, now),
   )
 }

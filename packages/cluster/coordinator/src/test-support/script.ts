@@ -105,10 +105,10 @@ class ScriptPlayer {
         }
         return
       case 'delete':
-        this.#trace.push(`delete ${errorName(world.answer((shard) => shard.deleteGroup(words[0]!)))}`)
+        this.#trace.push(`delete ${errorName(world.execute((shard) => shard.deleteGroup(words[0]!)))}`)
         return
       case 'topics-deleted':
-        world.answer((shard) => ({ records: shard.topicsDeleted(new Set(words)).flat(), reply: undefined }))
+        world.execute((shard) => ({ records: shard.topicsDeleted(new Set(words)).flat(), reply: undefined }))
         return
       case 'tick':
         world.advance(milliseconds(words[0]!))
@@ -208,7 +208,7 @@ class ScriptPlayer {
       groupInstanceId: options.get('instance') ?? null,
       generationId: Number(options.get('gen')),
     })
-    const errorCode = this.#world.answer((shard) => ({ records: [], reply: shard.heartbeat(request) }))
+    const errorCode = this.#world.execute((shard) => ({ records: [], reply: shard.heartbeat(request) }))
     this.#trace.push(`${name}: heartbeat ${errorName(errorCode)}`)
   }
 
@@ -219,7 +219,7 @@ class ScriptPlayer {
       names.length === 0
         ? [{ memberId: '', groupInstanceId: instance ?? null }]
         : names.map((name) => ({ memberId: this.#idOf.get(name) ?? name, groupInstanceId: instance ?? null }))
-    const results = this.#world.answer((shard, now) => shard.leave(groupId, leaving, now))
+    const results = this.#world.execute((shard, now) => shard.leave(groupId, leaving, now))
     for (const name of names) this.#idOf.delete(name)
     this.#trace.push(`left ${results.map((result) => errorName(result.errorCode)).join(' ')}`)
   }
@@ -247,7 +247,7 @@ class ScriptPlayer {
       ],
     })
     const version = Number(options.get('v') ?? 9)
-    const reply = this.#world.answer((shard, now) => shard.commitOffsets(request, version, now))
+    const reply = this.#world.execute((shard, now) => shard.commitOffsets(request, version, now))
     const code = typeof reply === 'number' ? reply : reply[0]!.partitions[0]!.errorCode
     this.#trace.push(`commit-offset ${errorName(code)}`)
   }

@@ -52,7 +52,7 @@ export class ShardWorld {
     if (this.autoCommit) this.commit()
   }
 
-  answer<T>(operation: (shard: GroupShard, now: number) => Reply<T>): T {
+  execute<T>(operation: (shard: GroupShard, now: number) => Reply<T>): T {
     const { records, reply } = operation(this.shard, this.now)
     this.#append(records)
     if (this.autoCommit) this.commit()

@@ -38,7 +38,7 @@ export function wordCount(epoch = 0): StreamsGroupHeartbeatRequestTopology {
 export function beatStreams(world: ShardWorld, request: Partial<StreamsGroupHeartbeatRequest>): StreamsReply {
   const whole = createStreamsGroupHeartbeatRequest({ groupId: 'g', ...request })
   const context = { apiVersion: 1, clientId: 'c', clientHost: '/127.0.0.1' }
-  return world.answer((shard, now) => shard.streamsHeartbeat({ request: whole, context }, now))
+  return world.execute((shard, now) => shard.streamsHeartbeat({ request: whole, context }, now))
 }
 
 /** The fields of a first heartbeat. */

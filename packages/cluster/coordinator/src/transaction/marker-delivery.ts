@@ -30,7 +30,7 @@ export class MarkerDelivery {
   readonly #logger: Logger
   readonly #write: WriteMarkers
   /** By transactional id. The promises resolve when the producer may begin its next transaction. */
-  readonly #open = new Map<string, { readonly done: Promise<void>; readonly finish: () => void }>()
+  readonly #inFlight = new Map<string, { readonly done: Promise<void>; readonly finish: () => void }>()
 
   constructor(clock: Clock, logger: Logger, write: WriteMarkers) {
     this.#clock = clock
@@ -40,20 +40,20 @@ export class MarkerDelivery {
 
   /** null if no markers of this transactional id are in flight. */
   whenDone(transactionalId: string): Promise<void> | null {
-    return this.#open.get(transactionalId)?.done ?? null
+    return this.#inFlight.get(transactionalId)?.done ?? null
   }
 
   async whenAllDone(): Promise<void> {
-    await Promise.all(Array.from(this.#open.values(), ({ done }) => done))
+    await Promise.all(Array.from(this.#inFlight.values(), ({ done }) => done))
   }
 
   async deliver(delivery: Delivery): Promise<void> {
     const { transactionalId } = delivery
     const { promise: done, resolve: finish } = Promise.withResolvers<void>()
     const entry = { done, finish }
-    this.#open.set(transactionalId, entry)
+    this.#inFlight.set(transactionalId, entry)
     const end = (): void => {
-      if (this.#open.get(transactionalId) === entry) this.#open.delete(transactionalId)
+      if (this.#inFlight.get(transactionalId) === entry) this.#inFlight.delete(transactionalId)
       finish()
     }
     try {

@@ -169,7 +169,7 @@ export function Topics(): VNode {
     () => data?.topics.filter(({ isInternal }) => isInternalShown || !isInternal) ?? null,
     [data, isInternalShown],
   )
-  const facts = useMemo(() => <Summary topics={topics} />, [topics])
+  const summary = useMemo(() => <Summary topics={topics} />, [topics])
   const kinds = useMemo(() => <Kinds topics={topics} />, [topics])
   const choice = choices.find(({ id }) => id === query('show')) ?? choices[0]!
   const isSelected = filterOfPage()
@@ -183,7 +183,7 @@ export function Topics(): VNode {
           Create topic
         </a>
       </div>
-      {facts}
+      {summary}
       {error !== null && <Failure text={error} />}
       <div class="bar tools">
         <Filter placeholder="Filter by name, owner, tag or text" />

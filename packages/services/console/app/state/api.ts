@@ -33,9 +33,9 @@ export interface CallOptions {
 }
 
 export async function call<T>(path: string, options: CallOptions = {}): Promise<T> {
-  const answer = (await (await connect(path, options)).json()) as T
+  const result = (await (await connect(path, options)).json()) as T
   if (options.method !== undefined && options.method !== 'GET') changes.dispatchEvent(new Event('change'))
-  return answer
+  return result
 }
 
 /** Resolves when the response headers arrive. Rejects with CallError for an error response. */

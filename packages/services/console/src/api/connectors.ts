@@ -62,10 +62,10 @@ export const connectorRoutes: readonly Route[] = [
     responseType: 'Done',
     body: Action,
     run: async (call) => {
-      const wish = validateInput(Action, call.body).do
-      const [method, path] = ACTIONS[wish]!
+      const action = validateInput(Action, call.body).do
+      const [method, path] = ACTIONS[action]!
       await workerOf(call).request(`${pathOf(call)}/${path}`, { method, signal: call.signal })
-      return await completeChange(call, `connector: ${wish}`, { connector: call.path['connector']! })
+      return await completeChange(call, `connector: ${action}`, { connector: call.path['connector']! })
     },
   },
   {

@@ -84,11 +84,11 @@ async function produce(exchange: Exchange, inPath: number | null): Promise<Reply
       ? { partition: null, offset: null, error_code: one.status === 503 ? 2 : 1, error: one.message }
       : { partition: one.partition, offset: one.offset, error_code: null, error: null },
   )
-  const answer = { offsets, key_schema_id: writers.key?.id ?? null, value_schema_id: writers.value?.id ?? null }
-  if (!results.every((one) => one instanceof GatewayError)) return { json: JSON.stringify(answer) }
+  const response = { offsets, key_schema_id: writers.key?.id ?? null, value_schema_id: writers.value?.id ?? null }
+  if (!results.every((one) => one instanceof GatewayError)) return { json: JSON.stringify(response) }
   // Many clients check only the HTTP status.
   const { status, code, message } = results[0]!
-  return { status, json: JSON.stringify({ ...answer, error_code: code, message }) }
+  return { status, json: JSON.stringify({ ...response, error_code: code, message }) }
 }
 
 function writerFor(

@@ -56,8 +56,8 @@ function beat(world: ShardWorld, request: Partial<ShareGroupHeartbeatRequest>): 
     request: createShareGroupHeartbeatRequest({ groupId: GROUP, ...request }),
     context: { apiVersion: 1, clientId: 'c', clientHost: '/127.0.0.1' },
   }
-  const { response, uninitialized } = world.answer((shard, now) => shard.shares.heartbeat(call, now))
-  if (uninitialized.length > 0) world.answer((shard) => shard.shares.initialized(GROUP, uninitialized))
+  const { response, uninitialized } = world.execute((shard, now) => shard.shares.heartbeat(call, now))
+  if (uninitialized.length > 0) world.execute((shard) => shard.shares.initialized(GROUP, uninitialized))
   return response
 }
 

@@ -9,7 +9,7 @@ import { actionOf } from './labels.ts'
 
 export function Entry({ entry }: { readonly entry: AuditEntry }): VNode {
   const { time, firstTime, count: times, principal, host, broker, api, names, errors, details } = entry
-  const facts = [
+  const properties = [
     ['Time', formatTimestamp(time)],
     ['Repeated', times > 1 ? `${count(times)} times since ${formatTimestamp(firstTime)}` : ''],
     ['User', principal],
@@ -26,7 +26,7 @@ export function Entry({ entry }: { readonly entry: AuditEntry }): VNode {
         <Close parameter="entry" />
       </div>
       <ul class="tree">
-        {facts.map(([name, value]) => (
+        {properties.map(([name, value]) => (
           <li key={name}>
             <span class="step">{name}</span>
             <span>{value}</span>

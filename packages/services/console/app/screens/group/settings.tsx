@@ -4,14 +4,14 @@ import { encodeGroupSegment } from '../../../src/http/group-path.ts'
 import { SettingsTable } from '../settings/table.tsx'
 
 /** Brokers list all settings for each group, but each type of group uses only its own. */
-const NAMES: Readonly<Record<string, RegExp>> = {
+const SETTINGS_BY_GROUP_TYPE: Readonly<Record<string, RegExp>> = {
   consumer: /^consumer\./,
   share: /^(share|errors)\./,
   streams: /^streams\./,
 }
 
 export function Settings({ group: { id, type } }: { readonly group: GroupRow }): VNode {
-  const only = NAMES[type.toLowerCase()]
+  const only = SETTINGS_BY_GROUP_TYPE[type.toLowerCase()]
   if (only !== undefined) return <SettingsTable path={`/api/groups/${encodeGroupSegment(id)}/settings`} only={only} />
   return (
     <section class="empty">

@@ -57,8 +57,8 @@ export function RecordDetail({ path, place, records }: DetailProps): VNode {
         <h2 class="data">{place}</h2>
         <span class="soft">{record.value === null ? '' : formatTimestamp(record.value.time)}</span>
         <span class="end" />
-        <Step label="Previous record" sign="↑" keys="k ArrowUp" href={neighbour(-1)} />
-        <Step label="Next record" sign="↓" keys="j ArrowDown" href={neighbour(1)} />
+        <NavigationLink label="Previous record" sign="↑" keys="k ArrowUp" href={neighbour(-1)} />
+        <NavigationLink label="Next record" sign="↓" keys="j ArrowDown" href={neighbour(1)} />
         <Close parameter="record" />
       </div>
       {error.value !== null && (
@@ -87,7 +87,7 @@ function linkOf(place: string): HTMLElement | undefined {
   return links.find(({ search }) => new URLSearchParams(search).get('record') === place)
 }
 
-interface StepProps {
+interface NavigationLinkProps {
   readonly label: string
   readonly sign: string
   /** Keyboard shortcuts. */
@@ -95,7 +95,7 @@ interface StepProps {
   readonly href: string | undefined
 }
 
-function Step({ label, sign, keys, href }: StepProps): VNode {
+function NavigationLink({ label, sign, keys, href }: NavigationLinkProps): VNode {
   return (
     <button
       class="button quiet small"
@@ -117,11 +117,11 @@ interface ContentProps {
 }
 
 /** The filter is part of the URL, whose length servers limit. */
-const MAX_KEY_LETTERS = 1000
+const MAX_KEY_LENGTH = 1000
 
 function SameKey({ payload }: { readonly payload: Payload }): VNode | null {
   const text = displayText(payload, '0x')
-  if (text.length > MAX_KEY_LETTERS) return null
+  if (text.length > MAX_KEY_LENGTH) return null
   // Binary keys are shown in hex.
   const hex = displayText(payload)
   const filter = `_key = ${text === hex ? sqlString(text) : `to_bytes('${hex}', 'hex')`}`

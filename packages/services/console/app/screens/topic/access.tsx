@@ -82,7 +82,7 @@ function columnsOf(users: readonly UserAccess[], rules: readonly AclRow[]): Colu
     if (read.reason === 'super user') return 'super user'
     return host !== '*' ? `from ${host}` : withHosts.has(principal) ? 'from other addresses' : ''
   }
-  const answer = ({ isAllowed, rule }: Verdict): VNode => (
+  const renderVerdict = ({ isAllowed, rule }: Verdict): VNode => (
     <span title={rule === null ? undefined : describeAcl(rule)}>
       <span class={isAllowed ? 'name' : 'dim'}>{isAllowed ? 'Yes' : rule === null ? 'No' : 'Denied'}</span>{' '}
       {rule !== null && <small>rule&nbsp;{numbers.get(JSON.stringify(rule))}</small>}
@@ -101,6 +101,6 @@ function columnsOf(users: readonly UserAccess[], rules: readonly AclRow[]): Colu
         </>
       ),
     },
-    ...QUESTIONS.map(([id, head, kind]) => ({ id, head, kind, cell: (row: UserAccess) => answer(row[id]) })),
+    ...QUESTIONS.map(([id, head, kind]) => ({ id, head, kind, cell: (row: UserAccess) => renderVerdict(row[id]) })),
   ]
 }

@@ -1,11 +1,11 @@
 import type { ConsumerRecord, RecordBatch } from '@ottla/client'
 
 /** The fetched records of one partition that a task has not processed yet. */
-export class Input {
+export class RecordQueue {
   readonly topic: string
   readonly partition: number
   #batch: RecordBatch | null = null
-  #at = 0
+  #position = 0
   /** The timestamp of `head`, computed lazily. */
   time: number | null = null
   /** True if a record was taken since the last commit. */
@@ -19,13 +19,13 @@ export class Input {
 
   /** The next record, or null if there is none. */
   get head(): ConsumerRecord | null {
-    return this.#batch?.records[this.#at] ?? null
+    return this.#batch?.records[this.#position] ?? null
   }
 
   /** Adds the next records. Resolves when they are processed, or when the consumer takes the rest back. */
   offer(batch: RecordBatch): Promise<void> {
     this.#batch = batch
-    this.#at = 0
+    this.#position = 0
     this.time = null
     return new Promise((resolve) => {
       this.#release = resolve
@@ -35,10 +35,10 @@ export class Input {
   /** Returns the next record. It counts as processed. */
   take(): ConsumerRecord {
     const batch = this.#batch!
-    const record = batch.records[this.#at++]!
+    const record = batch.records[this.#position++]!
     this.time = null
     this.isChanged = true
-    if (this.#at === batch.records.length) this.close()
+    if (this.#position === batch.records.length) this.close()
     return record
   }
 
@@ -50,7 +50,7 @@ export class Input {
   close(): void {
     const batch = this.#batch
     this.#batch = null
-    if (batch !== null && this.#at > 0) batch.resolve(batch.records[this.#at - 1]!)
+    if (batch !== null && this.#position > 0) batch.resolve(batch.records[this.#position - 1]!)
     this.#release()
   }
 }
