@@ -74,8 +74,8 @@ export class Producer {
   }
 
   /**
-   * Sends this number of batches. Resolves when each one is acknowledged, refused or given up. `isDeleting` returns true when
-   * the topic is being deleted.
+   * Sends this number of batches. Resolves when each one is acknowledged, refused or given up. `isDeleting` returns
+   * true when the topic is being deleted.
    */
   async produce(at: PartitionRef, batches: number, isDeleting: () => boolean): Promise<void> {
     if (this.#options.idempotent) await this.#ensureId()

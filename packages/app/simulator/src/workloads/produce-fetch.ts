@@ -97,7 +97,7 @@ export class ProduceFetch {
     return async () => {
       const at = this.#topics.pick(client.random)
       const batches = 1 + client.random.below(5)
-      await producer.produce(at, batches, () => this.#topics.isDeleted(at))
+      await producer.produce(at, batches, () => this.#topics.isBeingDeleted(at))
       return batches
     }
   }
@@ -116,7 +116,7 @@ export class ProduceFetch {
       })
       for (const { at, byName, error, fetchOffset, logStartOffset } of reads) {
         // Keep fetching a deleted topic until the consumer gets the error.
-        if (this.#topics.isDeleted(at)) {
+        if (this.#topics.isBeingDeleted(at)) {
           if (byName || (error !== null && TOPIC_IS_GONE.has(error))) consumer.drop(at)
         } else if (error === 'OFFSET_OUT_OF_RANGE') {
           const start =

@@ -38,7 +38,7 @@ export class Topics {
     return numberOf(topic) % RETENTION_EVERY === RETENTION_EVERY - 1
   }
 
-  isDeleted(at: PartitionRef): boolean {
+  isBeingDeleted(at: PartitionRef): boolean {
     return this.all.some(({ topicId, isDeleting }) => isDeleting && topicId === at.topicId)
   }
 
