@@ -23,7 +23,7 @@ export interface ListenerContext {
 
 const NONE: Denial[] = []
 
-/** The call of a request that came in over a connection of this node. */
+/** The context of a request received directly, rather than forwarded by another node. */
 export class ActiveCall implements BaseCall {
   readonly node: NodeInfo
   readonly clock: Clock
@@ -40,7 +40,7 @@ export class ActiveCall implements BaseCall {
   #refused = false
   #denials: Denial[] = NONE
 
-  /** `close` closes the connection without a response and gets the reason. */
+  /** `close` closes the connection without a response. Its argument is the reason. */
   constructor(
     listenerContext: ListenerContext,
     frame: RequestFrame<ConnectionContext>,
@@ -60,7 +60,7 @@ export class ActiveCall implements BaseCall {
     this.#close = close
   }
 
-  /** The permissions that the client did not have, if requests are audited. */
+  /** The denied permissions. Empty unless auditing is enabled. */
   get denials(): readonly Denial[] {
     return this.#denials
   }

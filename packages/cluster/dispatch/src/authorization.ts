@@ -1,6 +1,6 @@
 /**
- * The permissions of clients. Every handler calls `authorize` of its call, and omits or rejects names without
- * permission. Operations and resources have the names of Kafka's ACLs.
+ * Every handler calls `authorize`, and omits or rejects unauthorized resources. Operation and resource names follow
+ * Kafka's ACLs.
  */
 import { AclOperation } from '@ottla/protocol'
 
@@ -39,7 +39,7 @@ export interface AllowedNames {
 /** Checks permissions. Synchronous, because it is on the path of every request. */
 export interface Authorizer {
   authorize(who: Requester, operation: Operation, kind: ResourceKind, names: readonly string[]): AllowedNames
-  /** True if the client may do this on any resource of this kind, existing or not. */
+  /** True if the client may perform the operation on any resource of this kind, existing or not. */
   authorizeAny(who: Requester, operation: Operation, kind: ResourceKind): boolean
 }
 
@@ -62,7 +62,6 @@ export function isAllowed(access: Access, operation: Operation, kind: ResourceKi
   return access.authorize(operation, kind, [name]).has(name)
 }
 
-/** True if the client may do this on the cluster as a whole. */
 export function isAllowedOnCluster(access: Access, operation: Operation): boolean {
   return isAllowed(access, operation, 'CLUSTER', CLUSTER_NAME)
 }

@@ -1,4 +1,3 @@
-/** Per-connection state. */
 
 import type { ClientDescription, ConnectedClient } from './client-events.ts'
 import type { SaslSession } from './sasl/session.ts'

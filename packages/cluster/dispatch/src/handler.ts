@@ -11,7 +11,7 @@ import type { NotServed } from './client-events.ts'
 import type { ConnectionContext } from './connection-context.ts'
 import type { NodeInfo } from './node-info.ts'
 
-/** The client, the version of its request, and its permissions. Requests that another node forwards have this too. */
+/** The client, its request version and its permissions. Also available for forwarded requests. */
 export interface RequestContext extends Requester, Access {
   readonly apiVersion: number
   /** Empty if the client sent none. */
@@ -25,11 +25,11 @@ export interface BaseCall extends RequestContext {
   readonly connection: ConnectionContext
   /** The APIs that this listener serves, as ApiVersions lists them. */
   readonly apis: readonly ApiVersionsResponseApiVersion[]
-  /** The frame that the request came in: its memory, and permission to read the next request early (Produce). */
+  /** The request's frame, which owns its buffer and lets Produce pipeline the next request. */
   readonly frame: RequestFrame<ConnectionContext>
   /**
-   * Calls `release` when the kernel has the response, or when the connection is closed. Until then, the response may
-   * refer to memory that `release` frees.
+   * Calls `release` when the response is written to the socket, or when the connection is closed. Until then, the
+   * response may refer to memory that `release` frees.
    */
   onSent(release: () => void): void
   /** Logs that the client requested an unsupported feature. The request still needs a response. */
@@ -42,10 +42,7 @@ export interface BaseCall extends RequestContext {
   refuse(detail: string): void
 }
 
-/**
- * One request, as its handler gets it. `Services` is everything that the node gives to its handlers, for example
- * `{ broker }`.
- */
+/** The context passed to a handler. `Services` holds the node's dependencies, for example `{ broker }`. */
 export type Call<Services = unknown> = BaseCall & Services
 
 /** A response, or null if the request gets none (acks=0). */
@@ -69,7 +66,7 @@ export type AnyHandler<Services = unknown> = Handler<never, object, Services>
 /** The APIs that one kind of listener serves, by API key. A node has one table for each kind. */
 export type HandlerTable<Services = unknown> = ReadonlyMap<number, AnyHandler<Services>>
 
-/** Checks the types of a handler and returns it in the form that tables hold. */
+/** Type-checks a handler and erases its message types for a `HandlerTable`. */
 export function handler<Q, S extends object, Services = unknown>(entry: Handler<Q, S, Services>): AnyHandler<Services> {
   return entry as unknown as AnyHandler<Services>
 }

@@ -1,4 +1,4 @@
-/** Moves batches between the log of the partition and the code that reads and writes metadata. */
+/** Reads and appends metadata batches on the underlying partition log. */
 import type { AppendResult, PartitionLog } from '@ottla/log'
 import {
   batchBaseOffset,
@@ -29,7 +29,7 @@ export interface CommittedBatch {
   readonly records: readonly MetadataRecord[]
 }
 
-/** Appends batches that have their offsets and epochs. The log may keep the buffer. */
+/** Appends batches whose offsets and epochs are already assigned. The log may retain the buffer. */
 export function appendBatches(log: PartitionLog, batches: Buffer): AppendResult {
   const retainer = { retain: () => {}, release: () => {}, retainedBytes: batches.length }
   return log.append(batches, { origin: 'raft', leaderEpoch: batchLeaderEpoch(batches, 0), retainer })

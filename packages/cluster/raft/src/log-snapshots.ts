@@ -18,7 +18,7 @@ export class LogSnapshots {
   readonly #voters: () => VoterHistory
   #closed = false
   #bytesSinceLast: number
-  /** Time of the last snapshot on the monotonic clock, in ms. After a start, this is the time of the start. */
+  /** Monotonic time of the last snapshot, initially the startup time. */
   #lastMs: number
   /** The snapshot that `maybeWrite` is writing. */
   #writing: Promise<boolean> | null = null
@@ -51,7 +51,6 @@ export class LogSnapshots {
     return this.#world.clock.monotonic() - this.#lastMs
   }
 
-  /** Call this when the log has grown by this many bytes. */
   recordAppend(bytes: number): void {
     this.#bytesSinceLast += bytes
   }
@@ -66,7 +65,7 @@ export class LogSnapshots {
   }
 
   /**
-   * Writes a snapshot if the log has grown enough or enough time has passed since the last one. Only then it calls
+   * Writes a snapshot if the log has grown enough or enough time has passed since the last one. Only then does it call
    * `state`, which must return committed state at the end of a batch. Resolves to true if it has written a snapshot. If
    * the disk fails, this is logged, and the next call tries again. Throws the errors of `state`.
    */
@@ -111,14 +110,13 @@ export class LogSnapshots {
       const isTooLarge = retentionBytes >= 0 && size > retentionBytes
       const isTooOld = retentionMs >= 0 && now - (await this.files.read(oldest!)).lastContainedLogTimeMs > retentionMs
       if (!isTooLarge && !isTooOld) return
-      // Delete the snapshot before its part of the log. So the remaining files are complete, even after a crash in
-      // between.
+      // Delete the snapshot before its log segments, so that a crash in between leaves no gap.
       await this.files.removeOldest()
       await this.#log.deleteSegmentsBelow(next!.offset)
     }
   }
 
-  /** Resolves when no snapshot is being written. After this, no snapshot is written any more. */
+  /** Waits for the snapshot in progress, and prevents further snapshots. */
   async close(): Promise<void> {
     this.#closed = true
     await drained(this.#writeMutex)

@@ -1,6 +1,4 @@
-/**
- * Opens the files on the disk: quorum-state, snapshots, the log, and the voters in them. Repairs the damage of a crash.
- */
+/** Loads quorum-state, the snapshots, the log and the voter history, and performs crash recovery. */
 import { CONFIG_OPTION, METADATA_TOPIC_ID, parentOf } from '@ottla/base'
 import { CorruptLogError, DEFAULT_LOG_CONFIG, PartitionLog } from '@ottla/log'
 import { newControlState } from './control-batches.ts'
@@ -89,7 +87,7 @@ async function openLog({ world, config }: StoredLogOptions, dir: string): Promis
   return log
 }
 
-/** The log and the snapshots together must have all records. */
+/** Ensures that there is no gap between the latest snapshot and the log. */
 async function matchSnapshots(log: PartitionLog, store: SnapshotStore, dir: string): Promise<void> {
   const latest = store.latest ?? { offset: 0, epoch: 0 }
   const oldest = store.oldest?.offset ?? 0

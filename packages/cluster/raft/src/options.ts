@@ -1,4 +1,3 @@
-/** The settings of the metadata log. */
 import type { Durability, LogWorld } from '@ottla/log'
 
 /** Kafka's settings with Kafka's defaults. Sizes are in bytes, times in ms. */

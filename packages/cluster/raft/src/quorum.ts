@@ -12,7 +12,7 @@ export interface Quorum {
   readonly term: LeaderTerm | null
   /** Returns a function that unsubscribes. */
   subscribe(listener: QuorumListener): () => void
-  /** Begins to take part in the quorum. Does not wait for a leader. */
+  /** Joins the quorum without waiting for a leader. */
   start(): Promise<void>
   /**
    * Ends the term of this node, because its controller cannot continue. The voters elect a leader again. Ignored if the

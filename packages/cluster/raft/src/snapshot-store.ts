@@ -115,10 +115,7 @@ export class SnapshotStore {
     await this.#publish(id, sizeInBytes)
   }
 
-  /**
-   * Writes a part of a snapshot that comes from another node. A part at position 0 begins the file again. Throws
-   * DiskError.
-   */
+  /** Writes a fetched snapshot chunk. Position 0 restarts the file. Throws DiskError. */
   async writeChunk(id: SnapshotId, position: number, bytes: Buffer): Promise<void> {
     const file = await this.#disk.open(this.#partPath(id), position === 0 ? 'replace' : 'write')
     try {

@@ -66,9 +66,8 @@ export class StoredLog {
   }
 
   /**
-   * Opens the log and its snapshots, and repairs the damage of a crash. The high watermark is the end of the newest
-   * snapshot, because only the quorum knows which later records are committed. Throws DamagedMetadataError and
-   * DiskError.
+   * Opens the log and its snapshots, and performs crash recovery. The high watermark is the end of the newest snapshot,
+   * because only the quorum knows which later records are committed. Throws DamagedMetadataError and DiskError.
    */
   static async open(options: StoredLogOptions): Promise<StoredLog> {
     return new StoredLog(options, await openStoredLog(options))
@@ -201,8 +200,8 @@ export class StoredLog {
 
   /**
    * Replaces the log by a snapshot of the leader, because the leader has already deleted the records that this node
-   * needs. `snapshots.files.writePiece` must have written all parts before. Throws DamagedMetadataError if the snapshot
-   * is not valid. Then nothing has changed. Throws DiskError.
+   * needs. `snapshots.files.writeChunk` must have written all chunks. Throws DamagedMetadataError if the snapshot is
+   * not valid. Then nothing has changed. Throws DiskError.
    */
   async installSnapshot(id: SnapshotId): Promise<void> {
     assert(id.offset >= this.highWatermark, 'a snapshot does not take back committed records')

@@ -1,6 +1,6 @@
 /**
- * All voters and kraft.versions in the metadata log, with the offset of each (KIP-853). New voters count as soon as
- * they are in the log, even before they are committed. So earlier voters count again after a truncation.
+ * The voter sets and kraft.versions in the log, by offset (KIP-853). A set takes effect when appended, so a truncation
+ * restores the previous set.
  */
 import { batchBaseOffset, type VotersRecord } from '@ottla/protocol'
 import { type DynamicQuorum, newControlState, readControlBatch } from './control-batches.ts'
@@ -48,7 +48,6 @@ export class VoterHistory {
     })
   }
 
-  /** The log was truncated at `offset`. */
   truncateTo(offset: number): void {
     this.#entries = this.#entries.filter((entry, at) => at === 0 || entry.offset < offset)
   }

@@ -9,7 +9,7 @@ it('doubles up to the maximum, after any number of retries', () => {
   expect(backoffMs(5000, 0, 1000)).toBe(0)
 })
 
-it('takes one random number for a jitter of 20 %', () => {
+it('draws one random number for a jitter of 20 %', () => {
   const floats = [0, 0.5, 1]
   const random = { float: () => floats.shift()! } as Random
   expect([9, 9, 9].map((retries) => Math.round(backoffMs(retries, 100, 1000, random)))).toEqual([800, 1000, 1200])

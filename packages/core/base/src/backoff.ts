@@ -4,8 +4,8 @@ import type { Random } from './random.ts'
 const MAX_DOUBLINGS = 64
 
 /**
- * Exponential backoff: the delay in ms after `retries` earlier retries. It begins at `firstMs`, and doubles up to
- * `maxMs`. With `random`, it takes one number from it for a jitter of 20 % in both directions, also above `maxMs`.
+ * Exponential backoff in ms: `firstMs`, doubled per retry up to `maxMs`. With `random`, a single draw adds ±20 %
+ * jitter, which may exceed `maxMs`.
  */
 export function backoffMs(retries: number, firstMs: number, maxMs: number, random?: Random): number {
   const delayMs = Math.min(maxMs, firstMs * 2 ** Math.min(retries, MAX_DOUBLINGS))

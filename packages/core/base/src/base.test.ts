@@ -40,7 +40,7 @@ describe('Pump', () => {
     expect({ most, done, running: pump.running }).toEqual({ most: 1, done: 10, running: false })
   })
 
-  it('looks for work again if it is called during the last step', async () => {
+  it('runs again if triggered during its last step', async () => {
     let release = (): void => {}
     let available = 0
     let done = 0

@@ -31,7 +31,7 @@ export interface BoundedDiskOptions {
   readonly maxOpenFiles: number
 }
 
-/** If the process has no free descriptor, a call is repeated after this time in ms. */
+/** The retry backoff when the process is out of file descriptors. */
 const RETRY_MS = 100
 /** The minimum time in ms between two log lines about missing descriptors. */
 const WARNING_INTERVAL_MS = 60_000

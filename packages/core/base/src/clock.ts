@@ -19,9 +19,9 @@ export interface Clock {
    * into one.
    */
   defer(run: () => void): void
-  /** Only on a clock that a test can advance. Use the function `scheduleAt`. */
+  /** Implemented only by clocks that a test can advance. Call the `scheduleAt` function instead. */
   scheduleAt?(timeMs: number, fire: () => void): Timer
-  /** A client calls it for each broker. If the broker belongs to a test, `now` follows the clock of that test. */
+  /** Clients call this for each broker, so that `now` tracks the clock of a test broker. */
   follow?(broker: Address): void
 }
 
@@ -35,7 +35,7 @@ export function scheduleAt(clock: Clock, timeMs: number, fire: () => void): Time
   return clock.scheduleAt?.(timeMs, fire) ?? clock.schedule(Math.max(0, timeMs - clock.now()), fire)
 }
 
-/** Resolves when `work` is done or has failed, but no later than after `limitMs`. */
+/** Resolves when `work` settles or `limitMs` elapses, whichever comes first. */
 export function settledWithin(clock: Clock, limitMs: number, work: Promise<unknown>): Promise<void> {
   return new Promise((resolve) => {
     const timer = clock.schedule(limitMs, resolve)

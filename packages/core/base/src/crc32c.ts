@@ -44,7 +44,7 @@ export function hasNativeCrc32c(): boolean {
   return native !== null
 }
 
-/** For fewer bytes, the call of the native module takes longer than the tables. */
+/** Below this size, the overhead of a native call outweighs its speed. */
 const MIN_NATIVE_BYTES = 192
 const CASTAGNOLI = slicingTables(0x82f63b78)
 let isoTables: Uint32Array | null = null

@@ -23,7 +23,7 @@ it.each<[Rounding, string[]]>([
   expect(['2.5', '-2.5', '2.4'].map((text) => String(of(text).withScale(0, rounding)))).toEqual(expected)
 })
 
-it('refuses to round in silence, and numbers that would take too long', () => {
+it('rejects implicit rounding and oversized numbers', () => {
   expect(() => of('1.25').withScale(1)).toThrow('has more than 1 digits after the point')
   for (const text of ['', '.', 'NaN', '1e1001', '1'.repeat(150_001)]) expect(() => of(text)).toThrow(RangeError)
 })
@@ -36,7 +36,7 @@ it.each(['9007199254740993', '-9223372036854775808', '0.1234567890123456789', '9
   },
 )
 
-it('JSON gives a plain number whenever that holds the value', () => {
+it('JSON parses to a plain number whenever that is exact', () => {
   expect(parseJson('[0.30000000000000004,1.50000000000000000000,1e+100]')).toEqual([0.30000000000000004, 1.5, 1e100])
 })
 

@@ -1,6 +1,6 @@
 /**
- * A schema or a record chooses scale and digits. With a large scale, one byte becomes a huge string, and the time for
- * converting a bigint grows faster than its size. PostgreSQL allows a declared scale of 1000, and 131,072 digits.
+ * Scale and digits come from untrusted schemas and records. A large scale expands one byte into a huge string, and
+ * bigint conversion takes superlinear time. PostgreSQL allows a declared scale of 1000, and 131,072 digits.
  */
 const MAX_SCALE = 1000
 const MAX_DIGITS = 150_000

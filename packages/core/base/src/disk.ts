@@ -1,8 +1,8 @@
 /**
  * The file operations that Ottla uses. Paths are absolute or relative to the process, with `/` between names.
  *
- * A power loss may take bytes that were written after the last `DiskFile.sync`, and changes of names (create, rename,
- * remove) after the last `syncDir` of their directory. If only the process dies, everything that was written survives.
+ * A power failure may lose bytes written after the last `DiskFile.sync`, and directory changes (create, rename, remove)
+ * after the last `syncDir` of their directory. If only the process dies, everything that was written survives.
  */
 export interface Disk {
   /**
@@ -13,9 +13,9 @@ export interface Disk {
   open(path: string, mode: OpenMode): Promise<DiskFile>
   /** Entries of a directory, sorted by name (code units). Throws DiskError ENOENT if the directory is missing. */
   list(path: string): Promise<DiskEntry[]>
-  /** null if nothing has that name. Does not follow symbolic links. */
+  /** null if the path does not exist. Does not follow symbolic links. */
   stat(path: string): Promise<DiskStat | null>
-  /** Makes the directory and its missing parents. */
+  /** Also creates missing parents. */
   makeDir(path: string): Promise<void>
   /**
    * Atomic. Replaces a file that already has the new name. Windows refuses to replace an open file, and to rename a
@@ -26,7 +26,7 @@ export interface Disk {
   remove(path: string): Promise<void>
   /** Removes a directory with its content. Does nothing if it is missing. */
   removeDir(path: string): Promise<void>
-  /** Makes the names inside a directory durable. */
+  /** Makes a directory's entries durable (fsync). */
   syncDir(path: string): Promise<void>
   /** The size and the free space of the file system that holds `path`, in bytes. */
   space(path: string): Promise<{ totalBytes: number; freeBytes: number }>
@@ -53,7 +53,7 @@ export interface DiskFile {
   readonly path: string
   /** The size in bytes when the file was opened. It does not change when the caller writes. */
   readonly openedSize: number
-  /** Writes all chunks one after another at `position`. Returns when the disk has taken all bytes, or throws. */
+  /** Writes the chunks contiguously at `position`. Resolves only once every byte is written. */
   write(chunks: readonly Uint8Array[], position: number): Promise<void>
   /**
    * Fills `target` from `position`. Returns the number of bytes read. It is smaller than `target` only at the end of

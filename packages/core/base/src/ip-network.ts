@@ -8,7 +8,7 @@ export interface IpNetwork extends IpAddress {
   readonly prefixLength: number
 }
 
-/** Returns null if the string is no IPv4 or IPv6 address. An IPv4-mapped address (`::ffff:10.0.0.1`) gives IPv4. */
+/** Returns null for an invalid address. An IPv4-mapped address (`::ffff:10.0.0.1`) is parsed as IPv4. */
 export function parseIpAddress(text: string): IpAddress | null {
   if (!text.includes(':')) {
     const value = ipv4(text)
@@ -19,7 +19,7 @@ export function parseIpAddress(text: string): IpAddress | null {
   return value >> 32n === 0xffffn ? { bits: 32, value: value & 0xffff_ffffn } : { bits: 128, value }
 }
 
-/** Parses CIDR notation, such as `10.0.0.0/8`. An address alone is a network of one. Returns null if it is invalid. */
+/** Parses CIDR notation, such as `10.0.0.0/8`, or a single address. Returns null if it is invalid. */
 export function parseIpNetwork(text: string): IpNetwork | null {
   const [host = '', length, ...rest] = text.split('/', 3)
   const address = parseIpAddress(host)

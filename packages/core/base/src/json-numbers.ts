@@ -1,7 +1,7 @@
 /** JSON whose numbers keep all their digits, and whose size is limited. */
 import { Decimal, fitsNumber, jsonNumber } from './decimal.ts'
 
-/** Node has these functions, but TypeScript does not know them yet. */
+/** JSON source text access, which TypeScript's declarations still lack. */
 interface JsonWithSource {
   parse(text: string, reviver: (key: string, value: unknown, context: { readonly source?: string }) => unknown): unknown
   isRawJSON(value: unknown): value is { readonly rawJSON: string }
@@ -15,7 +15,7 @@ const MAY_LOSE_DIGITS = /\d[\d.]{15}|\d[eE][+-]?\d{3}/
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g
 const WHOLE_NUMBER = /^-?\d+$/
 
-/** `JSON.parse` cannot be stopped, and three bytes can become an object. */
+/** `JSON.parse` cannot be interrupted, and allocates an object for as few as three bytes. */
 const MAX_VALUES = 1_000_000
 const [QUOTE, COMMA, BRACKET, BACKSLASH, BRACE] = [0x22, 0x2c, 0x5b, 0x5c, 0x7b]
 
@@ -64,7 +64,7 @@ export function parseJson(text: string): unknown {
   return plain
 }
 
-/** A quick test. If it is true, `parseJson` may need some microseconds for each value. */
+/** A cheap precheck. If true, `parseJson` takes its slow path of a few microseconds per value. */
 export function mayLoseDigits(text: string): boolean {
   return MAY_LOSE_DIGITS.test(text)
 }

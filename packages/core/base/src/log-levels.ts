@@ -4,10 +4,7 @@ import type { LogLevel } from './logger.ts'
 const RANKS: Readonly<Record<string, number>> = { TRACE: 0, DEBUG: 1, INFO: 2, WARN: 3, ERROR: 4, FATAL: 5 }
 const ROOT = 'root'
 
-/**
- * The levels of all loggers of a process. They can change while it runs. A logger without a level has that of its
- * parent: `broker` for `broker.groups`.
- */
+/** The runtime-adjustable logger levels of a process. Levels are inherited: `broker.groups` defaults to `broker`. */
 export class LogLevels {
   readonly #names = new Set<string>()
   readonly #levels = new Map<string, string>()
@@ -42,7 +39,7 @@ export class LogLevels {
     return [ROOT, ...this.#names].sort()
   }
 
-  /** null gives the logger the level of its parent again. */
+  /** null restores the inherited level. */
   set(name: string, level: string | null): void {
     if (level === null) this.#levels.delete(name)
     else this.#levels.set(name, level)

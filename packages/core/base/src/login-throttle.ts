@@ -41,7 +41,7 @@ export class LoginThrottle {
   readonly #authenticatedPairs = new LruCache<string, true>({ maxSize: MAX_ENTRIES })
   /** Serializes attempts per pair of user and address, and per lane. */
   readonly #queues = new KeyedMutex()
-  /** By address, the time from which it may try another new user. */
+  /** By address, the earliest time of its next attempt for a new user. */
   readonly #nextUserAtMs = new LruCache<string, number>({ maxSize: MAX_ENTRIES })
   #lane = 0
 

@@ -2,7 +2,7 @@ import type { Clock } from './clock.ts'
 
 /** The work allowed between refills, in bytes: about 10 ms. */
 const TURN_BYTES = 4 * 1024 * 1024
-/** The timer starts after this much work. A timer for each small step would cost too much. */
+/** The refill timer starts only after this much work, which avoids a timer per small step. */
 const TIMER_BYTES = TURN_BYTES / 4
 
 const BYTES_PER_MS = TURN_BYTES / 10

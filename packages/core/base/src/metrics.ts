@@ -12,10 +12,7 @@ export interface Metrics {
    */
   gauge(id: MetricId, read: () => number): void
   histogram(id: MetricId): Histogram
-  /**
-   * Adds samples whose ids change all the time, for example one for each group. `read` is called whenever the values
-   * are needed.
-   */
+  /** Registers a collector for a changing set of metrics, such as one per group. `read` runs on every collection. */
   source(read: () => readonly MetricSample[]): void
   /** Removes every metric that has all of `tags`, for example after a topic was deleted or a partition closed. */
   remove(tags: Readonly<Record<string, string>>): void

@@ -20,7 +20,7 @@ export function formatAddress({ host, port }: Address): string {
 
 export interface Listener {
   readonly address: Address
-  /** Accepts no more connections. Open ones continue. */
+  /** Stops accepting connections. Established ones stay open. */
   close(): Promise<void>
 }
 
@@ -41,7 +41,7 @@ export interface Transport {
   start(owner: TransportOwner): void
   /** Sends the chunks in order. Do not change them until they are sent. After a close this does nothing. */
   write(chunks: readonly Uint8Array[]): void
-  /** Bytes passed to `write` that the kernel has not taken yet. */
+  /** Bytes passed to `write` that are not in the socket's send buffer yet. */
   readonly queuedBytes: number
   /** Stops reading. One read that already started may still arrive. */
   pause(): void
@@ -60,9 +60,9 @@ export interface TransportOwner {
   readTarget(): Uint8Array
   /** `length` bytes were read to the start of the array that `readTarget` returned last. */
   onRead(length: number): void
-  /** The kernel has taken all bytes that `write` had queued. Not called after a write that left nothing queued. */
+  /** The write queue has emptied. Not called after a write that completed immediately. */
   onDrain(): void
-  /** The last call. One of the sides has closed the connection, or it has failed with `error`. */
+  /** The final callback. `error` is null after a clean close by either side. */
   onClose(error: NetworkError | null): void
 }
 

@@ -1,11 +1,10 @@
 /**
- * A bucket of S3, or anything that behaves like one. Tiered storage, backups and connectors use it.
- * `@ottla/object-store` has the real ones, and `@ottla/io-sim` a simulated one.
+ * An S3-compatible bucket, used by tiered storage, backups and connectors. `@ottla/object-store` implements it, and
+ * `@ottla/io-sim` simulates it.
  *
- * A key is a path with `/` between its parts, relative to the URL of the store. No part is empty, `.` or `..`.
- * An object appears whole or not at all, and every later call sees it. Each call ends within a deadline. All methods
- * reject with an `ObjectStoreError`. After a retriable one, a write or a deletion may have happened, or may happen
- * later.
+ * A key is a `/`-separated path relative to the store's URL, without empty, `.` or `..` segments. Writes are atomic,
+ * with read-after-write consistency. Every call has a deadline. All methods reject with an `ObjectStoreError`. After a
+ * retriable error, a write or deletion may have been applied, or may still be applied later.
  */
 export interface ObjectStore {
   /** Names the store in messages, such as `s3://bucket/prefix`. It has no credentials. */
@@ -18,7 +17,7 @@ export interface ObjectStore {
   list(prefix: string): AsyncIterable<StoredObject>
   /** An object that does not exist counts as deleted. */
   delete(key: string): Promise<void>
-  /** Ends the running calls, and closes the connections. */
+  /** Aborts in-flight calls and closes the connections. */
   close(): void
 }
 
@@ -70,7 +69,7 @@ export class ObjectStoreError extends Error {
   }
 }
 
-/** Throws `refused` for a key that could leave the store, or that two stores would read differently. */
+/** Throws `refused` for a key that could escape the store's root, or whose meaning depends on the implementation. */
 export function checkObjectKey(key: string): void {
   const isBad = (part: string): boolean => part === '' || part === '.' || part === '..' || part.includes('\0')
   if (key.split('/').some(isBad)) {

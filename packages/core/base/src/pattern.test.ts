@@ -3,7 +3,7 @@ import { Pattern, PatternError } from './pattern.ts'
 
 const NAME = 'customer-order-status-changes-for-the-billing-team'
 
-it('ends for a pattern that makes a backtracking engine run forever', () => {
+it('terminates on a pattern with catastrophic backtracking', () => {
   const pattern = new Pattern('([a-z]+-?)+[.]events')
   expect([pattern.matches(NAME), pattern.isFoundIn(NAME), pattern.matches(`${NAME}.events`)]).toEqual([
     false,

@@ -1,7 +1,6 @@
 /**
- * Regular expressions from outside: from requests, schemas, configs and queries. JavaScript's engine backtracks, so a
- * short pattern can stop a process. RE2 needs linear time. This file has its own entry point, because the client does
- * not need the library.
+ * Untrusted regular expressions from requests, schemas, configs and queries. JavaScript's engine backtracks, so a short
+ * pattern can hang the process, whereas RE2 runs in linear time. A separate entry point keeps RE2 out of the client.
  */
 import { RE2JS } from 're2js'
 

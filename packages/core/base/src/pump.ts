@@ -26,7 +26,7 @@ export class Pump {
     void this.#run()
   }
 
-  /** Resolves when the work that is known now has been done. */
+  /** Resolves when the loop runs out of work. */
   whenIdle(): Promise<void> {
     if (!this.#running) return Promise.resolve()
     return new Promise((resolve) => this.#idle.push(resolve))

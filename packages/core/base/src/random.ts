@@ -1,6 +1,6 @@
 /**
- * Random numbers. `fork` makes an independent source for each label, so a new caller in one part does not change the
- * numbers of the others.
+ * An injected source of randomness. `fork` derives an independent stream per label, so that draws in one component do
+ * not affect the others.
  */
 export interface Random {
   /** Uniform integer in [0, 2^32). */

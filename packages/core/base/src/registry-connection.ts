@@ -32,7 +32,7 @@ export interface RuleDeadLetter {
 
 /** Schemas and ids are cached per connection. */
 export interface RegistryConnection {
-  /** For messages. It has no credentials. */
+  /** The URL without credentials, for error messages. */
   readonly url: string
   /** If true, serdes keep their schemas in memory and send no request, not even to a registry of their own. */
   readonly isInMemory?: boolean
@@ -46,7 +46,7 @@ export interface RegistryConnection {
   request(method: string, path: string, body?: string): Promise<{ readonly status: number; readonly body: string }>
 }
 
-/** The part of `fetch` that is needed here. */
+/** The subset of `fetch` that this module uses. */
 export type Fetch = (
   url: string,
   request: { method: string; headers: Record<string, string>; signal: AbortSignal; body?: string },

@@ -39,7 +39,7 @@ export class SortedMap<V> {
     else chunk.splice(lowerBound(chunk, key), 1)
   }
 
-  /** Deletes all keys before this one. */
+  /** Deletes all keys less than `key`. */
   deleteBefore(key: string): void {
     const chunks = this.#sorted()
     const removed = chunks.splice(0, findChunk(chunks, key))
@@ -47,14 +47,14 @@ export class SortedMap<V> {
     for (const chunk of removed) for (const old of chunk) this.#values.delete(old)
   }
 
-  /** Returns the first key that is not before this one. */
+  /** The smallest key greater than or equal to `key`. */
   ceiling(key: string): string | undefined {
     const chunks = this.#sorted()
     const chunk = chunks[findChunk(chunks, key)]
     return chunk?.[lowerBound(chunk, key)]
   }
 
-  /** The keys in `[from, to)`, in their order. The map may change meanwhile. */
+  /** The keys in `[from, to)`, in ascending order. The map may be modified during iteration. */
   *keys(from: string, to: string): Generator<string, undefined> {
     for (let key = this.ceiling(from); key !== undefined && key < to; key = this.ceiling(`${key}\0`)) yield key
   }
@@ -85,7 +85,7 @@ function findChunk(chunks: readonly (readonly string[])[], key: string): number 
   return from
 }
 
-/** Returns the index of the first key that is not before this one. */
+/** The index of the first key greater than or equal to `key`. */
 function lowerBound(keys: readonly string[], key: string): number {
   let from = 0
   for (let to = keys.length; from < to; ) {

@@ -1,7 +1,6 @@
 /**
- * Allows a state machine to undo changes. It applies records before they are committed, and must undo them if the
- * append fails. So each change of a structure on this timeline stores here how to undo it, with the offset of its
- * record.
+ * An undo log, keyed by record offset. State machines apply records before they are committed, and roll them back if
+ * the append fails.
  */
 export class Timeline {
   #undo: { offset: number; revert: () => void }[] = []
@@ -100,7 +99,6 @@ export class TimelineMap<K, V> {
   }
 }
 
-/** One value on a timeline. */
 export class TimelineValue<T> {
   readonly #timeline: Timeline
   #value: T

@@ -1,9 +1,7 @@
 import type { Timer } from './clock.ts'
 import { Heap } from './heap.ts'
 
-/**
- * Timers in the order of their time. Timers for the same moment fire in the order in which they were added. For clocks.
- */
+/** A priority queue of timers for Clock implementations. Timers with equal deadlines fire in insertion order. */
 export class TimerQueue {
   #heap = new Heap<QueuedTimer>(firesBefore)
   #sequence = 0

@@ -21,7 +21,7 @@ const SIZES: Units = [
   [/^gib$/, 2 ** 30],
   [/^tib$/, 2 ** 40],
 ]
-/** Longer strings are not parsed, so that the patterns take little time. */
+/** Bounds the time spent on matching. */
 const MAX_LENGTH = 64
 
 /** Converts `90s`, `1h30m` or `3 days` to ms. Throws RangeError. */
@@ -48,8 +48,8 @@ export function unitOfConfig(key: string): keyof typeof FACTORS | null {
 const FACTORS = { ms: 1, seconds: 1000, minutes: 60_000, hours: 3_600_000, bytes: 1 }
 
 /**
- * Returns the value as Kafka wants it: `7d` for `retention.ms` is `604800000`. Values without a unit stay as they are.
- * Throws RangeError if the unit does not fit the key.
+ * Converts a value to the config's own unit: `7d` for `retention.ms` is `604800000`. Values without a unit stay as they
+ * are. Throws RangeError if the unit does not fit the key.
  */
 export function configValueOf(key: string, value: string | number | boolean): string {
   const [text, unit] = [String(value), unitOfConfig(key)]

@@ -6,14 +6,12 @@
  * long. The position is then the place where reading stopped. Bits above the type's width are dropped, like in Java.
  */
 
-/** The position of a reader. Create it once and reuse it. */
+/** A reusable, mutable read position. */
 export interface Position {
   position: number
 }
 
-/** The maximum size of a 32-bit varint, in bytes. */
 export const MAX_VARINT_BYTES = 5
-/** The maximum size of a 64-bit varint, in bytes. */
 export const MAX_VARLONG_BYTES = 10
 
 /** Unsigned 32-bit varint as 0..2^32-1; NaN when malformed. */
@@ -120,7 +118,6 @@ export function writeVarlong(bytes: Uint8Array, position: number, value: number 
   return next
 }
 
-/** Bytes of an unsigned 32-bit varint. */
 export function sizeOfUnsignedVarint(value: number): number {
   const bits = value >>> 0
   return bits < 0x80 ? 1 : bits < 0x4000 ? 2 : bits < 0x20_0000 ? 3 : bits < 0x1000_0000 ? 4 : 5
@@ -150,7 +147,6 @@ export function zigzagEncode(value: number): number {
   return ((value << 1) ^ (value >> 31)) >>> 0
 }
 
-/** Undoes `zigzagEncode`. */
 export function zigzagDecode(value: number): number {
   return (value >>> 1) ^ -(value & 1)
 }

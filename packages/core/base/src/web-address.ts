@@ -1,8 +1,8 @@
 /** A URL with its credentials split off, because `fetch` rejects URLs that contain them. */
 export interface WebAddress {
-  /** Without authentication. */
+  /** The URL without credentials. */
   readonly url: string
-  /** For messages. The rest of an address can have secrets. */
+  /** Safe for messages, unlike the path and query, which may contain secrets. */
   readonly host: string
   /** The header for the credentials in `https://name:password@host`. null if the address has none. */
   readonly authorization: string | null

@@ -26,7 +26,7 @@ export class WindowedRate {
     else this.#samples.push({ startMs: nowMs, total: amount })
   }
 
-  /** The time in ms until the rate is at most `perSecond`, if nothing is added. 0 if it is now. */
+  /** The throttle time until the rate falls to `perSecond`. 0 if it is already within the limit. */
   delayMs(perSecond: number, nowMs: number): number {
     this.#forget(nowMs)
     const total = this.#samples.reduce((sum, sample) => sum + sample.total, 0)

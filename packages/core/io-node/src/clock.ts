@@ -89,7 +89,7 @@ export class NodeClock implements Clock {
     if (!this.#keepsProcess) this.#timeout.unref()
   }
 
-  /** Nothing is left to wait for. Clear the timeout, because it would keep the process alive. */
+  /** Clears the Node timer, which would otherwise keep the process alive. */
   #disarm(): void {
     if (this.#timeout !== null) clearTimeout(this.#timeout)
     this.#timeout = null
@@ -99,8 +99,7 @@ export class NodeClock implements Clock {
   readonly #onTimeout = (): void => {
     this.#timeout = null
     this.#timeoutAt = Infinity
-    // If a timer sets another one for the same time, that one waits for the next turn. Otherwise other work would never
-    // run.
+    // A timer scheduled by a firing timer waits for the next turn, so that timers cannot starve I/O.
     const now = performance.now()
     try {
       for (let fire = this.#timers.takeDue(now); fire !== null; fire = this.#timers.takeDue(now)) fire()

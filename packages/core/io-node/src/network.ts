@@ -14,7 +14,7 @@ import { type SecureListening, tlsHandshakes } from './secure-server.ts'
 import { NO_CERTIFICATE, NodeTransport } from './transport.ts'
 
 export interface NodeNetworkOptions {
-  /** The time limit for connecting. After it the error is ETIMEDOUT. The limit of the system is about two minutes. */
+  /** Connecting fails with ETIMEDOUT after this time. The OS default is about two minutes. */
   readonly connectTimeoutMs?: number
   /** Options for TLS. If set, outgoing connections use TLS. A function is called for each connection. */
   readonly tls?: ConnectionOptions | (() => ConnectionOptions)
@@ -28,10 +28,7 @@ export interface NodeNetworkOptions {
   readonly onAcceptError?: (error: NetworkError) => void
 }
 
-/**
- * TCP connections. `no delay` is set, so that small responses are sent immediately. Keep-alive finds connections whose
- * peer is dead.
- */
+/** TCP and TLS connections, with TCP_NODELAY for low latency and keep-alive to detect dead peers. */
 export class NodeNetwork implements Network {
   readonly #connectTimeoutMs: number
   readonly #tls: (() => ConnectionOptions) | null
@@ -78,7 +75,7 @@ export class NodeNetwork implements Network {
 
   #connectTls(address: Address, options: ConnectionOptions): Promise<Transport> {
     const { host, port } = address
-    // Certificates contain names of machines. For an IP address there is no name to check.
+    // SNI allows only host names, not IP addresses.
     const name = net.isIP(host) === 0 ? { servername: host } : {}
     // An undefined option would override the server name, and Node's own defaults.
     const defined = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined))
@@ -151,7 +148,7 @@ class NodeListener implements Listener {
   }
 }
 
-/** The code ETLS means that trying again does not help, because the settings of the two sides do not match. */
+/** ETLS marks a TLS configuration mismatch, which is not retriable. */
 function tlsError(address: Address, error: NodeJS.ErrnoException): NetworkError {
   const code = error.code ?? 'EUNKNOWN'
   if (code === 'ECONNRESET') {
@@ -161,7 +158,7 @@ function tlsError(address: Address, error: NodeJS.ErrnoException): NetworkError 
       error,
     )
   }
-  // With TLS 1.2, a server that misses a client certificate only says that the handshake has failed.
+  // In TLS 1.2, a missing client certificate is reported only as a generic handshake failure.
   if (/_ALERT_(HANDSHAKE_FAILURE|BAD_CERTIFICATE)$/.test(code)) {
     const message = `TLS with ${formatAddress(address)}: the other side refuses the connection. It may want a client certificate`
     return new NetworkError(message, NO_CERTIFICATE, error)

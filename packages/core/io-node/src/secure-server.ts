@@ -8,7 +8,7 @@ export interface SecureListening {
   readonly context: () => SecureContextOptions
   /** `ssl.client.auth`. */
   readonly clientCertificate: 'none' | 'requested' | 'required'
-  /** Called if a client could not make a secure connection. */
+  /** Called when a TLS handshake fails. */
   readonly onRefused: (client: string, error: Error) => void
 }
 

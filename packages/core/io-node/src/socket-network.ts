@@ -2,7 +2,7 @@ import type { Socket } from 'node:net'
 import { type Address, formatAddress, type Listener, type Network, NetworkError, type Transport } from '@ottla/base'
 import { NodeTransport } from './transport.ts'
 
-/** Makes the socket to an address and calls `onConnect` when it is connected, for example through a proxy. */
+/** Creates a socket, for example through a proxy, and calls `onConnect` once it is connected. */
 export type SocketFactory = (address: Address, onConnect: () => void) => Socket
 
 /** An outbound-only network that uses the application's socket factory. */

@@ -1,14 +1,14 @@
-/** How the clients in a process find the clock of a cluster that a test has started. */
+/** Lets in-process clients share the clock of a test cluster. */
 import type { Address } from '@ottla/base'
 
 /** The wall clock of one cluster. */
 export interface TestTime {
-  /** How far it is ahead of the real time. */
+  /** The offset from real time. */
   offsetMs: number
   readonly alarms: Set<Alarm>
 }
 
-/** A timer for a time of the wall clock. */
+/** A timer with a wall-clock deadline. */
 export interface Alarm {
   readonly timeMs: number
   /** Call after each change of `offsetMs`. */

@@ -5,7 +5,7 @@ import type { Fetch } from '@ottla/base'
 
 /** A `fetch` for HTTPS with options of `tls.connect`. Node's own `fetch` takes none. */
 export function tlsFetch(options: ConnectionOptions): Fetch {
-  // Loaded late, because most processes never need it.
+  // Loaded lazily, because most processes never need it.
   const https = process.getBuiltinModule('node:https')
   return fetchWith(https, new https.Agent(options))
 }

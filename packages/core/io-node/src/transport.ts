@@ -21,7 +21,7 @@ const MAX_TLS_BATCH_BYTES = 1024 * 1024
  * are copied from the stream.
  */
 export class NodeTransport implements Transport {
-  /** If false, all connections use Node's streams. For tests, and in case of problems with the direct way. */
+  /** Set to false to fall back to Node's streams, in tests or as a workaround. */
   static preferDirect = true
 
   readonly local: Address
@@ -152,7 +152,7 @@ export class NodeTransport implements Transport {
     for (let i = 0; i < batch.length - 1; i++) socket.write(batch[i]!)
     socket.write(batch.at(-1)!, this.#queueBytes === 0 ? this.#onBatch : this.#onPartialBatch)
     if (batch.length > 1) socket.uncork()
-    // Usually the kernel takes all bytes at once. Then there is nothing to wait for.
+    // Most writes complete synchronously.
     if (!this.#encrypted && handleOf(socket)?.writeQueueSize === 0) this.#batchBytes = 0
   }
 

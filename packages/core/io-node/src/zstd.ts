@@ -1,9 +1,6 @@
 import { createRequire } from 'node:module'
 
-/**
- * zstd of the package `@cloudpss/zstd`, for Node before 22.15. Throws where it is not installed or does not fit this
- * machine.
- */
+/** Loads `@cloudpss/zstd`, for Node before 22.15. Throws if it is missing or has no binary for this platform. */
 export function installedZstd(): InstalledZstd {
   // The package's main entry has a top-level await, which `require` refuses.
   return createRequire(import.meta.url)('@cloudpss/zstd/napi') as InstalledZstd

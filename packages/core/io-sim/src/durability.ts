@@ -2,10 +2,7 @@ import { FileContent } from './file-content.ts'
 import { DirNode, FileNode, type NameChange, type TreeNode } from './file-tree.ts'
 import type { SimRandom } from './sim-random.ts'
 
-/**
- * Knows which parts of a simulated file system survive a power loss. It keeps the flushed content of each file and the
- * later writes, the flushed names of each directory, and the later changes of names.
- */
+/** Tracks what survives a power failure: the synced content of each file and directory, and the pending changes. */
 export class Durability {
   readonly #files = new WeakMap<FileNode, FileState>()
   readonly #dirs = new WeakMap<DirNode, Map<string, TreeNode>>()
@@ -13,7 +10,7 @@ export class Durability {
   #sequence = 0
   #version = 0
 
-  /** Grows with every change of names or of flushed bytes. */
+  /** Incremented whenever directory entries or synced bytes change. */
   get version(): number {
     return this.#version
   }
@@ -50,7 +47,7 @@ export class Durability {
     state.pending = state.pending.filter((change) => change.sequence >= mark)
   }
 
-  /** The names of one directory are now on the disk. A rename between two directories is flushed as one change. */
+  /** Syncs a directory's entries. A rename across directories is synced atomically. */
   flushNames(dir: DirNode): void {
     const dirs = new Set([dir])
     const flushed = new Set<NameChange>()
@@ -75,7 +72,7 @@ export class Durability {
     return this.#state(file).durable
   }
 
-  /** The file now has exactly `content`, flushed. For damaged files. */
+  /** Overwrites the durable content, to simulate corruption. */
   replace(file: FileNode, content: FileContent): void {
     this.#version++
     this.#files.set(file, { durable: content.copy(), pending: [] })

@@ -64,7 +64,7 @@ export class MemoryDisk implements Disk {
     return { totalBytes: NOMINAL_BYTES, freeBytes: NOMINAL_BYTES }
   }
 
-  /** The process that used the disk has died, so its locks are free. */
+  /** Simulates the exit of the process that holds the locks. */
   releaseLocks(): void {
     this.#locked.clear()
   }

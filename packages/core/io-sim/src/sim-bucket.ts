@@ -38,7 +38,7 @@ export class SimBucket {
     this.url = url
   }
 
-  /** From now on, this share of the calls has a random fault, and all have a random delay. */
+  /** Injects random faults into the fraction `faultShare` of all calls, and random latency into every call. */
   misbehave(random: Random, faultShare: number, maxLatencyMs: number): void {
     this.fault = () => (random.float() < faultShare ? FAULTS[random.below(FAULTS.length)] : undefined)
     this.latencyMs = () => random.below(maxLatencyMs + 1)
@@ -49,7 +49,7 @@ export class SimBucket {
     this.latencyMs = () => 0
   }
 
-  /** The store of one process. If its clock is killed, its delayed calls never end. */
+  /** Creates the client of one process. Its pending calls never complete if the clock is killed. */
   connect(clock: Clock): ObjectStore {
     return new BucketClient(this, clock)
   }

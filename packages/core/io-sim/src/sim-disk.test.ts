@@ -270,7 +270,7 @@ describe('faults', () => {
     expect((await disk.space('/d')).freeBytes).toBe(10)
   })
 
-  it('a slow disk answers late, a hung disk never answers', async () => {
+  it('a slow disk completes operations late, and a hung disk never does', async () => {
     const clock = new SimClock()
     const disk = new SimDisk({ clock, latency: () => 3 })
     disk.faults.add({ operation: 'sync', delayMs: 10_000 })

@@ -17,9 +17,9 @@ import { SimRandom } from './sim-random.ts'
 import type { Trace } from './trace.ts'
 
 /**
- * A disk that can lose all data that an operating system does not promise to keep. After `kill`, everything written is
- * kept. After `powerCut`, all flushed data is kept; options or chance decide about the rest. This object has the
- * controls for tests, and is also the Disk of the current process. `mount` returns only that Disk.
+ * A simulated disk with crash semantics. `kill` preserves all written data. `powerCut` preserves synced data, and the
+ * options or the seed decide about the rest. The object is both the test's control surface and the Disk of the current
+ * process; `mount` returns only the Disk.
  */
 export class SimDisk implements Disk {
   readonly isAlwaysCaseSensitive = true
@@ -28,7 +28,7 @@ export class SimDisk implements Disk {
   latency: DiskLatency
   /** The size of the disk. A write beyond it stores the bytes that fit and fails with ENOSPC. */
   capacityBytes: number
-  /** Descriptors of the process. Opening one more file fails with EMFILE. */
+  /** The file descriptor limit, beyond which `open` fails with EMFILE. */
   maxOpenFiles: number
   /** If true, `sync` succeeds without flushing anything. */
   lying = false
@@ -75,7 +75,6 @@ export class SimDisk implements Disk {
     this.#mounted.resume()
   }
 
-  /** The machine loses its power. */
   powerCut(options: PowerCutOptions = {}): void {
     this.kill()
     this.trace?.event('disk-power-cut')
@@ -150,7 +149,6 @@ export class SimDisk implements Disk {
     this.recount()
   }
 
-  /** Files that the running process has open. */
   get openFiles(): number {
     return this.#mounted.openFiles
   }

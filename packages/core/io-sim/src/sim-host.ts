@@ -65,7 +65,7 @@ export class SimHost implements Network {
       const timer = this.#network.clock.schedule(this.#network.connectTimeoutMs, () =>
         settle(() => reject(new ConnectFailedError(`connect ${name}:${address.port}: ETIMEDOUT`, 'ETIMEDOUT'))),
       )
-      // One trip for the request to connect, one for the response.
+      // Connecting takes one round trip.
       this.#network.carry(this.name, name, 0, 0, () => {
         const response = this.#network.find(name)?.accept(local, address.port, this) ?? null
         if (response === 'silence') return
@@ -81,8 +81,8 @@ export class SimHost implements Network {
   }
 
   /**
-   * The process dies. Its listeners and connections are closed, and none of their callbacks run. With `silent` the
-   * whole machine is gone: the peers notice nothing until they send.
+   * Kills the process, closing its listeners and connections without callbacks. `silent` simulates a host failure,
+   * which sends no resets.
    */
   kill(options: { readonly silent?: boolean } = {}): void {
     this.#incarnation++
@@ -111,7 +111,7 @@ export class SimHost implements Network {
     }
   }
 
-  /** Runs `work` of the process: now, or when the process continues after a pause. For SimTransport. */
+  /** Runs `work` now, or on resume if the process is paused. Used by SimTransport. */
   run(work: () => void): void {
     if (this.#paused) this.#held.push(work)
     else work()
@@ -121,10 +121,7 @@ export class SimHost implements Network {
     return this.#paused
   }
 
-  /**
-   * The machine is back after a silent kill. It responds with a reset when the peer of an old connection sends
-   * something.
-   */
+  /** Restarts the host after a silent kill. Data on its old connections then triggers a reset. */
   boot(): void {
     this.#reachable = true
   }

@@ -15,8 +15,8 @@ export interface SimNetworkOptions {
 export type LinkRule = (from: string, to: string) => boolean
 
 /**
- * The machines and the connections between them. A connection is a byte stream like TCP: in order and without loss,
- * until it breaks. During a partition the bytes wait, because TCP repeats them. They arrive when the partition heals.
+ * Simulated hosts and their ordered, reliable byte streams. A partition delays bytes until it heals, as TCP
+ * retransmission would.
  */
 export class SimNetwork {
   readonly clock: Clock
@@ -97,7 +97,7 @@ export class SimNetwork {
   }
 
   #isCut(from: string, to: string): boolean {
-    // Bytes that already wait go first, or the stream would lose its order.
+    // Queue behind blocked bytes, to preserve the stream order.
     if (this.#waiting.some((held) => held.from === from && held.to === to)) return true
     for (const cut of this.#cuts) if (cut(from, to)) return true
     return false

@@ -18,7 +18,7 @@ export class SimTransport implements Transport {
   #queue: Uint8Array[] = []
   #queuedBytes = 0
   #blocked = false
-  /** Bytes on the way to the peer, and bytes that it has not read yet. */
+  /** Bytes in transit or unread by the peer. */
   #windowUsed = 0
   #inbox: Buffer[] = []
   #delivering = false
@@ -103,10 +103,7 @@ export class SimTransport implements Transport {
     if (this.#peer !== null) this.#peer.#onReset(error)
   }
 
-  /**
-   * The process of this end is gone and runs no callbacks. With `silent` its machine is gone too, so the peer notices
-   * nothing.
-   */
+  /** Closes without callbacks, because the process has died. With `silent`, the peer receives no reset. */
   abandon(silent: boolean): void {
     if (this.#state === 'closed') return
     this.#state = 'closed'

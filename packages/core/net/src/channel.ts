@@ -29,7 +29,7 @@ export interface ChannelOptions {
   /** Logs the first of consecutive failures, and the recovery. */
   readonly logger?: Logger
   readonly clientId: string | null
-  /** The name of this program for the broker. It has only letters, digits, dots and hyphens. */
+  /** The client software name for ApiVersions: only letters, digits, dots and hyphens. */
   readonly softwareName: string
   readonly softwareVersion: string
   /** The default timeout of `request`, in ms. Default 30 s. */
@@ -51,7 +51,7 @@ export interface ChannelOptions {
   readonly linkFrom?: number
   /** See `PeerConnectionOptions`. */
   readonly onExchange?: (exchange: Exchange) => void
-  /** Called when the peer has not responded a request or an attempt to connect in time. */
+  /** Called when a request or a connection attempt times out. */
   readonly onTimeout?: () => void
   /**
    * Addresses known to speak the Kafka protocol, so that malformed data from them means corruption. Channels may share
@@ -66,10 +66,7 @@ export interface ChannelOptions {
 }
 
 export interface ChannelRequestOptions {
-  /**
-   * The maximum time for the response, in ms. After this time, the connection is closed, because the responses to later
-   * requests would be late, too.
-   */
+  /** A timeout also closes the connection, because later responses are queued behind this one. */
   readonly timeoutMs?: number
   /** When this signal aborts, the call rejects. The broker may still execute the request. */
   readonly signal?: AbortSignal
@@ -82,20 +79,20 @@ export interface ChannelRequestOptions {
   readonly maxVersion?: number
 }
 
-/** The peer does not support any version of the request that this program knows. */
+/** The peer and this client have no version of the request in common. */
 export class UnsupportedRequestError extends Error {
   override readonly name = 'UnsupportedRequestError'
 }
 
 /**
- * Sends requests to one address. It connects for the first request, and again after the connection has failed. It
- * negotiates versions and authenticates. If the broker asks for a pause (KIP-219) or reads too slowly, requests wait.
+ * Sends requests to one address. It connects lazily, reconnects, negotiates versions and authenticates. Requests are
+ * queued during throttling (KIP-219) and backpressure.
  *
- * If it cannot connect, all waiting requests are rejected, because the caller may know another address. A request soon
- * after a failure waits for the next attempt.
+ * A failed connection attempt rejects all queued requests, so that callers can try another address. Requests made
+ * during the reconnect backoff wait for the next attempt.
  *
- * A broker handles one request of a connection at a time. If it answers a request late (a long Fetch or JoinGroup), the
- * next requests on the same connection must wait. So use a separate channel for such requests.
+ * A broker processes one request per connection at a time, so use a separate channel for long-running requests such as
+ * Fetch and JoinGroup.
  */
 export class Channel {
   readonly address: Address
@@ -124,7 +121,7 @@ export class Channel {
     this.#wrongNode = options.isWrongNode === undefined ? null : new WrongNodeDetector(options.isWrongNode)
   }
 
-  /** The number of unanswered and waiting requests. */
+  /** The number of in-flight and queued requests. */
   get load(): number {
     return this.#queue.length + (this.#connection?.inFlight ?? 0)
   }
@@ -134,12 +131,12 @@ export class Channel {
     return this.#connection !== null
   }
 
-  /** True after a failed attempt to connect, until the next attempt. */
+  /** True during the reconnect backoff. */
   get failing(): boolean {
     return this.#failures > 0 && this.#retryAt > this.#options.clock.monotonic()
   }
 
-  /** The number of attempts to connect that have failed since the last one that succeeded. */
+  /** The number of consecutive failed connection attempts. */
   get failures(): number {
     return this.#failures
   }
@@ -203,7 +200,7 @@ export class Channel {
     })
   }
 
-  /** Closes the channel. All requests are rejected, also later ones. */
+  /** Rejects all pending and future requests. */
   close(): void {
     if (this.#closed) return
     this.#closed = true
@@ -281,14 +278,13 @@ export class Channel {
     const version = connection.versionFor(maxVersion === undefined ? type : { key, minVersion, maxVersion })
     if (version === null) {
       const name = type.name.replace(/Request$/, '')
-      // It may be a listener of another kind. Waiting requests may be about to use the connection.
+      // This may be the wrong kind of listener. Disconnect, unless queued requests still need the connection.
       if (this.#queue.length === 0) this.#disconnectIfIdle(connection)
       throw new UnsupportedRequestError(`${this.#name} serves no version of ${name} that this client can use`)
     }
     return [version, typeof body === 'function' ? (body as (version: number) => Q)(version) : body]
   }
 
-  /** Returns true if a request can be sent now. */
   #ready(): boolean {
     const connection = this.#connection
     if (connection === null || this.#busy) return false
@@ -367,7 +363,7 @@ export class Channel {
     this.#pump()
   }
 
-  /** Connects within the time limit. If the connection is established later, it is closed. */
+  /** A connection that is established after the timeout is closed. */
   #connectWithTimeout(): Promise<PeerConnection> {
     const { clock, address, connectTimeoutMs = DEFAULT_CONNECT_TIMEOUT_MS } = this.#options
     return new Promise((resolve, reject) => {

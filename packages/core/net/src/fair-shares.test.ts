@@ -93,7 +93,7 @@ it('the length of a frame that is too large before the authentication closes the
   expect(eve.closed).toBe(true)
 })
 
-it.each([100, 6])('connections that do not authenticate push out only each other (limit %i)', async (limit) => {
+it.each([100, 6])('unauthenticated connections evict only each other (limit %i)', async (limit) => {
   const server = await withLogin(limit)
   const alice = await loggedIn(server, 'alice')
   const eves = await connect(server, 30, () => 'eve')
@@ -102,7 +102,7 @@ it.each([100, 6])('connections that do not authenticate push out only each other
   expect([open([alice, bob]), open(eves)]).toEqual([2, Math.min(9, limit - 2)])
 })
 
-it('a client cannot keep all connections by keeping them busy', async () => {
+it('a client cannot monopolize the connections by keeping them busy', async () => {
   const server = await TestServer.start({}, { maxConnections: 5 })
   server.handler.onRequest = () => {}
   const eves = await connect(server, 5, () => 'eve')
@@ -111,7 +111,7 @@ it('a client cannot keep all connections by keeping them busy', async () => {
   expect([open(await connect(server, 1, () => 'alice')), open(eves)]).toEqual([1, 4])
 })
 
-it('a client cannot keep all connections with one more that has not authenticated', async () => {
+it('a client cannot monopolize the connections by adding an unauthenticated one', async () => {
   const server = await withLogin(5)
   const eves: TestClient[] = []
   for (let n = 0; n < 4; n++) eves.push(await loggedIn(server, 'eve'))

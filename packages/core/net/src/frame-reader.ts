@@ -14,21 +14,18 @@ export class FrameReader {
   readonly #shared: ReadBuffer
   readonly #pool: BufferPool
   readonly #sink: FrameSink
-  /** The buffer of an incomplete frame. It has `#filled` of `#total` bytes, including the length. */
+  /** The buffer of an incomplete frame. `#receivedBytes` and `#frameBytes` include the length prefix. */
   #partialFrame: PooledBuffer | null = null
   #filled = 0
   #total = 0
-  /** Bytes that the sink does not accept yet, from `#heldStart` to `#heldEnd`. */
+  /** Bytes that the sink is not ready for, from `#backlogStart` to `#backlogEnd`. */
   #held: PooledBuffer | null = null
   #heldStart = 0
   #heldEnd = 0
   /** The start of a frame, until the `PEEK_BYTES` that the sink needs for admission have arrived. */
   #peek: Buffer | null = null
   #peeked = 0
-  /**
-   * True if the host reads into `#partialFrame`. The host may get its target long before the read, so this must be
-   * stored.
-   */
+  /** True if the pending read targets `#partialFrame`. The transport may request its target long before it reads. */
   #readsIntoPartial = false
   #stopped = false
 
@@ -43,7 +40,7 @@ export class FrameReader {
     return this.#peeked > 0 || (this.#partialFrame !== null && this.#filled < this.#total)
   }
 
-  /** True if there are bytes that the sink does not accept yet. */
+  /** True if buffered bytes are waiting for the sink. */
   get holds(): boolean {
     return this.#held !== null || (this.#partialFrame !== null && this.#filled === this.#total)
   }
@@ -53,7 +50,7 @@ export class FrameReader {
     return this.#partialFrame === null ? 0 : this.#total
   }
 
-  /** The memory for the bytes that the sink does not have yet. */
+  /** The memory allocated for undelivered bytes. */
   get bufferedBytes(): number {
     return (this.#partialFrame?.bytes.length ?? 0) + (this.#held?.bytes.length ?? 0)
   }
@@ -217,8 +214,8 @@ export interface FrameSink {
   /** Called when the length has arrived. Return false to end the stream. */
   admitLength(length: number, bytes: Buffer, start: number): boolean
   /**
-   * Called when the first 4 bytes of the frame have arrived. Return null to end the stream. Return true to allocate
-   * memory for the declared length at once, up to a limit.
+   * Called when the first 4 bytes of the frame have arrived. Return null to end the stream. Return true to preallocate
+   * the declared length, up to a limit.
    */
   admit(bytes: Buffer, start: number): boolean | null
   /** Called before each complete frame. Return false to stop the stream until `proceed` is called. */

@@ -17,16 +17,16 @@ export interface ConnectionLimits {
   readonly maxUnauthenticated: number
   /** If a client does not read its responses for this time, its connection is closed. */
   readonly drainMs: number
-  /** The maximum number of open requests of a connection, if their API allows more than one (Produce). */
+  /** The maximum number of in-flight requests per connection, for APIs that allow pipelining (Produce). */
   readonly maxPipelinedRequests: number
-  /** The maximum size of the frames of these requests together. */
+  /** The maximum total size of a connection's pipelined requests. */
   readonly maxPipelinedBytes: number
   /**
-   * `queued.max.request.bytes`: if the frames of all connections together have more bytes, the clients with the most
-   * wait (see `RequestMemory`). In Kafka, there is no limit by default.
+   * `queued.max.request.bytes`: the frame memory of all connections, above which the heaviest clients are paused (see
+   * `RequestMemory`). Kafka's default is unlimited.
    */
   readonly maxFrameBytesTotal: number
-  /** If more than this number of bytes waits to be sent, no further request is handled. */
+  /** Request processing pauses while unsent responses exceed this size. */
   readonly maxQueuedResponseBytes: number
 }
 

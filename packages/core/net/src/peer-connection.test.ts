@@ -52,7 +52,7 @@ function answerMetadata(request: RequestFrame<Context>, clusterId: string): void
 const METADATA = MetadataRequestType.create({ topics: [] })
 
 describe('peer connection', () => {
-  it('returns the right response for each of several open requests', async () => {
+  it('matches responses to concurrent requests', async () => {
     const { server, peer } = await connected()
     server.handler.onRequest = (request) => {
       request.allowNext()
@@ -160,7 +160,7 @@ describe('peer connection', () => {
     expect([pool.lentBytes, pool.freeBytes > 200_000]).toEqual([0, true])
   })
 
-  it('rejects all open requests if the connection fails', async () => {
+  it('rejects all in-flight requests if the connection fails', async () => {
     const { server, peer } = await connected()
     server.handler.onRequest = (request) => request.connection.close({ kind: 'refused', detail: 'test' })
     const request = peer.request(MetadataRequestType, MetadataResponseType, 9, METADATA)

@@ -38,7 +38,7 @@ export interface PeerConnectionOptions {
   readonly readBuffer?: ReadBuffer
   /** Shorter payloads are copied, so that a request is one write to the socket. See `Writer`. */
   readonly linkFrom?: number | undefined
-  /** Called after each response, and for each request that timed out. For measurements. */
+  /** An instrumentation hook, called for each response and each timeout. */
   readonly onExchange?: (exchange: Exchange) => void
 }
 
@@ -90,7 +90,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
     return connection
   }
 
-  /** The requested address, with the name of the machine. `transport.remote` has the IP address. */
+  /** The address before DNS resolution. `transport.remote` holds the IP address. */
   get address(): Address {
     return this.#options.address
   }
@@ -99,12 +99,11 @@ export class PeerConnection implements TransportOwner, FrameSink {
     return this.#failure !== null
   }
 
-  /** The number of in-flight requests. */
   get inFlight(): number {
     return this.#waiting.length
   }
 
-  /** False while many bytes wait to be sent because the peer reads too slowly. Requests are still accepted. */
+  /** False under backpressure from a slow peer. Requests are still accepted. */
   get writable(): boolean {
     return this.transport.queuedBytes < MAX_QUEUED_BYTES
   }
@@ -114,7 +113,6 @@ export class PeerConnection implements TransportOwner, FrameSink {
     this.#whenWritable.push(run)
   }
 
-  /** Calls `run` once, when the connection is closed. */
   onceClosed(run: (error: NetworkError | null) => void): void {
     this.#whenClosed.push(run)
   }
@@ -149,8 +147,8 @@ export class PeerConnection implements TransportOwner, FrameSink {
   }
 
   /**
-   * Asks for the supported APIs and remembers them for `versionFor`. A server that does not support this version of the
-   * request answers in version 0 (KIP-511). Then the request is resent in a supported version.
+   * Fetches and caches the peer's API versions for `versionFor`. A peer that does not support this request version
+   * responds with version 0 (KIP-511), and the request is retried in a supported version.
    */
   async apiVersions(softwareName: string, softwareVersion: string): Promise<ApiVersionsResponse> {
     const body = ApiVersionsRequestType.create({
@@ -295,7 +293,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
           try {
             resolve(decode(bytes))
           } catch (error) {
-            // An unreadable response is a mistake of the peer. Any other error is a bug in this code.
+            // A ProtocolError means a malformed response. Any other error is a bug in the decoder.
             reject(error instanceof Error ? error : new ProtocolError(String(error)))
           }
         },
@@ -330,7 +328,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
     })
     this.#nextCorrelationId = (correlationId + 1) | 0
     this.transport.write(writer.chunks())
-    // The next request can use the memory again, unless the kernel still reads from it.
+    // The buffer is reused unless it is oversized or still queued for sending.
     if (this.transport.queuedBytes > 0 || writer.capacity > MAX_KEPT_BYTES) {
       this.#writer = new Writer(undefined, this.#options.linkFrom)
     }
@@ -338,8 +336,8 @@ export class PeerConnection implements TransportOwner, FrameSink {
   }
 
   /**
-   * Sets one timer for the earliest deadline. When it fires, it checks all deadlines again. A response does not cancel
-   * it, because that would cost more for each request than a useless check once in a while.
+   * One timer covers the earliest deadline. Responses do not cancel it, because an occasional spurious wakeup is
+   * cheaper.
    */
   #arm(deadline: number): void {
     if (deadline >= this.#timerAt) return
@@ -393,7 +391,7 @@ function tooLarge(length: number): NetworkError {
 
 const TLS_ALERT = 0x15
 const TLS_HANDSHAKE = 0x16
-/** The text "HTTP". */
+/** The ASCII bytes "HTTP". */
 const HTTP = 0x48545450
 /** The largest request buffer that a connection retains for reuse. */
 const MAX_KEPT_BYTES = 64 * 1024

@@ -12,13 +12,13 @@ export class RequestFrame<C> {
   readonly correlationId: number
   /** Milliseconds on the monotonic clock at which the request was complete. */
   readonly receivedAt: number
-  /** The memory in bytes that the request uses until it is answered. */
+  /** The frame's size in bytes, charged to the connection until the response. */
   readonly size: number
   #bytes: Buffer
   #buffer: PooledBuffer | null
   #borrowed: boolean
   readonly #pool: BufferPool
-  /** The response from `respond`. null if there is none. */
+  /** null until `respond` is called. */
   response: OutgoingResponse | null = null
   nextAllowed = false
 
@@ -46,8 +46,8 @@ export class RequestFrame<C> {
   }
 
   /**
-   * The frame: header and body, without the length. With `borrow` the bytes are valid until the request is answered,
-   * or, if `buffer` is null, until `handle` returns.
+   * The frame: header and body, without the length. With `borrow` the bytes are valid until `respond`, or, if `buffer`
+   * is null, until `handle` returns.
    */
   get bytes(): Buffer {
     return this.#bytes
@@ -72,8 +72,7 @@ export class RequestFrame<C> {
   }
 
   /**
-   * Allows the next request of the connection to start before this one is answered, if the API of the next one also
-   * allows it. Produce calls this when its batches are in the log.
+   * Lets the next pipelined request start before this one completes. Produce calls this once its batches are appended.
    */
   allowNext(): void {
     this.nextAllowed = true
@@ -81,9 +80,8 @@ export class RequestFrame<C> {
   }
 
   /**
-   * Sends the response, a whole frame with length, header and body. null is for a request without a response
-   * (`acks=0`). Do not change the chunks before `onSent` is called. It is called once, when the kernel has them or when
-   * the connection is gone.
+   * Sends a complete response frame, or nothing for null (`acks=0`). The chunks must stay unchanged until `onSent`,
+   * which runs once, when they are written to the socket or the connection closes.
    */
   respond(chunks: readonly Uint8Array[] | null, onSent?: () => void): void {
     assert(this.response === null, 'a request is answered once')

@@ -3,7 +3,7 @@ import type { ConnectionLimits } from './limits.ts'
 import type { CloseReason } from './server-connection.ts'
 
 interface Client {
-  /** null before the authentication, so all such connections together have one share. */
+  /** null before authentication. All unauthenticated connections count as one principal. */
   readonly principal: string | null
   readonly address: string
 }
@@ -63,7 +63,7 @@ export class RequestMemory {
     }
     if (user.expectedBytes > 0 && (remainingBytes(user) === 0 || this.#finishing.has(user))) return 'may-read'
     this.#finishing.delete(user)
-    // Requests of closed connections are in no share.
+    // A hard limit, because requests of closed connections count toward no share.
     if (this.#pool.lentBytes > 4 * room) return 'exhausted'
     return this.#pool.lentBytes > limit && this.#isAboveShare(user) ? 'above-share' : 'may-read'
   }
@@ -104,7 +104,7 @@ export class RequestMemory {
     }
   }
 
-  /** Closes the largest frames of the largest client, until the buffered frames of all have at most `limit` bytes. */
+  /** Closes the heaviest clients' connections, largest first, until at most `limit` bytes are buffered. */
   #closeDownTo(limit: number, mayClose: (user: MemoryUser) => boolean): void {
     const bytesOf = ({ bufferedBytes }: MemoryUser): number => bufferedBytes
     let excess = sum([...this.users], bytesOf) - limit
@@ -121,7 +121,7 @@ export class RequestMemory {
   }
 }
 
-/** Returns the connections of the principal with the largest weight, from its address with the largest weight. */
+/** Returns the connections from the heaviest address of the heaviest principal. */
 export function largestClient<T extends Client>(all: readonly T[], weightOf: (one: T) => number): T[] {
   const largest = (some: readonly T[], keyOf: (one: T) => string | null): T[] => {
     let maximum = { group: [] as T[], weight: 0 }

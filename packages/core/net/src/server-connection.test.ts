@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { answerTo, FETCH, METADATA, PRODUCE, request, TestServer } from './connection.test-support.ts'
 
 describe('order', () => {
-  it('a request after a long poll is answered after it', async () => {
+  it('a response waits for an earlier long poll', async () => {
     const server = await TestServer.start()
     const client = await server.connect()
     server.handler.onRequest = (each) => {
@@ -55,7 +55,7 @@ describe('order', () => {
     expect(client.answers()).toEqual([1, 2, 3])
   })
 
-  it('a request of another API waits until all Produces before it are answered', async () => {
+  it('a request of another API waits for all earlier Produce responses', async () => {
     const server = await TestServer.start()
     const client = await server.connect()
     server.handler.onRequest = (each) => {
@@ -71,7 +71,7 @@ describe('order', () => {
     expect(client.answers()).toEqual([1, 2])
   })
 
-  it('the number and the size of open Produce requests are limited', async () => {
+  it('the number and size of in-flight Produce requests are limited', async () => {
     const byNumber = await TestServer.start({ maxPipelinedRequests: 3 })
     byNumber.handler.onRequest = (each) => each.allowNext()
     const client = await byNumber.connect()
@@ -237,7 +237,7 @@ describe('memory of frames', () => {
     expect(server.pool.lentBytes).toBe(0)
   })
 
-  it('a request releases its memory even if it is answered after its connection was closed', async () => {
+  it('a request releases its memory even if it completes after its connection closed', async () => {
     const server = await TestServer.start()
     const client = await server.connect()
     server.handler.onRequest = (each) => each.own()
@@ -308,7 +308,7 @@ describe('bad input', () => {
     expect(server.lastDetail()).toContain('API key 4')
   })
 
-  it('requests before invalid bytes are answered before the connection closes', async () => {
+  it('requests that precede invalid bytes receive responses before the connection closes', async () => {
     for (const bad of [request(4, 3), length(0), length(-1)]) {
       for (const delayMs of [0, 100]) {
         const server = await TestServer.start()
@@ -331,7 +331,7 @@ describe('bad input', () => {
     }
   })
 
-  it('after a refused request, the requests before it are still answered', async () => {
+  it('requests that precede a rejected request still receive responses', async () => {
     const server = await TestServer.start()
     const client = await server.connect()
     server.handler.onRequest = (each) => {
@@ -459,7 +459,7 @@ describe('bad input', () => {
   })
 })
 
-describe('life of a connection', () => {
+describe('connection lifecycle', () => {
   it('is closed after its idle time, which every request renews', async () => {
     const server = await TestServer.start()
     const client = await server.connect()
@@ -473,7 +473,7 @@ describe('life of a connection', () => {
     expect(server.closes()).toEqual(['idle'])
   })
 
-  it('is not idle while a request is open', async () => {
+  it('is not idle while a request is in flight', async () => {
     const server = await TestServer.start()
     const client = await server.connect()
     server.handler.onRequest = () => {}
@@ -482,7 +482,7 @@ describe('life of a connection', () => {
     expect(client.closed).toBe(false)
   })
 
-  it('tells the handler immediately when a client disconnects during a long poll', async () => {
+  it('notifies the handler immediately when a client disconnects during a long poll', async () => {
     const server = await TestServer.start()
     const client = await server.connect()
     server.handler.onRequest = () => {}
@@ -536,7 +536,7 @@ describe('life of a connection', () => {
     expect(server.clock.pendingTimers).toBe(0)
   })
 
-  it('drain answers open requests, accepts no new ones, and closes', async () => {
+  it('drain completes in-flight requests, accepts no new ones, and closes', async () => {
     const server = await TestServer.start()
     const idle = await server.connect()
     const busy = await server.connect()
@@ -596,7 +596,7 @@ describe('number of connections', () => {
     expect(again.closed).toBe(false)
   })
 
-  it('is counted under the names of Kafka', async () => {
+  it('is reported under Kafka\'s metric names', async () => {
     const server = await TestServer.start()
     const client = await server.connect()
     await server.connect()

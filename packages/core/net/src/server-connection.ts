@@ -18,8 +18,8 @@ export interface ConnectionHandler<C> {
   /** Creates the context of a new connection. */
   open(connection: ServerConnection<C>): C
   /**
-   * The principal of a new connection. null if it must authenticate first: then the handler calls `authenticated`.
-   * Missing if all clients are the same.
+   * The principal of a new connection, or null until the handler calls `authenticated`. If omitted, all clients share
+   * one principal.
    */
   principalOf?(context: C): string | null
   /**
@@ -29,23 +29,18 @@ export interface ConnectionHandler<C> {
   policy(apiKey: number, apiVersion: number, connection: ServerConnection<C>): RequestPolicy | null
   /** Handles a request. It responds with `request.respond`, immediately or later. */
   handle(request: RequestFrame<C>, connection: ServerConnection<C>): void
-  /** The connection has closed. Every open request still needs its call of `respond`. */
+  /** The connection has closed. The handler must still call `respond` on every in-flight request. */
   closed(connection: ServerConnection<C>): void
 }
 
 export interface RequestPolicy {
   /** The largest frame. A longer one closes the connection before it is read. */
   readonly maxBytes: number
-  /**
-   * True if the request can be handled before earlier ones are answered, if they also allow it. Only Produce has this.
-   */
+  /** True if the request may start once its predecessor has called `allowNext`. Only for Produce. */
   readonly pipelined: boolean
-  /**
-   * True if the handler releases the memory of the frame (see RequestFrame). Otherwise it gets a frame that it can keep
-   * forever.
-   */
+  /** True if the frame's memory is only lent to the handler (see RequestFrame). Otherwise the handler may keep it. */
   readonly borrow: boolean
-  /** True if the client is authenticated. Then its frames get memory for their whole length at once, up to a limit. */
+  /** True for authenticated clients, whose frames are preallocated at their declared length, up to a limit. */
   readonly trusted: boolean
   /** For a frame without a request header. Returns the frame that the handler gets. */
   readonly addHeader?: (frame: Buffer) => Buffer
@@ -79,9 +74,8 @@ export interface ConnectionHost<C> {
 }
 
 /**
- * One connection on the server. It sends responses in the order of the requests. Like Kafka, it handles one request at
- * a time. Only Produce can have several open requests, up to the limits. If the connection cannot accept another
- * request, it stops reading, so that the client has to wait.
+ * A server-side connection. Like Kafka, it processes one request at a time and responds in order. Only Produce is
+ * pipelined, within limits. It applies backpressure by pausing reads.
  */
 export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUser {
   readonly id: number
@@ -95,12 +89,12 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
   #principal: string | null
   #requestBytes = 0
   #paused = false
-  /** True while the frame reader is running. It calls `wants` by itself. */
+  /** Guards against re-entering the frame reader. */
   #reading = false
   #closeReason: CloseReason | null = null
-  /** The connection closes when all requests are answered. */
+  /** The connection closes once its in-flight requests complete. */
   #draining = false
-  /** The reason why the connection takes no more requests. Earlier requests are still answered. */
+  /** Set by `closeInOrder` while earlier requests complete. */
   #pendingCloseReason: CloseReason | null = null
   #sent: (() => void)[] = []
   #requestsSeen = 0
@@ -113,7 +107,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
   #mutedUntil = 0
   /** The time that the handlers have taken since the last read. */
   #busyMs = 0
-  /** True if the connection does not read, because the frames of all connections together use too much memory. */
+  /** True while reading is paused because request memory is full. */
   #starved = false
   #timer: Timer | null = null
   #timerAt = Infinity
@@ -130,7 +124,6 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.#principal = host.handler.principalOf === undefined ? '' : host.handler.principalOf(this.context)
   }
 
-  /** Starts to read. Until then, the client has to wait. */
   start(): void {
     if (this.closed) return
     this.#openedAt = this.#host.clock.monotonic()
@@ -185,7 +178,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     return this.#activeAt
   }
 
-  /** True if there is no open request and no incomplete frame. */
+  /** True without in-flight requests and buffered frames. */
   get idle(): boolean {
     return this.#requests.length === 0 && !this.#reader.midFrame && !this.#reader.holds
   }
@@ -197,7 +190,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.transport.destroy()
   }
 
-  /** Sends what has been answered so far, then closes: the last response tells the client why. */
+  /** Flushes the completed responses before closing, so that the client receives the final error. */
   closeAfterSending(reason: CloseReason): void {
     if (this.#closeReason !== null) return
     this.#sendResponses()
@@ -207,10 +200,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.#timer = this.#host.clock.schedule(this.#host.limits.drainMs, () => this.transport.destroy())
   }
 
-  /**
-   * Accepts no more requests, answers the earlier ones, and closes. The earlier requests were valid, and the client
-   * must not think that they are lost.
-   */
+  /** Stops accepting requests, and closes once the earlier, valid requests have received their responses. */
   closeInOrder(reason: CloseReason): void {
     if (this.#closeReason !== null || this.#pendingCloseReason !== null) return
     if (this.#requests.length === 0 && this.transport.queuedBytes === 0) {
@@ -221,21 +211,19 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.#advance()
   }
 
-  /** Accepts no more requests, answers the open ones, and closes. */
+  /** Stops accepting requests, and closes once those in flight have completed. */
   drain(): void {
     this.#draining = true
     this.#advance()
   }
 
-  /**
-   * Accepts no request for this time. The response asks a client above its quota to wait, but not every client does.
-   */
+  /** Suspends request processing, to enforce a throttle time that the client might ignore. */
   mute(durationMs: number): void {
     this.#mutedUntil = Math.max(this.#mutedUntil, this.#host.clock.monotonic() + durationMs)
     this.#arm(this.#mutedUntil)
   }
 
-  /** A request of this connection calls it when it is answered, or when the next request may start. */
+  /** Called by a request on `respond` and `allowNext`. */
   requestChanged(): void {
     if (this.#closeReason !== null) return
     this.#advance()
@@ -375,13 +363,10 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.#pauseOrResume()
   }
 
-  /**
-   * Pauses only if there are bytes that must wait, because a paused connection does not notice that its client has
-   * disconnected.
-   */
+  /** Pauses only when necessary, because a paused socket does not detect a disconnect. */
   #pauseOrResume(): void {
     const { pool, clock, limits } = this.#host
-    // The time that a frame waits for memory is not the client's fault.
+    // Waiting for memory does not count toward the frame timeout.
     if (this.#starved) this.#frameStartedAt = clock.monotonic()
     this.#starved = pool.lentBytes > limits.maxFrameBytesTotal && this.#mustWaitForMemory()
     if (this.closed) return
@@ -491,7 +476,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     if (this.#reader.midFrame) consider(this.#frameStartedAt + limits.frameMs, 'a frame was not completed')
     if (this.#mutedUntil > 0) consider(this.#mutedUntil, 'muted')
     consider(this.#sendBlockedAt + limits.drainMs, 'responses are not read')
-    // A connection with an open request is not idle.
+    // A connection with an in-flight request is not idle.
     return next.at === Infinity ? { at: this.#host.clock.monotonic() + limits.idleMs, detail: '' } : next
   }
 }
@@ -516,5 +501,4 @@ const SMALL_FRAME_BYTES = 64 * 1024
 const MAX_BUSY_MS = 20
 const IDLE = 'idle'
 const DRAINED: CloseReason = { kind: 'shutdown', detail: 'the listener is closing' }
-/** How often to check in ms whether there is memory for frames again. */
 const STARVED_POLL_INTERVAL_MS = 20

@@ -42,7 +42,7 @@ export interface ServerListenerOptions<C> {
   readonly maxConnections: number | (() => number)
   /** `max.connections.per.ip`, which may depend on the address. Further connections are closed immediately. */
   readonly maxConnectionsPerIp: number | ((ip: string) => number)
-  /** Limits how many connections are opened in a second. Without it, there is no limit. */
+  /** Limits the connection creation rate. Default: unlimited. */
   readonly admit?: (ip: string) => Admission
 }
 
@@ -95,7 +95,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
     return listener
   }
 
-  /** The actual address. For port 0, it has the port that the system has chosen. */
+  /** The bound address, with the assigned port if 0 was requested. */
   get address(): Address {
     return this.#listener!.address
   }
@@ -104,17 +104,16 @@ export class ServerListener<C> implements ConnectionHost<C> {
     return this.#connections
   }
 
-  /** The number of connections, with those in their TLS handshake. */
+  /** Includes connections that are still in their TLS handshake. */
   get connectionCount(): number {
     return this.#connections.size + this.#handshakes.size
   }
 
-  /** The number of connections from this address. */
   connectionsFrom(ip: string): number {
     return this.#perIp.get(ip) ?? 0
   }
 
-  /** Accepts no more connections. The open ones stay. */
+  /** Established connections stay open. */
   async stopAccepting(): Promise<void> {
     for (const [transport, timer] of this.#refusedLater) {
       timer.cancel()
@@ -125,10 +124,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
     await this.#listener!.close()
   }
 
-  /**
-   * Accepts no more connections, waits at most `timeoutMs` for the responses of open requests, and closes all
-   * connections. Resolves when all are closed.
-   */
+  /** Stops accepting, waits up to `timeoutMs` for in-flight requests, and resolves once all connections are closed. */
   async drain(timeoutMs: number): Promise<void> {
     await this.stopAccepting()
     // An idle connection closes immediately and leaves the set. JavaScript allows that during the loop.
@@ -197,7 +193,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
     else begin()
   }
 
-  /** Returns the function that starts to read. `deadline` is for the authentication. */
+  /** Returns a function that starts reading. The client must authenticate by `deadline`. */
   #open(transport: Transport, deadline: number): () => void {
     const connection = new ServerConnection(this.#nextId++, transport, this)
     this.#connections.add(connection)

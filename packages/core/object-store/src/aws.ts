@@ -1,4 +1,4 @@
-/** Finds region, endpoint and credentials as the tools of AWS do, and signs requests (Signature Version 4). */
+/** Resolves region, endpoint and credentials like the AWS CLI, and signs requests (Signature Version 4). */
 import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ export interface RequestToSign {
   readonly url: string
   readonly region: string
   readonly service: string
-  /** With `x-amz-content-sha256`. */
+  /** Must include `x-amz-content-sha256`. */
   readonly headers: Readonly<Record<string, string>>
 }
 

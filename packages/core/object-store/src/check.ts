@@ -2,8 +2,8 @@ import { randomUUID } from 'node:crypto'
 import { type ObjectStore, ObjectStoreError } from '@ottla/base'
 
 /**
- * Lists the store. With `write`, it also writes, reads and deletes a small object. Rejects with an `ObjectStoreError`
- * that says what is wrong, and the fix. It is retriable if the server cannot be reached.
+ * Verifies list access and, with `write`, also put, get and delete. Rejects with an actionable `ObjectStoreError`,
+ * which is retriable if the server is unreachable.
  */
 export async function checkObjectStore(
   store: ObjectStore,

@@ -1,6 +1,6 @@
 import { type ByteRange, type ObjectSource, ObjectStoreError } from '@ottla/base'
 
-/** Ends the calls of one store at their deadline, or when the store is closed. */
+/** Aborts a store's calls on timeout or close. */
 export class Deadlines {
   readonly #timeoutMs: number
   readonly #running = new Set<(reason: string) => void>()
@@ -40,7 +40,7 @@ export class Deadlines {
 
 export const sizeOf = (body: Buffer | ObjectSource): number => ('read' in body ? body.size : body.length)
 
-/** An error of the source is no fault of the store, so it is not retriable. */
+/** A failure to read the source is not a store failure, so it is not retriable. */
 export async function readRange(body: Buffer | ObjectSource, range: ByteRange): Promise<Buffer> {
   if (!('read' in body)) return body.subarray(range.position, range.position + range.length)
   if (range.length === 0) return Buffer.alloc(0)

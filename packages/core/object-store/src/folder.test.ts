@@ -35,7 +35,7 @@ it('hides temporary files, and removes old ones and empty folders', async () => 
   expect([readdirSync(folder), readdirSync(uploads)]).toEqual([['.ottla-uploads'], ['running']])
 })
 
-it('ends a call at its deadline', async () => {
+it('aborts a call at its deadline', async () => {
   const store = await openObjectStore(newFolder(), { timeoutMs: 50 })
   const put = store.put('a', { size: 1, read: () => new Promise(() => {}) })
   await expect(put).rejects.toMatchObject({ code: 'unavailable' })

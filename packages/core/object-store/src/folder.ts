@@ -14,7 +14,7 @@ import {
 import { Deadlines, readRange, sizeOf } from './deadlines.ts'
 import { type Limits, MAX_GET_BYTES } from './options.ts'
 
-/** The folder for files that are being written. No key can name it. */
+/** The staging directory for uploads. Keys inside it are rejected. */
 const TEMPORARY = '.ottla-uploads'
 const ABANDONED_MS = 24 * 3_600_000
 /** A deletion can remove an empty folder just before a file moves into it. */
@@ -83,7 +83,7 @@ export class FolderStore implements ObjectStore {
       } while (position < size)
       await step(() => this.#publish(temporary, path, key, options))
     } finally {
-      // A disk that hangs must not hold the caller.
+      // Not awaited, so that a hung disk cannot block the caller.
       void rm(temporary, { force: true }).catch(() => {})
     }
   }
@@ -143,7 +143,7 @@ export class FolderStore implements ObjectStore {
     const entries = await this.#call('list', folder, () =>
       readdir(join(this.#root, folder), { withFileTypes: true }).catch(unless(folder === '' ? ['ENOENT'] : ABSENT)),
     )
-    // With its slash, a folder sorts as its keys do.
+    // The trailing slash makes a directory sort like the keys inside it.
     const keys = (entries ?? [])
       .map((entry) => `${folder}${entry.name}${entry.isDirectory() ? '/' : ''}`)
       .filter((key) => key.startsWith(prefix) && key !== `${TEMPORARY}/`)
@@ -159,7 +159,7 @@ export class FolderStore implements ObjectStore {
     }
   }
 
-  /** Creates the folder, and removes what killed processes have left. */
+  /** Creates the staging directory, and removes abandoned uploads on first use. */
   async #prepare(): Promise<void> {
     const folder = join(this.#root, TEMPORARY)
     const first = await mkdir(folder, { recursive: true })

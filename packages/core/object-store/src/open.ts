@@ -43,7 +43,7 @@ function pathOf(url: string): string {
   return resolve(fileURLToPath(url))
 }
 
-/** The prefix is taken as it is written, as AWS's tools do. No message repeats the URL, which may have a secret. */
+/** The prefix is not URL-decoded, as in the AWS CLI. Errors never quote the URL, which may contain a secret. */
 function readS3Url(url: string, given: ObjectStoreOptions): [bucket: string, prefix: string, ObjectStoreOptions] {
   const [, bucket = '', path = '', query] = /^s3:\/\/([^/?]*)\/?([^?]*)(?:\?(.*))?$/is.exec(url)!
   if (/[:@]/.test(bucket)) {

@@ -25,5 +25,5 @@ export interface Limits {
   readonly timeoutMs: number
 }
 
-/** `get` refuses more, because the result is in memory. */
+/** The size limit of `get`, which buffers its result in memory. */
 export const MAX_GET_BYTES: number = 2 ** 31 - 1

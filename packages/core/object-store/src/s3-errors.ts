@@ -50,7 +50,7 @@ export function errorOf(what: string, response: S3Response, region: string): Obj
     .replace(/\.? ?$/, '')
   const failure = (kind: ObjectStoreFailure, fix?: string): ObjectStoreError =>
     new ObjectStoreError(kind, `${what} failed: ${reason}${fix === undefined ? '' : `. ${fix}`}`, { serviceCode: code })
-  // A 404 without this code comes from a wrong bucket or a proxy. It must not pass for an object that is gone.
+  // A 404 without this code indicates a wrong bucket or a proxy, not a missing object.
   if (code === 'NoSuchKey') return failure('missing', 'The object does not exist')
   if (status === 416) return failure('short', 'The object ends before the end of the range')
   if (status === 412) return failure('exists', 'The object exists already')

@@ -12,12 +12,12 @@ export interface S3Request {
   /** The prefix of error messages. */
   readonly what: string
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE'
-  /** With the prefix of the store. Empty for the bucket. */
+  /** Includes the store's prefix. Empty for bucket-level requests. */
   readonly key: string
   readonly query?: Readonly<Record<string, string>>
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: Buffer
-  /** The limit for a successful response, if it is an object. */
+  /** The size limit of a successful response. Default: the limit for XML. */
   readonly maxBytes?: number
 }
 
@@ -110,7 +110,7 @@ export class S3Requests {
       const message = `${what} failed: ${url.host} cannot be reached: ${reason}. Check the endpoint and the network`
       return new ObjectStoreError('unavailable', message, { cause })
     }
-    // The end of a multipart upload can fail after the status has been sent.
+    // CompleteMultipartUpload can report an error in a 200 response.
     const failsLate = method === 'POST' && response.body.includes('<Error>')
     if (response.status < 300 && !failsLate) return response
     if (this.#options.region === undefined) this.#region = otherRegionOf(response, region) ?? this.#region

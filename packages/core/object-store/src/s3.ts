@@ -20,7 +20,7 @@ type Target = Pick<S3Request, 'what' | 'key'>
 
 export class S3Store implements ObjectStore {
   readonly url: string
-  /** Empty, or with `/` at its end. */
+  /** Empty, or ends with `/`. */
   readonly #prefix: string
   readonly #requests: S3Requests
   readonly #partSizeBytes: number
@@ -136,7 +136,7 @@ export class S3Store implements ObjectStore {
       }
     }
     try {
-      // All parts end before the abort. Otherwise a late one could stay in the bucket.
+      // Wait for all parts before aborting, or a late part could be orphaned.
       await Promise.all(
         Array.from({ length: PARALLEL_PARTS }, () => sendParts().catch((error) => failures.push(error))),
       )

@@ -31,5 +31,5 @@ export const AclOperation = {
 } as const
 export const PermissionType = { UNKNOWN: 0, ANY: 1, DENY: 2, ALLOW: 3 } as const
 
-/** Stands for all resources, hosts or users. */
+/** Matches all resources, hosts or users. */
 export const WILDCARD = '*'

@@ -48,7 +48,7 @@ interface OfType<T> {
 
 const MAX_CLIENT_HOSTS = 10_000
 
-/** Finds the ACLs of a resource. Every request needs them, so they are sorted once for each change of the ACLs. */
+/** Indexes ACLs by resource for per-request lookups. Rebuilt whenever the ACLs change. */
 export class AclIndex<T extends AclBinding> {
   readonly #types = new Map<number, OfType<T>>()
   /** The hosts of the ACLs. null for one that is neither an address nor a network. */
@@ -79,7 +79,7 @@ export class AclIndex<T extends AclBinding> {
     return direct ?? implied ?? 'no rule'
   }
 
-  /** Returns the ACLs whose pattern fits the name. */
+  /** Returns the ACLs whose pattern matches the name. */
   of(resourceType: number, name: string): T[] {
     const type = this.#types.get(resourceType)
     if (type === undefined) return []

@@ -19,7 +19,7 @@ export interface ApiInfo {
    * announced from version 0, but versions 0-2 are rejected.
    */
   readonly broker: VersionRange | null
-  /** The same if unstable versions are enabled. */
+  /** Like `broker`, with unstable versions enabled. */
   readonly brokerUnstable: VersionRange | null
   /** The versions that ApiVersions announces on a controller's listener. */
   readonly controller: VersionRange | null

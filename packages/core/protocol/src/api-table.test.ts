@@ -54,7 +54,7 @@ describe('the table of APIs', () => {
 })
 
 describe('errors', () => {
-  it('have a name, a string and the reaction of clients', () => {
+  it('have a name, a description and a retry behavior', () => {
     expect(errorInfo(ErrorCode.NOT_LEADER_OR_FOLLOWER)).toMatchObject({ code: 6, retriable: true, refresh: 'metadata' })
     expect(errorInfo(ErrorCode.NONE)).toMatchObject({ name: 'NONE', retriable: false, refresh: 'none' })
     expect(errorInfo(9999).name).toBe('UNKNOWN_SERVER_ERROR')

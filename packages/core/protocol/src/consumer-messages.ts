@@ -8,7 +8,7 @@ import { Reader } from './bytes/reader.ts'
 import { Writer } from './bytes/writer.ts'
 import type { MessageType } from './message-type.ts'
 
-/** Versions that this release does not know become the newest known one. */
+/** `version` is capped at the highest supported version. */
 export function encodeConsumerMessage<T>(type: MessageType<T>, message: T, version: number): Buffer {
   const writer = new Writer(128)
   const known = Math.min(version, type.maxVersion)

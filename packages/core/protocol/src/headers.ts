@@ -41,8 +41,8 @@ export function peekRequest(reader: Reader): RequestPrelude {
 }
 
 /**
- * Reads the header and leaves the reader at the start of the body. The key and version in the header decide its format.
- * An unknown key or version is read in the old format, except for a version above the API's first flexible one.
+ * Reads the header, whose format depends on the API key and version, and leaves the reader at the body. Unknown keys
+ * use the non-flexible format.
  */
 export function readRequestHeader(reader: Reader): RequestHeader {
   const { apiKey, apiVersion } = peekRequest(reader)

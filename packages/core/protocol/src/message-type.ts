@@ -29,7 +29,6 @@ export interface RequestType<Q, R> extends MessageType<Q> {
   readonly response: MessageType<R>
 }
 
-/** Any message type. */
 export type AnyMessageType = MessageType<object>
 
 /** Ignores extra bytes after the message, like Kafka. Throws ProtocolError. */
@@ -46,7 +45,6 @@ export function encodeMessage<T>(type: MessageType<T>, message: T, version: numb
   return writer.toBuffer()
 }
 
-/** Any type with a range of versions. */
 export type Versioned = Pick<AnyMessageType, 'name' | 'minVersion' | 'maxVersion'>
 
 export function isVersionOf(type: Versioned, version: number): boolean {

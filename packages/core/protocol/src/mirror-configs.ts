@@ -34,7 +34,7 @@ export interface MirrorLink {
   readonly groups?: string
   readonly schemas: boolean
   readonly acls: boolean
-  /** The limit for all brokers together. */
+  /** The cluster-wide rate limit. */
   readonly bytesPerSecond?: number
 }
 
@@ -49,7 +49,7 @@ export interface MirrorTopicState {
   readonly sourceTopicId: string
   /** After a failback, the former source is truncated to these offsets before mirroring starts. */
   readonly truncateTo?: readonly number[]
-  /** The mirror has stopped. The records below these offsets are the source's. */
+  /** Set once the mirror has stopped. Records below these offsets came from the source. */
   readonly stoppedAt?: readonly number[]
   /** The transactions that were open at the stop, counted in each partition. */
   readonly abortedTransactions?: number
@@ -60,8 +60,8 @@ export interface MirrorTopicState {
 }
 
 /**
- * A tagged field of a Produce request. It asks to append batches of a backup with their offsets. Its data is the offset
- * that the log must have reached, as int64, and then the `linkId` of the topic's `MirrorTopicState`.
+ * A Produce tagged field for appending backup batches at their original offsets. Its data is the offset that the log
+ * must have reached (int64), followed by the `linkId` of the topic's `MirrorTopicState`.
  */
 export const RESTORE_TAG = 20_308
 

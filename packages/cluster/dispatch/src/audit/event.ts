@@ -1,6 +1,6 @@
 import { ANONYMOUS } from '../authentication.ts'
 
-/** One event of the audit log, as it is in the audit topic. */
+/** An audit event, as stored in the audit topic. */
 export interface AuditEvent {
   /** Unix time in milliseconds. */
   readonly time: number

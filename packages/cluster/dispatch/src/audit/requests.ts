@@ -15,7 +15,7 @@ export interface AuditedRequest {
   readonly apiKey: number
   readonly api: string
   readonly request: object
-  /** null if the client gets none. */
+  /** null if no response is sent. */
   readonly response: object | null
   readonly principal: string
   readonly host: string

@@ -1,6 +1,6 @@
 /** One SASL authentication exchange. Each client message gets a response. */
 export interface SaslExchange {
-  /** The name of the user, if this message has a password or its proof. Missing or null if it has none. */
+  /** The claimed user name, if the message carries a password or a proof. Otherwise null. */
   claimedUser?(message: Buffer): string | null
   /** Rejects with SaslError if authentication fails. */
   evaluate(message: Buffer): Promise<SaslResponse>

@@ -1,7 +1,7 @@
 import type { Cryptography } from '@ottla/base'
 import { isSameSecret, SaslError, type SaslMechanism } from './mechanism.ts'
 
-/** PLAIN (RFC 4616): the client sends its password. `passwords` has the passwords by user. */
+/** PLAIN (RFC 4616): the client sends its password. `passwords` is keyed by user name. */
 export function plainMechanism(cryptography: Cryptography, passwords: ReadonlyMap<string, string>): SaslMechanism {
   const hash = (text: string): Buffer => cryptography.hash('sha256', Buffer.from(text))
   return () => ({

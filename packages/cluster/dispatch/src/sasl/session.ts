@@ -72,12 +72,12 @@ export class SaslSession {
     return apiKey === ApiKey.SaslHandshake || this.#server.clock.monotonic() < this.#expiresAtMs
   }
 
-  /** True if the client may log in now. With limited sessions it may do so again (KIP-368). */
+  /** True before the first authentication, and when an expiring session may reauthenticate (KIP-368). */
   get mayBegin(): boolean {
     return this.#user === null || this.#server.clock.monotonic() >= this.#renewableAtMs
   }
 
-  /** Starts a login. Returns false if this listener does not have the mechanism. */
+  /** Starts an exchange. Returns false if the mechanism is not enabled on this listener. */
   begin(mechanism: string): boolean {
     const start = this.#server.mechanisms.get(mechanism)
     if (start === undefined) return false

@@ -1,4 +1,3 @@
-/** Creates the batch for Raft's own records. */
 import {
   BatchBuilder,
   ControlRecordType,

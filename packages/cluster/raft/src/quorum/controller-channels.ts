@@ -29,10 +29,7 @@ export interface ControllerChannelsOptions {
 
 export class ControllerChannels {
   readonly #options: ControllerChannelsOptions
-  /**
-   * By node id and address. A Fetch may wait for a long time, and Kafka handles one request of a connection at a time.
-   * So requests of different kinds need their own connections.
-   */
+  /** Keyed by node id and address. */
   readonly #channels = new Map<string, Channel>()
 
   constructor(options: ControllerChannelsOptions) {
@@ -102,7 +99,7 @@ export class ControllerChannels {
       address: { host, port },
       clientId: `raft-client-${nodeId}`,
       isWrongNode: () => true,
-      // The machine decides when to try again.
+      // The state machine schedules retries, so the backoff stays constant.
       reconnectBackoffMs: retryBackoffMs,
       reconnectBackoffMaxMs: retryBackoffMs,
     })

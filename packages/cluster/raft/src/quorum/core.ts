@@ -142,7 +142,7 @@ export class Core {
     this.#messages.push({ type: 'probeLeader', leader })
   }
 
-  /** Adds work for the driver that changes the log. The caller must update `log` in the same way. */
+  /** Queues a log mutation for the driver. The caller must apply the same change to `log`. */
   queueLogWork(work: QuorumWork): void {
     this.#logWork.push(work)
   }
@@ -168,7 +168,7 @@ export class Core {
     this.#notifications.push({ type: 'log', level, message })
   }
 
-  /** The work of the step, in the order in which the driver must do it. */
+  /** Drains the effects of this step, in execution order. */
   takeWork(): QuorumWork[] {
     const work = [...this.#endedTerm(), ...this.#electionToStore(), ...this.#logWork, ...this.#messages]
     if (this.committed > this.#reportedCommit) {
@@ -190,7 +190,7 @@ export class Core {
   }
 
   /**
-   * A term begins only when a record of its epoch is committed. Only then the leader knows everything that earlier
+   * A term begins once a record of its epoch is committed. Only then does the leader know everything that earlier
    * leaders committed.
    */
   #begunTerm(): QuorumWork[] {

@@ -11,7 +11,7 @@ import type { Prospective } from './roles.ts'
 import { becomeCandidate, becomeFollower, becomeLeader, becomeUnattached, isVoterKeyMine } from './transitions.ts'
 import { isSameVoter } from './voter-set.ts'
 
-/** Longer than an election takes if its candidate wins. */
+/** Long enough for another candidate to win its election. */
 const OTHER_ELECTION_MS = 200
 
 export function onVote(core: Core, { id, version, listenerName, body }: RequestOf<'Vote'>): void {
@@ -37,16 +37,13 @@ export function onVote(core: Core, { id, version, listenerName, body }: RequestO
   respond(ErrorCode.NONE, granted)
 }
 
-/**
- * A follower refuses while its leader is alive. So a node that was disconnected and comes back cannot disturb the
- * others.
- */
+/** A follower rejects pre-votes while its leader is alive, so that a rejoining node cannot disrupt the quorum. */
 function mayGrantPreVote({ role }: Core): boolean {
   if (role.name === 'Leader') return false
   return role.name !== 'Follower' || !role.hasFetched || role.suspectsLeader
 }
 
-/** If two followers of a dead leader became candidates, both could lose. So this one lets the other try first. */
+/** Yields to the other candidate, to avoid a split vote. */
 function postponeEarlyElection({ role, nowMs }: Core): void {
   if (role.name === 'Follower' && role.earlyAtMs !== null) {
     role.earlyAtMs = Math.max(role.earlyAtMs, nowMs + OTHER_ELECTION_MS)
@@ -125,13 +122,13 @@ export function onEndQuorumEpoch(core: Core, request: RequestOf<'EndQuorumEpoch'
         : ended.preferredSuccessors.map((successor) => ({ id: successor, directoryId: ZERO_UUID }))
     const position = candidates.findIndex((one) => isSameVoter(one, core.self))
     core.role.fetchAtMs = core.nowMs + successorBackoffMs(core, position, candidates.length)
-    // Vote at once for successors that come before this node in the list.
+    // Grant pre-votes to higher-ranked successors without waiting for the fetch timeout.
     core.role.suspectsLeader = true
   }
   respond(ErrorCode.NONE)
 }
 
-/** The first successor becomes a candidate at once. Each of the others waits twice as long as the one before. */
+/** The preferred successor starts an election immediately. The backoff doubles with each further rank. */
 function successorBackoffMs({ options }: Core, position: number, count: number): number {
   const longestMs = options.timeouts.electionBackoffMaxMs
   if (position === 0) return 0

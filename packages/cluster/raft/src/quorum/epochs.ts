@@ -15,10 +15,7 @@ export interface ReportedLeader {
   readonly endpoint: { readonly host: string; readonly port: number } | null
 }
 
-/**
- * done: the response needs no more work. failed: ask this node again later. open: continue with the rest of the
- * response.
- */
+/** `done`: fully handled. `failed`: retry after a backoff. `open`: the caller handles the rest of the response. */
 export type Handled = 'done' | 'failed' | 'open'
 
 /** Checks a request that only voters of this or a later epoch may send. NONE means that it is valid. */
@@ -36,8 +33,8 @@ export function leaderRequestError(core: Core, epoch: number): number {
 }
 
 /**
- * Follows the leader in a message if it is new. Returns false if it contradicts what this node knows. Then the message
- * must be refused.
+ * Adopts a newly reported leader. Returns false on a conflict with the known leader, and the message must then be
+ * rejected.
  */
 export function learnLeader(core: Core, epoch: number, namedId: number, named: readonly ControllerEndpoint[]): boolean {
   // Other nodes may not know yet that this node resigned, or lost its disk.

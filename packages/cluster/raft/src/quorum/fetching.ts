@@ -57,7 +57,7 @@ export function onFetch(core: Core, { id, version, listenerName, body }: Request
   else core.role.delayedFetches.push(waiting)
 }
 
-/** By asking for the next records, a replica confirms that it has flushed all earlier ones. */
+/** A fetch offset acknowledges that the replica has flushed all earlier records. */
 function updateReplicaState(core: Core, leader: Leadership, { replica, fetchOffset }: DelayedFetch): void {
   leader.fetched(replica, fetchOffset, core.log.endOffset, core.nowMs)
   leader.heardFrom(replica, core.nowMs, checkQuorumTimeoutMs(core.options))
@@ -74,7 +74,7 @@ export function advanceHighWatermark(core: Core, leader: Leadership): void {
   if (pending !== null && pending.offset !== null && pending.offset < leader.highWatermark) {
     endChange(core, leader, ErrorCode.NONE, null)
   }
-  // The log decides, because a removal can be committed after its request has timed out.
+  // Check the log, not the pending request: a removal can commit after its request has timed out.
   const { voters, votersOffset } = core.log
   if (votersOffset !== null && votersOffset < leader.highWatermark && !isVoter(voters, core.self)) {
     leader.resignReason = 'it is no longer a voter'
@@ -195,7 +195,6 @@ function append(core: Core, bytes: Buffer): boolean {
   return true
 }
 
-/** Records that the leader is alive. */
 export function heardFromLeader(core: Core, role: Follower): void {
   role.fetchAtMs = core.nowMs + core.randomFetchTimeoutMs()
   role.hasFetched = true

@@ -57,7 +57,7 @@ export async function compareHistory(
   return verdict(isSamePlace && batchCrc(batch, 0) === witness.crc)
 }
 
-/** The first metadata batch of the latest epoch that has any. null if the log has none. */
+/** The first metadata batch of the latest epoch that contains metadata, or null. */
 async function witnessOf(log: StoredLog): Promise<Witness | null> {
   for (const { epoch, startOffset: epochStart } of log.epochs.toReversed()) {
     if (epochStart >= log.flushedOffset) continue

@@ -110,7 +110,7 @@ export interface QuorumOptions {
   readonly isController: boolean
   /** `controller.quorum.auto.join.enable`: if this controller is an observer, it adds itself to the voters. */
   readonly autoJoin: boolean
-  /** The node's own controller listeners. The controllers use the first one between each other. */
+  /** This node's controller listeners. The first is used for traffic between controllers. */
   readonly endpoints: readonly ControllerEndpoint[]
   /** The listener of other controllers to which this node connects. */
   readonly listenerName: string
@@ -118,7 +118,7 @@ export interface QuorumOptions {
    * The voters from `controller.quorum.voters`. They are only used while the log and its snapshots contain no voters.
    */
   readonly staticVoters: VoterSet
-  /** `controller.quorum.bootstrap.servers`, or the static voters. The node asks them for the leader. */
+  /** `controller.quorum.bootstrap.servers`, or the static voters. Used for leader discovery. */
   readonly bootstrapServers: readonly { readonly host: string; readonly port: number }[]
   readonly timeouts: QuorumTimeouts
   readonly random: Random
@@ -229,9 +229,9 @@ export type RecordsToRead =
   | { readonly from: 'log'; readonly offset: number; readonly endOffset: number; readonly maxBytes: number }
   | { readonly from: 'snapshot'; readonly id: SnapshotId; readonly position: number; readonly maxBytes: number }
 
-/** One piece of work for the driver. The driver must do the work in the order of the array. */
+/** An effect for the driver to execute, in the order returned. */
 export type QuorumWork =
-  /** This node is no longer the leader. From now on, nobody may append records or read from its controller. */
+  /** Leadership is lost. The controller must stop appending and serving reads. */
   | { readonly type: 'endTerm'; readonly epoch: number }
   /** Write `quorum-state` and flush it, before any other work begins. */
   | { readonly type: 'storeElection'; readonly election: ElectionState }
@@ -246,10 +246,10 @@ export type QuorumWork =
       readonly epoch: number
       readonly records: readonly ControlRecord[]
     }
-  /** Write a part of a snapshot that comes from the leader. With position 0, the file begins again. */
+  /** Write a snapshot chunk from the leader. Position 0 restarts the file. */
   | { readonly type: 'writeSnapshot'; readonly id: SnapshotId; readonly position: number; readonly bytes: Buffer }
   /**
-   * The snapshot is complete. Flush the file, rename it, and let the log begin after it. Then report
+   * The snapshot is complete. Flush the file, rename it, and restart the log at its end offset. Then report
    * `snapshotInstalled` in the next step.
    */
   | { readonly type: 'installSnapshot'; readonly id: SnapshotId }
@@ -262,7 +262,7 @@ export type QuorumWork =
   | { readonly type: 'send'; readonly id: number; readonly to: Peer; readonly request: RaftRequest }
   /** Open a new connection to the leader's port, and report the result as `leaderProbed`. */
   | { readonly type: 'probeLeader'; readonly leader: Peer }
-  /** All records below `offset` are committed. The offset never becomes smaller. */
+  /** All records below `offset` are committed. The offset never decreases. */
   | { readonly type: 'commit'; readonly offset: number }
   /** The leader that this node knows, or -1. Returned when the leader or the epoch changes. */
   | { readonly type: 'leader'; readonly leaderId: number; readonly epoch: number }
@@ -272,13 +272,13 @@ export type QuorumWork =
    */
   | { readonly type: 'beginTerm'; readonly epoch: number; readonly startOffset: number }
   | { readonly type: 'kraftVersionResponse'; readonly errorMessage: string | null }
-  /** A line for the log of the node. */
+  /** A message for the server log. */
   | { readonly type: 'log'; readonly level: 'info' | 'warn' | 'error'; readonly message: string }
-  /** A log that was set aside has all committed records again, so the node votes from now on. Store this. */
+  /** Persist that a log that was set aside has caught up, so the node may vote again. */
   | { readonly type: 'caughtUp' }
-  /** The quorum has another history than this node. Stop the node, and change nothing. */
+  /** The quorum's log has diverged from this node's committed records. Stop without changing anything. */
   | { readonly type: 'diverged'; readonly reason: string }
-  /** The process may end. */
+  /** Graceful shutdown is complete. */
   | { readonly type: 'stopped' }
 
 /** The leader's view of a replica. Times are monotonic, in ms, and -Infinity means never. */
@@ -305,9 +305,9 @@ export interface QuorumDescription {
   readonly observerStates: readonly ReplicaDescription[]
 }
 
-/** Sees what the quorum does on one node. For simulators, which check the rules of KRaft with it. */
+/** Observes the quorum on one node, so that simulators can check the KRaft invariants. */
 export interface QuorumWatcher {
-  /** Called before a piece of work is done, when everything before it is done. `input` caused the step. */
+  /** Called before each effect, once all earlier effects have completed. `input` triggered the step. */
   performing(work: QuorumWork, input: QuorumInput, now: QuorumDescription): void
   /** Called after all work of a step. */
   stepped(work: readonly QuorumWork[], now: QuorumDescription): void

@@ -1,7 +1,6 @@
 /**
- * The rules that must always hold in a quorum. Simulators call this class after every step of every node. The names R1
- * to R13 are in the table `RULES`; a failure names its rule. It works for the bare machines of this package's tests and
- * for whole nodes.
+ * The safety invariants of a quorum, R1 to R13 in `RULES`. Simulators check them after every step, on bare state
+ * machines and on whole nodes.
  */
 import { AssertionError } from '@ottla/base'
 import type {
@@ -196,10 +195,7 @@ export class Invariants {
     }
   }
 
-  /**
-   * A node may begin an epoch only after a majority has told it that it could win. So a node that was cut off does not
-   * disturb the leader.
-   */
+  /** A node may raise the epoch only with a majority of pre-votes, so a partitioned node cannot disrupt the leader. */
   #checkPreVotes(key: ReplicaKey, message: RaftRequest | RaftResponse, request: RaftRequest, voters: number): void {
     if (request.api !== 'Vote') return
     const { preVote, replicaEpoch } = request.body.topics[0]!.partitions[0]!

@@ -44,7 +44,7 @@ test('three nodes elect a leader and copy its records, and elect another one whe
   expect(nodes.leader!.id).toBe(second.id)
 })
 
-test('when a leader stops, another node becomes the leader at once', async () => {
+test('a successor is elected immediately when the leader shuts down', async () => {
   const nodes = await threeNodes(2)
   await nodes.elect()
   const first = nodes.leader!
@@ -102,7 +102,7 @@ test('a node that was down for too long gets a snapshot', async () => {
   expect(caughtUp.voters.voters!.voters.map(({ voterId }) => voterId)).toEqual(VOTERS)
 })
 
-test('a single node becomes the leader at once, and each start begins a new epoch', async () => {
+test('a single node becomes the leader immediately, and each restart begins a new epoch', async () => {
   const nodes = new KRaftNodes(7, [1])
   await nodes.format(1)
   for (const epoch of [1, 2]) {
@@ -113,7 +113,7 @@ test('a single node becomes the leader at once, and each start begins a new epoc
   }
 })
 
-test('a broker whose disk was full has all records when there is room again', async () => {
+test('a broker with a full disk catches up once space is freed', async () => {
   const [controller, broker] = [1, 2]
   const nodes = new KRaftNodes(8, [controller])
   for (const id of [controller, broker]) {

@@ -47,18 +47,18 @@ const DEFAULT_TIMEOUTS: QuorumTimeouts = {
   requestTimeoutMs: 2000,
   retryBackoffMs: 20,
 }
-/** A leader that stops waits at most this long for its successor. */
+/** The maximum time that a stopping leader waits for a successor. */
 const SHUTDOWN_TIMEOUT_MS = 5000
-/** The same line is not logged again before this time has passed. */
+/** The minimum interval between identical log messages. */
 const LOG_REPEAT_INTERVAL_MS = 10_000
-/** A follower whose disk is full asks for the same records again after this time. */
+/** The retry backoff for writes to a full disk. */
 const FULL_DISK_RETRY_MS = 1000
 
 export interface KRaftQuorumOptions extends Omit<QuorumOptions, 'timeouts' | 'random'> {
   readonly log: StoredLog
   readonly world: LogWorld & { readonly network: Network; readonly authenticate?: Authenticate | undefined }
   readonly timeouts?: Partial<QuorumTimeouts>
-  /** The disk failed, or the quorum has another history. The process must stop. Called once. */
+  /** The disk failed, or the log has diverged from the quorum's. The process must stop. Called once. */
   readonly onFailure?: (error: Error) => void
   readonly watcher?: QuorumWatcher | undefined
 }
@@ -155,10 +155,7 @@ export class KRaftQuorum implements Quorum {
     return new Map(known)
   }
 
-  /**
-   * Resolves to true if so many voters have ended that the others cannot elect a leader. Their ports refuse
-   * connections.
-   */
+  /** Resolves to true if the voters whose ports refuse connections leave the quorum without a majority. */
   async isLost(): Promise<boolean> {
     const { voters } = this.#machine.describe()
     const others = [...this.controllers].filter(([id]) => id !== this.#options.nodeId)
@@ -271,7 +268,7 @@ export class KRaftQuorum implements Quorum {
     this.#pump.pump()
   }
 
-  /** Does one step with all its work. Other inputs wait. */
+  /** Processes the next input and all its effects, while later inputs stay queued. */
   async #next(): Promise<boolean> {
     const input = this.#inputs.shift()
     if (input === undefined || this.#closed) return false
@@ -319,7 +316,7 @@ export class KRaftQuorum implements Quorum {
       wakeAtMs === Infinity ? null : clock.schedule(wakeAtMs - clock.monotonic(), () => this.#enqueue({ type: 'tick' }))
   }
 
-  /** Returns null if the work is done. */
+  /** Returns null if the work completed synchronously. */
   #perform(work: QuorumWork): Promise<void> | null {
     const log = this.#log
     switch (work.type) {
@@ -391,7 +388,7 @@ export class KRaftQuorum implements Quorum {
     logger.child('raft').log(level, message)
   }
 
-  /** If a controller has a new disk or the id of another one, it does not vote. Tell the operator why. */
+  /** Warns once if this controller cannot vote because of a replaced disk or a duplicate node id. */
   #adviseAboutDirectory(): void {
     const { nodeId, directoryId, isController, autoJoin } = this.#options
     if (this.#hasAdvised || !isController || autoJoin) return
@@ -432,8 +429,8 @@ export class KRaftQuorum implements Quorum {
   }
 
   /**
-   * On a full disk, the append fails. The machine is told later that the records are missing, so that it tries again.
-   * Until then it fetches later records. They are dropped, because they would leave a gap in the log.
+   * An append that fails on a full disk is reported as `lost` after a backoff, which triggers a retry. Records fetched
+   * in the meantime are dropped, because they would leave a gap.
    */
   #append(batches: Buffer): void {
     const log = this.#log
@@ -478,7 +475,7 @@ export class KRaftQuorum implements Quorum {
         if (response.api === 'Fetch') response.body.responses[0]!.partitions[0]!.records = bytes
         if (response.api === 'FetchSnapshot') response.body.topics[0]!.partitions[0]!.unalignedRecords = bytes
       } catch (error) {
-        // The follower gets no records, and asks again.
+        // The follower receives an empty response and retries.
         this.#options.world.logger.child('raft').log('warn', 'records for a follower cannot be read', { error })
       }
     }
@@ -517,7 +514,7 @@ export class KRaftQuorum implements Quorum {
     return this.#checked?.leaderId === leaderId && this.#checked.epoch === epoch ? null : { leaderId, epoch }
   }
 
-  /** Resolves to true if this node may follow the leader. Stops the node if the leader has another history. */
+  /** Resolves to true if this node may follow the leader. Stops the node if their logs have diverged. */
   async #checkHistory(to: Peer, leader: LeaderAndEpoch): Promise<boolean> {
     const ask = (request: RaftRequest): Promise<RaftResponse> => this.#channels.request(to, request)
     const history = await compareHistory(this.#log, this.#options.clusterId, leader.epoch, ask)

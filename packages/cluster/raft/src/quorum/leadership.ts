@@ -89,7 +89,7 @@ export class Leadership {
     this.setVoters(voters)
   }
 
-  /** Changes the voters. Data about replicas is kept when they become voters or observers. */
+  /** Replaces the voter set. Replicas keep their state when they move between voter and observer. */
   setVoters(voters: VoterSet): void {
     // An upgrade to kraft.version 1 adds the directories of the voters.
     const withDirectory = ({ id, directoryId }: ReplicaKey): ReplicaKey =>
@@ -123,7 +123,7 @@ export class Leadership {
     replica.endOffset = fetchOffset
   }
 
-  /** Records a fetch. After fetches from a majority, the leader may continue for another `timeoutMs`. */
+  /** Records a fetch, and resets the check-quorum timer once a majority has fetched. */
   heardFrom(key: ReplicaKey, nowMs: number, timeoutMs: number): void {
     const voter = this.voters.get(key.id)
     if (voter !== undefined && isSameVoter(voter.key, key)) this.#fetched.add(key.id)
@@ -162,7 +162,7 @@ export class Leadership {
   /**
    * Allows only one change at a time: two majorities without a common voter could elect two leaders. The last change
    * must be committed. A record of this epoch must be committed too, because otherwise the leader does not know which
-   * earlier records are.
+   * earlier records are committed.
    */
   checkVoterChange({ kraftVersion, votersOffset }: Pick<LogView, 'kraftVersion' | 'votersOffset'>): Refusal | null {
     const errorCode = ErrorCode.REQUEST_TIMED_OUT

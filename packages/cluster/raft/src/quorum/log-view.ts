@@ -56,7 +56,7 @@ export class LogView {
     return this.#snapshots.at(-1) ?? null
   }
 
-  /** The newest voters in the log. A change of voters counts as soon as it is appended, also before it is committed. */
+  /** The latest voter set in the log. It takes effect when appended, even before it is committed. */
   get voters(): VoterSet {
     return this.#control.findLast(({ voters }) => voters !== null)?.voters ?? this.#staticVoters
   }
@@ -95,7 +95,7 @@ export class LogView {
     this.#control = this.#control.filter((entry) => entry.offset < offset)
   }
 
-  /** The log begins again after a snapshot from the leader. */
+  /** Restarts the log at the end of a snapshot from the leader. */
   resetToSnapshot(snapshot: SizedSnapshot, control: ControlEntry | null): void {
     this.#startOffset = snapshot.offset
     this.#endOffset = snapshot.offset

@@ -1,6 +1,6 @@
 /**
- * The state machine of KRaft. It gets messages, the time and results of disk writes, and returns the work that follows.
- * It does no I/O. `README.md` says what its driver must do.
+ * The KRaft state machine. It turns messages, time and disk results into effects, without any I/O. `README.md`
+ * specifies the driver's contract.
  */
 import { assert } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
@@ -110,7 +110,7 @@ export class QuorumMachine {
     return core.takeWork()
   }
 
-  /** A leader that stops waits until there is a new one, because it asks the other nodes to start an election soon. */
+  /** A stopping leader waits for a successor, so that it can keep sending EndQuorumEpoch. */
   #maybeStop(): void {
     const core = this.#core
     if (!core.isStopping || this.#hasStopped) return
@@ -256,7 +256,7 @@ function onFailed(core: Core, id: number, errorCode: number): void {
   if (errorCode === ErrorCode.UNSUPPORTED_VERSION && core.role.name === 'Prospective') becomeCandidate(core)
 }
 
-/** The lost records were never sent to another node. But Raft's own records must not be missing in an epoch. */
+/** The lost records were never replicated, so the leader resigns only if they include control records. */
 function onLost(core: Core, endOffset: number): void {
   const { role, log } = core
   core.isDiskFull = true

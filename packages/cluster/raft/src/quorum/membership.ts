@@ -1,6 +1,6 @@
 /**
- * Changes the voters, one change at a time. Each change is a VotersRecord that counts as soon as it is appended. If it
- * is truncated before it is committed, the previous voters count again. KIP-853.
+ * Voter changes, one at a time (KIP-853). A VotersRecord takes effect when appended, and is reverted if it is
+ * truncated.
  */
 import { ZERO_UUID } from '@ottla/base'
 import { createApiVersionsRequest, ErrorCode } from '@ottla/protocol'

@@ -53,7 +53,7 @@ export function onlyPartition<T extends { readonly partitionIndex: number }>(
   return partition === undefined || more.length > 0 || partition.partitionIndex !== PARTITION ? null : partition
 }
 
-/** The same for Fetch, which has the id of the topic. */
+/** Like `onlyPartition`, for Fetch, which identifies the topic by id. */
 export function onlyById<T>(
   topics: readonly { readonly topicId: string; readonly partitions: readonly T[] }[],
   indexOf: (partition: T) => number,
@@ -154,7 +154,7 @@ export function fetchSnapshotRequest(
   return { api: 'FetchSnapshot', body }
 }
 
-/** A Fetch of one batch that does not wait. It comes from no replica, so the leader remembers nothing about it. */
+/** A non-blocking Fetch of one batch. It carries no replica id, so the leader keeps no state for it. */
 export function probeRequest(clusterId: string, leaderEpoch: number, offset: number, epoch: number): RaftRequest {
   const partition = createFetchRequestFetchPartition({
     currentLeaderEpoch: leaderEpoch,

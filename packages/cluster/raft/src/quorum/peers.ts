@@ -1,4 +1,4 @@
-/** Tracks requests to other nodes. A node gets only one request at a time, and none for a moment after a failure. */
+/** Allows one in-flight request per node, with a backoff after a failure. Like Kafka's RequestManager. */
 
 interface Connection {
   /** null if the last request failed at `sinceMs`. */
@@ -34,7 +34,7 @@ export class Peers {
     return connection !== undefined && connection.requestId !== null && this.readyAtMs(nodeId) <= nowMs
   }
 
-  /** The time of the next timeout of an unanswered request. null if there is none. */
+  /** The earliest deadline of an in-flight request, or null. */
   awaitedUntilMs(nowMs: number): number | null {
     const awaited = [...this.#connections].filter(([, { requestId }]) => requestId !== null)
     const untilMs = Math.min(...awaited.map(([id]) => this.readyAtMs(id)).filter((atMs) => atMs > nowMs))

@@ -62,12 +62,12 @@ test('a leader that commits records of earlier epochs as soon as a majority has 
   expect(brokenByScript('earlier-epochs.txt')).toBe('R4')
 })
 
-test('two changes of the voters at once', () => {
+test('two concurrent voter changes', () => {
   vi.spyOn(Leadership.prototype, 'checkVoterChange').mockReturnValue(null)
   expect(brokenRule()).toBe('R10')
 })
 
-test('a node that begins an election although the others told it that it could not win', () => {
+test('a node that starts an election after losing the pre-vote', () => {
   vi.spyOn(Ballot.prototype, 'record').mockImplementation(function (this: Ballot, voterId: number) {
     this.votes.set(voterId, true)
   })

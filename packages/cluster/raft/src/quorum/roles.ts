@@ -59,7 +59,7 @@ export interface Follower {
 export interface Resigned {
   readonly name: 'Resigned'
   readonly electionAtMs: number
-  /** Voters that have not confirmed this yet. */
+  /** Voters that have not acknowledged EndQuorumEpoch. */
   readonly unacked: Set<number>
   /** Voters that could not be reached, or are stopping, too. */
   readonly absent: Set<number>

@@ -1,4 +1,4 @@
-/** Transfers snapshots in parts, which the follower requests one after the other. KIP-630. */
+/** Transfers snapshots in chunks, which the follower fetches sequentially (KIP-630). */
 import { createFetchSnapshotResponseSnapshotId, ErrorCode, type FetchSnapshotResponse } from '@ottla/protocol'
 import type { Core } from './core.ts'
 import { type Handled, handleReportedLeader, leaderRequestError } from './epochs.ts'

@@ -42,7 +42,7 @@ function checkStaticVoters(
   )
 }
 
-/** A voter that has lost its disk may come back as an observer, but only if other controllers are there. */
+/** A voter that has lost its disk may come back as an observer, but only if other controllers are configured. */
 function checkOwnVoter({ dir, voters }: StoredLog, options: Omit<QuorumOptions, 'timeouts' | 'random'>): void {
   const { nodeId, directoryId } = options
   const all = voters.voters?.voters ?? []

@@ -1,4 +1,4 @@
-/** The work of each role when time passes. Every function returns the time of its next call, in monotonic ms. */
+/** The time-driven work of each role. The poll functions return their next deadline in monotonic ms. */
 import {
   createAddRaftVoterRequest,
   createAddRaftVoterRequestListener,
@@ -66,7 +66,7 @@ function pollElection(core: Core, role: Prospective | Candidate): number {
     if (voter === null || peer === null) return Infinity
     return core.trySend(peer, () => voteRequest(core.sender, voter, core.log, preVote))
   })
-  // A node that stops begins no election, so it does not wait for the time of the next one.
+  // A stopping node starts no election, so it ignores the election timeout.
   return Math.min(core.isStopping ? Infinity : role.electionAtMs, ...waits)
 }
 
@@ -129,8 +129,8 @@ function voterRequest(core: Core, role: Follower): RaftRequest | null {
 
 function fetchFromLeader(core: Core, role: Follower, leader: Peer, isStoring: boolean): number {
   const { peers, nowMs } = core
-  // A voter asks for more records only after it has flushed the last ones. A broker does not have to wait, because its
-  // log does not count.
+  // A controller must flush before its next fetch. A broker need not, because its log does not count toward the high
+  // watermark.
   if (isStoring && (core.options.isController || role.isInstalling)) return Infinity
   if (peers.hasTimedOut(leader.id, nowMs)) {
     peers.forget(leader.id)
@@ -147,7 +147,7 @@ function fetchFromLeader(core: Core, role: Follower, leader: Peer, isStoring: bo
   )
 }
 
-/** Asks one of the other controllers. It either is the leader or returns the leader that it knows. */
+/** Discovers the leader by fetching from a random bootstrap server. */
 function fetchFromBootstrapServer(core: Core): number {
   const { options, peers, nowMs } = core
   const untilMs = peers.awaitedUntilMs(nowMs)

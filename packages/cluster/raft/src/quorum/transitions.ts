@@ -1,4 +1,4 @@
-/** The changes from one role to another. All changes of role are in this file. */
+/** All role transitions. */
 import { assert, ZERO_UUID } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import type { ControllerEndpoint } from '../voters.ts'
@@ -17,7 +17,7 @@ export function checkQuorumTimeoutMs({ timeouts }: QuorumOptions): number {
   return timeouts.fetchTimeoutMs * CHECK_QUORUM_FACTOR
 }
 
-/** The role after a start. It is never the leader, because the node may have lost unflushed records. */
+/** Sets the role at startup. A former leader never resumes its epoch, because it may have lost unflushed records. */
 export function startRole(core: Core, leaderId: number): void {
   const { voted, options } = core
   if (leaderId === options.nodeId) {
@@ -41,10 +41,7 @@ export function becomeUnattached(core: Core, epoch: number, leaderId = -1): void
   change(core, epoch, { name: 'Unattached', leaderId, electionAtMs })
 }
 
-/**
- * Keeps the time at which a waiting node starts an election. Otherwise a node that always raises the epoch could
- * prevent every election.
- */
+/** Preserves a running election timeout. Otherwise a node that keeps raising the epoch could prevent every election. */
 function unattachedUntilMs(core: Core): number {
   const { role } = core
   const isWaiting =
@@ -158,7 +155,7 @@ function change(core: Core, epoch: number, next: Role): void {
   core.role = next
   core.peers.forgetAll()
   if (before.name !== 'Leader') return
-  // These requests were waiting for the old leader. Their clients must ask the new one.
+  // Fail the pending requests, so that their senders retry with the new leader.
   for (const { id, version, listenerName } of before.delayedFetches) {
     const errorCode = ErrorCode.NOT_LEADER_OR_FOLLOWER
     core.respond(id, fetchResponse(core.knownLeader(listenerName), version, { errorCode }))
@@ -174,7 +171,7 @@ export function endChange(core: Core, leader: Leadership, errorCode: number, mes
   core.respond(pending.requestId, failedResponse(pending.api, errorCode, message))
 }
 
-/** True if this node is in the set with its own directory, or with an unknown one. */
+/** True if the request is addressed to this node's id, and to its directory or an unspecified one. */
 export function isVoterKeyMine(core: Core, voterId: number, directoryId: string): boolean {
   // Older versions do not contain the voter.
   if (voterId < 0) return true

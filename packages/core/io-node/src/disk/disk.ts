@@ -63,8 +63,7 @@ export class NodeDisk implements Disk {
   }
 
   async makeDir(path: string): Promise<void> {
-    // fs.mkdir with `recursive` says ENOENT when the file system is read-only, and never ends for a path such as
-    // /proc/x.
+    // Recursive fs.mkdir reports ENOENT on a read-only file system, and hangs on a path such as /proc/x.
     try {
       await makeOneDir(path)
     } catch (error) {
@@ -164,10 +163,7 @@ class NodeFile implements DiskFile {
   readonly #direct: DirectCalls
   /** null until the first write or flush. */
   #earlyFlush: EarlyFlush | null = null
-  /**
-   * The number of running calls. If a descriptor is closed during a call, the call could use another file with the same
-   * number.
-   */
+  /** `close` waits for these calls. Otherwise they could hit another file that reuses the descriptor. */
   #running = 0
   #closed: Promise<void> | null = null
   #whenQuiet: (() => void) | null = null
@@ -280,10 +276,7 @@ function diskError(operation: string, path: string, error: unknown): DiskError {
   return new DiskError(operation, path, code, error)
 }
 
-/**
- * Does nothing if the directory exists. The parent directory must exist. Other users of the machine cannot read the new
- * one.
- */
+/** Creates an owner-only directory unless it exists. Its parent must exist. */
 async function makeOneDir(path: string): Promise<void> {
   try {
     await call('makeDir', path, (done) => fs.mkdir(path, 0o700, done))

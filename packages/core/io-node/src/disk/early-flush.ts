@@ -1,4 +1,4 @@
-/** A flush begins in the background after this many bytes without one. */
+/** A background flush starts at this many unflushed bytes. */
 export const EARLY_FLUSH_BYTES: number = 128 * 1024 * 1024
 
 /** Only one early flush runs in the process, because each one takes a thread of libuv's pool for a long time. */
@@ -21,7 +21,6 @@ export class EarlyFlush {
     this.#flush = flush
   }
 
-  /** Call this after each write. */
   wrote(bytes: number): void {
     this.#unflushedBytes += bytes
     if (this.#unflushedBytes < EARLY_FLUSH_BYTES || isAnyRunning) return
@@ -41,7 +40,7 @@ export class EarlyFlush {
   async flush(): Promise<void> {
     this.#unflushedBytes = 0
     await this.#flush()
-    // An early flush that runs at the same time may get the error in place of this one.
+    // The kernel may have reported the write error to a concurrent background flush instead.
     await this.settle()
   }
 

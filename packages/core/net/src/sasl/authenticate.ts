@@ -72,7 +72,7 @@ async function handshake(connection: PeerConnection, mechanism: string, address:
   )
 }
 
-/** Does the client's part of a login. `send` sends a message and resolves to the response. */
+/** Runs the client side of a SASL exchange. `send` resolves to the server's response. */
 export async function saslExchange(
   options: SaslOptions,
   world: SaslWorld,

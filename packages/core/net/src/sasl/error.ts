@@ -6,7 +6,7 @@ export class AuthenticationError extends Error {
   readonly errorCode: number
   /** Kafka's name of the error, for example `SASL_AUTHENTICATION_FAILED`. */
   readonly code: string
-  /** The request that was refused, and `host:port` of the peer. Missing if this side has ended the exchange. */
+  /** The rejected request and the peer's `host:port`. Undefined if the client itself aborted the authentication. */
   readonly refused: { readonly request: string; readonly address: string } | undefined
 
   constructor(errorCode: number, message: string, refused?: AuthenticationError['refused']) {

@@ -2,7 +2,7 @@
 
 const QUOTED = String.raw`"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'`
 const BARE = String.raw`[^\s"';][^\s";]*`
-/** A word needs a space or the semicolon after it. A quoted value does not. */
+/** An unquoted word must be followed by whitespace or the semicolon. */
 const WORD_END = String.raw`(?:\s+|(?=;))`
 const NAME = String.raw`([\w.-]+)\s*=\s*`
 const MODULE = String.raw`[\w.$]+\s+(?:required|requisite|sufficient|optional)${WORD_END}`

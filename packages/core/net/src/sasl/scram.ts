@@ -64,7 +64,7 @@ export class ScramExchange {
     return `${withoutProof},p=${Buffer.from(proof).toString('base64')}`
   }
 
-  /** Throws an error if the server does not know the password. */
+  /** Throws unless the server's signature is valid. */
   verify(serverFinal: string): void {
     const values = attributes(serverFinal)
     const error = values.get('e')

@@ -37,7 +37,6 @@ export class Reader {
   readonly buffer: Buffer
   position: number
   readonly end: number
-  /** The memory that may still be used, in bytes. */
   #memory: number
   #elements = 0
   #maxElements = Number.POSITIVE_INFINITY

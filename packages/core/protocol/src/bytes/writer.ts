@@ -11,7 +11,7 @@ const TWO_32 = 2 ** 32
 const TWO_63 = 2 ** 63
 const MAX_INT64 = 2n ** 63n - 1n
 
-/** The default of `linkFrom`. Shorter payloads are cheaper to copy. */
+/** Shorter payloads are cheaper to copy than to link. */
 const LINK_FROM = 2048
 /** The longest string that is first tried as ASCII. Its compact length fits into one byte. */
 const SHORT_STRING = 48
@@ -31,7 +31,7 @@ export class Writer {
   #chunks: Buffer[] = []
   /** The number of bytes in `#chunks`. */
   #linked = 0
-  /** The number of open parts that `beginSized` started. */
+  /** The number of `beginSized` calls that await their `endSized`. */
   #open = 0
 
   readonly #linkFrom: number
@@ -239,9 +239,8 @@ export class Writer {
   }
 
   /**
-   * Begins a part that has its size in front, as a uvarint. Pass the returned mark to `endSized` to end the part. One
-   * byte is left free for the size. If the size needs more, the part is moved. Payloads inside the part are copied, not
-   * linked.
+   * Begins a section with a uvarint size prefix. Pass the result to `endSized`, which shifts the section if the prefix
+   * needs more than one byte. Payloads inside are copied, not linked.
    */
   beginSized(): number {
     this.#reserve(1)
@@ -282,10 +281,7 @@ export class Writer {
     return at
   }
 
-  /**
-   * Writes a short ASCII string. Most strings are, and a loop is faster than the two calls for other text. False:
-   * nothing was written.
-   */
+  /** A fast path for short ASCII strings that avoids two native calls. Returns false for other text. */
   #shortAscii(value: string, prefix: 1 | 2): boolean {
     const length = value.length
     this.#reserve(prefix + length)

@@ -8,7 +8,7 @@ import { blockDecoders } from './block-decoders.wasm.ts'
 /** Copies may overrun the output by this many bytes. */
 const SLACK = 16
 const PAGE_BYTES = 64 * 1024
-/** WebAssembly cannot give memory back. Above this size, the next block gets a new instance. */
+/** WebAssembly memory cannot shrink, so an instance is discarded above this size. */
 const MAX_KEPT_BYTES = 16 * 1024 * 1024
 
 /** The part of WebAssembly that this file needs. Its types belong to browsers, so they are missing here. */
@@ -31,7 +31,7 @@ let bytes = Buffer.alloc(0)
 
 /**
  * Decodes `input[start, end)`. Returns at most `limit` bytes, which are valid until the next call, or null if the block
- * is invalid or has more.
+ * is invalid or exceeds the limit.
  */
 export function decodeBlock(
   format: 'lz4' | 'snappy',

@@ -52,7 +52,7 @@ function errorOf(run: () => unknown): CompressionError {
 
 describe.each(CODECS)('$name', ({ codec }) => {
   it.each([0, 1, 11, 12, 13, 64, 32767, 32768, 32769, 65535, 65536, 65537, 1_000_000])(
-    'gives back %d bytes',
+    'round-trips %d bytes',
     (size) => {
       for (const bytes of [noise(size), words(size), Buffer.alloc(size), Buffer.alloc(size, 'abc')]) {
         const compressed = compress(codec, bytes)

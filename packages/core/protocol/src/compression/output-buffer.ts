@@ -14,7 +14,7 @@ export class OutputBuffer {
     this.limit = limit
   }
 
-  /** The number of bytes that may still come. */
+  /** The bytes left until the limit. */
   get room(): number {
     return this.limit - this.length
   }
@@ -35,10 +35,7 @@ export class OutputBuffer {
     return resultOf(this.bytes, this.length, borrows)
   }
 
-  /**
-   * The error for a block that could not be decoded. If the limit reduced its room, the error says that the output is
-   * too large.
-   */
+  /** The error for an undecodable block: "too large" if the output limit may be the cause, otherwise "malformed". */
   badBlock(wasCut: boolean): CompressionError {
     return wasCut ? this.tooLarge() : new CompressionError(`${this.codec}: malformed block`)
   }

@@ -1,14 +1,13 @@
 /**
- * A decoder of node:zlib that is used for many batches. `gunzipSync` and `zstdDecompressSync` make a new stream and a
- * new decoder in each call. For a batch of 10 KB, that takes as long as the decoding.
+ * A node:zlib decoder that is reused across batches. `gunzipSync` and `zstdDecompressSync` create a stream per call,
+ * which doubles the time for a 10 KB batch.
  *
- * Node has no public way to use a decoder again without waiting. This class uses the two members of a stream that
- * Node's own functions use. They are the same in Node 20 to 24. If a stream lacks them, or if the input is unusual in
- * any way, `decode` returns null. The caller then uses the public function, which also gives the error.
+ * Node has no public API for synchronous reuse, so this class uses two internal stream members, unchanged from Node 20
+ * to 24. If they are missing or the input is irregular, `decode` returns null, and the caller falls back to the public
+ * function, which also reports any error.
  */
 import { largerWorkBuffer, resultOf, workBuffer } from './work-buffer.ts'
 
-/** A stream of node:zlib. */
 interface Stream {
   readonly destroyed: boolean
   on(event: 'error', listener: () => void): this
@@ -25,7 +24,7 @@ export class ReusedDecoder {
   readonly #finish: number
   #stream: Stream | null = null
 
-  /** `finish` is the flush mode which says that no more input comes. */
+  /** `finishFlag` is the flush mode that marks the end of the input. */
   constructor(create: () => Stream, finish: number) {
     this.#create = create
     this.#finish = finish

@@ -1,4 +1,4 @@
-/** Decodes a message to its JSON form with the help of its table. */
+/** Decodes a message to its JSON form by interpreting its schema table. */
 
 import { ProtocolError } from '../bytes/protocol-error.ts'
 import { Reader } from '../bytes/reader.ts'

@@ -1,4 +1,4 @@
-/** Encodes the JSON form of a message with the help of its table. */
+/** Encodes the JSON form of a message by interpreting its schema table. */
 
 import { parseUuid } from '@ottla/base'
 import { ProtocolError } from '../bytes/protocol-error.ts'

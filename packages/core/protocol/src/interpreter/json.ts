@@ -6,7 +6,6 @@
 export type JsonValue = null | boolean | bigint | number | string | JsonValue[] | JsonObject
 export type JsonObject = Map<string, JsonValue>
 
-/** The text is not valid JSON. */
 export class JsonError extends Error {
   override name = 'JsonError'
 }
@@ -150,7 +149,7 @@ class JsonParser {
     return value
   }
 
-  /** Skips spaces and then the character, if it is there. Returns true if it was. */
+  /** Skips whitespace, then consumes `char` if it is next. */
   #skip(char: string): boolean {
     this.#space()
     if (this.#text[this.#at] !== char) return false

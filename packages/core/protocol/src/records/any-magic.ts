@@ -18,10 +18,7 @@ import {
 } from './batch.ts'
 import { messageTimestamp } from './legacy.ts'
 
-/**
- * The smallest size of a batch with this magic, which is also the size of its header. 0 for an unknown magic, as in
- * Kafka.
- */
+/** The minimum size of a batch with this magic. An unknown magic is treated as magic 0. */
 export function smallestBatch(magic: number): number {
   if (magic === 2) return BATCH_HEADER_SIZE
   return LOG_OVERHEAD + (magic === 1 ? MIN_MESSAGE_LENGTH_V1 : MIN_MESSAGE_LENGTH_V0)

@@ -48,7 +48,7 @@ export interface BatchOptions {
   readonly maxTimestampMs?: number | bigint
   /** Default: the delta of the last record. Compaction keeps the original value. */
   readonly lastOffsetDelta?: number
-  /** The first size of the buffer in bytes. When the buffer is full, its size doubles. */
+  /** In bytes. The buffer doubles when it is full. */
   readonly initialCapacity?: number
 }
 

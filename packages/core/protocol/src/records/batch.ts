@@ -17,7 +17,7 @@ export const MIN_BATCH_LENGTH: number = BATCH_HEADER_SIZE - LOG_OVERHEAD
 export const CRC_START = 21
 /** Smallest length field of a magic 0 message (CRC, magic, attributes, two lengths). */
 export const MIN_MESSAGE_LENGTH_V0 = 14
-/** The same for magic 1, which also has a timestamp. */
+/** Smallest length field of a magic 1 message, which adds a timestamp. */
 export const MIN_MESSAGE_LENGTH_V1 = 22
 
 export const NO_PRODUCER_ID = -1
@@ -51,7 +51,6 @@ export function readInt64(buffer: Buffer, position: number): number {
   return buffer.readInt32BE(position) * 0x100000000 + buffer.readUInt32BE(position + 4)
 }
 
-/** Reads an int64 exactly. */
 export function readInt64Exact(buffer: Buffer, position: number): bigint {
   return (BigInt(buffer.readInt32BE(position)) << 32n) | BigInt(buffer.readUInt32BE(position + 4))
 }
@@ -87,7 +86,7 @@ export function batchLeaderEpoch(buffer: Buffer, position: number): number {
   return buffer.readInt32BE(position + LEADER_EPOCH_AT)
 }
 
-/** Any magic. */
+/** Valid for every magic. */
 export function batchMagic(buffer: Buffer, position: number): number {
   return buffer.readInt8(position + MAGIC_AT)
 }
@@ -131,7 +130,6 @@ export function batchLastOffsetDelta(buffer: Buffer, position: number): number {
   return buffer.readInt32BE(position + LAST_OFFSET_DELTA_AT)
 }
 
-/** The offset of the last record. */
 export function batchLastOffset(buffer: Buffer, position: number): number {
   return readInt64(buffer, position) + buffer.readInt32BE(position + LAST_OFFSET_DELTA_AT)
 }

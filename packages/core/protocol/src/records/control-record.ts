@@ -1,4 +1,4 @@
-/** Control records: their keys, and the value of transaction markers. The values of types 2 to 6 have tables. */
+/** Control record keys and transaction marker values. The values of types 2 to 6 use generated codecs. */
 
 /** Types of control records, as in their keys. */
 export const ControlRecordType = {

@@ -19,7 +19,7 @@ export interface Compression {
 
 const cursor = new RecordCursor({ borrows: true })
 
-/** Writes the records of a valid batch again with another codec, and with offsets from 0 on. */
+/** Re-encodes a valid batch with another codec, renumbering its offsets from 0. */
 export function recompress(batch: Buffer, { codec, level }: Compression): Buffer {
   cursor.open(batch, 0)
   const builder = new BatchBuilder({

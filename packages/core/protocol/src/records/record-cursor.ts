@@ -39,7 +39,7 @@ const BufferView = Reflect.get(Buffer, Symbol.species) as new (
 const MAX_PLAIN_TIME = 2 ** 52
 
 export class RecordCursor {
-  /** The error of the batch, or null. Kafka answers it with CORRUPT_MESSAGE or INVALID_RECORD. */
+  /** The error of the batch, or null. Kafka reports it as CORRUPT_MESSAGE or INVALID_RECORD. */
   error: string | null = null
   /** True if the error is that the batch exceeds its `BatchLimits`. The batch itself may be valid. */
   tooLarge = false
@@ -76,7 +76,7 @@ export class RecordCursor {
   headerValueLength = -1
 
   private readonly at: Position = { position: 0 }
-  /** The memory of `bytes`. null until the first view of a batch. */
+  /** The ArrayBuffer behind `bytes`, cached on first use. */
   private memory: ArrayBufferLike | null = null
   private memoryOffset = 0
   private limit = 0
@@ -94,9 +94,9 @@ export class RecordCursor {
   private headersStart = 0
   private headersRead = 0
   private maxObjects = 0
-  /** The headers of all records that were read. */
+  /** The total header count of the records read so far. */
   private allHeaders = 0
-  /** `next` stops after this many records: the last one, or the last that the limit allows. One check serves both. */
+  /** The smaller of the record count and the object limit, so that `next` needs only one check. */
   private maxRecords = 0
   private openedBytes = 0
   private readonly borrows: boolean
@@ -182,7 +182,7 @@ export class RecordCursor {
     this.start(EMPTY, 0, 0)
   }
 
-  /** The work on this batch so far, in the bytes of `LoopBudget`. */
+  /** The cost of this batch so far, in `LoopBudget` bytes. */
   get work(): number {
     return this.openedBytes + OBJECT_WORK_BYTES * (this.recordsRead + this.allHeaders)
   }
@@ -202,7 +202,6 @@ export class RecordCursor {
     return this.recordEnd - this.timestampDeltaAt + 1
   }
 
-  /** The exact offset. */
   get offsetExact(): bigint {
     return batchBaseOffsetExact(this.batchBuffer, this.batchPosition) + BigInt(this.offsetDelta)
   }
@@ -213,7 +212,7 @@ export class RecordCursor {
     return this.appendTime ? batchMaxTimestampExact(batchBuffer, batchPosition) : this.ownTimestampExact
   }
 
-  /** The timestamp in the record itself. With log append time, `timestamp` is a different one. */
+  /** The record's stored timestamp, ignoring log append time. */
   get ownTimestampExact(): bigint {
     const delta = readVarlongExact(this.bytes, { position: this.timestampDeltaAt }, this.recordEnd)
     return BigInt.asIntN(64, batchBaseTimestampExact(this.batchBuffer, this.batchPosition) + (delta as bigint))
@@ -259,7 +258,7 @@ export class RecordCursor {
     return this.headerValueStart + Math.max(0, this.headerValueLength)
   }
 
-  /** The same as `bytes.subarray`, which asks V8 for the memory of `bytes` in each call. */
+  /** Like `bytes.subarray`, without its costly ArrayBuffer lookup on each call. */
   private view(start: number, length: number): Buffer {
     if (this.memory === null) {
       this.memory = this.bytes.buffer

@@ -16,7 +16,7 @@ export interface SummaryRules {
   readonly where: string
   readonly fromClient: boolean
   readonly needsKeys: boolean
-  /** The log keeps the timestamps of the producer, so they must be near to `nowMs`. */
+  /** True for CreateTime, where producer timestamps must be within the limits around `nowMs`. */
   readonly createTime: boolean
   readonly nowMs: number
   readonly timestampBeforeMaxMs: number
@@ -55,7 +55,7 @@ export type RecordSummary =
 
 /** Validates batches off the event loop. */
 export interface RecordSummarizer {
-  /** True if the batch is so large that the caller should not try to read it itself. */
+  /** True if the batch is large enough to offload. */
   wants(batch: Buffer): boolean
   /** Copies the batch before returning. Resolves to null if no worker could process it. */
   summarize(batch: Buffer, rules: SummaryRules): Promise<RecordSummary | null>

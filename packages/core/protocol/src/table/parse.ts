@@ -16,7 +16,7 @@ import {
   type Versions,
 } from './schema.ts'
 
-/** A mistake in a table. It is found when code is generated. */
+/** A syntax error in a schema table, reported during code generation. */
 export class TableError extends Error {
   override name = 'TableError'
 
