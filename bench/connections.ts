@@ -18,10 +18,10 @@ import {
   createProduceRequestPartitionProduceData,
   createProduceRequestTopicProduceData,
   FetchRequestType,
-  inOnePiece,
   nextBatch,
   ProduceRequestType,
   RecordCursor,
+  toSingleBuffer,
 } from '@ottla/protocol'
 import { inTurn } from './in-turn.ts'
 import type { Row } from './report.ts'
@@ -130,7 +130,7 @@ async function read(connection: PeerConnection, partition: number, onRecord: (se
     const response = await connection.request(FetchRequestType, FetchRequestType.response, 12, request)
     const { errorCode, records } = response.responses[0]!.partitions[0]!
     if (errorCode !== 0) throw new Error(`Fetch has the error ${errorCode}`)
-    const bytes = inOnePiece(records ?? [])
+    const bytes = toSingleBuffer(records ?? [])
     for (let at = 0; nextBatch(bytes, at) > 0; at += nextBatch(bytes, at)) {
       for (cursor.open(bytes, at); cursor.next(); fetchOffset++) onRecord(cursor.value!.readDoubleBE())
     }

@@ -10,7 +10,7 @@ import {
   createFetchRequestFetchTopic,
   EMPTY_BYTES,
   FetchRequestType,
-  inOnePiece,
+  toSingleBuffer,
 } from '@ottla/protocol'
 
 export interface StoredRecord {
@@ -63,7 +63,7 @@ async function copyOf(kafka: Kafka, topic: string, record: StoredRecord): Promis
     maxVersion: 12,
     errorOf: (response) => response.responses[0]?.partitions[0]?.errorCode ?? response.errorCode,
   })
-  const batch = inOnePiece(responses[0]!.partitions[0]!.records ?? EMPTY_BYTES)
+  const batch = toSingleBuffer(responses[0]!.partitions[0]!.records ?? EMPTY_BYTES)
   return {
     ...record,
     producerId: batchProducerId(batch, 0),

@@ -21,7 +21,7 @@ export interface ListenerContext {
   readonly audit: AuditLog | null
 }
 
-const NONE: Denial[] = []
+const NO_DENIALS: Denial[] = []
 
 /** The context of a request received directly, rather than forwarded by another node. */
 export class ActiveCall implements BaseCall {
@@ -36,9 +36,9 @@ export class ActiveCall implements BaseCall {
   readonly frame: RequestFrame<ConnectionContext>
   readonly #listenerContext: ListenerContext
   readonly #close: (detail: string) => void
-  #releases: (() => void)[] | null = null
+  #onSentCallbacks: (() => void)[] | null = null
   #refused = false
-  #denials: Denial[] = NONE
+  #denials: Denial[] = NO_DENIALS
 
   /** `close` closes the connection without a response. Its argument is the reason. */
   constructor(
@@ -72,7 +72,7 @@ export class ActiveCall implements BaseCall {
 
   /** True if an `onSent` callback is pending. */
   get holdsMemory(): boolean {
-    return this.#releases !== null
+    return this.#onSentCallbacks !== null
   }
 
   authorize(operation: Operation, kind: ResourceKind, names: readonly string[]): AllowedNames {
@@ -111,8 +111,8 @@ export class ActiveCall implements BaseCall {
   }
 
   onSent(release: () => void): void {
-    this.#releases ??= []
-    this.#releases.push(release)
+    this.#onSentCallbacks ??= []
+    this.#onSentCallbacks.push(release)
   }
 
   refuse(detail: string): void {
@@ -122,8 +122,8 @@ export class ActiveCall implements BaseCall {
 
   /** Calls the functions that were passed to `onSent`, once. */
   release(): void {
-    const releases = this.#releases
-    this.#releases = null
+    const releases = this.#onSentCallbacks
+    this.#onSentCallbacks = null
     if (releases !== null) for (const release of releases) release()
   }
 }

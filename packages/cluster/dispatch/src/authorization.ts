@@ -38,9 +38,9 @@ export interface AllowedNames {
 
 /** Checks permissions. Synchronous, because it is on the path of every request. */
 export interface Authorizer {
-  authorize(who: Requester, operation: Operation, kind: ResourceKind, names: readonly string[]): AllowedNames
+  authorize(requester: Requester, operation: Operation, kind: ResourceKind, names: readonly string[]): AllowedNames
   /** True if the client may perform the operation on any resource of this kind, existing or not. */
-  authorizeAny(who: Requester, operation: Operation, kind: ResourceKind): boolean
+  authorizeAny(requester: Requester, operation: Operation, kind: ResourceKind): boolean
 }
 
 /** The authorizer of a cluster without ACLs. */

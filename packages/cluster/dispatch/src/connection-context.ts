@@ -1,4 +1,3 @@
-
 import type { ClientDescription, ConnectedClient } from './client-events.ts'
 import type { SaslSession } from './sasl/session.ts'
 

@@ -10,5 +10,5 @@ export function mayManageTokens({
   principal,
   connection,
 }: Requester & { readonly connection?: ConnectionContext }): boolean {
-  return principal !== ANONYMOUS && connection?.sasl?.isByToken !== true
+  return principal !== ANONYMOUS && connection?.sasl?.isTokenAuthenticated !== true
 }

@@ -24,7 +24,7 @@ import {
 } from '@ottla/protocol'
 import { ActiveCall, type ListenerContext } from './active-call.ts'
 import type { AuditLog } from './audit/audit-log.ts'
-import { auditCall, FAILED } from './audit/call.ts'
+import { auditCall, UNKNOWN_ERROR_RESPONSE } from './audit/call.ts'
 import { type Authentication, noAuthentication } from './authentication.ts'
 import type { Authorizer } from './authorization.ts'
 import type { ClientEvents } from './client-events.ts'
@@ -127,7 +127,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     }
     const route = this.#routes.get(apiKey)
     if (route === undefined) {
-      this.#notServed(apiKey, connection.context)
+      this.#reportUnsupportedApi(apiKey, connection.context)
       return null
     }
     // Every version of ApiVersions is accepted, because its response lists the supported versions.
@@ -144,7 +144,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     let request: never
     let clientId: string
     try {
-      const reader = Reader.ofRequest(frame.bytes, WIDE_APIS.has(frame.apiKey))
+      const reader = Reader.ofRequest(frame.bytes, MANY_PARTITION_APIS.has(frame.apiKey))
       clientId = readRequestHeader(reader).clientId ?? ''
       // This can only be ApiVersions, because `policy` rejects unknown versions of other APIs. The server cannot read
       // the body of an unknown version.
@@ -162,12 +162,12 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     if (refusal !== null) return this.#close(frame, connection, 'shutdown', refusal)
     this.#reportClient(connection, clientId, frame.apiKey)
     const names = route.handler.requestedNames?.(request)
-    if (names !== undefined && names.length - new Set(names).size > MAX_REPEATS) {
+    if (names !== undefined && names.length - new Set(names).size > MAX_DUPLICATE_NAMES) {
       this.#close(
         frame,
         connection,
         'refused',
-        `${route.name}: the request contains more than ${MAX_REPEATS} duplicate names`,
+        `${route.name}: the request contains more than ${MAX_DUPLICATE_NAMES} duplicate names`,
       )
       return
     }
@@ -186,7 +186,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     )
     const call: ActiveCall & Services = Object.assign(active, this.#options.services)
     const { clock, audit } = this.#listenerContext
-    const beganMs = clock.monotonic()
+    const startMs = clock.monotonic()
     let busyMs = 0
     const finish = (response: object | null): void => {
       if (audit !== null) auditCall(audit, active, request, response)
@@ -196,11 +196,11 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     }
     const fail = (error: unknown): void => {
       this.#handleUnexpectedError(route, frame, connection, error, active)
-      if (audit !== null) auditCall(audit, active, request, FAILED)
+      if (audit !== null) auditCall(audit, active, request, UNKNOWN_ERROR_RESPONSE)
     }
     try {
       const result = route.handler.handle(request, call)
-      busyMs = clock.monotonic() - beganMs
+      busyMs = clock.monotonic() - startMs
       if (!(result instanceof Promise)) return finish(result)
       result.then(finish).catch(fail)
     } catch (error) {
@@ -212,10 +212,12 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
   #throttle(call: ActiveCall, request: object, busyMs: number, response: object | null, connection: Connection): void {
     const { apiKey, size: bytes } = call.frame
     const isLoggedIn = call.principal !== ''
-    const own = isLoggedIn ? (this.#options.recordAndGetThrottleMs?.(call, { apiKey, request, bytes, busyMs }) ?? 0) : 0
+    const quotaThrottleMs = isLoggedIn
+      ? (this.#options.recordAndGetThrottleMs?.(call, { apiKey, request, bytes, busyMs }) ?? 0)
+      : 0
     const throttled = response as { throttleTimeMs?: number } | null
     // The handler or the active controller may have set a throttle time too.
-    const delayMs = Math.ceil(Math.max(own, throttled?.throttleTimeMs ?? 0))
+    const delayMs = Math.ceil(Math.max(quotaThrottleMs, throttled?.throttleTimeMs ?? 0))
     if (delayMs === 0) return
     if (throttled?.throttleTimeMs !== undefined) throttled.throttleTimeMs = Math.min(delayMs, MAX_THROTTLE_MS)
     connection.mute(Math.min(delayMs, MAX_THROTTLE_MS))
@@ -290,7 +292,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
   }
 
   /** Logs an unsupported request, because the client only sees its connection close. */
-  #notServed(apiKey: number, client: ConnectionContext): void {
+  #reportUnsupportedApi(apiKey: number, client: ConnectionContext): void {
     const name = apiInfo(apiKey)?.name
     if (name === undefined) return
     this.#options.events.requestNotServed?.({ ...clientOf(client, ''), ...adviceFor(apiKey, name) })
@@ -333,9 +335,9 @@ const MAX_THROTTLE_MS = 2 ** 31 - 1
 const MAX_IDLE_WRITERS = 16
 const MAX_IDLE_WRITER_BYTES = 512 * 1024
 /** The maximum number of duplicate names in a request. See `Handler.requestedNames`. */
-const MAX_REPEATS = 64
+const MAX_DUPLICATE_NAMES = 64
 /** APIs whose requests can list all partitions of a broker or consumer. */
-const WIDE_APIS: ReadonlySet<number> = new Set([
+const MANY_PARTITION_APIS: ReadonlySet<number> = new Set([
   ApiKey.Produce,
   ApiKey.Fetch,
   ApiKey.ListOffsets,
@@ -349,8 +351,8 @@ const WIDE_APIS: ReadonlySet<number> = new Set([
   ApiKey.StreamsGroupHeartbeat,
 ])
 /** JoinGroup and SyncGroup carry the subscriptions and assignments of whole groups. */
-const GROUP_REQUEST_BYTES = 16 * 1024 * 1024
+const MAX_GROUP_REQUEST_BYTES = 16 * 1024 * 1024
 
 function maxBytesOf(key: number): number {
-  return key === ApiKey.JoinGroup || key === ApiKey.SyncGroup ? GROUP_REQUEST_BYTES : 4 * MAX_SMALL_REQUEST_BYTES
+  return key === ApiKey.JoinGroup || key === ApiKey.SyncGroup ? MAX_GROUP_REQUEST_BYTES : 4 * MAX_SMALL_REQUEST_BYTES
 }

@@ -7,10 +7,12 @@ const CONSUMER_PROTOCOL_NOT_SERVED: NotServed = {
   advice: 'This protocol is not there yet. Set group.protocol=classic in the consumer.',
 }
 
-const BY_API: ReadonlyMap<number, NotServed> = new Map([[ApiKey.ConsumerGroupHeartbeat, CONSUMER_PROTOCOL_NOT_SERVED]])
+const ADVICE_BY_API: ReadonlyMap<number, NotServed> = new Map([
+  [ApiKey.ConsumerGroupHeartbeat, CONSUMER_PROTOCOL_NOT_SERVED],
+])
 
 /** For an API that has no handler on the listener. `name` is the API's name. */
 export function adviceFor(apiKey: number, name: string): NotServed {
-  const known = BY_API.get(apiKey)
+  const known = ADVICE_BY_API.get(apiKey)
   return known ?? { wanted: name, advice: 'This request is not served here yet. The connection was closed.' }
 }

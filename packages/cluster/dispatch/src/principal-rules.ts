@@ -12,7 +12,7 @@ export function parsePrincipalRules(text: string): PrincipalRules | null {
   const rules: PrincipalRules[] = []
   for (RULE.lastIndex = 0; RULE.lastIndex < text.length; ) {
     const match = RULE.exec(text)
-    const rule = match === null ? null : ruleOf(match)
+    const rule = match === null ? null : compileRule(match)
     if (rule === null) return null
     rules.push(rule)
   }
@@ -25,7 +25,7 @@ export function parsePrincipalRules(text: string): PrincipalRules | null {
   }
 }
 
-function ruleOf([, isDefault, pattern, replacement, letters]: RegExpExecArray): PrincipalRules | null {
+function compileRule([, isDefault, pattern, replacement, caseFlag]: RegExpExecArray): PrincipalRules | null {
   if (isDefault !== undefined) return (name) => name
   let compiled: Pattern
   try {
@@ -37,6 +37,6 @@ function ruleOf([, isDefault, pattern, replacement, letters]: RegExpExecArray): 
   return (name) => {
     if (!compiled.matches(name)) return null
     const mapped = compiled.replaceAll(name, text)
-    return letters === 'L' ? mapped.toLowerCase() : letters === 'U' ? mapped.toUpperCase() : mapped
+    return caseFlag === 'L' ? mapped.toLowerCase() : caseFlag === 'U' ? mapped.toUpperCase() : mapped
   }
 }

@@ -31,7 +31,7 @@ import {
 } from '@ottla/protocol'
 import { DamagedMetadataError } from './errors.ts'
 
-const VERSION = 0
+const CONTROL_RECORD_VERSION = 0
 
 /** The offset, epoch and time of a batch. */
 export interface BatchPosition {
@@ -51,7 +51,7 @@ export function leaderChangeBatch(batchPosition: BatchPosition, nodeId: number, 
   const builder = controlBuilder(batchPosition)
   const voters = [createLeaderChangeMessageVoter({ voterId: nodeId })]
   const message = createLeaderChangeMessage({ leaderId: nodeId, voters, grantingVoters: voters })
-  const value = encodeMessage(LeaderChangeMessageType, message, VERSION)
+  const value = encodeMessage(LeaderChangeMessageType, message, CONTROL_RECORD_VERSION)
   builder.appendControl(batchPosition.timestampMs, ControlRecordType.LEADER_CHANGE, value)
   if (quorum !== null) appendQuorum(builder, batchPosition.timestampMs, quorum)
   return builder.build()
@@ -64,7 +64,7 @@ export function snapshotHeaderBatch(
 ): Buffer {
   const builder = controlBuilder(batchPosition)
   const message = createSnapshotHeaderRecord({ lastContainedLogTimestamp: logTimeMs })
-  const value = encodeMessage(SnapshotHeaderRecordType, message, VERSION)
+  const value = encodeMessage(SnapshotHeaderRecordType, message, CONTROL_RECORD_VERSION)
   builder.appendControl(batchPosition.timestampMs, ControlRecordType.SNAPSHOT_HEADER, value)
   if (quorum !== null) appendQuorum(builder, batchPosition.timestampMs, quorum)
   return builder.build()
@@ -72,7 +72,7 @@ export function snapshotHeaderBatch(
 
 export function snapshotFooterBatch(batchPosition: BatchPosition): Buffer {
   const builder = controlBuilder(batchPosition)
-  const value = encodeMessage(SnapshotFooterRecordType, createSnapshotFooterRecord(), VERSION)
+  const value = encodeMessage(SnapshotFooterRecordType, createSnapshotFooterRecord(), CONTROL_RECORD_VERSION)
   builder.appendControl(batchPosition.timestampMs, ControlRecordType.SNAPSHOT_FOOTER, value)
   return builder.build()
 }
@@ -108,12 +108,12 @@ export function readControlBatch(state: ControlState, buffer: Buffer, position: 
     const type = readControlRecordType(key)
     if (type === null || value === null) throw new DamagedMetadataError(`${source}: control record ${offset} is none`)
     if (type === ControlRecordType.SNAPSHOT_HEADER)
-      state.header = decodeMessage(SnapshotHeaderRecordType, value, VERSION)
+      state.header = decodeMessage(SnapshotHeaderRecordType, value, CONTROL_RECORD_VERSION)
     else if (type === ControlRecordType.SNAPSHOT_FOOTER) state.hasFooter = true
     else if (type === ControlRecordType.KRAFT_VERSION) {
-      state.kraftVersion = decodeMessage(KRaftVersionRecordType, value, VERSION).kRaftVersion
+      state.kraftVersion = decodeMessage(KRaftVersionRecordType, value, CONTROL_RECORD_VERSION).kRaftVersion
     } else if (type === ControlRecordType.KRAFT_VOTERS) {
-      state.voters = decodeMessage(VotersRecordType, value, VERSION)
+      state.voters = decodeMessage(VotersRecordType, value, CONTROL_RECORD_VERSION)
       state.votersOffset = offset
     }
   }
@@ -146,7 +146,11 @@ function controlBuilder({ baseOffset, leaderEpoch }: BatchPosition): BatchBuilde
 
 function appendQuorum(builder: BatchBuilder, timestampMs: number, { kraftVersion, voters }: DynamicQuorum): void {
   const version = createKRaftVersionRecord({ kRaftVersion: kraftVersion })
-  const encoded = encodeMessage(KRaftVersionRecordType, version, VERSION)
+  const encoded = encodeMessage(KRaftVersionRecordType, version, CONTROL_RECORD_VERSION)
   builder.appendControl(timestampMs, ControlRecordType.KRAFT_VERSION, encoded)
-  builder.appendControl(timestampMs, ControlRecordType.KRAFT_VOTERS, encodeMessage(VotersRecordType, voters, VERSION))
+  builder.appendControl(
+    timestampMs,
+    ControlRecordType.KRAFT_VOTERS,
+    encodeMessage(VotersRecordType, voters, CONTROL_RECORD_VERSION),
+  )
 }

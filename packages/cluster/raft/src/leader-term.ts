@@ -50,8 +50,8 @@ export class LeaderTerm implements ReplicatedLog<MetadataRecord> {
   append(records: readonly MetadataRecord[], now: number): number {
     if (this.#ended !== null) throw this.#ended.error
     assert(records.length > 0, 'a batch of the metadata log has records')
-    const place = { baseOffset: this.#log.endOffset, leaderEpoch: this.epoch, timestampMs: now }
-    const batch = metadataBatch(place, records)
+    const position = { baseOffset: this.#log.endOffset, leaderEpoch: this.epoch, timestampMs: now }
+    const batch = metadataBatch(position, records)
     if (batch.length > MAX_BATCH_BYTES) {
       throw new AppendError(
         ErrorCode.RECORD_LIST_TOO_LARGE,

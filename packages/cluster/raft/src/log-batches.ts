@@ -39,7 +39,7 @@ export function appendBatches(log: PartitionLog, batches: Buffer): AppendResult 
  * Returns some complete batches, beginning with the batch that contains `offset`, and ending before `to`. Empty if the
  * log no longer has the offset. Throws DamagedMetadataError, or the error that broke the log.
  */
-export async function readSome(log: PartitionLog, offset: number, to: number): Promise<CommittedBatch[]> {
+export async function readBatches(log: PartitionLog, offset: number, to: number): Promise<CommittedBatch[]> {
   const result = await log.read(offset, READ_BYTES, { limitOffset: to })
   // Old records may be deleted during a read.
   if (result.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && offset < log.logStartOffset) return []

@@ -17,9 +17,9 @@ export class LogSnapshots {
   readonly #log: PartitionLog
   readonly #voters: () => VoterHistory
   #closed = false
-  #bytesSinceLast: number
+  #bytesSinceSnapshot: number
   /** Monotonic time of the last snapshot, initially the startup time. */
-  #lastMs: number
+  #lastSnapshotAtMs: number
   /** The snapshot that `maybeWrite` is writing. */
   #writing: Promise<boolean> | null = null
   readonly #writeMutex = new Mutex()
@@ -30,7 +30,7 @@ export class LogSnapshots {
     log: PartitionLog,
     store: SnapshotStore,
     voters: () => VoterHistory,
-    bytesSinceLast: number,
+    bytesSinceSnapshot: number,
   ) {
     this.#world = world
     this.#logger = world.logger.child('raft')
@@ -38,8 +38,8 @@ export class LogSnapshots {
     this.#log = log
     this.files = store
     this.#voters = voters
-    this.#bytesSinceLast = bytesSinceLast
-    this.#lastMs = world.clock.monotonic()
+    this.#bytesSinceSnapshot = bytesSinceSnapshot
+    this.#lastSnapshotAtMs = world.clock.monotonic()
   }
 
   get latest(): StoredSnapshot | null {
@@ -48,11 +48,11 @@ export class LogSnapshots {
 
   /** Time since the last snapshot, in ms. */
   get ageMs(): number {
-    return this.#world.clock.monotonic() - this.#lastMs
+    return this.#world.clock.monotonic() - this.#lastSnapshotAtMs
   }
 
   recordAppend(bytes: number): void {
-    this.#bytesSinceLast += bytes
+    this.#bytesSinceSnapshot += bytes
   }
 
   /** The latest snapshot, or null. The bootstrap snapshot does not count, because it contains no metadata. */
@@ -72,11 +72,11 @@ export class LogSnapshots {
   maybeWrite(state: () => LogSnapshot<MetadataRecord>): Promise<boolean> {
     const { maxBytesBetweenSnapshots, maxSnapshotIntervalMs } = this.#config
     const isDue =
-      this.#bytesSinceLast >= maxBytesBetweenSnapshots ||
-      (maxSnapshotIntervalMs > 0 && this.ageMs >= maxSnapshotIntervalMs && this.#bytesSinceLast > 0)
+      this.#bytesSinceSnapshot >= maxBytesBetweenSnapshots ||
+      (maxSnapshotIntervalMs > 0 && this.ageMs >= maxSnapshotIntervalMs && this.#bytesSinceSnapshot > 0)
     if (!isDue || this.#closed || this.#writing !== null) return Promise.resolve(false)
-    const taken = state()
-    this.#writing = this.write(taken)
+    const snapshot = state()
+    this.#writing = this.write(snapshot)
       .catch((error: unknown) => {
         this.#logger.log('error', 'a metadata snapshot was not written', { error: (error as Error).message })
         return false
@@ -128,8 +128,8 @@ export class LogSnapshots {
     const offset = lastContainedOffset + 1
     assert(offset <= this.#log.highWatermark, 'a snapshot contains committed records only')
     if (offset <= Math.max(this.files.latest?.offset ?? 0, this.#log.logStartOffset)) return false
-    this.#bytesSinceLast = 0
-    this.#lastMs = this.#world.clock.monotonic()
+    this.#bytesSinceSnapshot = 0
+    this.#lastSnapshotAtMs = this.#world.clock.monotonic()
     const quorum = this.#voters().before(offset)
     await this.files.write({ offset, epoch }, { epoch, lastContainedLogTimeMs, quorum, records })
     this.#logger.log('info', 'metadata snapshot written', { offset, epoch, records: records.length })

@@ -16,24 +16,24 @@ export async function followLog(
   sink: MetadataSink,
   onError: (error: Error) => void,
 ): Promise<{ stop(): void }> {
-  let next = 0
+  let nextOffset = 0
   let stopped = false
   const loadSnapshot = async (): Promise<void> => {
     const snapshot = await log.snapshots.load()
     if (snapshot === null || stopped) return
     sink.loadSnapshot(snapshot)
-    next = snapshot.lastContainedOffset + 1
+    nextOffset = snapshot.lastContainedOffset + 1
   }
   const deliver = async (): Promise<boolean> => {
-    if (stopped || next >= log.highWatermark) return false
+    if (stopped || nextOffset >= log.highWatermark) return false
     // The log no longer has these records: they were deleted, or a snapshot of another leader has replaced them.
-    if (next < log.startOffset) await loadSnapshot()
-    const batches = await log.readSome(next)
+    if (nextOffset < log.startOffset) await loadSnapshot()
+    const batches = await log.readBatches(nextOffset)
     if (stopped) return false
     // Empty if the records were deleted during the read. Then the next step loads the snapshot.
-    if (batches.length === 0) return next < log.startOffset
+    if (batches.length === 0) return nextOffset < log.startOffset
     sink.loadBatches(batches)
-    next = batches.at(-1)!.lastOffset + 1
+    nextOffset = batches.at(-1)!.lastOffset + 1
     return true
   }
   await loadSnapshot()

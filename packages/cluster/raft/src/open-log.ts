@@ -11,7 +11,7 @@ import { isCatchingUp, setAside } from './set-aside.ts'
 import { SnapshotStore } from './snapshot-store.ts'
 import { VoterHistory } from './voter-history.ts'
 
-export interface StoredParts {
+export interface RecoveredLog {
   readonly quorumState: QuorumState | null
   readonly isCatchingUp: boolean
   readonly log: PartitionLog
@@ -22,7 +22,7 @@ export interface StoredParts {
 }
 
 /** Throws DamagedMetadataError and DiskError. */
-export async function openStoredLog(options: StoredLogOptions): Promise<StoredParts> {
+export async function openStoredLog(options: StoredLogOptions): Promise<RecoveredLog> {
   const { disk, clock } = options.world
   const dir = `${options.metadataLogDir}/${METADATA_LOG_DIR}`
   if ((await disk.stat(dir)) === null) {
@@ -54,7 +54,7 @@ export async function openStoredLog(options: StoredLogOptions): Promise<StoredPa
 async function openRecords(
   options: StoredLogOptions,
   dir: string,
-): Promise<Omit<StoredParts, 'quorumState' | 'isCatchingUp'>> {
+): Promise<Omit<RecoveredLog, 'quorumState' | 'isCatchingUp'>> {
   const { disk, clock } = options.world
   const store = await SnapshotStore.open(disk, clock, dir)
   const { kraftVersion, voters } = store.latest === null ? newControlState() : (await store.read(store.latest)).control
@@ -63,7 +63,7 @@ async function openRecords(
   const history = new VoterHistory({ offset: end - 1, kraftVersion, voters })
   const log = await openLog(options, dir)
   try {
-    await matchSnapshots(log, store, dir)
+    await reconcileWithSnapshots(log, store, dir)
     return { log, store, voters: history, bytesSinceSnapshot: await scanVoters(log, end, history, dir) }
   } catch (error) {
     await log.abandon()
@@ -88,7 +88,7 @@ async function openLog({ world, config }: StoredLogOptions, dir: string): Promis
 }
 
 /** Ensures that there is no gap between the latest snapshot and the log. */
-async function matchSnapshots(log: PartitionLog, store: SnapshotStore, dir: string): Promise<void> {
+async function reconcileWithSnapshots(log: PartitionLog, store: SnapshotStore, dir: string): Promise<void> {
   const latest = store.latest ?? { offset: 0, epoch: 0 }
   const oldest = store.oldest?.offset ?? 0
   if (log.endOffset < latest.offset || Math.max(log.latestEpoch, 0) < latest.epoch) {

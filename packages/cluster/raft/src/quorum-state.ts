@@ -32,11 +32,11 @@ export async function readQuorumState(disk: Disk, dir: string): Promise<QuorumSt
   const voters = json['currentVoters']
   return {
     version,
-    leaderId: number(json, 'leaderId', path),
-    leaderEpoch: number(json, 'leaderEpoch', path),
-    votedId: number(json, 'votedId', path),
+    leaderId: readInt32(json, 'leaderId', path),
+    leaderEpoch: readInt32(json, 'leaderEpoch', path),
+    votedId: readInt32(json, 'votedId', path),
     votedDirectoryId: typeof json['votedDirectoryId'] === 'string' ? json['votedDirectoryId'] : ZERO_UUID,
-    currentVoters: Array.isArray(voters) ? voters.map((voter: object) => number({ ...voter }, 'voterId', path)) : [],
+    currentVoters: Array.isArray(voters) ? voters.map((voter: object) => readInt32({ ...voter }, 'voterId', path)) : [],
   }
 }
 
@@ -68,7 +68,7 @@ function parseObject(text: string, path: string): Record<string, unknown> {
   throw new DamagedMetadataError(`${path} is not a JSON object`)
 }
 
-function number(json: Record<string, unknown>, name: string, path: string): number {
+function readInt32(json: Record<string, unknown>, name: string, path: string): number {
   const value = json[name]
   if (typeof value !== 'number' || !Number.isInteger(value) || Math.abs(value) > INT32_MAX) {
     throw new DamagedMetadataError(`${path}: ${name} is ${JSON.stringify(value) ?? 'missing'}, expected an int32`)

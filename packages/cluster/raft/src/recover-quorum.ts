@@ -17,7 +17,7 @@ export async function recoverQuorum(log: StoredLog, voter: Voter, nowMs: number)
   const leaderEpoch = Math.max(log.quorumState?.leaderEpoch ?? 0, log.lastEpoch) + EPOCH_GAP
   const noVote = { leaderId: -1, votedId: -1, votedDirectoryId: ZERO_UUID, currentVoters: [] }
   await log.writeQuorumState({ version: 1, leaderEpoch, ...noVote })
-  const place = { baseOffset: log.endOffset, leaderEpoch, timestampMs: nowMs }
-  log.append(leaderChangeBatch(place, voter.id, { kraftVersion: 1, voters: votersRecordOf([voter]) }))
+  const position = { baseOffset: log.endOffset, leaderEpoch, timestampMs: nowMs }
+  log.append(leaderChangeBatch(position, voter.id, { kraftVersion: 1, voters: votersRecordOf([voter]) }))
   await log.flush()
 }

@@ -7,12 +7,12 @@
  */
 import type { Clock, Disk } from '@ottla/base'
 
-const PREFIX = 'set-aside-'
-const CATCHING_UP = '.catching-up'
+const DIR_PREFIX = 'set-aside-'
+const CATCHING_UP_SUFFIX = '.catching-up'
 
 /** Moves all files of `dir` except those in `keep` into a new directory. Resolves to its path. Throws DiskError. */
 export async function setAside(disk: Disk, clock: Clock, dir: string, keep: readonly string[] = []): Promise<string> {
-  const aside = `${dir}/${PREFIX}${Math.round(clock.now())}${CATCHING_UP}`
+  const aside = `${dir}/${DIR_PREFIX}${Math.round(clock.now())}${CATCHING_UP_SUFFIX}`
   await disk.makeDir(aside)
   await disk.syncDir(dir)
   for (const { name, isDirectory } of await disk.list(dir)) {
@@ -25,16 +25,19 @@ export async function setAside(disk: Disk, clock: Clock, dir: string, keep: read
 
 /** True if the log was set aside, and the node has not caught up since then. */
 export async function isCatchingUp(disk: Disk, dir: string): Promise<boolean> {
-  return (await marksOf(disk, dir)).length > 0
+  return (await listCatchingUpDirs(disk, dir)).length > 0
 }
 
 /** Call this when the node has flushed all committed records again. Throws DiskError. */
 export async function markCaughtUp(disk: Disk, dir: string): Promise<void> {
-  for (const path of await marksOf(disk, dir)) await disk.rename(path, path.slice(0, -CATCHING_UP.length))
+  for (const path of await listCatchingUpDirs(disk, dir))
+    await disk.rename(path, path.slice(0, -CATCHING_UP_SUFFIX.length))
   await disk.syncDir(dir)
 }
 
-async function marksOf(disk: Disk, dir: string): Promise<string[]> {
+async function listCatchingUpDirs(disk: Disk, dir: string): Promise<string[]> {
   const names = (await disk.list(dir)).map(({ name }) => name)
-  return names.filter((name) => name.startsWith(PREFIX) && name.endsWith(CATCHING_UP)).map((name) => `${dir}/${name}`)
+  return names
+    .filter((name) => name.startsWith(DIR_PREFIX) && name.endsWith(CATCHING_UP_SUFFIX))
+    .map((name) => `${dir}/${name}`)
 }

@@ -22,7 +22,7 @@ import {
 import { DamagedMetadataError } from './errors.ts'
 
 /** The maximum number of records in a batch. It limits the memory that a reader needs. */
-const BATCH_RECORDS = 1024
+const MAX_BATCH_RECORDS = 1024
 
 /** The end offset (exclusive) and the epoch of the last record that the snapshot replaces. */
 export interface SnapshotId {
@@ -34,7 +34,7 @@ export interface SnapshotId {
 export const BOOTSTRAP_SNAPSHOT_ID: SnapshotId = { offset: 0, epoch: 0 }
 
 const SUFFIX = '.checkpoint'
-const NAME = /^(\d{20})-(\d{10})\.checkpoint$/
+const FILE_NAME_PATTERN = /^(\d{20})-(\d{10})\.checkpoint$/
 
 export function snapshotFileName({ offset, epoch }: SnapshotId): string {
   return `${String(offset).padStart(20, '0')}-${String(epoch).padStart(10, '0')}${SUFFIX}`
@@ -42,7 +42,7 @@ export function snapshotFileName({ offset, epoch }: SnapshotId): string {
 
 /** null if this is not the name of a complete snapshot. */
 export function snapshotIdOf(fileName: string): SnapshotId | null {
-  const match = NAME.exec(fileName)
+  const match = FILE_NAME_PATTERN.exec(fileName)
   return match === null ? null : { offset: Number(match[1]), epoch: Number(match[2]) }
 }
 
@@ -57,19 +57,19 @@ export interface SnapshotContent {
 export function* encodeSnapshot(content: SnapshotContent, now: () => number): Generator<Buffer> {
   const { epoch: leaderEpoch, lastContainedLogTimeMs, quorum, records } = content
   let baseOffset = 0
-  const place = (): { baseOffset: number; leaderEpoch: number; timestampMs: number } => ({
+  const nextPosition = (): { baseOffset: number; leaderEpoch: number; timestampMs: number } => ({
     baseOffset,
     leaderEpoch,
     timestampMs: now(),
   })
-  yield snapshotHeaderBatch(place(), lastContainedLogTimeMs, quorum)
+  yield snapshotHeaderBatch(nextPosition(), lastContainedLogTimeMs, quorum)
   baseOffset += quorum === null ? 1 : 3
-  for (let at = 0; at < records.length; at += BATCH_RECORDS) {
-    const part = records.slice(at, at + BATCH_RECORDS)
-    yield metadataBatch(place(), part)
+  for (let at = 0; at < records.length; at += MAX_BATCH_RECORDS) {
+    const part = records.slice(at, at + MAX_BATCH_RECORDS)
+    yield metadataBatch(nextPosition(), part)
     baseOffset += part.length
   }
-  yield snapshotFooterBatch(place())
+  yield snapshotFooterBatch(nextPosition())
 }
 
 export interface DecodedSnapshot {
@@ -82,7 +82,7 @@ export interface DecodedSnapshot {
 export function decodeSnapshot(file: Buffer, source: string): DecodedSnapshot {
   const control = newControlState()
   const records: MetadataRecord[] = []
-  let next = 0
+  let nextOffset = 0
   for (const at of batchPositions(file, source)) {
     const problem = batchError(file, at)
     if (problem !== null) throw new DamagedMetadataError(`${source}: batch at position ${at}: ${problem}`)
@@ -90,10 +90,10 @@ export function decodeSnapshot(file: Buffer, source: string): DecodedSnapshot {
     if (isControlBatch(file, at)) readControlBatch(control, file, at, source)
     else readMetadataBatch(file, at, source, records)
     if (control.header === null) throw new DamagedMetadataError(`${source}: the header is missing`)
-    next = batchLastOffset(file, at) + 1
+    nextOffset = batchLastOffset(file, at) + 1
   }
   if (control.header === null || !control.hasFooter) {
-    throw new DamagedMetadataError(`${source}: the snapshot ends at ${next} without a footer`)
+    throw new DamagedMetadataError(`${source}: the snapshot ends at ${nextOffset} without a footer`)
   }
   return { control, lastContainedLogTimeMs: control.header.lastContainedLogTimestamp, records }
 }

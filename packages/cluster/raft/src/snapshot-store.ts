@@ -37,8 +37,9 @@ export class SnapshotStore {
     const store = new SnapshotStore(disk, clock, dir)
     for (const { name, isDirectory } of await disk.list(dir)) {
       if (isDirectory) continue
-      const whole = name.endsWith(PART_SUFFIX) || name.endsWith(DELETED_SUFFIX) ? name.replace(/\.[a-z]+$/, '') : null
-      if (whole !== null && snapshotIdOf(whole) !== null) {
+      const finalName =
+        name.endsWith(PART_SUFFIX) || name.endsWith(DELETED_SUFFIX) ? name.replace(/\.[a-z]+$/, '') : null
+      if (finalName !== null && snapshotIdOf(finalName) !== null) {
         await disk.remove(`${dir}/${name}`)
         continue
       }

@@ -13,15 +13,15 @@ import type { PartitionLog, ReadResult } from '@ottla/log'
 import { batchSizeInBytes, ErrorCode, isControlBatch, lastOffsetOf } from '@ottla/protocol'
 import { AppendError } from '@ottla/state-machine'
 import { DamagedMetadataError } from './errors.ts'
-import { appendBatches, type CommittedBatch, readSome } from './log-batches.ts'
+import { appendBatches, type CommittedBatch, readBatches } from './log-batches.ts'
 import { LogSnapshots } from './log-snapshots.ts'
 import { followLog, type MetadataSink } from './metadata-follower.ts'
-import { openStoredLog, type StoredParts } from './open-log.ts'
+import { openStoredLog, type RecoveredLog } from './open-log.ts'
 import { DEFAULT_METADATA_LOG_CONFIG, type StoredLogOptions } from './options.ts'
 import { type QuorumState, writeQuorumState } from './quorum-state.ts'
 import { markCaughtUp } from './set-aside.ts'
 import type { SnapshotId } from './snapshot-file.ts'
-import { VoterHistory, type VotersAt } from './voter-history.ts'
+import { VoterHistory, type VoterHistoryEntry } from './voter-history.ts'
 
 export interface StoredLogListener {
   /** `flushedOffset` moved forward. */
@@ -46,21 +46,21 @@ export class StoredLog {
   #listeners: readonly StoredLogListener[] = []
   #voters: VoterHistory
   #quorumState: QuorumState | null
-  #end: number
+  #endOffset: number
   /** True during a truncation, when the end of the log moves back on purpose. */
   #truncating = false
   #failure: AppendError | null = null
   #closed = false
 
-  private constructor(options: StoredLogOptions, parts: StoredParts) {
+  private constructor(options: StoredLogOptions, recovered: RecoveredLog) {
     this.#options = options
-    this.wasCatchingUp = parts.isCatchingUp
-    this.#log = parts.log
-    this.#voters = parts.voters
-    this.#quorumState = parts.quorumState
-    this.#end = parts.log.endOffset
+    this.wasCatchingUp = recovered.isCatchingUp
+    this.#log = recovered.log
+    this.#voters = recovered.voters
+    this.#quorumState = recovered.quorumState
+    this.#endOffset = recovered.log.endOffset
     const config = { ...DEFAULT_METADATA_LOG_CONFIG, ...options.config }
-    const { log, store, bytesSinceSnapshot } = parts
+    const { log, store, bytesSinceSnapshot } = recovered
     this.snapshots = new LogSnapshots(options.world, config, log, store, () => this.#voters, bytesSinceSnapshot)
     this.#unsubscribe = this.#log.onFlushed(() => this.#onFlushed())
   }
@@ -100,7 +100,7 @@ export class StoredLog {
 
   /** The offset that the next record gets. */
   get endOffset(): number {
-    return this.#end
+    return this.#endOffset
   }
 
   /**
@@ -108,7 +108,7 @@ export class StoredLog {
    * only these.
    */
   get flushedOffset(): number {
-    return Math.min(this.#log.flushedOffset, this.#end)
+    return Math.min(this.#log.flushedOffset, this.#endOffset)
   }
 
   /** All records below this offset are committed. */
@@ -133,12 +133,12 @@ export class StoredLog {
   }
 
   /** The changes of kraft.version and of the voters since the newest snapshot, oldest first. */
-  get voterHistory(): readonly VotersAt[] {
+  get voterHistory(): readonly VoterHistoryEntry[] {
     return this.#voters.all
   }
 
   /** The newest voters in the log. They may not be committed yet. */
-  get voters(): VotersAt {
+  get voters(): VoterHistoryEntry {
     return this.#voters.latest
   }
 
@@ -163,14 +163,14 @@ export class StoredLog {
     if (result.errorCode !== ErrorCode.NONE) {
       throw new AppendError(result.errorCode, result.errorMessage ?? 'the metadata log refused the records')
     }
-    this.#end = result.lastOffset + 1
+    this.#endOffset = result.lastOffset + 1
     let at = 0
     for (let last = -1; last < result.lastOffset; at += batchSizeInBytes(batches, at)) {
       if (isControlBatch(batches, at)) this.#voters.read(batches, at, this.dir)
       last = lastOffsetOf(batches, at)
     }
     this.snapshots.recordAppend(at)
-    return this.#end
+    return this.#endOffset
   }
 
   /** Resolves when all appended records are flushed. Throws DiskError. */
@@ -183,9 +183,10 @@ export class StoredLog {
    * the high watermark stops at `flushedOffset`. Call this again after the flush.
    */
   commitTo(offset: number): void {
-    const before = this.#log.highWatermark
-    const now = this.#log.updateHighWatermark(Math.min(offset, this.flushedOffset))
-    if (now > before) for (const { committed } of this.#listeners) committed?.(now)
+    const highWatermarkBefore = this.#log.highWatermark
+    const highWatermarkAfter = this.#log.updateHighWatermark(Math.min(offset, this.flushedOffset))
+    if (highWatermarkAfter > highWatermarkBefore)
+      for (const { committed } of this.#listeners) committed?.(highWatermarkAfter)
   }
 
   /**
@@ -231,8 +232,8 @@ export class StoredLog {
    * Returns some committed batches, beginning with the batch that contains `offset`. Empty if the log no longer has the
    * offset.
    */
-  readSome(offset: number): Promise<CommittedBatch[]> {
-    return readSome(this.#log, offset, this.highWatermark)
+  readBatches(offset: number): Promise<CommittedBatch[]> {
+    return readBatches(this.#log, offset, this.highWatermark)
   }
 
   /**
@@ -242,7 +243,7 @@ export class StoredLog {
   async *readCommitted(fromOffset: number): AsyncGenerator<CommittedBatch> {
     const to = this.highWatermark
     for (let offset = Math.max(fromOffset, this.startOffset); offset < to; ) {
-      const batches = await readSome(this.#log, offset, to)
+      const batches = await readBatches(this.#log, offset, to)
       if (batches.length === 0) {
         throw new DamagedMetadataError(`metadata log: there is no batch at offset ${offset}, but ${to} is committed`)
       }
@@ -294,7 +295,7 @@ export class StoredLog {
       await work()
     } finally {
       this.#truncating = false
-      this.#end = this.#log.endOffset
+      this.#endOffset = this.#log.endOffset
     }
   }
 
@@ -305,12 +306,12 @@ export class StoredLog {
       return
     }
     if (this.#truncating) return
-    if (endOffset < this.#end) this.#lose(endOffset)
+    if (endOffset < this.#endOffset) this.#onRecordsLost(endOffset)
     for (const { flushed } of this.#listeners) flushed?.()
   }
 
-  #lose(fromOffset: number): void {
-    this.#end = fromOffset
+  #onRecordsLost(fromOffset: number): void {
+    this.#endOffset = fromOffset
     this.#voters.truncateTo(fromOffset)
     const error = new AppendError(ErrorCode.KAFKA_STORAGE_ERROR, 'the disk with the metadata log is full')
     for (const { lost } of this.#listeners) lost?.(fromOffset, error)

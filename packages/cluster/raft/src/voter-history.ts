@@ -5,7 +5,7 @@
 import { batchBaseOffset, type VotersRecord } from '@ottla/protocol'
 import { type DynamicQuorum, newControlState, readControlBatch } from './control-batches.ts'
 
-export interface VotersAt {
+export interface VoterHistoryEntry {
   /** The offset of the batch with these voters. -1 for the voters from formatting, because they are not in the log. */
   readonly offset: number
   readonly kraftVersion: number
@@ -15,17 +15,17 @@ export interface VotersAt {
 
 export class VoterHistory {
   /** Oldest first, never empty. */
-  #entries: VotersAt[]
+  #entries: VoterHistoryEntry[]
 
-  constructor(first: VotersAt) {
+  constructor(first: VoterHistoryEntry) {
     this.#entries = [first]
   }
 
-  get all(): readonly VotersAt[] {
+  get all(): readonly VoterHistoryEntry[] {
     return this.#entries
   }
 
-  get latest(): VotersAt {
+  get latest(): VoterHistoryEntry {
     return this.#entries.at(-1)!
   }
 

@@ -4,10 +4,10 @@ import type { Random } from './random.ts'
 const MAX_DOUBLINGS = 64
 
 /**
- * Exponential backoff in ms: `firstMs`, doubled per retry up to `maxMs`. With `random`, a single draw adds ±20 %
+ * Exponential backoff in ms: `initialMs`, doubled per retry up to `maxMs`. With `random`, a single draw adds ±20 %
  * jitter, which may exceed `maxMs`.
  */
-export function backoffMs(retries: number, firstMs: number, maxMs: number, random?: Random): number {
-  const delayMs = Math.min(maxMs, firstMs * 2 ** Math.min(retries, MAX_DOUBLINGS))
+export function backoffMs(retries: number, initialMs: number, maxMs: number, random?: Random): number {
+  const delayMs = Math.min(maxMs, initialMs * 2 ** Math.min(retries, MAX_DOUBLINGS))
   return random === undefined ? delayMs : delayMs * (0.8 + 0.4 * random.float())
 }

@@ -19,23 +19,23 @@ export function assignBalanced(items: readonly AssignableItem[], count: number):
       (best, assignee) => (assignments[assignee]!.length < assignments[best]!.length ? assignee : best),
       candidates[0] ?? -1,
     )
-  const give = (item: number, assignee: number): void => {
+  const assign = (item: number, assignee: number): void => {
     owners[item] = assignee
     assignments[assignee]?.push(item)
   }
-  const free = [...owners.keys()].filter((item) => owners[item] === -1)
+  const unassigned = [...owners.keys()].filter((item) => owners[item] === -1)
   // Assign the most constrained items first.
-  free.sort((a, b) => items[a]!.candidates.length - items[b]!.candidates.length)
-  for (const item of free) give(item, leastLoaded(items[item]!))
+  unassigned.sort((a, b) => items[a]!.candidates.length - items[b]!.candidates.length)
+  for (const item of unassigned) assign(item, leastLoaded(items[item]!))
   // Move items to less loaded members until no move improves the balance.
   for (let moved = true; moved; ) {
     moved = false
-    const fewest = Math.min(...assignments.map(({ length }) => length))
+    const minLoad = Math.min(...assignments.map(({ length }) => length))
     for (const share of [...assignments].sort((a, b) => b.length - a.length)) {
-      for (let i = share.length - 1; i >= 0 && share.length > fewest + 1; i--) {
+      for (let i = share.length - 1; i >= 0 && share.length > minLoad + 1; i--) {
         const assignee = leastLoaded(items[share[i]!]!)
         if (assignments[assignee]!.length >= share.length - 1) continue
-        give(share.splice(i, 1)[0]!, assignee)
+        assign(share.splice(i, 1)[0]!, assignee)
         moved = true
       }
     }

@@ -32,7 +32,7 @@ export interface BoundedDiskOptions {
 }
 
 /** The retry backoff when the process is out of file descriptors. */
-const RETRY_MS = 100
+const RETRY_BACKOFF_MS = 100
 /** The minimum time in ms between two log lines about missing descriptors. */
 const WARNING_INTERVAL_MS = 60_000
 
@@ -41,10 +41,10 @@ export class BoundedDisk implements Disk {
   readonly #options: BoundedDiskOptions
   readonly #disk: Disk
   /** The files with a descriptor. `#evictionCandidate` moves recently used files to the end. */
-  readonly #open = new Set<BoundedFile>()
+  readonly #openFiles = new Set<BoundedFile>()
   /** The number of used descriptors, including those of directories. */
   #descriptorsInUse = 0
-  #waiting: (() => void)[] = []
+  #waiters: (() => void)[] = []
   #warnedAt = Number.NEGATIVE_INFINITY
 
   constructor(options: BoundedDiskOptions) {
@@ -59,16 +59,16 @@ export class BoundedDisk implements Disk {
   }
 
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
-    const real = await this.openReal(path, mode)
-    const file = new BoundedFile(this, path, mode === 'read' ? 'read' : 'write', real)
-    this.#open.add(file)
+    const handle = await this.openHandle(path, mode)
+    const file = new BoundedFile(this, path, mode === 'read' ? 'read' : 'write', handle)
+    this.#openFiles.add(file)
     // The new file is not used yet, so it can be closed if other operations wait for a descriptor.
     this.wake()
     return file
   }
 
   /** Opens a file on the underlying disk once a descriptor is available. `release` returns the descriptor. */
-  async openReal(path: string, mode: OpenMode): Promise<DiskFile> {
+  async openHandle(path: string, mode: OpenMode): Promise<DiskFile> {
     await this.#acquire()
     try {
       return await this.#retryOnExhaustion(() => this.#disk.open(path, mode))
@@ -78,12 +78,12 @@ export class BoundedDisk implements Disk {
     }
   }
 
-  opened(file: BoundedFile): void {
-    this.#open.add(file)
+  onOpened(file: BoundedFile): void {
+    this.#openFiles.add(file)
   }
 
-  closing(file: BoundedFile): void {
-    this.#open.delete(file)
+  onClosing(file: BoundedFile): void {
+    this.#openFiles.delete(file)
   }
 
   release(): void {
@@ -93,7 +93,7 @@ export class BoundedDisk implements Disk {
 
   /** Call this when a file may have become idle, or a descriptor free. */
   wake(): void {
-    if (this.#waiting.length > 0) this.#waiting.shift()!()
+    if (this.#waiters.length > 0) this.#waiters.shift()!()
   }
 
   async list(path: string): Promise<DiskEntry[]> {
@@ -144,7 +144,7 @@ export class BoundedDisk implements Disk {
   async #acquire(): Promise<void> {
     while (this.#descriptorsInUse >= Math.max(1, this.#options.maxOpenFiles)) {
       const file = this.#evictionCandidate()
-      if (file === null) await new Promise<void>((resolve) => this.#waiting.push(resolve))
+      if (file === null) await new Promise<void>((resolve) => this.#waiters.push(resolve))
       else await file.evict()
     }
     this.#descriptorsInUse++
@@ -154,13 +154,13 @@ export class BoundedDisk implements Disk {
 
   /** A file without a running operation, if possible one that was not used recently. null if all files are busy. */
   #evictionCandidate(): BoundedFile | null {
-    for (const file of this.#open) {
+    for (const file of this.#openFiles) {
       if (file.isBusy) continue
       if (!file.wasUsed) return file
       // The file gets a second chance: the loop sees it again at the end of the set.
       file.wasUsed = false
-      this.#open.delete(file)
-      this.#open.add(file)
+      this.#openFiles.delete(file)
+      this.#openFiles.add(file)
     }
     return null
   }
@@ -175,7 +175,7 @@ export class BoundedDisk implements Disk {
         this.#warnExhausted(error)
       }
       const file = this.#evictionCandidate()
-      if (file === null) await sleep(this.#options.clock, RETRY_MS)
+      if (file === null) await sleep(this.#options.clock, RETRY_BACKOFF_MS)
       else await file.evict()
     }
   }
@@ -198,34 +198,34 @@ class BoundedFile implements DiskFile {
   readonly #disk: BoundedDisk
   readonly #mode: 'read' | 'write'
   /** null while the file has no descriptor. */
-  #real: DiskFile | null
+  #handle: DiskFile | null
   #opening: Promise<DiskFile> | null = null
   #evicting: Promise<void> | null = null
-  #running = 0
-  #changes = 0
-  #flushedChanges = 0
+  #activeOperations = 0
+  #changeCount = 0
+  #flushedChangeCount = 0
   /** The error of a flush that failed while no caller waited. The next caller gets it. */
   #failure: Error | null = null
   #closing: Promise<void> | null = null
-  readonly #done = (): void => {
-    this.#running--
-    if (this.#running === 0) this.#disk.wake()
+  readonly #onOperationSettled = (): void => {
+    this.#activeOperations--
+    if (this.#activeOperations === 0) this.#disk.wake()
   }
 
-  constructor(disk: BoundedDisk, path: string, mode: 'read' | 'write', real: DiskFile) {
+  constructor(disk: BoundedDisk, path: string, mode: 'read' | 'write', handle: DiskFile) {
     this.#disk = disk
     this.path = path
     this.#mode = mode
-    this.#real = real
-    this.openedSize = real.openedSize
+    this.#handle = handle
+    this.openedSize = handle.openedSize
   }
 
   get isBusy(): boolean {
-    return this.#running > 0
+    return this.#activeOperations > 0
   }
 
   write(chunks: readonly Uint8Array[], position: number): Promise<void> {
-    this.#changes++
+    this.#changeCount++
     return this.#run((file) => file.write(chunks, position))
   }
 
@@ -234,15 +234,15 @@ class BoundedFile implements DiskFile {
   }
 
   truncate(size: number): Promise<void> {
-    this.#changes++
+    this.#changeCount++
     return this.#run((file) => file.truncate(size))
   }
 
   sync(): Promise<void> {
-    const changes = this.#changes
+    const changes = this.#changeCount
     return this.#run(async (file) => {
       await file.sync()
-      this.#flushedChanges = changes
+      this.#flushedChangeCount = changes
     })
   }
 
@@ -253,46 +253,46 @@ class BoundedFile implements DiskFile {
 
   /** Releases the descriptor until the next operation. */
   async evict(): Promise<void> {
-    const real = this.#real!
-    this.#real = null
-    this.#disk.closing(this)
-    this.#evicting = this.#flushAndClose(real)
+    const handle = this.#handle!
+    this.#handle = null
+    this.#disk.onClosing(this)
+    this.#evicting = this.#flushAndClose(handle)
     await this.#evicting
     this.#evicting = null
   }
 
-  async #flushAndClose(real: DiskFile): Promise<void> {
+  async #flushAndClose(handle: DiskFile): Promise<void> {
     try {
-      if (this.#changes > this.#flushedChanges) await real.sync()
-      this.#flushedChanges = this.#changes
+      if (this.#changeCount > this.#flushedChangeCount) await handle.sync()
+      this.#flushedChangeCount = this.#changeCount
     } catch (error) {
       this.#failure = error as Error
     }
-    await real.close().catch(noop)
+    await handle.close().catch(noop)
     this.#disk.release()
   }
 
   async #close(): Promise<void> {
     await this.#evicting
     await this.#opening?.catch(noop)
-    if (this.#real === null) {
+    if (this.#handle === null) {
       await this.#evicting
       return
     }
-    this.#disk.closing(this)
+    this.#disk.onClosing(this)
     try {
-      await this.#real.close()
+      await this.#handle.close()
     } finally {
       this.#disk.release()
     }
   }
 
   #run<T>(work: (file: DiskFile) => Promise<T>): Promise<T> {
-    this.#running++
+    this.#activeOperations++
     this.wasUsed = true
-    const real = this.#real
-    const result = real === null ? this.#reopen().then(work) : work(real)
-    result.then(this.#done, this.#done)
+    const handle = this.#handle
+    const result = handle === null ? this.#reopen().then(work) : work(handle)
+    result.then(this.#onOperationSettled, this.#onOperationSettled)
     return result
   }
 
@@ -307,10 +307,10 @@ class BoundedFile implements DiskFile {
     if (this.#closing !== null) throw new DiskError('open', this.path, 'EBADF')
     await this.#evicting
     if (this.#failure !== null) throw this.#failure
-    const real = await this.#disk.openReal(this.path, this.#mode)
-    this.#real = real
-    this.#disk.opened(this)
-    return real
+    const handle = await this.#disk.openHandle(this.path, this.#mode)
+    this.#handle = handle
+    this.#disk.onOpened(this)
+    return handle
   }
 }
 

@@ -14,7 +14,7 @@ interface BufferPoolOptions {
  * every 64 MB of new buffers.
  */
 export class BufferPool {
-  readonly #free = new Map<number, Buffer[]>()
+  readonly #freeBySize = new Map<number, Buffer[]>()
   readonly #maxFreeBytes: number
   readonly #minBufferBytes: number
   readonly #sizesPerDoubling: number
@@ -30,11 +30,11 @@ export class BufferPool {
   /** Returns an uninitialized buffer of at least `bytes` bytes, with a reference count of 1. */
   take(bytes: number): PooledBuffer {
     const size = this.#sizeClassOf(bytes)
-    const kept = this.#free.get(size)?.pop()
-    if (kept !== undefined) this.#freeBytes -= size
+    const reused = this.#freeBySize.get(size)?.pop()
+    if (reused !== undefined) this.#freeBytes -= size
     this.#lentBytes += size
     // `allocUnsafeSlow`, because Node puts other small buffers into shared memory, which one of them would keep alive.
-    return new PooledBuffer(kept ?? Buffer.allocUnsafeSlow(size), this)
+    return new PooledBuffer(reused ?? Buffer.allocUnsafeSlow(size), this)
   }
 
   /** The size of all unused buffers in the pool. */
@@ -49,7 +49,7 @@ export class BufferPool {
 
   /** Leaves the unused buffers to the garbage collector. */
   clear(): void {
-    this.#free.clear()
+    this.#freeBySize.clear()
     this.#freeBytes = 0
   }
 
@@ -59,8 +59,8 @@ export class BufferPool {
     this.#lentBytes -= size
     if (!this.#evictOtherSizes(size)) return
     this.#freeBytes += size
-    const bucket = this.#free.get(size)
-    if (bucket === undefined) this.#free.set(size, [bytes])
+    const bucket = this.#freeBySize.get(size)
+    if (bucket === undefined) this.#freeBySize.set(size, [bytes])
     else bucket.push(bytes)
   }
 
@@ -84,7 +84,7 @@ export class BufferPool {
     const limit = this.#maxFreeBytes - size
     if (limit < 0) return false
     if (this.#freeBytes <= limit) return true
-    for (const [other, bucket] of this.#free) {
+    for (const [other, bucket] of this.#freeBySize) {
       if (other === size) continue
       while (this.#freeBytes > limit && bucket.pop() !== undefined) this.#freeBytes -= other
     }

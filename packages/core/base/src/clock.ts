@@ -35,10 +35,10 @@ export function scheduleAt(clock: Clock, timeMs: number, fire: () => void): Time
   return clock.scheduleAt?.(timeMs, fire) ?? clock.schedule(Math.max(0, timeMs - clock.now()), fire)
 }
 
-/** Resolves when `work` settles or `limitMs` elapses, whichever comes first. */
-export function settledWithin(clock: Clock, limitMs: number, work: Promise<unknown>): Promise<void> {
+/** Resolves when `work` settles or `timeoutMs` elapses, whichever comes first. */
+export function settledWithin(clock: Clock, timeoutMs: number, work: Promise<unknown>): Promise<void> {
   return new Promise((resolve) => {
-    const timer = clock.schedule(limitMs, resolve)
+    const timer = clock.schedule(timeoutMs, resolve)
     const done = (): void => {
       timer.cancel()
       resolve()

@@ -6,8 +6,8 @@ const MAX_SCALE = 1000
 const MAX_DIGITS = 150_000
 /** A byte holds 2.4 digits. */
 const MAX_BYTES = 62_500
-const TEXT = /^([+-]?(?=\.?\d)\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i
-const TAG = 'Ottla.Decimal'
+const DECIMAL_PATTERN = /^([+-]?(?=\.?\d)\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i
+const TO_STRING_TAG = 'Ottla.Decimal'
 
 /** `half up` rounds 0.5 away from zero. `down` rounds towards zero. */
 export type Rounding = 'half up' | 'down' | 'floor' | 'ceiling'
@@ -34,7 +34,7 @@ export class Decimal {
     if (typeof value === 'bigint') return new Decimal(value, 0)
     const text = String(value)
     if (text.length > MAX_DIGITS) throw tooManyDigits()
-    const [, whole, fraction = '', exponent = '0'] = TEXT.exec(text) ?? []
+    const [, whole, fraction = '', exponent = '0'] = DECIMAL_PATTERN.exec(text) ?? []
     if (whole === undefined) throw new RangeError(`${JSON.stringify(text.slice(0, 80))} is not a decimal`)
     return new Decimal(BigInt(whole + fraction), fraction.length - Number(exponent))
   }
@@ -48,11 +48,11 @@ export class Decimal {
 
   /** An application may load this class twice, from `ottla` and from `@ottla/client`. */
   static [Symbol.hasInstance](value: unknown): value is Decimal {
-    return typeof value === 'object' && (value as Decimal | null)?.[Symbol.toStringTag] === TAG
+    return typeof value === 'object' && (value as Decimal | null)?.[Symbol.toStringTag] === TO_STRING_TAG
   }
 
   get [Symbol.toStringTag](): string {
-    return TAG
+    return TO_STRING_TAG
   }
 
   /** The number of digits of the unscaled value. */
@@ -61,7 +61,7 @@ export class Decimal {
   }
 
   get isInteger(): boolean {
-    return this.scale <= 0 || this.unscaled % power(this.scale) === 0n
+    return this.scale <= 0 || this.unscaled % powerOfTen(this.scale) === 0n
   }
 
   /** The form that `fromBytes` reads, with at least `minSize` bytes. */
@@ -75,8 +75,8 @@ export class Decimal {
   /** Without `rounding`, it throws RangeError if digits would be lost. */
   withScale(scale: number, rounding?: Rounding): Decimal {
     checkScale(scale)
-    if (scale >= this.scale) return new Decimal(this.unscaled * power(scale - this.scale), scale)
-    const divisor = power(this.scale - scale)
+    if (scale >= this.scale) return new Decimal(this.unscaled * powerOfTen(scale - this.scale), scale)
+    const divisor = powerOfTen(this.scale - scale)
     if (rounding === undefined && this.unscaled % divisor !== 0n) {
       throw new RangeError(`the decimal ${this.toString()} has more than ${scale} digits after the point`)
     }
@@ -94,7 +94,7 @@ export class Decimal {
 
   /** The result has the larger scale of both. */
   plus(other: Decimal): Decimal {
-    const [left, right, scale] = aligned(this, other)
+    const [left, right, scale] = alignScales(this, other)
     return new Decimal(left + right, scale)
   }
 
@@ -112,19 +112,22 @@ export class Decimal {
   /** Rounds half up to `scale` digits after the point. Throws RangeError for a division by zero. */
   dividedBy(other: Decimal, scale: number): Decimal {
     checkScale(scale)
-    const [left, right] = aligned(this, other)
-    return new Decimal(quotient(left * power(Math.max(scale, 0)), right * power(Math.max(-scale, 0)), 'half up'), scale)
+    const [left, right] = alignScales(this, other)
+    return new Decimal(
+      quotient(left * powerOfTen(Math.max(scale, 0)), right * powerOfTen(Math.max(-scale, 0)), 'half up'),
+      scale,
+    )
   }
 
   /** Has the sign of this decimal. Throws RangeError for a division by zero. */
   remainder(other: Decimal): Decimal {
-    const [left, right, scale] = aligned(this, other)
+    const [left, right, scale] = alignScales(this, other)
     return new Decimal(left % right, scale)
   }
 
   /** Less than 0 if this decimal is smaller, and 0 if both are equal. The scale does not count. */
   compare(other: Decimal): number {
-    const [left, right] = aligned(this, other)
+    const [left, right] = alignScales(this, other)
     return left < right ? -1 : left > right ? 1 : 0
   }
 
@@ -173,19 +176,19 @@ function tooManyDigits(): RangeError {
   return new RangeError(`a decimal may have at most ${MAX_DIGITS} digits`)
 }
 
-const power = (exponent: number): bigint => 10n ** BigInt(exponent)
+const powerOfTen = (exponent: number): bigint => 10n ** BigInt(exponent)
 const absolute = (value: bigint): bigint => (value < 0n ? -value : value)
 
-function aligned(left: Decimal, right: Decimal): [left: bigint, right: bigint, scale: number] {
+function alignScales(left: Decimal, right: Decimal): [left: bigint, right: bigint, scale: number] {
   const scale = Math.max(left.scale, right.scale)
-  return [left.unscaled * power(scale - left.scale), right.unscaled * power(scale - right.scale), scale]
+  return [left.unscaled * powerOfTen(scale - left.scale), right.unscaled * powerOfTen(scale - right.scale), scale]
 }
 
 function quotient(dividend: bigint, divisor: bigint, rounding: Rounding): bigint {
-  const [down, rest] = [dividend / divisor, dividend % divisor]
-  if (rest === 0n || rounding === 'down') return down
+  const [truncated, rest] = [dividend / divisor, dividend % divisor]
+  if (rest === 0n || rounding === 'down') return truncated
   const isNegative = dividend < 0n !== divisor < 0n
-  const isAway =
+  const roundsAwayFromZero =
     rounding === 'half up' ? 2n * absolute(rest) >= absolute(divisor) : isNegative === (rounding === 'floor')
-  return isAway ? down + (isNegative ? -1n : 1n) : down
+  return roundsAwayFromZero ? truncated + (isNegative ? -1n : 1n) : truncated
 }

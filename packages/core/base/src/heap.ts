@@ -1,10 +1,10 @@
-/** A binary min-heap. `before(a, b)` must be a strict order. Equal elements come out in any order. */
+/** A binary min-heap. `precedes(a, b)` must be a strict order. Equal elements come out in any order. */
 export class Heap<T> {
   readonly #items: T[] = []
-  readonly #before: (a: T, b: T) => boolean
+  readonly #precedes: (a: T, b: T) => boolean
 
-  constructor(before: (a: T, b: T) => boolean) {
-    this.#before = before
+  constructor(precedes: (a: T, b: T) => boolean) {
+    this.#precedes = precedes
   }
 
   get size(): number {
@@ -21,7 +21,7 @@ export class Heap<T> {
     items.push(item)
     while (index > 0) {
       const parent = (index - 1) >> 1
-      if (!this.#before(item, items[parent]!)) break
+      if (!this.#precedes(item, items[parent]!)) break
       items[index] = items[parent]!
       index = parent
     }
@@ -37,8 +37,8 @@ export class Heap<T> {
     for (;;) {
       let child = 2 * index + 1
       if (child >= items.length) break
-      if (child + 1 < items.length && this.#before(items[child + 1]!, items[child]!)) child++
-      if (!this.#before(items[child]!, last)) break
+      if (child + 1 < items.length && this.#precedes(items[child + 1]!, items[child]!)) child++
+      if (!this.#precedes(items[child]!, last)) break
       items[index] = items[child]!
       index = child
     }

@@ -117,9 +117,9 @@ export { TokenBucket } from './token-bucket.ts'
 export { configValueOf, parseDuration, parseSize, unitOfConfig } from './units.ts'
 export { METADATA_TOPIC_ID, parseUuid, randomUuid, type Uuid, uuidFromBytes, uuidToBytes, ZERO_UUID } from './uuid.ts'
 export {
+  type ByteCursor,
   MAX_VARINT_BYTES,
   MAX_VARLONG_BYTES,
-  type Position,
   readUnsignedVarint,
   readVarint,
   readVarlong,

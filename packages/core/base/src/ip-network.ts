@@ -11,10 +11,10 @@ export interface IpNetwork extends IpAddress {
 /** Returns null for an invalid address. An IPv4-mapped address (`::ffff:10.0.0.1`) is parsed as IPv4. */
 export function parseIpAddress(text: string): IpAddress | null {
   if (!text.includes(':')) {
-    const value = ipv4(text)
+    const value = parseIpv4(text)
     return value === null ? null : { bits: 32, value: BigInt(value) }
   }
-  const value = ipv6(text.split('%', 1)[0]!)
+  const value = parseIpv6(text.split('%', 1)[0]!)
   if (value === null) return null
   return value >> 32n === 0xffffn ? { bits: 32, value: value & 0xffff_ffffn } : { bits: 128, value }
 }
@@ -36,17 +36,19 @@ export function isInNetwork(address: IpAddress | null, network: IpNetwork): bool
   return (address.value ^ network.value) >> BigInt(network.bits - network.prefixLength) === 0n
 }
 
-function ipv4(text: string): number | null {
+function parseIpv4(text: string): number | null {
   if (!/^\d{1,3}\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(text)) return null
   const bytes = text.split('.').map(Number)
   return bytes.some((byte) => byte > 255) ? null : bytes.reduce((sum, byte) => sum * 256 + byte)
 }
 
-function ipv6(text: string): bigint | null {
-  const lastAt = text.lastIndexOf(':') + 1
-  const last = ipv4(text.slice(lastAt))
+function parseIpv6(text: string): bigint | null {
+  const lastGroupStart = text.lastIndexOf(':') + 1
+  const embeddedIpv4 = parseIpv4(text.slice(lastGroupStart))
   const hex =
-    last === null ? text : `${text.slice(0, lastAt)}${(last >>> 16).toString(16)}:${(last & 0xffff).toString(16)}`
+    embeddedIpv4 === null
+      ? text
+      : `${text.slice(0, lastGroupStart)}${(embeddedIpv4 >>> 16).toString(16)}:${(embeddedIpv4 & 0xffff).toString(16)}`
   const [head = [], tail, ...rest] = hex.split('::', 3).map((part) => (part === '' ? [] : part.split(':', 9)))
   const zeros = 8 - head.length - (tail?.length ?? 0)
   if (rest.length > 0 || (tail === undefined ? zeros !== 0 : zeros < 1)) return null

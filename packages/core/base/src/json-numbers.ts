@@ -9,7 +9,7 @@ interface JsonWithSource {
 
 const json = JSON as unknown as JsonWithSource
 /** Node 20 does not have these functions. */
-const knowsSources = 'rawJSON' in JSON
+const hasSourceTextAccess = 'rawJSON' in JSON
 /** A double holds 15 digits. */
 const MAY_LOSE_DIGITS = /\d[\d.]{15}|\d[eE][+-]?\d{3}/
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g
@@ -44,7 +44,7 @@ export function checkJsonSize(json: string | Uint8Array): void {
 /** `numberOf` gets each number with its text, and returns its value in the result. Throws SyntaxError or RangeError. */
 export function parseJsonNumbers(text: string, numberOf: (value: number, source: string) => unknown): unknown {
   checkJsonSize(text)
-  if (!knowsSources) return JSON.parse(text) as unknown
+  if (!hasSourceTextAccess) return JSON.parse(text) as unknown
   return json.parse(text, (_key, value, { source }) => (typeof value === 'number' ? numberOf(value, source!) : value))
 }
 
@@ -57,8 +57,8 @@ export function parseJson(text: string): unknown {
   const plain = JSON.parse(text) as unknown
   if (!mayLoseDigits(text)) return plain
   for (const [token] of text.matchAll(STRING_OR_NUMBER)) {
-    if (token.startsWith('"') || typeof exact(Number(token), token) === 'number') continue
-    if (knowsSources) return parseJsonNumbers(text, exact)
+    if (token.startsWith('"') || typeof toExactNumber(Number(token), token) === 'number') continue
+    if (hasSourceTextAccess) return parseJsonNumbers(text, toExactNumber)
     throw new RangeError(`the number ${token.slice(0, 80)} has too many digits for JSON in Node.js 20. Use Node.js 22`)
   }
   return plain
@@ -69,7 +69,7 @@ export function mayLoseDigits(text: string): boolean {
   return MAY_LOSE_DIGITS.test(text)
 }
 
-function exact(value: number, source: string): number | bigint | Decimal {
+function toExactNumber(value: number, source: string): number | bigint | Decimal {
   if (WHOLE_NUMBER.test(source)) return Number.isSafeInteger(value) ? value : Decimal.of(source).unscaled
   return !mayLoseDigits(source) || fitsNumber(source) ? value : Decimal.of(source)
 }
@@ -86,10 +86,12 @@ export function stringifyJson(value: unknown): string {
   } catch (error) {
     if (!(error instanceof TypeError)) throw error
   }
-  return JSON.stringify(value, (name, one: unknown) => {
-    if (typeof one === 'bigint') return jsonNumber(String(one))
-    if (typeof one !== 'number' || Number.isFinite(one)) return one
-    throw new RangeError(`${name === '' ? 'the value' : `"${name}"`} is ${one}, but JSON has no such number. Use null`)
+  return JSON.stringify(value, (name, field: unknown) => {
+    if (typeof field === 'bigint') return jsonNumber(String(field))
+    if (typeof field !== 'number' || Number.isFinite(field)) return field
+    throw new RangeError(
+      `${name === '' ? 'the value' : `"${name}"`} is ${field}, but JSON has no such number. Use null`,
+    )
   })
 }
 
@@ -101,7 +103,7 @@ function isAllFinite(value: unknown): boolean {
 
 /** Returns the text of a number from `jsonNumber`, and null for everything else. */
 export function jsonNumberText(value: unknown): string | null {
-  return knowsSources && json.isRawJSON(value) ? value.rawJSON : null
+  return hasSourceTextAccess && json.isRawJSON(value) ? value.rawJSON : null
 }
 
 /**

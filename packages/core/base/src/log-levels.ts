@@ -1,8 +1,8 @@
 import type { LogLevel } from './logger.ts'
 
 /** Kafka's level names, from most to least verbose. */
-const RANKS: Readonly<Record<string, number>> = { TRACE: 0, DEBUG: 1, INFO: 2, WARN: 3, ERROR: 4, FATAL: 5 }
-const ROOT = 'root'
+const SEVERITY_BY_LEVEL: Readonly<Record<string, number>> = { TRACE: 0, DEBUG: 1, INFO: 2, WARN: 3, ERROR: 4, FATAL: 5 }
+const ROOT_LOGGER = 'root'
 
 /** The runtime-adjustable logger levels of a process. Levels are inherited: `broker.groups` defaults to `broker`. */
 export class LogLevels {
@@ -10,7 +10,7 @@ export class LogLevels {
   readonly #levels = new Map<string, string>()
 
   constructor(root: LogLevel) {
-    this.#levels.set(ROOT, root.toUpperCase())
+    this.#levels.set(ROOT_LOGGER, root.toUpperCase())
   }
 
   /** Registers a logger, so that its level can be set. */
@@ -19,24 +19,24 @@ export class LogLevels {
   }
 
   has(name: string): boolean {
-    return name === ROOT || this.#names.has(name)
+    return name === ROOT_LOGGER || this.#names.has(name)
   }
 
   isEnabled(name: string, level: LogLevel): boolean {
-    return RANKS[level.toUpperCase()]! >= RANKS[this.levelOf(name)]!
+    return SEVERITY_BY_LEVEL[level.toUpperCase()]! >= SEVERITY_BY_LEVEL[this.levelOf(name)]!
   }
 
   levelOf(name: string): string {
-    for (let at = name; at !== ''; at = at.slice(0, Math.max(0, at.lastIndexOf('.')))) {
-      const level = this.#levels.get(at)
+    for (let ancestor = name; ancestor !== ''; ancestor = ancestor.slice(0, Math.max(0, ancestor.lastIndexOf('.')))) {
+      const level = this.#levels.get(ancestor)
       if (level !== undefined) return level
     }
-    return this.#levels.get(ROOT)!
+    return this.#levels.get(ROOT_LOGGER)!
   }
 
   /** The names of all loggers, sorted. */
   names(): string[] {
-    return [ROOT, ...this.#names].sort()
+    return [ROOT_LOGGER, ...this.#names].sort()
   }
 
   /** null restores the inherited level. */
@@ -46,6 +46,6 @@ export class LogLevels {
   }
 
   static isLevel(text: string): boolean {
-    return Object.hasOwn(RANKS, text)
+    return Object.hasOwn(SEVERITY_BY_LEVEL, text)
   }
 }

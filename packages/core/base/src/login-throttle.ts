@@ -12,14 +12,14 @@ const FAILURE_EXPIRY_MS = 60_000
 const MAX_DOUBLINGS = 6
 /** An attempt that would wait longer, in ms, or behind more attempts, is throttled. */
 const MAX_WAIT_MS = 20_000
-const MAX_WAITING = 100
+const MAX_QUEUED_ATTEMPTS = 100
 /** An address is suspect after failures for more users than this, and a user after failures from more addresses. */
 const SUSPECT_THRESHOLD = 10
 const SUSPECT_DELAY_MS = 2000
 /** After a failure from an address, the minimum interval between its attempts for new users. */
-const NEW_USER_GAP_MS = 50
+const NEW_USER_INTERVAL_MS = 50
 /** The number of concurrent password checks for new users from an address without failures. */
-const LANES = 8
+const LANES_PER_ADDRESS = 8
 const MAX_ENTRIES = 10_000
 const MAX_NAME_LENGTH = 256
 
@@ -60,34 +60,34 @@ export class LoginThrottle {
   ): Promise<T | typeof THROTTLED> {
     const user = name.slice(0, MAX_NAME_LENGTH)
     const pair = `pair ${address} ${user}`
-    const wider = [`address ${address}`, `user ${user}`] as const
-    const waiting = this.#queues.queueLength(pair)
-    if (waiting >= MAX_WAITING && this.#count(pair) > 0) return THROTTLED
+    const aggregateKeys = [`address ${address}`, `user ${user}`] as const
+    const queued = this.#queues.queueLength(pair)
+    if (queued >= MAX_QUEUED_ATTEMPTS && this.#failureCount(pair) > 0) return THROTTLED
     const nowMs = this.#clock.monotonic()
     const isNew = !this.#authenticatedPairs.has(pair)
-    const isSuspect = isNew && wider.some((key) => this.#count(key) > SUSPECT_THRESHOLD)
+    const isSuspect = isNew && aggregateKeys.some((key) => this.#failureCount(key) > SUSPECT_THRESHOLD)
     const earliestMs = isSuspect ? nowMs + SUSPECT_DELAY_MS : nowMs
     let delayMs = 0
     const compareNow = async (): Promise<T> => {
-      const compared = await compare()
-      if (isFailure(compared)) {
-        if (this.#count(pair) === 0) for (const key of wider) this.#fail(key)
-        delayMs = this.#fail(pair)
+      const outcome = await compare()
+      if (isFailure(outcome)) {
+        if (this.#failureCount(pair) === 0) for (const key of aggregateKeys) this.#recordFailure(key)
+        delayMs = this.#recordFailure(pair)
       } else this.#authenticatedPairs.set(pair, true)
-      return compared
+      return outcome
     }
     const result = await this.#queues.runExclusive(pair, async () => {
       let atMs = Math.max(this.#nextAttemptAtMs(pair), earliestMs)
       if (atMs > nowMs + MAX_WAIT_MS) return THROTTLED
-      if (isNew && waiting === 0) {
+      if (isNew && queued === 0) {
         if (atMs <= nowMs) {
-          const early = await this.#beforeFailure(address, compareNow)
+          const early = await this.#compareUnlessAddressFailed(address, compareNow)
           if (early !== null) return early.result
         }
-        const turnMs = Math.max(this.#clock.monotonic(), this.#nextUserAtMs.get(address) ?? 0)
-        if (turnMs > nowMs + MAX_WAIT_MS) return THROTTLED
-        if (this.#count(wider[0]) > 0) this.#nextUserAtMs.set(address, turnMs + NEW_USER_GAP_MS)
-        atMs = Math.max(atMs, turnMs)
+        const slotAtMs = Math.max(this.#clock.monotonic(), this.#nextUserAtMs.get(address) ?? 0)
+        if (slotAtMs > nowMs + MAX_WAIT_MS) return THROTTLED
+        if (this.#failureCount(aggregateKeys[0]) > 0) this.#nextUserAtMs.set(address, slotAtMs + NEW_USER_INTERVAL_MS)
+        atMs = Math.max(atMs, slotAtMs)
       }
       if (atMs > this.#clock.monotonic()) await sleep(this.#clock, atMs - this.#clock.monotonic())
       return await compareNow()
@@ -98,23 +98,26 @@ export class LoginThrottle {
 
   /** Waits out the delay for a failure that involves no password, such as an invalid token. */
   async failedWithoutUser(address: string): Promise<void> {
-    await sleep(this.#clock, this.#fail(`other ${address}`))
+    await sleep(this.#clock, this.#recordFailure(`other ${address}`))
   }
 
   /**
    * Resolves to null without comparing if the address fails while this attempt is queued. Otherwise any number of
    * guesses for different users could start before the first one fails.
    */
-  async #beforeFailure<T>(address: string, compare: () => Promise<T>): Promise<{ readonly result: T } | null> {
-    const hasFailed = (): boolean => this.#count(`address ${address}`) > 0
+  async #compareUnlessAddressFailed<T>(
+    address: string,
+    compare: () => Promise<T>,
+  ): Promise<{ readonly result: T } | null> {
+    const hasFailed = (): boolean => this.#failureCount(`address ${address}`) > 0
     if (hasFailed()) return null
-    this.#lane = (this.#lane + 1) % LANES
+    this.#lane = (this.#lane + 1) % LANES_PER_ADDRESS
     return await this.#queues.runExclusive(`lane ${address} ${this.#lane}`, async () =>
       hasFailed() ? null : { result: await compare() },
     )
   }
 
-  #count(key: string): number {
+  #failureCount(key: string): number {
     const last = this.#failures.get(key)
     return last === undefined || last.atMs + FAILURE_EXPIRY_MS < this.#clock.monotonic() ? 0 : last.count
   }
@@ -125,8 +128,8 @@ export class LoginThrottle {
   }
 
   /** Counts a failure, and returns its delay in ms. */
-  #fail(key: string): number {
-    const count = this.#count(key) + 1
+  #recordFailure(key: string): number {
+    const count = this.#failureCount(key) + 1
     this.#failures.set(key, { count, atMs: this.#clock.monotonic() })
     return this.#delayMs(count)
   }

@@ -1,11 +1,11 @@
 import type { Clock } from './clock.ts'
 
 /** The work allowed between refills, in bytes: about 10 ms. */
-const TURN_BYTES = 4 * 1024 * 1024
+const BYTES_PER_TURN = 4 * 1024 * 1024
 /** The refill timer starts only after this much work, which avoids a timer per small step. */
-const TIMER_BYTES = TURN_BYTES / 4
+const REFILL_THRESHOLD_BYTES = BYTES_PER_TURN / 4
 
-const BYTES_PER_MS = TURN_BYTES / 10
+const BYTES_PER_MS = BYTES_PER_TURN / 10
 
 const budgets = new WeakMap<Clock, LoopBudget>()
 
@@ -19,7 +19,7 @@ const budgets = new WeakMap<Clock, LoopBudget>()
 export class LoopBudget {
   readonly #clock: Clock
   #usedBytes = 0
-  #waiting: (() => void)[] = []
+  #waiters: (() => void)[] = []
 
   private constructor(clock: Clock) {
     this.#clock = clock
@@ -33,39 +33,39 @@ export class LoopBudget {
   }
 
   get isSpent(): boolean {
-    return this.#usedBytes >= TURN_BYTES
+    return this.#usedBytes >= BYTES_PER_TURN
   }
 
   /** True if a step of this size fits into the rest of the turn. */
   allows(bytes: number): boolean {
-    return this.#usedBytes + bytes <= TURN_BYTES
+    return this.#usedBytes + bytes <= BYTES_PER_TURN
   }
 
   spend(bytes: number): void {
-    const hasTimer = this.#usedBytes >= TIMER_BYTES
+    const hasTimer = this.#usedBytes >= REFILL_THRESHOLD_BYTES
     this.#usedBytes += bytes
-    if (!hasTimer && this.#usedBytes >= TIMER_BYTES) this.#clock.schedule(1, () => this.#refill())
+    if (!hasTimer && this.#usedBytes >= REFILL_THRESHOLD_BYTES) this.#clock.schedule(1, () => this.#refill())
   }
 
   /** Runs a step whose cost is unrelated to its size, and charges its duration, which is zero in a simulation. */
   timed<T>(step: () => T): T {
-    const beganMs = this.#clock.monotonic()
+    const startMs = this.#clock.monotonic()
     try {
       return step()
     } finally {
-      this.spend((this.#clock.monotonic() - beganMs) * BYTES_PER_MS)
+      this.spend((this.#clock.monotonic() - startMs) * BYTES_PER_MS)
     }
   }
 
   /** Call it only if the budget is spent. Another task may spend the new budget first, so check `isSpent` again. */
   refilled(): Promise<void> {
-    return new Promise((resolve) => this.#waiting.push(resolve))
+    return new Promise((resolve) => this.#waiters.push(resolve))
   }
 
   #refill(): void {
     this.#usedBytes = 0
-    const [first, ...others] = this.#waiting
-    this.#waiting = []
+    const [first, ...others] = this.#waiters
+    this.#waiters = []
     // Rotate the waiters, or the task that ran last would starve the others.
     for (const resolve of others) resolve()
     first?.()

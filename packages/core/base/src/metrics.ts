@@ -92,7 +92,7 @@ export class MetricRegistry implements Metrics, MetricReader {
         const id = map.get(key)?.id
         if (id === undefined || !Object.entries(tags).every(([name, value]) => id.tags?.[name] === value)) continue
         map.delete(key)
-        this.#forget(key, id)
+        this.#unindex(key, id)
       }
     }
   }
@@ -105,7 +105,7 @@ export class MetricRegistry implements Metrics, MetricReader {
     else keys.add(key)
   }
 
-  #forget(key: string, { tags }: MetricId): void {
+  #unindex(key: string, { tags }: MetricId): void {
     const topic = tags?.['topic']
     if (topic === undefined) return
     const keys = this.#byTopic.get(topic)
@@ -175,11 +175,11 @@ class ReservoirHistogram implements Histogram {
 
   summary(): HistogramSummary {
     const sorted = this.#recent.slice(0, Math.min(this.count, HISTOGRAM_WINDOW)).sort()
-    const at = (q: number): number => sorted[Math.min(sorted.length - 1, Math.floor(q * sorted.length))] ?? 0
+    const quantile = (q: number): number => sorted[Math.min(sorted.length - 1, Math.floor(q * sorted.length))] ?? 0
     return {
       mean: this.count === 0 ? 0 : this.#sum / this.count,
       max: this.#max,
-      quantiles: QUANTILES.map((q) => [q, at(q)] as const),
+      quantiles: QUANTILES.map((q) => [q, quantile(q)] as const),
     }
   }
 }

@@ -98,16 +98,16 @@ function propertyNames(object: object | null): string[] {
 function adviceFor(unknown: string, rules: Rules): string {
   const names = Object.keys(rules).filter((name) => rules[name]!.isInternal !== true)
   if (names.length === 0) return 'It takes no options.'
-  const wanted = normalized(unknown)
+  const normalizedName = normalizeName(unknown)
   const matches = (name: string): boolean =>
-    name.endsWith('*') ? wanted.startsWith(normalized(name)) : wanted === normalized(name)
-  const meant = names.find(matches) ?? names.find((name) => rules[name]!.foreignNames?.some(matches))
-  if (meant !== undefined) return `Did you mean ${meant}?`
+    name.endsWith('*') ? normalizedName.startsWith(normalizeName(name)) : normalizedName === normalizeName(name)
+  const suggestion = names.find(matches) ?? names.find((name) => rules[name]!.foreignNames?.some(matches))
+  if (suggestion !== undefined) return `Did you mean ${suggestion}?`
   return didYouMean(unknown, names) ?? `The options are ${names.join(', ')}.`
 }
 
 /** Makes `linger.ms`, `LINGER_MS` and `lingerMs` equal. */
-function normalized(name: string): string {
+function normalizeName(name: string): string {
   return name.toLowerCase().replace(/[^a-z\d]/g, '')
 }
 

@@ -31,7 +31,7 @@ export class Pattern {
   /** Throws PatternError. RE2 has no lookaround and no backreferences. */
   constructor(source: string, { ignoreCase = false, maxInstructions = MAX_INSTRUCTIONS }: PatternOptions = {}) {
     this.source = source
-    this.instructions = source.length > maxInstructions ? source.length : instructionsOf(source, maxInstructions)
+    this.instructions = source.length > maxInstructions ? source.length : estimateInstructions(source, maxInstructions)
     if (this.instructions > maxInstructions) throw new PatternError('the pattern is too long or repeats too much')
     try {
       this.#compiled = RE2JS.compile(source, ignoreCase ? RE2JS.CASE_INSENSITIVE : 0)
@@ -80,21 +80,21 @@ export class Pattern {
 }
 
 /** RE2 makes 1000 copies of a part with `{1000}`. Stops counting above `max`. */
-function instructionsOf(source: string, max: number): number {
+function estimateInstructions(source: string, max: number): number {
   const groupStarts: number[] = []
-  let [count, lastPart] = [0, 0]
+  let [count, lastAtomSize] = [0, 0]
   for (const [token] of source.matchAll(TOKEN)) {
     if (token === '(') groupStarts.push(count++)
-    else if (token === ')') lastPart = ++count - (groupStarts.pop() ?? 0)
+    else if (token === ')') lastAtomSize = ++count - (groupStarts.pop() ?? 0)
     else if (/^\{\d/.test(token)) {
       const copies = Math.max(1, ...token.slice(1, -1).split(',').map(Number))
-      count += lastPart * (copies - 1)
-      lastPart *= copies
+      count += lastAtomSize * (copies - 1)
+      lastAtomSize *= copies
     } else {
       count += token.startsWith('\\Q') ? token.length : 1
       count += UNICODE_CLASS_INSTRUCTIONS * (token.match(/\\p/gi)?.length ?? 0)
       // These tokens are not atoms, so a following repetition applies to the preceding atom.
-      if (!/^(?:\(\?|\\Q\\E|[*+?])/.test(token)) lastPart = 1
+      if (!/^(?:\(\?|\\Q\\E|[*+?])/.test(token)) lastAtomSize = 1
     }
     if (count > max) break
   }

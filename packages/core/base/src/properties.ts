@@ -11,7 +11,7 @@ export function parseProperties(text: string): Map<string, string> {
   const properties = new Map<string, string>()
   for (const line of logicalLines(text)) {
     const { key, value } = splitLine(line)
-    properties.set(unescaped(key, line), unescaped(value, line))
+    properties.set(decodeEscapes(key, line), decodeEscapes(value, line))
   }
   return properties
 }
@@ -25,9 +25,9 @@ function logicalLines(text: string): string[] {
     // A backslash does not continue a comment. But a continued line may begin with `#` or `!`.
     if (joined === null && (line === '' || line.startsWith('#') || line.startsWith('!'))) continue
     const slashes = /\\*$/.exec(line)![0].length
-    const goesOn = slashes % 2 === 1
-    joined = (joined ?? '') + (goesOn ? line.slice(0, -1) : line)
-    if (goesOn) continue
+    const isContinued = slashes % 2 === 1
+    joined = (joined ?? '') + (isContinued ? line.slice(0, -1) : line)
+    if (isContinued) continue
     if (joined !== '') lines.push(joined)
     joined = null
   }
@@ -50,7 +50,7 @@ const ESCAPES: ReadonlyMap<string, string> = new Map([
   ['f', '\f'],
 ])
 
-function unescaped(text: string, line: string): string {
+function decodeEscapes(text: string, line: string): string {
   return text.replace(/\\(u[0-9a-fA-F]{4}|[\s\S])/g, (_match, escape: string) => {
     if (escape.length === 5) return String.fromCharCode(Number.parseInt(escape.slice(1), 16))
     // Do not show the line: it may hold a password.

@@ -5,8 +5,8 @@
 export class Pump {
   readonly #step: () => Promise<boolean>
   #running = false
-  #again = false
-  #idle: (() => void)[] = []
+  #rerunRequested = false
+  #idleWaiters: (() => void)[] = []
 
   /** `step` does one piece of work and resolves to false when it found none. It must not throw. */
   constructor(step: () => Promise<boolean>) {
@@ -19,7 +19,7 @@ export class Pump {
 
   pump(): void {
     if (this.#running) {
-      this.#again = true
+      this.#rerunRequested = true
       return
     }
     this.#running = true
@@ -29,17 +29,17 @@ export class Pump {
   /** Resolves when the loop runs out of work. */
   whenIdle(): Promise<void> {
     if (!this.#running) return Promise.resolve()
-    return new Promise((resolve) => this.#idle.push(resolve))
+    return new Promise((resolve) => this.#idleWaiters.push(resolve))
   }
 
   async #run(): Promise<void> {
     do {
-      this.#again = false
+      this.#rerunRequested = false
       while (await this.#step());
-    } while (this.#again)
+    } while (this.#rerunRequested)
     this.#running = false
-    const idle = this.#idle
-    this.#idle = []
+    const idle = this.#idleWaiters
+    this.#idleWaiters = []
     for (const resolve of idle) resolve()
   }
 }

@@ -1,21 +1,23 @@
 /** Suggests corrections for misspelled names. */
 import { distance } from 'fastest-levenshtein'
 
-/** Returns at most three names that differ from `wrong` by a few letters. The most similar one is first. */
-export function similar(wrong: string, names: readonly string[]): string[] {
-  const maxDistance = Math.max(2, Math.floor(wrong.length / 3))
+/** Returns at most three names that differ from `misspelled` by a few letters. The most similar one is first. */
+export function similar(misspelled: string, names: readonly string[]): string[] {
+  const maxDistance = Math.max(2, Math.floor(misspelled.length / 3))
   return names
-    .map((name) => ({ name, far: distance(wrong.toLowerCase(), name.toLowerCase()) }))
-    .filter(({ far, name }) => far <= maxDistance || (wrong.length > 2 && name.includes(wrong)))
-    .sort((a, b) => a.far - b.far)
+    .map((name) => ({ name, editDistance: distance(misspelled.toLowerCase(), name.toLowerCase()) }))
+    .filter(
+      ({ editDistance, name }) => editDistance <= maxDistance || (misspelled.length > 2 && name.includes(misspelled)),
+    )
+    .sort((a, b) => a.editDistance - b.editDistance)
     .slice(0, 3)
     .map(({ name }) => name)
 }
 
 /** `Did you mean a or b?`, or null if no name is similar. */
-export function didYouMean(wrong: string, names: readonly string[]): string | null {
-  const close = similar(wrong, names)
-  return close.length === 0 ? null : `Did you mean ${close.join(' or ')}?`
+export function didYouMean(misspelled: string, names: readonly string[]): string | null {
+  const suggestions = similar(misspelled, names)
+  return suggestions.length === 0 ? null : `Did you mean ${suggestions.join(' or ')}?`
 }
 
 const MAX_TYPOS = 2

@@ -22,26 +22,26 @@ export class SortedMap<V> {
     const { size } = this.#values
     this.#values.set(key, value)
     if (this.#chunks === null || this.#values.size === size) return
-    const at = Math.min(findChunk(this.#chunks, key), this.#chunks.length - 1)
-    const chunk = this.#chunks[at]
+    const index = Math.min(findChunk(this.#chunks, key), this.#chunks.length - 1)
+    const chunk = this.#chunks[index]
     if (chunk === undefined) this.#chunks.push([key])
     else {
       chunk.splice(lowerBound(chunk, key), 0, key)
-      if (chunk.length > MAX_CHUNK_SIZE) this.#chunks.splice(at + 1, 0, chunk.splice(MAX_CHUNK_SIZE / 2))
+      if (chunk.length > MAX_CHUNK_SIZE) this.#chunks.splice(index + 1, 0, chunk.splice(MAX_CHUNK_SIZE / 2))
     }
   }
 
   delete(key: string): void {
     if (!this.#values.delete(key) || this.#chunks === null) return
-    const at = findChunk(this.#chunks, key)
-    const chunk = this.#chunks[at]!
-    if (chunk.length === 1) this.#chunks.splice(at, 1)
+    const index = findChunk(this.#chunks, key)
+    const chunk = this.#chunks[index]!
+    if (chunk.length === 1) this.#chunks.splice(index, 1)
     else chunk.splice(lowerBound(chunk, key), 1)
   }
 
   /** Deletes all keys less than `key`. */
   deleteBefore(key: string): void {
-    const chunks = this.#sorted()
+    const chunks = this.#sortedChunks()
     const removed = chunks.splice(0, findChunk(chunks, key))
     if (chunks.length > 0) removed.push(chunks[0]!.splice(0, lowerBound(chunks[0]!, key)))
     for (const chunk of removed) for (const old of chunk) this.#values.delete(old)
@@ -49,7 +49,7 @@ export class SortedMap<V> {
 
   /** The smallest key greater than or equal to `key`. */
   ceiling(key: string): string | undefined {
-    const chunks = this.#sorted()
+    const chunks = this.#sortedChunks()
     const chunk = chunks[findChunk(chunks, key)]
     return chunk?.[lowerBound(chunk, key)]
   }
@@ -64,11 +64,12 @@ export class SortedMap<V> {
     return this.#values.entries()
   }
 
-  #sorted(): string[][] {
+  #sortedChunks(): string[][] {
     if (this.#chunks !== null) return this.#chunks
     const keys = [...this.#values.keys()].sort()
     this.#chunks = []
-    for (let at = 0; at < keys.length; at += MAX_CHUNK_SIZE) this.#chunks.push(keys.slice(at, at + MAX_CHUNK_SIZE))
+    for (let index = 0; index < keys.length; index += MAX_CHUNK_SIZE)
+      this.#chunks.push(keys.slice(index, index + MAX_CHUNK_SIZE))
     return this.#chunks
   }
 }

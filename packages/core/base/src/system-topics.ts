@@ -68,7 +68,7 @@ export interface TopicPolicy {
   readonly erase: 'tombstone' | 'report' | 'skip'
 }
 
-interface Row extends Partial<TopicPolicy> {
+interface PolicyRow extends Partial<TopicPolicy> {
   /** Exact names, or patterns. Patterns of `opt-in` rows must be valid RE2 and match the whole name. */
   readonly topics: readonly (string | RegExp)[]
 }
@@ -89,12 +89,12 @@ const USER_TOPIC: TopicPolicy = {
 const CLUSTER_LOCAL = { mirror: 'never', backup: 'never' } as const
 /** The state of a service, which is never keyed by a person's id. */
 const SERVICE_STATE = { isHidden: true, erase: 'skip' } as const
-const KEYS = { owner: 'Schema Registry', isSecret: true, ...SERVICE_STATE, backup: 'keyring' } as const
-const CONNECT = { owner: 'Kafka Connect', ...SERVICE_STATE, mirror: 'opt-in', prune: 'keep' } as const
+const KEY_TOPIC_POLICY = { owner: 'Schema Registry', isSecret: true, ...SERVICE_STATE, backup: 'keyring' } as const
+const CONNECT_TOPIC_POLICY = { owner: 'Kafka Connect', ...SERVICE_STATE, mirror: 'opt-in', prune: 'keep' } as const
 const REDRIVE_HELPER = /\.(retry\.\d+|redriven)$/
 
 /** Every matching row applies, and later rows override earlier ones. */
-const TABLE: readonly Row[] = [
+const POLICY_TABLE: readonly PolicyRow[] = [
   // Names derived from an application id, a group or a dead letter topic. They are copied like user topics.
   { topics: [/-changelog$/], owner: 'Streams', prune: 'keep', erase: 'report' },
   {
@@ -125,25 +125,25 @@ const TABLE: readonly Row[] = [
   { topics: [CONSOLE_TOPIC], owner: 'console', ...SERVICE_STATE },
   { topics: [SCHEMAS_TOPIC], owner: 'Schema Registry', ...SERVICE_STATE, mirror: 'with-schemas', cutPhase: 'schemas' },
   // Without the keys, the encrypted fields of mirrored records would be unreadable.
-  { topics: [DATA_KEY_TOPIC, PERSON_KEY_TOPIC], ...KEYS, mirror: 'with-schemas' },
+  { topics: [DATA_KEY_TOPIC, PERSON_KEY_TOPIC], ...KEY_TOPIC_POLICY, mirror: 'with-schemas' },
   // A registry with a custom schema topic appends that topic's name.
-  { topics: [/^_dek_registry_keys_/, /^_ottla_person_keys_/], ...KEYS },
-  { topics: [CONNECT_CONFIG_TOPIC], ...CONNECT, isSecret: true },
-  { topics: [CONNECT_OFFSETS_TOPIC], ...CONNECT, cutPhase: 'offsets' },
-  { topics: [CONNECT_STATUS_TOPIC], ...CONNECT },
+  { topics: [/^_dek_registry_keys_/, /^_ottla_person_keys_/], ...KEY_TOPIC_POLICY },
+  { topics: [CONNECT_CONFIG_TOPIC], ...CONNECT_TOPIC_POLICY, isSecret: true },
+  { topics: [CONNECT_OFFSETS_TOPIC], ...CONNECT_TOPIC_POLICY, cutPhase: 'offsets' },
+  { topics: [CONNECT_STATUS_TOPIC], ...CONNECT_TOPIC_POLICY },
   { topics: [/^mm2-.*\.internal$/], owner: 'MirrorMaker', mirror: 'opt-in' },
   { topics: [/^heartbeats$/, /\.checkpoints\.internal$/], owner: 'MirrorMaker', prune: 'keep' },
   { topics: [SQL_COMMANDS_TOPIC], owner: 'the SQL server', ...SERVICE_STATE, mirror: 'opt-in' },
 ]
 
 /** The default `exclude` pattern of a mirror, in RE2 syntax. */
-export const DEFAULT_MIRROR_EXCLUDE: string = TABLE.filter(({ mirror }) => mirror === 'opt-in')
+export const DEFAULT_MIRROR_EXCLUDE: string = POLICY_TABLE.filter(({ mirror }) => mirror === 'opt-in')
   .flatMap(({ topics }) => topics.map((topic) => (typeof topic === 'string' ? topic : topic.source)))
   .join('|')
 
 export function topicPolicy(name: string): TopicPolicy {
   const policy = { ...USER_TOPIC }
-  for (const row of TABLE) {
+  for (const row of POLICY_TABLE) {
     if (!row.topics.some((topic) => (typeof topic === 'string' ? topic === name : topic.test(name)))) continue
     const { topics: _, ...overrides } = row
     Object.assign(policy, overrides)

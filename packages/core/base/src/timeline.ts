@@ -3,7 +3,7 @@
  * the append fails.
  */
 export class Timeline {
-  #undo: { offset: number; revert: () => void }[] = []
+  #undoLog: { offset: number; revert: () => void }[] = []
   #head = 0
   #offset = 0
 
@@ -13,30 +13,30 @@ export class Timeline {
   }
 
   record(revert: () => void): void {
-    this.#undo.push({ offset: this.#offset, revert })
+    this.#undoLog.push({ offset: this.#offset, revert })
   }
 
   /** Changes made by records below `offset` are final. */
   commitTo(offset: number): void {
-    while (this.#head < this.#undo.length && this.#undo[this.#head]!.offset < offset) this.#head++
-    if (this.#head === this.#undo.length) {
-      this.#undo = []
+    while (this.#head < this.#undoLog.length && this.#undoLog[this.#head]!.offset < offset) this.#head++
+    if (this.#head === this.#undoLog.length) {
+      this.#undoLog = []
       this.#head = 0
-    } else if (this.#head > 1024 && this.#head * 2 > this.#undo.length) {
-      this.#undo = this.#undo.slice(this.#head)
+    } else if (this.#head > 1024 && this.#head * 2 > this.#undoLog.length) {
+      this.#undoLog = this.#undoLog.slice(this.#head)
       this.#head = 0
     }
   }
 
   /** Undoes all changes of the records from `offset` on, with the newest one first. They must not be final. */
   revertTo(offset: number): void {
-    while (this.#undo.length > this.#head && this.#undo.at(-1)!.offset >= offset) this.#undo.pop()!.revert()
+    while (this.#undoLog.length > this.#head && this.#undoLog.at(-1)!.offset >= offset) this.#undoLog.pop()!.revert()
     this.#offset = offset
   }
 
   /** The number of changes that can still be undone. */
   get pending(): number {
-    return this.#undo.length - this.#head
+    return this.#undoLog.length - this.#head
   }
 }
 
@@ -65,13 +65,13 @@ export class TimelineMap<K, V> {
   }
 
   set(key: K, value: V): void {
-    this.#remember(key)
+    this.#recordUndo(key)
     this.#map.set(key, value)
   }
 
   delete(key: K): boolean {
     if (!this.#map.has(key)) return false
-    this.#remember(key)
+    this.#recordUndo(key)
     return this.#map.delete(key)
   }
 
@@ -91,7 +91,7 @@ export class TimelineMap<K, V> {
     return this.#map.entries()
   }
 
-  #remember(key: K): void {
+  #recordUndo(key: K): void {
     const map = this.#map
     const before = map.get(key)
     if (before !== undefined || map.has(key)) this.#timeline.record(() => void map.set(key, before as V))

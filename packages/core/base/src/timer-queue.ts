@@ -5,7 +5,7 @@ import { Heap } from './heap.ts'
 export class TimerQueue {
   #heap = new Heap<QueuedTimer>(firesBefore)
   #sequence = 0
-  #cancelled = 0
+  #cancelledCount = 0
   readonly #onEmpty: () => void
 
   /** `onEmpty` is called when the last waiting timer was cancelled. */
@@ -15,11 +15,11 @@ export class TimerQueue {
 
   /** Timers that are neither fired nor cancelled. */
   get size(): number {
-    return this.#heap.size - this.#cancelled
+    return this.#heap.size - this.#cancelledCount
   }
 
-  add(at: number, fire: () => void): Timer {
-    const timer = new QueuedTimer(at, this.#sequence++, fire, this.#onCancel)
+  add(deadlineMs: number, fire: () => void): Timer {
+    const timer = new QueuedTimer(deadlineMs, this.#sequence++, fire, this.#onCancel)
     this.#heap.push(timer)
     return timer
   }
@@ -29,9 +29,9 @@ export class TimerQueue {
     for (;;) {
       const next = this.#heap.peek()
       if (next === undefined) return Infinity
-      if (next.fire !== null) return next.at
+      if (next.fire !== null) return next.deadlineMs
       this.#heap.pop()
-      this.#cancelled--
+      this.#cancelledCount--
     }
   }
 
@@ -45,30 +45,30 @@ export class TimerQueue {
   }
 
   readonly #onCancel = (): void => {
-    this.#cancelled++
+    this.#cancelledCount++
     if (this.size === 0) this.#onEmpty()
-    if (this.#cancelled < MIN_CANCELLED_TO_SWEEP || this.#cancelled * 2 < this.#heap.size) return
+    if (this.#cancelledCount < MIN_CANCELLED_TO_SWEEP || this.#cancelledCount * 2 < this.#heap.size) return
     // Remove cancelled timers that are due far in the future. Otherwise they pile up: each heartbeat renews a session
     // timeout.
-    const kept = new Heap<QueuedTimer>(firesBefore)
+    const live = new Heap<QueuedTimer>(firesBefore)
     for (let timer = this.#heap.pop(); timer !== undefined; timer = this.#heap.pop()) {
-      if (timer.fire !== null) kept.push(timer)
+      if (timer.fire !== null) live.push(timer)
     }
-    this.#heap = kept
-    this.#cancelled = 0
+    this.#heap = live
+    this.#cancelledCount = 0
   }
 }
 
 const MIN_CANCELLED_TO_SWEEP = 1024
 
 class QueuedTimer implements Timer {
-  readonly at: number
+  readonly deadlineMs: number
   readonly sequence: number
   fire: (() => void) | null
   readonly #onCancel: () => void
 
-  constructor(at: number, sequence: number, fire: () => void, onCancel: () => void) {
-    this.at = at
+  constructor(deadlineMs: number, sequence: number, fire: () => void, onCancel: () => void) {
+    this.deadlineMs = deadlineMs
     this.sequence = sequence
     this.fire = fire
     this.#onCancel = onCancel
@@ -82,5 +82,5 @@ class QueuedTimer implements Timer {
 }
 
 function firesBefore(a: QueuedTimer, b: QueuedTimer): boolean {
-  return a.at < b.at || (a.at === b.at && a.sequence < b.sequence)
+  return a.deadlineMs < b.deadlineMs || (a.deadlineMs === b.deadlineMs && a.sequence < b.sequence)
 }

@@ -2,7 +2,7 @@
 
 type Units = readonly (readonly [RegExp, number])[]
 
-const TIMES: Units = [
+const DURATION_UNITS: Units = [
   [/^ms$/, 1],
   [/^(s|secs?|seconds?)$/, 1000],
   [/^(m|mins?|minutes?)$/, 60_000],
@@ -10,7 +10,7 @@ const TIMES: Units = [
   [/^(d|days?)$/, 86_400_000],
   [/^(w|weeks?)$/, 604_800_000],
 ]
-const SIZES: Units = [
+const SIZE_UNITS: Units = [
   [/^(b|bytes?)$/, 1],
   [/^kb$/, 1e3],
   [/^mb$/, 1e6],
@@ -22,30 +22,32 @@ const SIZES: Units = [
   [/^tib$/, 2 ** 40],
 ]
 /** Bounds the time spent on matching. */
-const MAX_LENGTH = 64
+const MAX_INPUT_LENGTH = 64
 
 /** Converts `90s`, `1h30m` or `3 days` to ms. Throws RangeError. */
 export function parseDuration(text: string): number {
   // `1M` may mean a month.
-  const ms = /\d\s*M(?![a-z])/.test(text) ? null : amountOf(text, TIMES)
+  const ms = /\d\s*M(?![a-z])/.test(text) ? null : parseQuantity(text, DURATION_UNITS)
   if (ms === null) throw new RangeError(`"${text}" is not a duration. Write for example 30s, 15m, 1h30m or 2d`)
   return ms
 }
 
 /** Converts `500KB` (powers of 1000) or `1.5 GiB` (powers of 1024) to bytes. Throws RangeError. */
 export function parseSize(text: string): number {
-  const bytes = amountOf(text, SIZES)
+  const bytes = parseQuantity(text, SIZE_UNITS)
   if (bytes === null) throw new RangeError(`"${text}" is not a size. Write for example 500KB, 10MiB or 1GiB`)
   return bytes
 }
 
 /** The unit of a config, by the end of its name. null if it is neither a duration nor a size. */
-export function unitOfConfig(key: string): keyof typeof FACTORS | null {
-  const unit = /\.(ms|seconds|minutes|hours|bytes)(\.per\.second)?$/.exec(key)?.[1] as keyof typeof FACTORS | undefined
+export function unitOfConfig(key: string): keyof typeof CONFIG_UNIT_FACTORS | null {
+  const unit = /\.(ms|seconds|minutes|hours|bytes)(\.per\.second)?$/.exec(key)?.[1] as
+    | keyof typeof CONFIG_UNIT_FACTORS
+    | undefined
   return unit ?? (/\.(buffer\.size|throttled\.rate)$/.test(key) ? 'bytes' : null)
 }
 
-const FACTORS = { ms: 1, seconds: 1000, minutes: 60_000, hours: 3_600_000, bytes: 1 }
+const CONFIG_UNIT_FACTORS = { ms: 1, seconds: 1000, minutes: 60_000, hours: 3_600_000, bytes: 1 }
 
 /**
  * Converts a value to the config's own unit: `7d` for `retention.ms` is `604800000`. Values without a unit stay as they
@@ -55,7 +57,7 @@ export function configValueOf(key: string, value: string | number | boolean): st
   const [text, unit] = [String(value), unitOfConfig(key)]
   if (unit === null || !/^\s*[\d.]/.test(text) || !/[a-z]/i.test(text)) return text
   try {
-    const amount = (unit === 'bytes' ? parseSize(text) : parseDuration(text)) / FACTORS[unit]
+    const amount = (unit === 'bytes' ? parseSize(text) : parseDuration(text)) / CONFIG_UNIT_FACTORS[unit]
     if (Number.isInteger(amount)) return String(amount)
     throw new RangeError(`"${text}" is not a whole number of ${unit}`)
   } catch (error) {
@@ -63,8 +65,8 @@ export function configValueOf(key: string, value: string | number | boolean): st
   }
 }
 
-function amountOf(text: string, units: Units): number | null {
-  if (text.length > MAX_LENGTH) return null
+function parseQuantity(text: string, units: Units): number | null {
+  if (text.length > MAX_INPUT_LENGTH) return null
   const lower = text.trim().toLowerCase()
   const parts = [...lower.matchAll(/(\d+(?:\.\d+)?)\s*([a-z]+)\s*/g)]
   if (parts.length === 0 || parts.map(([part]) => part).join('') !== lower) return null

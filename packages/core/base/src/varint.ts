@@ -2,12 +2,12 @@
  * Kafka's variable-length integers: seven bits per byte, lowest bits first. Signed integers use zigzag. Record batches
  * use the signed forms. Compact lengths and metadata frames use the unsigned form.
  *
- * Readers move a `Position` that the caller reuses. They return NaN if the bytes end too early or the number is too
+ * Readers move a `ByteCursor` that the caller reuses. They return NaN if the bytes end too early or the number is too
  * long. The position is then the place where reading stopped. Bits above the type's width are dropped, like in Java.
  */
 
 /** A reusable, mutable read position. */
-export interface Position {
+export interface ByteCursor {
   position: number
 }
 
@@ -15,68 +15,68 @@ export const MAX_VARINT_BYTES = 5
 export const MAX_VARLONG_BYTES = 10
 
 /** Unsigned 32-bit varint as 0..2^32-1; NaN when malformed. */
-export function readUnsignedVarint(bytes: Uint8Array, at: Position, limit: number): number {
-  let position = at.position
+export function readUnsignedVarint(bytes: Uint8Array, cursor: ByteCursor, limit: number): number {
+  let position = cursor.position
   let value = 0
   for (let shift = 0; shift < 35; shift += 7) {
     if (position >= limit) break
     const byte = bytes[position++] as number
     value |= (byte & 0x7f) << shift
     if (byte < 0x80) {
-      at.position = position
+      cursor.position = position
       return value >>> 0
     }
   }
-  at.position = position
+  cursor.position = position
   return Number.NaN
 }
 
 /** Signed (zigzag) 32-bit varint; NaN when malformed. */
-export function readVarint(bytes: Uint8Array, at: Position, limit: number): number {
-  const value = readUnsignedVarint(bytes, at, limit)
+export function readVarint(bytes: Uint8Array, cursor: ByteCursor, limit: number): number {
+  const value = readUnsignedVarint(bytes, cursor, limit)
   return Number.isNaN(value) ? value : zigzagDecode(value)
 }
 
 /** Signed (zigzag) 64-bit varint, rounded to the nearest double. NaN when malformed. */
-export function readVarlong(bytes: Uint8Array, at: Position, limit: number): number {
-  const start = at.position
+export function readVarlong(bytes: Uint8Array, cursor: ByteCursor, limit: number): number {
+  const start = cursor.position
   let position = start
   let value = 0
   let scale = 1
   // Seven bytes hold 49 bits, which fit exactly in a double. Longer numbers are rare and take the slower path.
   for (let n = 0; n < 7; n++) {
     if (position >= limit) {
-      at.position = position
+      cursor.position = position
       return Number.NaN
     }
     const byte = bytes[position++] as number
     value += (byte & 0x7f) * scale
     if (byte < 0x80) {
-      at.position = position
+      cursor.position = position
       return value % 2 === 0 ? value / 2 : -(value + 1) / 2
     }
     scale *= 128
   }
-  at.position = start
-  const exact = readVarlongExact(bytes, at, limit)
+  cursor.position = start
+  const exact = readVarlongExact(bytes, cursor, limit)
   return exact === null ? Number.NaN : Number(exact)
 }
 
 /** Signed (zigzag) 64-bit varint, exact. null when malformed. */
-export function readVarlongExact(bytes: Uint8Array, at: Position, limit: number): bigint | null {
-  let position = at.position
+export function readVarlongExact(bytes: Uint8Array, cursor: ByteCursor, limit: number): bigint | null {
+  let position = cursor.position
   let value = 0n
   for (let n = 0; n < MAX_VARLONG_BYTES; n++) {
     if (position >= limit) break
     const byte = bytes[position++] as number
     value |= BigInt(byte & 0x7f) << BigInt(7 * n)
     if (byte < 0x80) {
-      at.position = position
+      cursor.position = position
       const bits = BigInt.asUintN(64, value)
       return BigInt.asIntN(64, (bits >> 1n) ^ -(bits & 1n))
     }
   }
-  at.position = position
+  cursor.position = position
   return null
 }
 
@@ -100,7 +100,7 @@ export function writeVarint(bytes: Uint8Array, position: number, value: number):
 /** Writes a signed (zigzag) 64-bit varint; returns the position after it. A number must be a safe integer. */
 export function writeVarlong(bytes: Uint8Array, position: number, value: number | bigint): number {
   let next = position
-  if (typeof value === 'number' && value > -MAX_FAST && value < MAX_FAST) {
+  if (typeof value === 'number' && value > -FAST_PATH_LIMIT && value < FAST_PATH_LIMIT) {
     let rest = value < 0 ? -2 * value - 1 : 2 * value
     while (rest >= 0x80) {
       bytes[next++] = (rest % 128) | 0x80
@@ -130,7 +130,7 @@ export function sizeOfVarint(value: number): number {
 
 /** Bytes of a signed (zigzag) 64-bit varint. */
 export function sizeOfVarlong(value: number | bigint): number {
-  if (typeof value === 'number' && value > -MAX_FAST && value < MAX_FAST) {
+  if (typeof value === 'number' && value > -FAST_PATH_LIMIT && value < FAST_PATH_LIMIT) {
     const rest = value < 0 ? -2 * value - 1 : 2 * value
     if (rest < 0x100000000) return sizeOfUnsignedVarint(rest)
     let size = 5
@@ -152,7 +152,7 @@ export function zigzagDecode(value: number): number {
 }
 
 /** A double can still hold twice this number exactly. */
-const MAX_FAST = 2 ** 52
+const FAST_PATH_LIMIT = 2 ** 52
 
 function zigzagBits(value: bigint): bigint {
   return BigInt.asUintN(64, (value << 1n) ^ (value >> 63n))

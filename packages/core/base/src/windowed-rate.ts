@@ -8,19 +8,19 @@ interface Sample {
  * count as empty, so an idle client may burst up to the allowance of all windows.
  */
 export class WindowedRate {
-  readonly #count: number
+  readonly #windowCount: number
   readonly #windowMs: number
   /** The oldest first. */
   readonly #samples: Sample[] = []
 
-  constructor(count: number, windowMs: number) {
-    this.#count = count
+  constructor(windowCount: number, windowMs: number) {
+    this.#windowCount = windowCount
     this.#windowMs = windowMs
   }
 
   /** A negative amount refunds an earlier one. */
   add(amount: number, nowMs: number): void {
-    this.#forget(nowMs)
+    this.#expireSamples(nowMs)
     const current = this.#samples.at(-1)
     if (current !== undefined && nowMs - current.startMs < this.#windowMs) current.total += amount
     else this.#samples.push({ startMs: nowMs, total: amount })
@@ -28,7 +28,7 @@ export class WindowedRate {
 
   /** The throttle time until the rate falls to `perSecond`. 0 if it is already within the limit. */
   delayMs(perSecond: number, nowMs: number): number {
-    this.#forget(nowMs)
+    this.#expireSamples(nowMs)
     const total = this.#samples.reduce((sum, sample) => sum + sample.total, 0)
     const delay = (total * 1000) / perSecond - this.#spanMs(nowMs)
     return delay > 0 ? delay : 0
@@ -36,18 +36,18 @@ export class WindowedRate {
 
   /** True if all windows are empty. */
   isIdle(nowMs: number): boolean {
-    this.#forget(nowMs)
+    this.#expireSamples(nowMs)
     return this.#samples.length === 0
   }
 
   #spanMs(nowMs: number): number {
     const elapsedMs = nowMs - (this.#samples[0]?.startMs ?? nowMs)
-    const missing = Math.max(0, this.#count - 1 - Math.floor(elapsedMs / this.#windowMs))
+    const missing = Math.max(0, this.#windowCount - 1 - Math.floor(elapsedMs / this.#windowMs))
     return Math.max(this.#windowMs, elapsedMs + missing * this.#windowMs)
   }
 
-  #forget(nowMs: number): void {
-    while (this.#samples.length > 0 && nowMs - this.#samples[0]!.startMs >= this.#count * this.#windowMs) {
+  #expireSamples(nowMs: number): void {
+    while (this.#samples.length > 0 && nowMs - this.#samples[0]!.startMs >= this.#windowCount * this.#windowMs) {
       this.#samples.shift()
     }
   }

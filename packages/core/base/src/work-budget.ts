@@ -3,13 +3,13 @@
  * deeply nested functions spend from it without passing it along. The owner defines the unit.
  */
 export class WorkBudget {
-  readonly #exhausted: (task: string) => Error
+  readonly #createError: (task: string) => Error
   #remaining = Number.POSITIVE_INFINITY
   #task = ''
 
-  /** `exhausted` creates the error that `spend` throws. It receives the task with the tightest limit. */
-  constructor(exhausted: (task: string) => Error) {
-    this.#exhausted = exhausted
+  /** `createError` creates the error that `spend` throws. It receives the task with the tightest limit. */
+  constructor(createError: (task: string) => Error) {
+    this.#createError = createError
   }
 
   /** False outside of `run`, where spending is free. */
@@ -41,6 +41,6 @@ export class WorkBudget {
   spend(units: number): void {
     if (!this.isActive) return
     this.#remaining -= units
-    if (this.#remaining < 0) throw this.#exhausted(this.#task)
+    if (this.#remaining < 0) throw this.#createError(this.#task)
   }
 }

@@ -10,24 +10,24 @@ import { type Alarm, publishedTime, type TestTime } from './test-time.ts'
  */
 export class NodeClock implements Clock {
   readonly #timers = new TimerQueue(() => this.#disarm())
-  readonly #keepsProcess: boolean
+  readonly #keepsProcessAlive: boolean
   #timeout: NodeJS.Timeout | null = null
   #timeoutAt = Infinity
   #deferred: (() => void)[] = []
   #stopped = false
-  #time: TestTime | undefined
+  #testTime: TestTime | undefined
 
   /**
    * With `unref`, timers do not keep the process alive. For brokers inside another program. `time` moves only the wall
    * clock, so that no request times out when a test advances it.
    */
   constructor(options: { readonly unref?: boolean; readonly time?: TestTime } = {}) {
-    this.#time = options.time
-    this.#keepsProcess = options.unref !== true
+    this.#testTime = options.time
+    this.#keepsProcessAlive = options.unref !== true
   }
 
   now(): number {
-    return dateNow() + (this.#time?.offsetMs ?? 0)
+    return dateNow() + (this.#testTime?.offsetMs ?? 0)
   }
 
   monotonic(): number {
@@ -35,14 +35,14 @@ export class NodeClock implements Clock {
   }
 
   schedule(delayMs: number, fire: () => void): Timer {
-    const at = performance.now() + Math.max(0, delayMs)
-    const timer = this.#timers.add(at, fire)
-    this.#arm(at)
+    const deadlineMs = performance.now() + Math.max(0, delayMs)
+    const timer = this.#timers.add(deadlineMs, fire)
+    this.#arm(deadlineMs)
     return timer
   }
 
   scheduleAt(timeMs: number, fire: () => void): Timer {
-    const alarms = this.#time?.alarms
+    const alarms = this.#testTime?.alarms
     const arm = (): Timer =>
       this.schedule(timeMs - this.now(), () => {
         alarms?.delete(alarm)
@@ -66,7 +66,7 @@ export class NodeClock implements Clock {
   }
 
   follow(broker: Address): void {
-    this.#time = publishedTime(broker) ?? this.#time
+    this.#testTime = publishedTime(broker) ?? this.#testTime
   }
 
   defer(run: () => void): void {
@@ -80,13 +80,13 @@ export class NodeClock implements Clock {
     this.#disarm()
   }
 
-  #arm(at: number): void {
-    if (this.#stopped || at >= this.#timeoutAt) return
+  #arm(deadlineMs: number): void {
+    if (this.#stopped || deadlineMs >= this.#timeoutAt) return
     if (this.#timeout !== null) clearTimeout(this.#timeout)
-    this.#timeoutAt = at
-    const delayMs = Math.min(MAX_TIMEOUT_MS, Math.max(1, Math.ceil(at - performance.now())))
+    this.#timeoutAt = deadlineMs
+    const delayMs = Math.min(MAX_TIMEOUT_MS, Math.max(1, Math.ceil(deadlineMs - performance.now())))
     this.#timeout = setTimeout(this.#onTimeout, delayMs)
-    if (!this.#keepsProcess) this.#timeout.unref()
+    if (!this.#keepsProcessAlive) this.#timeout.unref()
   }
 
   /** Clears the Node timer, which would otherwise keep the process alive. */
@@ -110,17 +110,17 @@ export class NodeClock implements Clock {
   }
 
   readonly #runDeferred = (): void => {
-    const runs = this.#stopped ? [] : this.#deferred
+    const callbacks = this.#stopped ? [] : this.#deferred
     this.#deferred = []
     let done = 0
     try {
-      for (; done < runs.length; done++) runs[done]!()
+      for (; done < callbacks.length; done++) callbacks[done]!()
     } finally {
       // An exception ends the process, unless a listener handles it. In that case the remaining functions must still
       // run.
-      if (done < runs.length) {
+      if (done < callbacks.length) {
         if (this.#deferred.length === 0) setImmediate(this.#runDeferred)
-        this.#deferred.unshift(...runs.slice(done + 1))
+        this.#deferred.unshift(...callbacks.slice(done + 1))
       }
     }
   }

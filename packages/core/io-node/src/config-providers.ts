@@ -30,7 +30,7 @@ interface Scope {
   readonly isTrusted: boolean
 }
 
-const PACKAGE = 'org.apache.kafka.common.config.provider.'
+const PROVIDER_PACKAGE = 'org.apache.kafka.common.config.provider.'
 const MAX_FILE_BYTES = 1 << 20
 /** Limits the number of lookups for one set of properties, and the total size of their results. */
 const MAX_REFERENCES = 10_000
@@ -46,9 +46,9 @@ const STORE_PASSWORD = /ssl\.(key|keystore|truststore)\.password$/
 const JAAS_VALUE = /=\s*(?:(")(?:\\.|[^"\\])*|(')(?:\\.|[^'\\])*|(?:\$\{[^{}]*\}|[^\s;])*)/g
 
 const PROVIDERS: ReadonlyMap<string, Provider> = new Map([
-  [`${PACKAGE}EnvVarConfigProvider`, { allowlistParam: 'allowlist.pattern', read: readVariable }],
-  [`${PACKAGE}FileConfigProvider`, { allowlistParam: 'allowed.paths', read: readProperty }],
-  [`${PACKAGE}DirectoryConfigProvider`, { allowlistParam: 'allowed.paths', read: readDirectoryEntry }],
+  [`${PROVIDER_PACKAGE}EnvVarConfigProvider`, { allowlistParam: 'allowlist.pattern', read: readVariable }],
+  [`${PROVIDER_PACKAGE}FileConfigProvider`, { allowlistParam: 'allowed.paths', read: readProperty }],
+  [`${PROVIDER_PACKAGE}DirectoryConfigProvider`, { allowlistParam: 'allowed.paths', read: readDirectoryEntry }],
 ])
 
 /**
@@ -82,7 +82,7 @@ export function redactResolvedValues(message: string, written: Properties, resol
   for (const [name, original] of written) {
     for (const [value, reference] of substitutionsIn(original, resolved.get(name) ?? original)) {
       // Parsers split lists and normalize case before they reject a value.
-      const forms = [value, ...itemsOf(value)].flatMap((text) => [text, text.toUpperCase(), text.toLowerCase()])
+      const forms = [value, ...splitList(value)].flatMap((text) => [text, text.toUpperCase(), text.toLowerCase()])
       for (const form of forms) {
         if (form.length >= MIN_REDACTED_LENGTH && message.includes(form)) referenceByText.set(form, reference)
       }
@@ -180,7 +180,7 @@ function replacementProblem(name: string, jaasQuote: string | undefined, replace
 }
 
 function isDeclared({ provider }: ConfigReference, { declarations }: Scope): boolean {
-  return itemsOf(declarations.get('config.providers') ?? '').includes(provider)
+  return splitList(declarations.get('config.providers') ?? '').includes(provider)
 }
 
 async function lookUp(reference: ConfigReference, scope: Scope): Promise<string> {
@@ -219,7 +219,7 @@ async function readDirectoryEntry({ path, key }: ConfigReference, allowedPaths: 
 /** A missing file and a forbidden one produce the same error, so that a remote user cannot probe for files. */
 async function readAllowedFile(path: string, allowedPaths = ''): Promise<string> {
   const [file, ...roots] = await Promise.all(
-    [path, ...itemsOf(allowedPaths)].map((entry) => realpath(entry).catch(() => null)),
+    [path, ...splitList(allowedPaths)].map((entry) => realpath(entry).catch(() => null)),
   )
   const isAllowed =
     allowedPaths === '' || roots.some((root) => root !== null && `${file}${sep}`.startsWith(join(root, sep)))
@@ -234,7 +234,7 @@ export async function readConfigFile(path: string): Promise<string> {
   throw Object.assign(new Error(`${path} is not a regular file of at most 1 MiB`), { code: 'not a small file' })
 }
 
-function itemsOf(list: string): string[] {
+function splitList(list: string): string[] {
   return list
     .split(',')
     .map((item) => item.trim())

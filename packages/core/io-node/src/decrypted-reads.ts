@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 
 /** The maximum size of a TLS record. */
-const RECORD_BYTES = 16 * 1024
+const MAX_TLS_RECORD_BYTES = 16 * 1024
 
 /**
  * Lets a TLS socket decrypt all records into the same buffer. Otherwise Node allocates a buffer for each record, and
@@ -22,7 +22,7 @@ export function reuseReadBuffer(socket: Socket, onData: (data: Buffer) => void):
   )
   if (bufferKey === undefined || callbackKey === undefined) return false
   if (fields._handle?.useUserBuffer === undefined || socket.readableLength > 0) return false
-  const buffer = Buffer.allocUnsafeSlow(RECORD_BYTES)
+  const buffer = Buffer.allocUnsafeSlow(MAX_TLS_RECORD_BYTES)
   fields[bufferKey] = buffer
   fields[callbackKey] = (length: number): void => onData(buffer.subarray(0, length))
   fields._handle.useUserBuffer(buffer)

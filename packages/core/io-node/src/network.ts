@@ -11,7 +11,7 @@ import {
   type Transport,
 } from '@ottla/base'
 import { type SecureListening, tlsHandshakes } from './secure-server.ts'
-import { NO_CERTIFICATE, NodeTransport } from './transport.ts'
+import { CERTIFICATE_REQUIRED_CODE, NodeTransport } from './transport.ts'
 
 export interface NodeNetworkOptions {
   /** Connecting fails with ETIMEDOUT after this time. The OS default is about two minutes. */
@@ -38,8 +38,8 @@ export class NodeNetwork implements Network {
 
   constructor(options: NodeNetworkOptions = {}) {
     this.#connectTimeoutMs = options.connectTimeoutMs ?? DEFAULT_CONNECT_TIMEOUT_MS
-    const { tls: secured } = options
-    this.#tls = secured === undefined ? null : typeof secured === 'function' ? secured : () => secured
+    const { tls: tlsOptions } = options
+    this.#tls = tlsOptions === undefined ? null : typeof tlsOptions === 'function' ? tlsOptions : () => tlsOptions
     this.#secureListening = options.secureListening ?? null
     this.#backlog = options.backlog ?? DEFAULT_BACKLOG
     this.#onAcceptError = options.onAcceptError ?? (() => {})
@@ -60,8 +60,8 @@ export class NodeNetwork implements Network {
       const onError = (error: NodeJS.ErrnoException): void =>
         reject(networkError(`listen ${formatAddress(address)}`, error))
       server.once('error', onError)
-      const where = { port: address.port, backlog: this.#backlog }
-      server.listen(address.host === '' ? where : { ...where, host: address.host }, () => {
+      const listenOptions = { port: address.port, backlog: this.#backlog }
+      server.listen(address.host === '' ? listenOptions : { ...listenOptions, host: address.host }, () => {
         server.off('error', onError)
         server.on('error', (error) => this.#onAcceptError(networkError(`accept on ${formatAddress(address)}`, error)))
         resolve(new NodeListener(server))
@@ -76,11 +76,11 @@ export class NodeNetwork implements Network {
   #connectTls(address: Address, options: ConnectionOptions): Promise<Transport> {
     const { host, port } = address
     // SNI allows only host names, not IP addresses.
-    const name = net.isIP(host) === 0 ? { servername: host } : {}
+    const sni = net.isIP(host) === 0 ? { servername: host } : {}
     // An undefined option would override the server name, and Node's own defaults.
     const defined = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined))
     return new Promise((resolve, reject) => {
-      const socket = tls.connect({ host, port, ...name, ...defined })
+      const socket = tls.connect({ host, port, ...sni, ...defined })
       const fail = (error: NodeJS.ErrnoException): void => {
         socket.destroy()
         reject(tlsError(address, error))
@@ -161,7 +161,7 @@ function tlsError(address: Address, error: NodeJS.ErrnoException): NetworkError 
   // In TLS 1.2, a missing client certificate is reported only as a generic handshake failure.
   if (/_ALERT_(HANDSHAKE_FAILURE|BAD_CERTIFICATE)$/.test(code)) {
     const message = `TLS with ${formatAddress(address)}: the other side refuses the connection. It may want a client certificate`
-    return new NetworkError(message, NO_CERTIFICATE, error)
+    return new NetworkError(message, CERTIFICATE_REQUIRED_CODE, error)
   }
   if (/^E[A-Z]+$/.test(code)) return connectError(address, error)
   return new NetworkError(`TLS with ${formatAddress(address)}: ${error.message} (${code})`, 'ETLS', error)
@@ -172,7 +172,7 @@ function connectError(address: Address, error: NodeJS.ErrnoException): NetworkEr
   return new ConnectFailedError(`connect ${formatAddress(address)}: ${code}`, code, error)
 }
 
-function networkError(what: string, error: NodeJS.ErrnoException): NetworkError {
+function networkError(operation: string, error: NodeJS.ErrnoException): NetworkError {
   const code = error.code ?? 'EUNKNOWN'
-  return new NetworkError(`${what}: ${code}`, code, error)
+  return new NetworkError(`${operation}: ${code}`, code, error)
 }

@@ -17,10 +17,10 @@ export class NodeRandom implements Random {
   below(limit: number): number {
     assert(limit >= 1 && limit <= 2 ** 32, 'the limit is between 1 and 2^32')
     // Rejection sampling avoids modulo bias.
-    const fair = 2 ** 32 - (2 ** 32 % limit)
+    const unbiasedLimit = 2 ** 32 - (2 ** 32 % limit)
     for (;;) {
       const value = this.uint32()
-      if (value < fair) return value % limit
+      if (value < unbiasedLimit) return value % limit
     }
   }
 

@@ -14,7 +14,7 @@ export interface SecureListening {
 
 /** Returns the function that does the server's handshake on an accepted socket. See `Transport.handshake`. */
 export function tlsHandshakes(options: SecureListening): (socket: Socket) => Promise<Transport | null> {
-  const waiting = new Map<string, (secure: Transport) => void>()
+  const pendingHandshakes = new Map<string, (secure: Transport) => void>()
   const { clientCertificate, onRefused } = options
   let context = options.context()
   const server = tls.createServer({
@@ -39,7 +39,7 @@ export function tlsHandshakes(options: SecureListening): (socket: Socket) => Pro
       socket.destroy()
       return
     }
-    const resolve = waiting.get(connectionKey(socket))
+    const resolve = pendingHandshakes.get(connectionKey(socket))
     if (resolve === undefined) socket.destroy()
     else resolve(new NodeTransport(socket))
   })
@@ -48,10 +48,10 @@ export function tlsHandshakes(options: SecureListening): (socket: Socket) => Pro
     if (socket.destroyed) return Promise.resolve(null)
     const key = connectionKey(socket)
     return new Promise<Transport | null>((resolve) => {
-      waiting.set(key, resolve)
+      pendingHandshakes.set(key, resolve)
       socket.once('close', () => resolve(null))
       server.emit('connection', socket)
-    }).finally(() => waiting.delete(key))
+    }).finally(() => pendingHandshakes.delete(key))
   }
 }
 

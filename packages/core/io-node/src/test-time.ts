@@ -16,12 +16,12 @@ export interface Alarm {
 }
 
 /** A global, because the application may have another copy of this package than its test. */
-const TIMES = Symbol.for('ottla.test-times')
-const shared = globalThis as { [TIMES]?: Map<number, TestTime> }
+const TEST_TIMES_KEY = Symbol.for('ottla.test-times')
+const shared = globalThis as { [TEST_TIMES_KEY]?: Map<number, TestTime> }
 
 /** Clients of this loopback port follow `time`, until the returned function is called. */
 export function publishTime(port: number, time: TestTime): () => void {
-  const times = (shared[TIMES] ??= new Map<number, TestTime>())
+  const times = (shared[TEST_TIMES_KEY] ??= new Map<number, TestTime>())
   times.set(port, time)
   return () => {
     if (times.get(port) === time) times.delete(port)
@@ -29,5 +29,5 @@ export function publishTime(port: number, time: TestTime): () => void {
 }
 
 export function publishedTime({ host, port }: Address): TestTime | undefined {
-  return ['127.0.0.1', 'localhost', '::1'].includes(host) ? shared[TIMES]?.get(port) : undefined
+  return ['127.0.0.1', 'localhost', '::1'].includes(host) ? shared[TEST_TIMES_KEY]?.get(port) : undefined
 }

@@ -19,24 +19,24 @@ export const plainFetch: Fetch = (url, request) => {
 function fetchWith(module: Pick<typeof http, 'request'>, agent?: http.Agent): Fetch {
   return (url, { body, ...request }) =>
     new Promise((resolve, reject) => {
-      const sent = module.request(url, { ...request, agent }, (response) => {
+      const clientRequest = module.request(url, { ...request, agent }, (response) => {
         const status = response.statusCode!
         // `Response` throws for such a status, and nothing would catch that in this callback.
-        if (status < 200) return void sent.destroy(new Error(`the status of the response is ${status}`))
+        if (status < 200) return void clientRequest.destroy(new Error(`the status of the response is ${status}`))
         const hasBody = ![204, 205, 304].includes(status) && status < 600
         if (!hasBody) response.resume()
         const stream = hasBody ? (Readable.toWeb(response) as ReadableStream) : null
         resolve(new Response(stream, { status: Math.min(status, 599) }))
       })
-      sent.on('error', (cause) => reject(new TypeError('fetch failed', { cause })))
-      sent.on('close', () => reject(new TypeError('fetch failed', { cause: new Error('no valid response') })))
-      sent.end(body)
+      clientRequest.on('error', (cause) => reject(new TypeError('fetch failed', { cause })))
+      clientRequest.on('close', () => reject(new TypeError('fetch failed', { cause: new Error('no valid response') })))
+      clientRequest.end(body)
     })
 }
 
 /** Adds `ca` to Node's default certificate authorities. */
 export function withDefaultAuthorities(ca: NonNullable<ConnectionOptions['ca']>): (string | Buffer)[] {
   // Older versions of Node do not have the function.
-  const known = (tls as Partial<typeof tls>).getCACertificates?.() ?? tls.rootCertificates
-  return [...known, ...[ca].flat()]
+  const defaults = (tls as Partial<typeof tls>).getCACertificates?.() ?? tls.rootCertificates
+  return [...defaults, ...[ca].flat()]
 }

@@ -6,7 +6,7 @@ import { subjectOf } from './peer-subject.ts'
 import { clearTimeout, setImmediate, setTimeout } from './real-timers.ts'
 
 /** The code of the alert after a handshake without a client certificate, in TLS 1.3. */
-export const NO_CERTIFICATE = 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED'
+export const CERTIFICATE_REQUIRED_CODE = 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED'
 
 /** Node copies and encrypts a whole batch at once, so one large Fetch response would stall all other connections. */
 const MAX_TLS_BATCH_BYTES = 1024 * 1024
@@ -48,7 +48,7 @@ export class NodeTransport implements Transport {
     this.#encrypted = socket instanceof TLSSocket
     this.local = { host: stripMapped(socket.localAddress ?? ''), port: socket.localPort ?? 0 }
     this.remote = { host: stripMapped(socket.remoteAddress ?? ''), port: socket.remotePort ?? 0 }
-    this.#listen()
+    this.#attachListeners()
   }
 
   get peerSubject(): string | null {
@@ -86,8 +86,8 @@ export class NodeTransport implements Transport {
   get queuedBytes(): number {
     if (this.#batchBytes === 0) return this.#queueBytes
     // If the handle knows it, omit the bytes of the current batch that the kernel has already taken.
-    const left = this.#encrypted ? undefined : handleOf(this.#socket)?.writeQueueSize
-    return this.#queueBytes + (left === undefined ? this.#batchBytes : Math.min(left, this.#batchBytes))
+    const unsentBytes = this.#encrypted ? undefined : handleOf(this.#socket)?.writeQueueSize
+    return this.#queueBytes + (unsentBytes === undefined ? this.#batchBytes : Math.min(unsentBytes, this.#batchBytes))
   }
 
   pause(): void {
@@ -108,10 +108,10 @@ export class NodeTransport implements Transport {
     this.#socket.destroy()
   }
 
-  #listen(): void {
+  #attachListeners(): void {
     this.#socket.on('error', (error: NodeJS.ErrnoException) => {
       const code = error.code ?? 'EUNKNOWN'
-      const message = code === NO_CERTIFICATE ? 'the other side wants a client certificate' : error.message
+      const message = code === CERTIFICATE_REQUIRED_CODE ? 'the other side wants a client certificate' : error.message
       this.#error ??= new NetworkError(message, code, error)
     })
     this.#socket.on('close', () => {
@@ -150,27 +150,27 @@ export class NodeTransport implements Transport {
     const socket = this.#socket
     if (batch.length > 1) socket.cork()
     for (let i = 0; i < batch.length - 1; i++) socket.write(batch[i]!)
-    socket.write(batch.at(-1)!, this.#queueBytes === 0 ? this.#onBatch : this.#onPartialBatch)
+    socket.write(batch.at(-1)!, this.#queueBytes === 0 ? this.#onBatchWritten : this.#onPartialBatchWritten)
     if (batch.length > 1) socket.uncork()
     // Most writes complete synchronously.
     if (!this.#encrypted && handleOf(socket)?.writeQueueSize === 0) this.#batchBytes = 0
   }
 
   /** Node can complete one write after another without polling for I/O in between. */
-  readonly #onPartialBatch = (error?: Error | null): void => {
-    setImmediate(this.#onBatch, error)
+  readonly #onPartialBatchWritten = (error?: Error | null): void => {
+    setImmediate(this.#onBatchWritten, error)
   }
 
-  readonly #onBatch = (error?: Error | null): void => {
+  readonly #onBatchWritten = (error?: Error | null): void => {
     this.#batchesDone++
     // After an error, `close` follows. A callback for an older batch is ignored.
     if (this.#closed || (error !== null && error !== undefined) || this.#batchesDone < this.#batchesSent) return
-    const waited = this.#batchBytes > 0
+    const wasBlocked = this.#batchBytes > 0
     this.#batchBytes = 0
     this.#sendBatch()
     if (this.queuedBytes > 0) return
     if (this.#ending) this.#sendEnd()
-    else if (waited) this.#owner?.onDrain()
+    else if (wasBlocked) this.#owner?.onDrain()
   }
 
   #sendEnd(): void {
@@ -196,13 +196,13 @@ export class NodeTransport implements Transport {
     ;(old as unknown as { _handle: null })._handle = null
     // Without its handle, this only removes the old socket from its server's count.
     old.destroy()
-    this.#listen()
+    this.#attachListeners()
     this.#socket.resume()
     return true
   }
 
   readonly #nextTarget = (): Uint8Array => {
-    return this.#ending || this.#closed ? DISCARDED : this.#owner!.readTarget()
+    return this.#ending || this.#closed ? DISCARD_BUFFER : this.#owner!.readTarget()
   }
 
   readonly #onRead = (length: number): boolean => {
@@ -239,5 +239,5 @@ function handleOf(socket: Socket): TcpHandle | null {
 }
 
 /** A target for bytes that are ignored. */
-const DISCARDED = new Uint8Array(16 * 1024)
+const DISCARD_BUFFER = new Uint8Array(16 * 1024)
 const LINGER_MS = 2000

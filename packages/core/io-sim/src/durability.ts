@@ -6,7 +6,7 @@ import type { SimRandom } from './sim-random.ts'
 export class Durability {
   readonly #files = new WeakMap<FileNode, FileState>()
   readonly #dirs = new WeakMap<DirNode, Map<string, TreeNode>>()
-  #names: NameChange[] = []
+  #pendingNameChanges: NameChange[] = []
   #sequence = 0
   #version = 0
 
@@ -17,7 +17,7 @@ export class Durability {
 
   recordNames(change: NameChange): void {
     this.#version++
-    this.#names.push(change)
+    this.#pendingNameChanges.push(change)
   }
 
   recordWrite(file: FileNode, position: number, bytes: Buffer): void {
@@ -52,14 +52,14 @@ export class Durability {
     const dirs = new Set([dir])
     const flushed = new Set<NameChange>()
     // Go backwards: a flushed change also flushes the earlier changes in the directories that it touches.
-    for (const change of this.#names.toReversed()) {
+    for (const change of this.#pendingNameChanges.toReversed()) {
       const slots = [...change.puts, ...change.removes]
       if (!slots.some((slot) => dirs.has(slot.dir))) continue
       flushed.add(change)
       for (const slot of slots) dirs.add(slot.dir)
     }
-    for (const change of this.#names) if (flushed.has(change)) this.#applyNames(change)
-    this.#names = this.#names.filter((change) => !flushed.has(change))
+    for (const change of this.#pendingNameChanges) if (flushed.has(change)) this.#applyNames(change)
+    this.#pendingNameChanges = this.#pendingNameChanges.filter((change) => !flushed.has(change))
   }
 
   unsyncedBytes(file: FileNode): number {
@@ -79,41 +79,46 @@ export class Durability {
   }
 
   /** Changes the live tree below `root` to the state after a power loss. */
-  cut(root: DirNode, plan: CutPlan): void {
+  cut(root: DirNode, plan: PowerCutPlan): void {
     this.#version++
-    for (const change of plan.chooseNames(this.#names)) this.#applyNames(change)
-    this.#names = []
+    for (const change of plan.chooseNames(this.#pendingNameChanges)) this.#applyNames(change)
+    this.#pendingNameChanges = []
     this.#rebuild(root, '', plan)
   }
 
   /** An independent copy with the same state. Its tree is built below `intoRoot`. */
   copy(root: DirNode, intoRoot: DirNode): Durability {
     const copy = new Durability()
-    const twins = new Map<TreeNode, TreeNode>()
+    const clones = new Map<TreeNode, TreeNode>()
     copy.#sequence = this.#sequence
-    const twin = <T extends TreeNode>(node: T): T => {
-      const known = twins.get(node)
+    const cloneNode = <T extends TreeNode>(node: T): T => {
+      const known = clones.get(node)
       if (known !== undefined) return known as T
-      if (node instanceof FileNode) return this.#copyFile(node, copy, twins) as T
+      if (node instanceof FileNode) return this.#copyFile(node, copy, clones) as T
       const dir = node === root ? intoRoot : new DirNode()
-      twins.set(node, dir)
-      for (const [name, entry] of node.entries) dir.entries.set(name, twin(entry))
+      clones.set(node, dir)
+      for (const [name, entry] of node.entries) dir.entries.set(name, cloneNode(entry))
       const durable = this.#dirs.get(node)
-      if (durable !== undefined) copy.#dirs.set(dir, new Map([...durable].map(([name, entry]) => [name, twin(entry)])))
+      if (durable !== undefined)
+        copy.#dirs.set(dir, new Map([...durable].map(([name, entry]) => [name, cloneNode(entry)])))
       return dir as T
     }
-    twin(root)
-    copy.#names = this.#names.map((change) => ({
-      puts: change.puts.map((slot) => ({ dir: twin(slot.dir), name: slot.name, node: twin(slot.node) })),
-      removes: change.removes.map((slot) => ({ dir: twin(slot.dir), name: slot.name, node: twin(slot.node) })),
+    cloneNode(root)
+    copy.#pendingNameChanges = this.#pendingNameChanges.map((change) => ({
+      puts: change.puts.map((slot) => ({ dir: cloneNode(slot.dir), name: slot.name, node: cloneNode(slot.node) })),
+      removes: change.removes.map((slot) => ({
+        dir: cloneNode(slot.dir),
+        name: slot.name,
+        node: cloneNode(slot.node),
+      })),
     }))
     return copy
   }
 
-  #copyFile(node: FileNode, into: Durability, twins: Map<TreeNode, TreeNode>): FileNode {
+  #copyFile(node: FileNode, into: Durability, clones: Map<TreeNode, TreeNode>): FileNode {
     const file = new FileNode(node.modifiedMs)
     file.content = node.content.copy()
-    twins.set(node, file)
+    clones.set(node, file)
     const state = this.#state(node)
     into.#files.set(file, { durable: state.durable.copy(), pending: [...state.pending] })
     return file
@@ -145,7 +150,7 @@ export class Durability {
     for (const { dir, name, node } of change.puts) this.#durableNames(dir).set(name, node)
   }
 
-  #rebuild(dir: DirNode, prefix: string, plan: CutPlan): void {
+  #rebuild(dir: DirNode, prefix: string, plan: PowerCutPlan): void {
     dir.entries = new Map(this.#durableNames(dir))
     for (const [name, node] of dir.entries) {
       const path = `${prefix}/${name}`
@@ -173,7 +178,7 @@ export type PendingChange =
   | { readonly kind: 'truncate'; readonly sequence: number; readonly size: number }
 
 /** Decides which unflushed changes survive a power loss. */
-export interface CutPlan {
+export interface PowerCutPlan {
   chooseNames(changes: readonly NameChange[]): NameChange[]
   /** Returns the changes that reached the disk, in the order in which they did. */
   chooseWrites(path: string, changes: readonly PendingChange[], durableSize: number): PendingChange[]
@@ -200,7 +205,7 @@ export interface UnsyncedWrite {
   readonly index: number
 }
 
-export function planPowerCut(options: PowerCutOptions, random: SimRandom): CutPlan {
+export function planPowerCut(options: PowerCutOptions, random: SimRandom): PowerCutPlan {
   return {
     chooseNames: (changes) => chooseNames(options.names ?? 'any', changes, random),
     chooseWrites: (path, changes, durableSize) => {
@@ -208,8 +213,10 @@ export function planPowerCut(options: PowerCutOptions, random: SimRandom): CutPl
       if (typeof mode === 'function') return chooseByFunction(mode, path, changes)
       if (mode === 'none') return []
       if (mode === 'all') return [...changes]
-      const tear = options.tearBytes ?? 512
-      return mode === 'prefix' ? choosePrefix(changes, tear, random) : chooseAny(changes, durableSize, tear, random)
+      const sectorBytes = options.tearBytes ?? 512
+      return mode === 'prefix'
+        ? choosePrefix(changes, sectorBytes, random)
+        : chooseAny(changes, durableSize, sectorBytes, random)
     },
   }
 }
@@ -245,17 +252,18 @@ function chooseByFunction(
   return kept
 }
 
-function choosePrefix(changes: readonly PendingChange[], tear: number, random: SimRandom): PendingChange[] {
+function choosePrefix(changes: readonly PendingChange[], sectorBytes: number, random: SimRandom): PendingChange[] {
   const kept = changes.slice(0, random.below(changes.length + 1))
   const torn = changes[kept.length]
-  if (torn?.kind === 'write') kept.push({ ...torn, bytes: torn.bytes.subarray(0, tornLength(torn, tear, random)) })
+  if (torn?.kind === 'write')
+    kept.push({ ...torn, bytes: torn.bytes.subarray(0, tornLength(torn, sectorBytes, random)) })
   return kept
 }
 
 function chooseAny(
   changes: readonly PendingChange[],
   durableSize: number,
-  tear: number,
+  sectorBytes: number,
   random: SimRandom,
 ): PendingChange[] {
   const kept: PendingChange[] = []
@@ -273,8 +281,9 @@ function chooseAny(
     }
     const outcome = random.below(20)
     if (outcome < 8) run.push(change)
-    else if (outcome < 11) run.push({ ...change, bytes: change.bytes.subarray(0, tornLength(change, tear, random)) })
-    else if (outcome < 13) run.push(...sectors(change, tear, random))
+    else if (outcome < 11)
+      run.push({ ...change, bytes: change.bytes.subarray(0, tornLength(change, sectorBytes, random)) })
+    else if (outcome < 13) run.push(...chooseSectors(change, sectorBytes, random))
     else if (outcome < 15 && change.position >= durableSize)
       run.push({ ...change, bytes: Buffer.alloc(change.bytes.length) })
   }
@@ -285,15 +294,15 @@ function chooseAny(
 type PendingWrite = Extract<PendingChange, { kind: 'write' }>
 
 /** A partial length that ends on a sector boundary. */
-function tornLength(write: PendingWrite, tear: number, random: SimRandom): number {
+function tornLength(write: PendingWrite, sectorBytes: number, random: SimRandom): number {
   const cut = write.position + random.below(write.bytes.length + 1)
-  return Math.max(0, cut - (cut % tear) - write.position)
+  return Math.max(0, cut - (cut % sectorBytes) - write.position)
 }
 
 /** Each sector that the write touches is kept or lost by itself. */
-function sectors(write: PendingWrite, tear: number, random: SimRandom): PendingWrite[] {
+function chooseSectors(write: PendingWrite, sectorBytes: number, random: SimRandom): PendingWrite[] {
   const kept: PendingWrite[] = []
-  const size = Math.max(tear, 16)
+  const size = Math.max(sectorBytes, 16)
   const end = write.position + write.bytes.length
   for (let from = write.position; from < end; ) {
     const to = Math.min(end, from - (from % size) + size)

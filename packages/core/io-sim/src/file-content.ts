@@ -13,28 +13,31 @@ export class FileContent {
   write(bytes: Uint8Array, position: number): void {
     const end = position + bytes.length
     if (end > this.#size) this.#grow(end)
-    let done = 0
-    while (done < bytes.length) {
-      const at = position + done
-      const chunk = this.#chunks[Math.floor(at / CHUNK_BYTES)]!
-      const within = at % CHUNK_BYTES
-      const length = Math.min(bytes.length - done, CHUNK_BYTES - within)
-      if (done === 0 && length === bytes.length) chunk.set(bytes, within)
-      else chunk.set(bytes.subarray(done, done + length), within)
-      done += length
+    let copied = 0
+    while (copied < bytes.length) {
+      const filePosition = position + copied
+      const chunk = this.#chunks[Math.floor(filePosition / CHUNK_BYTES)]!
+      const chunkOffset = filePosition % CHUNK_BYTES
+      const length = Math.min(bytes.length - copied, CHUNK_BYTES - chunkOffset)
+      if (copied === 0 && length === bytes.length) chunk.set(bytes, chunkOffset)
+      else chunk.set(bytes.subarray(copied, copied + length), chunkOffset)
+      copied += length
     }
   }
 
   /** Returns the number of bytes copied into `target`. It is smaller than `target` only at the end of the file. */
   read(target: Uint8Array, position: number): number {
     const total = Math.max(0, Math.min(target.length, this.#size - position))
-    let done = 0
-    while (done < total) {
-      const at = position + done
-      const within = at % CHUNK_BYTES
-      const length = Math.min(total - done, CHUNK_BYTES - within)
-      target.set(this.#chunks[Math.floor(at / CHUNK_BYTES)]!.subarray(within, within + length), done)
-      done += length
+    let copied = 0
+    while (copied < total) {
+      const filePosition = position + copied
+      const chunkOffset = filePosition % CHUNK_BYTES
+      const length = Math.min(total - copied, CHUNK_BYTES - chunkOffset)
+      target.set(
+        this.#chunks[Math.floor(filePosition / CHUNK_BYTES)]!.subarray(chunkOffset, chunkOffset + length),
+        copied,
+      )
+      copied += length
     }
     return total
   }
@@ -44,12 +47,12 @@ export class FileContent {
       this.#grow(size)
       return
     }
-    const wasSize = this.#size
+    const previousSize = this.#size
     this.#chunks.length = Math.ceil(size / CHUNK_BYTES)
     this.#size = size
     // If the file grows again past its old end, that part must read as zeros.
     const last = this.#chunks.at(-1)
-    if (last !== undefined && wasSize > size && size % CHUNK_BYTES !== 0) last.fill(0, size % CHUNK_BYTES)
+    if (last !== undefined && previousSize > size && size % CHUNK_BYTES !== 0) last.fill(0, size % CHUNK_BYTES)
   }
 
   copy(): FileContent {
@@ -62,11 +65,11 @@ export class FileContent {
   #grow(size: number): void {
     const count = Math.ceil(size / CHUNK_BYTES)
     const first = this.#chunks[0]
-    const firstNeeds = Math.min(size, CHUNK_BYTES)
-    if (first === undefined || first.length < firstNeeds) {
-      const room =
-        count > 1 ? CHUNK_BYTES : Math.min(CHUNK_BYTES, Math.max(MIN_CHUNK_BYTES, nextPowerOfTwo(firstNeeds)))
-      const grown = Buffer.alloc(room)
+    const firstChunkBytes = Math.min(size, CHUNK_BYTES)
+    if (first === undefined || first.length < firstChunkBytes) {
+      const capacity =
+        count > 1 ? CHUNK_BYTES : Math.min(CHUNK_BYTES, Math.max(MIN_CHUNK_BYTES, nextPowerOfTwo(firstChunkBytes)))
+      const grown = Buffer.alloc(capacity)
       if (first !== undefined) first.copy(grown)
       this.#chunks[0] = grown
     }

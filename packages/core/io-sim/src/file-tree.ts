@@ -1,19 +1,19 @@
 import { DiskError } from '@ottla/base'
 import { FileContent } from './file-content.ts'
 
-/** An in-memory directory tree with POSIX errors. Durability is tracked elsewhere, through `onNames`. */
+/** An in-memory directory tree with POSIX errors. Durability is tracked elsewhere, through `onNameChange`. */
 export class FileTree {
   readonly root: DirNode = new DirNode()
-  readonly #onNames: (change: NameChange) => void
+  readonly #onNameChange: (change: NameChange) => void
 
-  constructor(onNames: (change: NameChange) => void = () => {}) {
-    this.#onNames = onNames
+  constructor(onNameChange: (change: NameChange) => void = () => {}) {
+    this.#onNameChange = onNameChange
   }
 
   /** The file or directory at `path`, or null. */
   find(path: string): TreeNode | null {
     let node: TreeNode = this.root
-    for (const name of namesOf(path)) {
+    for (const name of splitPath(path)) {
       if (!(node instanceof DirNode)) return null
       const next = node.entries.get(name)
       if (next === undefined) return null
@@ -22,16 +22,16 @@ export class FileTree {
     return node
   }
 
-  /** The file at `path`. If it is missing and `make` is set, an empty file is created. */
-  file(operation: string, path: string, make: boolean, nowMs: number): FileNode {
+  /** The file at `path`. If it is missing and `create` is set, an empty file is created. */
+  file(operation: string, path: string, create: boolean, nowMs: number): FileNode {
     const found = this.find(path)
     if (found instanceof FileNode) return found
     if (found !== null) throw new DiskError(operation, path, 'EISDIR')
     const { dir, name } = this.#parent(operation, path)
-    if (!make) throw new DiskError(operation, path, 'ENOENT')
+    if (!create) throw new DiskError(operation, path, 'ENOENT')
     const file = new FileNode(nowMs)
     dir.entries.set(name, file)
-    this.#onNames({ puts: [{ dir, name, node: file }], removes: [] })
+    this.#onNameChange({ puts: [{ dir, name, node: file }], removes: [] })
     return file
   }
 
@@ -43,7 +43,7 @@ export class FileTree {
 
   makeDir(path: string): void {
     let dir = this.root
-    for (const name of namesOf(path)) {
+    for (const name of splitPath(path)) {
       const next = dir.entries.get(name)
       if (next instanceof FileNode) throw new DiskError('makeDir', path, 'EEXIST')
       if (next instanceof DirNode) {
@@ -52,7 +52,7 @@ export class FileTree {
       }
       const created = new DirNode()
       dir.entries.set(name, created)
-      this.#onNames({ puts: [{ dir, name, node: created }], removes: [] })
+      this.#onNameChange({ puts: [{ dir, name, node: created }], removes: [] })
       dir = created
     }
   }
@@ -74,7 +74,7 @@ export class FileTree {
     if (node instanceof DirNode && isBelow(to, from)) throw new DiskError('rename', to, 'EINVAL')
     source.dir.entries.delete(source.name)
     target.dir.entries.set(target.name, node)
-    this.#onNames({ puts: [{ ...target, node }], removes: [{ ...source, node }] })
+    this.#onNameChange({ puts: [{ ...target, node }], removes: [{ ...source, node }] })
     return replaced instanceof FileNode ? replaced : null
   }
 
@@ -85,7 +85,7 @@ export class FileTree {
     if (node instanceof DirNode) throw new DiskError('remove', path, 'EISDIR')
     const { dir, name } = this.#parent('remove', path)
     dir.entries.delete(name)
-    this.#onNames({ puts: [], removes: [{ dir, name, node }] })
+    this.#onNameChange({ puts: [], removes: [{ dir, name, node }] })
     return node
   }
 
@@ -95,11 +95,11 @@ export class FileTree {
     if (node === null) return []
     if (node instanceof FileNode) throw new DiskError('removeDir', path, 'ENOTDIR')
     const removed: FileNode[] = []
-    this.#empty(node, removed)
+    this.#removeChildren(node, removed)
     if (node !== this.root) {
       const { dir, name } = this.#parent('removeDir', path)
       dir.entries.delete(name)
-      this.#onNames({ puts: [], removes: [{ dir, name, node }] })
+      this.#onNameChange({ puts: [], removes: [{ dir, name, node }] })
     }
     return removed
   }
@@ -113,17 +113,17 @@ export class FileTree {
     }
   }
 
-  #empty(dir: DirNode, removed: FileNode[]): void {
+  #removeChildren(dir: DirNode, removed: FileNode[]): void {
     for (const [name, node] of [...dir.entries].sort(byName)) {
-      if (node instanceof DirNode) this.#empty(node, removed)
+      if (node instanceof DirNode) this.#removeChildren(node, removed)
       else removed.push(node)
       dir.entries.delete(name)
-      this.#onNames({ puts: [], removes: [{ dir, name, node }] })
+      this.#onNameChange({ puts: [], removes: [{ dir, name, node }] })
     }
   }
 
   #parent(operation: string, path: string): { dir: DirNode; name: string } {
-    const names = namesOf(path)
+    const names = splitPath(path)
     const name = names.pop()
     if (name === undefined) throw new DiskError(operation, path, 'EBUSY')
     let node: TreeNode = this.root
@@ -154,11 +154,11 @@ export class DirNode {
 
 /** One atomic directory change. A rename removes one entry and adds another. */
 export interface NameChange {
-  readonly puts: readonly NameSlot[]
-  readonly removes: readonly NameSlot[]
+  readonly puts: readonly DirEntry[]
+  readonly removes: readonly DirEntry[]
 }
 
-export interface NameSlot {
+export interface DirEntry {
   readonly dir: DirNode
   readonly name: string
   readonly node: TreeNode
@@ -168,7 +168,7 @@ export interface NameSlot {
  * Splits a path into names. Relative paths start at the root, because the simulated process has no other working
  * directory.
  */
-export function namesOf(path: string): string[] {
+export function splitPath(path: string): string[] {
   const names: string[] = []
   for (const name of path.split('/')) {
     if (name === '' || name === '.') continue
@@ -179,7 +179,7 @@ export function namesOf(path: string): string[] {
 }
 
 export function normalPath(path: string): string {
-  return `/${namesOf(path).join('/')}`
+  return `/${splitPath(path).join('/')}`
 }
 
 export function byName(a: readonly [string, unknown], b: readonly [string, unknown]): number {

@@ -25,7 +25,7 @@ export class MountedDisk implements Disk {
   openFiles = 0
   #alive = true
   /** Set while the process is paused. */
-  #pause: { readonly over: Promise<void>; readonly end: () => void } | null = null
+  #pause: { readonly resumed: Promise<void>; readonly end: () => void } | null = null
 
   constructor(disk: SimDisk) {
     this.disk = disk
@@ -45,10 +45,10 @@ export class MountedDisk implements Disk {
 
   pause(): void {
     let end = (): void => {}
-    const over = new Promise<void>((resolve) => {
+    const resumed = new Promise<void>((resolve) => {
       end = resolve
     })
-    this.#pause ??= { over, end }
+    this.#pause ??= { resumed, end }
   }
 
   resume(): void {
@@ -59,8 +59,8 @@ export class MountedDisk implements Disk {
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
     return await this.change('open', path, 0, () => {
       if (this.openFiles >= this.disk.maxOpenFiles) throw new DiskError('open', path, 'EMFILE')
-      const make = mode === 'create' || mode === 'replace'
-      const node = this.disk.tree.file('open', path, make, this.disk.clock.now())
+      const create = mode === 'create' || mode === 'replace'
+      const node = this.disk.tree.file('open', path, create, this.disk.clock.now())
       if (mode === 'replace') truncateNode(this.disk, node, 0)
       this.openFiles++
       return new SimFile(this, path, node, mode !== 'read')
@@ -159,7 +159,7 @@ export class MountedDisk implements Disk {
     if (delayMs > 0 || fault?.until !== undefined) {
       if (fault?.until !== undefined) await fault.until
       await sleep(this.disk.clock, delayMs)
-      while (this.#pause !== null) await this.#pause.over
+      while (this.#pause !== null) await this.#pause.resumed
       if (!this.#alive) return await never()
     }
     if (fault?.code !== undefined) throw new DiskError(operation, path, fault.code)
@@ -196,14 +196,15 @@ class SimFile implements DiskFile {
     let stored = bytes.length
     if (fault?.code !== undefined) stored = Math.min(stored, fault.keepBytes ?? this.#disk.random.below(stored + 1))
     if (mounted.alive) {
-      const room = this.#disk.capacityBytes - this.#disk.usedBytes + Math.max(0, this.#node.content.size - position)
-      const full = stored > room
-      if (full) stored = Math.max(0, Math.floor(room))
+      const availableBytes =
+        this.#disk.capacityBytes - this.#disk.usedBytes + Math.max(0, this.#node.content.size - position)
+      const full = stored > availableBytes
+      if (full) stored = Math.max(0, Math.floor(availableBytes))
       this.#store(stored === bytes.length ? bytes : bytes.subarray(0, stored), position)
       this.#disk.trace?.event('disk-bytes', position, bytes.subarray(0, stored))
       await mounted.finish('write', this.path, bytes.length, fault)
       if (full) throw new DiskError('write', this.path, 'ENOSPC')
-      assert(holds(chunks, bytes), 'a buffer changed while its write was under way')
+      assert(chunksEqual(chunks, bytes), 'a buffer changed while its write was under way')
       return
     }
     await mounted.finish('write', this.path, bytes.length, fault)
@@ -266,7 +267,7 @@ function truncateNode(disk: SimDisk, node: FileNode, size: number): void {
 }
 
 /** Checks that the chunks still contain these bytes. */
-function holds(chunks: readonly Uint8Array[], bytes: Buffer): boolean {
+function chunksEqual(chunks: readonly Uint8Array[], bytes: Buffer): boolean {
   let position = 0
   for (const chunk of chunks) {
     if (bytes.compare(chunk, 0, chunk.length, position, position + chunk.length) !== 0) return false

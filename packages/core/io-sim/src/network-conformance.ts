@@ -27,7 +27,7 @@ export const NETWORK_CONFORMANCE: readonly NetworkConformanceCase[] = [
 ]
 
 async function echo(network: Network, host: string): Promise<void> {
-  const { client, server, close } = await pair(network, host)
+  const { client, server, close } = await connectPair(network, host)
   server.owner.onData = (data) => server.transport.write([data])
   client.transport.write([Buffer.from('he'), Buffer.alloc(0), Buffer.from('llo')])
   client.transport.write([Buffer.from(' world')])
@@ -36,7 +36,7 @@ async function echo(network: Network, host: string): Promise<void> {
 }
 
 async function addresses(network: Network, host: string): Promise<void> {
-  const { client, server, listenerAddress, close } = await pair(network, host)
+  const { client, server, listenerAddress, close } = await connectPair(network, host)
   assert(listenerAddress.port > 0, 'a free port was found')
   assertEqual(client.transport.remote, listenerAddress)
   assertEqual(client.transport.remote, server.transport.local)
@@ -63,7 +63,7 @@ async function refused(network: Network, host: string): Promise<void> {
 }
 
 async function lazyStart(network: Network, host: string): Promise<void> {
-  const ends = await unstarted(network, host)
+  const ends = await connectUnstarted(network, host)
   const client = new TestOwner()
   ends.client.start(client)
   ends.client.write([Buffer.from('early')])
@@ -74,7 +74,7 @@ async function lazyStart(network: Network, host: string): Promise<void> {
 }
 
 async function large(network: Network, host: string): Promise<void> {
-  const { client, server, close } = await pair(network, host, 1000)
+  const { client, server, close } = await connectPair(network, host, 1000)
   const chunk = Buffer.alloc(100_000, 'x')
   for (let i = 0; i < 30; i++) client.transport.write([chunk, Buffer.from([i])])
   await server.owner.until(() => server.owner.received === 30 * 100_001)
@@ -83,7 +83,7 @@ async function large(network: Network, host: string): Promise<void> {
 }
 
 async function backpressure(network: Network, host: string): Promise<void> {
-  const { client, server, close } = await pair(network, host)
+  const { client, server, close } = await connectPair(network, host)
   server.transport.pause()
   const chunk = Buffer.alloc(1024 * 1024)
   for (let i = 0; i < 32; i++) client.transport.write([chunk])
@@ -98,7 +98,7 @@ async function backpressure(network: Network, host: string): Promise<void> {
 }
 
 async function end(network: Network, host: string): Promise<void> {
-  const { client, server, stop } = await pair(network, host)
+  const { client, server, stop } = await connectPair(network, host)
   client.transport.write([Buffer.alloc(3_000_000), Buffer.from('last')])
   client.transport.end()
   client.transport.write([Buffer.from('too late')])
@@ -112,7 +112,7 @@ async function end(network: Network, host: string): Promise<void> {
 }
 
 async function destroy(network: Network, host: string): Promise<void> {
-  const { client, server, stop } = await pair(network, host)
+  const { client, server, stop } = await connectPair(network, host)
   client.transport.destroy()
   await client.owner.until(() => client.owner.closes > 0)
   await server.owner.until(() => server.owner.closes > 0)
@@ -129,7 +129,7 @@ async function destroy(network: Network, host: string): Promise<void> {
 }
 
 async function outlive(network: Network, host: string): Promise<void> {
-  const { client, server, stop } = await pair(network, host)
+  const { client, server, stop } = await connectPair(network, host)
   await stop()
   client.transport.write([Buffer.from('still here')])
   await server.owner.until(() => server.owner.text === 'still here')
@@ -138,7 +138,7 @@ async function outlive(network: Network, host: string): Promise<void> {
 }
 
 async function noReentry(network: Network, host: string): Promise<void> {
-  const { client, server, stop } = await pair(network, host)
+  const { client, server, stop } = await connectPair(network, host)
   let inside = false
   const watch = (owner: TestOwner): void => {
     owner.onAny = () => assert(!inside, 'a callback came from inside a method')
@@ -163,14 +163,14 @@ async function noReentry(network: Network, host: string): Promise<void> {
   await stop()
 }
 
-interface End {
+interface Endpoint {
   readonly transport: Transport
   readonly owner: TestOwner
 }
 
-interface Pair {
-  readonly client: End
-  readonly server: End
+interface ConnectionPair {
+  readonly client: Endpoint
+  readonly server: Endpoint
   readonly listenerAddress: Address
   /** Closes the listener. */
   readonly stop: () => Promise<void>
@@ -178,8 +178,12 @@ interface Pair {
   readonly close: () => Promise<void>
 }
 
-async function pair(network: Network, host: string, serverTargetBytes: number = 64 * 1024): Promise<Pair> {
-  const ends = await unstarted(network, host)
+async function connectPair(
+  network: Network,
+  host: string,
+  serverTargetBytes: number = 64 * 1024,
+): Promise<ConnectionPair> {
+  const ends = await connectUnstarted(network, host)
   const client = { transport: ends.client, owner: new TestOwner() }
   const server = { transport: ends.server, owner: new TestOwner(serverTargetBytes) }
   client.transport.start(client.owner)
@@ -193,7 +197,7 @@ async function pair(network: Network, host: string, serverTargetBytes: number = 
   }
 }
 
-async function unstarted(network: Network, host: string) {
+async function connectUnstarted(network: Network, host: string) {
   let accepted: (transport: Transport) => void
   const server = new Promise<Transport>((resolve) => {
     accepted = resolve
@@ -225,7 +229,7 @@ class TestOwner implements TransportOwner {
   onData: (data: Buffer) => void = () => {}
   onAny: () => void = () => {}
   readonly #chunks: Buffer[] = []
-  #waiting: { condition: () => boolean; resolve: () => void }[] = []
+  #waiters: { condition: () => boolean; resolve: () => void }[] = []
 
   constructor(targetBytes: number = 64 * 1024) {
     this.target = new Uint8Array(targetBytes)
@@ -241,7 +245,7 @@ class TestOwner implements TransportOwner {
 
   until(condition: () => boolean): Promise<void> {
     return new Promise((resolve) => {
-      this.#waiting.push({ condition, resolve })
+      this.#waiters.push({ condition, resolve })
       this.#checkWaiters()
     })
   }
@@ -275,7 +279,7 @@ class TestOwner implements TransportOwner {
   }
 
   #checkWaiters(): void {
-    this.#waiting = this.#waiting.filter(({ condition, resolve }) => {
+    this.#waiters = this.#waiters.filter(({ condition, resolve }) => {
       if (!condition()) return true
       resolve()
       return false

@@ -8,7 +8,7 @@ import type { Clock, Timer } from '@ottla/base'
 export class ProcessClock implements Clock {
   readonly #clock: Clock
   #state: 'running' | 'paused' | 'dead' = 'running'
-  #held: (() => void)[] = []
+  #pausedWork: (() => void)[] = []
   /** Milliseconds by which this process's wall clock is ahead. */
   wallSkewMs = 0
 
@@ -50,7 +50,7 @@ export class ProcessClock implements Clock {
 
   kill(): void {
     this.#state = 'dead'
-    this.#held = []
+    this.#pausedWork = []
   }
 
   pause(): void {
@@ -60,13 +60,13 @@ export class ProcessClock implements Clock {
   resume(): void {
     if (this.#state !== 'paused') return
     this.#state = 'running'
-    const held = this.#held
-    this.#held = []
-    for (const run of held) this.#clock.defer(() => this.#run(run))
+    const pausedWork = this.#pausedWork
+    this.#pausedWork = []
+    for (const run of pausedWork) this.#clock.defer(() => this.#run(run))
   }
 
   #run(work: () => void): void {
     if (this.#state === 'running') work()
-    else if (this.#state === 'paused') this.#held.push(work)
+    else if (this.#state === 'paused') this.#pausedWork.push(work)
   }
 }

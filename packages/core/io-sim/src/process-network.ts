@@ -20,7 +20,7 @@ export class ProcessNetwork implements Network {
 
   async listen(address: Address, accept: (transport: Transport) => void): Promise<Listener> {
     const listener = await this.#network.listen(address, (transport) => {
-      if (this.#alive) accept(this.#owned(transport))
+      if (this.#alive) accept(this.#track(transport))
       else transport.destroy()
     })
     this.#listeners.add(listener)
@@ -32,7 +32,7 @@ export class ProcessNetwork implements Network {
     await this.#whileAlive(null)
     const transport = await this.#network.connect(address)
     if (!this.#alive) transport.destroy()
-    return await this.#whileAlive(this.#owned(transport))
+    return await this.#whileAlive(this.#track(transport))
   }
 
   kill(): void {
@@ -47,12 +47,12 @@ export class ProcessNetwork implements Network {
     return this.#alive ? Promise.resolve(value) : new Promise(() => {})
   }
 
-  #owned(transport: Transport): Transport {
+  #track(transport: Transport): Transport {
     this.#transports.add(transport)
     return new ProcessTransport(transport, {
       isAlive: () => this.#alive,
       closed: () => this.#transports.delete(transport),
-      own: (secure) => this.#owned(secure),
+      own: (secure) => this.#track(secure),
     })
   }
 }

@@ -20,7 +20,7 @@ export type BucketOperation = 'put' | 'get' | 'list' | 'delete'
 export type BucketFault = 'fail' | 'lose-response' | 'hang' | 'late'
 
 const FAULTS: readonly BucketFault[] = ['fail', 'lose-response', 'hang', 'late']
-const DEADLINE_MS = 10_000
+const CALL_TIMEOUT_MS = 10_000
 
 /** A bucket in memory, with delays and faults. It outlives the processes that `connect` to it. */
 export class SimBucket {
@@ -117,9 +117,9 @@ class BucketClient implements ObjectStore {
     await this.#delay()
     if (fault === 'fail') throw failure('simulated error of the server')
     if (fault === 'hang' || fault === 'late') {
-      await sleep(this.#clock, DEADLINE_MS)
+      await sleep(this.#clock, CALL_TIMEOUT_MS)
       if (fault === 'late') this.#clock.schedule(1 + this.#bucket.latencyMs(), effect)
-      throw failure(`no response within ${DEADLINE_MS} ms`)
+      throw failure(`no response within ${CALL_TIMEOUT_MS} ms`)
     }
     const result = effect()
     await this.#delay()

@@ -22,7 +22,7 @@ export class SimHost implements Network {
   #incarnation = 0
   #reachable = true
   #paused = false
-  #held: (() => void)[] = []
+  #pausedWork: (() => void)[] = []
 
   constructor(network: SimNetwork, name: string) {
     this.#network = network
@@ -66,10 +66,10 @@ export class SimHost implements Network {
         settle(() => reject(new ConnectFailedError(`connect ${name}:${address.port}: ETIMEDOUT`, 'ETIMEDOUT'))),
       )
       // Connecting takes one round trip.
-      this.#network.carry(this.name, name, 0, 0, () => {
+      this.#network.transmit(this.name, name, 0, 0, () => {
         const response = this.#network.find(name)?.accept(local, address.port, this) ?? null
         if (response === 'silence') return
-        this.#network.carry(name, this.name, 0, 0, () => {
+        this.#network.transmit(name, this.name, 0, 0, () => {
           timer.cancel()
           settle(() => {
             if (response !== null) resolve(response)
@@ -87,7 +87,7 @@ export class SimHost implements Network {
   kill(options: { readonly silent?: boolean } = {}): void {
     this.#incarnation++
     this.#paused = false
-    this.#held = []
+    this.#pausedWork = []
     this.#listeners.clear()
     this.#reachable = options.silent !== true
     for (const transport of this.transports()) transport.abandon(options.silent === true)
@@ -101,10 +101,10 @@ export class SimHost implements Network {
 
   resume(): void {
     this.#paused = false
-    const held = this.#held
-    this.#held = []
+    const pausedWork = this.#pausedWork
+    this.#pausedWork = []
     const incarnation = this.#incarnation
-    for (const work of held) {
+    for (const work of pausedWork) {
       this.#network.clock.defer(() => {
         if (this.#incarnation === incarnation) this.run(work)
       })
@@ -113,7 +113,7 @@ export class SimHost implements Network {
 
   /** Runs `work` now, or on resume if the process is paused. Used by SimTransport. */
   run(work: () => void): void {
-    if (this.#paused) this.#held.push(work)
+    if (this.#paused) this.#pausedWork.push(work)
     else work()
   }
 
@@ -132,13 +132,13 @@ export class SimHost implements Network {
     const accept = this.#listeners.get(port)
     if (accept === undefined) return null
     const to = { host: this.name, port }
-    const near = new SimTransport(this.#network, this, to, from)
-    const far = new SimTransport(this.#network, peer, from, to)
-    SimTransport.link(near, far)
-    this.#transports.add(near)
-    peer.#transports.add(far)
-    this.run(() => accept(near))
-    return far
+    const serverEnd = new SimTransport(this.#network, this, to, from)
+    const clientEnd = new SimTransport(this.#network, peer, from, to)
+    SimTransport.link(serverEnd, clientEnd)
+    this.#transports.add(serverEnd)
+    peer.#transports.add(clientEnd)
+    this.run(() => accept(serverEnd))
+    return clientEnd
   }
 
   forget(transport: SimTransport): void {

@@ -26,8 +26,8 @@ export class SimNetwork {
   /** Simulates DNS for a new connection from the host `from`. */
   resolve: (name: string, from: string) => string = (name) => name
   readonly #hosts = new Map<string, SimHost>()
-  #cuts = new Set<LinkRule>()
-  #waiting: { from: string; to: string; arrive: () => void }[] = []
+  #partitions = new Set<LinkRule>()
+  #blockedDeliveries: { from: string; to: string; arrive: () => void }[] = []
 
   constructor(options: SimNetworkOptions) {
     this.clock = options.clock
@@ -55,15 +55,15 @@ export class SimNetwork {
    * exist together.
    */
   partition(cut: LinkRule): () => void {
-    this.#cuts.add(cut)
+    this.#partitions.add(cut)
     return () => {
-      this.#cuts.delete(cut)
+      this.#partitions.delete(cut)
       this.#release()
     }
   }
 
   heal(): void {
-    this.#cuts = new Set()
+    this.#partitions = new Set()
     this.#release()
   }
 
@@ -83,34 +83,34 @@ export class SimNetwork {
    * Calls `arrive` when the bytes have arrived, never before `notBefore`. Returns the time of arrival. For SimHost and
    * SimTransport.
    */
-  carry(from: string, to: string, bytes: number, notBefore: number, arrive: () => void): number {
+  transmit(from: string, to: string, bytes: number, notBefore: number, arrive: () => void): number {
     const now = this.clock.monotonic()
     const delayMs = from === to ? 0 : this.latency(from, to, bytes)
-    const at = Math.max(now + delayMs, notBefore)
-    const land = (): void => {
-      if (this.#isCut(from, to)) this.#waiting.push({ from, to, arrive })
+    const arrivalMs = Math.max(now + delayMs, notBefore)
+    const deliver = (): void => {
+      if (this.#isBlocked(from, to)) this.#blockedDeliveries.push({ from, to, arrive })
       else arrive()
     }
-    if (at <= now) this.clock.defer(land)
-    else this.clock.schedule(at - now, land)
-    return at
+    if (arrivalMs <= now) this.clock.defer(deliver)
+    else this.clock.schedule(arrivalMs - now, deliver)
+    return arrivalMs
   }
 
-  #isCut(from: string, to: string): boolean {
+  #isBlocked(from: string, to: string): boolean {
     // Queue behind blocked bytes, to preserve the stream order.
-    if (this.#waiting.some((held) => held.from === from && held.to === to)) return true
-    for (const cut of this.#cuts) if (cut(from, to)) return true
+    if (this.#blockedDeliveries.some((delivery) => delivery.from === from && delivery.to === to)) return true
+    for (const cut of this.#partitions) if (cut(from, to)) return true
     return false
   }
 
   /** One event releases all waiting bytes. Bytes sent before that event still wait behind them. */
   #release(): void {
     this.clock.defer(() => {
-      const waiting = this.#waiting
-      this.#waiting = []
-      for (const held of waiting) {
-        if (this.#isCut(held.from, held.to)) this.#waiting.push(held)
-        else held.arrive()
+      const waiting = this.#blockedDeliveries
+      this.#blockedDeliveries = []
+      for (const delivery of waiting) {
+        if (this.#isBlocked(delivery.from, delivery.to)) this.#blockedDeliveries.push(delivery)
+        else delivery.arrive()
       }
     })
   }

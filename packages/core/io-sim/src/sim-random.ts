@@ -37,10 +37,10 @@ export class SimRandom implements Random {
   below(limit: number): number {
     assert(limit >= 1 && limit <= 2 ** 32, 'the limit is between 1 and 2^32')
     // Rejection sampling avoids modulo bias.
-    const fair = 2 ** 32 - (2 ** 32 % limit)
+    const unbiasedLimit = 2 ** 32 - (2 ** 32 % limit)
     for (;;) {
       const value = this.uint32()
-      if (value < fair) return value % limit
+      if (value < unbiasedLimit) return value % limit
     }
   }
 
@@ -57,9 +57,9 @@ export class SimRandom implements Random {
   }
 
   fork(label: string): SimRandom {
-    const times = this.#forks.get(label) ?? 0
-    this.#forks.set(label, times + 1)
-    return new SimRandom(mix32(hashText(label, this.#seed) + Math.imul(times, 0x85ebca6b)))
+    const forkCount = this.#forks.get(label) ?? 0
+    this.#forks.set(label, forkCount + 1)
+    return new SimRandom(mix32(hashText(label, this.#seed) + Math.imul(forkCount, 0x85ebca6b)))
   }
 
   /** True with the given probability. */

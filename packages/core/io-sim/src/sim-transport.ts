@@ -22,7 +22,7 @@ export class SimTransport implements Transport {
   #windowUsed = 0
   #inbox: Buffer[] = []
   #delivering = false
-  #heldByHost = false
+  #awaitsHostResume = false
   #finReceived = false
   /** Time of the last arrival. Later bytes never arrive earlier, whatever delays the network has. */
   #lastArrival = 0
@@ -50,7 +50,7 @@ export class SimTransport implements Transport {
     assert(this.#owner === null, 'a transport is started once')
     this.#owner = owner
     const closed = this.#pendingClose
-    if (closed !== null) this.#later(() => owner.onClose(closed.error))
+    if (closed !== null) this.#defer(() => owner.onClose(closed.error))
     else this.#wake()
   }
 
@@ -88,7 +88,7 @@ export class SimTransport implements Transport {
   destroy(): void {
     if (this.#state === 'closed') return
     this.#close(null)
-    this.#toPeer(0, (peer) => peer.#onReset(null))
+    this.#sendToPeer(0, (peer) => peer.#onReset(null))
   }
 
   /** The connection breaks after this end has sent `bytes` more. Both sides get ECONNRESET. */
@@ -109,7 +109,7 @@ export class SimTransport implements Transport {
     this.#state = 'closed'
     this.#owner = null
     this.#drop()
-    if (!silent) this.#toPeer(0, (peer) => peer.#onReset(new NetworkError('connection reset', 'ECONNRESET')))
+    if (!silent) this.#sendToPeer(0, (peer) => peer.#onReset(new NetworkError('connection reset', 'ECONNRESET')))
   }
 
   #send(): void {
@@ -122,10 +122,10 @@ export class SimTransport implements Transport {
       this.#queuedBytes -= segment.length
       this.#windowUsed += segment.length
       this.#bytesUntilReset -= segment.length
-      if (segment.length > 0) this.#toPeer(segment.length, (peer) => peer.#onArrival(segment))
+      if (segment.length > 0) this.#sendToPeer(segment.length, (peer) => peer.#onArrival(segment))
       if (this.#bytesUntilReset === 0) {
         this.#bytesUntilReset = Infinity
-        this.#toPeer(0, () => this.reset())
+        this.#sendToPeer(0, () => this.reset())
         return
       }
     }
@@ -134,13 +134,13 @@ export class SimTransport implements Transport {
   #sendEnd(): void {
     if (this.#state !== 'ending' || this.#queuedBytes > 0) return
     this.#state = 'ended'
-    this.#toPeer(0, (peer) => peer.#onEnd())
+    this.#sendToPeer(0, (peer) => peer.#onEnd())
   }
 
   #onArrival(segment: Buffer): void {
     if (this.#state === 'closed') {
       // The process is dead, so its host sends a reset.
-      if (this.host.reachable) this.#toPeer(0, (peer) => peer.#onReset(new NetworkError('reset', 'ECONNRESET')))
+      if (this.host.reachable) this.#sendToPeer(0, (peer) => peer.#onReset(new NetworkError('reset', 'ECONNRESET')))
       return
     }
     if (this.#state !== 'open') {
@@ -165,14 +165,14 @@ export class SimTransport implements Transport {
   }
 
   #wake(): void {
-    if (this.#inbox.length > 0 || this.#finReceived) this.#later(() => this.#deliver())
+    if (this.#inbox.length > 0 || this.#finReceived) this.#defer(() => this.#deliver())
   }
 
   #deliver(): void {
     if (this.#owner === null || this.#delivering) return
     if (this.host.paused) {
-      if (!this.#heldByHost) this.host.run(() => this.#deliverHeld())
-      this.#heldByHost = true
+      if (!this.#awaitsHostResume) this.host.run(() => this.#deliverAfterResume())
+      this.#awaitsHostResume = true
       return
     }
     this.#delivering = true
@@ -181,12 +181,12 @@ export class SimTransport implements Transport {
     if (this.#finReceived && (this.#inbox.length === 0 || this.#state !== 'open') && this.#state !== 'closed') {
       this.#close(null)
       // Reply to the peer's FIN, so that it closes too.
-      this.#toPeer(0, (peer) => peer.#onEnd())
+      this.#sendToPeer(0, (peer) => peer.#onEnd())
     }
   }
 
-  #deliverHeld(): void {
-    this.#heldByHost = false
+  #deliverAfterResume(): void {
+    this.#awaitsHostResume = false
     this.#deliver()
   }
 
@@ -204,12 +204,12 @@ export class SimTransport implements Transport {
   }
 
   #acknowledge(bytes: number): void {
-    if (this.#peer !== null) this.#peer.#onTaken(bytes)
+    if (this.#peer !== null) this.#peer.#onAcknowledged(bytes)
   }
 
-  #onTaken(bytes: number): void {
+  #onAcknowledged(bytes: number): void {
     this.#windowUsed -= bytes
-    if (this.#queuedBytes > 0) this.#later(() => this.#sendMore())
+    if (this.#queuedBytes > 0) this.#defer(() => this.#sendMore())
   }
 
   #sendMore(): void {
@@ -229,7 +229,7 @@ export class SimTransport implements Transport {
     this.#drop()
     this.#pendingClose = { error }
     const owner = this.#owner
-    if (owner !== null) this.#later(() => owner.onClose(error))
+    if (owner !== null) this.#defer(() => owner.onClose(error))
   }
 
   #drop(): void {
@@ -240,17 +240,17 @@ export class SimTransport implements Transport {
   }
 
   /** Runs `run` as a separate event, unless the process has died by then. */
-  #later(run: () => void): void {
+  #defer(run: () => void): void {
     const incarnation = this.host.incarnation
     this.#network.clock.defer(() => {
       if (this.host.incarnation === incarnation) this.host.run(run)
     })
   }
 
-  #toPeer(bytes: number, arrive: (peer: SimTransport) => void): void {
+  #sendToPeer(bytes: number, arrive: (peer: SimTransport) => void): void {
     const peer = this.#peer
     if (peer === null) return
-    this.#lastArrival = this.#network.carry(this.host.name, peer.host.name, bytes, this.#lastArrival, () =>
+    this.#lastArrival = this.#network.transmit(this.host.name, peer.host.name, bytes, this.#lastArrival, () =>
       arrive(peer),
     )
   }

@@ -9,28 +9,28 @@ export class Trace {
   #low = 0x811c9dc5
   #high = 0x01234567
   #events = 0
-  readonly #keep: number
-  readonly #kept: string[] = []
+  readonly #maxLines: number
+  readonly #recentLines: string[] = []
 
   /**
    * With `keepLines`, that many of the last events are also kept as text, to find the first difference between two
    * runs.
    */
   constructor(options: { readonly keepLines?: number } = {}) {
-    this.#keep = options.keepLines ?? 0
+    this.#maxLines = options.keepLines ?? 0
   }
 
   event(kind: string, ...values: readonly TraceValue[]): void {
     this.#events++
     // The number of the event goes into the hash, so that two short events differ from one long event.
     this.#high = mix32(this.#high ^ this.#events)
-    this.#text(kind)
+    this.#addText(kind)
     for (const value of values) {
-      if (typeof value === 'string') this.#text(value)
-      else if (typeof value === 'number') this.#text(String(value))
-      else this.#bytes(value)
+      if (typeof value === 'string') this.#addText(value)
+      else if (typeof value === 'number') this.#addText(String(value))
+      else this.#addBytes(value)
     }
-    if (this.#keep > 0) this.#remember(kind, values)
+    if (this.#maxLines > 0) this.#recordLine(kind, values)
   }
 
   get events(): number {
@@ -43,26 +43,26 @@ export class Trace {
   }
 
   lines(): readonly string[] {
-    return this.#kept.slice(-this.#keep)
+    return this.#recentLines.slice(-this.#maxLines)
   }
 
   // The second half of the hash also includes the first, so that the two halves are independent.
-  #text(text: string): void {
+  #addText(text: string): void {
     this.#low = hashText(text, this.#low ^ text.length)
     this.#high = mix32(this.#high + this.#low)
   }
 
-  #bytes(bytes: Uint8Array): void {
+  #addBytes(bytes: Uint8Array): void {
     this.#low = hashBytes(bytes, this.#low ^ bytes.length)
     this.#high = mix32(this.#high + this.#low)
   }
 
-  #remember(kind: string, values: readonly TraceValue[]): void {
+  #recordLine(kind: string, values: readonly TraceValue[]): void {
     const shown = values.map((value) =>
       value instanceof Uint8Array ? `${value.length}b:${hashBytes(value, 0).toString(16)}` : String(value),
     )
-    this.#kept.push(`${this.#events} ${kind} ${shown.join(' ')}`)
-    if (this.#kept.length > 2 * this.#keep) this.#kept.splice(0, this.#keep)
+    this.#recentLines.push(`${this.#events} ${kind} ${shown.join(' ')}`)
+    if (this.#recentLines.length > 2 * this.#maxLines) this.#recentLines.splice(0, this.#maxLines)
   }
 }
 

@@ -48,7 +48,7 @@ export interface ChannelOptions {
   readonly pool?: BufferPool
   readonly readBuffer?: ReadBuffer
   /** See `PeerConnectionOptions`. */
-  readonly linkFrom?: number
+  readonly minLinkedBytes?: number
   /** See `PeerConnectionOptions`. */
   readonly onExchange?: (exchange: Exchange) => void
   /** Called when a request or a connection attempt times out. */
@@ -99,26 +99,26 @@ export class Channel {
   readonly #options: ChannelOptions
   #connection: PeerConnection | null = null
   /** A connection that is still handshaking. `close` must not wait for an unresponsive peer. */
-  #opening: PeerConnection | null = null
+  #pendingConnection: PeerConnection | null = null
   /** True while the channel connects, authenticates, or waits before the next attempt. */
-  #busy = false
+  #isConnecting = false
   #queue: QueuedRequest[] = []
   #failures = 0
   #retryAt = 0
-  #resumeAt = 0
-  #authenticateAt = Infinity
+  #throttledUntil = 0
+  #reauthenticateAt = Infinity
   #timer: Timer | null = null
   #closed = false
   #lastError: Error | null = null
   readonly #knownNodes: Set<string>
-  readonly #wrongNode: WrongNodeDetector | null
+  readonly #wrongNodeDetector: WrongNodeDetector | null
   #loggedErrorCode = 0
 
   constructor(options: ChannelOptions) {
     this.address = options.address
     this.#options = options
     this.#knownNodes = options.knownNodes ?? new Set()
-    this.#wrongNode = options.isWrongNode === undefined ? null : new WrongNodeDetector(options.isWrongNode)
+    this.#wrongNodeDetector = options.isWrongNode === undefined ? null : new WrongNodeDetector(options.isWrongNode)
   }
 
   /** The number of in-flight and queued requests. */
@@ -161,7 +161,7 @@ export class Channel {
     const { signal } = options
     if (signal?.aborted === true) return Promise.reject(signal.reason as Error)
     const sent =
-      this.#queue.length === 0 && this.#ready()
+      this.#queue.length === 0 && this.#canSend()
         ? this.#send(this.#connection!, type, body, options)
         : this.#enqueue(type, body, options)
     return signal === undefined ? sent : untilAborted(sent, signal)
@@ -179,7 +179,7 @@ export class Channel {
       this.#queue.push({
         fail: reject,
         send: (connection) => {
-          connection.send(type, ...this.#versioned(connection, type, body, options.maxVersion))
+          connection.send(type, ...this.#resolveVersion(connection, type, body, options.maxVersion))
           resolve()
         },
       })
@@ -205,7 +205,7 @@ export class Channel {
     if (this.#closed) return
     this.#closed = true
     this.#timer?.cancel()
-    this.#opening?.close()
+    this.#pendingConnection?.close()
     this.#connection?.close()
     this.#connection = null
     this.#failQueue(closedLocallyError())
@@ -235,7 +235,7 @@ export class Channel {
     body: Q | ((version: number) => Q),
     options: ChannelRequestOptions,
   ): Promise<R> {
-    const [version, message] = this.#versioned(connection, type, body, options.maxVersion)
+    const [version, message] = this.#resolveVersion(connection, type, body, options.maxVersion)
     const timeoutMs = options.timeoutMs ?? this.#options.requestTimeoutMs
     let response: R
     try {
@@ -251,7 +251,7 @@ export class Channel {
   }
 
   #checkNode(connection: PeerConnection, apiKey: number, response: object): void {
-    const errorCode = this.#wrongNode?.responded(apiKey, response, this.#options.clock.monotonic()) ?? 0
+    const errorCode = this.#wrongNodeDetector?.recordResponse(apiKey, response, this.#options.clock.monotonic()) ?? 0
     if (errorCode === 0 || !this.#disconnectIfIdle(connection) || errorCode === this.#loggedErrorCode) return
     this.#loggedErrorCode = errorCode
     const error = errorInfo(errorCode).name
@@ -260,15 +260,15 @@ export class Channel {
 
   /** Closes a connection that may lead to the wrong node. Returns false if other requests still need it. */
   #disconnectIfIdle(connection: PeerConnection): boolean {
-    if (this.#wrongNode === null || this.#connection !== connection) return false
-    if (connection.inFlight > 0 || this.#busy) return false
+    if (this.#wrongNodeDetector === null || this.#connection !== connection) return false
+    if (connection.inFlight > 0 || this.#isConnecting) return false
     this.#connection = null
     connection.close()
     this.#pump()
     return true
   }
 
-  #versioned<Q>(
+  #resolveVersion<Q>(
     connection: PeerConnection,
     type: RequestType<Q, unknown>,
     body: Q | ((version: number) => Q),
@@ -280,20 +280,20 @@ export class Channel {
       const name = type.name.replace(/Request$/, '')
       // This may be the wrong kind of listener. Disconnect, unless queued requests still need the connection.
       if (this.#queue.length === 0) this.#disconnectIfIdle(connection)
-      throw new UnsupportedRequestError(`${this.#name} serves no version of ${name} that this client can use`)
+      throw new UnsupportedRequestError(`${this.#hostPort} serves no version of ${name} that this client can use`)
     }
     return [version, typeof body === 'function' ? (body as (version: number) => Q)(version) : body]
   }
 
-  #ready(): boolean {
+  #canSend(): boolean {
     const connection = this.#connection
-    if (connection === null || this.#busy) return false
+    if (connection === null || this.#isConnecting) return false
     const now = this.#options.clock.monotonic()
-    return now >= this.#resumeAt && now < this.#authenticateAt && connection.writable
+    return now >= this.#throttledUntil && now < this.#reauthenticateAt && connection.writable
   }
 
   #pump(): void {
-    while (this.#queue.length > 0 && this.#ready()) {
+    while (this.#queue.length > 0 && this.#canSend()) {
       const next = this.#queue.shift()!
       try {
         next.send(this.#connection!)
@@ -301,21 +301,21 @@ export class Channel {
         next.fail(error as Error)
       }
     }
-    if (this.#queue.length === 0 || this.#busy) return
+    if (this.#queue.length === 0 || this.#isConnecting) return
     if (this.#closed) this.#failQueue(closedLocallyError())
-    else if (this.#connection === null) this.#open()
+    else if (this.#connection === null) this.#connectAfterBackoff()
     else this.#waitForConnection(this.#connection)
   }
 
   /** Waits until the connection can accept requests again. */
   #waitForConnection(connection: PeerConnection): void {
     const now = this.#options.clock.monotonic()
-    if (now >= this.#authenticateAt) void this.#reauthenticate(connection)
-    else if (now < this.#resumeAt) this.#wakeAt(this.#resumeAt)
+    if (now >= this.#reauthenticateAt) void this.#reauthenticate(connection)
+    else if (now < this.#throttledUntil) this.#wakeAt(this.#throttledUntil)
     else connection.onceWritable(() => this.#pump())
   }
 
-  #open(): void {
+  #connectAfterBackoff(): void {
     if (this.#options.clock.monotonic() < this.#retryAt) this.#wakeAt(this.#retryAt)
     else void this.#connect()
   }
@@ -329,30 +329,30 @@ export class Channel {
   }
 
   async #connect(): Promise<void> {
-    this.#busy = true
+    this.#isConnecting = true
     let connection: PeerConnection | null = null
     try {
-      connection = this.#opening = await this.#connectWithTimeout()
+      connection = this.#pendingConnection = await this.#connectWithTimeout()
       if (this.#closed) throw closedLocallyError()
       await connection.apiVersions(this.#options.softwareName, this.#options.softwareVersion)
       await this.#authenticate(connection)
       if (this.#closed) throw closedLocallyError()
     } catch (error) {
       connection?.close()
-      this.#opening = null
-      this.#busy = false
-      const wasDamaged = isProtocolMismatch(error) && this.#knownNodes.has(this.#name)
-      this.#failed(wasDamaged ? new NetworkError(error.message, 'EBADMSG') : (error as Error))
+      this.#pendingConnection = null
+      this.#isConnecting = false
+      const wasDamaged = isProtocolMismatch(error) && this.#knownNodes.has(this.#hostPort)
+      this.#onConnectFailure(wasDamaged ? new NetworkError(error.message, 'EBADMSG') : (error as Error))
       return
     }
-    this.#opening = null
-    this.#busy = false
-    this.#knownNodes.add(this.#name)
+    this.#pendingConnection = null
+    this.#isConnecting = false
+    this.#knownNodes.add(this.#hostPort)
     if (this.#failures > 1) this.#log('info', 'the node can be reached again', {})
     this.#failures = 0
     this.#lastError = null
-    this.#resumeAt = 0
-    this.#wrongNode?.reset()
+    this.#throttledUntil = 0
+    this.#wrongNodeDetector?.reset()
     this.#connection = connection
     connection.onceClosed(() => {
       if (this.#connection !== connection) return
@@ -367,15 +367,15 @@ export class Channel {
   #connectWithTimeout(): Promise<PeerConnection> {
     const { clock, address, connectTimeoutMs = DEFAULT_CONNECT_TIMEOUT_MS } = this.#options
     return new Promise((resolve, reject) => {
-      let late = false
+      let timedOut = false
       const timer = clock.schedule(connectTimeoutMs, () => {
-        late = true
+        timedOut = true
         reject(new ConnectFailedError(`connect ${formatAddress(address)}: ETIMEDOUT`, 'ETIMEDOUT'))
       })
       PeerConnection.connect(this.#options).then(
         (connection) => {
           timer.cancel()
-          if (late) connection.close()
+          if (timedOut) connection.close()
           else resolve(connection)
         },
         (error: Error) => {
@@ -388,28 +388,28 @@ export class Channel {
 
   async #authenticate(connection: PeerConnection): Promise<void> {
     const { authenticate, clock, random } = this.#options
-    this.#authenticateAt = Infinity
+    this.#reauthenticateAt = Infinity
     if (authenticate === undefined) return
     const lifetimeMs = await authenticate(connection)
     // Reauthenticate after 85 to 95 % of the session lifetime. The jitter spreads out clients.
-    if (lifetimeMs !== Infinity) this.#authenticateAt = clock.monotonic() + lifetimeMs * (0.85 + 0.1 * random.float())
+    if (lifetimeMs !== Infinity) this.#reauthenticateAt = clock.monotonic() + lifetimeMs * (0.85 + 0.1 * random.float())
   }
 
   async #reauthenticate(connection: PeerConnection): Promise<void> {
-    this.#busy = true
+    this.#isConnecting = true
     try {
       await this.#authenticate(connection)
-      this.#busy = false
+      this.#isConnecting = false
       this.#pump()
     } catch (error) {
-      this.#busy = false
+      this.#isConnecting = false
       this.#connection = null
       connection.close()
-      this.#failed(error as Error)
+      this.#onConnectFailure(error as Error)
     }
   }
 
-  #failed(error: Error): void {
+  #onConnectFailure(error: Error): void {
     const { clock, random, reconnectBackoffMs = 50, reconnectBackoffMaxMs = 1000 } = this.#options
     const retries = this.#failures++
     if (this.#failures === 1 && !this.#closed)
@@ -424,12 +424,12 @@ export class Channel {
     if (error instanceof NetworkError && error.code === 'ETIMEDOUT') this.#options.onTimeout?.()
   }
 
-  get #name(): string {
+  get #hostPort(): string {
     return formatAddress(this.address)
   }
 
   #log(level: LogLevel, message: string, fields: Readonly<Record<string, unknown>>): void {
-    this.#options.logger?.log(level, message, { address: this.#name, ...fields })
+    this.#options.logger?.log(level, message, { address: this.#hostPort, ...fields })
   }
 
   #failQueue(error: Error): void {
@@ -437,7 +437,7 @@ export class Channel {
   }
 
   #throttle(durationMs: number): void {
-    this.#resumeAt = Math.max(this.#resumeAt, this.#options.clock.monotonic() + durationMs)
+    this.#throttledUntil = Math.max(this.#throttledUntil, this.#options.clock.monotonic() + durationMs)
   }
 }
 

@@ -11,17 +11,17 @@ import { type BufferPool, type PooledBuffer } from '@ottla/base'
  * `proceed`.
  */
 export class FrameReader {
-  readonly #shared: ReadBuffer
+  readonly #readBuffer: ReadBuffer
   readonly #pool: BufferPool
   readonly #sink: FrameSink
   /** The buffer of an incomplete frame. `#receivedBytes` and `#frameBytes` include the length prefix. */
   #partialFrame: PooledBuffer | null = null
-  #filled = 0
-  #total = 0
+  #receivedBytes = 0
+  #frameBytes = 0
   /** Bytes that the sink is not ready for, from `#backlogStart` to `#backlogEnd`. */
-  #held: PooledBuffer | null = null
-  #heldStart = 0
-  #heldEnd = 0
+  #backlog: PooledBuffer | null = null
+  #backlogStart = 0
+  #backlogEnd = 0
   /** The start of a frame, until the `PEEK_BYTES` that the sink needs for admission have arrived. */
   #peek: Buffer | null = null
   #peeked = 0
@@ -30,54 +30,54 @@ export class FrameReader {
   #stopped = false
 
   constructor(shared: ReadBuffer, pool: BufferPool, sink: FrameSink) {
-    this.#shared = shared
+    this.#readBuffer = shared
     this.#pool = pool
     this.#sink = sink
   }
 
   /** True if only a part of the current frame has arrived. */
   get midFrame(): boolean {
-    return this.#peeked > 0 || (this.#partialFrame !== null && this.#filled < this.#total)
+    return this.#peeked > 0 || (this.#partialFrame !== null && this.#receivedBytes < this.#frameBytes)
   }
 
   /** True if buffered bytes are waiting for the sink. */
-  get holds(): boolean {
-    return this.#held !== null || (this.#partialFrame !== null && this.#filled === this.#total)
+  get hasBacklog(): boolean {
+    return this.#backlog !== null || (this.#partialFrame !== null && this.#receivedBytes === this.#frameBytes)
   }
 
   /** The declared size of the incomplete frame. 0 if there is none, or if only its first bytes have arrived. */
   get expectedBytes(): number {
-    return this.#partialFrame === null ? 0 : this.#total
+    return this.#partialFrame === null ? 0 : this.#frameBytes
   }
 
   /** The memory allocated for undelivered bytes. */
   get bufferedBytes(): number {
-    return (this.#partialFrame?.bytes.length ?? 0) + (this.#held?.bytes.length ?? 0)
+    return (this.#partialFrame?.bytes.length ?? 0) + (this.#backlog?.bytes.length ?? 0)
   }
 
   readTarget(): Uint8Array {
-    this.#readsIntoPartial = this.#partialFrame !== null && this.#filled < this.#total
-    if (!this.#readsIntoPartial) return this.#shared.target
-    const own = this.#partialFrame!
-    return own.bytes.subarray(this.#filled, Math.min(own.bytes.length, this.#total))
+    this.#readsIntoPartial = this.#partialFrame !== null && this.#receivedBytes < this.#frameBytes
+    if (!this.#readsIntoPartial) return this.#readBuffer.target
+    const partial = this.#partialFrame!
+    return partial.bytes.subarray(this.#receivedBytes, Math.min(partial.bytes.length, this.#frameBytes))
   }
 
   onRead(length: number): void {
     if (this.#stopped) return
     if (this.#readsIntoPartial) {
-      this.#filled += length
+      this.#receivedBytes += length
       this.#onPartialRead()
       return
     }
-    const bytes = this.#shared.bytes
+    const bytes = this.#readBuffer.bytes
     let start = TARGET_OFFSET
     const end = start + length
-    if (this.#partialFrame !== null && this.#filled < this.#total) {
+    if (this.#partialFrame !== null && this.#receivedBytes < this.#frameBytes) {
       start = this.#fillPartial(bytes, start, end)
       if (start === end || this.#stopped) return
     }
-    if (this.holds) {
-      this.#hold(bytes, start, end)
+    if (this.hasBacklog) {
+      this.#appendToBacklog(bytes, start, end)
       return
     }
     if (this.#peeked > 0) {
@@ -86,20 +86,20 @@ export class FrameReader {
       this.#peeked = 0
     }
     start = this.#parse(bytes, start, end, null)
-    if (start < end) this.#hold(bytes, start, end)
+    if (start < end) this.#appendToBacklog(bytes, start, end)
   }
 
   /** Passes waiting frames to the sink, until the sink does not accept the next one. */
   proceed(): void {
-    if (this.#partialFrame !== null && this.#filled === this.#total && !this.#deliverPartial()) return
-    const held = this.#held
-    if (held === null || this.#stopped) return
-    const stoppedAt = this.#parse(held.bytes, this.#heldStart, this.#heldEnd, held)
+    if (this.#partialFrame !== null && this.#receivedBytes === this.#frameBytes && !this.#deliverPartial()) return
+    const backlog = this.#backlog
+    if (backlog === null || this.#stopped) return
+    const stoppedAt = this.#parse(backlog.bytes, this.#backlogStart, this.#backlogEnd, backlog)
     if (this.#stopped) return
-    this.#heldStart = stoppedAt
-    if (stoppedAt < this.#heldEnd) return
-    this.#held = null
-    held.release()
+    this.#backlogStart = stoppedAt
+    if (stoppedAt < this.#backlogEnd) return
+    this.#backlog = null
+    backlog.release()
   }
 
   /** Releases all memory. The sink gets no more frames. */
@@ -109,8 +109,8 @@ export class FrameReader {
     // The system may still write the next read into this buffer, so no other frame may use it.
     this.#partialFrame?.detach()
     this.#partialFrame = null
-    this.#held?.release()
-    this.#held = null
+    this.#backlog?.release()
+    this.#backlog = null
   }
 
   /** Returns `end`, or the start of the first frame that the sink does not accept yet. */
@@ -135,31 +135,31 @@ export class FrameReader {
       }
       const total = 4 + bytes.readInt32BE(start)
       if (length < total) {
-        this.#begin(bytes, start, end, total, trusted)
+        this.#beginPartial(bytes, start, end, total, trusted)
         return end
       }
-      if (!this.#sink.wants(bytes, start)) return start
+      if (!this.#sink.isReadyFor(bytes, start)) return start
       this.#sink.onFrame(bytes.subarray(start + 4, start + total), buffer)
       start += total
     }
     return start
   }
 
-  #begin(bytes: Buffer, start: number, end: number, total: number, trusted: boolean): void {
+  #beginPartial(bytes: Buffer, start: number, end: number, total: number, trusted: boolean): void {
     // Take at least one byte more than has arrived, because the next read needs room.
-    this.#partialFrame = this.#pool.take(trusted && total <= MAX_DECLARED_BYTES ? total : end - start + 1)
+    this.#partialFrame = this.#pool.take(trusted && total <= MAX_PREALLOCATED_BYTES ? total : end - start + 1)
     bytes.copy(this.#partialFrame.bytes, 0, start, end)
-    this.#filled = end - start
-    this.#total = total
+    this.#receivedBytes = end - start
+    this.#frameBytes = total
   }
 
   #fillPartial(bytes: Buffer, from: number, end: number): number {
     let start = from
-    while (start < end && this.#partialFrame !== null && this.#filled < this.#total) {
-      const room = Math.min(this.#partialFrame.bytes.length, this.#total) - this.#filled
-      const length = Math.min(room, end - start)
-      bytes.copy(this.#partialFrame.bytes, this.#filled, start, start + length)
-      this.#filled += length
+    while (start < end && this.#partialFrame !== null && this.#receivedBytes < this.#frameBytes) {
+      const freeBytes = Math.min(this.#partialFrame.bytes.length, this.#frameBytes) - this.#receivedBytes
+      const length = Math.min(freeBytes, end - start)
+      bytes.copy(this.#partialFrame.bytes, this.#receivedBytes, start, start + length)
+      this.#receivedBytes += length
       start += length
       this.#onPartialRead()
     }
@@ -167,45 +167,45 @@ export class FrameReader {
   }
 
   #onPartialRead(): void {
-    const own = this.#partialFrame!
-    if (this.#filled === this.#total) {
+    const partial = this.#partialFrame!
+    if (this.#receivedBytes === this.#frameBytes) {
       this.#deliverPartial()
-    } else if (this.#filled === own.bytes.length) {
-      const larger = this.#pool.take(Math.min(2 * own.bytes.length, this.#total))
-      own.bytes.copy(larger.bytes, 0, 0, this.#filled)
-      own.release()
+    } else if (this.#receivedBytes === partial.bytes.length) {
+      const larger = this.#pool.take(Math.min(2 * partial.bytes.length, this.#frameBytes))
+      partial.bytes.copy(larger.bytes, 0, 0, this.#receivedBytes)
+      partial.release()
       this.#partialFrame = larger
     }
   }
 
   #deliverPartial(): boolean {
-    const own = this.#partialFrame!
-    if (!this.#sink.wants(own.bytes, 0)) return false
-    const total = this.#total
+    const partial = this.#partialFrame!
+    if (!this.#sink.isReadyFor(partial.bytes, 0)) return false
+    const total = this.#frameBytes
     this.#partialFrame = null
-    this.#sink.onFrame(own.bytes.subarray(4, total), own)
-    own.release()
+    this.#sink.onFrame(partial.bytes.subarray(4, total), partial)
+    partial.release()
     return true
   }
 
-  #hold(bytes: Buffer, start: number, end: number): void {
+  #appendToBacklog(bytes: Buffer, start: number, end: number): void {
     const length = end - start
-    const held = this.#held
-    if (held !== null && this.#heldEnd + length <= held.bytes.length) {
-      bytes.copy(held.bytes, this.#heldEnd, start, end)
-      this.#heldEnd += length
+    const backlog = this.#backlog
+    if (backlog !== null && this.#backlogEnd + length <= backlog.bytes.length) {
+      bytes.copy(backlog.bytes, this.#backlogEnd, start, end)
+      this.#backlogEnd += length
       return
     }
-    const kept = held === null ? 0 : this.#heldEnd - this.#heldStart
-    const larger = this.#pool.take(kept + length)
-    if (held !== null) {
-      held.bytes.copy(larger.bytes, 0, this.#heldStart, this.#heldEnd)
-      held.release()
+    const backlogBytes = backlog === null ? 0 : this.#backlogEnd - this.#backlogStart
+    const larger = this.#pool.take(backlogBytes + length)
+    if (backlog !== null) {
+      backlog.bytes.copy(larger.bytes, 0, this.#backlogStart, this.#backlogEnd)
+      backlog.release()
     }
-    bytes.copy(larger.bytes, kept, start, end)
-    this.#held = larger
-    this.#heldStart = 0
-    this.#heldEnd = kept + length
+    bytes.copy(larger.bytes, backlogBytes, start, end)
+    this.#backlog = larger
+    this.#backlogStart = 0
+    this.#backlogEnd = backlogBytes + length
   }
 }
 
@@ -219,7 +219,7 @@ export interface FrameSink {
    */
   admit(bytes: Buffer, start: number): boolean | null
   /** Called before each complete frame. Return false to stop the stream until `proceed` is called. */
-  wants(bytes: Buffer, start: number): boolean
+  isReadyFor(bytes: Buffer, start: number): boolean
   /**
    * If `buffer` is null, the frame is in the shared buffer and only valid during this call. Otherwise retain `buffer`
    * to keep the frame.
@@ -254,4 +254,4 @@ const TARGET_OFFSET = PEEK_BYTES
  * Above this size, even trusted frames get memory only when bytes arrive. A request with a full default batch is
  * smaller.
  */
-const MAX_DECLARED_BYTES = 2 * 1024 * 1024
+const MAX_PREALLOCATED_BYTES = 2 * 1024 * 1024

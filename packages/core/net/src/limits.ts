@@ -3,20 +3,20 @@ export interface ConnectionLimits {
   /** `socket.request.max.bytes`: the largest frame of any request. */
   readonly maxRequestBytes: number
   /** `connections.max.idle.ms`: a connection without any activity for this time is closed. */
-  readonly idleMs: number
+  readonly idleTimeoutMs: number
   /**
    * The maximum time from the first to the last byte of a frame. Kafka has no such limit, and keeps an incomplete frame
    * for 10 minutes.
    */
-  readonly frameMs: number
+  readonly frameTimeoutMs: number
   /** The maximum time from the start of a connection to the first byte of its first request. */
-  readonly firstRequestMs: number
+  readonly firstRequestTimeoutMs: number
   /** The maximum time from the start of a connection to the end of its TLS handshake and its authentication. */
-  readonly loginMs: number
+  readonly authenticationTimeoutMs: number
   /** The maximum number of connections of a listener that are not authenticated yet. */
   readonly maxUnauthenticated: number
   /** If a client does not read its responses for this time, its connection is closed. */
-  readonly drainMs: number
+  readonly sendTimeoutMs: number
   /** The maximum number of in-flight requests per connection, for APIs that allow pipelining (Produce). */
   readonly maxPipelinedRequests: number
   /** The maximum total size of a connection's pipelined requests. */
@@ -32,12 +32,12 @@ export interface ConnectionLimits {
 
 export const DEFAULT_CONNECTION_LIMITS: ConnectionLimits = {
   maxRequestBytes: 104_857_600,
-  idleMs: 600_000,
-  frameMs: 30_000,
-  firstRequestMs: 10_000,
-  loginMs: 30_000,
+  idleTimeoutMs: 600_000,
+  frameTimeoutMs: 30_000,
+  firstRequestTimeoutMs: 10_000,
+  authenticationTimeoutMs: 30_000,
   maxUnauthenticated: 1000,
-  drainMs: 60_000,
+  sendTimeoutMs: 60_000,
   maxPipelinedRequests: 64,
   maxPipelinedBytes: 8 * 1024 * 1024,
   maxFrameBytesTotal: 256 * 1024 * 1024,

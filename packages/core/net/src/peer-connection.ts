@@ -37,7 +37,7 @@ export interface PeerConnectionOptions {
   readonly pool?: BufferPool
   readonly readBuffer?: ReadBuffer
   /** Shorter payloads are copied, so that a request is one write to the socket. See `Writer`. */
-  readonly linkFrom?: number | undefined
+  readonly minLinkedBytes?: number | undefined
   /** An instrumentation hook, called for each response and each timeout. */
   readonly onExchange?: (exchange: Exchange) => void
 }
@@ -64,21 +64,21 @@ export class PeerConnection implements TransportOwner, FrameSink {
   readonly transport: Transport
   readonly #options: PeerConnectionOptions
   readonly #reader: FrameReader
-  readonly #waiting: WaitingRequest[] = []
+  readonly #inFlightRequests: InFlightRequest[] = []
   #writer: Writer
   #nextCorrelationId = 0
   #failure: NetworkError | null = null
   #timer: Timer | null = null
   #timerAt = Infinity
-  #ranges: ReadonlyMap<number, { readonly min: number; readonly max: number }> | null = null
+  #apiVersionRanges: ReadonlyMap<number, { readonly min: number; readonly max: number }> | null = null
   #features: ReadonlyMap<string, number> = new Map()
-  #whenClosed: ((error: NetworkError | null) => void)[] = []
-  #whenWritable: (() => void)[] = []
+  #closeCallbacks: ((error: NetworkError | null) => void)[] = []
+  #writableCallbacks: (() => void)[] = []
 
   private constructor(transport: Transport, options: PeerConnectionOptions) {
     this.transport = transport
     this.#options = options
-    this.#writer = new Writer(undefined, options.linkFrom)
+    this.#writer = new Writer(undefined, options.minLinkedBytes)
     this.#reader = new FrameReader(options.readBuffer ?? new ReadBuffer(), options.pool ?? new BufferPool(), this)
   }
 
@@ -100,7 +100,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
   }
 
   get inFlight(): number {
-    return this.#waiting.length
+    return this.#inFlightRequests.length
   }
 
   /** False under backpressure from a slow peer. Requests are still accepted. */
@@ -110,11 +110,11 @@ export class PeerConnection implements TransportOwner, FrameSink {
 
   /** Calls `run` once, when all queued bytes are sent. Use this only while `writable` is false. */
   onceWritable(run: () => void): void {
-    this.#whenWritable.push(run)
+    this.#writableCallbacks.push(run)
   }
 
   onceClosed(run: (error: NetworkError | null) => void): void {
-    this.#whenClosed.push(run)
+    this.#closeCallbacks.push(run)
   }
 
   /**
@@ -162,7 +162,9 @@ export class PeerConnection implements TransportOwner, FrameSink {
       version = Math.min(version, peerRange?.maxVersion ?? 0)
       response = await this.#requestApiVersions(version, body)
     }
-    this.#ranges = new Map(response.apiKeys.map((api) => [api.apiKey, { min: api.minVersion, max: api.maxVersion }]))
+    this.#apiVersionRanges = new Map(
+      response.apiKeys.map((api) => [api.apiKey, { min: api.minVersion, max: api.maxVersion }]),
+    )
     this.#features = new Map(response.finalizedFeatures.map((feature) => [feature.name, feature.maxVersionLevel]))
     return response
   }
@@ -177,7 +179,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
    * called.
    */
   versionFor(requestType: Pick<MessageType<unknown>, 'key' | 'minVersion' | 'maxVersion'>): number | null {
-    const peerRange = this.#ranges?.get(requestType.key)
+    const peerRange = this.#apiVersionRanges?.get(requestType.key)
     if (peerRange === undefined) return null
     const version = Math.min(peerRange.max, requestType.maxVersion)
     return version >= Math.max(peerRange.min, requestType.minVersion) ? version : null
@@ -199,7 +201,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
   }
 
   onDrain(): void {
-    for (const run of this.#whenWritable.splice(0)) run()
+    for (const run of this.#writableCallbacks.splice(0)) run()
   }
 
   onClose(error: NetworkError | null): void {
@@ -210,9 +212,11 @@ export class PeerConnection implements TransportOwner, FrameSink {
 
   admitLength(length: number): boolean {
     if (length >= 4 && length <= (this.#options.maxResponseBytes ?? DEFAULT_MAX_RESPONSE_BYTES)) return true
-    const isPossible = length >= 4 && length <= LARGEST_RESPONSE_BYTES
+    const isPlausible = length >= 4 && length <= MAX_PLAUSIBLE_RESPONSE_BYTES
     this.#fail(
-      this.#ranges !== null && isPossible ? tooLarge(length) : this.#unreadable(describeInvalidLength(length)),
+      this.#apiVersionRanges !== null && isPlausible
+        ? responseTooLargeError(length)
+        : this.#malformedResponseError(describeInvalidLength(length)),
       null,
     )
     return false
@@ -222,15 +226,15 @@ export class PeerConnection implements TransportOwner, FrameSink {
     return true
   }
 
-  wants(): boolean {
+  isReadyFor(): boolean {
     return true
   }
 
   onFrame(frame: Buffer, buffer: PooledBuffer | null): void {
     const correlationId = frame.readInt32BE(0)
-    const request = this.#waiting.shift()
+    const request = this.#inFlightRequests.shift()
     if (request === undefined || request.correlationId !== correlationId) {
-      const error = this.#unreadable(`got a response to request ${correlationId}, but expected another one`)
+      const error = this.#malformedResponseError(`got a response to request ${correlationId}, but expected another one`)
       request?.fail(error)
       this.#fail(error, null)
       return
@@ -250,8 +254,8 @@ export class PeerConnection implements TransportOwner, FrameSink {
    * If the peer has never responded, this is probably not a Kafka port (`EPROTO`). Otherwise the data was corrupted in
    * transit, and reconnecting helps (`EBADMSG`).
    */
-  #unreadable(message: string): NetworkError {
-    return new NetworkError(message, this.#ranges === null ? 'EPROTO' : 'EBADMSG')
+  #malformedResponseError(message: string): NetworkError {
+    return new NetworkError(message, this.#apiVersionRanges === null ? 'EPROTO' : 'EBADMSG')
   }
 
   async #requestApiVersions(
@@ -280,7 +284,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
       const correlationId = this.#write(requestType, version, body)
       const deadline = this.#options.clock.monotonic() + timeoutMs
       const report = this.#reporter(requestType.key, version, correlationId)
-      this.#waiting.push({
+      this.#inFlightRequests.push({
         correlationId,
         deadline,
         borrow,
@@ -310,9 +314,9 @@ export class PeerConnection implements TransportOwner, FrameSink {
     const { onExchange, clock, address } = this.#options
     if (onExchange === undefined) return undefined
     const sentAtMs = clock.now()
-    const begin = clock.monotonic()
+    const startMs = clock.monotonic()
     return (responseBytes) => {
-      const durationMs = clock.monotonic() - begin
+      const durationMs = clock.monotonic() - startMs
       onExchange({ address, apiKey, apiVersion, correlationId, sentAtMs, durationMs, responseBytes })
     }
   }
@@ -329,8 +333,8 @@ export class PeerConnection implements TransportOwner, FrameSink {
     this.#nextCorrelationId = (correlationId + 1) | 0
     this.transport.write(writer.chunks())
     // The buffer is reused unless it is oversized or still queued for sending.
-    if (this.transport.queuedBytes > 0 || writer.capacity > MAX_KEPT_BYTES) {
-      this.#writer = new Writer(undefined, this.#options.linkFrom)
+    if (this.transport.queuedBytes > 0 || writer.capacity > MAX_RETAINED_BYTES) {
+      this.#writer = new Writer(undefined, this.#options.minLinkedBytes)
     }
     return correlationId
   }
@@ -345,8 +349,8 @@ export class PeerConnection implements TransportOwner, FrameSink {
     this.#timerAt = deadline
     this.#timer = this.#options.clock.schedule(deadline - this.#options.clock.monotonic(), () => {
       this.#disarm()
-      if (this.#waiting.length === 0) return
-      const earliest = this.#waiting.reduce((least, request) => Math.min(least, request.deadline), Infinity)
+      if (this.#inFlightRequests.length === 0) return
+      const earliest = this.#inFlightRequests.reduce((least, request) => Math.min(least, request.deadline), Infinity)
       if (earliest > this.#options.clock.monotonic()) this.#arm(earliest)
       else this.#fail(new NetworkError('a request was not answered in time', 'ETIMEDOUT'), null)
     })
@@ -364,12 +368,12 @@ export class PeerConnection implements TransportOwner, FrameSink {
     this.#disarm()
     this.#reader.stop()
     this.transport.destroy()
-    for (const request of this.#waiting.splice(0)) request.fail(error)
-    for (const run of this.#whenClosed.splice(0)) run(reportedError)
+    for (const request of this.#inFlightRequests.splice(0)) request.fail(error)
+    for (const run of this.#closeCallbacks.splice(0)) run(reportedError)
   }
 }
 
-interface WaitingRequest {
+interface InFlightRequest {
   readonly correlationId: number
   readonly deadline: number
   readonly borrow: ((buffer: PooledBuffer) => void) | null
@@ -381,22 +385,22 @@ interface WaitingRequest {
 function describeInvalidLength(length: number): string {
   const first = length >>> 24
   if (first === TLS_ALERT || first === TLS_HANDSHAKE) return 'the other side speaks TLS, and this connection does not'
-  if (length === HTTP) return 'the other side speaks HTTP, not the Kafka protocol'
+  if (length === HTTP_MAGIC) return 'the other side speaks HTTP, not the Kafka protocol'
   return `the length of the response is impossible (${length})`
 }
 
-function tooLarge(length: number): NetworkError {
+function responseTooLargeError(length: number): NetworkError {
   return new NetworkError(`the response has ${length} bytes, which is more than allowed`, 'EMSGSIZE')
 }
 
 const TLS_ALERT = 0x15
 const TLS_HANDSHAKE = 0x16
 /** The ASCII bytes "HTTP". */
-const HTTP = 0x48545450
+const HTTP_MAGIC = 0x48545450
 /** The largest request buffer that a connection retains for reuse. */
-const MAX_KEPT_BYTES = 64 * 1024
+const MAX_RETAINED_BYTES = 64 * 1024
 const MAX_QUEUED_BYTES = 4 * 1024 * 1024
 const DEFAULT_REQUEST_TIMEOUT_MS = 30_000
 const DEFAULT_MAX_RESPONSE_BYTES = 128 * 1024 * 1024
 /** No broker sends more, so a larger length is corrupt. */
-const LARGEST_RESPONSE_BYTES = 1024 * 1024 * 1024
+const MAX_PLAUSIBLE_RESPONSE_BYTES = 1024 * 1024 * 1024

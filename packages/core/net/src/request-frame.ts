@@ -36,7 +36,7 @@ export class RequestFrame<C> {
     if (host.borrow) {
       buffer?.retain()
       this.#borrowed = buffer === null
-    } else if (buffer === null || frame.length <= COPY_BYTES) {
+    } else if (buffer === null || frame.length <= MAX_COPIED_FRAME_BYTES) {
       this.#bytes = Buffer.from(frame)
       this.#buffer = null
     } else {
@@ -106,4 +106,4 @@ export interface RequestHost {
 }
 
 /** Smaller frames are copied. That costs less than a pooled buffer that cannot be reused. */
-const COPY_BYTES = 16 * 1024
+const MAX_COPIED_FRAME_BYTES = 16 * 1024

@@ -23,7 +23,7 @@ export interface MemoryUser extends Client {
 /** How long computed shares stay valid. */
 const SHARE_TTL_MS = 20
 /** Under memory pressure, the time that a client above its share has to complete a frame. */
-const STALLED_MS = 2000
+const STALL_TIMEOUT_MS = 2000
 /** Bounds the work of one pass: the maximum number of clients whose connections it closes. */
 const MAX_EVICTIONS_PER_PASS = 16
 
@@ -40,31 +40,34 @@ export class RequestMemory {
   /** By principal, the addresses that are above their share. */
   #aboveShare = new Map<string | null, Set<string>>()
   /** The connections above their share that may read their incomplete frame to its end. */
-  readonly #finishing = new Set<MemoryUser>()
-  #countedAt = -Infinity
-  #countedBytes = 0
+  readonly #allowedToFinish = new Set<MemoryUser>()
+  #sharesComputedAt = -Infinity
+  #lentBytesAtLastCheck = 0
 
   constructor(pool: BufferPool) {
     this.#pool = pool
   }
 
   /** Call only while memory is full. May close connections, including `user`. */
-  review(user: MemoryUser, limits: ConnectionLimits, nowMs: number): 'may-read' | 'above-share' | 'exhausted' {
+  checkShare(user: MemoryUser, limits: ConnectionLimits, nowMs: number): 'may-read' | 'above-share' | 'exhausted' {
     const limit = limits.maxFrameBytesTotal
     // The largest request must fit, however low the limit is.
-    const room = Math.max(limit, limits.maxRequestBytes)
-    if (nowMs >= this.#countedAt + SHARE_TTL_MS || this.#pool.lentBytes > this.#countedBytes + room / 8) {
-      this.#countedAt = nowMs
+    const capacity = Math.max(limit, limits.maxRequestBytes)
+    if (
+      nowMs >= this.#sharesComputedAt + SHARE_TTL_MS ||
+      this.#pool.lentBytes > this.#lentBytesAtLastCheck + capacity / 8
+    ) {
+      this.#sharesComputedAt = nowMs
       this.#computeShares(limit / 2)
-      this.#closeDownTo(limit / 2, (one) => one.bufferedSince + STALLED_MS <= nowMs && this.#isAboveShare(one))
-      this.#closeDownTo(2 * room, () => true)
-      this.#chooseFinishing(limit / 2, 1.5 * room)
-      this.#countedBytes = this.#pool.lentBytes
+      this.#evictDownTo(limit / 2, (item) => item.bufferedSince + STALL_TIMEOUT_MS <= nowMs && this.#isAboveShare(item))
+      this.#evictDownTo(2 * capacity, () => true)
+      this.#chooseFinishing(limit / 2, 1.5 * capacity)
+      this.#lentBytesAtLastCheck = this.#pool.lentBytes
     }
-    if (user.expectedBytes > 0 && (remainingBytes(user) === 0 || this.#finishing.has(user))) return 'may-read'
-    this.#finishing.delete(user)
+    if (user.expectedBytes > 0 && (remainingBytes(user) === 0 || this.#allowedToFinish.has(user))) return 'may-read'
+    this.#allowedToFinish.delete(user)
     // A hard limit, because requests of closed connections count toward no share.
-    if (this.#pool.lentBytes > 4 * room) return 'exhausted'
+    if (this.#pool.lentBytes > 4 * capacity) return 'exhausted'
     return this.#pool.lentBytes > limit && this.#isAboveShare(user) ? 'above-share' : 'may-read'
   }
 
@@ -82,7 +85,7 @@ export class RequestMemory {
     for (const [principal, users] of principals) {
       const addresses = Map.groupBy(users, ({ address }) => address)
       const share = sharedBytes / principals.size / addresses.size
-      const above = [...addresses].filter(([, own]) => sum(own, bytesOf) > share)
+      const above = [...addresses].filter(([, connections]) => sum(connections, bytesOf) > share)
       this.#aboveShare.set(principal, new Set(above.map(([address]) => address)))
     }
   }
@@ -92,20 +95,20 @@ export class RequestMemory {
    * that are being handled will free enough memory.
    */
   #chooseFinishing(floor: number, ceiling: number): void {
-    this.#finishing.clear()
+    this.#allowedToFinish.clear()
     const users = [...this.users]
-    let taken = sum(users, ({ bufferedBytes }) => bufferedBytes)
-    if (taken <= floor) return
+    let reservedBytes = sum(users, ({ bufferedBytes }) => bufferedBytes)
+    if (reservedBytes <= floor) return
     const waiting = users.filter((user) => user.expectedBytes > 0 && this.#isAboveShare(user))
     for (const user of waiting.sort((a, b) => remainingBytes(a) - remainingBytes(b))) {
-      taken += remainingBytes(user)
-      if (taken > ceiling && this.#finishing.size > 0) return
-      this.#finishing.add(user)
+      reservedBytes += remainingBytes(user)
+      if (reservedBytes > ceiling && this.#allowedToFinish.size > 0) return
+      this.#allowedToFinish.add(user)
     }
   }
 
   /** Closes the heaviest clients' connections, largest first, until at most `limit` bytes are buffered. */
-  #closeDownTo(limit: number, mayClose: (user: MemoryUser) => boolean): void {
+  #evictDownTo(limit: number, mayClose: (user: MemoryUser) => boolean): void {
     const bytesOf = ({ bufferedBytes }: MemoryUser): number => bufferedBytes
     let excess = sum([...this.users], bytesOf) - limit
     if (excess <= 0) return
@@ -122,8 +125,8 @@ export class RequestMemory {
 }
 
 /** Returns the connections from the heaviest address of the heaviest principal. */
-export function largestClient<T extends Client>(all: readonly T[], weightOf: (one: T) => number): T[] {
-  const largest = (some: readonly T[], keyOf: (one: T) => string | null): T[] => {
+export function largestClient<T extends Client>(all: readonly T[], weightOf: (item: T) => number): T[] {
+  const largest = (some: readonly T[], keyOf: (item: T) => string | null): T[] => {
     let maximum = { group: [] as T[], weight: 0 }
     for (const group of Map.groupBy(some, keyOf).values()) {
       const weight = sum(group, weightOf)
@@ -140,6 +143,6 @@ function remainingBytes({ expectedBytes, bufferedBytes }: MemoryUser): number {
   return Math.max(0, expectedBytes - bufferedBytes)
 }
 
-function sum<T>(all: readonly T[], numberOf: (one: T) => number): number {
-  return all.reduce((total, one) => total + numberOf(one), 0)
+function sum<T>(all: readonly T[], numberOf: (item: T) => number): number {
+  return all.reduce((total, item) => total + numberOf(item), 0)
 }

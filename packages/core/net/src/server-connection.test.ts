@@ -596,7 +596,7 @@ describe('number of connections', () => {
     expect(again.closed).toBe(false)
   })
 
-  it('is reported under Kafka\'s metric names', async () => {
+  it("is reported under Kafka's metric names", async () => {
     const server = await TestServer.start()
     const client = await server.connect()
     await server.connect()

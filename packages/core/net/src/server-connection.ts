@@ -96,7 +96,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
   #draining = false
   /** Set by `closeInOrder` while earlier requests complete. */
   #pendingCloseReason: CloseReason | null = null
-  #sent: (() => void)[] = []
+  #onSentCallbacks: (() => void)[] = []
   #requestsSeen = 0
   #openedAt: number
   #activeAt: number
@@ -108,7 +108,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
   /** The time that the handlers have taken since the last read. */
   #busyMs = 0
   /** True while reading is paused because request memory is full. */
-  #starved = false
+  #isWaitingForMemory = false
   #timer: Timer | null = null
   #timerAt = Infinity
 
@@ -129,7 +129,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.#openedAt = this.#host.clock.monotonic()
     this.#activeAt = this.#openedAt
     this.transport.start(this)
-    this.#arm(this.#openedAt + this.#host.limits.firstRequestMs)
+    this.#arm(this.#openedAt + this.#host.limits.firstRequestTimeoutMs)
   }
 
   get closed(): boolean {
@@ -158,7 +158,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
   }
 
   get bufferedSince(): number {
-    if (this.#starved && this.#reader.midFrame) return Infinity
+    if (this.#isWaitingForMemory && this.#reader.midFrame) return Infinity
     return this.#reader.midFrame ? this.#frameStartedAt : this.#activeAt
   }
 
@@ -180,7 +180,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
 
   /** True without in-flight requests and buffered frames. */
   get idle(): boolean {
-    return this.#requests.length === 0 && !this.#reader.midFrame && !this.#reader.holds
+    return this.#requests.length === 0 && !this.#reader.midFrame && !this.#reader.hasBacklog
   }
 
   /** Closes now. Responses that are not sent yet are lost. */
@@ -197,7 +197,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.#finish(reason)
     this.transport.end()
     // A client that does not read its last response must not keep the connection open forever.
-    this.#timer = this.#host.clock.schedule(this.#host.limits.drainMs, () => this.transport.destroy())
+    this.#timer = this.#host.clock.schedule(this.#host.limits.sendTimeoutMs, () => this.transport.destroy())
   }
 
   /** Stops accepting requests, and closes once the earlier, valid requests have received their responses. */
@@ -245,7 +245,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.#reader.onRead(length)
     this.#reading = false
     if (this.closed) return
-    if (this.#reader.midFrame && (!wasMidFrame || this.#requestsSeen !== seen)) this.#frameBegan()
+    if (this.#reader.midFrame && (!wasMidFrame || this.#requestsSeen !== seen)) this.#startFrameTimeout()
     this.#advance()
   }
 
@@ -274,7 +274,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
         ? length >= MIN_HEADERLESS_BYTES && length <= MAX_UNAUTHENTICATED_REQUEST_BYTES
         : length >= MIN_REQUEST_BYTES
     if (isInRange && length <= this.#host.limits.maxRequestBytes) return true
-    this.closeInOrder({ kind: 'protocol', detail: foreignProtocol(bytes, start) ?? `a frame of ${length} bytes` })
+    this.closeInOrder({ kind: 'protocol', detail: detectForeignProtocol(bytes, start) ?? `a frame of ${length} bytes` })
     return false
   }
 
@@ -285,12 +285,12 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     const policy = this.#host.handler.policy(apiKey, apiVersion, this)
     if (this.closed) return null
     if (policy === null) {
-      const detail = foreignProtocol(bytes, start) ?? `API key ${apiKey} version ${apiVersion} is not served here`
+      const detail = detectForeignProtocol(bytes, start) ?? `API key ${apiKey} version ${apiVersion} is not served here`
       this.closeInOrder({ kind: 'protocol', detail })
       return null
     }
     if (length > policy.maxBytes) {
-      const hint = foreignProtocol(bytes, start)
+      const hint = detectForeignProtocol(bytes, start)
       const detail = hint ?? `a frame of ${length} bytes for API key ${apiKey}, where ${policy.maxBytes} are allowed`
       this.closeInOrder({ kind: 'protocol', detail })
       return null
@@ -299,7 +299,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     return policy.trusted && this.#host.pool.lentBytes + length <= this.#host.limits.maxFrameBytesTotal / 4
   }
 
-  wants(bytes: Buffer, start: number): boolean {
+  isReadyFor(bytes: Buffer, start: number): boolean {
     if (this.#closeReason !== null || this.#pendingCloseReason !== null || this.#draining || this.#mutedUntil > 0)
       return false
     if (this.transport.queuedBytes > this.#host.limits.maxQueuedResponseBytes) return false
@@ -343,20 +343,20 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
   #advance(): void {
     this.#sendResponses()
     if (this.#reading) return
-    while (!this.closed && this.#reader.holds) {
+    while (!this.closed && this.#reader.hasBacklog) {
       const seen = this.#requestsSeen
       this.#reading = true
       this.#reader.proceed()
       this.#reading = false
-      if (this.#reader.midFrame) this.#frameBegan()
+      if (this.#reader.midFrame) this.#startFrameTimeout()
       this.#sendResponses()
       if (this.#requestsSeen === seen) break
     }
     if (this.closed) return
     if (this.#requests.length === 0) {
-      const ended = this.#pendingCloseReason ?? (this.#draining ? DRAINED : null)
-      if (ended !== null) {
-        this.closeAfterSending(ended)
+      const closeReason = this.#pendingCloseReason ?? (this.#draining ? SHUTDOWN_REASON : null)
+      if (closeReason !== null) {
+        this.closeAfterSending(closeReason)
         return
       }
     }
@@ -367,11 +367,11 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
   #pauseOrResume(): void {
     const { pool, clock, limits } = this.#host
     // Waiting for memory does not count toward the frame timeout.
-    if (this.#starved) this.#frameStartedAt = clock.monotonic()
-    this.#starved = pool.lentBytes > limits.maxFrameBytesTotal && this.#mustWaitForMemory()
+    if (this.#isWaitingForMemory) this.#frameStartedAt = clock.monotonic()
+    this.#isWaitingForMemory = pool.lentBytes > limits.maxFrameBytesTotal && this.#mustWaitForMemory()
     if (this.closed) return
-    if (this.#starved) this.#arm(clock.monotonic() + STARVED_POLL_INTERVAL_MS)
-    const pause = this.#reader.holds || this.#starved || this.#pendingCloseReason !== null
+    if (this.#isWaitingForMemory) this.#arm(clock.monotonic() + MEMORY_POLL_INTERVAL_MS)
+    const pause = this.#reader.hasBacklog || this.#isWaitingForMemory || this.#pendingCloseReason !== null
     if (pause === this.#paused) return
     this.#paused = pause
     if (pause) this.transport.pause()
@@ -381,7 +381,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
   /** A client above its share can still send one small request at a time, such as a heartbeat. */
   #mustWaitForMemory(): boolean {
     const { memory, limits, clock } = this.#host
-    const verdict = memory.review(this, limits, clock.monotonic())
+    const verdict = memory.checkShare(this, limits, clock.monotonic())
     if (verdict === 'may-read') return false
     return verdict === 'exhausted' || this.#requests.length > 0 || this.#reader.expectedBytes > SMALL_FRAME_BYTES
   }
@@ -395,7 +395,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
       this.#requestBytes -= request.size
       const { chunks, onSent } = request.response
       if (chunks !== null) this.transport.write(chunks)
-      if (onSent !== null) this.#sent.push(onSent)
+      if (onSent !== null) this.#onSentCallbacks.push(onSent)
     }
     if (completed === 0) return
     this.#requests.splice(0, completed)
@@ -405,14 +405,14 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     } else if (this.#sendBlockedAt === Infinity) {
       this.#sendBlockedAt = this.#activeAt
       this.#sendBlockedBytes = this.transport.queuedBytes
-      this.#arm(this.#activeAt + this.#host.limits.drainMs)
+      this.#arm(this.#activeAt + this.#host.limits.sendTimeoutMs)
     }
   }
 
   #releaseSent(): void {
-    if (this.#sent.length === 0) return
-    const sent = this.#sent
-    this.#sent = []
+    if (this.#onSentCallbacks.length === 0) return
+    const sent = this.#onSentCallbacks
+    this.#onSentCallbacks = []
     for (const onSent of sent) onSent()
   }
 
@@ -441,9 +441,9 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.#timer = this.#host.clock.schedule(at - this.#host.clock.monotonic(), this.#onTimer)
   }
 
-  #frameBegan(): void {
+  #startFrameTimeout(): void {
     this.#frameStartedAt = this.#host.clock.monotonic()
-    this.#arm(this.#frameStartedAt + this.#host.limits.frameMs)
+    this.#arm(this.#frameStartedAt + this.#host.limits.frameTimeoutMs)
   }
 
   readonly #onTimer = (): void => {
@@ -457,10 +457,10 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     }
     const muteEnds = this.#mutedUntil > 0 && this.#mutedUntil <= nowMs
     if (muteEnds) this.#mutedUntil = 0
-    if (muteEnds || this.#starved) this.#advance()
+    if (muteEnds || this.#isWaitingForMemory) this.#advance()
     if (this.closed) return
     const { at, detail } = this.#nextDeadline()
-    if (at <= nowMs) this.close({ kind: detail === IDLE ? 'idle' : 'timeout', detail })
+    if (at <= nowMs) this.close({ kind: detail === IDLE_DETAIL ? 'idle' : 'timeout', detail })
     else this.#arm(at)
   }
 
@@ -470,19 +470,19 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     const consider = (at: number, detail: string): void => {
       if (at < next.at) next = { at, detail }
     }
-    if (this.#requests.length === 0) consider(this.#activeAt + limits.idleMs, IDLE)
+    if (this.#requests.length === 0) consider(this.#activeAt + limits.idleTimeoutMs, IDLE_DETAIL)
     if (this.#requestsSeen === 0 && !this.#reader.midFrame)
-      consider(this.#openedAt + limits.firstRequestMs, 'no request came')
-    if (this.#reader.midFrame) consider(this.#frameStartedAt + limits.frameMs, 'a frame was not completed')
+      consider(this.#openedAt + limits.firstRequestTimeoutMs, 'no request came')
+    if (this.#reader.midFrame) consider(this.#frameStartedAt + limits.frameTimeoutMs, 'a frame was not completed')
     if (this.#mutedUntil > 0) consider(this.#mutedUntil, 'muted')
-    consider(this.#sendBlockedAt + limits.drainMs, 'responses are not read')
+    consider(this.#sendBlockedAt + limits.sendTimeoutMs, 'responses are not read')
     // A connection with an in-flight request is not idle.
-    return next.at === Infinity ? { at: this.#host.clock.monotonic() + limits.idleMs, detail: '' } : next
+    return next.at === Infinity ? { at: this.#host.clock.monotonic() + limits.idleTimeoutMs, detail: '' } : next
   }
 }
 
 /** Returns the name of another protocol, if the first bytes show that the client uses it. */
-function foreignProtocol(bytes: Buffer, start: number): string | null {
+function detectForeignProtocol(bytes: Buffer, start: number): string | null {
   const first = bytes.toString('latin1', start, start + 4)
   if (/^(GET|PUT|HEAD|POST|DELE|OPTI|CONN|PATC|PRI) ?/.test(first)) {
     return 'an HTTP request: this port speaks the Kafka protocol'
@@ -499,6 +499,6 @@ const MIN_REQUEST_BYTES = 8
 const MIN_HEADERLESS_BYTES = 4
 const SMALL_FRAME_BYTES = 64 * 1024
 const MAX_BUSY_MS = 20
-const IDLE = 'idle'
-const DRAINED: CloseReason = { kind: 'shutdown', detail: 'the listener is closing' }
-const STARVED_POLL_INTERVAL_MS = 20
+const IDLE_DETAIL = 'idle'
+const SHUTDOWN_REASON: CloseReason = { kind: 'shutdown', detail: 'the listener is closing' }
+const MEMORY_POLL_INTERVAL_MS = 20

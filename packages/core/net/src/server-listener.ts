@@ -15,7 +15,7 @@ import type { ReadBuffer } from './frame-reader.ts'
 import type { ConnectionLimits } from './limits.ts'
 import { largestClient, RequestMemory } from './request-memory.ts'
 import { type CloseReason, type ConnectionHandler, type ConnectionHost, ServerConnection } from './server-connection.ts'
-import { Unauthenticated } from './unauthenticated.ts'
+import { UnauthenticatedConnections } from './unauthenticated.ts'
 
 /** The admission decision for a new connection: after `waitMs`, it is served or closed. */
 export interface Admission {
@@ -59,32 +59,32 @@ export class ServerListener<C> implements ConnectionHost<C> {
   readonly #connections = new Set<ServerConnection<C>>()
   /** Connections whose TLS handshake is not complete. */
   readonly #handshakes = new Set<Transport>()
-  readonly #unauthenticated: Unauthenticated
-  readonly #perIp = new Map<string, number>()
-  readonly #created: Meter
-  readonly #closed: Meter
+  readonly #unauthenticated: UnauthenticatedConnections
+  readonly #countByIp = new Map<string, number>()
+  readonly #creationMeter: Meter
+  readonly #closeMeter: Meter
   /** Rejected connections whose close is delayed, to slow down reconnects. */
-  readonly #refusedLater = new Map<Transport, Timer>()
+  readonly #delayedRejections = new Map<Transport, Timer>()
   #listener: Listener | null = null
   #nextId = 0
-  #whenEmpty: (() => void)[] = []
-  #linesLeft = CLOSE_LINES_PER_WINDOW
-  #linesWindowEnds = 0
+  #drainWaiters: (() => void)[] = []
+  #warningsLeft = MAX_WARNINGS_PER_WINDOW
+  #warningWindowEndsAt = 0
 
   private constructor(options: ServerListenerOptions<C>) {
     this.#options = options
     this.clock = options.clock
     this.pool = options.pool
     this.memory = options.memory ?? new RequestMemory(options.pool)
-    this.#unauthenticated = new Unauthenticated(options.clock)
+    this.#unauthenticated = new UnauthenticatedConnections(options.clock)
     this.readBuffer = options.readBuffer
     this.limits = options.limits
     this.handler = options.handler
     this.listenerName = options.name
     const tags = { listener: options.name }
     const id = (name: string) => ({ group: 'kafka.server', type: 'socket-server-metrics', name, tags })
-    this.#created = options.metrics.meter(id('connection-creation-total'))
-    this.#closed = options.metrics.meter(id('connection-close-total'))
+    this.#creationMeter = options.metrics.meter(id('connection-creation-total'))
+    this.#closeMeter = options.metrics.meter(id('connection-close-total'))
     options.metrics.gauge(id('connection-count'), () => this.#connections.size)
   }
 
@@ -110,17 +110,17 @@ export class ServerListener<C> implements ConnectionHost<C> {
   }
 
   connectionsFrom(ip: string): number {
-    return this.#perIp.get(ip) ?? 0
+    return this.#countByIp.get(ip) ?? 0
   }
 
   /** Established connections stay open. */
   async stopAccepting(): Promise<void> {
-    for (const [transport, timer] of this.#refusedLater) {
+    for (const [transport, timer] of this.#delayedRejections) {
       timer.cancel()
       transport.destroy()
     }
-    this.#refusedLater.clear()
-    for (const transport of this.#handshakes) this.#abandon(transport, CLOSING)
+    this.#delayedRejections.clear()
+    for (const transport of this.#handshakes) this.#abortHandshake(transport, SHUTDOWN_REASON)
     await this.#listener!.close()
   }
 
@@ -131,7 +131,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
     for (const connection of this.#connections) connection.drain()
     if (this.#connections.size === 0) return
     const timer = this.clock.schedule(timeoutMs, () => this.#closeAll())
-    await new Promise<void>((resolve) => this.#whenEmpty.push(resolve))
+    await new Promise<void>((resolve) => this.#drainWaiters.push(resolve))
     timer.cancel()
   }
 
@@ -149,18 +149,18 @@ export class ServerListener<C> implements ConnectionHost<C> {
   connectionClosed(connection: ServerConnection<C>, reason: CloseReason): void {
     this.#connections.delete(connection)
     this.memory.users.delete(connection)
-    this.#forget(connection.transport, reason)
+    this.#recordClose(connection.transport, reason)
     if (this.#connections.size > 0) return
-    for (const resolve of this.#whenEmpty.splice(0)) resolve()
+    for (const resolve of this.#drainWaiters.splice(0)) resolve()
   }
 
-  #forget(transport: Transport, reason: CloseReason): void {
+  #recordClose(transport: Transport, reason: CloseReason): void {
     this.#unauthenticated.delete(transport)
-    this.#closed.mark(1)
+    this.#closeMeter.mark(1)
     const ip = transport.remote.host
-    const left = (this.#perIp.get(ip) ?? 1) - 1
-    if (left === 0) this.#perIp.delete(ip)
-    else this.#perIp.set(ip, left)
+    const left = (this.#countByIp.get(ip) ?? 1) - 1
+    if (left === 0) this.#countByIp.delete(ip)
+    else this.#countByIp.set(ip, left)
     this.#logClose(transport, reason)
   }
 
@@ -171,12 +171,12 @@ export class ServerListener<C> implements ConnectionHost<C> {
       this.#refuseLater(transport, waitMs, `too many new connections from ${ip} (connection_creation_rate)`)
       return
     }
-    const fromIp = this.#perIp.get(ip) ?? 0
-    if (fromIp >= this.#maxFrom(ip)) {
+    const fromIp = this.#countByIp.get(ip) ?? 0
+    if (fromIp >= this.#maxConnectionsFrom(ip)) {
       this.#refuse(transport, `${fromIp} connections from ${ip}`)
       return
     }
-    if (this.#unauthenticated.size >= this.limits.maxUnauthenticated && !this.#unauthenticated.makeRoom(ip)) {
+    if (this.#unauthenticated.size >= this.limits.maxUnauthenticated && !this.#unauthenticated.evictFor(ip)) {
       this.#refuse(transport, `${this.#unauthenticated.size} connections have not authenticated yet`)
       return
     }
@@ -184,42 +184,45 @@ export class ServerListener<C> implements ConnectionHost<C> {
       this.#refuse(transport, `${this.connectionCount} connections, and none can make room`)
       return
     }
-    this.#perIp.set(ip, this.connectionsFrom(ip) + 1)
-    this.#created.mark(1)
-    const deadline = this.clock.monotonic() + waitMs + this.limits.loginMs
+    this.#countByIp.set(ip, this.connectionsFrom(ip) + 1)
+    this.#creationMeter.mark(1)
+    const deadline = this.clock.monotonic() + waitMs + this.limits.authenticationTimeoutMs
     const begin =
-      transport.handshake === undefined ? this.#open(transport, deadline) : this.#secure(transport, deadline)
+      transport.handshake === undefined
+        ? this.#prepareConnection(transport, deadline)
+        : this.#prepareHandshake(transport, deadline)
     if (waitMs > 0) this.clock.schedule(waitMs, begin)
     else begin()
   }
 
   /** Returns a function that starts reading. The client must authenticate by `deadline`. */
-  #open(transport: Transport, deadline: number): () => void {
+  #prepareConnection(transport: Transport, deadline: number): () => void {
     const connection = new ServerConnection(this.#nextId++, transport, this)
     this.#connections.add(connection)
     this.memory.users.add(connection)
-    if (connection.principal === null) this.#unauthenticated.add(transport, deadline, (why) => connection.close(why))
+    if (connection.principal === null)
+      this.#unauthenticated.add(transport, deadline, (reason) => connection.close(reason))
     return () => connection.start()
   }
 
   /** Returns the function that starts the TLS handshake. */
-  #secure(transport: Transport, deadline: number): () => void {
+  #prepareHandshake(transport: Transport, deadline: number): () => void {
     this.#handshakes.add(transport)
-    this.#unauthenticated.add(transport, deadline, (why) => this.#abandon(transport, why))
+    this.#unauthenticated.add(transport, deadline, (reason) => this.#abortHandshake(transport, reason))
     const finish = (secure: Transport | null): void => {
-      if (secure === null) this.#abandon(transport, { kind: 'broken', detail: 'the TLS handshake has failed' })
+      if (secure === null) this.#abortHandshake(transport, { kind: 'broken', detail: 'the TLS handshake has failed' })
       else if (this.#handshakes.delete(transport)) {
         this.#unauthenticated.delete(transport)
-        this.#open(secure, deadline)()
+        this.#prepareConnection(secure, deadline)()
       } else secure.destroy()
     }
     return () => void transport.handshake!().then(finish)
   }
 
-  #abandon(transport: Transport, reason: CloseReason): void {
+  #abortHandshake(transport: Transport, reason: CloseReason): void {
     if (!this.#handshakes.delete(transport)) return
     transport.destroy()
-    this.#forget(transport, reason)
+    this.#recordClose(transport, reason)
   }
 
   #maxConnections(): number {
@@ -227,7 +230,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
     return typeof maxConnections === 'number' ? maxConnections : maxConnections()
   }
 
-  #maxFrom(ip: string): number {
+  #maxConnectionsFrom(ip: string): number {
     const { maxConnectionsPerIp } = this.#options
     return typeof maxConnectionsPerIp === 'number' ? maxConnectionsPerIp : maxConnectionsPerIp(ip)
   }
@@ -237,9 +240,10 @@ export class ServerListener<C> implements ConnectionHost<C> {
    * concurrently, or a single reconnecting client could lock out all others.
    */
   #evictFor(ip: string): boolean {
-    const waiting = this.#unauthenticated
-    if (waiting.makeRoom(ip)) return true
-    if (waiting.countOf(ip) > 0 || waiting.size >= Math.max(2, this.#maxConnections() / 10)) return false
+    const unauthenticated = this.#unauthenticated
+    if (unauthenticated.evictFor(ip)) return true
+    if (unauthenticated.countOf(ip) > 0 || unauthenticated.size >= Math.max(2, this.#maxConnections() / 10))
+      return false
     const all = [...this.#connections].filter(({ principal }) => principal !== null)
     const largest = largestClient(all, () => 1)
     // A client with more than half of the connections can be evicted even while busy.
@@ -252,10 +256,10 @@ export class ServerListener<C> implements ConnectionHost<C> {
 
   #refuseLater(transport: Transport, waitMs: number, detail: string): void {
     const timer = this.clock.schedule(waitMs, () => {
-      this.#refusedLater.delete(transport)
+      this.#delayedRejections.delete(transport)
       this.#refuse(transport, detail)
     })
-    this.#refusedLater.set(transport, timer)
+    this.#delayedRejections.set(transport, timer)
   }
 
   #refuse(transport: Transport, detail: string): void {
@@ -264,7 +268,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
   }
 
   #closeAll(): void {
-    for (const connection of this.#connections) connection.close(CLOSING)
+    for (const connection of this.#connections) connection.close(SHUTDOWN_REASON)
   }
 
   /** Rate-limited, so that a client cannot flood the log. */
@@ -278,13 +282,13 @@ export class ServerListener<C> implements ConnectionHost<C> {
       return
     }
     const nowMs = this.clock.monotonic()
-    if (nowMs >= this.#linesWindowEnds) {
-      this.#linesWindowEnds = nowMs + CLOSE_LINES_WINDOW_MS
-      this.#linesLeft = CLOSE_LINES_PER_WINDOW
+    if (nowMs >= this.#warningWindowEndsAt) {
+      this.#warningWindowEndsAt = nowMs + WARNING_WINDOW_MS
+      this.#warningsLeft = MAX_WARNINGS_PER_WINDOW
     }
-    if (this.#linesLeft === 0) return
-    this.#linesLeft--
-    const last = this.#linesLeft === 0
+    if (this.#warningsLeft === 0) return
+    this.#warningsLeft--
+    const last = this.#warningsLeft === 0
     logger.log(
       'warn',
       last ? 'connection closed; further ones are not logged for a while' : 'connection closed',
@@ -293,8 +297,8 @@ export class ServerListener<C> implements ConnectionHost<C> {
   }
 }
 
-const CLOSING: CloseReason = { kind: 'shutdown', detail: 'the listener is closing' }
+const SHUTDOWN_REASON: CloseReason = { kind: 'shutdown', detail: 'the listener is closing' }
 const ADMIT_IMMEDIATELY: Admission = { waitMs: 0, isRefused: false }
 const EXPECTED_CLOSES: ReadonlySet<CloseReason['kind']> = new Set(['client', 'broken', 'idle', 'shutdown'])
-const CLOSE_LINES_PER_WINDOW = 20
-const CLOSE_LINES_WINDOW_MS = 60_000
+const MAX_WARNINGS_PER_WINDOW = 20
+const WARNING_WINDOW_MS = 60_000

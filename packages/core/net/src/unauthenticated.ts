@@ -2,7 +2,7 @@ import { ByAddress, type Clock, type Timer, type Transport } from '@ottla/base'
 import type { CloseReason } from './server-connection.ts'
 
 /** A new connection cannot be evicted for this long. Otherwise no client could finish during a connection storm. */
-const GRACE_MS = 2000
+const EVICTION_GRACE_MS = 2000
 
 interface Entry {
   readonly since: number
@@ -11,7 +11,7 @@ interface Entry {
 }
 
 /** The connections of a listener that are in their TLS handshake or their authentication. */
-export class Unauthenticated {
+export class UnauthenticatedConnections {
   readonly #clock: Clock
   readonly #entries = new Map<Transport, Entry>()
   readonly #byAddress = new ByAddress<Entry>()
@@ -48,12 +48,12 @@ export class Unauthenticated {
   }
 
   /** Evicts the oldest connection of the busiest address for one from `ip`. False if the new one must be rejected. */
-  makeRoom(ip: string): boolean {
+  evictFor(ip: string): boolean {
     const busiest = this.#byAddress.busiest()
     const [oldest] = busiest
     if (oldest === undefined) return false
-    const hasMore = busiest.size > this.#byAddress.countOf(ip) + 1
-    if (!hasMore && this.#clock.monotonic() < oldest.since + GRACE_MS) return false
+    const isBusierAddress = busiest.size > this.#byAddress.countOf(ip) + 1
+    if (!isBusierAddress && this.#clock.monotonic() < oldest.since + EVICTION_GRACE_MS) return false
     oldest.close({ kind: 'limit', detail: 'a connection that has not authenticated makes room for a new one' })
     return true
   }

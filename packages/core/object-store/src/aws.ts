@@ -27,10 +27,10 @@ export type AwsSigner = (request: RequestToSign) => Promise<Record<string, strin
 /** A derived key lasts for a day, or until the credentials change. */
 const MAX_CACHED_KEYS = 16
 
-const variable = (name: string): string | undefined => process.env[name] || undefined
+const readEnv = (name: string): string | undefined => process.env[name] || undefined
 
 export function awsSigner(options: ObjectStoreOptions): AwsSigner {
-  const credentials = credentialsOf(options)
+  const credentials = credentialsProvider(options)
   const cache = new Map<string, ArrayBuffer>()
   return async (request) => {
     if (cache.size > MAX_CACHED_KEYS) cache.clear()
@@ -45,47 +45,51 @@ export function awsSigner(options: ObjectStoreOptions): AwsSigner {
 export async function awsDefaults(): Promise<{ region: string | undefined; endpoint: string | undefined }> {
   let profile: Record<string, string | undefined> = {}
   let services: typeof profile = {}
-  if (existsSync(variable('AWS_CONFIG_FILE') ?? join(homedir(), '.aws', 'config'))) {
+  if (existsSync(readEnv('AWS_CONFIG_FILE') ?? join(homedir(), '.aws', 'config'))) {
     const { loadSharedConfigFiles } = await import('@smithy/core/config')
     const { configFile } = await loadSharedConfigFiles({ ignoreCache: true })
-    profile = configFile[variable('AWS_PROFILE') ?? 'default'] ?? {}
+    profile = configFile[readEnv('AWS_PROFILE') ?? 'default'] ?? {}
     services = configFile[`services.${profile['services']}`] ?? {}
   }
   const isIgnored =
-    (variable('AWS_IGNORE_CONFIGURED_ENDPOINT_URLS') ?? profile['ignore_configured_endpoint_urls']) === 'true'
+    (readEnv('AWS_IGNORE_CONFIGURED_ENDPOINT_URLS') ?? profile['ignore_configured_endpoint_urls']) === 'true'
   const endpoint =
-    variable('AWS_ENDPOINT_URL_S3') ??
-    variable('AWS_ENDPOINT_URL') ??
+    readEnv('AWS_ENDPOINT_URL_S3') ??
+    readEnv('AWS_ENDPOINT_URL') ??
     services['s3.endpoint_url'] ??
     profile['endpoint_url']
   return {
-    region: variable('AWS_REGION') ?? variable('AWS_DEFAULT_REGION') ?? profile['region'],
+    region: readEnv('AWS_REGION') ?? readEnv('AWS_DEFAULT_REGION') ?? profile['region'],
     endpoint: isIgnored ? undefined : endpoint,
   }
 }
 
-function credentialsOf({ accessKeyId, secretAccessKey, sessionToken }: ObjectStoreOptions): () => Promise<Credentials> {
+function credentialsProvider({
+  accessKeyId,
+  secretAccessKey,
+  sessionToken,
+}: ObjectStoreOptions): () => Promise<Credentials> {
   if (accessKeyId !== undefined && secretAccessKey !== undefined) {
     return async () => ({ accessKeyId, secretAccessKey, sessionToken })
   }
   if ((accessKeyId ?? secretAccessKey ?? sessionToken) !== undefined) {
     throw new ObjectStoreError('refused', 'set both the access key and its secret, or neither')
   }
-  const [id, secret, token] = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN'].map(variable)
+  const [id, secret, token] = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN'].map(readEnv)
   if (id !== undefined && secret !== undefined) {
     return async () => ({ accessKeyId: id, secretAccessKey: secret, sessionToken: token })
   }
   let chain: Promise<() => Promise<Credentials>> | undefined
-  let hasWorked = false
+  let hasResolvedBefore = false
   return async () => {
     chain ??= import('./aws-chain.ts').then(({ defaultProvider }) => defaultProvider())
     try {
       const found = await (await chain)()
-      hasWorked = true
+      hasResolvedBefore = true
       return found
     } catch (cause) {
       const reason = (cause as Error).message
-      if (hasWorked)
+      if (hasResolvedBefore)
         throw new ObjectStoreError('unavailable', `the credentials of AWS cannot be renewed: ${reason}`, { cause })
       const fix = 'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give the machine a role'
       throw new ObjectStoreError('refused', `there are no credentials for AWS (${reason}). ${fix}`, { cause })

@@ -3,38 +3,38 @@ import { type ByteRange, type ObjectSource, ObjectStoreError } from '@ottla/base
 /** Aborts a store's calls on timeout or close. */
 export class Deadlines {
   readonly #timeoutMs: number
-  readonly #running = new Set<(reason: string) => void>()
+  readonly #abortCallbacks = new Set<(reason: string) => void>()
   #isClosed = false
 
   constructor(timeoutMs: number) {
     this.#timeoutMs = timeoutMs
   }
 
-  /** Rejects at the deadline even if `work` ignores the signal. `what` prefixes the error message. */
-  run<T>(what: string, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    const failure = (reason: string): Error => new ObjectStoreError('unavailable', `${what} failed: ${reason}`)
+  /** Rejects at the deadline even if `work` ignores the signal. `description` prefixes the error message. */
+  run<T>(description: string, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const failure = (reason: string): Error => new ObjectStoreError('unavailable', `${description} failed: ${reason}`)
     if (this.#isClosed) return Promise.reject(failure('the store is closed'))
     const controller = new AbortController()
     return new Promise<T>((resolve, reject) => {
-      const forget = (): void => {
+      const cleanUp = (): void => {
         clearTimeout(timer)
-        this.#running.delete(end)
+        this.#abortCallbacks.delete(abort)
       }
-      const end = (reason: string): void => {
+      const abort = (reason: string): void => {
         const error = failure(reason)
-        forget()
+        cleanUp()
         reject(error)
         controller.abort(error)
       }
-      const timer = setTimeout(end, this.#timeoutMs, `no complete response within ${this.#timeoutMs} ms`)
-      this.#running.add(end)
-      work(controller.signal).finally(forget).then(resolve, reject)
+      const timer = setTimeout(abort, this.#timeoutMs, `no complete response within ${this.#timeoutMs} ms`)
+      this.#abortCallbacks.add(abort)
+      work(controller.signal).finally(cleanUp).then(resolve, reject)
     })
   }
 
   close(): void {
     this.#isClosed = true
-    for (const end of this.#running) end('the store is closed')
+    for (const abort of this.#abortCallbacks) abort('the store is closed')
   }
 }
 

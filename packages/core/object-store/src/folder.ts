@@ -15,11 +15,11 @@ import { Deadlines, readRange, sizeOf } from './deadlines.ts'
 import { type Limits, MAX_GET_BYTES } from './options.ts'
 
 /** The staging directory for uploads. Keys inside it are rejected. */
-const TEMPORARY = '.ottla-uploads'
-const ABANDONED_MS = 24 * 3_600_000
+const STAGING_DIR = '.ottla-uploads'
+const ABANDONED_UPLOAD_AGE_MS = 24 * 3_600_000
 /** A deletion can remove an empty folder just before a file moves into it. */
-const MAX_ATTEMPTS = 20
-const ABSENT = ['ENOENT', 'ENOTDIR']
+const MAX_PUBLISH_ATTEMPTS = 20
+const NOT_FOUND_CODES = ['ENOENT', 'ENOTDIR']
 const PERMANENT_ERRORS = [
   'EACCES',
   'EPERM',
@@ -33,7 +33,7 @@ const PERMANENT_ERRORS = [
 ]
 
 const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? ''
-const unless =
+const ignoreCodes =
   (codes: readonly string[]) =>
   (error: unknown): null => {
     if (codes.includes(codeOf(error))) return null
@@ -57,11 +57,11 @@ export class FolderStore implements ObjectStore {
 
   async put(key: string, body: Buffer | ObjectSource, options: PutOptions = {}): Promise<void> {
     const path = this.#pathOf(key)
-    const temporary = join(this.#root, TEMPORARY, randomUUID())
+    const temporary = join(this.#root, STAGING_DIR, randomUUID())
     const size = sizeOf(body)
     const step = <T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> => this.#call('put', key, work)
     try {
-      await step(() => this.#prepare())
+      await step(() => this.#prepareStagingDir())
       let position = 0
       do {
         const range = { position, length: Math.min(this.#partSizeBytes, size - position) }
@@ -91,20 +91,20 @@ export class FolderStore implements ObjectStore {
   async get(key: string, range?: ByteRange): Promise<Buffer> {
     const path = this.#pathOf(key)
     return await this.#call('get', key, async () => {
-      const file = await open(path, 'r').catch(unless([...ABSENT, 'EISDIR']))
+      const file = await open(path, 'r').catch(ignoreCodes([...NOT_FOUND_CODES, 'EISDIR']))
       try {
-        const found = await file?.stat()
-        if (!file || !found?.isFile()) throw new ObjectStoreError('missing', `${this.url}/${key} does not exist`)
-        const { position, length } = range ?? { position: 0, length: found.size }
-        const short = (): Error =>
+        const stats = await file?.stat()
+        if (!file || !stats?.isFile()) throw new ObjectStoreError('missing', `${this.url}/${key} does not exist`)
+        const { position, length } = range ?? { position: 0, length: stats.size }
+        const shortReadError = (): Error =>
           new ObjectStoreError('short', `${this.url}/${key} ends before byte ${position + length}`)
-        if (position + length > found.size) throw short()
+        if (position + length > stats.size) throw shortReadError()
         if (length > MAX_GET_BYTES)
           throw new ObjectStoreError('refused', `${this.url}/${key} is too large for one read`)
         const bytes = Buffer.allocUnsafe(length)
         for (let done = 0; done < length; ) {
           const { bytesRead } = await file.read(bytes, done, length - done, position + done)
-          if (bytesRead === 0) throw short()
+          if (bytesRead === 0) throw shortReadError()
           done += bytesRead
         }
         return bytes
@@ -123,15 +123,15 @@ export class FolderStore implements ObjectStore {
   async delete(key: string): Promise<void> {
     const path = this.#pathOf(key)
     await this.#call('delete', key, async () => {
-      if ((await unlink(path).catch(unless([...ABSENT, 'EISDIR']))) === null) return
+      if ((await unlink(path).catch(ignoreCodes([...NOT_FOUND_CODES, 'EISDIR']))) === null) return
       let folder = dirname(path)
       await syncFolder(folder)
-      const isRemoved = (): Promise<boolean> =>
+      const tryRemove = (): Promise<boolean> =>
         rmdir(folder).then(
           () => true,
           () => false,
         )
-      while (folder !== this.#root && (await isRemoved())) folder = dirname(folder)
+      while (folder !== this.#root && (await tryRemove())) folder = dirname(folder)
     })
   }
 
@@ -141,34 +141,36 @@ export class FolderStore implements ObjectStore {
 
   async *#walk(folder: string, prefix: string): AsyncIterable<StoredObject> {
     const entries = await this.#call('list', folder, () =>
-      readdir(join(this.#root, folder), { withFileTypes: true }).catch(unless(folder === '' ? ['ENOENT'] : ABSENT)),
+      readdir(join(this.#root, folder), { withFileTypes: true }).catch(
+        ignoreCodes(folder === '' ? ['ENOENT'] : NOT_FOUND_CODES),
+      ),
     )
     // The trailing slash makes a directory sort like the keys inside it.
     const keys = (entries ?? [])
       .map((entry) => `${folder}${entry.name}${entry.isDirectory() ? '/' : ''}`)
-      .filter((key) => key.startsWith(prefix) && key !== `${TEMPORARY}/`)
+      .filter((key) => key.startsWith(prefix) && key !== `${STAGING_DIR}/`)
       .sort()
     for (const key of keys) {
       if (key.endsWith('/')) {
         yield* this.#walk(key, prefix)
         continue
       }
-      const found = await this.#call('list', key, () => stat(join(this.#root, key)).catch(unless(ABSENT)))
-      if (found?.isDirectory()) yield* this.#walk(`${key}/`, prefix)
-      else if (found) yield { key, size: found.size }
+      const stats = await this.#call('list', key, () => stat(join(this.#root, key)).catch(ignoreCodes(NOT_FOUND_CODES)))
+      if (stats?.isDirectory()) yield* this.#walk(`${key}/`, prefix)
+      else if (stats) yield { key, size: stats.size }
     }
   }
 
   /** Creates the staging directory, and removes abandoned uploads on first use. */
-  async #prepare(): Promise<void> {
-    const folder = join(this.#root, TEMPORARY)
+  async #prepareStagingDir(): Promise<void> {
+    const folder = join(this.#root, STAGING_DIR)
     const first = await mkdir(folder, { recursive: true })
     if (first !== undefined) await syncFolders(this.#root, dirname(first))
     if (this.#isSwept) return
     this.#isSwept = true
     for (const name of await readdir(folder)) {
-      const found = await stat(join(folder, name)).catch(unless(ABSENT))
-      if (found && Date.now() - found.mtimeMs > ABANDONED_MS) await rm(join(folder, name), { force: true })
+      const stats = await stat(join(folder, name)).catch(ignoreCodes(NOT_FOUND_CODES))
+      if (stats && Date.now() - stats.mtimeMs > ABANDONED_UPLOAD_AGE_MS) await rm(join(folder, name), { force: true })
     }
   }
 
@@ -182,7 +184,7 @@ export class FolderStore implements ObjectStore {
         if (codeOf(error) === 'EEXIST' && (error as NodeJS.ErrnoException).syscall === 'link') {
           throw new ObjectStoreError('exists', `${this.url}/${key} exists already`)
         }
-        if (codeOf(error) !== 'ENOENT' || attempt === MAX_ATTEMPTS) throw error
+        if (codeOf(error) !== 'ENOENT' || attempt === MAX_PUBLISH_ATTEMPTS) throw error
       }
     }
     // A concurrent call may have created a parent directory without syncing it yet.
@@ -191,21 +193,25 @@ export class FolderStore implements ObjectStore {
 
   #pathOf(key: string): string {
     checkObjectKey(key)
-    if (key.split('/')[0] === TEMPORARY || (process.platform === 'win32' && /[\\:<>"|?*]/.test(key))) {
+    if (key.split('/')[0] === STAGING_DIR || (process.platform === 'win32' && /[\\:<>"|?*]/.test(key))) {
       throw new ObjectStoreError('refused', `${JSON.stringify(key)} is not a valid key in a folder`)
     }
     return join(this.#root, key)
   }
 
   #call<T>(operation: string, key: string, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    const what = `${operation} of ${this.url}/${key}`
-    return this.#deadlines.run(what, work).catch((cause: Error) => {
+    const description = `${operation} of ${this.url}/${key}`
+    return this.#deadlines.run(description, work).catch((cause: Error) => {
       if (cause instanceof ObjectStoreError) throw cause
       const isPermanent = PERMANENT_ERRORS.includes(codeOf(cause))
       const fix = isPermanent ? '. Choose a folder that this user may read and write' : ''
-      throw new ObjectStoreError(isPermanent ? 'refused' : 'unavailable', `${what} failed: ${cause.message}${fix}`, {
-        cause,
-      })
+      throw new ObjectStoreError(
+        isPermanent ? 'refused' : 'unavailable',
+        `${description} failed: ${cause.message}${fix}`,
+        {
+          cause,
+        },
+      )
     })
   }
 }
@@ -220,7 +226,7 @@ async function syncFolders(deepest: string, top: string): Promise<void> {
 async function syncFolder(path: string): Promise<void> {
   // Windows cannot open a folder.
   if (process.platform === 'win32') return
-  const folder = await open(path, 'r').catch(unless(['ENOENT']))
+  const folder = await open(path, 'r').catch(ignoreCodes(['ENOENT']))
   try {
     await folder?.sync()
   } finally {

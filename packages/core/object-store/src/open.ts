@@ -7,7 +7,7 @@ import type { Limits, ObjectStoreOptions } from './options.ts'
 const MIN_PART_BYTES = 5 * 1024 * 1024
 const QUERY_KEYS = { endpoint: 'endpoint', region: 'region', 'path-style': 'pathStyle' } as const
 
-const refusal = (message: string): Error => new ObjectStoreError('refused', message)
+const configError = (message: string): Error => new ObjectStoreError('refused', message)
 
 /**
  * Opens `s3://bucket/prefix`, `file:///folder` or a path. The URL of S3 may end in
@@ -15,11 +15,11 @@ const refusal = (message: string): Error => new ObjectStoreError('refused', mess
  * `ObjectStoreError` if the URL or an option is wrong.
  */
 export async function openObjectStore(url: string, options: ObjectStoreOptions = {}): Promise<ObjectStore> {
-  const { partSizeBytes = 8 * 1024 * 1024, timeoutMs = 60_000, ...ofS3 } = options
+  const { partSizeBytes = 8 * 1024 * 1024, timeoutMs = 60_000, ...s3Options } = options
   if (!Number.isSafeInteger(partSizeBytes) || partSizeBytes < MIN_PART_BYTES) {
-    throw refusal(`the part size is ${partSizeBytes} bytes. It must be at least ${MIN_PART_BYTES}`)
+    throw configError(`the part size is ${partSizeBytes} bytes. It must be at least ${MIN_PART_BYTES}`)
   }
-  if (!(timeoutMs >= 1 && timeoutMs < 2 ** 31)) throw refusal(`the timeout must be 1 to ${2 ** 31 - 1} ms`)
+  if (!(timeoutMs >= 1 && timeoutMs < 2 ** 31)) throw configError(`the timeout must be 1 to ${2 ** 31 - 1} ms`)
   const limits: Limits = { partSizeBytes, timeoutMs }
   const scheme = /^([a-z][a-z\d+.-]+):\/\//i.exec(url)?.[1]?.toLowerCase()
   if (scheme === 's3') {
@@ -27,18 +27,18 @@ export async function openObjectStore(url: string, options: ObjectStoreOptions =
     return await S3Store.open(...readS3Url(url, options), limits)
   }
   if (url === '' || (scheme !== undefined && scheme !== 'file') || /^s3:/i.test(url)) {
-    throw refusal(
+    throw configError(
       'the URL of an object store is s3://bucket/prefix, file:///folder or a path. For another server with the interface of S3, add ?endpoint=https://host',
     )
   }
-  const [unused] = Object.entries(ofS3).find(([, value]) => value !== undefined) ?? []
-  if (unused !== undefined) throw refusal(`the store is a folder, but ${unused} is a setting for S3. Remove it`)
+  const [unused] = Object.entries(s3Options).find(([, value]) => value !== undefined) ?? []
+  if (unused !== undefined) throw configError(`the store is a folder, but ${unused} is a setting for S3. Remove it`)
   return new FolderStore(scheme === 'file' ? pathOf(url) : resolve(url), limits)
 }
 
 function pathOf(url: string): string {
   if (!/^file:\/\/(localhost)?\/[^?#]*$/i.test(url)) {
-    throw refusal('the URL of a folder is file:///folder, with three slashes and without a query')
+    throw configError('the URL of a folder is file:///folder, with three slashes and without a query')
   }
   return resolve(fileURLToPath(url))
 }
@@ -47,24 +47,25 @@ function pathOf(url: string): string {
 function readS3Url(url: string, given: ObjectStoreOptions): [bucket: string, prefix: string, ObjectStoreOptions] {
   const [, bucket = '', path = '', query] = /^s3:\/\/([^/?]*)\/?([^?]*)(?:\?(.*))?$/is.exec(url)!
   if (/[:@]/.test(bucket)) {
-    throw refusal(
+    throw configError(
       'the URL of a bucket has no credentials and no port. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and name a server with ?endpoint=http://host:port',
     )
   }
-  if (!/^[a-z\d][\w.-]{0,254}$/i.test(bucket)) throw refusal('the URL has no valid bucket. Write s3://bucket/prefix')
+  if (!/^[a-z\d][\w.-]{0,254}$/i.test(bucket))
+    throw configError('the URL has no valid bucket. Write s3://bucket/prefix')
   const prefix = path.replace(/\/$/, '')
   if (prefix !== '') checkObjectKey(prefix)
   const options: Record<string, unknown> = { ...given }
   for (const [key, text] of new URLSearchParams(query)) {
     if (!Object.hasOwn(QUERY_KEYS, key)) {
-      throw refusal(
+      throw configError(
         `the URL of the bucket has "${key}". It may have endpoint, region and path-style, and no credentials`,
       )
     }
     const name = QUERY_KEYS[key as keyof typeof QUERY_KEYS]
-    if (name === 'pathStyle' && !/^(true|false)$/.test(text)) throw refusal('path-style must be true or false')
+    if (name === 'pathStyle' && !/^(true|false)$/.test(text)) throw configError('path-style must be true or false')
     const value = name === 'pathStyle' ? text === 'true' : text
-    if ((options[name] ?? value) !== value) throw refusal(`${key} is set twice, with different values. Remove one`)
+    if ((options[name] ?? value) !== value) throw configError(`${key} is set twice, with different values. Remove one`)
     options[name] = value
   }
   return [bucket, prefix === '' ? '' : `${prefix}/`, options]

@@ -9,7 +9,7 @@ export interface S3Response {
 }
 
 const MAX_REASON_CHARS = 300
-const RETRIABLE = [
+const RETRIABLE_CODES = [
   'RequestTimeout',
   'SlowDown',
   'InternalError',
@@ -17,15 +17,15 @@ const RETRIABLE = [
   'OperationAborted',
   'NoSuchUpload',
 ]
-const EXPIRED = 'The session token is wrong or has expired. Get new credentials'
-const FIXES: ReadonlyMap<string, string> = new Map([
+const EXPIRED_TOKEN_ADVICE = 'The session token is wrong or has expired. Get new credentials'
+const ADVICE_BY_CODE: ReadonlyMap<string, string> = new Map([
   ['NoSuchBucket', 'The bucket does not exist. Create it first, or correct its name'],
   ['InvalidAccessKeyId', 'The server does not know the access key. Check it (AWS_ACCESS_KEY_ID), and the endpoint'],
   ['SignatureDoesNotMatch', 'The secret does not belong to the access key. Check it (AWS_SECRET_ACCESS_KEY)'],
   ['RequestTimeTooSkewed', "This machine's clock differs too much from the server's. Set the clock"],
-  ['ExpiredToken', EXPIRED],
-  ['InvalidToken', EXPIRED],
-  ['InvalidTokenId', EXPIRED],
+  ['ExpiredToken', EXPIRED_TOKEN_ADVICE],
+  ['InvalidToken', EXPIRED_TOKEN_ADVICE],
+  ['InvalidTokenId', EXPIRED_TOKEN_ADVICE],
   [
     'AccessDenied',
     'The credentials lack a permission. Allow s3:ListBucket and s3:GetObject, and for writing s3:PutObject, s3:DeleteObject and s3:AbortMultipartUpload',
@@ -33,15 +33,15 @@ const FIXES: ReadonlyMap<string, string> = new Map([
 ])
 
 /** The region of the bucket, if the response says that the request was for another one. */
-export function otherRegionOf({ status, headers, body }: S3Response, used: string): string | undefined {
+export function redirectRegionOf({ status, headers, body }: S3Response, requestRegion: string): string | undefined {
   if (![301, 307, 400].includes(status)) return undefined
   const region = String(headers['x-amz-bucket-region'] ?? textOf(body.toString(), 'Region') ?? '')
-  return isRegion(region) && region !== used ? region : undefined
+  return isRegion(region) && region !== requestRegion ? region : undefined
 }
 
 export const isRegion = (text: string): boolean => /^[\w-]{1,64}$/.test(text)
 
-export function errorOf(what: string, response: S3Response, region: string): ObjectStoreError {
+export function toStoreError(description: string, response: S3Response, region: string): ObjectStoreError {
   const { status } = response
   const xml = response.body.toString()
   const code = textOf(xml, 'Code')
@@ -49,15 +49,20 @@ export function errorOf(what: string, response: S3Response, region: string): Obj
     .slice(0, MAX_REASON_CHARS)
     .replace(/\.? ?$/, '')
   const failure = (kind: ObjectStoreFailure, fix?: string): ObjectStoreError =>
-    new ObjectStoreError(kind, `${what} failed: ${reason}${fix === undefined ? '' : `. ${fix}`}`, { serviceCode: code })
+    new ObjectStoreError(kind, `${description} failed: ${reason}${fix === undefined ? '' : `. ${fix}`}`, {
+      serviceCode: code,
+    })
   // A 404 without this code indicates a wrong bucket or a proxy, not a missing object.
   if (code === 'NoSuchKey') return failure('missing', 'The object does not exist')
   if (status === 416) return failure('short', 'The object ends before the end of the range')
   if (status === 412) return failure('exists', 'The object exists already')
-  const isOfServer = (status >= 500 && status !== 501) || status === 429 || status === 408
-  if (isOfServer || RETRIABLE.includes(code ?? '')) return failure('unavailable')
-  const other = otherRegionOf(response, region)
+  const isTransientStatus = (status >= 500 && status !== 501) || status === 429 || status === 408
+  if (isTransientStatus || RETRIABLE_CODES.includes(code ?? '')) return failure('unavailable')
+  const other = redirectRegionOf(response, region)
   if (other !== undefined)
     return failure('refused', `The bucket is in the region ${other}, not ${region}. Set the region to ${other}`)
-  return failure('refused', code === undefined ? 'Check that the endpoint is a server for S3' : FIXES.get(code))
+  return failure(
+    'refused',
+    code === undefined ? 'Check that the endpoint is a server for S3' : ADVICE_BY_CODE.get(code),
+  )
 }

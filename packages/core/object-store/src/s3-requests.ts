@@ -6,11 +6,11 @@ import { ObjectStoreError } from '@ottla/base'
 import { type AwsSigner, awsSigner } from './aws.ts'
 import { Deadlines } from './deadlines.ts'
 import type { ObjectStoreOptions } from './options.ts'
-import { errorOf, isRegion, otherRegionOf, type S3Response } from './s3-errors.ts'
+import { isRegion, redirectRegionOf, type S3Response, toStoreError } from './s3-errors.ts'
 
 export interface S3Request {
   /** The prefix of error messages. */
-  readonly what: string
+  readonly description: string
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE'
   /** Includes the store's prefix. Empty for bucket-level requests. */
   readonly key: string
@@ -65,22 +65,22 @@ export class S3Requests {
 
   /** Resolves only with a successful response. */
   send(request: S3Request): Promise<S3Response> {
-    return this.deadlines.run(request.what, async (signal) => {
-      const headers = { ...request.headers, 'x-amz-content-sha256': await this.#hashOf(request.body) }
-      let mayHaveHappened = false
+    return this.deadlines.run(request.description, async (signal) => {
+      const headers = { ...request.headers, 'x-amz-content-sha256': await this.#payloadHash(request.body) }
+      let mayHaveBeenApplied = false
       for (let attempt = 1; ; attempt++) {
         const region = this.#region
         const outcome = await this.#attempt({ ...request, headers }, region, signal)
         if (!(outcome instanceof Error)) return outcome
-        if (outcome.code === 'exists' && mayHaveHappened) {
+        if (outcome.code === 'exists' && mayHaveBeenApplied) {
           throw new ObjectStoreError(
             'unavailable',
-            `${request.what} failed: the object exists, maybe from an earlier attempt of this call`,
+            `${request.description} failed: the object exists, maybe from an earlier attempt of this call`,
           )
         }
         if (attempt === MAX_ATTEMPTS || (!outcome.retriable && region === this.#region)) throw outcome
         if (!outcome.retriable) continue
-        mayHaveHappened = true
+        mayHaveBeenApplied = true
         await sleep(FIRST_BACKOFF_MS * 2 ** (attempt - 1) * (0.5 + Math.random()), undefined, { signal })
       }
     })
@@ -92,13 +92,13 @@ export class S3Requests {
   }
 
   /** TLS protects the body. Without it, the signature does. */
-  async #hashOf(body: Buffer | undefined): Promise<string> {
+  async #payloadHash(body: Buffer | undefined): Promise<string> {
     if (this.#isSecure && body !== undefined) return 'UNSIGNED-PAYLOAD'
     return Buffer.from(await subtle.digest('SHA-256', body ?? Buffer.alloc(0))).toString('hex')
   }
 
   async #attempt(request: S3Request, region: string, signal: AbortSignal): Promise<S3Response | ObjectStoreError> {
-    const { what, method } = request
+    const { description, method } = request
     const url = this.#urlOf(request, region)
     let response: S3Response
     try {
@@ -107,14 +107,14 @@ export class S3Requests {
     } catch (cause) {
       if (cause instanceof ObjectStoreError) return cause
       const reason = (cause as Error).message || (cause as NodeJS.ErrnoException).code
-      const message = `${what} failed: ${url.host} cannot be reached: ${reason}. Check the endpoint and the network`
+      const message = `${description} failed: ${url.host} cannot be reached: ${reason}. Check the endpoint and the network`
       return new ObjectStoreError('unavailable', message, { cause })
     }
     // CompleteMultipartUpload can report an error in a 200 response.
-    const failsLate = method === 'POST' && response.body.includes('<Error>')
-    if (response.status < 300 && !failsLate) return response
-    if (this.#options.region === undefined) this.#region = otherRegionOf(response, region) ?? this.#region
-    return errorOf(what, response, region)
+    const hasErrorBody = method === 'POST' && response.body.includes('<Error>')
+    if (response.status < 300 && !hasErrorBody) return response
+    if (this.#options.region === undefined) this.#region = redirectRegionOf(response, region) ?? this.#region
+    return toStoreError(description, response, region)
   }
 
   #urlOf({ key, query = {} }: S3Request, region: string): URL {
@@ -124,17 +124,21 @@ export class S3Requests {
     )
     const base = pathname.replace(/\/$/, '')
     // An IP address has no subdomains.
-    const isInPath = pathStyle || /^(\[|[\d.:]+$)/.test(host)
-    const bucket = isInPath ? `${host}${base}/${this.#bucket}` : `${this.#bucket}.${host}${base}`
+    const usesPathStyle = pathStyle || /^(\[|[\d.:]+$)/.test(host)
+    const bucket = usesPathStyle ? `${host}${base}/${this.#bucket}` : `${this.#bucket}.${host}${base}`
     const search = Object.entries(query).map(([name, value]) => `${name}=${uriEncode(value)}`)
     const path = key.split('/').map(uriEncode).join('/')
     return new URL(`${protocol}//${bucket}/${path}${search.length === 0 ? '' : `?${search.join('&')}`}`)
   }
 
-  #exchange(url: URL, { what, method, headers, body, maxBytes }: S3Request, signal: AbortSignal): Promise<S3Response> {
+  #exchange(
+    url: URL,
+    { description, method, headers, body, maxBytes }: S3Request,
+    signal: AbortSignal,
+  ): Promise<S3Response> {
     return new Promise((resolve, reject) => {
       const options = { method, headers, agent: this.#agent, signal, timeout: this.#idleTimeoutMs }
-      const sent = (this.#isSecure ? https : http).request(url, options, (response) => {
+      const clientRequest = (this.#isSecure ? https : http).request(url, options, (response) => {
         const status = response.statusCode!
         const limit = status < 300 ? (maxBytes ?? MAX_XML_BYTES) : MAX_XML_BYTES
         const chunks: Buffer[] = []
@@ -143,15 +147,15 @@ export class S3Requests {
           size += chunk.length
           chunks.push(chunk)
           if (size <= limit) return
-          reject(new ObjectStoreError('refused', `${what} failed: the response has more than ${limit} bytes`))
-          sent.destroy()
+          reject(new ObjectStoreError('refused', `${description} failed: the response has more than ${limit} bytes`))
+          clientRequest.destroy()
         })
         response.on('error', reject)
         response.on('end', () => resolve({ status, headers: response.headers, body: Buffer.concat(chunks, size) }))
       })
-      sent.on('timeout', () => sent.destroy(new Error(`it was silent for ${this.#idleTimeoutMs} ms`)))
-      sent.on('error', reject)
-      sent.end(body)
+      clientRequest.on('timeout', () => clientRequest.destroy(new Error(`it was silent for ${this.#idleTimeoutMs} ms`)))
+      clientRequest.on('error', reject)
+      clientRequest.end(body)
     })
   }
 }

@@ -16,7 +16,7 @@ import { elementsOf, escapeXml, textOf } from './xml.ts'
 const MAX_PARTS = 10_000
 const PARALLEL_PARTS = 4
 
-type Target = Pick<S3Request, 'what' | 'key'>
+type Target = Pick<S3Request, 'description' | 'key'>
 
 export class S3Store implements ObjectStore {
   readonly url: string
@@ -24,7 +24,7 @@ export class S3Store implements ObjectStore {
   readonly #prefix: string
   readonly #requests: S3Requests
   readonly #partSizeBytes: number
-  readonly #headersOfObjects: Readonly<Record<string, string>>
+  readonly #objectHeaders: Readonly<Record<string, string>>
 
   private constructor(bucket: string, prefix: string, options: ObjectStoreOptions, limits: Limits) {
     const { headers, storageClass } = options
@@ -32,7 +32,7 @@ export class S3Store implements ObjectStore {
     this.#prefix = prefix
     this.#requests = new S3Requests(bucket, options, limits.timeoutMs)
     this.#partSizeBytes = limits.partSizeBytes
-    this.#headersOfObjects = {
+    this.#objectHeaders = {
       ...headers,
       ...(storageClass === undefined ? {} : { 'x-amz-storage-class': storageClass }),
     }
@@ -48,12 +48,12 @@ export class S3Store implements ObjectStore {
     const target = this.#target('put', key)
     const condition = ifAbsent ? { 'if-none-match': '*' } : {}
     const length = sizeOf(body)
-    if (length > this.#partSizeBytes) return await this.#putParts(target, body, condition)
+    if (length > this.#partSizeBytes) return await this.#putMultipart(target, body, condition)
     const bytes = await this.#read(target, body, { position: 0, length })
     await this.#requests.send({
       ...target,
       method: 'PUT',
-      headers: { ...this.#headersOfObjects, ...condition },
+      headers: { ...this.#objectHeaders, ...condition },
       body: bytes,
     })
   }
@@ -67,29 +67,29 @@ export class S3Store implements ObjectStore {
     const { body, headers } = await this.#requests.send({ ...request, headers: rangeHeader, maxBytes: length })
     if (body.length < length) throw new ObjectStoreError('short', `${this.url}/${key} ends before byte ${end}`)
     if (!(headers['content-range'] ?? 'bytes 0-').startsWith(`bytes ${position}-`)) {
-      throw new ObjectStoreError('refused', `${request.what} failed: the server sent another range`)
+      throw new ObjectStoreError('refused', `${request.description} failed: the server sent another range`)
     }
     return body
   }
 
   async *list(prefix: string): AsyncIterable<StoredObject> {
-    const what = `list of ${this.url}/${prefix}`
-    const first = { 'list-type': '2', 'encoding-type': 'url', prefix: this.#prefix + prefix }
+    const description = `list of ${this.url}/${prefix}`
+    const baseQuery = { 'list-type': '2', 'encoding-type': 'url', prefix: this.#prefix + prefix }
     const invalid = (): Error =>
       new ObjectStoreError(
         'refused',
-        `${what} failed: the response is not a valid list. Check that the endpoint is a server for S3`,
+        `${description} failed: the response is not a valid list. Check that the endpoint is a server for S3`,
       )
     for (let token: string | undefined; ; ) {
-      const query = token === undefined ? first : { ...first, 'continuation-token': token }
-      const xml = (await this.#requests.send({ what, method: 'GET', key: '', query })).body.toString()
+      const query = token === undefined ? baseQuery : { ...baseQuery, 'continuation-token': token }
+      const xml = (await this.#requests.send({ description, method: 'GET', key: '', query })).body.toString()
       if (!xml.includes('</ListBucketResult>')) throw invalid()
       const isEncoded = textOf(xml, 'EncodingType') === 'url'
       for (const entry of elementsOf(xml, 'Contents')) {
         const text = textOf(entry, 'Key') ?? ''
         const key = isEncoded ? new URLSearchParams(`k=${text.replaceAll('&', '%26')}`).get('k')! : text
         const size = Number(textOf(entry, 'Size'))
-        if (!key.startsWith(first.prefix) || !Number.isSafeInteger(size)) throw invalid()
+        if (!key.startsWith(baseQuery.prefix) || !Number.isSafeInteger(size)) throw invalid()
         // Consoles create such objects to show empty folders.
         if (!key.endsWith('/')) yield { key: key.slice(this.#prefix.length), size }
       }
@@ -110,18 +110,18 @@ export class S3Store implements ObjectStore {
     this.#requests.close()
   }
 
-  async #putParts(target: Target, body: Buffer | ObjectSource, condition: Record<string, string>): Promise<void> {
+  async #putMultipart(target: Target, body: Buffer | ObjectSource, condition: Record<string, string>): Promise<void> {
     const size = sizeOf(body)
     const partSize = Math.max(this.#partSizeBytes, Math.ceil(size / MAX_PARTS))
-    const begun = await this.#requests.send({
+    const createResponse = await this.#requests.send({
       ...target,
       method: 'POST',
       query: { uploads: '' },
-      headers: this.#headersOfObjects,
+      headers: this.#objectHeaders,
     })
-    const uploadId = textOf(begun.body.toString(), 'UploadId')
+    const uploadId = textOf(createResponse.body.toString(), 'UploadId')
     if (uploadId === undefined)
-      throw new ObjectStoreError('refused', `${target.what} failed: the server began no upload`)
+      throw new ObjectStoreError('refused', `${target.description} failed: the server began no upload`)
     const parts: string[] = []
     const failures: unknown[] = []
     let next = 0
@@ -143,9 +143,15 @@ export class S3Store implements ObjectStore {
       if (failures.length > 0) throw failures[0]
       const list = Buffer.from(`<CompleteMultipartUpload>${parts.join('')}</CompleteMultipartUpload>`)
       const headers = { 'content-type': 'application/xml', ...condition }
-      const done = await this.#requests.send({ ...target, method: 'POST', query: { uploadId }, headers, body: list })
-      if (!done.body.includes('</CompleteMultipartUploadResult>')) {
-        throw new ObjectStoreError('unavailable', `${target.what} failed: the server did not confirm the upload`)
+      const completeResponse = await this.#requests.send({
+        ...target,
+        method: 'POST',
+        query: { uploadId },
+        headers,
+        body: list,
+      })
+      if (!completeResponse.body.includes('</CompleteMultipartUploadResult>')) {
+        throw new ObjectStoreError('unavailable', `${target.description} failed: the server did not confirm the upload`)
       }
     } catch (error) {
       await this.#requests.send({ ...target, method: 'DELETE', query: { uploadId } }).catch(() => {})
@@ -153,12 +159,12 @@ export class S3Store implements ObjectStore {
     }
   }
 
-  #read({ what }: Target, body: Buffer | ObjectSource, range: ByteRange): Promise<Buffer> {
-    return this.#requests.deadlines.run(what, () => readRange(body, range))
+  #read({ description }: Target, body: Buffer | ObjectSource, range: ByteRange): Promise<Buffer> {
+    return this.#requests.deadlines.run(description, () => readRange(body, range))
   }
 
   #target(operation: string, key: string): Target {
     checkObjectKey(key)
-    return { what: `${operation} of ${this.url}/${key}`, key: this.#prefix + key }
+    return { description: `${operation} of ${this.url}/${key}`, key: this.#prefix + key }
   }
 }

@@ -38,19 +38,19 @@ const IMPLIED_BY: Readonly<Record<number, readonly number[]>> = {
   [AclOperation.DESCRIBE_CONFIGS]: [AclOperation.ALTER_CONFIGS],
 }
 
-interface OfType<T> {
+interface ResourceTypeIndex<T> {
   readonly all: T[]
   readonly literal: Map<string, T[]>
   readonly prefixed: Map<string, T[]>
   /** The lengths of all prefixes. */
-  readonly lengths: Set<number>
+  readonly prefixLengths: Set<number>
 }
 
 const MAX_CLIENT_HOSTS = 10_000
 
 /** Indexes ACLs by resource for per-request lookups. Rebuilt whenever the ACLs change. */
 export class AclIndex<T extends AclBinding> {
-  readonly #types = new Map<number, OfType<T>>()
+  readonly #byResourceType = new Map<number, ResourceTypeIndex<T>>()
   /** The hosts of the ACLs. null for one that is neither an address nor a network. */
   readonly #networks = new Map<string, IpNetwork | null>()
   readonly #settings: AuthorizerSettings
@@ -62,14 +62,14 @@ export class AclIndex<T extends AclBinding> {
   }
 
   /** A denial wins over every grant. A direct grant is reported before an implied one. */
-  decide(who: Requester, operation: number, resourceType: number, name: string): Decision<T> {
-    if (this.#settings.superUsers.has(who.principal)) return 'super user'
+  decide(requester: Requester, operation: number, resourceType: number, name: string): Decision<T> {
+    if (this.#settings.superUsers.has(requester.principal)) return 'super user'
     const acls = this.of(resourceType, name)
     if (acls.length === 0 && this.#settings.allowsWithoutAcl) return 'no rule about it'
     let direct: T | undefined
     let implied: T | undefined
     for (const acl of acls) {
-      if (!this.appliesTo(acl, who)) continue
+      if (!this.appliesTo(acl, requester)) continue
       const isDenial = acl.permissionType === PermissionType.DENY
       if (acl.operation === operation || acl.operation === AclOperation.ALL) {
         if (isDenial) return acl
@@ -81,43 +81,43 @@ export class AclIndex<T extends AclBinding> {
 
   /** Returns the ACLs whose pattern matches the name. */
   of(resourceType: number, name: string): T[] {
-    const type = this.#types.get(resourceType)
+    const type = this.#byResourceType.get(resourceType)
     if (type === undefined) return []
     const found = [...(type.literal.get(name) ?? [])]
     if (name !== WILDCARD) found.push(...(type.literal.get(WILDCARD) ?? []))
-    for (const length of type.lengths) {
+    for (const length of type.prefixLengths) {
       if (length <= name.length) found.push(...(type.prefixed.get(name.slice(0, length)) ?? []))
     }
     return found
   }
 
   ofType(resourceType: number): readonly T[] {
-    return this.#types.get(resourceType)?.all ?? []
+    return this.#byResourceType.get(resourceType)?.all ?? []
   }
 
   /** Matches principal and host. An ACL's host can be an address in any notation, or a network (KIP-1276). */
-  appliesTo({ principal, host }: T, who: Requester): boolean {
-    if (principal !== who.principal && principal !== 'User:*') return false
-    if (host === WILDCARD || host === who.clientHost) return true
+  appliesTo({ principal, host }: T, requester: Requester): boolean {
+    if (principal !== requester.principal && principal !== 'User:*') return false
+    if (host === WILDCARD || host === requester.clientHost) return true
     const network = this.#networks.get(host) ?? null
     if (network === null) return false
-    const client = this.#clientHosts.getOrCompute(who.clientHost, parseIpNetwork)
+    const client = this.#clientHosts.getOrCompute(requester.clientHost, parseIpNetwork)
     return client !== null && client.prefixLength >= network.prefixLength && isInNetwork(client, network)
   }
 
   #add(acl: T): void {
     if (!this.#networks.has(acl.host)) this.#networks.set(acl.host, parseIpNetwork(acl.host))
-    let type = this.#types.get(acl.resourceType)
+    let type = this.#byResourceType.get(acl.resourceType)
     if (type === undefined) {
-      type = { all: [], literal: new Map(), prefixed: new Map(), lengths: new Set() }
-      this.#types.set(acl.resourceType, type)
+      type = { all: [], literal: new Map(), prefixed: new Map(), prefixLengths: new Set() }
+      this.#byResourceType.set(acl.resourceType, type)
     }
     type.all.push(acl)
     const isPrefix = acl.patternType === PatternType.PREFIXED
-    if (isPrefix) type.lengths.add(acl.resourceName.length)
+    if (isPrefix) type.prefixLengths.add(acl.resourceName.length)
     const names = isPrefix ? type.prefixed : type.literal
-    const same = names.get(acl.resourceName)
-    if (same === undefined) names.set(acl.resourceName, [acl])
-    else same.push(acl)
+    const existing = names.get(acl.resourceName)
+    if (existing === undefined) names.set(acl.resourceName, [acl])
+    else existing.push(acl)
   }
 }

@@ -1,7 +1,7 @@
 /** Converts between generated objects and the JSON form, so that tests can compare the two decoders. */
 
 import { ProtocolError } from './bytes/protocol-error.ts'
-import { inOnePiece } from './bytes/writer.ts'
+import { toSingleBuffer } from './bytes/writer.ts'
 import { defaultValue, equalJson } from './interpreter/defaults.ts'
 import type { JsonObject, JsonValue } from './interpreter/json.ts'
 import { contains, type Field, type FieldType, isTagged, type Message, type Struct } from './table/schema.ts'
@@ -47,7 +47,7 @@ function valueJson(type: FieldType, value: unknown, version: number): JsonValue 
       return value as string
     case 'bytes':
     case 'records':
-      return inOnePiece(value as Buffer).toString('base64')
+      return toSingleBuffer(value as Buffer).toString('base64')
     case 'int8':
     case 'int16':
     case 'uint16':

@@ -3,7 +3,7 @@
  * UTF-8.
  */
 
-import { type Position, readUnsignedVarint } from '@ottla/base'
+import { type ByteCursor, readUnsignedVarint } from '@ottla/base'
 import { GROUP_TOPIC, REMOTE_LOG_METADATA_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import {
   groupRecordTypes,
@@ -99,7 +99,7 @@ function decodeRemoteLog(record: DumpedRecord): DecodedRecord {
 
 function metadataText(value: Buffer | null): string {
   if (value === null) throw new ProtocolError('no value')
-  const at: Position = { position: 0 }
+  const at: ByteCursor = { position: 0 }
   const frame = readUnsignedVarint(value, at, value.length)
   if (frame !== 1) throw new ProtocolError(`record frame of version ${frame}`)
   const key = readUnsignedVarint(value, at, value.length)

@@ -1,6 +1,6 @@
 /** Prints a record of `__remote_log_metadata` like Kafka. The errors for unreadable records have Kafka's text, too. */
 
-import { type Position, readUnsignedVarint } from '@ottla/base'
+import { type ByteCursor, readUnsignedVarint } from '@ottla/base'
 import {
   interpret,
   type JsonObject,
@@ -33,7 +33,7 @@ export function remoteLogText(value: Buffer | null): string {
 }
 
 function readFrame(value: Buffer): { key: number; data: JsonObject } {
-  const at: Position = { position: 0 }
+  const at: ByteCursor = { position: 0 }
   const frame = readShort(value, at, 'frame version')
   if (frame === 0) {
     throw new ProtocolError(
@@ -65,7 +65,7 @@ function readFrame(value: Buffer): { key: number; data: JsonObject } {
 class GarbageError extends ProtocolError {}
 
 /** Kafka reads a signed 32-bit integer and compares it with the limit. Then it uses only the lower 16 bits. */
-function readShort(value: Buffer, at: Position, what: string): number {
+function readShort(value: Buffer, at: ByteCursor, what: string): number {
   const read = readUnsignedVarint(value, at, value.length)
   if (Number.isNaN(read)) throw new ProtocolError(`Error while reading ${what}`)
   if ((read | 0) > 0x7fff) throw new ProtocolError(`Value for ${what} was too large.`)

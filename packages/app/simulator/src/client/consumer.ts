@@ -13,10 +13,10 @@ import {
   type FetchResponse,
   type FetchResponsePartitionData,
   FetchResponseType,
-  inOnePiece,
   isLogAppendTime,
   nextBatch,
   readRecords,
+  toSingleBuffer,
 } from '@ottla/protocol'
 import { type History, keyOf, type Op, type PartitionRef, type ReadOp, type SeenRecord } from '../history.ts'
 import { type Client, networkErrorName } from './client.ts'
@@ -194,7 +194,7 @@ export class Consumer {
       this.#history.end(op, 'refused', errorInfo(data.errorCode).name)
       return
     }
-    const bytes = data.records === null ? Buffer.alloc(0) : inOnePiece(data.records)
+    const bytes = data.records === null ? Buffer.alloc(0) : toSingleBuffer(data.records)
     op.damage = readInto(op.records, bytes, op.fetchOffset)
     const assigned = this.#assigned.get(keyOf(op.at))
     const last = op.records.at(-1)

@@ -14,7 +14,6 @@ import {
   createShareGroupHeartbeatRequest,
   ErrorCode,
   errorInfo,
-  inOnePiece,
   ShareAcknowledgeRequestType,
   ShareAcknowledgeResponseType,
   ShareFetchRequestType,
@@ -22,6 +21,7 @@ import {
   ShareFetchResponseType,
   ShareGroupHeartbeatRequestType,
   ShareGroupHeartbeatResponseType,
+  toSingleBuffer,
 } from '@ottla/protocol'
 import type { History, Op, PartitionRef, SeenRecord } from '../history.ts'
 import type { AcknowledgeOp, AcknowledgeType, DeliverOp, Delivery } from '../share-ops.ts'
@@ -192,7 +192,7 @@ export class ShareWorker {
 /** The broker sends whole batches. Only the records in `acquiredRecords` are for this member. */
 function deliveriesIn({ records, acquiredRecords }: ShareFetchResponsePartitionData): Delivery[] {
   const read: SeenRecord[] = []
-  readInto(read, inOnePiece(records ?? []), 0)
+  readInto(read, toSingleBuffer(records ?? []), 0)
   const values = new Map(read.map(({ offset, value }) => [offset, String(value)]))
   return acquiredRecords.flatMap(({ firstOffset, lastOffset, deliveryCount }) =>
     Array.from({ length: lastOffset - firstOffset + 1 }, (_, n) => ({

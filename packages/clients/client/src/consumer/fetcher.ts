@@ -5,7 +5,7 @@ import {
   FetchRequestType,
   type FetchResponse,
   type FetchResponsePartitionData,
-  inOnePiece,
+  toSingleBuffer,
 } from '@ottla/protocol'
 import { broker } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
@@ -407,7 +407,7 @@ export class Fetcher {
       partition.preferredUntil = clock.monotonic() + PREFERRED_REPLICA_MS
       return false
     }
-    const bytes = inOnePiece(data.records ?? [])
+    const bytes = toSingleBuffer(data.records ?? [])
     partition.caughtUp = bytes.length === 0
     if (bytes.length === 0) return false
     const aborted = this.#settings.isolationLevel === 'read_committed' ? (data.abortedTransactions ?? []) : null

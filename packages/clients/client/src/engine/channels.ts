@@ -32,7 +32,7 @@ export class Channels {
       softwareVersion: SOFTWARE_VERSION,
       pool: new BufferPool(),
       readBuffer: new ReadBuffer(),
-      linkFrom: LINK_FROM,
+      minLinkedBytes: LINK_FROM,
       knownNodes: new Set(),
       isWrongNode: (errorCode) => WRONG_NODE.has(errorCode),
       ...(requestTimeoutMs === undefined ? {} : { requestTimeoutMs }),

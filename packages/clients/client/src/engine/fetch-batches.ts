@@ -4,9 +4,9 @@ import {
   ErrorCode,
   FetchRequestType,
   type FetchResponse,
-  inOnePiece,
   type ListOffsetsRequest,
   ListOffsetsRequestType,
+  toSingleBuffer,
 } from '@ottla/protocol'
 import { KafkaError } from '../errors.ts'
 import type { TopicPartition } from './call-leaders.ts'
@@ -124,7 +124,7 @@ async function fetchOnce(
   })
   const found = response.responses[0]?.partitions[0]
   return {
-    bytes: inOnePiece(found?.records ?? []),
+    bytes: toSingleBuffer(found?.records ?? []),
     start: Number(found?.logStartOffset ?? 0),
     end: Number((isCommitted ? found?.lastStableOffset : found?.highWatermark) ?? 0),
     aborted: found?.abortedTransactions ?? [],

@@ -8,9 +8,9 @@ import {
   computeCrc,
   decompress,
   type FetchResponse,
-  inOnePiece,
   nextBatch,
   type ProduceRequest,
+  toSingleBuffer,
 } from '@ottla/protocol'
 import { CompressionTypes } from './constants.ts'
 
@@ -48,7 +48,7 @@ export function hasCustomCodecs(): boolean {
 /** Recompresses batches with custom codecs. The producer itself can only use the synchronous built-in ones. */
 export async function withCustomCompression(request: ProduceRequest): Promise<ProduceRequest> {
   for (const partition of request.topicData.flatMap(({ partitionData }) => partitionData)) {
-    const batch = inOnePiece(partition.records ?? [])
+    const batch = toSingleBuffer(partition.records ?? [])
     const own = customCodecOf(batch)
     if (own === null) continue
     const buffer = decompress(batchCodec(batch, 0), batch.subarray(BATCH_HEADER_SIZE))
@@ -62,7 +62,7 @@ export async function withCustomCompression(request: ProduceRequest): Promise<Pr
 /** Replaces the batches that the program's codecs can read by uncompressed ones. */
 export async function withCustomDecompression(response: FetchResponse): Promise<FetchResponse> {
   for (const partition of response.responses.flatMap(({ partitions }) => partitions)) {
-    const bytes = inOnePiece(partition.records ?? [])
+    const bytes = toSingleBuffer(partition.records ?? [])
     const batches: Buffer[] = []
     let [at, total] = [0, 0]
     for (let size = nextBatch(bytes, 0); size > 0 && total < MAX_BYTES; at += size, size = nextBatch(bytes, at)) {

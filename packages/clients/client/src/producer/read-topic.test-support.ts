@@ -1,4 +1,4 @@
-import { createFetchRequest, FetchRequestType, inOnePiece, nextBatch, readRecords } from '@ottla/protocol'
+import { createFetchRequest, FetchRequestType, nextBatch, readRecords, toSingleBuffer } from '@ottla/protocol'
 import { type Engine, leaderOf } from '../internal.ts'
 
 export interface StoredRecord {
@@ -41,7 +41,7 @@ export async function readPartition(engine: Engine, topic: string, partition: nu
       ],
     })
     const response = await engine.call(FetchRequestType, request, leaderOf(topic, partition))
-    const bytes = inOnePiece(response.responses[0]?.partitions[0]?.records ?? [])
+    const bytes = toSingleBuffer(response.responses[0]?.partitions[0]?.records ?? [])
     const before = offset
     for (let at = 0, size = nextBatch(bytes, 0); size > 0; at += size, size = nextBatch(bytes, at)) {
       const read = readRecords(bytes, at)

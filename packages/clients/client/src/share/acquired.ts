@@ -1,4 +1,4 @@
-import { inOnePiece, type ShareFetchResponsePartitionData } from '@ottla/protocol'
+import { type ShareFetchResponsePartitionData, toSingleBuffer } from '@ottla/protocol'
 import { BatchReader } from '../consumer/batch-reader.ts'
 import type { ConsumerRecord } from '../consumer/record.ts'
 
@@ -19,7 +19,7 @@ export function* acquiredIn(topic: string, data: ShareFetchResponsePartitionData
   const reader = new BatchReader(topic, data.partitionIndex, true)
   const records: ConsumerRecord[] = []
   reader.position = data.acquiredRecords[0]!.firstOffset
-  reader.start({ bytes: inOnePiece(data.records ?? []), aborted: null })
+  reader.start({ bytes: toSingleBuffer(data.records ?? []), aborted: null })
   const oversized: (readonly [from: number, to: number])[] = []
   let hasMore = reader.read(records, Infinity)
   for (; reader.exceedsLimit; hasMore = reader.read(records, Infinity)) {

@@ -36,7 +36,7 @@ export class SessionConsumer {
     this.#sessionId = response.sessionId
     const partitions = response.responses.flatMap((topic) => topic.partitions)
     for (const { partitionIndex, records } of partitions) {
-      const bytes = protocol.inOnePiece(records!)
+      const bytes = protocol.toSingleBuffer(records!)
       for (let at = 0; at < bytes.length; at += protocol.batchSizeInBytes(bytes, at)) {
         this.seek(partitionIndex, protocol.batchBaseOffset(bytes, at) + 1)
       }

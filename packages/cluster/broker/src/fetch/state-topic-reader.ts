@@ -18,10 +18,10 @@ import {
   errorInfo,
   FetchRequestType,
   type FetchResponsePartitionData,
-  inOnePiece,
   ListOffsetsRequestType,
   lastOffsetOf,
   nextBatch,
+  toSingleBuffer,
 } from '@ottla/protocol'
 import type { BrokerPeers } from '../cluster/broker-peers.ts'
 import { readStoredRecords, type StoredRecord } from './stored-records.ts'
@@ -191,7 +191,7 @@ export class StateTopicReader {
 
   async #replay(position: Position, data: FetchResponsePartitionData): Promise<void> {
     const { topic, isCompacted, apply } = this.#options
-    const bytes = inOnePiece(data.records ?? [])
+    const bytes = toSingleBuffer(data.records ?? [])
     if (bytes.length === 0 && position.initialEnd !== null && position.next < position.initialEnd) {
       // Either an unclean election has lowered the end, or compaction has removed the last records.
       if (data.lastStableOffset < position.initialEnd) position.initialEnd = null

@@ -33,8 +33,8 @@ import {
   FetchRequestType,
   type FetchResponse,
   type FetchResponsePartitionData,
-  inOnePiece,
   ListOffsetsRequestType,
+  toSingleBuffer,
 } from '@ottla/protocol'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import type { ReplicationQuota } from '../quotas/replication-quota.ts'
@@ -275,7 +275,7 @@ export class ReplicaFetcher {
       this.#logTruncation(await role.truncate(diverging), requested.followed)
       return ErrorCode.NONE
     }
-    const bytes = records === null ? EMPTY_BYTES : inOnePiece(records)
+    const bytes = records === null ? EMPTY_BYTES : toSingleBuffer(records)
     this.#options.quota.copied(requested.followed.partition, this.#options.brokerId, bytes.length)
     if (role.needsFullTruncation(bytes, logStartOffset)) await role.startAt(batchBaseOffset(bytes, 0))
     const appended = role.append(bytes, currentLeaderEpoch, highWatermark)

@@ -5,10 +5,10 @@
 import { abridged, abridgedString, type Clock, type Logger, LruCache, type Timer } from '@ottla/base'
 import { ApiKey } from '@ottla/protocol'
 import { ANONYMOUS } from '../authentication.ts'
-import { isCommit, type TopicName } from './changes.ts'
-import { type AuditEvent, type AuditEventInit, hasChanged, senderOf } from './event.ts'
+import { isCommit, type TopicNameLookup } from './changes.ts'
+import { type AuditEvent, type AuditEventInit, isSuccessfulChange, senderOf } from './event.ts'
 import { type AuditedRequest, changeOutcomes, refusalOutcomes, withoutSecrets } from './requests.ts'
-import { Transfers } from './transfers.ts'
+import { TransferAggregator } from './transfers.ts'
 
 /** At the end of each window, repeated and dropped events are reported and the quotas reset. */
 const WINDOW_MS = 60_000
@@ -18,7 +18,7 @@ const WINDOW_BYTES = 16 * 1024 * 1024
 const REDUCED_QUOTA_BYTES = 4096
 const MAX_NAME_LENGTH = 1000
 /** Beyond this many pairs of user and topic, the oldest is evicted, and its next access is logged again. */
-const MAX_ACCESSES = 100_000
+const MAX_TRACKED_ACCESSES = 100_000
 
 const MESSAGES: Readonly<Record<AuditEvent['event'], readonly ['info' | 'warn', string]>> = {
   change: ['info', 'a client tried to change the cluster'],
@@ -37,7 +37,7 @@ export interface AuditOptions {
   readonly logger: Logger
   /** Receives every logged event. */
   readonly publish?: (event: AuditEvent) => void
-  readonly topicName?: TopicName
+  readonly topicName?: TopicNameLookup
   /** Tests whether a topic exists. If set, each user's first read and write of each topic is audited. */
   readonly watchedTopic?: ((name: string) => boolean) | undefined
   /** The interval for aggregated read and write events. 0 or absent disables them. */
@@ -60,12 +60,12 @@ interface Repeats {
 
 export class AuditLog {
   /** null if reads and writes are not audited. */
-  readonly transfers: Transfers | null
+  readonly transfers: TransferAggregator | null
   readonly topic: string | undefined
   readonly #options: AuditOptions
   readonly #quotas = new Map<string, SenderQuota>()
   readonly #repeats = new Map<string, Repeats>()
-  readonly #accesses = new LruCache<string, true>({ maxSize: MAX_ACCESSES })
+  readonly #accesses = new LruCache<string, true>({ maxSize: MAX_TRACKED_ACCESSES })
   #windowBytes = 0
   #timer: Timer | null = null
 
@@ -73,7 +73,7 @@ export class AuditLog {
     this.#options = options
     const { clock, intervalMs = 0, topic, publish } = options
     const emit = (event: AuditEvent): void => void (topic === undefined ? this.#emit(event) : publish!(event))
-    this.transfers = intervalMs === 0 ? null : new Transfers(clock, intervalMs, emit)
+    this.transfers = intervalMs === 0 ? null : new TransferAggregator(clock, intervalMs, emit)
     this.topic = topic
   }
 
@@ -82,7 +82,7 @@ export class AuditLog {
     const { apiKey, api, principal, host } = audited
     for (const outcome of changeOutcomes(audited, this.#options.topicName ?? (() => undefined))) {
       const init = { principal, host, api, ...outcome }
-      if (isCommit(apiKey) && hasChanged(init)) this.#recordCommit(this.#createEvent(init))
+      if (isCommit(apiKey) && isSuccessfulChange(init)) this.#recordCommit(this.#createEvent(init))
       else this.record(init)
     }
   }
@@ -129,20 +129,20 @@ export class AuditLog {
 
   /** Returns false if the event is dropped. */
   record(init: AuditEventInit): boolean {
-    if (hasChanged(init) || (init.event === 'export' && init.errors.length === 0))
+    if (isSuccessfulChange(init) || (init.event === 'export' && init.errors.length === 0))
       return this.#emit(this.#createEvent(init))
     const quota = this.#quotaFor(init)
     // Checked first, so that a request with thousands of names stays cheap.
-    if (this.#isFull(quota)) {
+    if (this.#isQuotaExhausted(quota)) {
       quota.dropped++
       return false
     }
     const event = this.#createEvent(init)
     const key = JSON.stringify({ ...event, time: 0 })
-    const before = this.#repeats.get(key)
-    if (before !== undefined) {
-      before.last = event
-      before.count++
+    const repeated = this.#repeats.get(key)
+    if (repeated !== undefined) {
+      repeated.last = event
+      repeated.count++
       return true
     }
     this.#charge(quota, Buffer.byteLength(key))
@@ -155,7 +155,7 @@ export class AuditLog {
   flush(): void {
     this.#timer?.cancel()
     this.#timer = null
-    for (const repeats of this.#repeats.values()) this.#report(repeats)
+    for (const repeats of this.#repeats.values()) this.#reportRepeats(repeats)
     for (const { first, dropped: count } of this.#quotas.values()) {
       if (count === 0) continue
       const principal = senderOf(first) === first.principal ? first.principal : ''
@@ -173,24 +173,24 @@ export class AuditLog {
    */
   #recordCommit(event: AuditEvent): void {
     const key = JSON.stringify({ ...event, time: 0 }, (name, value: unknown) => (OFFSET_FIELDS.has(name) ? 0 : value))
-    const before = this.#repeats.get(key)
-    if (before === undefined) {
+    const repeated = this.#repeats.get(key)
+    if (repeated === undefined) {
       const quota = this.#quotaFor(event)
-      if (!this.#isFull(quota)) this.#repeats.set(key, { last: event, count: 0 })
+      if (!this.#isQuotaExhausted(quota)) this.#repeats.set(key, { last: event, count: 0 })
       this.#charge(quota, Buffer.byteLength(key))
       this.#emit(event)
       return
     }
-    const earlier = offsetsOf(before.last)
+    const previousOffsets = offsetsOf(repeated.last)
     // A long partition list is truncated, which could hide a rewind.
-    const mayRewind = offsetsOf(event).some((offset, at) => offset === undefined || offset < earlier[at]!)
-    if (mayRewind) this.#report(before)
-    before.last = event
-    before.count++
-    if (mayRewind) this.#report(before)
+    const mayRewind = offsetsOf(event).some((offset, at) => offset === undefined || offset < previousOffsets[at]!)
+    if (mayRewind) this.#reportRepeats(repeated)
+    repeated.last = event
+    repeated.count++
+    if (mayRewind) this.#reportRepeats(repeated)
   }
 
-  #report(repeats: Repeats): void {
+  #reportRepeats(repeats: Repeats): void {
     if (repeats.count > 0) this.#emit({ ...repeats.last, count: repeats.count })
     repeats.count = 0
   }
@@ -203,7 +203,7 @@ export class AuditLog {
     return this.#quotas.get(key)!
   }
 
-  #isFull({ bytes }: SenderQuota): boolean {
+  #isQuotaExhausted({ bytes }: SenderQuota): boolean {
     return bytes >= (this.#windowBytes < WINDOW_BYTES ? SENDER_QUOTA_BYTES : REDUCED_QUOTA_BYTES)
   }
 
@@ -229,11 +229,19 @@ export class AuditLog {
 
   #emit(event: AuditEvent): true {
     const { principal, host, api, resource, errors, details, count } = event
-    const [level, message] = hasChanged(event)
+    const [level, message] = isSuccessfulChange(event)
       ? (['info', 'a client has changed the cluster'] as const)
       : MESSAGES[event.event]
-    const about = resource === null ? {} : { resource: `${resource.type}:${resource.name}` }
-    const fields = { principal, host, api, ...about, errors: errors.join(), details, ...(count > 1 ? { count } : {}) }
+    const resourceField = resource === null ? {} : { resource: `${resource.type}:${resource.name}` }
+    const fields = {
+      principal,
+      host,
+      api,
+      ...resourceField,
+      errors: errors.join(),
+      details,
+      ...(count > 1 ? { count } : {}),
+    }
     this.#options.logger.log(level, message, fields)
     this.#options.publish?.(event)
     return true

@@ -4,7 +4,7 @@ import type { AuditLog } from './audit-log.ts'
 import { type Fields, isChange } from './changes.ts'
 
 /** A placeholder response for a request that failed unexpectedly, possibly after partial execution. */
-export const FAILED: object = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR }
+export const UNKNOWN_ERROR_RESPONSE: object = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR }
 
 /** Records the events of a finished request. `response` is null if the client gets none. */
 export function auditCall(audit: AuditLog, call: ActiveCall, request: object, response: object | null): void {
@@ -21,9 +21,9 @@ export function auditCall(audit: AuditLog, call: ActiveCall, request: object, re
     }
     return
   }
-  const changes = isChange(apiKey, request as Fields, call.clientId)
-  if (!changes && denials.length === 0) return
+  const isMutation = isChange(apiKey, request as Fields, call.clientId)
+  if (!isMutation && denials.length === 0) return
   const audited = { apiKey, api: apiInfo(apiKey)!.name, request, response, principal, host, denials }
-  if (changes) audit.changed({ ...audited, response: response ?? FAILED })
+  if (isMutation) audit.changed({ ...audited, response: response ?? UNKNOWN_ERROR_RESPONSE })
   else audit.denied(audited)
 }

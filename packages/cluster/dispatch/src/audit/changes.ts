@@ -14,9 +14,9 @@ export interface Change {
 }
 
 /** Returns the name of a topic, or undefined if there is none with this id. */
-export type TopicName = (id: string) => string | undefined
+export type TopicNameLookup = (id: string) => string | undefined
 
-type Splitter = (request: Fields, response: Fields, topicName: TopicName) => Change[]
+type Splitter = (request: Fields, response: Fields, topicName: TopicNameLookup) => Change[]
 
 const CONFIG_TYPES: Readonly<Record<number, string>> = {
   2: 'TOPIC',
@@ -26,11 +26,12 @@ const CONFIG_TYPES: Readonly<Record<number, string>> = {
   32: 'GROUP',
 }
 
-const listOf = (value: unknown): readonly Fields[] => (Array.isArray(value) ? (value as Fields[]) : [])
-const codeOf = (result: Fields | undefined): number => (result?.['errorCode'] as number | undefined) ?? ErrorCode.NONE
+const asList = (value: unknown): readonly Fields[] => (Array.isArray(value) ? (value as Fields[]) : [])
+const errorCodeOf = (result: Fields | undefined): number =>
+  (result?.['errorCode'] as number | undefined) ?? ErrorCode.NONE
 const resourceOf = (type: string, name: unknown): AuditResource => ({ type, name: String(name) })
 
-const topicOf = (item: Fields, topicName: TopicName): AuditResource => {
+const topicOf = (item: Fields, topicName: TopicNameLookup): AuditResource => {
   const id = String(item['topicId'])
   const name = [item['name'], item['topicName'], item['topic']].find(
     (given) => typeof given === 'string' && given !== '',
@@ -40,7 +41,7 @@ const topicOf = (item: Fields, topicName: TopicName): AuditResource => {
 const configOf = (item: Fields): AuditResource =>
   resourceOf(CONFIG_TYPES[item['resourceType'] as number] ?? 'UNKNOWN', item['resourceName'])
 const quotaOf = (item: Fields): AuditResource => {
-  const parts = listOf(item['entity']).map((part) => `${String(part['entityType'])}=${nameOrDefault(part)}`)
+  const parts = asList(item['entity']).map((part) => `${String(part['entityType'])}=${nameOrDefault(part)}`)
   return resourceOf('QUOTA', parts.sort().join())
 }
 const nameOrDefault = (part: Fields): string => (part['entityName'] as string | null) ?? '<default>'
@@ -52,22 +53,22 @@ const nameOrDefault = (part: Fields): string => (part['entityName'] as string | 
 function pairByResource(
   requested: string | ((request: Fields) => readonly Fields[]),
   results: string,
-  resource: (item: Fields, topicName: TopicName) => AuditResource,
+  resource: (item: Fields, topicName: TopicNameLookup) => AuditResource,
 ): Splitter {
   return (request, response, topicName) => {
-    const found = new Map<string, { resource: AuditResource; requested: Fields[]; results: Fields[] }>()
+    const byResource = new Map<string, { resource: AuditResource; requested: Fields[]; results: Fields[] }>()
     const entryOf = (item: Fields): { requested: Fields[]; results: Fields[] } => {
       const own = resource(item, topicName)
       const key = `${own.type} ${own.name}`
-      if (!found.has(key)) found.set(key, { resource: own, requested: [], results: [] })
-      return found.get(key)!
+      if (!byResource.has(key)) byResource.set(key, { resource: own, requested: [], results: [] })
+      return byResource.get(key)!
     }
-    for (const item of typeof requested === 'string' ? listOf(request[requested]) : requested(request))
+    for (const item of typeof requested === 'string' ? asList(request[requested]) : requested(request))
       entryOf(item).requested.push(item)
-    for (const item of listOf(response[results])) entryOf(item).results.push(item)
+    for (const item of asList(response[results])) entryOf(item).results.push(item)
     const flags = request['validateOnly'] === true ? { validateOnly: true } : {}
-    return [...found.values()].flatMap((entry) =>
-      outcomes(entry.requested, entry.results, codeOf(response)).map(([errorCode, details]) => ({
+    return [...byResource.values()].flatMap((entry) =>
+      groupByErrorCode(entry.requested, entry.results, errorCodeOf(response)).map(([errorCode, details]) => ({
         resource: entry.resource,
         errorCode,
         details: { ...flags, ...details },
@@ -77,46 +78,52 @@ function pairByResource(
 }
 
 /** The details for each error code of one resource. A partition with an error must not hide the change of another. */
-function outcomes(requested: readonly Fields[], results: readonly Fields[], otherwise: number): [number, Fields][] {
-  const partitions = results.flatMap((item) => listOf(item['partitions'] ?? item['partitionResult']))
+function groupByErrorCode(
+  requested: readonly Fields[],
+  results: readonly Fields[],
+  fallbackCode: number,
+): [number, Fields][] {
+  const partitions = results.flatMap((item) => asList(item['partitions'] ?? item['partitionResult']))
   if (partitions.length === 0) {
-    const codes = results.length === 0 ? [otherwise] : new Set(results.map((item) => codeOf(item) || otherwise))
+    const codes =
+      results.length === 0 ? [fallbackCode] : new Set(results.map((item) => errorCodeOf(item) || fallbackCode))
     return Array.from(codes, (code) => [code, requested.length > 1 ? { items: requested } : (requested[0] ?? {})])
   }
   const requestedPartitions = new Map(
-    requested.flatMap((item) => listOf(item['partitions'])).map((item) => [indexOf(item), item]),
+    requested.flatMap((item) => asList(item['partitions'])).map((item) => [partitionIndexOf(item), item]),
   )
   const { name, path } = requested[0] ?? {}
-  return Array.from(Map.groupBy(partitions, codeOf), ([code, all]) => {
+  return Array.from(Map.groupBy(partitions, errorCodeOf), ([code, all]) => {
     const merged = all.map((partition) => {
       const result = { ...partition, errorCode: undefined, errorMessage: undefined }
-      const own = requestedPartitions.get(indexOf(partition))
+      const own = requestedPartitions.get(partitionIndexOf(partition))
       return typeof own === 'object' ? { ...own, ...result } : result
     })
     return [code, { name, path, partitions: merged }]
   })
 }
 
-const indexOf = (partition: Fields): unknown => partition['partitionIndex'] ?? partition['partitionId']
+const partitionIndexOf = (partition: Fields): unknown => partition['partitionIndex'] ?? partition['partitionId']
 
 /** For responses that have one result for each item, in the same order. */
 function pairByIndex(requested: string, results: string, resource: (item: Fields) => AuditResource): Splitter {
   return (request, response) =>
-    listOf(request[requested]).map((details, at) => ({
+    asList(request[requested]).map((details, at) => ({
       resource: resource(details),
-      errorCode: codeOf(listOf(response[results])[at] ?? response),
+      errorCode: errorCodeOf(asList(response[results])[at] ?? response),
       details,
     }))
 }
 
 /** A filter may match many ACLs. Each one that it deletes is a change. */
 const deletedAcls: Splitter = (request, response) =>
-  listOf(request['filters']).flatMap((filter, at) => {
-    const result = listOf(response['filterResults'])[at] ?? response
-    const acls = listOf(result['matchingAcls'])
+  asList(request['filters']).flatMap((filter, at) => {
+    const result = asList(response['filterResults'])[at] ?? response
+    const acls = asList(result['matchingAcls'])
     const resource = resourceOf('ACL', filter['resourceNameFilter'] ?? '')
-    if (acls.length === 0) return [{ resource, errorCode: codeOf(result), details: { ...filter, matchingAcls: 0 } }]
-    return acls.map((acl) => ({ resource: aclOf(acl), errorCode: codeOf(acl), details: acl }))
+    if (acls.length === 0)
+      return [{ resource, errorCode: errorCodeOf(result), details: { ...filter, matchingAcls: 0 } }]
+    return acls.map((acl) => ({ resource: aclOf(acl), errorCode: errorCodeOf(acl), details: acl }))
   })
 const aclOf = (acl: Fields): AuditResource => resourceOf('ACL', acl['resourceName'])
 
@@ -156,13 +163,13 @@ function perGroupTopic(results: string): Splitter {
 function singleResource(type: string, name?: string): Splitter {
   return (request, response) => {
     const resource = resourceOf(type, name === undefined ? CLUSTER_NAME : (request[name] ?? response[name] ?? ''))
-    return [{ resource, errorCode: codeOf(response), details: request }]
+    return [{ resource, errorCode: errorCodeOf(response), details: request }]
   }
 }
 
 /** The topic is already deleted, so only the response can map its id to a name. */
 const deletedTopics: Splitter = (request, response, topicName) => {
-  const requested = (): Fields[] => [...named(request['topicNames'], 'name'), ...listOf(request['topics'])]
+  const requested = (): Fields[] => [...wrapNames(request['topicNames'], 'name'), ...asList(request['topics'])]
   return pairByResource('responses' in response ? () => [] : requested, 'responses', topicOf)(
     request,
     response,
@@ -176,17 +183,17 @@ const removedMembers: Splitter = (request, response, topicName) =>
 const abortedTransactions: Splitter = (request, response, topicName) => {
   const topics = (message: Fields): Fields => ({
     ...message,
-    topics: listOf(message['markers']).flatMap((marker) => listOf(marker['topics'])),
+    topics: asList(message['markers']).flatMap((marker) => asList(marker['topics'])),
   })
   return pairByResource('topics', 'topics', topicOf)(topics(request), topics(response), topicName)
 }
 
-const named = (names: unknown, field: string): Fields[] => listOf(names).map((name) => ({ [field]: name }))
+const wrapNames = (names: unknown, field: string): Fields[] => asList(names).map((name) => ({ [field]: name }))
 const movedReplicas = (request: Fields): Fields[] =>
-  listOf(request['dirs']).flatMap(({ path, topics }) => listOf(topics).map((topic) => ({ ...topic, path })))
+  asList(request['dirs']).flatMap(({ path, topics }) => asList(topics).map((topic) => ({ ...topic, path })))
 const changedUsers = (request: Fields): Fields[] => [
-  ...listOf(request['deletions']).map((item) => ({ ...item, deleted: true })),
-  ...listOf(request['upsertions']),
+  ...asList(request['deletions']).map((item) => ({ ...item, deleted: true })),
+  ...asList(request['upsertions']),
 ]
 
 const SPLITTERS: ReadonlyMap<number, Splitter> = new Map([
@@ -210,7 +217,7 @@ const SPLITTERS: ReadonlyMap<number, Splitter> = new Map([
   [
     ApiKey.DeleteGroups,
     pairByResource(
-      (it) => named(it['groupsNames'], 'groupId'),
+      (it) => wrapNames(it['groupsNames'], 'groupId'),
       'results',
       (it) => resourceOf('GROUP', it['groupId']),
     ),
@@ -237,7 +244,7 @@ export function isChange(apiKey: number, request: Fields, clientId: string): boo
   if (apiKey === ApiKey.WriteTxnMarkers) return !clientId.startsWith('broker-')
   if (apiKey !== ApiKey.LeaveGroup) return SPLITTERS.has(apiKey)
   // Only the reason or an empty member id distinguishes an admin client from a leaving member.
-  return listOf(request['members']).some((item) => item['memberId'] === '' || String(item['reason']).includes('admin'))
+  return asList(request['members']).some((item) => item['memberId'] === '' || String(item['reason']).includes('admin'))
 }
 
 export function isCommit(apiKey: number): boolean {
@@ -245,9 +252,9 @@ export function isCommit(apiKey: number): boolean {
 }
 
 /** For requests for which `isChange` is true. The response may be only an `errorCode`. */
-export function changesOf(apiKey: number, request: Fields, response: Fields, topicName: TopicName): Change[] {
+export function changesOf(apiKey: number, request: Fields, response: Fields, topicName: TopicNameLookup): Change[] {
   const changes = SPLITTERS.get(apiKey)!(request, response, topicName)
-  return changes.length > 0 || codeOf(response) === ErrorCode.NONE
+  return changes.length > 0 || errorCodeOf(response) === ErrorCode.NONE
     ? changes
     : singleResource('CLUSTER')(request, response, topicName)
 }

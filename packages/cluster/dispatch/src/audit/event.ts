@@ -58,6 +58,6 @@ export function senderOf({ event, principal, host }: Pick<AuditEvent, 'event' | 
 }
 
 /** True if the event records a successful change. */
-export function hasChanged({ event, errors, details }: AuditEventInit): boolean {
+export function isSuccessfulChange({ event, errors, details }: AuditEventInit): boolean {
   return event === 'change' && errors.length === 0 && (details as { validateOnly?: boolean }).validateOnly !== true
 }

@@ -1,7 +1,7 @@
 /** Derives the audit events of a request from its response. */
 import { ErrorCode, errorInfo } from '@ottla/protocol'
 import type { Operation, ResourceKind } from '../authorization.ts'
-import { changesOf, type Fields, type TopicName } from './changes.ts'
+import { changesOf, type Fields, type TopicNameLookup } from './changes.ts'
 import type { AuditEventInit } from './event.ts'
 
 /** A permission that the client does not have. */
@@ -45,14 +45,15 @@ const NAME_FIELDS = ['name', 'topic', 'topicName', 'groupId', 'resourceName', 't
 const REDACTED_FIELDS: ReadonlySet<string> = new Set(['value', 'committedMetadata', 'unknownTags', 'timeoutMs'])
 
 /** The outcomes of a mutating request. */
-export function changeOutcomes(audited: AuditedRequest, topicName: TopicName): Outcome[] {
+export function changeOutcomes(audited: AuditedRequest, topicName: TopicNameLookup): Outcome[] {
   const { apiKey, request, response, denials } = audited
   const missing = missingByResource(denials)
   return changesOf(apiKey, request as Fields, response as Fields, topicName).map(({ resource, errorCode, details }) => {
     const errors = errorCode === ErrorCode.NONE ? [] : [errorInfo(errorCode).name]
     if (!AUTHORIZATION_ERROR_CODES.has(errorCode)) return { event: 'change', resource, errors, details }
-    const own = missing.get(`${resource.type} ${resource.name}`) ?? missing.get(`TOPIC ${String(details['topic'])}`)
-    return { event: 'refused', resource, errors, details: own ?? details }
+    const permissions =
+      missing.get(`${resource.type} ${resource.name}`) ?? missing.get(`TOPIC ${String(details['topic'])}`)
+    return { event: 'refused', resource, errors, details: permissions ?? details }
   })
 }
 
@@ -81,9 +82,9 @@ function missingByResource(denials: readonly Denial[]): Map<string, MissingPermi
   const missing = new Map<string, MissingPermission[]>()
   for (const { operation, kind, names } of denials) {
     for (const name of names) {
-      const own = missing.get(`${kind} ${name}`) ?? []
-      if (!own.some((one) => one.operation === operation)) own.push({ operation, kind, name })
-      missing.set(`${kind} ${name}`, own)
+      const permissions = missing.get(`${kind} ${name}`) ?? []
+      if (!permissions.some((one) => one.operation === operation)) permissions.push({ operation, kind, name })
+      missing.set(`${kind} ${name}`, permissions)
     }
   }
   return missing

@@ -32,13 +32,13 @@ interface Aggregate {
   bytes: number
 }
 
-export class Transfers {
+export class TransferAggregator {
   readonly #clock: Clock
   readonly #intervalMs: number
   readonly #emit: (event: AuditEvent) => void
   readonly #aggregates = new Map<string, Aggregate>()
-  readonly #bySender = new Map<string, number>()
-  #ranges = 0
+  readonly #aggregateCountBySender = new Map<string, number>()
+  #rangeCount = 0
   #timer: Timer | null = null
 
   constructor(clock: Clock, intervalMs: number, emit: (event: AuditEvent) => void) {
@@ -55,7 +55,7 @@ export class Transfers {
     const range = aggregate.ranges.get(partition)
     if (range === undefined) {
       aggregate.ranges.set(partition, { partition, from, to })
-      if (++this.#ranges >= MAX_RANGES) this.flush()
+      if (++this.#rangeCount >= MAX_RANGES) this.flush()
       return
     }
     range.from = Math.min(range.from, from)
@@ -82,8 +82,8 @@ export class Transfers {
       })
     }
     this.#aggregates.clear()
-    this.#bySender.clear()
-    this.#ranges = 0
+    this.#aggregateCountBySender.clear()
+    this.#rangeCount = 0
   }
 
   #aggregateFor(client: Client, transfer: Transfer, clientId: string): Aggregate {
@@ -93,9 +93,9 @@ export class Transfers {
     const known = this.#aggregates.get(key)
     if (known !== undefined) return known
     const sender = senderOf({ event: 'consumed', principal, host: clientHost })
-    const count = this.#bySender.get(sender) ?? 0
+    const count = this.#aggregateCountBySender.get(sender) ?? 0
     if (count >= MAX_AGGREGATES_PER_SENDER && clientId !== '*') return this.#aggregateFor(client, transfer, '*')
-    this.#bySender.set(sender, count + 1)
+    this.#aggregateCountBySender.set(sender, count + 1)
     this.#timer ??= this.#clock.schedule(this.#intervalMs, () => this.flush())
     const firstTime = this.#clock.now()
     const first = { api, topic, principal, clientHost, clientId }

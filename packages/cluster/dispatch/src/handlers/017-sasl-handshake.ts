@@ -21,15 +21,26 @@ export const saslHandshakeHandler: AnyHandler = handler<SaslHandshakeRequest, Sa
   response: SaslHandshakeResponseType,
   handle: ({ mechanism }, call) => {
     const { sasl } = call.connection
-    if (sasl === null || !sasl.mayBegin) return createSaslHandshakeResponse({ errorCode: ErrorCode.ILLEGAL_SASL_STATE })
+    if (sasl === null || !sasl.acceptsHandshake)
+      return createSaslHandshakeResponse({ errorCode: ErrorCode.ILLEGAL_SASL_STATE })
     const { mechanisms } = sasl
     sasl.isHeaderless = call.apiVersion === 0
     if (sasl.begin(mechanism)) return createSaslHandshakeResponse({ mechanisms })
-    return refused(call, ErrorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms, `SASL mechanism ${mechanism} is not enabled`)
+    return rejectHandshake(
+      call,
+      ErrorCode.UNSUPPORTED_SASL_MECHANISM,
+      mechanisms,
+      `SASL mechanism ${mechanism} is not enabled`,
+    )
   },
 })
 
-function refused(call: BaseCall, errorCode: number, mechanisms: string[], detail: string): SaslHandshakeResponse {
+function rejectHandshake(
+  call: BaseCall,
+  errorCode: number,
+  mechanisms: string[],
+  detail: string,
+): SaslHandshakeResponse {
   call.frame.connection.closeInOrder({ kind: 'refused', detail })
   return createSaslHandshakeResponse({ errorCode, mechanisms })
 }

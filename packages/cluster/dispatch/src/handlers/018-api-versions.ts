@@ -29,7 +29,7 @@ import { type AnyHandler, type BaseCall, handler } from '../handler.ts'
 import type { NodeInfo } from '../node-info.ts'
 
 /** Kafka's pattern: letters and digits, with dots and dashes between them. */
-const SOFTWARE_TEXT = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/
+const CLIENT_SOFTWARE_PATTERN = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/
 
 const NO_NODE = -1
 
@@ -46,13 +46,13 @@ function apiVersions(request: ApiVersionsRequest, call: BaseCall): ApiVersionsRe
   }
   if (apiVersion >= 3) {
     const { clientSoftwareName, clientSoftwareVersion } = request
-    if (!SOFTWARE_TEXT.test(clientSoftwareName) || !SOFTWARE_TEXT.test(clientSoftwareVersion)) {
+    if (!CLIENT_SOFTWARE_PATTERN.test(clientSoftwareName) || !CLIENT_SOFTWARE_PATTERN.test(clientSoftwareVersion)) {
       return createApiVersionsResponse({ errorCode: ErrorCode.INVALID_REQUEST })
     }
     connection.clientSoftwareName = clientSoftwareName
     connection.clientSoftwareVersion = clientSoftwareVersion
   }
-  if (isForAnother(request, node)) return createApiVersionsResponse({ errorCode: ErrorCode.REBOOTSTRAP_REQUIRED })
+  if (isMisrouted(request, node)) return createApiVersionsResponse({ errorCode: ErrorCode.REBOOTSTRAP_REQUIRED })
   const { epoch, levels } = node.finalizedFeatures()
   return createApiVersionsResponse({
     apiKeys: call.apis.slice(),
@@ -76,6 +76,6 @@ export function unsupportedApiVersions(apis: readonly ApiVersionsResponseApiVers
   return createApiVersionsResponse({ errorCode: ErrorCode.UNSUPPORTED_VERSION, apiKeys })
 }
 
-function isForAnother({ clusterId, nodeId }: ApiVersionsRequest, node: NodeInfo): boolean {
+function isMisrouted({ clusterId, nodeId }: ApiVersionsRequest, node: NodeInfo): boolean {
   return clusterId !== null && (clusterId !== node.clusterId || nodeId !== node.nodeId)
 }

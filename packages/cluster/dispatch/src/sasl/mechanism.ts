@@ -13,7 +13,7 @@ export interface SaslResponse {
   /** When the credentials expire, in wall-clock time. Absent if they never do. */
   readonly expiresAtMs?: number
   /** True if the credentials are a delegation token. */
-  readonly isByToken?: boolean
+  readonly isTokenAuthenticated?: boolean
   /** True as soon as the user is deleted. Absent if that cannot happen while the node runs. */
   readonly isDeleted?: () => boolean
 }

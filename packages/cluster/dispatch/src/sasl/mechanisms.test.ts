@@ -130,7 +130,11 @@ describe.each([
 
   it('authenticates a delegation token as its owner, unless it is revoked during the exchange', async () => {
     const valid = await begin('id', { extensions: ',tokenauth=true' })
-    expect(await valid.finish({ password: 'hmac' })).toMatchObject({ user: 'bob', isByToken: true, expiresAtMs: 5 })
+    expect(await valid.finish({ password: 'hmac' })).toMatchObject({
+      user: 'bob',
+      isTokenAuthenticated: true,
+      expiresAtMs: 5,
+    })
     const revoked = await begin('id', { extensions: ',tokenauth=true' })
     revoked.revoke()
     await expect(revoked.finish({ password: 'hmac' })).rejects.toThrow(SaslError)

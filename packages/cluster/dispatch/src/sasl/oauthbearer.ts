@@ -9,9 +9,9 @@ export interface CheckedToken {
 /** Returns null if the token is not valid. */
 export type TokenCheck = (token: string) => Promise<CheckedToken | null>
 
-const HEADER = /^n,(?:a=([^,]*))?,$/
+const GS2_HEADER = /^n,(?:a=([^,]*))?,$/
 const BEARER = /^auth=bearer +([-\w.~+/]+=*)$/i
-const REFUSED = '{"status":"invalid_token"}'
+const INVALID_TOKEN_ERROR = '{"status":"invalid_token"}'
 
 /** OAUTHBEARER (RFC 7628): the client presents a token signed by an identity provider. */
 export function oauthBearerMechanism(check: TokenCheck): SaslMechanism {
@@ -28,9 +28,9 @@ class OAuthBearerExchange implements SaslExchange {
 
   async evaluate(message: Buffer): Promise<SaslResponse> {
     // The error is sent as a challenge, and authentication fails only once the client acknowledges it.
-    if (this.#isRefused) throw new SaslError(REFUSED)
+    if (this.#isRefused) throw new SaslError(INVALID_TOKEN_ERROR)
     const [first = '', ...fields] = message.toString().split('\x01')
-    const header = HEADER.exec(first)
+    const header = GS2_HEADER.exec(first)
     const token = fields.map((field) => BEARER.exec(field)?.[1]).find((found) => found !== undefined)
     // `auth` is reserved for the token, so no extension may have this name (KIP-342).
     const hasOneToken = fields.filter((field) => /^auth=/i.test(field)).length === 1
@@ -42,7 +42,7 @@ class OAuthBearerExchange implements SaslExchange {
     const checked = await this.#check(token)
     if (checked === null) {
       this.#isRefused = true
-      return { challenge: Buffer.from(REFUSED), user: null }
+      return { challenge: Buffer.from(INVALID_TOKEN_ERROR), user: null }
     }
     const { user, expiresAtMs } = checked
     const [, authorizationId = ''] = header

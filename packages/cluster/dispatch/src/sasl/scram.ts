@@ -40,8 +40,8 @@ export function scramKeys(
 }
 
 /** For unknown users, if there is no stored credential. */
-const ITERATIONS = 4096
-const SALT_BYTES = 24
+const FALLBACK_ITERATIONS = 4096
+const FALLBACK_SALT_BYTES = 24
 
 const CLIENT_FIRST = /^(n,(?:a=([^,]*))?,)(n=([^,]+),r=([\x21-\x2b\x2d-\x7e]+)((?:,[a-z]+=[^,]+)*))$/i
 const CLIENT_FINAL = /^(c=([^,]+),r=([^,]+)),p=([^,]+)$/
@@ -97,19 +97,26 @@ class ScramExchange implements SaslExchange {
     const user = name!.replaceAll('=2C', ',').replaceAll('=3D', '=')
     if (authorizationId !== '' && authorizationId !== name) return null
     const { credential, example, cryptography, random } = this.#options
-    const isByToken = /,tokenauth=true(?:,|$)/i.test(extensions)
-    const token = isByToken ? await this.#options.token(user) : null
-    const known = (isByToken ? token?.credential : credential(user)) ?? null
-    const template = known ?? example()
+    const isTokenAuthenticated = /,tokenauth=true(?:,|$)/i.test(extensions)
+    const token = isTokenAuthenticated ? await this.#options.token(user) : null
+    const storedCredential = (isTokenAuthenticated ? token?.credential : credential(user)) ?? null
+    const template = storedCredential ?? example()
     const salt =
-      known?.salt ??
+      storedCredential?.salt ??
       cryptography
         .hmac('sha512', template?.serverKey ?? this.#secret, Buffer.from(user))
-        .subarray(0, template?.salt.length ?? SALT_BYTES)
+        .subarray(0, template?.salt.length ?? FALLBACK_SALT_BYTES)
     const nonce = clientNonce! + random.bytes(18).toString('base64url')
-    const iterations = template?.iterations ?? ITERATIONS
+    const iterations = template?.iterations ?? FALLBACK_ITERATIONS
     const challenge = `r=${nonce},s=${Buffer.from(salt).toString('base64')},i=${iterations}`
-    this.#state = { user, token, header: header!, nonce, messages: `${bare},${challenge}`, credential: known }
+    this.#state = {
+      user,
+      token,
+      header: header!,
+      nonce,
+      messages: `${bare},${challenge}`,
+      credential: storedCredential,
+    }
     return { challenge: Buffer.from(challenge), user: null }
   }
 
@@ -121,16 +128,16 @@ class ScramExchange implements SaslExchange {
     if (sentNonce !== nonce || Buffer.from(binding!, 'base64').toString() !== header) return null
     const { cryptography } = this.#options
     const hmac = (key: Uint8Array, text: string): Buffer => cryptography.hmac(this.#hash, key, Buffer.from(text))
-    const signed = `${messages},${withoutProof}`
-    const signature = hmac(credential.storedKey, signed)
+    const authMessage = `${messages},${withoutProof}`
+    const signature = hmac(credential.storedKey, authMessage)
     const proof = Buffer.from(sentProof!, 'base64')
     if (proof.length !== signature.length) return null
     const clientKey = proof.map((byte, i) => byte ^ signature[i]!)
     if (!isSameSecret(cryptography.hash(this.#hash, clientKey), credential.storedKey)) return null
-    const challenge = Buffer.from(`v=${hmac(credential.serverKey, signed).toString('base64')}`)
+    const challenge = Buffer.from(`v=${hmac(credential.serverKey, authMessage).toString('base64')}`)
     if (token !== null) {
       const { owner, expiresAtMs, isDeleted } = token
-      return isDeleted() ? null : { challenge, user: owner, expiresAtMs, isByToken: true, isDeleted }
+      return isDeleted() ? null : { challenge, user: owner, expiresAtMs, isTokenAuthenticated: true, isDeleted }
     }
     const { credential: current } = this.#options
     // The user may have been deleted, or may have got a new password, since the first message.

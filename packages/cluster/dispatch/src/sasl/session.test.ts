@@ -33,9 +33,9 @@ it('admits requests only between the login and the expiry of its credentials', a
   expect(await logIn('alice', 'unknown')).toBeNull()
   expect(session.admits(ApiKey.Produce)).toBe(false)
   await logIn('alice')
-  expect([session.admits(ApiKey.Produce), session.mayBegin]).toEqual([true, false])
+  expect([session.admits(ApiKey.Produce), session.acceptsHandshake]).toEqual([true, false])
   await clock.runFor(5001)
-  expect([session.admits(ApiKey.Produce), session.admits(ApiKey.SaslHandshake), session.mayBegin]).toEqual([
+  expect([session.admits(ApiKey.Produce), session.admits(ApiKey.SaslHandshake), session.acceptsHandshake]).toEqual([
     false,
     true,
     true,

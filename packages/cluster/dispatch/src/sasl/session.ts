@@ -19,7 +19,7 @@ export type LoginResult =
 /** Kafka's minimum interval between reauthentications on one connection. */
 const MIN_REAUTH_INTERVAL_MS = 1000
 
-const BEFORE_LOGIN: ReadonlySet<number> = new Set([ApiKey.ApiVersions, ApiKey.SaslHandshake])
+const PRE_AUTHENTICATION_APIS: ReadonlySet<number> = new Set([ApiKey.ApiVersions, ApiKey.SaslHandshake])
 
 /** The SASL state of one connection. */
 export class SaslSession {
@@ -31,8 +31,8 @@ export class SaslSession {
   #mechanism = ''
   #user: string | null = null
   #expiresAtMs = Infinity
-  #renewableAtMs = Infinity
-  #isByToken = false
+  #earliestReauthAtMs = Infinity
+  #isTokenAuthenticated = false
   #failedUser: string | null = null
   #isDeleted: (() => boolean) | undefined
 
@@ -42,8 +42,8 @@ export class SaslSession {
   }
 
   /** True if the client has authenticated with a delegation token. */
-  get isByToken(): boolean {
-    return this.#isByToken
+  get isTokenAuthenticated(): boolean {
+    return this.#isTokenAuthenticated
   }
 
   /** The user whose login has failed. null if none has failed, or if there is no such user. */
@@ -68,13 +68,13 @@ export class SaslSession {
   /** False if the client must log in before this request. */
   admits(apiKey: number): boolean {
     if (this.#exchange !== null) return apiKey === ApiKey.SaslAuthenticate
-    if (this.#user === null) return BEFORE_LOGIN.has(apiKey)
+    if (this.#user === null) return PRE_AUTHENTICATION_APIS.has(apiKey)
     return apiKey === ApiKey.SaslHandshake || this.#server.clock.monotonic() < this.#expiresAtMs
   }
 
   /** True before the first authentication, and when an expiring session may reauthenticate (KIP-368). */
-  get mayBegin(): boolean {
-    return this.#user === null || this.#server.clock.monotonic() >= this.#renewableAtMs
+  get acceptsHandshake(): boolean {
+    return this.#user === null || this.#server.clock.monotonic() >= this.#earliestReauthAtMs
   }
 
   /** Starts an exchange. Returns false if the mechanism is not enabled on this listener. */
@@ -109,7 +109,7 @@ export class SaslSession {
     try {
       const response = await exchange.evaluate(message)
       const { challenge, user } = response
-      return { challenge, user, sessionMs: user === null ? 0 : this.#open(user, response) }
+      return { challenge, user, sessionMs: user === null ? 0 : this.#establishSession(user, response) }
     } catch (error) {
       if (!(error instanceof SaslError)) throw error
       this.#failedUser = error.user
@@ -118,14 +118,14 @@ export class SaslSession {
   }
 
   /** Returns the session lifetime in ms, or 0 if it is unlimited. Throws SaslError. */
-  #open(user: string, { expiresAtMs, isByToken = false, isDeleted }: SaslResponse): number {
+  #establishSession(user: string, { expiresAtMs, isTokenAuthenticated = false, isDeleted }: SaslResponse): number {
     const { clock } = this.#server
     if (this.#user !== null && this.#user !== user) {
       throw new SaslError(`Cannot change principals during re-authentication from User.${this.#user}: User.${user}`)
     }
     this.#exchange = null
     this.#user = user
-    this.#isByToken = isByToken
+    this.#isTokenAuthenticated = isTokenAuthenticated
     this.#isDeleted = isDeleted
     const configuredMs = this.#server.sessionMs(this.#mechanism)
     const limits = [
@@ -135,7 +135,7 @@ export class SaslSession {
     if (limits.length === 0) return 0
     const sessionMs = Math.min(...limits)
     this.#expiresAtMs = clock.monotonic() + sessionMs
-    this.#renewableAtMs = clock.monotonic() + MIN_REAUTH_INTERVAL_MS
+    this.#earliestReauthAtMs = clock.monotonic() + MIN_REAUTH_INTERVAL_MS
     return sessionMs
   }
 }

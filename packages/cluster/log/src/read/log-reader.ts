@@ -7,10 +7,10 @@ import {
   batchSizeInBytes,
   HEADER_SIZE_UP_TO_MAGIC,
   isCrcValid,
-  isHeaderWhole,
+  isHeaderComplete,
   lastOffsetOf,
   maxTimestampOf,
-  smallestBatch,
+  minBatchSize,
 } from '@ottla/protocol'
 import type { Tail } from '../append/tail.ts'
 import type { ProducerState } from '../producer/producer-state.ts'
@@ -50,7 +50,7 @@ export class DamagedBatchError extends Error {
 function isSizePlausible(buffer: Buffer, at: number, remainingBytes: number): boolean {
   const magic = batchMagic(buffer, at)
   const size = batchSizeInBytes(buffer, at)
-  return magic >= 0 && magic <= 2 && size >= smallestBatch(magic) && size <= remainingBytes
+  return magic >= 0 && magic <= 2 && size >= minBatchSize(magic) && size <= remainingBytes
 }
 
 /** For a batch that a read leaves out because of its last offset, which a flipped bit may have changed. */
@@ -142,7 +142,7 @@ export class LogReader {
       let at = 0
       let remainingBytes = size - position
       while (
-        isHeaderWhole(buffer, at) &&
+        isHeaderComplete(buffer, at) &&
         isSizePlausible(buffer, at, remainingBytes) &&
         lastOffsetOf(buffer, at) < offset
       ) {
@@ -151,7 +151,7 @@ export class LogReader {
         remainingBytes -= passed
       }
       position += at
-      if (isHeaderWhole(buffer, at)) {
+      if (isHeaderComplete(buffer, at)) {
         if (!isSizePlausible(buffer, at, remainingBytes)) {
           memory.release()
           throw new DamagedBatchError(`${segment.baseOffset}.log: no batch of ${remainingBytes} bytes at ${position}`)
@@ -239,7 +239,7 @@ export class LogReader {
     const limit = Math.min(buffer.length, at + Math.max(maxBytes, firstSize))
     let end = at
     let nextOffset = offset
-    while (isHeaderWhole(buffer, end, limit) && isSizePlausible(buffer, end, limit - end)) {
+    while (isHeaderComplete(buffer, end, limit) && isSizePlausible(buffer, end, limit - end)) {
       const next = end + batchSizeInBytes(buffer, end)
       const lastOffset = lastOffsetOf(buffer, end)
       if (next > limit || lastOffset >= limitOffset) break
@@ -279,7 +279,7 @@ export class LogReader {
     if (segment.firstTimestamp === null) {
       const header = Buffer.allocUnsafe(BATCH_HEADER_SIZE)
       const read = await (await this.fileOf(segment)).read(header, 0)
-      segment.firstTimestamp = isHeaderWhole(header, 0, read) ? maxTimestampOf(header, 0) : -1
+      segment.firstTimestamp = isHeaderComplete(header, 0, read) ? maxTimestampOf(header, 0) : -1
     }
     return segment.firstTimestamp
   }

@@ -10,11 +10,11 @@ import {
   batchSizeInBytes,
   CompressionCodec,
   isCrcValid,
-  isHeaderWhole,
+  isHeaderComplete,
   lastOffsetOf,
   leaderEpochOf,
   messageCodec,
-  smallestBatch,
+  minBatchSize,
 } from '@ottla/protocol'
 
 import { MAX_RELATIVE_OFFSET } from './format.ts'
@@ -118,10 +118,10 @@ function faultAt(
   previousEpoch: number,
 ): BatchFault | null {
   if (limit > at && isZero(buffer, at, Math.min(limit, at + BATCH_HEADER_SIZE))) return 'zero'
-  if (!isHeaderWhole(buffer, at, limit)) return 'short'
+  if (!isHeaderComplete(buffer, at, limit)) return 'short'
   const size = batchSizeInBytes(buffer, at)
   const magic = batchMagic(buffer, at)
-  if (size < smallestBatch(magic)) return 'length'
+  if (size < minBatchSize(magic)) return 'length'
   if (magic < 0 || magic > 2) return 'magic'
   if (at + size > limit) return 'cut'
   if (verifyCrc && !isCrcValid(buffer, at, size)) return 'crc'
@@ -221,11 +221,11 @@ function hasLostSector(rest: Buffer, position: number): boolean {
 }
 
 function hasLaterBatch(rest: Buffer, expectedOffset: number): boolean {
-  for (let at = startOfSearch(rest); isHeaderWhole(rest, at); at++) {
+  for (let at = startOfSearch(rest); isHeaderComplete(rest, at); at++) {
     const magic = rest[at + 16]!
     if (magic > 2 || rest[at] !== 0 || rest[at + 1] !== 0) continue
     const size = batchSizeInBytes(rest, at)
-    if (size < smallestBatch(magic) || at + size > rest.length) continue
+    if (size < minBatchSize(magic) || at + size > rest.length) continue
     const baseOffset = batchBaseOffset(rest, at)
     if (baseOffset <= expectedOffset || baseOffset - expectedOffset > 0x7fffffff) continue
     if (isCrcValid(rest, at, size)) return true
@@ -238,7 +238,7 @@ function hasLaterBatch(rest: Buffer, expectedOffset: number): boolean {
  * if it cannot compress it. Skip them.
  */
 function startOfSearch(rest: Buffer): number {
-  if (!isHeaderWhole(rest, 0) || rest[16]! > 1 || messageCodec(rest, 0) === CompressionCodec.NONE) return 1
+  if (!isHeaderComplete(rest, 0) || rest[16]! > 1 || messageCodec(rest, 0) === CompressionCodec.NONE) return 1
   return Math.max(1, batchSizeInBytes(rest, 0))
 }
 

@@ -8,10 +8,10 @@ import {
   batchBaseOffset,
   batchMagic,
   batchSizeInBytes,
-  isHeaderWhole,
+  isHeaderComplete,
   lastOffsetOf,
   maxTimestampOf,
-  smallestBatch,
+  minBatchSize,
 } from '@ottla/protocol'
 import { INDEX_SUFFIX, TIME_INDEX_SUFFIX } from './format.ts'
 import { OffsetIndex } from './offset-index.ts'
@@ -82,14 +82,14 @@ export class SegmentIndexes {
  * there to the end of the segment.
  */
 export function isBatchOfEntry(buffer: Buffer, offsets: OffsetIndex, slot: number, remainingBytes: number): boolean {
-  if (!isHeaderWhole(buffer, 0)) return false
+  if (!isHeaderComplete(buffer, 0)) return false
   const magic = batchMagic(buffer, 0)
   const size = batchSizeInBytes(buffer, 0)
   const lastOffset = lastOffsetOf(buffer, 0)
   return (
     magic >= 0 &&
     magic <= 2 &&
-    size >= smallestBatch(magic) &&
+    size >= minBatchSize(magic) &&
     size <= remainingBytes &&
     batchBaseOffset(buffer, 0) >= offsets.baseOffset &&
     batchBaseOffset(buffer, 0) <= lastOffset &&

@@ -13,7 +13,7 @@ import {
   type FetchRequest,
   FetchRequestType,
   type FetchResponse,
-  inOnePiece,
+  toSingleBuffer,
 } from '@ottla/protocol'
 import { Loop } from '../loop.ts'
 import type { Source } from '../source.ts'
@@ -177,7 +177,7 @@ export class Fetchers {
         const one = byName.get(name)
         if (!byName.delete(name) || !this.#copies.has(one!.copy.mirrored)) return
         const { copy, offset, leaderEpoch } = one!
-        const records = inOnePiece(data.records ?? [])
+        const records = toSingleBuffer(data.records ?? [])
         bytes += records.length
         await copy
           .handleResponse({ ...data, records }, offset, leaderEpoch, source)

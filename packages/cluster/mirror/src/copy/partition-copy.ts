@@ -8,8 +8,8 @@ import {
   ErrorCode,
   errorInfo,
   type FetchResponsePartitionData,
-  inOnePiece,
   nextBatch,
+  toSingleBuffer,
 } from '@ottla/protocol'
 import { DivergenceError, type MirroredPartition } from './mirrored-partition.ts'
 
@@ -62,7 +62,7 @@ export class PartitionCopy {
     if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return await this.#findStart(offset, source)
     if (data.errorCode !== ErrorCode.NONE)
       throw brokerError(data.errorCode, null, { request: 'Fetch', topic, partition })
-    const records = wholeBatches(inOnePiece(data.records ?? []))
+    const records = wholeBatches(toSingleBuffer(data.records ?? []))
     if (this.#sourceStart !== null)
       await this.#startAt(Math.min(offset, records.length > 0 ? batchBaseOffset(records, 0) : offset))
     else if (offset < mirrored.log.endOffset) await this.#compare(records, data.highWatermark)

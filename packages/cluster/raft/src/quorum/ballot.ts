@@ -14,12 +14,12 @@ export class Ballot {
   }
 
   /** Voters that have not responded yet. */
-  get open(): number[] {
-    return this.#idsOf(null)
+  get pendingVoters(): number[] {
+    return this.#votersWith(null)
   }
 
   get granting(): number[] {
-    return this.#idsOf(true)
+    return this.#votersWith(true)
   }
 
   get isWon(): boolean {
@@ -28,14 +28,14 @@ export class Ballot {
 
   /** True if a majority is out of reach even if all remaining voters grant their vote. */
   get isLost(): boolean {
-    return this.granting.length + this.open.length < this.#majority
+    return this.granting.length + this.pendingVoters.length < this.#majority
   }
 
   get #majority(): number {
     return Math.floor(this.votes.size / 2) + 1
   }
 
-  #idsOf(wanted: boolean | null): number[] {
-    return [...this.votes].filter(([, vote]) => vote === wanted).map(([id]) => id)
+  #votersWith(outcome: boolean | null): number[] {
+    return [...this.votes].filter(([, vote]) => vote === outcome).map(([id]) => id)
   }
 }

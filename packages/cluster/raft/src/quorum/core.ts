@@ -34,7 +34,7 @@ export class Core {
   /** All records below this offset are committed, as far as this node knows. */
   committed: number
   /** True if an early election has failed and there was no contact with a leader since then. */
-  earlyElectionSpent = false
+  earlyElectionFailed = false
   isStopping = false
   /** The log has lost records because its disk is full, and has stored nothing since then. */
   isDiskFull = false
@@ -44,10 +44,10 @@ export class Core {
    */
   catchUpOffset: number | null
 
-  #stored: ElectionState | null
+  #storedElection: ElectionState | null
   #reportedLeader: { readonly leaderId: number; readonly epoch: number } | null = null
   #reportedCommit: number
-  #term: number | null = null
+  #termEpoch: number | null = null
   #logWork: QuorumWork[] = []
   #messages: QuorumWork[] = []
   #notifications: QuorumWork[] = []
@@ -64,7 +64,7 @@ export class Core {
     this.role = { name: 'Unattached', leaderId: -1, electionAtMs: Infinity }
     this.committed = this.log.latestSnapshot?.offset ?? 0
     this.#reportedCommit = this.committed
-    this.#stored = stored.election
+    this.#storedElection = stored.election
   }
 
   get self(): ReplicaKey {
@@ -170,22 +170,22 @@ export class Core {
 
   /** Drains the effects of this step, in execution order. */
   takeWork(): QuorumWork[] {
-    const work = [...this.#endedTerm(), ...this.#electionToStore(), ...this.#logWork, ...this.#messages]
+    const work = [...this.#maybeEndTerm(), ...this.#maybeStoreElection(), ...this.#logWork, ...this.#messages]
     if (this.committed > this.#reportedCommit) {
       this.#reportedCommit = this.committed
       work.push({ type: 'commit', offset: this.committed })
     }
-    work.push(...this.#newLeader(), ...this.#begunTerm(), ...this.#notifications)
+    work.push(...this.#maybeReportLeader(), ...this.#maybeBeginTerm(), ...this.#notifications)
     this.#logWork = []
     this.#messages = []
     this.#notifications = []
     return work
   }
 
-  #endedTerm(): QuorumWork[] {
-    const epoch = this.#term
+  #maybeEndTerm(): QuorumWork[] {
+    const epoch = this.#termEpoch
     if (epoch === null || (this.role.name === 'Leader' && this.epoch === epoch)) return []
-    this.#term = null
+    this.#termEpoch = null
     return [{ type: 'endTerm', epoch }]
   }
 
@@ -193,15 +193,15 @@ export class Core {
    * A term begins once a record of its epoch is committed. Only then does the leader know everything that earlier
    * leaders committed.
    */
-  #begunTerm(): QuorumWork[] {
-    if (this.#term !== null || this.role.name !== 'Leader' || this.role.highWatermark < 0) return []
-    this.#term = this.epoch
+  #maybeBeginTerm(): QuorumWork[] {
+    if (this.#termEpoch !== null || this.role.name !== 'Leader' || this.role.highWatermark < 0) return []
+    this.#termEpoch = this.epoch
     return [{ type: 'beginTerm', epoch: this.epoch, startOffset: this.role.epochStartOffset }]
   }
 
-  #electionToStore(): QuorumWork[] {
+  #maybeStoreElection(): QuorumWork[] {
     const { epoch, voted, leaderId } = this
-    const before = this.#stored
+    const before = this.#storedElection
     const isSame =
       before !== null &&
       before.epoch === epoch &&
@@ -209,11 +209,11 @@ export class Core {
       before.voted?.id === voted?.id &&
       before.voted?.directoryId === voted?.directoryId
     if (isSame) return []
-    this.#stored = { epoch, leaderId, voted }
-    return [{ type: 'storeElection', election: this.#stored }]
+    this.#storedElection = { epoch, leaderId, voted }
+    return [{ type: 'storeElection', election: this.#storedElection }]
   }
 
-  #newLeader(): QuorumWork[] {
+  #maybeReportLeader(): QuorumWork[] {
     const leaderId = this.role.name === 'Resigned' ? -1 : this.leaderId
     if (this.#reportedLeader?.leaderId === leaderId && this.#reportedLeader.epoch === this.epoch) return []
     this.#reportedLeader = { leaderId, epoch: this.epoch }

@@ -2,31 +2,31 @@
 import { ZERO_UUID } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import type { Core } from './core.ts'
-import { type Handled, handleReportedLeader, learnLeader, voterRequestError } from './epochs.ts'
+import { handleReportedLeader, learnLeader, type ResponseOutcome, voterRequestError } from './epochs.ts'
 import type { ReplicaKey } from './interface.ts'
 import type { RequestOf, ResponseOf } from './machine.ts'
 import { onlyPartition } from './messages.ts'
 import { beginQuorumEpochResponse, endQuorumEpochResponse, failedResponse, voteResponse } from './responses.ts'
 import type { Prospective } from './roles.ts'
-import { becomeCandidate, becomeFollower, becomeLeader, becomeUnattached, isVoterKeyMine } from './transitions.ts'
+import { becomeCandidate, becomeFollower, becomeLeader, becomeUnattached, matchesLocalVoterKey } from './transitions.ts'
 import { isSameVoter } from './voter-set.ts'
 
 /** Long enough for another candidate to win its election. */
-const OTHER_ELECTION_MS = 200
+const RIVAL_ELECTION_GRACE_MS = 200
 
 export function onVote(core: Core, { id, version, listenerName, body }: RequestOf<'Vote'>): void {
   const respond = (errorCode: number, granted = false): void =>
     core.respond(id, voteResponse(core.knownLeader(listenerName), version, errorCode, granted))
-  const asked = onlyPartition(body.topics)
-  if (asked === null) return core.respond(id, failedResponse('Vote', ErrorCode.INVALID_REQUEST))
-  const { replicaId, replicaEpoch, replicaDirectoryId, lastOffset, lastOffsetEpoch, preVote } = asked
+  const partition = onlyPartition(body.topics)
+  if (partition === null) return core.respond(id, failedResponse('Vote', ErrorCode.INVALID_REQUEST))
+  const { replicaId, replicaEpoch, replicaDirectoryId, lastOffset, lastOffsetEpoch, preVote } = partition
   // A candidate has started a new epoch, so it cannot have records of that epoch yet.
-  const isPossible = preVote ? lastOffsetEpoch <= replicaEpoch : lastOffsetEpoch < replicaEpoch
-  if (lastOffset < 0 || lastOffsetEpoch < 0 || !isPossible) return respond(ErrorCode.INVALID_REQUEST)
+  const isEpochValid = preVote ? lastOffsetEpoch <= replicaEpoch : lastOffsetEpoch < replicaEpoch
+  if (lastOffset < 0 || lastOffsetEpoch < 0 || !isEpochValid) return respond(ErrorCode.INVALID_REQUEST)
   const error = voterRequestError(core, replicaId, replicaEpoch)
   if (error !== ErrorCode.NONE) return respond(error)
   if (replicaEpoch > core.epoch) becomeUnattached(core, replicaEpoch)
-  if (!isVoterKeyMine(core, body.voterId, asked.voterDirectoryId)) return respond(ErrorCode.INVALID_VOTER_KEY)
+  if (!matchesLocalVoterKey(core, body.voterId, partition.voterDirectoryId)) return respond(ErrorCode.INVALID_VOTER_KEY)
   const candidate = { id: replicaId, directoryId: replicaDirectoryId }
   const isUpToDate =
     lastOffsetEpoch > core.log.lastEpoch || (lastOffsetEpoch === core.log.lastEpoch && lastOffset >= core.log.endOffset)
@@ -45,8 +45,8 @@ function mayGrantPreVote({ role }: Core): boolean {
 
 /** Yields to the other candidate, to avoid a split vote. */
 function postponeEarlyElection({ role, nowMs }: Core): void {
-  if (role.name === 'Follower' && role.earlyAtMs !== null) {
-    role.earlyAtMs = Math.max(role.earlyAtMs, nowMs + OTHER_ELECTION_MS)
+  if (role.name === 'Follower' && role.earlyElectionAtMs !== null) {
+    role.earlyElectionAtMs = Math.max(role.earlyElectionAtMs, nowMs + RIVAL_ELECTION_GRACE_MS)
   }
 }
 
@@ -63,7 +63,7 @@ function vote(core: Core, candidate: ReplicaKey): void {
   core.role = { ...role, electionAtMs: core.nowMs + core.randomElectionTimeoutMs() }
 }
 
-export function onVoteResponse(core: Core, from: number, body: ResponseOf<'Vote'>): Handled {
+export function onVoteResponse(core: Core, from: number, body: ResponseOf<'Vote'>): ResponseOutcome {
   const partition = onlyPartition(body.topics)
   if (partition === null) return 'failed'
   const handled = handleReportedLeader(core, { ...partition, endpoint: body.nodeEndpoints[0] ?? null })
@@ -78,8 +78,8 @@ export function onVoteResponse(core: Core, from: number, body: ResponseOf<'Vote'
 }
 
 /** Returns to the previous leader, if there was one. */
-export function loseElection(core: Core, { leaderId, leaderEndpoints, normalAtMs }: Prospective): void {
-  if (normalAtMs !== null) core.earlyElectionSpent = true
+export function loseElection(core: Core, { leaderId, leaderEndpoints, regularElectionAtMs }: Prospective): void {
+  if (regularElectionAtMs !== null) core.earlyElectionFailed = true
   if (leaderId >= 0 && leaderEndpoints.length > 0) becomeFollower(core, core.epoch, leaderId, leaderEndpoints)
   else becomeUnattached(core, core.epoch, leaderId)
 }
@@ -88,17 +88,19 @@ export function onBeginQuorumEpoch(core: Core, request: RequestOf<'BeginQuorumEp
   const { id, version, listenerName, body } = request
   const respond = (errorCode: number): void =>
     core.respond(id, beginQuorumEpochResponse(core.knownLeader(listenerName), version, errorCode))
-  const begun = onlyPartition(body.topics)
-  if (begun === null) return core.respond(id, failedResponse('BeginQuorumEpoch', ErrorCode.INVALID_REQUEST))
-  const error = voterRequestError(core, begun.leaderId, begun.leaderEpoch)
+  const partition = onlyPartition(body.topics)
+  if (partition === null) return core.respond(id, failedResponse('BeginQuorumEpoch', ErrorCode.INVALID_REQUEST))
+  const error = voterRequestError(core, partition.leaderId, partition.leaderEpoch)
   if (error !== ErrorCode.NONE) return respond(error)
-  if (!learnLeader(core, begun.leaderEpoch, begun.leaderId, body.leaderEndpoints)) {
+  if (!learnLeader(core, partition.leaderEpoch, partition.leaderId, body.leaderEndpoints)) {
     return respond(ErrorCode.INVALID_REQUEST)
   }
-  respond(isVoterKeyMine(core, body.voterId, begun.voterDirectoryId) ? ErrorCode.NONE : ErrorCode.INVALID_VOTER_KEY)
+  respond(
+    matchesLocalVoterKey(core, body.voterId, partition.voterDirectoryId) ? ErrorCode.NONE : ErrorCode.INVALID_VOTER_KEY,
+  )
 }
 
-export function onBeginQuorumEpochResponse(core: Core, body: ResponseOf<'BeginQuorumEpoch'>): Handled {
+export function onBeginQuorumEpochResponse(core: Core, body: ResponseOf<'BeginQuorumEpoch'>): ResponseOutcome {
   const partition = onlyPartition(body.topics)
   if (partition === null) return 'failed'
   return handleReportedLeader(core, { ...partition, endpoint: body.nodeEndpoints[0] ?? null })
@@ -108,20 +110,20 @@ export function onEndQuorumEpoch(core: Core, request: RequestOf<'EndQuorumEpoch'
   const { id, version, listenerName, body } = request
   const respond = (errorCode: number): void =>
     core.respond(id, endQuorumEpochResponse(core.knownLeader(listenerName), version, errorCode))
-  const ended = onlyPartition(body.topics)
-  if (ended === null) return core.respond(id, failedResponse('EndQuorumEpoch', ErrorCode.INVALID_REQUEST))
-  const error = voterRequestError(core, ended.leaderId, ended.leaderEpoch)
+  const partition = onlyPartition(body.topics)
+  if (partition === null) return core.respond(id, failedResponse('EndQuorumEpoch', ErrorCode.INVALID_REQUEST))
+  const error = voterRequestError(core, partition.leaderId, partition.leaderEpoch)
   if (error !== ErrorCode.NONE) return respond(error)
-  if (!learnLeader(core, ended.leaderEpoch, ended.leaderId, body.leaderEndpoints)) {
+  if (!learnLeader(core, partition.leaderEpoch, partition.leaderId, body.leaderEndpoints)) {
     return respond(ErrorCode.INVALID_REQUEST)
   }
-  if (core.role.name === 'Follower' && core.role.leaderId === ended.leaderId) {
+  if (core.role.name === 'Follower' && core.role.leaderId === partition.leaderId) {
     const candidates =
-      ended.preferredCandidates.length > 0
-        ? ended.preferredCandidates.map((one) => ({ id: one.candidateId, directoryId: one.candidateDirectoryId }))
-        : ended.preferredSuccessors.map((successor) => ({ id: successor, directoryId: ZERO_UUID }))
+      partition.preferredCandidates.length > 0
+        ? partition.preferredCandidates.map((one) => ({ id: one.candidateId, directoryId: one.candidateDirectoryId }))
+        : partition.preferredSuccessors.map((successor) => ({ id: successor, directoryId: ZERO_UUID }))
     const position = candidates.findIndex((one) => isSameVoter(one, core.self))
-    core.role.fetchAtMs = core.nowMs + successorBackoffMs(core, position, candidates.length)
+    core.role.fetchDeadlineMs = core.nowMs + successorBackoffMs(core, position, candidates.length)
     // Grant pre-votes to higher-ranked successors without waiting for the fetch timeout.
     core.role.suspectsLeader = true
   }
@@ -130,19 +132,23 @@ export function onEndQuorumEpoch(core: Core, request: RequestOf<'EndQuorumEpoch'
 
 /** The preferred successor starts an election immediately. The backoff doubles with each further rank. */
 function successorBackoffMs({ options }: Core, position: number, count: number): number {
-  const longestMs = options.timeouts.electionBackoffMaxMs
+  const maxBackoffMs = options.timeouts.electionBackoffMaxMs
   if (position === 0) return 0
-  if (position < 0) return longestMs
-  return Math.min(longestMs, (longestMs >> (count - 1)) << (position - 1))
+  if (position < 0) return maxBackoffMs
+  return Math.min(maxBackoffMs, (maxBackoffMs >> (count - 1)) << (position - 1))
 }
 
-export function onEndQuorumEpochResponse(core: Core, from: number, body: ResponseOf<'EndQuorumEpoch'>): Handled {
+export function onEndQuorumEpochResponse(
+  core: Core,
+  from: number,
+  body: ResponseOf<'EndQuorumEpoch'>,
+): ResponseOutcome {
   const partition = onlyPartition(body.topics)
   if (partition === null) return 'failed'
   const handled = handleReportedLeader(core, { ...partition, endpoint: body.nodeEndpoints[0] ?? null })
   if (handled === 'open' && core.role.name === 'Resigned') {
     core.role.unacked.delete(from)
-    core.role.absent.delete(from)
+    core.role.unreachable.delete(from)
   }
   return handled
 }

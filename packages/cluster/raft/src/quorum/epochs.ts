@@ -16,7 +16,7 @@ export interface ReportedLeader {
 }
 
 /** `done`: fully handled. `failed`: retry after a backoff. `open`: the caller handles the rest of the response. */
-export type Handled = 'done' | 'failed' | 'open'
+export type ResponseOutcome = 'done' | 'failed' | 'open'
 
 /** Checks a request that only voters of this or a later epoch may send. NONE means that it is valid. */
 export function voterRequestError(core: Core, remoteId: number, epoch: number): number {
@@ -36,10 +36,16 @@ export function leaderRequestError(core: Core, epoch: number): number {
  * Adopts a newly reported leader. Returns false on a conflict with the known leader, and the message must then be
  * rejected.
  */
-export function learnLeader(core: Core, epoch: number, namedId: number, named: readonly ControllerEndpoint[]): boolean {
+export function learnLeader(
+  core: Core,
+  epoch: number,
+  reportedLeaderId: number,
+  reportedEndpoints: readonly ControllerEndpoint[],
+): boolean {
   // Other nodes may not know yet that this node resigned, or lost its disk.
-  const leaderId = namedId === core.options.nodeId ? -1 : namedId
-  const endpoints = named.length > 0 ? named : (voterOf(core.log.voters, leaderId)?.endpoints ?? [])
+  const leaderId = reportedLeaderId === core.options.nodeId ? -1 : reportedLeaderId
+  const endpoints =
+    reportedEndpoints.length > 0 ? reportedEndpoints : (voterOf(core.log.voters, leaderId)?.endpoints ?? [])
   if (epoch > core.epoch) {
     if (leaderId >= 0 && endpoints.length > 0) becomeFollower(core, epoch, leaderId, endpoints)
     else becomeUnattached(core, epoch, leaderId)
@@ -63,7 +69,7 @@ export function learnLeader(core: Core, epoch: number, namedId: number, named: r
 }
 
 /** Handles the epoch and leader in a response. */
-export function handleReportedLeader(core: Core, reported: ReportedLeader): Handled {
+export function handleReportedLeader(core: Core, reported: ReportedLeader): ResponseOutcome {
   const { errorCode, leaderId, leaderEpoch, endpoint } = reported
   const endpoints = endpoint === null ? [] : [{ name: core.options.listenerName, ...endpoint }]
   // Back off from a node with a stale epoch. Otherwise the two would exchange messages in a tight loop.

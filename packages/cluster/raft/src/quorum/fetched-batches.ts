@@ -41,46 +41,52 @@ export function readFetchedBatches(
   maxEpoch: number,
 ): FetchedBatches {
   const batches: FetchedBatch[] = []
-  let expected = end.endOffset
+  let expectedOffset = end.endOffset
   let epoch = end.lastEpoch
-  let at = 0
+  let position = 0
   let problem: string | null = null
   while (problem === null) {
-    const size = nextBatch(records, at)
+    const size = nextBatch(records, position)
     if (size <= 0) {
       if (size < 0) problem = 'the bytes are no batch'
       break
     }
-    problem = problemOf(records, at, expected, epoch, maxEpoch)
+    problem = validateBatch(records, position, expectedOffset, epoch, maxEpoch)
     if (problem !== null) break
-    const control = controlOf(records, at)
+    const control = readControlEntries(records, position)
     if (control === null) {
       problem = 'the control batch cannot be read'
       break
     }
-    expected = batchNextOffset(records, at)
-    epoch = batchLeaderEpoch(records, at)
-    batches.push({ endOffset: expected, epoch, control })
-    at += size
+    expectedOffset = batchNextOffset(records, position)
+    epoch = batchLeaderEpoch(records, position)
+    batches.push({ endOffset: expectedOffset, epoch, control })
+    position += size
   }
-  return { batches, records: records.subarray(0, at), problem }
+  return { batches, records: records.subarray(0, position), problem }
 }
 
-function problemOf(records: Buffer, at: number, expected: number, minEpoch: number, maxEpoch: number): string | null {
-  if (batchMagic(records, at) !== 2) return 'the batch is of an old format'
-  const error = batchError(records, at)
+function validateBatch(
+  records: Buffer,
+  position: number,
+  expectedOffset: number,
+  minEpoch: number,
+  maxEpoch: number,
+): string | null {
+  if (batchMagic(records, position) !== 2) return 'the batch is of an old format'
+  const error = batchError(records, position)
   if (error !== null) return error
-  const baseOffset = batchBaseOffset(records, at)
-  if (baseOffset !== expected) return `the batch begins at offset ${baseOffset}, expected ${expected}`
-  const epoch = batchLeaderEpoch(records, at)
+  const baseOffset = batchBaseOffset(records, position)
+  if (baseOffset !== expectedOffset) return `the batch begins at offset ${baseOffset}, expected ${expectedOffset}`
+  const epoch = batchLeaderEpoch(records, position)
   if (epoch >= minEpoch && epoch <= maxEpoch) return null
   return `the batch is of epoch ${epoch}, but the log has reached ${minEpoch} and the leader ${maxEpoch}`
 }
 
 /** Returns null if the batch cannot be read. */
-function controlOf(buffer: Buffer, at: number): ControlEntry[] | null {
-  if (!isControlBatch(buffer, at)) return []
-  const { records } = readRecords(buffer, at)
+function readControlEntries(buffer: Buffer, position: number): ControlEntry[] | null {
+  if (!isControlBatch(buffer, position)) return []
+  const { records } = readRecords(buffer, position)
   if (records === null) return null
   const entries: ControlEntry[] = []
   for (const { key, value, offset } of records) {

@@ -9,21 +9,21 @@ import {
   EMPTY_BYTES,
   ErrorCode,
   type FetchResponsePartitionData,
-  inOnePiece,
+  toSingleBuffer,
 } from '@ottla/protocol'
 import type { Core } from './core.ts'
-import { type Handled, handleReportedLeader, leaderRequestError } from './epochs.ts'
+import { handleReportedLeader, leaderRequestError, type ResponseOutcome } from './epochs.ts'
 import { readFetchedBatches } from './fetched-batches.ts'
 import type { DelayedFetch, Leadership } from './leadership.ts'
 import type { RequestOf, ResponseOf } from './machine.ts'
-import { onlyById } from './messages.ts'
+import { onlyFetchPartition } from './messages.ts'
 import { failedResponse, fetchResponse } from './responses.ts'
 import type { Follower } from './roles.ts'
-import { checkQuorumTimeoutMs, endChange } from './transitions.ts'
+import { checkQuorumTimeoutMs, completeVoterChange } from './transitions.ts'
 import { isVoter } from './voter-set.ts'
 
 export function onFetch(core: Core, { id, version, listenerName, body }: RequestOf<'Fetch'>): void {
-  const fetch = onlyById(body.topics, ({ partition }) => partition)
+  const fetch = onlyFetchPartition(body.topics, ({ partition }) => partition)
   if (fetch === null) return core.respond(id, failedResponse('Fetch', ErrorCode.INVALID_REQUEST))
   const { fetchOffset, lastFetchedEpoch, currentLeaderEpoch } = fetch
   const fail = (errorCode: number): void =>
@@ -39,7 +39,7 @@ export function onFetch(core: Core, { id, version, listenerName, body }: Request
   }
   // A node with the leader's own id cannot be distinguished from the leader.
   if (replica.id === core.options.nodeId) return fail(ErrorCode.INVALID_REQUEST)
-  const waiting: DelayedFetch = {
+  const delayedFetch: DelayedFetch = {
     id,
     version,
     listenerName,
@@ -49,18 +49,18 @@ export function onFetch(core: Core, { id, version, listenerName, body }: Request
     maxBytes: body.maxBytes,
     expiresAtMs: core.nowMs + body.maxWaitMs,
   }
-  const isValid = core.log.positionOf(fetchOffset, lastFetchedEpoch).type === 'valid'
-  if (isValid && replica.id >= 0) updateReplicaState(core, core.role, waiting)
+  const isValid = core.log.validateOffsetAndEpoch(fetchOffset, lastFetchedEpoch).type === 'valid'
+  if (isValid && replica.id >= 0) updateReplicaState(core, core.role, delayedFetch)
   const knowsHighWatermark = Number(fetch.highWatermark) >= core.role.highWatermark
-  const hasNews = !isValid || fetchOffset < core.log.flushedOffset || !knowsHighWatermark
-  if (hasNews || body.maxWaitMs === 0) respondToFetch(core, core.role, waiting)
-  else core.role.delayedFetches.push(waiting)
+  const canComplete = !isValid || fetchOffset < core.log.flushedOffset || !knowsHighWatermark
+  if (canComplete || body.maxWaitMs === 0) respondToFetch(core, core.role, delayedFetch)
+  else core.role.delayedFetches.push(delayedFetch)
 }
 
 /** A fetch offset acknowledges that the replica has flushed all earlier records. */
 function updateReplicaState(core: Core, leader: Leadership, { replica, fetchOffset }: DelayedFetch): void {
-  leader.fetched(replica, fetchOffset, core.log.endOffset, core.nowMs)
-  leader.heardFrom(replica, core.nowMs, checkQuorumTimeoutMs(core.options))
+  leader.recordFetch(replica, fetchOffset, core.log.endOffset, core.nowMs)
+  leader.recordContact(replica, core.nowMs, checkQuorumTimeoutMs(core.options))
   advanceHighWatermark(core, leader)
 }
 
@@ -69,10 +69,10 @@ export function advanceHighWatermark(core: Core, leader: Leadership): void {
   leader.replica(core.self).endOffset = core.log.flushedOffset
   if (!leader.advance()) return
   core.committed = Math.max(core.committed, leader.highWatermark)
-  for (const waiting of leader.delayedFetches.splice(0)) respondToFetch(core, leader, waiting)
+  for (const delayedFetch of leader.delayedFetches.splice(0)) respondToFetch(core, leader, delayedFetch)
   const pending = leader.change
   if (pending !== null && pending.offset !== null && pending.offset < leader.highWatermark) {
-    endChange(core, leader, ErrorCode.NONE, null)
+    completeVoterChange(core, leader, ErrorCode.NONE, null)
   }
   // Check the log, not the pending request: a removal can commit after its request has timed out.
   const { voters, votersOffset } = core.log
@@ -85,16 +85,16 @@ export function advanceHighWatermark(core: Core, leader: Leadership): void {
 export function completeDelayedFetches(core: Core, leader: Leadership): number {
   const isDue = ({ fetchOffset, expiresAtMs }: DelayedFetch): boolean =>
     fetchOffset < core.log.flushedOffset || expiresAtMs <= core.nowMs
-  for (const waiting of leader.delayedFetches.splice(0)) {
-    if (isDue(waiting)) respondToFetch(core, leader, waiting)
-    else leader.delayedFetches.push(waiting)
+  for (const delayedFetch of leader.delayedFetches.splice(0)) {
+    if (isDue(delayedFetch)) respondToFetch(core, leader, delayedFetch)
+    else leader.delayedFetches.push(delayedFetch)
   }
   return Math.min(...leader.delayedFetches.map(({ expiresAtMs }) => expiresAtMs))
 }
 
 function respondToFetch(core: Core, leader: Leadership, fetch: DelayedFetch): void {
   const { id, version, fetchOffset: offset, maxBytes } = fetch
-  const position = core.log.positionOf(offset, fetch.lastFetchedEpoch)
+  const position = core.log.validateOffsetAndEpoch(offset, fetch.lastFetchedEpoch)
   const data: Partial<FetchResponsePartitionData> = {
     highWatermark: leader.highWatermark,
     logStartOffset: core.log.startOffset,
@@ -113,8 +113,8 @@ function respondToFetch(core: Core, leader: Leadership, fetch: DelayedFetch): vo
   core.respond(id, response, hasRecords ? { from: 'log', offset, endOffset, maxBytes } : null)
 }
 
-export function onFetchResponse(core: Core, body: ResponseOf<'Fetch'>): Handled {
-  const partition = onlyById(body.responses, ({ partitionIndex }) => partitionIndex)
+export function onFetchResponse(core: Core, body: ResponseOf<'Fetch'>): ResponseOutcome {
+  const partition = onlyFetchPartition(body.responses, ({ partitionIndex }) => partitionIndex)
   if (partition === null || body.responses[0]?.topicId !== METADATA_TOPIC_ID) return 'failed'
   const { errorCode, currentLeader, divergingEpoch, snapshotId } = partition
   const handled = handleReportedLeader(core, { errorCode, ...currentLeader, endpoint: body.nodeEndpoints[0] ?? null })
@@ -140,12 +140,12 @@ export function onFetchResponse(core: Core, body: ResponseOf<'Fetch'>): Handled 
       return 'failed'
     }
     role.snapshot = { id, position: 0 }
-  } else if (!append(core, inOnePiece(partition.records ?? EMPTY_BYTES))) {
+  } else if (!append(core, toSingleBuffer(partition.records ?? EMPTY_BYTES))) {
     return 'failed'
   } else if (partition.highWatermark >= 0) {
     updateFollowerHighWatermark(core, partition.highWatermark)
   }
-  heardFromLeader(core, role)
+  recordLeaderContact(core, role)
   return 'done'
 }
 
@@ -195,10 +195,10 @@ function append(core: Core, bytes: Buffer): boolean {
   return true
 }
 
-export function heardFromLeader(core: Core, role: Follower): void {
-  role.fetchAtMs = core.nowMs + core.randomFetchTimeoutMs()
+export function recordLeaderContact(core: Core, role: Follower): void {
+  role.fetchDeadlineMs = core.nowMs + core.randomFetchTimeoutMs()
   role.hasFetched = true
   role.suspectsLeader = false
-  role.earlyAtMs = null
-  core.earlyElectionSpent = false
+  role.earlyElectionAtMs = null
+  core.earlyElectionFailed = false
 }

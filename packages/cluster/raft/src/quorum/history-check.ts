@@ -12,20 +12,20 @@ import {
   batchLeaderEpoch,
   EMPTY_BYTES,
   ErrorCode,
-  inOnePiece,
   isControlBatch,
   nextBatch,
+  toSingleBuffer,
 } from '@ottla/protocol'
 import { batchPositions } from '../control-batches.ts'
 import type { StoredLog } from '../stored-log.ts'
 import type { RaftRequest, RaftResponse } from './interface.ts'
-import { onlyById, probeRequest } from './messages.ts'
+import { onlyFetchPartition, probeRequest } from './messages.ts'
 
 /** Enough for the control batches at the start of an epoch. */
 const READ_BYTES: number = 64 * 1024
 
 /** The first metadata batch of an epoch. */
-interface Witness {
+interface ReferenceBatch {
   readonly epoch: number
   readonly epochStart: number
   readonly offset: number
@@ -33,7 +33,7 @@ interface Witness {
 }
 
 /** `same`: nothing contradicts this log. `unknown`: the node no longer leads this epoch. */
-export type History = 'same' | 'different' | 'unknown'
+export type HistoryComparison = 'same' | 'different' | 'unknown'
 
 /** `send` sends a request to the leader of `leaderEpoch`. Throws its errors. */
 export async function compareHistory(
@@ -41,24 +41,25 @@ export async function compareHistory(
   clusterId: string,
   leaderEpoch: number,
   send: (request: RaftRequest) => Promise<RaftResponse>,
-): Promise<History> {
-  const witness = await witnessOf(log)
-  if (witness === null) return 'same'
-  const { api, body } = await send(probeRequest(clusterId, leaderEpoch, witness.offset, witness.epoch))
-  const found = api === 'Fetch' ? onlyById(body.responses, ({ partitionIndex }) => partitionIndex) : null
-  if (found === null || found.errorCode !== ErrorCode.NONE) return 'unknown'
-  const { divergingEpoch: end, snapshotId } = found
-  const verdict = (isSame: boolean): History => (isSame ? 'same' : 'different')
-  if (end.epoch >= 0) return verdict(end.epoch === witness.epoch && end.endOffset >= witness.epochStart)
-  if (snapshotId.endOffset >= 0) return verdict(snapshotId.endOffset >= witness.epochStart)
-  const batch = inOnePiece(found.records ?? EMPTY_BYTES)
-  if (nextBatch(batch, 0) <= 0 || batchLeaderEpoch(batch, 0) > witness.epoch) return 'same'
-  const isSamePlace = batchLeaderEpoch(batch, 0) === witness.epoch && batchBaseOffset(batch, 0) === witness.offset
-  return verdict(isSamePlace && batchCrc(batch, 0) === witness.crc)
+): Promise<HistoryComparison> {
+  const reference = await findReferenceBatch(log)
+  if (reference === null) return 'same'
+  const { api, body } = await send(probeRequest(clusterId, leaderEpoch, reference.offset, reference.epoch))
+  const partition = api === 'Fetch' ? onlyFetchPartition(body.responses, ({ partitionIndex }) => partitionIndex) : null
+  if (partition === null || partition.errorCode !== ErrorCode.NONE) return 'unknown'
+  const { divergingEpoch: end, snapshotId } = partition
+  const verdict = (isSame: boolean): HistoryComparison => (isSame ? 'same' : 'different')
+  if (end.epoch >= 0) return verdict(end.epoch === reference.epoch && end.endOffset >= reference.epochStart)
+  if (snapshotId.endOffset >= 0) return verdict(snapshotId.endOffset >= reference.epochStart)
+  const batch = toSingleBuffer(partition.records ?? EMPTY_BYTES)
+  if (nextBatch(batch, 0) <= 0 || batchLeaderEpoch(batch, 0) > reference.epoch) return 'same'
+  const isSamePosition =
+    batchLeaderEpoch(batch, 0) === reference.epoch && batchBaseOffset(batch, 0) === reference.offset
+  return verdict(isSamePosition && batchCrc(batch, 0) === reference.crc)
 }
 
 /** The first metadata batch of the latest epoch that contains metadata, or null. */
-async function witnessOf(log: StoredLog): Promise<Witness | null> {
+async function findReferenceBatch(log: StoredLog): Promise<ReferenceBatch | null> {
   for (const { epoch, startOffset: epochStart } of log.epochs.toReversed()) {
     if (epochStart >= log.flushedOffset) continue
     const bytes = Buffer.concat((await log.readBytes(epochStart, READ_BYTES)).chunks)

@@ -36,7 +36,7 @@ type Rule = keyof typeof RULES
 type Role = QuorumDescription['role']
 
 /** The next roles that a node may have in the same epoch. */
-const WITHIN_EPOCH: Readonly<Record<Role, readonly Role[]>> = {
+const TRANSITIONS_WITHIN_EPOCH: Readonly<Record<Role, readonly Role[]>> = {
   Unattached: ['Prospective', 'Follower'],
   Prospective: ['Unattached', 'Follower'],
   Candidate: ['Leader', 'Follower', 'Prospective'],
@@ -45,7 +45,7 @@ const WITHIN_EPOCH: Readonly<Record<Role, readonly Role[]>> = {
   Resigned: [],
 }
 
-interface Seen {
+interface ObservedState {
   readonly role: Role
   readonly epoch: number
   readonly incarnation: number
@@ -105,29 +105,29 @@ export class Invariants {
   /** All batches that were ever committed, by base offset. */
   readonly #committed: Map<number, StoredBatch> = new Map()
   /** The epoch of the leader that committed each batch. */
-  readonly #committedIn: Map<StoredBatch, number> = new Map()
-  #newest: StoredBatch | null = null
+  readonly #commitEpochs: Map<StoredBatch, number> = new Map()
+  #lastCommittedBatch: StoredBatch | null = null
   #voters: VoterSet = []
   /** Disks of voters that were lost since the newest record was committed. */
-  #lostDisks = 0
+  #lostDiskCount = 0
   /** The last contents of all lost disks. */
-  readonly #lost: Holder[] = []
+  readonly #lostReplicas: Holder[] = []
   readonly #leaders: Map<number, string> = new Map()
   readonly #votes: Map<string, string> = new Map()
   /** By replica. */
-  readonly #seen: Map<string, Seen> = new Map()
+  readonly #lastObserved: Map<string, ObservedState> = new Map()
   /** The replicas that granted a node's pre-vote in an epoch. */
   readonly #preVotes: Map<string, Set<string>> = new Map()
-  readonly #shownEpochs: Map<string, number> = new Map()
+  readonly #lastSentEpochs: Map<string, number> = new Map()
   /** By replica: the committed records below this offset were compared since its last start. */
-  readonly #compared: Map<string, number> = new Map()
+  readonly #verifiedOffsets: Map<string, number> = new Map()
 
   constructor(options: InvariantsOptions) {
     this.#options = options
   }
 
   get committedOffset(): number {
-    return this.#newest?.endOffset ?? 0
+    return this.#lastCommittedBatch?.endOffset ?? 0
   }
 
   /** The voters at the time when the newest record was committed. */
@@ -136,14 +136,14 @@ export class Invariants {
   }
 
   /** Call this after every step. Throws AssertionError. */
-  stepped(replica: WatchedReplica, work: readonly QuorumWork[], now: QuorumDescription): void {
-    this.#checkRole(replica, now)
-    this.#checkLeader(replica, now)
-    if (this.#seen.get(keyOf(replica.key))?.incarnation !== replica.incarnation)
-      this.#compared.delete(keyOf(replica.key))
-    if (work.some(({ type }) => type === 'commit')) this.#checkCommitted(replica, now)
-    if (now.role === 'Leader') this.#checkVoterChanges(replica)
-    this.#seen.set(keyOf(replica.key), { ...now, incarnation: replica.incarnation })
+  stepped(replica: WatchedReplica, work: readonly QuorumWork[], state: QuorumDescription): void {
+    this.#checkRole(replica, state)
+    this.#checkLeader(replica, state)
+    if (this.#lastObserved.get(keyOf(replica.key))?.incarnation !== replica.incarnation)
+      this.#verifiedOffsets.delete(keyOf(replica.key))
+    if (work.some(({ type }) => type === 'commit')) this.#checkCommitted(replica, state)
+    if (state.role === 'Leader') this.#checkVoterChanges(replica)
+    this.#lastObserved.set(keyOf(replica.key), { ...state, incarnation: replica.incarnation })
   }
 
   /**
@@ -155,35 +155,39 @@ export class Invariants {
     if (epoch === null) return
     const stored = disk.election
     const name = keyOf(key)
-    this.#must(
+    this.#assertRule(
       'R2',
       stored !== null && stored.epoch >= epoch,
       `${name} names epoch ${epoch}, and has stored ${stored?.epoch}`,
     )
-    const before = this.#shownEpochs.get(name) ?? 0
-    this.#must('R2', stored!.epoch >= before, `${name} was in epoch ${before}, and is in ${stored!.epoch}`)
-    this.#shownEpochs.set(name, stored!.epoch)
+    const before = this.#lastSentEpochs.get(name) ?? 0
+    this.#assertRule('R2', stored!.epoch >= before, `${name} was in epoch ${before}, and is in ${stored!.epoch}`)
+    this.#lastSentEpochs.set(name, stored!.epoch)
     this.#checkPreVotes(key, message, request, voters)
     const granted = grantOf(key, message, request)
     if (granted === null) return
     const vote = `${name} in epoch ${granted.epoch}`
     const { voted } = stored!
-    this.#must('R2', voted !== null || stored!.epoch > granted.epoch, `${vote} has a vote that is not stored`)
-    const already = this.#votes.get(vote) ?? granted.candidate
-    this.#must('R8', already === granted.candidate, `${vote} voted for ${already} and ${granted.candidate}`)
+    this.#assertRule('R2', voted !== null || stored!.epoch > granted.epoch, `${vote} has a vote that is not stored`)
+    const earlierCandidate = this.#votes.get(vote) ?? granted.candidate
+    this.#assertRule(
+      'R8',
+      earlierCandidate === granted.candidate,
+      `${vote} voted for ${earlierCandidate} and ${granted.candidate}`,
+    )
     this.#votes.set(vote, granted.candidate)
   }
 
   /** Call this just before a voter loses its disk. */
   diskLost({ key, disk: { startOffset, flushedOffset, batches } }: WatchedReplica): void {
-    this.#lost.push({ key, disk: { startOffset, flushedOffset, batches: [...batches] } })
-    this.#lostDisks++
+    this.#lostReplicas.push({ key, disk: { startOffset, flushedOffset, batches: [...batches] } })
+    this.#lostDiskCount++
   }
 
   /** Compares the state of a replica with the committed records. Throws AssertionError. */
   checkState({ key, applied, digest }: WatchedReplica): void {
     const expected = this.#options.replay.digestAt(applied)
-    this.#must('R12', expected === digest, `${keyOf(key)} differs after offset ${applied}`)
+    this.#assertRule('R12', expected === digest, `${keyOf(key)} differs after offset ${applied}`)
   }
 
   /** Throws AssertionError. */
@@ -191,7 +195,11 @@ export class Invariants {
     for (const { offset, digest } of disk.snapshots) {
       if (offset === 0) continue
       const isExact = this.#options.replay.digestAt(offset) === digest
-      this.#must('R11', isExact && offset >= disk.startOffset, `the snapshot of ${keyOf(key)} at offset ${offset}`)
+      this.#assertRule(
+        'R11',
+        isExact && offset >= disk.startOffset,
+        `the snapshot of ${keyOf(key)} at offset ${offset}`,
+      )
     }
   }
 
@@ -205,99 +213,107 @@ export class Invariants {
       this.#preVotes.set(name, (this.#preVotes.get(name) ?? new Set()).add(keyOf(key)))
     } else if (message === request && !this.#votes.has(`${keyOf(key)} in epoch ${replicaEpoch}`)) {
       if (this.#options.hasPreVotes?.() === false) return
-      const yes = this.#preVotes.get(`${keyOf(key)} in epoch ${replicaEpoch - 1}`)?.size ?? 0
-      this.#must(
+      const grantCount = this.#preVotes.get(`${keyOf(key)} in epoch ${replicaEpoch - 1}`)?.size ?? 0
+      this.#assertRule(
         'R13',
-        yes + 1 > voters / 2,
-        `${keyOf(key)} began epoch ${replicaEpoch}, and ${yes} of ${voters - 1} said yes`,
+        grantCount + 1 > voters / 2,
+        `${keyOf(key)} began epoch ${replicaEpoch}, and ${grantCount} of ${voters - 1} said yes`,
       )
     }
   }
 
   /** Reads all disks, which is slow. So do not call it after every step. Throws AssertionError. */
   checkDisks(): void {
-    const newest = this.#newest
+    const newest = this.#lastCommittedBatch
     if (newest === null) return
     const holders = holdersOf(newest, this.#voters, [...this.#options.replicas()])
-    const needed = Math.max(1, Math.floor(this.#voters.length / 2) + 1 - this.#lostDisks)
-    this.#must(
+    const needed = Math.max(1, Math.floor(this.#voters.length / 2) + 1 - this.#lostDiskCount)
+    this.#assertRule(
       'R6',
       holders >= needed,
       `only ${holders} of ${this.#voters.length} voters hold offset ${newest.baseOffset}`,
     )
   }
 
-  #checkRole({ key, incarnation }: WatchedReplica, now: QuorumDescription): void {
+  #checkRole({ key, incarnation }: WatchedReplica, state: QuorumDescription): void {
     const name = keyOf(key)
-    const before = this.#seen.get(name)
+    const before = this.#lastObserved.get(name)
     if (before === undefined || before.incarnation !== incarnation) return
-    const { role, epoch, highWatermark } = now
-    this.#must('R2', epoch >= before.epoch, `${name} went from epoch ${before.epoch} to ${epoch}`)
-    this.#must(
+    const { role, epoch, highWatermark } = state
+    this.#assertRule('R2', epoch >= before.epoch, `${name} went from epoch ${before.epoch} to ${epoch}`)
+    this.#assertRule(
       'R5',
       highWatermark >= before.highWatermark,
       `${name} went from ${before.highWatermark} to ${highWatermark}`,
     )
     const isAllowed = epoch > before.epoch || role === before.role || isReachable(before.role, role)
-    this.#must('R7', isAllowed, `${name} went from ${before.role} to ${role} in epoch ${epoch}`)
+    this.#assertRule('R7', isAllowed, `${name} went from ${before.role} to ${role} in epoch ${epoch}`)
   }
 
   #checkLeader({ key, incarnation, disk }: WatchedReplica, { role, epoch }: QuorumDescription): void {
     if (role !== 'Leader') return
     const name = `${keyOf(key)} of start ${incarnation}`
     const known = this.#leaders.get(epoch)
-    const isBack = known?.startsWith(`${keyOf(key)} `) === true
-    if (known !== undefined) this.#must(isBack ? 'R9' : 'R1', known === name, `epoch ${epoch} has ${known} and ${name}`)
+    const isSameReplica = known?.startsWith(`${keyOf(key)} `) === true
+    if (known !== undefined)
+      this.#assertRule(isSameReplica ? 'R9' : 'R1', known === name, `epoch ${epoch} has ${known} and ${name}`)
     if (known !== undefined) return
     this.#leaders.set(epoch, name)
     // A vote can arrive so late that a later epoch has committed more. This leader cannot commit anything, so it does
     // not need those batches.
-    const missing = [...this.#committedIn].find(([batch, when]) => when <= epoch && !holds(disk, batch))?.[0]
-    this.#must('R4', missing === undefined, `${name} leads epoch ${epoch} without offset ${missing?.baseOffset}`)
+    const missing = [...this.#commitEpochs].find(
+      ([batch, commitEpoch]) => commitEpoch <= epoch && !holds(disk, batch),
+    )?.[0]
+    this.#assertRule('R4', missing === undefined, `${name} leads epoch ${epoch} without offset ${missing?.baseOffset}`)
   }
 
-  #checkCommitted(replica: WatchedReplica, now: QuorumDescription): void {
+  #checkCommitted(replica: WatchedReplica, state: QuorumDescription): void {
     const name = keyOf(replica.key)
     const { batches } = replica.disk
-    const compared = this.#compared.get(name) ?? 0
+    const compared = this.#verifiedOffsets.get(name) ?? 0
     let at = batches.length
     while (at > 0 && batches[at - 1]!.endOffset > compared) at--
-    for (; at < batches.length && batches[at]!.endOffset <= now.highWatermark; at++) {
+    for (; at < batches.length && batches[at]!.endOffset <= state.highWatermark; at++) {
       const batch = batches[at]!
       const known = this.#committed.get(batch.baseOffset)
-      if (known === undefined) this.#commit(replica, now, batch)
-      else this.#must('R3', known.bytes.equals(batch.bytes), `${name} has other records at offset ${batch.baseOffset}`)
-      this.#compared.set(name, batch.endOffset)
+      if (known === undefined) this.#commit(replica, state, batch)
+      else
+        this.#assertRule(
+          'R3',
+          known.bytes.equals(batch.bytes),
+          `${name} has other records at offset ${batch.baseOffset}`,
+        )
+      this.#verifiedOffsets.set(name, batch.endOffset)
     }
     // A record of an earlier epoch can still be lost, even if a majority has it. It is safe only after a record of the
     // leader's own epoch is committed.
     const last = batches[at - 1]
-    const isOwn = now.role !== 'Leader' || last === undefined || last.epoch === now.epoch
-    this.#must(
+    const isOwn = state.role !== 'Leader' || last === undefined || last.epoch === state.epoch
+    this.#assertRule(
       'R4',
       isOwn,
-      `${name} committed offset ${last?.baseOffset} of epoch ${last?.epoch} in epoch ${now.epoch}`,
+      `${name} committed offset ${last?.baseOffset} of epoch ${last?.epoch} in epoch ${state.epoch}`,
     )
   }
 
-  #commit({ key }: WatchedReplica, now: QuorumDescription, batch: StoredBatch): void {
-    this.#must(
+  #commit({ key }: WatchedReplica, state: QuorumDescription, batch: StoredBatch): void {
+    this.#assertRule(
       'R3',
       batch.baseOffset === this.committedOffset,
       `${keyOf(key)} committed ${batch.baseOffset} behind ${this.committedOffset}`,
     )
     // A voter can lose its disk while its report of the flushed batch is on the way to the leader.
-    const lost = holdersOf(batch, now.voters, this.#lost)
-    const holders = holdersOf(batch, now.voters, [...this.#options.replicas()]) + lost
-    const needed = Math.floor(now.voters.length / 2) + 1
-    const text = `${keyOf(key)} committed offset ${batch.baseOffset}, which ${holders} of ${now.voters.length} voters have flushed`
-    this.#must('R5', holders >= needed, text)
+    const lost = holdersOf(batch, state.voters, this.#lostReplicas)
+    const holders = holdersOf(batch, state.voters, [...this.#options.replicas()]) + lost
+    const needed = Math.floor(state.voters.length / 2) + 1
+    const text = `${keyOf(key)} committed offset ${batch.baseOffset}, which ${holders} of ${state.voters.length} voters have flushed`
+    this.#assertRule('R5', holders >= needed, text)
     this.#committed.set(batch.baseOffset, batch)
-    this.#committedIn.set(batch, now.epoch)
+    this.#commitEpochs.set(batch, state.epoch)
     this.#options.replay.add(batch)
-    this.#newest = batch
-    this.#voters = now.voters
-    this.#lostDisks = lost
+    this.#lastCommittedBatch = batch
+    this.#voters = state.voters
+    this.#lostDiskCount = lost
   }
 
   /** The log may have only one uncommitted change of the voters. */
@@ -307,21 +323,21 @@ export class Invariants {
       const before = sets[at - 1]?.voters ?? voters!
       return offset >= this.committedOffset && before.map(keyOf).join() !== voters!.map(keyOf).join()
     })
-    this.#must(
+    this.#assertRule(
       'R10',
       changes.length <= 1,
       `${keyOf(key)} has changes at ${changes.map(({ offset }) => offset).join(', ')}`,
     )
   }
 
-  #must(rule: Rule, isKept: boolean, text: string): void {
-    if (!isKept) throw new InvariantViolation(rule, `${RULES[rule]}: ${text}`)
+  #assertRule(rule: Rule, condition: boolean, text: string): void {
+    if (!condition) throw new InvariantViolation(rule, `${RULES[rule]}: ${text}`)
   }
 }
 
 function isReachable(from: Role, to: Role): boolean {
-  const next = WITHIN_EPOCH[from]
-  return next.includes(to) || next.some((one) => WITHIN_EPOCH[one].includes(to) && one !== 'Candidate')
+  const next = TRANSITIONS_WITHIN_EPOCH[from]
+  return next.includes(to) || next.some((one) => TRANSITIONS_WITHIN_EPOCH[one].includes(to) && one !== 'Candidate')
 }
 
 /** A replica whose disk may contain a batch. */
@@ -332,17 +348,17 @@ interface Holder {
 
 /** The number of voters that have flushed the batch. */
 function holdersOf(batch: StoredBatch, voters: VoterSet, replicas: readonly Holder[]): number {
-  const hasIt = (voter: Voter): boolean =>
+  const hasFlushed = (voter: Voter): boolean =>
     replicas.some(
       ({ key, disk }) => isSameVoter(voter, key) && disk.flushedOffset >= batch.endOffset && holds(disk, batch),
     )
-  return voters.filter(hasIt).length
+  return voters.filter(hasFlushed).length
 }
 
-function holds({ startOffset, batches }: Holder['disk'], wanted: StoredBatch): boolean {
-  if (startOffset >= wanted.endOffset) return true
-  const found = batches.findLast(({ baseOffset }) => baseOffset <= wanted.baseOffset)
-  return found === wanted || (found?.baseOffset === wanted.baseOffset && found.bytes.equals(wanted.bytes))
+function holds({ startOffset, batches }: Holder['disk'], batch: StoredBatch): boolean {
+  if (startOffset >= batch.endOffset) return true
+  const found = batches.findLast(({ baseOffset }) => baseOffset <= batch.baseOffset)
+  return found === batch || (found?.baseOffset === batch.baseOffset && found.bytes.equals(batch.bytes))
 }
 
 function keyOf({ id, directoryId }: ReplicaKey): string {
@@ -363,8 +379,8 @@ function epochOf({ api, body }: RaftRequest | RaftResponse): number | null {
 }
 
 function isGrant({ api, body }: RaftRequest | RaftResponse): boolean {
-  const completed = api === 'Vote' ? body.topics[0]?.partitions[0] : undefined
-  return completed !== undefined && 'voteGranted' in completed && completed.voteGranted
+  const partition = api === 'Vote' ? body.topics[0]?.partitions[0] : undefined
+  return partition !== undefined && 'voteGranted' in partition && partition.voteGranted
 }
 
 /** The vote in a message, or null. A candidate votes for itself when it asks for votes. Pre-votes do not count. */

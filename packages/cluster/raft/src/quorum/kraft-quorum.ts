@@ -31,7 +31,7 @@ import type {
   StoredQuorum,
 } from './interface.ts'
 import { QuorumMachine } from './machine.ts'
-import { onlyById } from './messages.ts'
+import { onlyFetchPartition } from './messages.ts'
 import { failedResponse, type ResponseApi } from './responses.ts'
 import { checkStart } from './start-check.ts'
 import { voterOf, voterSetOf } from './voter-set.ts'
@@ -76,10 +76,10 @@ export class KRaftQuorum implements Quorum {
   readonly #channels: ControllerChannels
   readonly #unsubscribe: () => void
   readonly #inputs: QuorumInput[] = []
-  readonly #pump = new Pump(() => this.#next())
+  readonly #pump = new Pump(() => this.#processNextInput())
   /** By the id that the machine uses for the request. */
-  readonly #waiting = new Map<number, PendingRequest>()
-  #upgrades: ((errorMessage: string | null) => void)[] = []
+  readonly #pendingRequests = new Map<number, PendingRequest>()
+  #upgradeCallbacks: ((errorMessage: string | null) => void)[] = []
   #lastRequestId = 0
   #listeners: readonly QuorumListener[] = []
   #leader: LeaderAndEpoch = { leaderId: -1, epoch: 0 }
@@ -88,21 +88,21 @@ export class KRaftQuorum implements Quorum {
    * The committed offset according to the quorum. The log's own high watermark can be lower, because it includes only
    * flushed records.
    */
-  #committed = 0
+  #committedOffset = 0
   #reportedSnapshots: StoredLog['snapshots']['files']['all']
   #reportedStartOffset: number
   #timer: Timer | null = null
   /** Started by a failed append. When it fires, the state machine learns that the records were lost. */
   #lostAppendTimer: Timer | null = null
   #lastLogged = { message: '', untilMs: 0 }
-  #hasAdvised = false
+  #isDirectoryChecked = false
   /** The last leader that is known to continue this node's log. */
-  #checked: LeaderAndEpoch | null = null
+  #verifiedLeader: LeaderAndEpoch | null = null
   /** True while the disk is full. The node cannot store its vote, so it does not take part in elections. */
   #isSuspended = false
   #started = false
   #closed = false
-  #whenStopped: () => void = () => {}
+  #onStopped: () => void = () => {}
 
   constructor(options: KRaftQuorumOptions) {
     const { log, world, timeouts } = options
@@ -128,7 +128,7 @@ export class KRaftQuorum implements Quorum {
     })
     this.#unsubscribe = log.subscribe({
       flushed: () => {
-        log.commitTo(this.#committed)
+        log.commitTo(this.#committedOffset)
         this.#enqueue({ type: 'flushed', offset: log.flushedOffset })
       },
       lost: (endOffset) => this.#enqueue({ type: 'lost', endOffset }),
@@ -160,8 +160,8 @@ export class KRaftQuorum implements Quorum {
     const { voters } = this.#machine.describe()
     const others = [...this.controllers].filter(([id]) => id !== this.#options.nodeId)
     const responses = await Promise.all(others.map(([id, address]) => this.#channels.probe({ id, ...address })))
-    const left = voters.length - responses.filter((accepted) => accepted === false).length
-    return left <= voters.length / 2
+    const remaining = voters.length - responses.filter((accepted) => accepted === false).length
+    return remaining <= voters.length / 2
   }
 
   subscribe(listener: QuorumListener): () => void {
@@ -179,7 +179,7 @@ export class KRaftQuorum implements Quorum {
     try {
       checkStart(this.#log, this.#options)
     } catch (error) {
-      this.#end(new AppendError(ErrorCode.NOT_CONTROLLER, 'this node takes no part in the quorum'))
+      this.#shutDown(new AppendError(ErrorCode.NOT_CONTROLLER, 'this node takes no part in the quorum'))
       await this.#log.abandon()
       throw error
     }
@@ -200,7 +200,7 @@ export class KRaftQuorum implements Quorum {
     }
     return new Promise((resolve) => {
       this.#lastRequestId++
-      this.#waiting.set(this.#lastRequestId, { api, resolve })
+      this.#pendingRequests.set(this.#lastRequestId, { api, resolve })
       this.#enqueue({ type: 'request', id: this.#lastRequestId, version, listenerName, request })
     })
   }
@@ -212,7 +212,7 @@ export class KRaftQuorum implements Quorum {
   upgradeKRaftVersion(version: number, validateOnly: boolean): Promise<string | null> {
     if (this.#closed || !this.#started) return Promise.resolve('this node takes no part in the quorum')
     return new Promise((resolve) => {
-      this.#upgrades.push(resolve)
+      this.#upgradeCallbacks.push(resolve)
       this.#enqueue({ type: 'upgradeKRaftVersion', version, validateOnly })
     })
   }
@@ -251,14 +251,14 @@ export class KRaftQuorum implements Quorum {
     if (this.#started) {
       await new Promise<void>((resolve) => {
         const timer = this.#options.world.clock.schedule(SHUTDOWN_TIMEOUT_MS, resolve)
-        this.#whenStopped = () => {
+        this.#onStopped = () => {
           timer.cancel()
           resolve()
         }
         this.#enqueue({ type: 'stop' })
       })
     }
-    this.#end(new AppendError(ErrorCode.NOT_CONTROLLER, 'this node is stopping'))
+    this.#shutDown(new AppendError(ErrorCode.NOT_CONTROLLER, 'this node is stopping'))
     await this.#pump.whenIdle()
   }
 
@@ -269,11 +269,12 @@ export class KRaftQuorum implements Quorum {
   }
 
   /** Processes the next input and all its effects, while later inputs stay queued. */
-  async #next(): Promise<boolean> {
+  async #processNextInput(): Promise<boolean> {
     const input = this.#inputs.shift()
     if (input === undefined || this.#closed) return false
     try {
-      for (let news = this.#pollLogChanges(); news !== null; news = this.#pollLogChanges()) await this.#step(news)
+      for (let change = this.#pollLogChanges(); change !== null; change = this.#pollLogChanges())
+        await this.#step(change)
       // Records that were flushed when this input was created may have been truncated since then.
       await this.#step(input.type === 'flushed' ? { type: 'flushed', offset: this.#log.flushedOffset } : input)
     } catch (error) {
@@ -351,9 +352,9 @@ export class KRaftQuorum implements Quorum {
         void this.#probe(work)
         return null
       case 'commit':
-        this.#committed = work.offset
+        this.#committedOffset = work.offset
         log.commitTo(work.offset)
-        this.#adviseAboutDirectory()
+        this.#warnOnDirectoryMismatch()
         return null
       case 'leader':
         this.#changeLeader({ leaderId: work.leaderId, epoch: work.epoch })
@@ -363,7 +364,7 @@ export class KRaftQuorum implements Quorum {
         this.#changeLeader({ leaderId: this.#options.nodeId, epoch: work.epoch })
         return null
       case 'log':
-        this.#logOnce(work.level, work.message)
+        this.#logThrottled(work.level, work.message)
         return null
       case 'caughtUp':
         return log.markCaughtUp()
@@ -371,16 +372,16 @@ export class KRaftQuorum implements Quorum {
         this.#fail(new DivergedMetadataError(work.reason))
         return null
       case 'stopped':
-        this.#whenStopped()
+        this.#onStopped()
         return null
       case 'kraftVersionResponse':
-        this.#upgrades.shift()?.(work.errorMessage)
+        this.#upgradeCallbacks.shift()?.(work.errorMessage)
         return null
     }
   }
 
   /** The same problem can occur with every request, so the same line is logged only every 10 s. */
-  #logOnce(level: 'info' | 'warn' | 'error', message: string): void {
+  #logThrottled(level: 'info' | 'warn' | 'error', message: string): void {
     const { clock, logger } = this.#options.world
     const nowMs = clock.monotonic()
     if (message === this.#lastLogged.message && nowMs < this.#lastLogged.untilMs) return
@@ -389,14 +390,14 @@ export class KRaftQuorum implements Quorum {
   }
 
   /** Warns once if this controller cannot vote because of a replaced disk or a duplicate node id. */
-  #adviseAboutDirectory(): void {
+  #warnOnDirectoryMismatch(): void {
     const { nodeId, directoryId, isController, autoJoin } = this.#options
-    if (this.#hasAdvised || !isController || autoJoin) return
+    if (this.#isDirectoryChecked || !isController || autoJoin) return
     const own = voterOf(this.#machine.describe().voters, nodeId)
     if (own === null) return
-    this.#hasAdvised = true
+    this.#isDirectoryChecked = true
     if (own.directoryId === directoryId || own.directoryId === ZERO_UUID) return
-    this.#logOnce(
+    this.#logThrottled(
       'warn',
       `this controller only copies the metadata: node ${nodeId} votes from directory ${own.directoryId}, and this one is ${directoryId}. If another controller has this node.id, give one of them a new id. If the old disk is lost, run \`ottla cluster add-controller ${nodeId}\``,
     )
@@ -422,7 +423,7 @@ export class KRaftQuorum implements Quorum {
         if (!isNoSpace(error)) throw error
       }
       if (!this.#isSuspended)
-        this.#logOnce('error', 'the disk is full: this node takes no part in the quorum until there is room')
+        this.#logThrottled('error', 'the disk is full: this node takes no part in the quorum until there is room')
       this.#isSuspended = true
       await sleep(this.#options.world.clock, FULL_DISK_RETRY_MS)
     }
@@ -466,9 +467,9 @@ export class KRaftQuorum implements Quorum {
   }
 
   async #respond({ id, response, records }: Extract<QuorumWork, { type: 'respond' }>): Promise<void> {
-    const waiting = this.#waiting.get(id)
-    this.#waiting.delete(id)
-    if (waiting === undefined) return
+    const pending = this.#pendingRequests.get(id)
+    this.#pendingRequests.delete(id)
+    if (pending === undefined) return
     if (records !== null) {
       try {
         const bytes = await this.#read(records)
@@ -479,7 +480,7 @@ export class KRaftQuorum implements Quorum {
         this.#options.world.logger.child('raft').log('warn', 'records for a follower cannot be read', { error })
       }
     }
-    waiting.resolve(response)
+    pending.resolve(response)
   }
 
   async #read(records: RecordsToRead): Promise<Buffer> {
@@ -498,27 +499,30 @@ export class KRaftQuorum implements Quorum {
       if (leader === null || (await this.#checkHistory(to, leader))) this.#enqueue({ type: 'response', id, response })
       else this.#enqueue({ type: 'failed', id, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
     } catch (error) {
-      const isOld = error instanceof UnsupportedRequestError
-      const errorCode = isOld ? ErrorCode.UNSUPPORTED_VERSION : ErrorCode.BROKER_NOT_AVAILABLE
+      const isUnsupported = error instanceof UnsupportedRequestError
+      const errorCode = isUnsupported ? ErrorCode.UNSUPPORTED_VERSION : ErrorCode.BROKER_NOT_AVAILABLE
       this.#enqueue({ type: 'failed', id, errorCode })
       if (isRefused(error)) this.#enqueue({ type: 'leaderProbed', leaderId: to.id, accepted: false })
-      else if (!isOld) this.#enqueue({ type: 'leaderDisconnected', leaderId: to.id })
+      else if (!isUnsupported) this.#enqueue({ type: 'leaderDisconnected', leaderId: to.id })
     }
   }
 
   /** The sender of a successful Fetch response, if its log was not compared with this one yet. */
   #uncheckedLeaderOf({ api, body }: RaftResponse): LeaderAndEpoch | null {
-    const partition = api === 'Fetch' ? onlyById(body.responses, ({ partitionIndex }) => partitionIndex) : null
+    const partition =
+      api === 'Fetch' ? onlyFetchPartition(body.responses, ({ partitionIndex }) => partitionIndex) : null
     if (partition === null || partition.errorCode !== ErrorCode.NONE) return null
     const { leaderId, leaderEpoch: epoch } = partition.currentLeader
-    return this.#checked?.leaderId === leaderId && this.#checked.epoch === epoch ? null : { leaderId, epoch }
+    return this.#verifiedLeader?.leaderId === leaderId && this.#verifiedLeader.epoch === epoch
+      ? null
+      : { leaderId, epoch }
   }
 
   /** Resolves to true if this node may follow the leader. Stops the node if their logs have diverged. */
   async #checkHistory(to: Peer, leader: LeaderAndEpoch): Promise<boolean> {
-    const ask = (request: RaftRequest): Promise<RaftResponse> => this.#channels.request(to, request)
-    const history = await compareHistory(this.#log, this.#options.clusterId, leader.epoch, ask)
-    if (history === 'same') this.#checked = leader
+    const send = (request: RaftRequest): Promise<RaftResponse> => this.#channels.request(to, request)
+    const history = await compareHistory(this.#log, this.#options.clusterId, leader.epoch, send)
+    if (history === 'same') this.#verifiedLeader = leader
     if (history === 'different') {
       const reason = `node ${leader.leaderId} leads epoch ${leader.epoch}, but lacks committed metadata of this node`
       this.#fail(new DivergedMetadataError(reason))
@@ -541,21 +545,22 @@ export class KRaftQuorum implements Quorum {
   #fail(error: Error): void {
     if (this.#closed) return
     this.#options.world.logger.child('raft').log('error', 'the quorum stops on this node', { error })
-    this.#end(error instanceof AppendError ? error : new AppendError(ErrorCode.KAFKA_STORAGE_ERROR, error.message))
+    this.#shutDown(error instanceof AppendError ? error : new AppendError(ErrorCode.KAFKA_STORAGE_ERROR, error.message))
     this.#options.onFailure?.(error)
   }
 
-  #end(error: AppendError): void {
+  #shutDown(error: AppendError): void {
     if (this.#closed) return
     this.#closed = true
     this.#timer?.cancel()
     this.#lostAppendTimer?.cancel()
     this.#unsubscribe()
     this.#channels.close()
-    this.#whenStopped()
-    for (const { api, resolve } of this.#waiting.values()) resolve(failedResponse(api, ErrorCode.BROKER_NOT_AVAILABLE))
-    this.#waiting.clear()
-    for (const resolve of this.#upgrades.splice(0)) resolve('this node takes no part in the quorum any more')
+    this.#onStopped()
+    for (const { api, resolve } of this.#pendingRequests.values())
+      resolve(failedResponse(api, ErrorCode.BROKER_NOT_AVAILABLE))
+    this.#pendingRequests.clear()
+    for (const resolve of this.#upgradeCallbacks.splice(0)) resolve('this node takes no part in the quorum any more')
     const term = this.#term
     this.#term = null
     term?.end(error)

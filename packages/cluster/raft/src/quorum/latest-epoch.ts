@@ -1,7 +1,7 @@
 import type { Address } from '@ottla/base'
 import { ErrorCode, errorInfo } from '@ottla/protocol'
 import { ControllerChannels, type ControllerChannelsOptions } from './controller-channels.ts'
-import { onlyById, probeRequest } from './messages.ts'
+import { onlyFetchPartition, probeRequest } from './messages.ts'
 
 /**
  * Resolves to the latest epoch that a controller knows. 0 means that it has never heard of an election. Throws if the
@@ -17,7 +17,8 @@ export async function fetchLatestEpoch(
     const { api, body } = await channels.request({ id: -1, ...to }, probeRequest(clusterId, 0, 0, 0))
     if (api !== 'Fetch') throw new Error(`the response to Fetch is ${api}`)
     if (body.errorCode !== ErrorCode.NONE) throw new Error(errorInfo(body.errorCode).name)
-    const epoch = onlyById(body.responses, ({ partitionIndex }) => partitionIndex)?.currentLeader.leaderEpoch ?? -1
+    const epoch =
+      onlyFetchPartition(body.responses, ({ partitionIndex }) => partitionIndex)?.currentLeader.leaderEpoch ?? -1
     if (epoch < 0) throw new Error('the response has no epoch')
     return epoch
   } finally {

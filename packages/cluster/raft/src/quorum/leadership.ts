@@ -9,11 +9,11 @@ import type { LogView } from './log-view.ts'
 import { isSameVoter } from './voter-set.ts'
 
 /** An observer that has not fetched for this many ms is removed. */
-const OBSERVER_SESSION_MS = 300_000
+const OBSERVER_SESSION_TIMEOUT_MS = 300_000
 /** An observer counts as caught up if it has fetched within this time and has reached the log end at least once. */
-const CAUGHT_UP_MS = 3_600_000
+const CAUGHT_UP_WINDOW_MS = 3_600_000
 
-export interface Replica {
+export interface ReplicaState {
   readonly key: ReplicaKey
   /** The replica has flushed all records below this offset. -1 if it has not fetched in this epoch. */
   endOffset: number
@@ -37,7 +37,7 @@ export interface DelayedFetch {
 }
 
 /** A change of the voters that a client waits for. */
-export interface PendingChange {
+export interface PendingVoterChange {
   readonly api: 'AddRaftVoter' | 'RemoveRaftVoter'
   /** null once the response is sent. */
   requestId: number | null
@@ -62,11 +62,11 @@ export class Leadership {
   /** -1 until a record of this epoch is committed. */
   highWatermark = -1
   /** By id. */
-  voters: Map<number, Replica> = new Map()
+  voters: Map<number, ReplicaState> = new Map()
   /** By id and directory. */
-  readonly observers: Map<string, Replica> = new Map()
+  readonly observers: Map<string, ReplicaState> = new Map()
   readonly delayedFetches: DelayedFetch[] = []
-  change: PendingChange | null = null
+  change: PendingVoterChange | null = null
   /**
    * With kraft.version 0: the voter details reported since this leader was elected. An upgrade writes them to the log.
    */
@@ -78,7 +78,7 @@ export class Leadership {
   /** The leader resigns at this time unless a majority has fetched. */
   checkQuorumAtMs: number
   beginQuorumEpochAtMs: number
-  readonly #fetched = new Set<number>()
+  readonly #fetchedVoters = new Set<number>()
 
   constructor(self: ReplicaKey, epochStartOffset: number, voters: VoterSet, reported: VoterSet, nowMs: number) {
     this.self = self
@@ -96,23 +96,24 @@ export class Leadership {
       voters.find((voter) => voter.id === id && directoryId === ZERO_UUID) ?? { id, directoryId }
     const former = [...this.voters.values()].map((replica) => ({ ...replica, key: withDirectory(replica.key) }))
     const before = [...former, ...this.observers.values()]
-    const known = (voter: ReplicaKey): Replica | undefined => before.find(({ key }) => isSameVoter(voter, key))
+    const known = (voter: ReplicaKey): ReplicaState | undefined => before.find(({ key }) => isSameVoter(voter, key))
     this.voters = new Map(voters.map((voter) => [voter.id, { ...(known(voter) ?? newReplica(voter)), key: voter }]))
     this.observers.clear()
     for (const replica of before) {
-      if (!voters.some((voter) => isSameVoter(voter, replica.key))) this.observers.set(textOf(replica.key), replica)
+      if (!voters.some((voter) => isSameVoter(voter, replica.key)))
+        this.observers.set(observerKey(replica.key), replica)
     }
   }
 
-  replica(key: ReplicaKey): Replica {
+  replica(key: ReplicaKey): ReplicaState {
     const voter = this.voters.get(key.id)
     if (voter !== undefined && isSameVoter(voter.key, key)) return voter
-    const observer = this.observers.get(textOf(key)) ?? newReplica(key)
-    this.observers.set(textOf(key), observer)
+    const observer = this.observers.get(observerKey(key)) ?? newReplica(key)
+    this.observers.set(observerKey(key), observer)
     return observer
   }
 
-  fetched(key: ReplicaKey, fetchOffset: number, leaderEndOffset: number, nowMs: number): void {
+  recordFetch(key: ReplicaKey, fetchOffset: number, leaderEndOffset: number, nowMs: number): void {
     const replica = this.replica(key)
     if (fetchOffset >= leaderEndOffset) replica.lastCaughtUpMs = nowMs
     else if (replica.leaderEndOffset > 0 && fetchOffset >= replica.leaderEndOffset) {
@@ -124,13 +125,13 @@ export class Leadership {
   }
 
   /** Records a fetch, and resets the check-quorum timer once a majority has fetched. */
-  heardFrom(key: ReplicaKey, nowMs: number, timeoutMs: number): void {
+  recordContact(key: ReplicaKey, nowMs: number, timeoutMs: number): void {
     const voter = this.voters.get(key.id)
-    if (voter !== undefined && isSameVoter(voter.key, key)) this.#fetched.add(key.id)
+    if (voter !== undefined && isSameVoter(voter.key, key)) this.#fetchedVoters.add(key.id)
     // The leader counts itself, unless it has removed itself from the voters.
     const needed = Math.floor(this.voters.size / 2) + 1 - (this.voters.has(this.self.id) ? 1 : 0)
-    if (this.#fetched.size < needed) return
-    this.#fetched.clear()
+    if (this.#fetchedVoters.size < needed) return
+    this.#fetchedVoters.clear()
     this.checkQuorumAtMs = nowMs + timeoutMs
   }
 
@@ -183,13 +184,17 @@ export class Leadership {
   }
 
   isCaughtUp(key: ReplicaKey, nowMs: number): boolean {
-    const observer = this.observers.get(textOf(key))
-    return observer !== undefined && observer.lastCaughtUpMs > -Infinity && nowMs - observer.lastFetchMs < CAUGHT_UP_MS
+    const observer = this.observers.get(observerKey(key))
+    return (
+      observer !== undefined &&
+      observer.lastCaughtUpMs > -Infinity &&
+      nowMs - observer.lastFetchMs < CAUGHT_UP_WINDOW_MS
+    )
   }
 
   expireObservers(nowMs: number): void {
-    for (const [text, { key, lastFetchMs }] of this.observers) {
-      if (nowMs - lastFetchMs >= OBSERVER_SESSION_MS && key.id !== this.self.id) this.observers.delete(text)
+    for (const [mapKey, { key, lastFetchMs }] of this.observers) {
+      if (nowMs - lastFetchMs >= OBSERVER_SESSION_TIMEOUT_MS && key.id !== this.self.id) this.observers.delete(mapKey)
     }
   }
 
@@ -202,10 +207,10 @@ export class Leadership {
   }
 }
 
-function newReplica(key: ReplicaKey): Replica {
+function newReplica(key: ReplicaKey): ReplicaState {
   return { key, endOffset: -1, lastFetchMs: -Infinity, lastCaughtUpMs: -Infinity, leaderEndOffset: -1 }
 }
 
-function textOf({ id, directoryId }: ReplicaKey): string {
+function observerKey({ id, directoryId }: ReplicaKey): string {
   return `${id} ${directoryId}`
 }

@@ -10,7 +10,7 @@ interface EpochEnd {
 }
 
 /** The relation between a follower's log and the leader's. */
-type Position =
+type OffsetValidation =
   | { readonly type: 'valid' }
   | { readonly type: 'diverging'; readonly end: EpochEnd }
   | { readonly type: 'snapshot'; readonly id: SnapshotId }
@@ -21,7 +21,7 @@ export class LogView {
   #flushedOffset: number
   #epochs: EpochStart[]
   #snapshots: readonly SizedSnapshot[]
-  #control: ControlEntry[]
+  #controlEntries: ControlEntry[]
   readonly #staticVoters: VoterSet
 
   constructor(stored: StoredQuorum, staticVoters: VoterSet) {
@@ -30,7 +30,7 @@ export class LogView {
     this.#flushedOffset = stored.endOffset
     this.#epochs = [...stored.epochs]
     this.#snapshots = stored.snapshots
-    this.#control = [...stored.control]
+    this.#controlEntries = [...stored.control]
     this.#staticVoters = staticVoters
   }
 
@@ -58,16 +58,16 @@ export class LogView {
 
   /** The latest voter set in the log. It takes effect when appended, even before it is committed. */
   get voters(): VoterSet {
-    return this.#control.findLast(({ voters }) => voters !== null)?.voters ?? this.#staticVoters
+    return this.#controlEntries.findLast(({ voters }) => voters !== null)?.voters ?? this.#staticVoters
   }
 
   /** The offset of `voters` in the log. null if the log has no voters. */
   get votersOffset(): number | null {
-    return this.#control.findLast(({ voters }) => voters !== null)?.offset ?? null
+    return this.#controlEntries.findLast(({ voters }) => voters !== null)?.offset ?? null
   }
 
   get kraftVersion(): number {
-    return this.#control.findLast(({ kraftVersion }) => kraftVersion !== null)?.kraftVersion ?? 0
+    return this.#controlEntries.findLast(({ kraftVersion }) => kraftVersion !== null)?.kraftVersion ?? 0
   }
 
   snapshot({ offset, epoch }: SnapshotId): SizedSnapshot | null {
@@ -78,7 +78,7 @@ export class LogView {
     assert(endOffset > this.#endOffset, 'a log grows at its end')
     assert(epoch >= this.lastEpoch, 'epochs in a log never go back')
     if (this.#epochs.at(-1)?.epoch !== epoch) this.#epochs.push({ epoch, startOffset: this.#endOffset })
-    this.#control.push(...control)
+    this.#controlEntries.push(...control)
     this.#endOffset = endOffset
   }
 
@@ -92,7 +92,7 @@ export class LogView {
     this.#endOffset = offset
     this.#flushedOffset = Math.min(this.#flushedOffset, offset)
     this.#epochs = this.#epochs.filter(({ startOffset }) => startOffset < offset)
-    this.#control = this.#control.filter((entry) => entry.offset < offset)
+    this.#controlEntries = this.#controlEntries.filter((entry) => entry.offset < offset)
   }
 
   /** Restarts the log at the end of a snapshot from the leader. */
@@ -102,7 +102,7 @@ export class LogView {
     this.#flushedOffset = snapshot.offset
     this.#epochs = []
     this.#snapshots = [snapshot]
-    this.#control = control === null ? [] : [control]
+    this.#controlEntries = control === null ? [] : [control]
   }
 
   /** Call this when snapshots were added or deleted. The log now begins at `startOffset`. */
@@ -119,7 +119,7 @@ export class LogView {
   }
 
   /** Compares the end of a follower's log with this one. */
-  positionOf(offset: number, epoch: number): Position {
+  validateOffsetAndEpoch(offset: number, epoch: number): OffsetValidation {
     const latest = this.latestSnapshot
     // The bootstrap snapshot has no records and is never sent.
     if (offset === 0 && latest !== null && latest.offset > 0) return { type: 'snapshot', id: latest }
@@ -129,19 +129,19 @@ export class LogView {
     if (oldest !== undefined && latest !== null && (isBelow || epoch < oldest.epoch)) {
       return { type: 'snapshot', id: latest }
     }
-    const end = this.#endOf(epoch)
+    const end = this.#endOffsetForEpoch(epoch)
     return end.epoch !== epoch || end.offset < offset ? { type: 'diverging', end } : { type: 'valid' }
   }
 
   /** The offset at which this log must be truncated, so that it has no records that the leader lacks. */
   truncationOffset(leaderEnd: EpochEnd): number {
     if (leaderEnd.epoch === 0) return Math.min(leaderEnd.offset, this.#endOffset)
-    const end = this.#endOf(leaderEnd.epoch)
+    const end = this.#endOffsetForEpoch(leaderEnd.epoch)
     return end.epoch === leaderEnd.epoch ? Math.min(end.offset, leaderEnd.offset) : end.offset
   }
 
   /** The end of the epoch, or of the nearest one before it. */
-  #endOf(epoch: number): EpochEnd {
+  #endOffsetForEpoch(epoch: number): EpochEnd {
     if (epoch >= this.lastEpoch) return { epoch: this.lastEpoch, offset: this.#endOffset }
     const next = this.#epochs.findIndex((one) => one.epoch > epoch)
     const offset = this.#epochs[next]?.startOffset ?? this.#endOffset

@@ -13,7 +13,7 @@ import {
   onVote,
   onVoteResponse,
 } from './elections.ts'
-import type { Handled } from './epochs.ts'
+import type { ResponseOutcome } from './epochs.ts'
 import { advanceHighWatermark, onFetch, onFetchResponse } from './fetching.ts'
 import type {
   QuorumDescription,
@@ -26,7 +26,7 @@ import type {
   ReplicaDescription,
   StoredQuorum,
 } from './interface.ts'
-import type { Replica } from './leadership.ts'
+import type { ReplicaState } from './leadership.ts'
 import {
   abandonUnreachableVoter,
   onAddVoter,
@@ -45,11 +45,11 @@ import { becomeCandidate, startRole } from './transitions.ts'
 /**
  * If the leader's port refuses connections, a follower starts an election after a random time of up to this many ms.
  */
-const EARLY_ELECTION_MS = 100
+const MAX_EARLY_ELECTION_DELAY_MS = 100
 
-type Inbound = Extract<QuorumInput, { type: 'request' }>
+type RequestInput = Extract<QuorumInput, { type: 'request' }>
 /** A request with its body. */
-export interface RequestOf<Api extends RaftApi> extends Omit<Inbound, 'type' | 'request'> {
+export interface RequestOf<Api extends RaftApi> extends Omit<RequestInput, 'type' | 'request'> {
   readonly body: Extract<RaftRequest, { api: Api }>['body']
 }
 export type ResponseOf<Api extends RaftApi> = Extract<RaftResponse, { api: Api }>['body']
@@ -125,10 +125,10 @@ export class QuorumMachine {
 /** False if too few other voters are reachable, as during the shutdown of a whole cluster. */
 function othersCanElect({ role, log }: Core): boolean {
   const count = log.voters.length
-  return role.name !== 'Resigned' || count - 1 - role.absent.size > count / 2
+  return role.name !== 'Resigned' || count - 1 - role.unreachable.size > count / 2
 }
 
-function describeReplica({ key, endOffset, lastFetchMs, lastCaughtUpMs }: Replica): ReplicaDescription {
+function describeReplica({ key, endOffset, lastFetchMs, lastCaughtUpMs }: ReplicaState): ReplicaDescription {
   return { id: key.id, directoryId: key.directoryId, logEndOffset: endOffset, lastFetchMs, lastCaughtUpMs }
 }
 
@@ -153,7 +153,7 @@ function handle(core: Core, input: QuorumInput): void {
       core.log.flushedTo(input.offset)
       return onFlushed(core)
     case 'lost':
-      return onLost(core, input.endOffset)
+      return onRecordsLost(core, input.endOffset)
     case 'snapshots':
       return core.log.updateSnapshots(input.snapshots, input.startOffset)
     case 'snapshotInstalled':
@@ -172,7 +172,7 @@ function handle(core: Core, input: QuorumInput): void {
   }
 }
 
-function onRequest(core: Core, { id, version, listenerName, request }: Inbound): void {
+function onRequest(core: Core, { id, version, listenerName, request }: RequestInput): void {
   const { api, body } = request
   assert(api !== 'ApiVersions', 'ApiVersions is handled by the listener, not by the quorum')
   if (body.clusterId !== null && body.clusterId !== core.options.clusterId) {
@@ -200,11 +200,11 @@ function onRequest(core: Core, { id, version, listenerName, request }: Inbound):
 }
 
 function onResponse(core: Core, id: number, response: RaftResponse): void {
-  const from = core.peers.awaiting(id)
+  const from = core.peers.destinationOf(id)
   if (from === null) return
-  const topLevelError = response.api === 'ApiVersions' || isAboutVoters(response.api) ? 0 : response.body.errorCode
-  const handled = topLevelError === ErrorCode.NONE ? read(core, from, response) : 'failed'
-  if (topLevelError === ErrorCode.BROKER_NOT_AVAILABLE) markAbsent(core, from)
+  const topLevelError = response.api === 'ApiVersions' || isVoterChangeApi(response.api) ? 0 : response.body.errorCode
+  const handled = topLevelError === ErrorCode.NONE ? dispatchResponse(core, from, response) : 'failed'
+  if (topLevelError === ErrorCode.BROKER_NOT_AVAILABLE) markUnreachable(core, from)
   if (handled === 'failed' && topLevelError !== ErrorCode.NONE) {
     core.logMessage('warn', refusalText(core, from, response.api, topLevelError))
   }
@@ -216,11 +216,11 @@ function refusalText({ options }: Core, from: number, api: RaftApi, errorCode: n
   return `another controller belongs to another cluster. This node has cluster id ${options.clusterId}: compare it with meta.properties of the other controllers`
 }
 
-function isAboutVoters(api: RaftApi): boolean {
+function isVoterChangeApi(api: RaftApi): boolean {
   return api === 'AddRaftVoter' || api === 'RemoveRaftVoter' || api === 'UpdateRaftVoter'
 }
 
-function read(core: Core, from: number, { api, body }: RaftResponse): Handled {
+function dispatchResponse(core: Core, from: number, { api, body }: RaftResponse): ResponseOutcome {
   switch (api) {
     case 'Vote':
       return onVoteResponse(core, from, body)
@@ -242,29 +242,29 @@ function read(core: Core, from: number, { api, body }: RaftResponse): Handled {
   }
 }
 
-function markAbsent({ role }: Core, voterId: number): void {
-  if (role.name === 'Resigned') role.absent.add(voterId)
+function markUnreachable({ role }: Core, voterId: number): void {
+  if (role.name === 'Resigned') role.unreachable.add(voterId)
 }
 
 function onFailed(core: Core, id: number, errorCode: number): void {
-  const from = core.peers.awaiting(id)
+  const from = core.peers.destinationOf(id)
   if (from === null) return
   core.peers.completed(id, false, core.nowMs)
   abandonUnreachableVoter(core, from)
-  markAbsent(core, from)
+  markUnreachable(core, from)
   // One of the voters is too old for pre-votes. So start the real election without one.
   if (errorCode === ErrorCode.UNSUPPORTED_VERSION && core.role.name === 'Prospective') becomeCandidate(core)
 }
 
 /** The lost records were never replicated, so the leader resigns only if they include control records. */
-function onLost(core: Core, endOffset: number): void {
+function onRecordsLost(core: Core, endOffset: number): void {
   const { role, log } = core
   core.isDiskFull = true
   if (endOffset >= log.endOffset) return
   const { votersOffset, kraftVersion } = log
   log.truncate(endOffset)
-  const isWhole = log.votersOffset === votersOffset && log.kraftVersion === kraftVersion
-  if (role.name !== 'Leader' || (isWhole && endOffset > role.epochStartOffset)) return
+  const isControlStateIntact = log.votersOffset === votersOffset && log.kraftVersion === kraftVersion
+  if (role.name !== 'Leader' || (isControlStateIntact && endOffset > role.epochStartOffset)) return
   role.resignReason = 'the disk is full, and records that the epoch needs are lost'
 }
 
@@ -272,7 +272,7 @@ function onFlushed(core: Core): void {
   const { role, log } = core
   if (role.name === 'Leader') advanceHighWatermark(core, role)
   else if (role.name === 'Follower' && log.flushedOffset === log.endOffset) {
-    role.fetchAtMs = Math.max(role.fetchAtMs, core.nowMs + core.randomFetchTimeoutMs())
+    role.fetchDeadlineMs = Math.max(role.fetchDeadlineMs, core.nowMs + core.randomFetchTimeoutMs())
   }
 }
 
@@ -288,5 +288,6 @@ function onLeaderConnection(
   if (input.type === 'leaderDisconnected') return core.probeLeader(leader)
   if (input.accepted) return core.peers.forget(leader.id)
   role.suspectsLeader = true
-  if (!core.earlyElectionSpent) role.earlyAtMs ??= core.nowMs + core.options.random.below(EARLY_ELECTION_MS + 1)
+  if (!core.earlyElectionFailed)
+    role.earlyElectionAtMs ??= core.nowMs + core.options.random.below(MAX_EARLY_ELECTION_DELAY_MS + 1)
 }

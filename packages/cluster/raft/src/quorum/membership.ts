@@ -5,13 +5,13 @@
 import { ZERO_UUID } from '@ottla/base'
 import { createApiVersionsRequest, ErrorCode } from '@ottla/protocol'
 import type { Core } from './core.ts'
-import { type Handled, handleReportedLeader, leaderRequestError } from './epochs.ts'
-import { heardFromLeader } from './fetching.ts'
+import { handleReportedLeader, leaderRequestError, type ResponseOutcome } from './epochs.ts'
+import { recordLeaderContact } from './fetching.ts'
 import type { ControlRecord, ReplicaKey, Voter, VoterSet } from './interface.ts'
 import type { Leadership } from './leadership.ts'
 import type { RequestOf, ResponseOf } from './machine.ts'
 import { failedResponse, updateVoterResponse } from './responses.ts'
-import { checkQuorumTimeoutMs, endChange } from './transitions.ts'
+import { checkQuorumTimeoutMs, completeVoterChange } from './transitions.ts'
 import { isSameSet, isSameVoter, supportsVersion, voterOf, withoutVoter, withVoter } from './voter-set.ts'
 
 export function onAddVoter(core: Core, { id, body }: RequestOf<'AddRaftVoter'>): void {
@@ -46,7 +46,7 @@ export function onAddVoter(core: Core, { id, body }: RequestOf<'AddRaftVoter'>):
 }
 
 /** Handles the response of the new voter. */
-export function onApiVersionsResponse(core: Core, from: number, body: ResponseOf<'ApiVersions'>): Handled {
+export function onApiVersionsResponse(core: Core, from: number, body: ResponseOf<'ApiVersions'>): ResponseOutcome {
   const { role: leader, log } = core
   const pending = leader.name === 'Leader' ? leader.change : null
   if (leader.name !== 'Leader' || pending === null || pending.voter?.id !== from || pending.offset !== null)
@@ -55,7 +55,7 @@ export function onApiVersionsResponse(core: Core, from: number, body: ResponseOf
   const { voter } = pending
   if (errorCode !== ErrorCode.NONE) {
     const message = `Aborted add voter operation since API_VERSIONS returned error ${errorCode}`
-    endChange(core, leader, ErrorCode.REQUEST_TIMED_OUT, message)
+    completeVoterChange(core, leader, ErrorCode.REQUEST_TIMED_OUT, message)
     return 'failed'
   }
   const range = supportedFeatures.find(({ name }) => name === 'kraft.version')
@@ -63,10 +63,10 @@ export function onApiVersionsResponse(core: Core, from: number, body: ResponseOf
   const added: Voter = { ...voter, kraftVersions }
   if (range === undefined || !supportsVersion(added, log.kraftVersion)) {
     const message = `Aborted add voter operation for ${from}: it supports kraft.version ${kraftVersions.min} to ${kraftVersions.max}, and the cluster has ${log.kraftVersion}`
-    endChange(core, leader, ErrorCode.INVALID_REQUEST, message)
+    completeVoterChange(core, leader, ErrorCode.INVALID_REQUEST, message)
   } else if (!leader.isCaughtUp(voter, core.nowMs)) {
     const message = `Aborted add voter operation for ${from} since it is lagging behind`
-    endChange(core, leader, ErrorCode.REQUEST_TIMED_OUT, message)
+    completeVoterChange(core, leader, ErrorCode.REQUEST_TIMED_OUT, message)
   } else {
     pending.offset = appendVoters(core, leader, withVoter(log.voters, added))
     if (!pending.ackWhenCommitted && pending.requestId !== null) {
@@ -82,7 +82,7 @@ export function abandonUnreachableVoter(core: Core, nodeId: number): void {
   const { role } = core
   if (role.name !== 'Leader' || role.change?.voter?.id !== nodeId || role.change.offset !== null) return
   const message = `Aborted add voter operation for ${nodeId} since it did not answer on the endpoint of the request`
-  endChange(core, role, ErrorCode.REQUEST_TIMED_OUT, message)
+  completeVoterChange(core, role, ErrorCode.REQUEST_TIMED_OUT, message)
 }
 
 export function onRemoveVoter(core: Core, { id, body }: RequestOf<'RemoveRaftVoter'>): void {
@@ -98,9 +98,9 @@ export function onRemoveVoter(core: Core, { id, body }: RequestOf<'RemoveRaftVot
   if (refusal !== null) return refuse(refusal.errorCode, refusal.message)
   const voters = withoutVoter(core.log.voters, voter)
   if (voters === null) {
-    const textOf = ({ id, directoryId }: ReplicaKey): string => `ReplicaKey(id=${id}, directoryId=${directoryId})`
-    const known = core.log.voters.map(textOf).join(', ')
-    const message = `Cannot remove voter ${textOf(voter)} from the set of voters [${known}]`
+    const formatKey = ({ id, directoryId }: ReplicaKey): string => `ReplicaKey(id=${id}, directoryId=${directoryId})`
+    const known = core.log.voters.map(formatKey).join(', ')
+    const message = `Cannot remove voter ${formatKey(voter)} from the set of voters [${known}]`
     return refuse(ErrorCode.VOTER_NOT_FOUND, message)
   }
   const expiresAtMs = core.nowMs + core.options.timeouts.requestTimeoutMs
@@ -138,30 +138,30 @@ export function onUpdateVoter(core: Core, { id, listenerName, body }: RequestOf<
     if (known === null || !isSameVoter(known, voter)) return respond(ErrorCode.VOTER_NOT_FOUND)
     appendVoters(core, leader, withVoter(core.log.voters, voter))
   }
-  leader.heardFrom(voter, core.nowMs, checkQuorumTimeoutMs(core.options))
+  leader.recordContact(voter, core.nowMs, checkQuorumTimeoutMs(core.options))
   respond(ErrorCode.NONE)
 }
 
-export function onUpdateVoterResponse(core: Core, body: ResponseOf<'UpdateRaftVoter'>): Handled {
+export function onUpdateVoterResponse(core: Core, body: ResponseOf<'UpdateRaftVoter'>): ResponseOutcome {
   const { errorCode, currentLeader } = body
   const { leaderId, leaderEpoch, host, port } = currentLeader
   const endpoint = host === '' ? null : { host, port }
   const handled = handleReportedLeader(core, { errorCode, leaderId, leaderEpoch, endpoint })
   if (handled !== 'open' || core.role.name !== 'Follower') return handled
   core.role.hasUpdatedLeader = true
-  heardFromLeader(core, core.role)
+  recordLeaderContact(core, core.role)
   return 'done'
 }
 
 /** Handles the response to an observer that adds itself, or removes its old entry after it got a new disk. */
-export function onJoinResponse(core: Core, errorCode: number): Handled {
-  const isFine =
+export function onJoinResponse(core: Core, errorCode: number): ResponseOutcome {
+  const isExpectedResult =
     errorCode === ErrorCode.NONE ||
     errorCode === ErrorCode.REQUEST_TIMED_OUT ||
     errorCode === ErrorCode.DUPLICATE_VOTER ||
     errorCode === ErrorCode.VOTER_NOT_FOUND
   if (core.role.name === 'Follower') core.role.updateVoterAtMs = core.nowMs + core.options.timeouts.fetchTimeoutMs
-  return isFine ? 'done' : 'failed'
+  return isExpectedResult ? 'done' : 'failed'
 }
 
 /**

@@ -27,14 +27,14 @@ import type { SnapshotId } from '../snapshot-file.ts'
 import type { ControllerEndpoint } from '../voters.ts'
 import type { RaftRequest, ReplicaKey } from './interface.ts'
 
-export const TOPIC = '__cluster_metadata'
+export const METADATA_TOPIC = '__cluster_metadata'
 const PARTITION = 0
 /** Kafka's `controller.quorum.fetch.max.bytes` and `controller.quorum.fetch.snapshot.max.bytes`. */
-const MAX_BYTES: number = 8 * 1024 * 1024
+const FETCH_MAX_BYTES: number = 8 * 1024 * 1024
 /** The leader returns the first batch even if it is larger. */
-const PROBE_BYTES = 1024
+const PROBE_MAX_BYTES = 1024
 /** Without new records, the leader responds to a Fetch after this many ms. */
-const FETCH_WAIT_MS = 500
+const FETCH_MAX_WAIT_MS = 500
 
 /** The sender of a request, and its epoch. */
 export interface Sender {
@@ -48,13 +48,13 @@ export function onlyPartition<T extends { readonly partitionIndex: number }>(
   topics: readonly { readonly topicName: string; readonly partitions: readonly T[] }[],
 ): T | null {
   const [topic, ...others] = topics
-  if (topic === undefined || others.length > 0 || topic.topicName !== TOPIC) return null
+  if (topic === undefined || others.length > 0 || topic.topicName !== METADATA_TOPIC) return null
   const [partition, ...more] = topic.partitions
   return partition === undefined || more.length > 0 || partition.partitionIndex !== PARTITION ? null : partition
 }
 
 /** Like `onlyPartition`, for Fetch, which identifies the topic by id. */
-export function onlyById<T>(
+export function onlyFetchPartition<T>(
   topics: readonly { readonly topicId: string; readonly partitions: readonly T[] }[],
   indexOf: (partition: T) => number,
 ): T | null {
@@ -79,7 +79,7 @@ export function voteRequest(
     lastOffset: log.endOffset,
     preVote,
   })
-  const topics = [createVoteRequestTopicData({ topicName: TOPIC, partitions: [partition] })]
+  const topics = [createVoteRequestTopicData({ topicName: METADATA_TOPIC, partitions: [partition] })]
   return { api: 'Vote', body: createVoteRequest({ clusterId, voterId: voter.id, topics }) }
 }
 
@@ -93,7 +93,7 @@ export function beginQuorumEpochRequest(
     leaderId: replica.id,
     leaderEpoch: epoch,
   })
-  const topics = [createBeginQuorumEpochRequestTopicData({ topicName: TOPIC, partitions: [partition] })]
+  const topics = [createBeginQuorumEpochRequestTopicData({ topicName: METADATA_TOPIC, partitions: [partition] })]
   const leaderEndpoints = endpoints.map(({ name, host, port }) =>
     createBeginQuorumEpochRequestLeaderEndpoint({ name, host, port }),
   )
@@ -115,7 +115,7 @@ export function endQuorumEpochRequest(
       createEndQuorumEpochRequestReplicaInfo({ candidateId: id, candidateDirectoryId: directoryId }),
     ),
   })
-  const topics = [createEndQuorumEpochRequestTopicData({ topicName: TOPIC, partitions: [partition] })]
+  const topics = [createEndQuorumEpochRequestTopicData({ topicName: METADATA_TOPIC, partitions: [partition] })]
   return { api: 'EndQuorumEpoch', body: createEndQuorumEpochRequest({ clusterId, topics }) }
 }
 
@@ -131,9 +131,17 @@ export function fetchRequest(
     replicaDirectoryId: replica.directoryId,
     highWatermark: BigInt(highWatermark),
   })
-  const topics = [createFetchRequestFetchTopic({ topic: TOPIC, topicId: METADATA_TOPIC_ID, partitions: [partition] })]
+  const topics = [
+    createFetchRequestFetchTopic({ topic: METADATA_TOPIC, topicId: METADATA_TOPIC_ID, partitions: [partition] }),
+  ]
   const replicaState = createFetchRequestReplicaState({ replicaId: replica.id })
-  const body = createFetchRequest({ clusterId, replicaState, maxWaitMs: FETCH_WAIT_MS, maxBytes: MAX_BYTES, topics })
+  const body = createFetchRequest({
+    clusterId,
+    replicaState,
+    maxWaitMs: FETCH_MAX_WAIT_MS,
+    maxBytes: FETCH_MAX_BYTES,
+    topics,
+  })
   return { api: 'Fetch', body }
 }
 
@@ -149,8 +157,8 @@ export function fetchSnapshotRequest(
     position,
     replicaDirectoryId: replica.directoryId,
   })
-  const topics = [createFetchSnapshotRequestTopicSnapshot({ name: TOPIC, partitions: [partition] })]
-  const body = createFetchSnapshotRequest({ clusterId, replicaId: replica.id, maxBytes: MAX_BYTES, topics })
+  const topics = [createFetchSnapshotRequestTopicSnapshot({ name: METADATA_TOPIC, partitions: [partition] })]
+  const body = createFetchSnapshotRequest({ clusterId, replicaId: replica.id, maxBytes: FETCH_MAX_BYTES, topics })
   return { api: 'FetchSnapshot', body }
 }
 
@@ -161,6 +169,8 @@ export function probeRequest(clusterId: string, leaderEpoch: number, offset: num
     lastFetchedEpoch: epoch,
     fetchOffset: offset,
   })
-  const topics = [createFetchRequestFetchTopic({ topic: TOPIC, topicId: METADATA_TOPIC_ID, partitions: [partition] })]
-  return { api: 'Fetch', body: createFetchRequest({ clusterId, maxWaitMs: 0, maxBytes: PROBE_BYTES, topics }) }
+  const topics = [
+    createFetchRequestFetchTopic({ topic: METADATA_TOPIC, topicId: METADATA_TOPIC_ID, partitions: [partition] }),
+  ]
+  return { api: 'Fetch', body: createFetchRequest({ clusterId, maxWaitMs: 0, maxBytes: PROBE_MAX_BYTES, topics }) }
 }

@@ -35,7 +35,7 @@ export class Peers {
   }
 
   /** The earliest deadline of an in-flight request, or null. */
-  awaitedUntilMs(nowMs: number): number | null {
+  nextRequestDeadlineMs(nowMs: number): number | null {
     const awaited = [...this.#connections].filter(([, { requestId }]) => requestId !== null)
     const untilMs = Math.min(...awaited.map(([id]) => this.readyAtMs(id)).filter((atMs) => atMs > nowMs))
     return Number.isFinite(untilMs) ? untilMs : null
@@ -49,13 +49,13 @@ export class Peers {
   }
 
   /** The node that the request was sent to. null if the response is no longer needed. */
-  awaiting(requestId: number): number | null {
+  destinationOf(requestId: number): number | null {
     for (const [nodeId, connection] of this.#connections) if (connection.requestId === requestId) return nodeId
     return null
   }
 
   completed(requestId: number, succeeded: boolean, nowMs: number): void {
-    const nodeId = this.awaiting(requestId)
+    const nodeId = this.destinationOf(requestId)
     if (nodeId === null) return
     if (succeeded) this.#connections.delete(nodeId)
     else this.#connections.set(nodeId, { requestId: null, sinceMs: nowMs })

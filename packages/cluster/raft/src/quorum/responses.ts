@@ -33,7 +33,7 @@ import {
   type FetchSnapshotResponsePartitionSnapshot,
 } from '@ottla/protocol'
 import type { RaftApi, RaftResponse } from './interface.ts'
-import { TOPIC } from './messages.ts'
+import { METADATA_TOPIC } from './messages.ts'
 
 /** The leader that this node knows, with its address on the listener of the request. */
 export interface KnownLeader {
@@ -77,7 +77,7 @@ export function voteResponse(
 ): RaftResponse {
   const { leaderId, leaderEpoch } = leader
   const partition = createVoteResponsePartitionData({ errorCode, leaderId, leaderEpoch, voteGranted })
-  const topics = [createVoteResponseTopicData({ topicName: TOPIC, partitions: [partition] })]
+  const topics = [createVoteResponseTopicData({ topicName: METADATA_TOPIC, partitions: [partition] })]
   const nodeEndpoints = endpointsOf(leader, version >= 1).map((one) => createVoteResponseNodeEndpoint(one))
   return { api: 'Vote', body: createVoteResponse({ topics, nodeEndpoints }) }
 }
@@ -85,7 +85,7 @@ export function voteResponse(
 export function beginQuorumEpochResponse(leader: KnownLeader, version: number, errorCode: number): RaftResponse {
   const { leaderId, leaderEpoch } = leader
   const partition = createBeginQuorumEpochResponsePartitionData({ errorCode, leaderId, leaderEpoch })
-  const topics = [createBeginQuorumEpochResponseTopicData({ topicName: TOPIC, partitions: [partition] })]
+  const topics = [createBeginQuorumEpochResponseTopicData({ topicName: METADATA_TOPIC, partitions: [partition] })]
   const nodeEndpoints = endpointsOf(leader, version >= 1).map((one) => createBeginQuorumEpochResponseNodeEndpoint(one))
   return { api: 'BeginQuorumEpoch', body: createBeginQuorumEpochResponse({ topics, nodeEndpoints }) }
 }
@@ -93,7 +93,7 @@ export function beginQuorumEpochResponse(leader: KnownLeader, version: number, e
 export function endQuorumEpochResponse(leader: KnownLeader, version: number, errorCode: number): RaftResponse {
   const { leaderId, leaderEpoch } = leader
   const partition = createEndQuorumEpochResponsePartitionData({ errorCode, leaderId, leaderEpoch })
-  const topics = [createEndQuorumEpochResponseTopicData({ topicName: TOPIC, partitions: [partition] })]
+  const topics = [createEndQuorumEpochResponseTopicData({ topicName: METADATA_TOPIC, partitions: [partition] })]
   const nodeEndpoints = endpointsOf(leader, version >= 1).map((one) => createEndQuorumEpochResponseNodeEndpoint(one))
   return { api: 'EndQuorumEpoch', body: createEndQuorumEpochResponse({ topics, nodeEndpoints }) }
 }
@@ -109,7 +109,7 @@ export function fetchResponse(
     currentLeader: createFetchResponseLeaderIdAndEpoch({ leaderId, leaderEpoch }),
     ...data,
   })
-  const topic = { topic: TOPIC, topicId: METADATA_TOPIC_ID, partitions: [partition] }
+  const topic = { topic: METADATA_TOPIC, topicId: METADATA_TOPIC_ID, partitions: [partition] }
   const responses = [createFetchResponseFetchableTopicResponse(topic)]
   const nodeEndpoints = endpointsOf(leader, version >= 17).map((one) => createFetchResponseNodeEndpoint(one))
   return { api: 'Fetch', body: createFetchResponse({ responses, nodeEndpoints }) }
@@ -123,7 +123,7 @@ export function fetchSnapshotResponse(
   const { leaderId, leaderEpoch } = leader
   const currentLeader = createFetchSnapshotResponseLeaderIdAndEpoch({ leaderId, leaderEpoch })
   const partition = createFetchSnapshotResponsePartitionSnapshot({ currentLeader, ...data })
-  const topics = [createFetchSnapshotResponseTopicSnapshot({ name: TOPIC, partitions: [partition] })]
+  const topics = [createFetchSnapshotResponseTopicSnapshot({ name: METADATA_TOPIC, partitions: [partition] })]
   const nodeEndpoints = endpointsOf(leader, version >= 1).map((one) => createFetchSnapshotResponseNodeEndpoint(one))
   return { api: 'FetchSnapshot', body: createFetchSnapshotResponse({ topics, nodeEndpoints }) }
 }

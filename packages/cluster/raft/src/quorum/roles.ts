@@ -21,7 +21,7 @@ export interface Prospective {
   readonly ballot: Ballot
   readonly electionAtMs: number
   /** For an early election: the time at which the follower would normally have started it. Otherwise null. */
-  readonly normalAtMs: number | null
+  readonly regularElectionAtMs: number | null
 }
 
 /** The node has started a new epoch and asks for votes. */
@@ -36,7 +36,7 @@ export interface Follower {
   readonly leaderId: number
   leaderEndpoints: readonly ControllerEndpoint[]
   /** At this time a voter starts an election, unless a fetch has succeeded before. */
-  fetchAtMs: number
+  fetchDeadlineMs: number
   /** The next time to check whether this node must send UpdateRaftVoter. */
   updateVoterAtMs: number
   hasFetched: boolean
@@ -49,7 +49,7 @@ export interface Follower {
   /** True if the leader's port refused a connection. Then pre-votes are granted. */
   suspectsLeader: boolean
   /** The time of an early election, or null. */
-  earlyAtMs: number | null
+  earlyElectionAtMs: number | null
 }
 
 /**
@@ -62,7 +62,7 @@ export interface Resigned {
   /** Voters that have not acknowledged EndQuorumEpoch. */
   readonly unacked: Set<number>
   /** Voters that could not be reached, or are stopping, too. */
-  readonly absent: Set<number>
+  readonly unreachable: Set<number>
   readonly successors: readonly ReplicaKey[]
 }
 

@@ -22,7 +22,7 @@ import {
   voteRequest,
 } from './messages.ts'
 import type { Candidate, Follower, Prospective, Resigned, Unattached } from './roles.ts'
-import { becomeProspective, becomeResigned, becomeUnattached, endChange } from './transitions.ts'
+import { becomeProspective, becomeResigned, becomeUnattached, completeVoterChange } from './transitions.ts'
 import { needsUpdate, voterOf } from './voter-set.ts'
 
 export function pollRole(core: Core): number {
@@ -59,15 +59,15 @@ function pollElection(core: Core, role: Prospective | Candidate): number {
     return core.nowMs
   }
   const preVote = role.name === 'Prospective'
-  const open = role.ballot.isLost ? [] : role.ballot.open
-  const waits = open.map((id) => {
+  const pendingVoters = role.ballot.isLost ? [] : role.ballot.pendingVoters
+  const retryTimes = pendingVoters.map((id) => {
     const voter = voterOf(core.log.voters, id)
     const peer = core.voterPeer(id)
     if (voter === null || peer === null) return Infinity
     return core.trySend(peer, () => voteRequest(core.sender, voter, core.log, preVote))
   })
   // A stopping node starts no election, so it ignores the election timeout.
-  return Math.min(core.isStopping ? Infinity : role.electionAtMs, ...waits)
+  return Math.min(core.isStopping ? Infinity : role.electionAtMs, ...retryTimes)
 }
 
 function pollFollower(core: Core, role: Follower): number {
@@ -75,15 +75,16 @@ function pollFollower(core: Core, role: Follower): number {
   // While this node's own disk is slow, a missing fetch does not mean that the leader is dead.
   const isStoring = role.isInstalling || core.log.flushedOffset < core.log.endOffset
   if (core.isVoter && !isStoring) {
-    const isEarly = role.earlyAtMs !== null && role.earlyAtMs <= core.nowMs
-    if (isEarly || role.fetchAtMs <= core.nowMs) {
-      becomeProspective(core, isEarly && role.fetchAtMs > core.nowMs ? role.fetchAtMs : null)
+    const isEarly = role.earlyElectionAtMs !== null && role.earlyElectionAtMs <= core.nowMs
+    if (isEarly || role.fetchDeadlineMs <= core.nowMs) {
+      becomeProspective(core, isEarly && role.fetchDeadlineMs > core.nowMs ? role.fetchDeadlineMs : null)
       return core.nowMs
     }
   }
-  const timeoutsMs = core.isVoter && !isStoring ? Math.min(role.fetchAtMs, role.earlyAtMs ?? Infinity) : Infinity
+  const deadlineMs =
+    core.isVoter && !isStoring ? Math.min(role.fetchDeadlineMs, role.earlyElectionAtMs ?? Infinity) : Infinity
   const leader = core.peerAt(role.leaderId, role.leaderEndpoints)
-  if (leader === null) return Math.min(timeoutsMs, fetchFromBootstrapServer(core))
+  if (leader === null) return Math.min(deadlineMs, fetchFromBootstrapServer(core))
   if (role.updateVoterAtMs <= core.nowMs) {
     const request = voterRequest(core, role)
     if (request === null || core.peers.readyAtMs(leader.id) <= core.nowMs) {
@@ -91,11 +92,11 @@ function pollFollower(core: Core, role: Follower): number {
     }
     if (request !== null)
       return Math.min(
-        timeoutsMs,
+        deadlineMs,
         core.trySend(leader, () => request),
       )
   }
-  return Math.min(timeoutsMs, role.updateVoterAtMs, fetchFromLeader(core, role, leader, isStoring))
+  return Math.min(deadlineMs, role.updateVoterAtMs, fetchFromLeader(core, role, leader, isStoring))
 }
 
 /** The request that brings this node's entry in the voter set up to date. null if nothing has changed. */
@@ -137,7 +138,7 @@ function fetchFromLeader(core: Core, role: Follower, leader: Peer, isStoring: bo
     return fetchFromBootstrapServer(core)
   }
   if (peers.isBackingOff(leader.id, nowMs)) return fetchFromBootstrapServer(core)
-  const untilMs = peers.awaitedUntilMs(nowMs)
+  const untilMs = peers.nextRequestDeadlineMs(nowMs)
   if (untilMs !== null) return untilMs
   const { snapshot } = role
   return core.trySend(leader, () =>
@@ -150,7 +151,7 @@ function fetchFromLeader(core: Core, role: Follower, leader: Peer, isStoring: bo
 /** Discovers the leader by fetching from a random bootstrap server. */
 function fetchFromBootstrapServer(core: Core): number {
   const { options, peers, nowMs } = core
-  const untilMs = peers.awaitedUntilMs(nowMs)
+  const untilMs = peers.nextRequestDeadlineMs(nowMs)
   if (untilMs !== null) return untilMs
   const isOwn = (host: string, port: number): boolean =>
     options.endpoints.some((own) => own.host === host && own.port === port)
@@ -159,8 +160,8 @@ function fetchFromBootstrapServer(core: Core): number {
     .filter(({ host, port }) => !isOwn(host, port))
   if (servers.length === 0) return Infinity
   const first = options.random.below(servers.length)
-  const inTurn = [...servers.slice(first), ...servers.slice(0, first)]
-  const ready = inTurn.find(({ id }) => peers.readyAtMs(id) <= nowMs)
+  const rotated = [...servers.slice(first), ...servers.slice(0, first)]
+  const ready = rotated.find(({ id }) => peers.readyAtMs(id) <= nowMs)
   if (ready === undefined) return Math.min(...servers.map(({ id }) => peers.readyAtMs(id)))
   return core.trySend(ready, () => fetchRequest(core.sender, core.log, core.committed))
 }
@@ -179,7 +180,7 @@ function pollLeader(core: Core, leader: Leadership): number {
     return nowMs
   }
   if (leader.change !== null && leader.change.expiresAtMs <= nowMs) {
-    endChange(core, leader, ErrorCode.REQUEST_TIMED_OUT, null)
+    completeVoterChange(core, leader, ErrorCode.REQUEST_TIMED_OUT, null)
   }
   leader.expireObservers(nowMs)
   maybeSendBeginQuorumEpoch(core, leader)
@@ -205,12 +206,12 @@ function maybeSendBeginQuorumEpoch(core: Core, leader: Leadership): void {
 }
 
 function pollResigned(core: Core, role: Resigned): number {
-  const waits = [...role.unacked].map((id) => {
+  const retryTimes = [...role.unacked].map((id) => {
     const peer = core.voterPeer(id)
     return peer === null ? Infinity : core.trySend(peer, () => endQuorumEpochRequest(core.sender, role.successors))
   })
-  if (core.isStopping) return Math.min(Infinity, ...waits)
-  if (role.electionAtMs > core.nowMs) return Math.min(role.electionAtMs, ...waits)
+  if (core.isStopping) return Math.min(Infinity, ...retryTimes)
+  if (role.electionAtMs > core.nowMs) return Math.min(role.electionAtMs, ...retryTimes)
   becomeUnattached(core, core.epoch + 1)
   return core.nowMs
 }

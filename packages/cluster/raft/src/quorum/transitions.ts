@@ -21,12 +21,12 @@ export function checkQuorumTimeoutMs({ timeouts }: QuorumOptions): number {
 export function startRole(core: Core, leaderId: number): void {
   const { voted, options } = core
   if (leaderId === options.nodeId) {
-    core.role = resigned(core, [])
+    core.role = resignedRole(core, [])
   } else if (core.isVoter && leaderId < 0 && voted !== null && isSameVoter(voted, core.self)) {
-    core.role = candidate(core)
+    core.role = candidateRole(core)
   } else {
     const endpoints = voterOf(core.log.voters, leaderId)?.endpoints ?? []
-    if (leaderId >= 0 && endpoints.length > 0) core.role = follower(core, leaderId, endpoints)
+    if (leaderId >= 0 && endpoints.length > 0) core.role = followerRole(core, leaderId, endpoints)
     else core.role = { name: 'Unattached', leaderId, electionAtMs: core.nowMs + core.randomElectionTimeoutMs() }
   }
   // No other node could become leader.
@@ -38,7 +38,7 @@ export function becomeUnattached(core: Core, epoch: number, leaderId = -1): void
   assert(epoch > core.epoch || core.role.name === 'Prospective', 'a node gives up its role only for a later epoch')
   const electionAtMs = unattachedUntilMs(core)
   if (epoch > core.epoch) core.voted = null
-  change(core, epoch, { name: 'Unattached', leaderId, electionAtMs })
+  transitionTo(core, epoch, { name: 'Unattached', leaderId, electionAtMs })
 }
 
 /** Preserves a running election timeout. Otherwise a node that keeps raising the epoch could prevent every election. */
@@ -61,49 +61,59 @@ export function becomeFollower(
   assert(epoch > core.epoch || core.role.name !== 'Leader', 'an epoch has one leader')
   assert(leaderId !== core.options.nodeId, 'a node does not follow itself')
   if (epoch > core.epoch) core.voted = null
-  const normalAtMs = core.role.name === 'Prospective' ? core.role.normalAtMs : null
-  const next = follower(core, leaderId, endpoints)
+  const regularElectionAtMs = core.role.name === 'Prospective' ? core.role.regularElectionAtMs : null
+  const next = followerRole(core, leaderId, endpoints)
   // A failed early election does not delay the normal one.
-  if (normalAtMs !== null && epoch === core.epoch) next.fetchAtMs = normalAtMs
-  change(core, epoch, next)
+  if (regularElectionAtMs !== null && epoch === core.epoch) next.fetchDeadlineMs = regularElectionAtMs
+  transitionTo(core, epoch, next)
 }
 
-function follower(core: Core, leaderId: number, leaderEndpoints: readonly ControllerEndpoint[]): Follower {
+function followerRole(core: Core, leaderId: number, leaderEndpoints: readonly ControllerEndpoint[]): Follower {
   const { fetchTimeoutMs } = core.options.timeouts
   return {
     name: 'Follower',
     leaderId,
     leaderEndpoints,
-    fetchAtMs: core.nowMs + core.randomFetchTimeoutMs(),
+    fetchDeadlineMs: core.nowMs + core.randomFetchTimeoutMs(),
     updateVoterAtMs: core.nowMs + fetchTimeoutMs,
     hasFetched: false,
     hasUpdatedLeader: false,
     snapshot: null,
     isInstalling: false,
     suspectsLeader: false,
-    earlyAtMs: null,
+    earlyElectionAtMs: null,
   }
 }
 
-/** `normalAtMs` is only set for an early election: the time at which the follower would normally have started it. */
-export function becomeProspective(core: Core, normalAtMs: number | null): void {
+/**
+ * `regularElectionAtMs` is only set for an early election: the time at which the follower would normally have started
+ * it.
+ */
+export function becomeProspective(core: Core, regularElectionAtMs: number | null): void {
   assert(core.isVoter, 'only a voter stands for election')
   const { leaderId, leaderEndpoints } = core
   const electionAtMs = core.nowMs + core.randomElectionTimeoutMs()
   const ballot = newBallot(core)
-  change(core, core.epoch, { name: 'Prospective', leaderId, leaderEndpoints, ballot, electionAtMs, normalAtMs })
+  transitionTo(core, core.epoch, {
+    name: 'Prospective',
+    leaderId,
+    leaderEndpoints,
+    ballot,
+    electionAtMs,
+    regularElectionAtMs,
+  })
   if (ballot.isWon) becomeCandidate(core)
 }
 
 export function becomeCandidate(core: Core): void {
   assert(core.role.name === 'Prospective', 'a candidate knows that it could win')
   core.voted = core.self
-  const next = candidate(core)
-  change(core, core.epoch + 1, next)
+  const next = candidateRole(core)
+  transitionTo(core, core.epoch + 1, next)
   if (next.ballot.isWon) becomeLeader(core)
 }
 
-function candidate(core: Core): Extract<Role, { name: 'Candidate' }> {
+function candidateRole(core: Core): Extract<Role, { name: 'Candidate' }> {
   return { name: 'Candidate', ballot: newBallot(core), electionAtMs: core.nowMs + core.randomElectionTimeoutMs() }
 }
 
@@ -122,7 +132,7 @@ export function becomeLeader(core: Core): void {
   const leadership = new Leadership(core.self, log.endOffset, voters, reported, core.nowMs)
   leadership.checkQuorumAtMs = core.nowMs + checkQuorumTimeoutMs(options)
   core.voted = null
-  change(core, core.epoch, leadership)
+  transitionTo(core, core.epoch, leadership)
   const granting = role.ballot.granting
   const records: ControlRecord[] = [
     { type: 'leaderChange', leaderId: options.nodeId, voters: voters.map(({ id }) => id), grantingVoters: granting },
@@ -140,16 +150,16 @@ export function becomeLeader(core: Core): void {
 export function becomeResigned(core: Core, reason: string): void {
   assert(core.role.name === 'Leader', 'only a leader resigns')
   core.logMessage('info', `resigned from epoch ${core.epoch}: ${reason}`)
-  change(core, core.epoch, resigned(core, core.role.successors()))
+  transitionTo(core, core.epoch, resignedRole(core, core.role.successors()))
 }
 
-function resigned(core: Core, successors: readonly ReplicaKey[]): Extract<Role, { name: 'Resigned' }> {
+function resignedRole(core: Core, successors: readonly ReplicaKey[]): Extract<Role, { name: 'Resigned' }> {
   const others = core.log.voters.map(({ id }) => id).filter((id) => id !== core.options.nodeId)
   const electionAtMs = core.nowMs + core.randomElectionTimeoutMs()
-  return { name: 'Resigned', electionAtMs, unacked: new Set(others), absent: new Set(), successors }
+  return { name: 'Resigned', electionAtMs, unacked: new Set(others), unreachable: new Set(), successors }
 }
 
-function change(core: Core, epoch: number, next: Role): void {
+function transitionTo(core: Core, epoch: number, next: Role): void {
   const before = core.role
   core.epoch = epoch
   core.role = next
@@ -160,11 +170,11 @@ function change(core: Core, epoch: number, next: Role): void {
     const errorCode = ErrorCode.NOT_LEADER_OR_FOLLOWER
     core.respond(id, fetchResponse(core.knownLeader(listenerName), version, { errorCode }))
   }
-  endChange(core, before, ErrorCode.NOT_LEADER_OR_FOLLOWER, null)
+  completeVoterChange(core, before, ErrorCode.NOT_LEADER_OR_FOLLOWER, null)
 }
 
 /** Responds to the client that awaits the voter change, so that the next change can begin. */
-export function endChange(core: Core, leader: Leadership, errorCode: number, message: string | null): void {
+export function completeVoterChange(core: Core, leader: Leadership, errorCode: number, message: string | null): void {
   const pending = leader.change
   leader.change = null
   if (pending === null || pending.requestId === null) return
@@ -172,7 +182,7 @@ export function endChange(core: Core, leader: Leadership, errorCode: number, mes
 }
 
 /** True if the request is addressed to this node's id, and to its directory or an unspecified one. */
-export function isVoterKeyMine(core: Core, voterId: number, directoryId: string): boolean {
+export function matchesLocalVoterKey(core: Core, voterId: number, directoryId: string): boolean {
   // Older versions do not contain the voter.
   if (voterId < 0) return true
   return voterId === core.options.nodeId && (directoryId === ZERO_UUID || directoryId === core.options.directoryId)

@@ -36,11 +36,11 @@ export function withoutVoter(voters: VoterSet, { id, directoryId }: ReplicaKey):
 /** True if the voter is in the set, but its endpoints, versions or directory have changed. */
 export function needsUpdate(voters: VoterSet, voter: Voter): boolean {
   const written = voterOf(voters, voter.id)
-  return written !== null && isSameVoter(written, voter) && textOf(written) !== textOf(voter)
+  return written !== null && isSameVoter(written, voter) && canonicalForm(written) !== canonicalForm(voter)
 }
 
 export function isSameSet(a: VoterSet, b: VoterSet): boolean {
-  return a.map(textOf).join('\n') === b.map(textOf).join('\n')
+  return a.map(canonicalForm).join('\n') === b.map(canonicalForm).join('\n')
 }
 
 export function supportsVersion({ kraftVersions }: Voter, version: number): boolean {
@@ -74,7 +74,7 @@ export function voterSetOf({ voters }: VotersRecord): VoterSet {
     .sort((a, b) => a.id - b.id)
 }
 
-function textOf({ id, directoryId, endpoints, kraftVersions }: Voter): string {
+function canonicalForm({ id, directoryId, endpoints, kraftVersions }: Voter): string {
   const addresses = endpoints.map(({ name, host, port }) => `${name} ${host} ${port}`).sort()
   return `${id} ${directoryId} ${kraftVersions.min}-${kraftVersions.max} ${addresses.join(' ')}`
 }

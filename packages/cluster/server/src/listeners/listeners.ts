@@ -277,7 +277,7 @@ function limitsOf(config: BrokerConfig): ConnectionLimits {
   return {
     ...DEFAULT_CONNECTION_LIMITS,
     maxRequestBytes: config.number('socket.request.max.bytes'),
-    idleMs: config.number('connections.max.idle.ms'),
+    idleTimeoutMs: config.number('connections.max.idle.ms'),
     ...(queued > 0 ? { maxFrameBytesTotal: queued } : {}),
   }
 }

@@ -19,9 +19,9 @@ import {
   batchMagic,
   batchSizeInBytes,
   ErrorCode,
-  isHeaderWhole,
+  isHeaderComplete,
   lastOffsetOf,
-  smallestBatch,
+  minBatchSize,
 } from '@ottla/protocol'
 import type { TieringContext } from '../context.ts'
 import type { RemoteSegment } from '../metadata/remote-segments.ts'
@@ -129,8 +129,8 @@ export class SegmentReader {
   *#batchesAt(position: number, length: number): Steps<Buffer> {
     const { size, startOffset } = this.#segment
     let bytes = yield* this.#bytes(position, length)
-    const first = isHeaderWhole(bytes, 0) ? batchSizeInBytes(bytes, 0) : 0
-    if (first === 0 || first < smallestBatch(batchMagic(bytes, 0)) || first > size - position)
+    const first = isHeaderComplete(bytes, 0) ? batchSizeInBytes(bytes, 0) : 0
+    if (first === 0 || first < minBatchSize(batchMagic(bytes, 0)) || first > size - position)
       throw this.#damaged(position, 'length')
     if (first > this.#context.settings.cacheBytes / 2) {
       throw new BadObjectError(
@@ -150,7 +150,7 @@ export class SegmentReader {
   *#checkGap(position: number, end: number, isLater: boolean, nextOffset: number): Steps<void> {
     const segment = this.#segment
     const header = end < segment.size ? yield* this.#bytes(end, BATCH_HEADER_SIZE) : null
-    const following = header !== null && isHeaderWhole(header, 0) ? batchBaseOffset(header, 0) : segment.nextOffset
+    const following = header !== null && isHeaderComplete(header, 0) ? batchBaseOffset(header, 0) : segment.nextOffset
     if (!isLater || nextOffset > following) throw this.#damaged(position, 'offset')
   }
 

@@ -1,4 +1,4 @@
-import { FIELDS, type Fields, NAMES, resolveFields } from './fields.ts'
+import { FIELD_GETTERS, FIELD_VALUE_NAMES, type Fields, resolveFields } from './fields.ts'
 import { parseOffset, TimeZone } from './time-zone.ts'
 
 /**
@@ -30,7 +30,7 @@ export class DatePattern {
   /** Throws RangeError if the pattern uses unsupported syntax. */
   constructor(pattern: string, dialect: Dialect) {
     const isLegacy = dialect === 'SimpleDateFormat'
-    const letters = [...Object.keys(FIELDS), ...Array.from(isLegacy ? 'LSXxZz' : 'LSXxZ')]
+    const letters = [...Object.keys(FIELD_GETTERS), ...Array.from(isLegacy ? 'LSXxZz' : 'LSXxZ')]
     const reserved = isLegacy ? ["'"] : ["'", '[', ']']
     this.#tokens = Array.from(pattern.matchAll(/''|'((?:[^']|'')*)'|([a-zA-Z])\2*|./gs), ([text, quoted, letter]) => {
       if (letter === undefined ? reserved.includes(text) : !letters.includes(letter))
@@ -75,8 +75,8 @@ function matchAt(text: string, position: number, syntax: Token['syntax']): strin
   return syntax.exec(text)?.[0]
 }
 
-const digits = (min: number, max: number): RegExp => new RegExp(`\\d{${min},${max}}`, 'y')
-const padded = (value: number, width: number): string =>
+const digitsPattern = (min: number, max: number): RegExp => new RegExp(`\\d{${min},${max}}`, 'y')
+const zeroPad = (value: number, width: number): string =>
   (value < 0 ? '-' : '') + String(Math.abs(value)).padStart(width, '0')
 
 function letterToken(letter: string, width: number, isLegacy: boolean): Token {
@@ -86,27 +86,27 @@ function letterToken(letter: string, width: number, isLegacy: boolean): Token {
   if (letter === 'Z') return width === 5 && !isLegacy ? offsetToken('X', 3) : offsetToken('x', 2)
   if ('Xxz'.includes(letter)) return offsetToken(letter, width)
   if (letter === 'S') return fractionToken(width, isLegacy)
-  const isName = letter === 'M' ? width > 2 : letter in NAMES
+  const isName = letter === 'M' ? width > 2 : letter in FIELD_VALUE_NAMES
   return isName ? nameToken(letter, width) : numberToken(letter, width, isLegacy)
 }
 
 const MAX_DIGITS: Fields = { y: 4, Y: 4, D: 3 }
 
-function numberToken(field: string, width: number, isLegacy: boolean, valueOf = FIELDS[field]!): Token {
+function numberToken(field: string, width: number, isLegacy: boolean, valueOf = FIELD_GETTERS[field]!): Token {
   const isShortYear = width === 2 && 'yY'.includes(field)
-  const syntax = digits(isLegacy ? 1 : width, isShortYear ? 2 : Math.max(width, MAX_DIGITS[field] ?? 2))
-  if (!isShortYear) return { field, syntax, format: (local) => padded(valueOf(local), width), parse: Number }
+  const syntax = digitsPattern(isLegacy ? 1 : width, isShortYear ? 2 : Math.max(width, MAX_DIGITS[field] ?? 2))
+  if (!isShortYear) return { field, syntax, format: (local) => zeroPad(valueOf(local), width), parse: Number }
   const parse = (text: string): number => Number(text) + (isLegacy && Number(text) >= 50 ? 1900 : 2000)
-  return { field, syntax, format: (local) => padded(valueOf(local) % 100, width), parse }
+  return { field, syntax, format: (local) => zeroPad(valueOf(local) % 100, width), parse }
 }
 
 function nameToken(field: string, width: number): Token {
-  const names = NAMES[field]!
+  const names = FIELD_VALUE_NAMES[field]!
   const spellings = names.filter((name) => name !== '').flatMap((name) => [name, name.slice(0, 3)])
   return {
     field,
     syntax: new RegExp(spellings.join('|'), 'iy'),
-    format: (local) => names[FIELDS[field]!(local)]!.slice(0, width < 4 ? 3 : undefined),
+    format: (local) => names[FIELD_GETTERS[field]!(local)]!.slice(0, width < 4 ? 3 : undefined),
     parse: (text) => {
       const matches = (name: string): boolean => name.toLowerCase() === text.toLowerCase()
       const value = names.findIndex((name) => matches(name) || matches(name.slice(0, 3)))
@@ -118,8 +118,8 @@ function nameToken(field: string, width: number): Token {
 function fractionToken(width: number, isLegacy: boolean): Token {
   return {
     field: 'S',
-    syntax: digits(isLegacy ? 1 : width, width),
-    format: (local, nanos) => padded(local.getUTCMilliseconds() * 1e6 + nanos, 9).slice(0, width),
+    syntax: digitsPattern(isLegacy ? 1 : width, width),
+    format: (local, nanos) => zeroPad(local.getUTCMilliseconds() * 1e6 + nanos, 9).slice(0, width),
     parse: (text) => Number(text.padStart(width, '0').padEnd(9, '0').slice(0, 9)),
   }
 }
@@ -131,9 +131,9 @@ function offsetToken(letter: string, width: number): Token {
     format: (_local, _nanos, offsetMs) => {
       if (offsetMs === 0 && letter !== 'x') return letter === 'X' ? 'Z' : 'UTC'
       const minutes = Math.floor(Math.abs(offsetMs) / 60_000)
-      const hours = (offsetMs < 0 ? '-' : '+') + padded(Math.floor(minutes / 60), 2)
+      const hours = (offsetMs < 0 ? '-' : '+') + zeroPad(Math.floor(minutes / 60), 2)
       if (width === 1 && minutes % 60 === 0) return hours
-      return hours + (width === 3 || width === 5 ? ':' : '') + padded(minutes % 60, 2)
+      return hours + (width === 3 || width === 5 ? ':' : '') + zeroPad(minutes % 60, 2)
     },
     parse: parseOffset,
   }

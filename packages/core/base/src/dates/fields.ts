@@ -4,7 +4,7 @@ import { DAY_MS } from './time-zone.ts'
 /** Field values by pattern letter. */
 export type Fields = Partial<Record<string, number>>
 
-export const FIELDS: Readonly<Record<string, (date: Date) => number>> = {
+export const FIELD_GETTERS: Readonly<Record<string, (date: Date) => number>> = {
   G: (date) => Number(date.getUTCFullYear() > 0),
   // The year of the era: the ISO year 0 is 1 BC.
   y: (date) => Math.max(date.getUTCFullYear(), 1 - date.getUTCFullYear()),
@@ -26,7 +26,7 @@ export const FIELDS: Readonly<Record<string, (date: Date) => number>> = {
 }
 
 /** Indexed by the value of the field. */
-export const NAMES: Readonly<Record<string, readonly string[]>> = {
+export const FIELD_VALUE_NAMES: Readonly<Record<string, readonly string[]>> = {
   G: ['BC', 'AD'],
   M: ['', ...'January February March April May June July August September October November December'.split(' ')],
   E: 'Sunday Monday Tuesday Wednesday Thursday Friday Saturday'.split(' '),
@@ -34,13 +34,15 @@ export const NAMES: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** These must read back unchanged, which rejects February 30 and minute 60. */
-const VERIFIED = Array.from('YMwDdHkKms')
+const ROUND_TRIP_FIELDS = Array.from('YMwDdHkKms')
 
 /** The local time in milliseconds, or null if the fields are invalid. Missing fields are those of 1970-01-01 00:00. */
 export function resolveFields(fields: Fields): number | null {
   const { a = 0, h = 0, K = h % 12, k = K + 12 * a, H = k % 24, m = 0, s = 0 } = fields
   const date = new Date(resolveDay(fields) + ((H * 60 + m) * 60 + s) * 1000)
-  const isValid = VERIFIED.every((letter) => fields[letter] === undefined || fields[letter] === FIELDS[letter]!(date))
+  const isValid = ROUND_TRIP_FIELDS.every(
+    (letter) => fields[letter] === undefined || fields[letter] === FIELD_GETTERS[letter]!(date),
+  )
   return isValid && h <= 12 && !Number.isNaN(date.getTime()) ? date.getTime() : null
 }
 

@@ -2,13 +2,13 @@ import { LruCache } from '../lru-cache.ts'
 
 export const DAY_MS = 86_400_000
 
-const OFFSET = /^(?:GMT|UTC?)?([+-])([01]?\d|2[0-3])(?::?([0-5]\d))?(?::?([0-5]\d))?$/
+const OFFSET_PATTERN = /^(?:GMT|UTC?)?([+-])([01]?\d|2[0-3])(?::?([0-5]\d))?(?::?([0-5]\d))?$/
 const zones = new LruCache<string, TimeZone>({ maxSize: 1000 })
 
 /** Parses `Z`, `UTC`, `+02:00` or `GMT+9` as milliseconds ahead of UTC. Returns null for anything else. */
 export function parseOffset(text: string): number | null {
   if (/^(?:Z|GMT|UTC?)$/.test(text)) return 0
-  const [, sign, hours, minutes = 0, seconds = 0] = OFFSET.exec(text) ?? []
+  const [, sign, hours, minutes = 0, seconds = 0] = OFFSET_PATTERN.exec(text) ?? []
   if (sign === undefined) return null
   return (sign === '-' ? -1000 : 1000) * (Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds))
 }

@@ -7,7 +7,7 @@ describe('direct file calls', () => {
   const direct = new DirectCalls(() => now)
   /** Offers `count` calls that take `ms` each. Returns how many of them ran directly. */
   const offer = (count: number, ms: number): number =>
-    Array.from({ length: count }).filter(() => direct.takesNext() && direct.run(() => (now += ms)) > 0).length
+    Array.from({ length: count }).filter(() => direct.shouldRunSync() && direct.run(() => (now += ms)) > 0).length
 
   it('happen only during startup', async () => {
     expect(offer(10, 0.1)).toBe(0)

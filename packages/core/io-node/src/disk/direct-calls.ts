@@ -6,7 +6,7 @@
  */
 export class DirectCalls {
   readonly #monotonic: () => number
-  #starts = 0
+  #activeStartups = 0
   /** The number of calls that still go to the pool because a direct call was slow. */
   #pooledCallsLeft = 0
   /** The ms that direct calls have taken in this turn of the event loop. */
@@ -17,41 +17,41 @@ export class DirectCalls {
   }
 
   async during<T>(start: () => Promise<T>): Promise<T> {
-    this.#starts++
+    this.#activeStartups++
     try {
       return await start()
     } finally {
-      this.#starts--
+      this.#activeStartups--
     }
   }
 
   /** True if the next call should run synchronously through `run`. */
-  takesNext(): boolean {
-    if (this.#starts === 0 || this.#usedMs >= TIME_SLICE_MS) return false
+  shouldRunSync(): boolean {
+    if (this.#activeStartups === 0 || this.#usedMs >= TIME_SLICE_MS) return false
     if (this.#pooledCallsLeft === 0) return true
     this.#pooledCallsLeft--
     return false
   }
 
   run<T>(call: () => T): T {
-    if (this.#usedMs === 0) setImmediate(this.#onTurn)
-    const began = this.#monotonic()
+    if (this.#usedMs === 0) setImmediate(this.#resetTimeSlice)
+    const startMs = this.#monotonic()
     try {
       return call()
     } finally {
-      const ms = this.#monotonic() - began
-      this.#usedMs += Math.max(ms, MIN_CHARGE_MS)
-      if (ms > SLOW_MS) this.#pooledCallsLeft = POOLED_CALLS_AFTER_SLOW
+      const elapsedMs = this.#monotonic() - startMs
+      this.#usedMs += Math.max(elapsedMs, MIN_CHARGE_MS)
+      if (elapsedMs > SLOW_CALL_THRESHOLD_MS) this.#pooledCallsLeft = POOLED_CALLS_AFTER_SLOW
     }
   }
 
-  readonly #onTurn = (): void => {
+  readonly #resetTimeSlice = (): void => {
     this.#usedMs = 0
   }
 }
 
 /** A call that takes longer has probably waited for the disk. */
-const SLOW_MS = 0.3
+const SLOW_CALL_THRESHOLD_MS = 0.3
 const POOLED_CALLS_AFTER_SLOW = 30
 /** The event loop must stay responsive, because the node may already be in the quorum. */
 const TIME_SLICE_MS = 5

@@ -29,7 +29,7 @@ export class NodeDisk implements Disk {
 
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
     const flags = OPEN_FLAGS[mode]
-    const fd = await (this.#direct.takesNext()
+    const fd = await (this.#direct.shouldRunSync()
       ? callDirectly(this.#direct, 'open', path, () => fs.openSync(path, flags))
       : call<number>('open', path, (done) => fs.open(path, flags, done)))
     try {
@@ -44,7 +44,7 @@ export class NodeDisk implements Disk {
   }
 
   async list(path: string): Promise<DiskEntry[]> {
-    const entries = await (this.#direct.takesNext()
+    const entries = await (this.#direct.shouldRunSync()
       ? callDirectly(this.#direct, 'list', path, () => fs.readdirSync(path, { withFileTypes: true }))
       : call<fs.Dirent[]>('list', path, (done) => fs.readdir(path, { withFileTypes: true }, done)))
     return entries
@@ -53,8 +53,8 @@ export class NodeDisk implements Disk {
   }
 
   async stat(path: string): Promise<DiskStat | null> {
-    const stats = await unlessMissing(
-      this.#direct.takesNext()
+    const stats = await nullIfMissing(
+      this.#direct.shouldRunSync()
         ? callDirectly(this.#direct, 'stat', path, () => fs.lstatSync(path))
         : call<fs.Stats>('stat', path, (done) => fs.lstat(path, done)),
     )
@@ -79,7 +79,7 @@ export class NodeDisk implements Disk {
   }
 
   async remove(path: string): Promise<void> {
-    await unlessMissing(call('remove', path, (done) => fs.unlink(path, done)))
+    await nullIfMissing(call('remove', path, (done) => fs.unlink(path, done)))
   }
 
   async removeDir(path: string): Promise<void> {
@@ -111,15 +111,15 @@ export class NodeDisk implements Disk {
   async lock(path: string): Promise<DiskLock> {
     const locking = await loadFileLocking()
     const fd = await call<number>('lock', path, (done) => fs.open(path, OPEN_FLAGS.create, done))
-    let taken = false
+    let acquired = false
     try {
-      taken = locking.tryLock(fd)
+      acquired = locking.tryLock(fd)
     } catch (error) {
       throw diskError('lock', path, error)
     } finally {
-      if (!taken) await closeFd(path, fd)
+      if (!acquired) await closeFd(path, fd)
     }
-    if (!taken) throw new DiskError('lock', path, 'ELOCKED')
+    if (!acquired) throw new DiskError('lock', path, 'ELOCKED')
     let held = true
     return {
       release: async () => {
@@ -164,9 +164,9 @@ class NodeFile implements DiskFile {
   /** null until the first write or flush. */
   #earlyFlush: EarlyFlush | null = null
   /** `close` waits for these calls. Otherwise they could hit another file that reuses the descriptor. */
-  #running = 0
+  #activeCalls = 0
   #closed: Promise<void> | null = null
-  #whenQuiet: (() => void) | null = null
+  #onIdle: (() => void) | null = null
 
   constructor(path: string, fd: number, size: number, direct: DirectCalls) {
     this.path = path
@@ -177,19 +177,19 @@ class NodeFile implements DiskFile {
 
   async write(chunks: readonly Uint8Array[], position: number): Promise<void> {
     let rest = chunks.filter((chunk) => chunk.length > 0)
-    let at = position
+    let writePosition = position
     while (rest.length > 0) {
       const written = await this.#call<number>('write', (done) =>
         rest.length === 1
-          ? fs.write(this.#fd, rest[0]!, 0, rest[0]!.length, at, done)
-          : fs.writev(this.#fd, rest, at, done),
+          ? fs.write(this.#fd, rest[0]!, 0, rest[0]!.length, writePosition, done)
+          : fs.writev(this.#fd, rest, writePosition, done),
       )
       // A call may write fewer bytes than requested without an error, for example on a full disk or after a signal.
       if (written === 0) throw new DiskError('write', this.path, 'EIO')
-      at += written
-      rest = afterBytes(rest, written)
+      writePosition += written
+      rest = skipBytes(rest, written)
     }
-    if (this.#closed === null) this.#flusher().wrote(at - position)
+    if (this.#closed === null) this.#flusher().recordWrite(writePosition - position)
   }
 
   async read(target: Uint8Array, position: number): Promise<number> {
@@ -211,7 +211,7 @@ class NodeFile implements DiskFile {
   }
 
   close(): Promise<void> {
-    this.#closed ??= this.#closeWhenQuiet()
+    this.#closed ??= this.#closeWhenIdle()
     return this.#closed
   }
 
@@ -222,39 +222,39 @@ class NodeFile implements DiskFile {
 
   #readOnce(target: Uint8Array, from: number, position: number): Promise<number> {
     const length = target.length - from
-    if (this.#closed === null && length <= MAX_DIRECT_READ_BYTES && this.#direct.takesNext()) {
+    if (this.#closed === null && length <= MAX_DIRECT_READ_BYTES && this.#direct.shouldRunSync()) {
       return callDirectly(this.#direct, 'read', this.path, () => fs.readSync(this.#fd, target, from, length, position))
     }
     return this.#call<number>('read', (done) => fs.read(this.#fd, target, from, length, position, done))
   }
 
-  async #closeWhenQuiet(): Promise<void> {
-    if (this.#running > 0) {
+  async #closeWhenIdle(): Promise<void> {
+    if (this.#activeCalls > 0) {
       await new Promise<void>((resolve) => {
-        this.#whenQuiet = resolve
+        this.#onIdle = resolve
       })
     }
-    await (this.#direct.takesNext()
+    await (this.#direct.shouldRunSync()
       ? callDirectly(this.#direct, 'close', this.path, () => fs.closeSync(this.#fd))
       : closeFd(this.path, this.#fd))
     await this.#earlyFlush?.settle()
   }
 
-  async #call<T>(operation: string, start: (done: Done<T>) => void): Promise<T> {
+  async #call<T>(operation: string, start: (done: FsCallback<T>) => void): Promise<T> {
     if (this.#closed !== null) throw new DiskError(operation, this.path, 'EBADF')
-    this.#running++
+    this.#activeCalls++
     try {
       return await call(operation, this.path, start)
     } finally {
-      this.#running--
-      if (this.#running === 0) this.#whenQuiet?.()
+      this.#activeCalls--
+      if (this.#activeCalls === 0) this.#onIdle?.()
     }
   }
 }
 
-type Done<T> = (error: NodeJS.ErrnoException | null, value?: T) => void
+type FsCallback<T> = (error: NodeJS.ErrnoException | null, value?: T) => void
 
-function call<T = void>(operation: string, path: string, start: (done: Done<T>) => void): Promise<T> {
+function call<T = void>(operation: string, path: string, start: (done: FsCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => {
     start((error, value) => {
       if (error === null || error === undefined) resolve(value as T)
@@ -281,12 +281,12 @@ async function makeOneDir(path: string): Promise<void> {
   try {
     await call('makeDir', path, (done) => fs.mkdir(path, 0o700, done))
   } catch (error) {
-    const stats = await unlessMissing(call<fs.Stats>('stat', path, (done) => fs.stat(path, done)))
+    const stats = await nullIfMissing(call<fs.Stats>('stat', path, (done) => fs.stat(path, done)))
     if (stats?.isDirectory() !== true) throw error
   }
 }
 
-async function unlessMissing<T>(work: Promise<T>): Promise<T | null> {
+async function nullIfMissing<T>(work: Promise<T>): Promise<T | null> {
   try {
     return await work
   } catch (error) {
@@ -300,7 +300,7 @@ async function closeFd(path: string, fd: number): Promise<void> {
 }
 
 /** The chunks without their first `count` bytes. */
-function afterBytes(chunks: readonly Uint8Array[], count: number): Uint8Array[] {
+function skipBytes(chunks: readonly Uint8Array[], count: number): Uint8Array[] {
   let skip = count
   let index = 0
   while (index < chunks.length && skip >= chunks[index]!.length) skip -= chunks[index++]!.length

@@ -9,32 +9,32 @@ function file(): { early: EarlyFlush; flushes: { resolve(): void; reject(error: 
 
 it('counts the bytes since the last flush', async () => {
   const { early, flushes } = file()
-  early.wrote(EARLY_FLUSH_BYTES - 1)
+  early.recordWrite(EARLY_FLUSH_BYTES - 1)
   const flushed = early.flush()
   flushes[0]!.resolve()
   await flushed
-  early.wrote(EARLY_FLUSH_BYTES - 1)
+  early.recordWrite(EARLY_FLUSH_BYTES - 1)
   expect(flushes).toHaveLength(1)
-  early.wrote(1)
+  early.recordWrite(1)
   flushes[1]!.resolve()
   await early.settle()
 })
 
 it('flushes one file at a time', async () => {
   const [first, second] = [file(), file()]
-  first.early.wrote(EARLY_FLUSH_BYTES)
-  second.early.wrote(EARLY_FLUSH_BYTES)
+  first.early.recordWrite(EARLY_FLUSH_BYTES)
+  second.early.recordWrite(EARLY_FLUSH_BYTES)
   expect(second.flushes).toHaveLength(0)
   first.flushes[0]!.resolve()
   await first.early.settle()
-  second.early.wrote(1)
+  second.early.recordWrite(1)
   second.flushes[0]!.resolve()
   await second.early.settle()
 })
 
 it.each(['before', 'after'])('fails a flush if an early flush fails %s it has succeeded', async (when) => {
   const { early, flushes } = file()
-  early.wrote(EARLY_FLUSH_BYTES)
+  early.recordWrite(EARLY_FLUSH_BYTES)
   const flushed = expect(early.flush()).rejects.toThrow('EIO')
   const steps = [() => flushes[0]!.reject(new Error('EIO')), () => flushes[1]!.resolve()]
   for (const step of when === 'before' ? steps : steps.toReversed()) {

@@ -21,7 +21,7 @@ export class EarlyFlush {
     this.#flush = flush
   }
 
-  wrote(bytes: number): void {
+  recordWrite(bytes: number): void {
     this.#unflushedBytes += bytes
     if (this.#unflushedBytes < EARLY_FLUSH_BYTES || isAnyRunning) return
     this.#unflushedBytes = 0

@@ -1,17 +1,20 @@
 /** Reads the option lists in `sasl.jaas.config`: `MODULE required NAME="VALUE" ... ;`. */
 
-const QUOTED = String.raw`"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'`
-const BARE = String.raw`[^\s"';][^\s";]*`
+const QUOTED_VALUE = String.raw`"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'`
+const BARE_VALUE = String.raw`[^\s"';][^\s";]*`
 /** An unquoted word must be followed by whitespace or the semicolon. */
 const WORD_END = String.raw`(?:\s+|(?=;))`
-const NAME = String.raw`([\w.-]+)\s*=\s*`
+const OPTION_NAME = String.raw`([\w.-]+)\s*=\s*`
 const MODULE = String.raw`[\w.$]+\s+(?:required|requisite|sufficient|optional)${WORD_END}`
-const LINE = new RegExp(String.raw`^\s*${MODULE}((?:${NAME}(?:(?:${QUOTED})\s*|${BARE}${WORD_END}))*);\s*$`, 'i')
-const OPTION = new RegExp(`${NAME}(?:(${QUOTED})|(${BARE}))`, 'g')
+const JAAS_ENTRY = new RegExp(
+  String.raw`^\s*${MODULE}((?:${OPTION_NAME}(?:(?:${QUOTED_VALUE})\s*|${BARE_VALUE}${WORD_END}))*);\s*$`,
+  'i',
+)
+const OPTION = new RegExp(`${OPTION_NAME}(?:(${QUOTED_VALUE})|(${BARE_VALUE}))`, 'g')
 
 /** Returns null if the text is not one login module. */
 export function parseJaas(text: string): ReadonlyMap<string, string> | null {
-  const options = LINE.exec(text)?.[1]
+  const options = JAAS_ENTRY.exec(text)?.[1]
   if (options === undefined) return null
   return new Map(
     [...options.matchAll(OPTION)].map(([, name, quoted, bare]) => [

@@ -8,7 +8,7 @@ export class ScramExchange {
   readonly #hash: HashAlgorithm
   readonly #password: string
   readonly #nonce: string
-  readonly #firstBare: string
+  readonly #clientFirstBare: string
   #serverSignature: Buffer | null = null
 
   /** With `delegationToken`, the name and the password are the id and the HMAC of a token (KIP-48). */
@@ -24,24 +24,26 @@ export class ScramExchange {
     this.#hash = hash
     this.#password = password
     this.#nonce = nonce
-    this.#firstBare = `n=${username.replaceAll('=', '=3D').replaceAll(',', '=2C')},r=${nonce}${delegationToken ? ',tokenauth=true' : ''}`
+    this.#clientFirstBare = `n=${username.replaceAll('=', '=3D').replaceAll(',', '=2C')},r=${nonce}${delegationToken ? ',tokenauth=true' : ''}`
   }
 
   first(): string {
-    return `n,,${this.#firstBare}`
+    return `n,,${this.#clientFirstBare}`
   }
 
   /** Returns the response to the server's first message. */
   async final(serverFirst: string): Promise<string> {
-    const values = attributes(serverFirst)
+    const values = parseAttributes(serverFirst)
     const nonce = values.get('r') ?? ''
     const salt = values.get('s')
     const iterations = Number(values.get('i'))
     if (!nonce.startsWith(this.#nonce) || nonce === this.#nonce || salt === undefined) {
-      throw untrusted('it did not respond to what was sent')
+      throw untrustedServerError('it did not respond to what was sent')
     }
     if (!(iterations >= MIN_ITERATIONS && iterations <= MAX_ITERATIONS)) {
-      throw untrusted(`it asks for ${values.get('i')} iterations, and ${MIN_ITERATIONS} to ${MAX_ITERATIONS} are sound`)
+      throw untrustedServerError(
+        `it asks for ${values.get('i')} iterations, and ${MIN_ITERATIONS} to ${MAX_ITERATIONS} are sound`,
+      )
     }
     const cryptography = this.#cryptography
     const algorithm = this.#hash
@@ -53,23 +55,24 @@ export class ScramExchange {
     )
     const clientKey = cryptography.hmac(algorithm, salted, Buffer.from('Client Key'))
     const withoutProof = `c=biws,r=${nonce}`
-    const signed = Buffer.from(`${this.#firstBare},${serverFirst},${withoutProof}`)
-    const signature = cryptography.hmac(algorithm, cryptography.hash(algorithm, clientKey), signed)
+    const authMessage = Buffer.from(`${this.#clientFirstBare},${serverFirst},${withoutProof}`)
+    const signature = cryptography.hmac(algorithm, cryptography.hash(algorithm, clientKey), authMessage)
     const proof = clientKey.map((byte, i) => byte ^ signature[i]!)
     this.#serverSignature = cryptography.hmac(
       algorithm,
       cryptography.hmac(algorithm, salted, Buffer.from('Server Key')),
-      signed,
+      authMessage,
     )
     return `${withoutProof},p=${Buffer.from(proof).toString('base64')}`
   }
 
   /** Throws unless the server's signature is valid. */
   verify(serverFinal: string): void {
-    const values = attributes(serverFinal)
+    const values = parseAttributes(serverFinal)
     const error = values.get('e')
-    if (error !== undefined) throw untrusted(`it says "${error}"`)
-    if (values.get('v') !== this.#serverSignature?.toString('base64')) throw untrusted('it does not know the password')
+    if (error !== undefined) throw untrustedServerError(`it says "${error}"`)
+    if (values.get('v') !== this.#serverSignature?.toString('base64'))
+      throw untrustedServerError('it does not know the password')
   }
 }
 
@@ -77,10 +80,10 @@ export class ScramExchange {
 const MIN_ITERATIONS = 4096
 const MAX_ITERATIONS = 1_000_000
 
-function attributes(message: string): Map<string, string> {
+function parseAttributes(message: string): Map<string, string> {
   return new Map(message.split(',').map((part) => [part.slice(0, 1), part.slice(2)]))
 }
 
-function untrusted(reason: string): AuthenticationError {
+function untrustedServerError(reason: string): AuthenticationError {
   return new AuthenticationError(ErrorCode.SASL_AUTHENTICATION_FAILED, `the broker did not prove who it is: ${reason}.`)
 }

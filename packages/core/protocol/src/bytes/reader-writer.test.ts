@@ -21,7 +21,7 @@ import { writeResponseFrame } from '../headers.ts'
 import { decodeMessage, encodeMessage } from '../message-type.ts'
 import { ProtocolError } from './protocol-error.ts'
 import { Reader } from './reader.ts'
-import { inOnePiece, Writer } from './writer.ts'
+import { toSingleBuffer, Writer } from './writer.ts'
 
 function written(write: (writer: Writer) => void): Buffer {
   const writer = new Writer(1)
@@ -244,6 +244,6 @@ describe('a message as a whole', () => {
     const body = Buffer.concat(chunks).subarray(4 + 5)
     const back = decodeMessage(FetchResponseType, body, 16)
     const records = back.responses[0]?.partitions[0]?.records
-    expect(records && inOnePiece(records).equals(Buffer.concat(pieces))).toBe(true)
+    expect(records && toSingleBuffer(records).equals(Buffer.concat(pieces))).toBe(true)
   })
 })

@@ -20,7 +20,7 @@ import { ProtocolError } from './protocol-error.ts'
 import { ReceivedTag, type UnknownTag } from './unknown-tags.ts'
 import { readUuid } from './uuid-text.ts'
 
-const TWO_32 = 2 ** 32
+const TWO_POW_32 = 2 ** 32
 
 /** The default of bytes fields. It is empty, so sharing it is safe. */
 export const EMPTY_BYTES: Buffer = Buffer.alloc(0)
@@ -37,24 +37,24 @@ export class Reader {
   readonly buffer: Buffer
   position: number
   readonly end: number
-  #memory: number
-  #elements = 0
+  #memoryBudgetBytes: number
+  #elementCount = 0
   #maxElements = Number.POSITIVE_INFINITY
-  #wide: DataView | null = null
+  #dataView: DataView | null = null
 
   /** `allowance` is memory in bytes, on top of `MEMORY_PER_BYTE` for each byte to read. */
   constructor(buffer: Buffer, start = 0, end: number = buffer.length, allowance: number = MEMORY_ALLOWANCE) {
     this.buffer = buffer
     this.position = start
     this.end = end
-    this.#memory = (end - start) * MEMORY_PER_BYTE + allowance
+    this.#memoryBudgetBytes = (end - start) * MEMORY_PER_BYTE + allowance
   }
 
   /** A reader for a request to this node. Its budget does not grow with the records that a request carries. */
   static ofRequest(buffer: Buffer, isWide = false): Reader {
     const reader = new Reader(buffer)
     reader.#maxElements = isWide ? MAX_WIDE_REQUEST_ELEMENTS : MAX_REQUEST_ELEMENTS
-    reader.#memory = Math.min(reader.#memory, 2 * MEMORY_ALLOWANCE)
+    reader.#memoryBudgetBytes = Math.min(reader.#memoryBudgetBytes, 2 * MEMORY_ALLOWANCE)
     return reader
   }
 
@@ -93,14 +93,14 @@ export class Reader {
   /** The nearest double. Exact up to 2^53. Larger values may be rounded, but stay in order. */
   int64(): number {
     const high = this.int32()
-    return high * TWO_32 + (this.int32() >>> 0)
+    return high * TWO_POW_32 + (this.int32() >>> 0)
   }
 
   bigint64(): bigint {
     const at = this.position
     const value = this.int64()
     // Use the number if it is exact. It nearly always is, and this is several times faster.
-    return Number.isSafeInteger(value) ? BigInt(value) : this.#exact(at)
+    return Number.isSafeInteger(value) ? BigInt(value) : this.#readBigInt64(at)
   }
 
   float64(): number {
@@ -109,7 +109,7 @@ export class Reader {
 
   uuid(): Uuid {
     const at = this.#advance(16)
-    this.#take(UUID_BYTES)
+    this.#chargeMemory(UUID_BYTES)
     return readUuid(this.buffer, at)
   }
 
@@ -129,23 +129,23 @@ export class Reader {
   string(): string {
     const length = this.int16()
     if (length < 0) throw new ProtocolError('null for a string that must not be null')
-    return this.#text(length)
+    return this.#readUtf8(length)
   }
 
   nullableString(): string | null {
     const length = this.int16()
-    return length < 0 ? null : this.#text(length)
+    return length < 0 ? null : this.#readUtf8(length)
   }
 
   compactString(): string {
     const length = this.uvarint() - 1
     if (length < 0) throw new ProtocolError('null for a string that must not be null')
-    return this.#text(length)
+    return this.#readUtf8(length)
   }
 
   compactNullableString(): string | null {
     const length = this.uvarint() - 1
-    return length < 0 ? null : this.#text(length)
+    return length < 0 ? null : this.#readUtf8(length)
   }
 
   bytes(): Buffer {
@@ -173,36 +173,36 @@ export class Reader {
   /** The next `length` bytes, as a view. */
   view(length: number): Buffer {
     if (length === 0) return EMPTY_BYTES
-    this.#take(VIEW_BYTES)
+    this.#chargeMemory(VIEW_BYTES)
     const at = this.#advance(length)
     return this.buffer.subarray(at, at + length)
   }
 
   /**
-   * Reads the number of elements in an array. `minimum` is the smallest size of an element in bytes. `memory` is the
-   * memory that an element takes, including its slot in the array, but without its strings, bytes and uuids.
+   * Reads the number of elements in an array. `minElementBytes` is the smallest size of an element in bytes. `memory`
+   * is the memory that an element takes, including its slot in the array, but without its strings, bytes and uuids.
    */
-  count(minimum: number, memory: number = SLOT_BYTES): number {
+  count(minElementBytes: number, memory: number = SLOT_BYTES): number {
     const count = this.int32()
     if (count < 0) throw new ProtocolError('null for an array that must not be null')
-    return this.#checkedCount(count, minimum, memory)
+    return this.#checkedCount(count, minElementBytes, memory)
   }
 
   /** Like `count`, but returns -1 for null. */
-  nullableCount(minimum: number, memory: number = SLOT_BYTES): number {
+  nullableCount(minElementBytes: number, memory: number = SLOT_BYTES): number {
     const count = this.int32()
-    return count < 0 ? -1 : this.#checkedCount(count, minimum, memory)
+    return count < 0 ? -1 : this.#checkedCount(count, minElementBytes, memory)
   }
 
-  compactCount(minimum: number, memory: number = SLOT_BYTES): number {
+  compactCount(minElementBytes: number, memory: number = SLOT_BYTES): number {
     const count = this.uvarint() - 1
     if (count < 0) throw new ProtocolError('null for an array that must not be null')
-    return this.#checkedCount(count, minimum, memory)
+    return this.#checkedCount(count, minElementBytes, memory)
   }
 
-  compactNullableCount(minimum: number, memory: number = SLOT_BYTES): number {
+  compactNullableCount(minElementBytes: number, memory: number = SLOT_BYTES): number {
     const count = this.uvarint() - 1
-    return count < 0 ? -1 : this.#checkedCount(count, minimum, memory)
+    return count < 0 ? -1 : this.#checkedCount(count, minElementBytes, memory)
   }
 
   /** Reads the marker of a nullable struct. False means null. */
@@ -228,7 +228,7 @@ export class Reader {
    * the object for it takes, as in `count`.
    */
   tagEnd(memory: number = UNKNOWN_TAG_BYTES): number {
-    this.#take(memory)
+    this.#chargeMemory(memory)
     const size = this.uvarint()
     if (size > this.remaining) throw new ProtocolError(`tagged field of ${size} bytes, ${this.remaining} are left`)
     return this.position + size
@@ -252,34 +252,34 @@ export class Reader {
   }
 
   /** Reads the bigint in one step. Computing it from two halves would create three more bigints as garbage. */
-  #exact(at: number): bigint {
-    this.#wide ??= new DataView(this.buffer.buffer, this.buffer.byteOffset, this.buffer.length)
-    return this.#wide.getBigInt64(at)
+  #readBigInt64(at: number): bigint {
+    this.#dataView ??= new DataView(this.buffer.buffer, this.buffer.byteOffset, this.buffer.length)
+    return this.#dataView.getBigInt64(at)
   }
 
-  #text(length: number): string {
+  #readUtf8(length: number): string {
     if (length > MAX_STRING_BYTES) throw new ProtocolError(`string of ${length} bytes`)
     const at = this.#advance(length)
     if (length === 0) return ''
-    this.#take(STRING_BYTES + length)
+    this.#chargeMemory(STRING_BYTES + length)
     return this.buffer.toString('utf8', at, at + length)
   }
 
-  #checkedCount(count: number, minimum: number, memory: number): number {
+  #checkedCount(count: number, minElementBytes: number, memory: number): number {
     if (count > MAX_ARRAY_ELEMENTS) throw new ProtocolError(`array of ${count} elements`)
-    if (count * minimum > this.remaining) {
+    if (count * minElementBytes > this.remaining) {
       throw new ProtocolError(`array of ${count} elements in ${this.remaining} bytes`)
     }
-    this.#elements += count
-    if (this.#elements > this.#maxElements)
+    this.#elementCount += count
+    if (this.#elementCount > this.#maxElements)
       throw new ProtocolError(`request with more than ${this.#maxElements} array elements`)
-    if (count > 0) this.#take(ELEMENTS_BYTES + count * memory)
+    if (count > 0) this.#chargeMemory(ELEMENTS_BYTES + count * memory)
     return count
   }
 
-  #take(memory: number): void {
-    this.#memory -= memory
-    if (this.#memory < 0) throw new ProtocolError('message that takes more memory than its size allows')
+  #chargeMemory(memory: number): void {
+    this.#memoryBudgetBytes -= memory
+    if (this.#memoryBudgetBytes < 0) throw new ProtocolError('message that takes more memory than its size allows')
   }
 
   #byte(): number {

@@ -1,12 +1,12 @@
 /** Converts uuids between bytes and text. Recent ones are cached, because requests repeat the same topic ids. */
 import { type Uuid, ZERO_UUID } from '@ottla/base'
 
-const SLOTS = 64
+const CACHE_SLOTS = 64
 const readCache: { readonly words: Int32Array; readonly texts: Uuid[] } = createCache()
 const writeCache: { readonly words: Int32Array; readonly texts: Uuid[] } = createCache()
 
 function createCache(): { readonly words: Int32Array; readonly texts: Uuid[] } {
-  return { words: new Int32Array(4 * SLOTS), texts: Array.from({ length: SLOTS }, () => ZERO_UUID) }
+  return { words: new Int32Array(4 * CACHE_SLOTS), texts: Array.from({ length: CACHE_SLOTS }, () => ZERO_UUID) }
 }
 
 export function readUuid(buffer: Buffer, at: number): Uuid {
@@ -15,7 +15,7 @@ export function readUuid(buffer: Buffer, at: number): Uuid {
   const c = buffer.readInt32LE(at + 8)
   const d = buffer.readInt32LE(at + 12)
   const { words, texts } = readCache
-  const slot = (a ^ d ^ (d >>> 24)) & (SLOTS - 1)
+  const slot = (a ^ d ^ (d >>> 24)) & (CACHE_SLOTS - 1)
   const first = 4 * slot
   if (words[first] === a && words[first + 1] === b && words[first + 2] === c && words[first + 3] === d) {
     return texts[slot] as Uuid
@@ -33,7 +33,7 @@ export function readUuid(buffer: Buffer, at: number): Uuid {
 export function writeUuid(text: Uuid, buffer: Buffer, at: number): boolean {
   const { words, texts } = writeCache
   // The 21st character is the last with six significant bits, so it also spreads small ids.
-  const slot = text.charCodeAt(20) & (SLOTS - 1)
+  const slot = text.charCodeAt(20) & (CACHE_SLOTS - 1)
   const first = 4 * slot
   if (texts[slot] === text) {
     for (let i = 0; i < 4; i++) buffer.writeInt32LE(words[first + i] as number, at + 4 * i)

@@ -7,14 +7,14 @@ import { ProtocolError } from './protocol-error.ts'
 import type { UnknownTag } from './unknown-tags.ts'
 import { writeUuid } from './uuid-text.ts'
 
-const TWO_32 = 2 ** 32
-const TWO_63 = 2 ** 63
+const TWO_POW_32 = 2 ** 32
+const TWO_POW_63 = 2 ** 63
 const MAX_INT64 = 2n ** 63n - 1n
 
 /** Shorter payloads are cheaper to copy than to link. */
-const LINK_FROM = 2048
+const DEFAULT_MIN_LINKED_BYTES = 2048
 /** The longest string that is first tried as ASCII. Its compact length fits into one byte. */
-const SHORT_STRING = 48
+const MAX_SHORT_STRING_LENGTH = 48
 
 /**
  * The output is a list of chunks: parts of the writer's own memory, and linked payloads of the caller. Chunks stay
@@ -30,17 +30,17 @@ export class Writer {
   #chunkStart = 0
   #chunks: Buffer[] = []
   /** The number of bytes in `#chunks`. */
-  #linked = 0
+  #chunkedBytes = 0
   /** The number of `beginSized` calls that await their `endSized`. */
-  #open = 0
+  #openSections = 0
 
-  readonly #linkFrom: number
+  readonly #minLinkedBytes: number
 
-  /** Payloads of at least `linkFrom` bytes become separate chunks. */
-  constructor(capacity = 512, linkFrom: number = LINK_FROM) {
+  /** Payloads of at least `minLinkedBytes` bytes become separate chunks. */
+  constructor(capacity = 512, minLinkedBytes: number = DEFAULT_MIN_LINKED_BYTES) {
     // Small buffers come from Node's shared pool, which is several times faster than a separate allocation.
     this.#buffer = Buffer.allocUnsafe(capacity)
-    this.#linkFrom = linkFrom
+    this.#minLinkedBytes = minLinkedBytes
   }
 
   /** The size of the writer's own memory. */
@@ -50,7 +50,7 @@ export class Writer {
 
   /** Bytes written so far. */
   get size(): number {
-    return this.#linked + this.#position - this.#chunkStart
+    return this.#chunkedBytes + this.#position - this.#chunkStart
   }
 
   /** Starts again with an empty output. Later writes overwrite the chunks returned before. */
@@ -58,8 +58,8 @@ export class Writer {
     this.#position = 0
     this.#chunkStart = 0
     this.#chunks = []
-    this.#linked = 0
-    this.#open = 0
+    this.#chunkedBytes = 0
+    this.#openSections = 0
   }
 
   /** The whole output, in order. */
@@ -88,32 +88,32 @@ export class Writer {
   }
 
   bool(value: boolean): void {
-    this.#byte(value ? 1 : 0)
+    this.#putByte(value ? 1 : 0)
   }
 
   int8(value: number): void {
     if ((value << 24) >> 24 !== value) throw outOfRangeError('int8', value)
-    this.#byte(value)
+    this.#putByte(value)
   }
 
   int16(value: number): void {
     if ((value << 16) >> 16 !== value) throw outOfRangeError('int16', value)
-    this.#short(value)
+    this.#putInt16(value)
   }
 
   uint16(value: number): void {
     if ((value & 0xffff) !== value) throw outOfRangeError('uint16', value)
-    this.#short(value)
+    this.#putInt16(value)
   }
 
   int32(value: number): void {
     if ((value | 0) !== value) throw outOfRangeError('int32', value)
-    this.#word(value)
+    this.#putInt32(value)
   }
 
   uint32(value: number): void {
     if (value >>> 0 !== value) throw outOfRangeError('uint32', value)
-    this.#word(value | 0)
+    this.#putInt32(value | 0)
   }
 
   /**
@@ -121,15 +121,15 @@ export class Writer {
    * a number.
    */
   int64(value: number): void {
-    if (!Number.isInteger(value) || value < -TWO_63 || value > TWO_63) throw outOfRangeError('int64', value)
-    if (value === TWO_63) {
-      this.#word(0x7fffffff)
-      this.#word(-1)
+    if (!Number.isInteger(value) || value < -TWO_POW_63 || value > TWO_POW_63) throw outOfRangeError('int64', value)
+    if (value === TWO_POW_63) {
+      this.#putInt32(0x7fffffff)
+      this.#putInt32(-1)
       return
     }
-    const high = Math.floor(value / TWO_32)
-    this.#word(high)
-    this.#word((value - high * TWO_32) | 0)
+    const high = Math.floor(value / TWO_POW_32)
+    this.#putInt32(high)
+    this.#putInt32((value - high * TWO_POW_32) | 0)
   }
 
   bigint64(value: bigint): void {
@@ -158,30 +158,30 @@ export class Writer {
   }
 
   string(value: string): void {
-    if (value.length <= SHORT_STRING && this.#shortAscii(value, 2)) return
+    if (value.length <= MAX_SHORT_STRING_LENGTH && this.#tryPutShortAscii(value, 2)) return
     const length = Buffer.byteLength(value, 'utf8')
     if (length > MAX_STRING_BYTES) throw new ProtocolError(`string of ${length} bytes`)
     this.#reserve(length + 2)
-    this.#short(length)
-    this.#text(value, length)
+    this.#putInt16(length)
+    this.#putUtf8(value, length)
   }
 
   nullableString(value: string | null): void {
-    if (value === null) this.#short(-1)
+    if (value === null) this.#putInt16(-1)
     else this.string(value)
   }
 
   compactString(value: string): void {
-    if (value.length <= SHORT_STRING && this.#shortAscii(value, 1)) return
+    if (value.length <= MAX_SHORT_STRING_LENGTH && this.#tryPutShortAscii(value, 1)) return
     const length = Buffer.byteLength(value, 'utf8')
     if (length > MAX_STRING_BYTES) throw new ProtocolError(`string of ${length} bytes`)
     this.uvarint(length + 1)
     this.#reserve(length)
-    this.#text(value, length)
+    this.#putUtf8(value, length)
   }
 
   compactNullableString(value: string | null): void {
-    if (value === null) this.#byte(0)
+    if (value === null) this.#putByte(0)
     else this.compactString(value)
   }
 
@@ -191,7 +191,7 @@ export class Writer {
   }
 
   nullableBytes(value: BytesLike | null): void {
-    if (value === null) this.#word(-1)
+    if (value === null) this.#putInt32(-1)
     else this.bytes(value)
   }
 
@@ -201,7 +201,7 @@ export class Writer {
   }
 
   compactNullableBytes(value: BytesLike | null): void {
-    if (value === null) this.#byte(0)
+    if (value === null) this.#putByte(0)
     else this.compactBytes(value)
   }
 
@@ -211,10 +211,10 @@ export class Writer {
       for (const part of value) this.append(part)
       return
     }
-    if (value.length >= this.#linkFrom && this.#open === 0) {
+    if (value.length >= this.#minLinkedBytes && this.#openSections === 0) {
       this.#closeChunk()
       this.#chunks.push(value)
-      this.#linked += value.length
+      this.#chunkedBytes += value.length
       return
     }
     this.#reserve(value.length)
@@ -231,11 +231,11 @@ export class Writer {
   }
 
   nullCount(): void {
-    this.#word(-1)
+    this.#putInt32(-1)
   }
 
   compactNullCount(): void {
-    this.#byte(0)
+    this.#putByte(0)
   }
 
   /**
@@ -245,13 +245,13 @@ export class Writer {
   beginSized(): number {
     this.#reserve(1)
     this.#position++
-    this.#open++
+    this.#openSections++
     // The mark is relative to the chunk, because growing copies the chunk to the start of a new buffer.
     return this.#position - this.#chunkStart
   }
 
   endSized(mark: number): void {
-    this.#open--
+    this.#openSections--
     const start = this.#chunkStart + mark
     const size = this.#position - start
     const extra = uvarintSize(size) - 1
@@ -282,7 +282,7 @@ export class Writer {
   }
 
   /** A fast path for short ASCII strings that avoids two native calls. Returns false for other text. */
-  #shortAscii(value: string, prefix: 1 | 2): boolean {
+  #tryPutShortAscii(value: string, prefix: 1 | 2): boolean {
     const length = value.length
     this.#reserve(prefix + length)
     const buffer = this.#buffer
@@ -299,7 +299,7 @@ export class Writer {
     return true
   }
 
-  #text(value: string, length: number): void {
+  #putUtf8(value: string, length: number): void {
     // `length` was computed before, and this write produces exactly that many bytes, also for lone surrogates (three
     // bytes each).
     this.#buffer.write(value, this.#position, length, 'utf8')
@@ -315,19 +315,19 @@ export class Writer {
     this.#buffer[this.#position++] = rest
   }
 
-  #byte(value: number): void {
+  #putByte(value: number): void {
     this.#reserve(1)
     this.#buffer[this.#position++] = value
   }
 
-  #short(value: number): void {
+  #putInt16(value: number): void {
     this.#reserve(2)
     const buffer = this.#buffer
     buffer[this.#position++] = value >> 8
     buffer[this.#position++] = value
   }
 
-  #word(value: number): void {
+  #putInt32(value: number): void {
     this.#reserve(4)
     const buffer = this.#buffer
     const at = this.#position
@@ -344,19 +344,19 @@ export class Writer {
 
   /** Allocates new memory. Finished chunks keep their old memory; only the open part is copied. */
   #grow(length: number): void {
-    const open = this.#position - this.#chunkStart
-    const next = Buffer.allocUnsafe(Math.max(2 * this.#buffer.length, open + length))
+    const pendingBytes = this.#position - this.#chunkStart
+    const next = Buffer.allocUnsafe(Math.max(2 * this.#buffer.length, pendingBytes + length))
     this.#buffer.copy(next, 0, this.#chunkStart, this.#position)
     this.#buffer = next
     this.#chunkStart = 0
-    this.#position = open
+    this.#position = pendingBytes
   }
 
   #closeChunk(): void {
     const length = this.#position - this.#chunkStart
     if (length === 0) return
     this.#chunks.push(this.#buffer.subarray(this.#chunkStart, this.#position))
-    this.#linked += length
+    this.#chunkedBytes += length
     this.#chunkStart = this.#position
   }
 }
@@ -372,7 +372,7 @@ export function lengthOf(value: BytesLike): number {
 }
 
 /** Returns the bytes in one buffer. Copies only if there are several. */
-export function inOnePiece(value: BytesLike): Buffer {
+export function toSingleBuffer(value: BytesLike): Buffer {
   return Buffer.isBuffer(value) ? value : value.length === 1 ? value[0]! : Buffer.concat(value)
 }
 

@@ -6,23 +6,23 @@
 import { blockDecoders } from './block-decoders.wasm.ts'
 
 /** Copies may overrun the output by this many bytes. */
-const SLACK = 16
+const OVERRUN_BYTES = 16
 const PAGE_BYTES = 64 * 1024
 /** WebAssembly memory cannot shrink, so an instance is discarded above this size. */
-const MAX_KEPT_BYTES = 16 * 1024 * 1024
+const MAX_RETAINED_BYTES = 16 * 1024 * 1024
 
 /** The part of WebAssembly that this file needs. Its types belong to browsers, so they are missing here. */
-interface Engine {
+interface WebAssemblyApi {
   readonly Module: new (code: Uint8Array) => object
   readonly Instance: new (module: object) => { readonly exports: object }
 }
 
-const { Module, Instance } = (globalThis as unknown as { readonly WebAssembly: Engine }).WebAssembly
+const { Module, Instance } = (globalThis as unknown as { readonly WebAssembly: WebAssemblyApi }).WebAssembly
 
 interface Decoders {
   readonly memory: { readonly buffer: ArrayBuffer; grow(pages: number): void }
-  lz4(at: number, end: number, out: number, limit: number): number
-  snappy(at: number, end: number, out: number, limit: number): number
+  lz4(at: number, end: number, outputStart: number, limit: number): number
+  snappy(at: number, end: number, outputStart: number, limit: number): number
 }
 
 let code: object | null = null
@@ -40,17 +40,17 @@ export function decodeBlock(
   end: number,
   limit: number,
 ): Uint8Array | null {
-  const out = end - start + SLACK
-  const decoder = decoderWith(out + limit + SLACK)
+  const outputStart = end - start + OVERRUN_BYTES
+  const decoder = ensureDecoderMemory(outputStart + limit + OVERRUN_BYTES)
   // `set` reads shared memory byte by byte. `fill` does not, but it rejects an empty source.
   if (end > start) bytes.fill(input.subarray(start, end), 0, end - start)
-  const stop = decoder[format](0, end - start, out, out + limit)
-  const output = stop === 0 ? null : bytes.subarray(out, stop)
-  if (bytes.length > MAX_KEPT_BYTES) decoders = null
+  const outputEnd = decoder[format](0, end - start, outputStart, outputStart + limit)
+  const output = outputEnd === 0 ? null : bytes.subarray(outputStart, outputEnd)
+  if (bytes.length > MAX_RETAINED_BYTES) decoders = null
   return output
 }
 
-function decoderWith(size: number): Decoders {
+function ensureDecoderMemory(size: number): Decoders {
   if (decoders === null) {
     code ??= new Module(Buffer.from(blockDecoders, 'base64'))
     decoders = new Instance(code).exports as Decoders

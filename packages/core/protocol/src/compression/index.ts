@@ -9,12 +9,12 @@ export { hasZstd } from './zlib.ts'
 
 /** The maximum size of a decompressed batch in bytes, if the caller sets no limit. Kafka has no limit. */
 export const MAX_DECOMPRESSED_BYTES: number = 100 * 1024 * 1024
-const MAX_RATIO = 100
-const RATIO_FREE_BYTES = 1024 * 1024
+const MAX_COMPRESSION_RATIO = 100
+const BASE_ALLOWANCE_BYTES = 1024 * 1024
 
 /** The limit for bytes from clients: 100 times the compressed size plus 1 MiB, but at most `MAX_DECOMPRESSED_BYTES`. */
 export function decompressionLimit(compressedBytes: number): number {
-  return Math.min(MAX_DECOMPRESSED_BYTES, MAX_RATIO * compressedBytes + RATIO_FREE_BYTES)
+  return Math.min(MAX_DECOMPRESSED_BYTES, MAX_COMPRESSION_RATIO * compressedBytes + BASE_ALLOWANCE_BYTES)
 }
 
 const none: Codec = {

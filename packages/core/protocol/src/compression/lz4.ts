@@ -92,9 +92,9 @@ class FrameReader {
       // One byte of input gives at most 255 bytes of output. For small frames this is a better limit than the block
       // size.
       const maxOutputSize = Math.min(maxBlockSize, 255 * size)
-      const room = Math.min(maxOutputSize, output.room)
-      const block = decodeBlock('lz4', input, position, end, room)
-      if (block === null) throw output.badBlock(room < maxOutputSize)
+      const remainingBytes = Math.min(maxOutputSize, output.remainingBytes)
+      const block = decodeBlock('lz4', input, position, end, remainingBytes)
+      if (block === null) throw output.blockError(remainingBytes < maxOutputSize)
       output.append(block)
     }
     this.position = end

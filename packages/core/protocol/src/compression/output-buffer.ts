@@ -1,6 +1,6 @@
 /** A growable buffer for decompressed bytes, with a size limit. */
 import { CompressionError } from './codec.ts'
-import { largerWorkBuffer, resultOf, workBuffer } from './work-buffer.ts'
+import { growWorkBuffer, takeOutput, workBuffer } from './work-buffer.ts'
 
 export class OutputBuffer {
   private bytes: Buffer = workBuffer()
@@ -15,16 +15,16 @@ export class OutputBuffer {
   }
 
   /** The bytes left until the limit. */
-  get room(): number {
+  get remainingBytes(): number {
     return this.limit - this.length
   }
 
   append(block: Uint8Array): void {
-    if (block.length > this.room) throw this.tooLarge()
+    if (block.length > this.remainingBytes) throw this.tooLarge()
     const needed = this.length + block.length
     if (needed > this.bytes.length) {
-      const wanted = Math.max(needed, 2 * this.bytes.length)
-      this.bytes = largerWorkBuffer(this.bytes, this.length, Math.min(this.limit, wanted))
+      const capacity = Math.max(needed, 2 * this.bytes.length)
+      this.bytes = growWorkBuffer(this.bytes, this.length, Math.min(this.limit, capacity))
     }
     this.bytes.set(block, this.length)
     this.length = needed
@@ -32,12 +32,12 @@ export class OutputBuffer {
 
   /** For `borrows` see `Codec`. */
   finish(borrows: boolean): Buffer {
-    return resultOf(this.bytes, this.length, borrows)
+    return takeOutput(this.bytes, this.length, borrows)
   }
 
   /** The error for an undecodable block: "too large" if the output limit may be the cause, otherwise "malformed". */
-  badBlock(wasCut: boolean): CompressionError {
-    return wasCut ? this.tooLarge() : new CompressionError(`${this.codec}: malformed block`)
+  blockError(wasLimited: boolean): CompressionError {
+    return wasLimited ? this.tooLarge() : new CompressionError(`${this.codec}: malformed block`)
   }
 
   tooLarge(): CompressionError {

@@ -6,13 +6,21 @@
  * to 24. If they are missing or the input is irregular, `decode` returns null, and the caller falls back to the public
  * function, which also reports any error.
  */
-import { largerWorkBuffer, resultOf, workBuffer } from './work-buffer.ts'
+import { growWorkBuffer, takeOutput, workBuffer } from './work-buffer.ts'
 
-interface Stream {
+interface ZlibStream {
   readonly destroyed: boolean
   on(event: 'error', listener: () => void): this
   readonly _handle?: {
-    writeSync?(flush: number, from: Buffer, at: number, length: number, to: Buffer, toAt: number, room: number): void
+    writeSync?(
+      flush: number,
+      from: Buffer,
+      at: number,
+      length: number,
+      to: Buffer,
+      toAt: number,
+      remainingBytes: number,
+    ): void
     reset?(): void
   } | null
   /** After a call: the unused bytes of the output, and those of the input. */
@@ -20,14 +28,14 @@ interface Stream {
 }
 
 export class ReusedDecoder {
-  readonly #create: () => Stream
-  readonly #finish: number
-  #stream: Stream | null = null
+  readonly #create: () => ZlibStream
+  readonly #finishFlag: number
+  #stream: ZlibStream | null = null
 
   /** `finishFlag` is the flush mode that marks the end of the input. */
-  constructor(create: () => Stream, finish: number) {
+  constructor(create: () => ZlibStream, finishFlag: number) {
     this.#create = create
-    this.#finish = finish
+    this.#finishFlag = finishFlag
   }
 
   /**
@@ -38,23 +46,23 @@ export class ReusedDecoder {
     // An error destroys the stream. The public function reports the same error later, so nobody needs the event.
     if (this.#stream?.destroyed !== false) this.#stream = this.#create().on('error', () => {})
     const stream = this.#stream
-    const { _handle: handle, _writeState: unused } = stream
-    if (handle?.writeSync === undefined || handle.reset === undefined || unused === undefined) return null
+    const { _handle: handle, _writeState: writeState } = stream
+    if (handle?.writeSync === undefined || handle.reset === undefined || writeState === undefined) return null
     let output = workBuffer()
     let written = 0
-    let left = bytes.length
+    let inputLeft = bytes.length
     for (;;) {
       // The work buffer may be much larger than the limit. One more byte shows that the output is too large.
       const end = Math.min(output.length, maxOutput + 1)
-      handle.writeSync(this.#finish, bytes, bytes.length - left, left, output, written, end - written)
+      handle.writeSync(this.#finishFlag, bytes, bytes.length - inputLeft, inputLeft, output, written, end - written)
       if (stream.destroyed) return null
-      written = end - (unused[0] as number)
-      left = unused[1] as number
+      written = end - (writeState[0] as number)
+      inputLeft = writeState[1] as number
       if (written < end || written > maxOutput) break
-      output = largerWorkBuffer(output, written, Math.min(2 * written, maxOutput + 1))
+      output = growWorkBuffer(output, written, Math.min(2 * written, maxOutput + 1))
     }
     handle.reset()
-    if (left > 0 || written > maxOutput) return null
-    return resultOf(output, written, borrows)
+    if (inputLeft > 0 || written > maxOutput) return null
+    return takeOutput(output, written, borrows)
   }
 }

@@ -47,8 +47,8 @@ export const gzip: Codec = {
   },
   decompress(bytes, maxOutput, _magic, borrows) {
     if (bytes.length === 0) throw new CompressionError('gzip: no bytes')
-    const usual = gzipDecoder.decode(bytes, maxOutput, borrows)
-    if (usual !== null) return usual
+    const fastResult = gzipDecoder.decode(bytes, maxOutput, borrows)
+    if (fastResult !== null) return fastResult
     try {
       return withCompressionErrors('gzip', maxOutput, () =>
         zlib.gunzipSync(bytes, { maxOutputLength: Math.max(1, maxOutput) }),
@@ -70,14 +70,14 @@ export const zstd: Codec = {
   decompress(bytes, maxOutput, _magic, borrows) {
     requireZstd()
     const isOneFrame = zstdFrameEnd(bytes, 0) === bytes.length
-    const usual = isOneFrame ? zstdDecoder.decode(bytes, maxOutput, borrows) : null
-    if (usual !== null) return usual
+    const fastResult = isOneFrame ? zstdDecoder.decode(bytes, maxOutput, borrows) : null
+    if (fastResult !== null) return fastResult
     // Empty input has no frames. Java's reader accepts it too, and then reports that records are missing.
     const frames: Buffer[] = []
-    let room = maxOutput
+    let remainingBytes = maxOutput
     // node:zlib silently stops after the first frame, so this loop finds the frames.
     for (let at = 0; at < bytes.length; ) {
-      const skipped = skippableFrame(bytes, at)
+      const skipped = skippableFrameSize(bytes, at)
       if (skipped > 0) {
         at += skipped
         continue
@@ -85,9 +85,9 @@ export const zstd: Codec = {
       if (frames.length === ZSTD_MAX_FRAMES) throw new CompressionError(`zstd: more than ${ZSTD_MAX_FRAMES} frames`)
       const end = zstdFrameEnd(bytes, at)
       if (end === null) throw new CompressionError('zstd: the frame is truncated or damaged')
-      const output = zstdFrame(bytes.subarray(at, end), room)
+      const output = decompressZstdFrame(bytes.subarray(at, end), remainingBytes)
       frames.push(output)
-      room -= output.length
+      remainingBytes -= output.length
       at = end
     }
     return frames.length === 1 ? (frames[0] as Buffer) : Buffer.concat(frames)
@@ -100,20 +100,20 @@ export const zstd: Codec = {
  */
 function gunzipMembers(bytes: Buffer, maxOutput: number): Buffer {
   const members: Buffer[] = []
-  let room = maxOutput
+  let remainingBytes = maxOutput
   for (let at = 0; at < bytes.length; ) {
     const start = gzipHeaderEnd(bytes, at)
     if (start === null && members.length > 0) break
     if (start === null) throw new CompressionError('gzip: no header')
     if (members.length === GZIP_MAX_MEMBERS) throw new CompressionError(`gzip: more than ${GZIP_MAX_MEMBERS} members`)
-    const { output, consumed } = inflateRaw(bytes.subarray(start), room)
+    const { output, consumed } = inflateRaw(bytes.subarray(start), remainingBytes)
     const end = start + consumed
     if (end + GZIP_TRAILER_BYTES > bytes.length) throw new CompressionError('gzip: stream ended within its trailer')
     if (bytes.readUInt32LE(end) !== zlib.crc32(output) || bytes.readUInt32LE(end + 4) !== output.length) {
       throw new CompressionError('gzip: checksum or length mismatch')
     }
     members.push(output)
-    room -= output.length
+    remainingBytes -= output.length
     at = end + GZIP_TRAILER_BYTES
   }
   return Buffer.concat(members)
@@ -157,7 +157,7 @@ interface ZlibInfoResult {
 }
 
 /** The size of the skippable frame at `at`. 0 if there is none, or only a part of it. */
-function skippableFrame(bytes: Buffer, at: number): number {
+function skippableFrameSize(bytes: Buffer, at: number): number {
   if (at + ZSTD_SKIPPABLE_HEADER_BYTES > bytes.length) return 0
   if (bytes.readUInt32LE(at) >>> 4 !== ZSTD_SKIPPABLE_MAGIC) return 0
   const size = ZSTD_SKIPPABLE_HEADER_BYTES + bytes.readUInt32LE(at + 4)
@@ -169,7 +169,7 @@ export function hasZstd(): boolean {
   return typeof zlib.zstdDecompressSync === 'function'
 }
 
-function zstdFrame(frame: Buffer, maxOutput: number): Buffer {
+function decompressZstdFrame(frame: Buffer, maxOutput: number): Buffer {
   return withCompressionErrors('zstd', maxOutput, () =>
     zlib.zstdDecompressSync(frame, {
       maxOutputLength: Math.max(1, maxOutput),

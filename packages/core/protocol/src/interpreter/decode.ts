@@ -29,11 +29,11 @@ export function interpret(message: Message, bytes: Buffer, version: number): Int
   if (!contains(message.versions, version)) throw new ProtocolError(`${message.name} has no version ${version}`)
   const decoder = new Decoder(message, new Reader(bytes), version)
   const json = decoder.struct(message.root, '')
-  return { json, unknownTags: inOrder(decoder.unknownTags, json), rest: decoder.reader.remaining }
+  return { json, unknownTags: sortInSchemaOrder(decoder.unknownTags, json), rest: decoder.reader.remaining }
 }
 
 /** Restores the order of the tables: structs in tagged fields were read after all others. */
-function inOrder(found: readonly TagsAtPath[], json: JsonObject): readonly TagsAtPath[] {
+function sortInSchemaOrder(found: readonly TagsAtPath[], json: JsonObject): readonly TagsAtPath[] {
   if (found.length < 2) return found
   const byPath = new Map(found.map((one) => [one.path, one]))
   const ordered: TagsAtPath[] = []
@@ -86,11 +86,11 @@ class Decoder {
         unknown = this.reader.unknownTag(unknown, tag, end)
         continue
       }
-      const inside = fieldPath(path, field.jsonName)
-      const before = this.unknownTags.filter((one) => !isWithin(one.path, inside))
+      const childPath = fieldPath(path, field.jsonName)
+      const before = this.unknownTags.filter((one) => !isWithin(one.path, childPath))
       // If a tag appears twice, the second one replaces everything from the first.
       this.unknownTags.splice(0, this.unknownTags.length, ...before)
-      const value = this.#tagged(field, inside)
+      const value = this.#tagged(field, childPath)
       this.reader.endTag(end)
       const hasUnknown = this.unknownTags.length > before.length
       if (!hasUnknown && equalJson(value, defaultValue(field, this.#version))) values.delete(field)

@@ -4,9 +4,9 @@ import { contains, type Field, isTagged, type Struct } from '../table/schema.ts'
 import type { JsonObject, JsonValue } from './json.ts'
 
 export function defaultValue(field: Field, version: number): JsonValue {
-  const stated = field.default
-  if (stated !== null)
-    return stated.kind === 'null' ? null : stated.kind === 'bool' ? stated.value : statedNumber(field)
+  const declared = field.default
+  if (declared !== null)
+    return declared.kind === 'null' ? null : declared.kind === 'bool' ? declared.value : declaredNumber(field)
   const type = field.type
   if (type.kind === 'array') return []
   if (type.kind === 'struct') return defaultStruct(type.struct, version)
@@ -31,11 +31,11 @@ export function defaultValue(field: Field, version: number): JsonValue {
   }
 }
 
-function statedNumber(field: Field): JsonValue {
-  const stated = field.default
-  if (stated?.kind !== 'number') return null
+function declaredNumber(field: Field): JsonValue {
+  const declared = field.default
+  if (declared?.kind !== 'number') return null
   const float = field.type.kind === 'primitive' && field.type.name === 'float64'
-  return float ? Number(stated.value) : stated.value
+  return float ? Number(declared.value) : declared.value
 }
 
 /** The struct with default values. Tagged fields are omitted. */

@@ -43,7 +43,7 @@ class Encoder {
   readonly #message: Message
   readonly #version: number
   readonly #unknownTags: Map<string, readonly UnknownTag[]>
-  readonly #used = new Set<string>()
+  readonly #visitedPaths = new Set<string>()
   #root: Writer | null = null
 
   constructor(message: Message, version: number, unknownTags: readonly TagsAtPath[]) {
@@ -55,7 +55,7 @@ class Encoder {
 
   finish(): Buffer {
     for (const path of this.#unknownTags.keys()) {
-      if (!this.#used.has(path)) throw new ProtocolError(`unknown tags at ${path}, but there is no struct`)
+      if (!this.#visitedPaths.has(path)) throw new ProtocolError(`unknown tags at ${path}, but there is no struct`)
     }
     return this.#root?.toBuffer() ?? Buffer.alloc(0)
   }
@@ -72,10 +72,10 @@ class Encoder {
         tagged.push(field)
         continue
       }
-      const inside = fieldPath(path, field.jsonName)
+      const childPath = fieldPath(path, field.jsonName)
       const value = json.get(field.jsonName)
-      if (value === undefined) throw this.#error(inside, 'missing')
-      this.#field(target, field, value, inside, false)
+      if (value === undefined) throw this.#error(childPath, 'missing')
+      this.#field(target, field, value, childPath, false)
     }
     for (const name of json.keys()) {
       if (!known.has(name)) throw this.#error(fieldPath(path, name), 'not a field of this version')
@@ -91,15 +91,15 @@ class Encoder {
     for (const field of fields) {
       const value = json.get(field.jsonName)
       if (value === undefined) continue
-      const inside = fieldPath(path, field.jsonName)
-      const hasUnknown = [...this.#unknownTags.keys()].some((one) => isWithin(one, inside))
+      const childPath = fieldPath(path, field.jsonName)
+      const hasUnknown = [...this.#unknownTags.keys()].some((one) => isWithin(one, childPath))
       if (!hasUnknown && equalJson(value, defaultValue(field, this.#version))) continue
       const inner = new Target()
-      this.#field(inner, field, value, inside, true)
+      this.#field(inner, field, value, childPath, true)
       payloads.push({ tag: field.tag?.number ?? 0, payload: inner.writer.toBuffer() })
     }
     const unknown = this.#unknownTags.get(path) ?? []
-    this.#used.add(path)
+    this.#visitedPaths.add(path)
     const writer = target.writer
     writer.uvarint(payloads.length + unknown.length)
     let next = 0

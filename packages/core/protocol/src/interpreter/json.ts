@@ -17,7 +17,7 @@ const MAX_DIGITS = 400
 
 export function parseJson(text: string): JsonValue {
   const parser = new JsonParser(text)
-  return parser.whole()
+  return parser.parseDocument()
 }
 
 /** Prints on one line without spaces. Keys keep the order of the map. */
@@ -49,23 +49,23 @@ function printNumber(value: number): string {
 
 class JsonParser {
   readonly #text: string
-  #at = 0
+  #position = 0
   #depth = 0
 
   constructor(text: string) {
     this.#text = text
   }
 
-  whole(): JsonValue {
+  parseDocument(): JsonValue {
     const value = this.#value()
-    this.#space()
-    if (this.#at < this.#text.length) throw this.#error('more than one value')
+    this.#skipWhitespace()
+    if (this.#position < this.#text.length) throw this.#error('more than one value')
     return value
   }
 
   #value(): JsonValue {
-    this.#space()
-    switch (this.#text[this.#at]) {
+    this.#skipWhitespace()
+    switch (this.#text[this.#position]) {
       case undefined:
         throw this.#error('text ends too early')
       case '{':
@@ -75,11 +75,11 @@ class JsonParser {
       case '"':
         return this.#string()
       case 't':
-        return this.#word('true', true)
+        return this.#literal('true', true)
       case 'f':
-        return this.#word('false', false)
+        return this.#literal('false', false)
       case 'n':
-        return this.#word('null', null)
+        return this.#literal('null', null)
       default:
         return this.#number()
     }
@@ -94,38 +94,38 @@ class JsonParser {
 
   #object(): JsonObject {
     const object: JsonObject = new Map()
-    this.#at++
-    if (this.#skip('}')) return object
+    this.#position++
+    if (this.#consume('}')) return object
     do {
-      this.#space()
-      if (this.#text[this.#at] !== '"') throw this.#error('not a key')
+      this.#skipWhitespace()
+      if (this.#text[this.#position] !== '"') throw this.#error('not a key')
       const key = this.#string()
       if (object.has(key)) throw this.#error(`key twice: ${JSON.stringify(key)}`)
-      if (!this.#skip(':')) throw this.#error('colon wanted')
+      if (!this.#consume(':')) throw this.#error('colon wanted')
       object.set(key, this.#value())
-    } while (this.#skip(','))
-    if (!this.#skip('}')) throw this.#error('comma or closing brace expected')
+    } while (this.#consume(','))
+    if (!this.#consume('}')) throw this.#error('comma or closing brace expected')
     return object
   }
 
   #array(): JsonValue[] {
     const array: JsonValue[] = []
-    this.#at++
-    if (this.#skip(']')) return array
+    this.#position++
+    if (this.#consume(']')) return array
     do array.push(this.#value())
-    while (this.#skip(','))
-    if (!this.#skip(']')) throw this.#error('comma or closing bracket expected')
+    while (this.#consume(','))
+    if (!this.#consume(']')) throw this.#error('comma or closing bracket expected')
     return array
   }
 
   #string(): string {
-    const start = this.#at
+    const start = this.#position
     let end = start + 1
     for (let char = this.#text[end]; char !== '"'; char = this.#text[end]) {
       if (char === undefined) throw this.#error('string without closing quote')
       end += char === '\\' ? 2 : 1
     }
-    this.#at = end + 1
+    this.#position = end + 1
     try {
       return JSON.parse(this.#text.slice(start, end + 1)) as string
     } catch {
@@ -134,38 +134,38 @@ class JsonParser {
   }
 
   #number(): bigint | number {
-    NUMBER.lastIndex = this.#at
+    NUMBER.lastIndex = this.#position
     const match = NUMBER.exec(this.#text)
     if (match === null) throw this.#error('not a value')
-    this.#at = NUMBER.lastIndex
+    this.#position = NUMBER.lastIndex
     if (match[1] !== undefined || match[2] !== undefined) return Number(match[0])
     if (match[0].length > MAX_DIGITS) throw this.#error('number with too many digits')
     return BigInt(match[0])
   }
 
-  #word<T>(word: string, value: T): T {
-    if (!this.#text.startsWith(word, this.#at)) throw this.#error('not a value')
-    this.#at += word.length
+  #literal<T>(word: string, value: T): T {
+    if (!this.#text.startsWith(word, this.#position)) throw this.#error('not a value')
+    this.#position += word.length
     return value
   }
 
   /** Skips whitespace, then consumes `char` if it is next. */
-  #skip(char: string): boolean {
-    this.#space()
-    if (this.#text[this.#at] !== char) return false
-    this.#at++
+  #consume(char: string): boolean {
+    this.#skipWhitespace()
+    if (this.#text[this.#position] !== char) return false
+    this.#position++
     return true
   }
 
-  #space(): void {
+  #skipWhitespace(): void {
     for (;;) {
-      const char = this.#text[this.#at]
+      const char = this.#text[this.#position]
       if (char !== ' ' && char !== '\n' && char !== '\r' && char !== '\t') return
-      this.#at++
+      this.#position++
     }
   }
 
   #error(problem: string): JsonError {
-    return new JsonError(`${problem} at character ${this.#at}`)
+    return new JsonError(`${problem} at character ${this.#position}`)
   }
 }

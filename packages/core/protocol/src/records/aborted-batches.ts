@@ -11,12 +11,12 @@ export interface AbortedTransaction {
 /** Finds the batches of aborted transactions in one response to a Fetch with `read_committed`. */
 export class AbortedBatches {
   /** Sorted by descending first offset, so the next transaction is last. */
-  readonly #waiting: AbortedTransaction[]
-  readonly #producers = new Set<number>()
+  readonly #upcoming: AbortedTransaction[]
+  readonly #abortedProducerIds = new Set<number>()
 
   constructor(aborted: readonly AbortedTransaction[]) {
     // Apache Kafka lists the transactions in the order of their ends.
-    this.#waiting = aborted.toSorted((a, b) => b.firstOffset - a.firstOffset)
+    this.#upcoming = aborted.toSorted((a, b) => b.firstOffset - a.firstOffset)
   }
 
   /**
@@ -25,15 +25,16 @@ export class AbortedBatches {
    */
   isAborted(bytes: Buffer, at: number): boolean {
     if (!isTransactional(bytes, at)) return false
-    const waiting = this.#waiting
+    const upcoming = this.#upcoming
     const last = batchLastOffset(bytes, at)
-    while (waiting.length > 0 && waiting.at(-1)!.firstOffset <= last) this.#producers.add(waiting.pop()!.producerId)
+    while (upcoming.length > 0 && upcoming.at(-1)!.firstOffset <= last)
+      this.#abortedProducerIds.add(upcoming.pop()!.producerId)
     const producer = batchProducerId(bytes, at)
-    if (!this.#producers.has(producer)) return false
+    if (!this.#abortedProducerIds.has(producer)) return false
     if (!isControlBatch(bytes, at)) return true
     const cursor = new RecordCursor()
     const type = cursor.open(bytes, at) && cursor.next() ? readControlRecordType(cursor.key) : null
-    if (type === ControlRecordType.ABORT) this.#producers.delete(producer)
+    if (type === ControlRecordType.ABORT) this.#abortedProducerIds.delete(producer)
     return false
   }
 }

@@ -19,16 +19,16 @@ import {
 import { messageTimestamp } from './legacy.ts'
 
 /** The minimum size of a batch with this magic. An unknown magic is treated as magic 0. */
-export function smallestBatch(magic: number): number {
+export function minBatchSize(magic: number): number {
   if (magic === 2) return BATCH_HEADER_SIZE
   return LOG_OVERHEAD + (magic === 1 ? MIN_MESSAGE_LENGTH_V1 : MIN_MESSAGE_LENGTH_V0)
 }
 
 /** True if the functions below may read the header at `position`, because all of it is below `limit`. */
-export function isHeaderWhole(buffer: Buffer, position: number, limit: number = buffer.length): boolean {
-  const room = limit - position
-  if (room >= BATCH_HEADER_SIZE) return true
-  return room >= HEADER_SIZE_UP_TO_MAGIC && room >= smallestBatch(batchMagic(buffer, position))
+export function isHeaderComplete(buffer: Buffer, position: number, limit: number = buffer.length): boolean {
+  const remaining = limit - position
+  if (remaining >= BATCH_HEADER_SIZE) return true
+  return remaining >= HEADER_SIZE_UP_TO_MAGIC && remaining >= minBatchSize(batchMagic(buffer, position))
 }
 
 /** The offset of the last record. */

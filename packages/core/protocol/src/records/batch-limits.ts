@@ -24,18 +24,19 @@ export const OBJECT_WORK_BYTES = 16
  */
 export const READ_LIMITS: BatchLimits = { bytes: MAX_DECOMPRESSED_BYTES, objects: 4_000_000 }
 
-const FREE_BYTES = 16 * 1024 * 1024
-const MAX_GROWTH = 16
-const FREE_OBJECTS = 500_000
+const BASE_ALLOWANCE_BYTES = 16 * 1024 * 1024
+const MAX_COMPRESSION_RATIO = 16
+const BASE_ALLOWANCE_OBJECTS = 500_000
 
 /**
  * For a batch of `size` bytes from a producer: the work that it causes is in proportion to what the producer has sent.
  * An operator who sets `max.decompressed.message.bytes` (`maxRecordBytes`) also allows a record of that size.
  */
 export function produceLimits(size: number, maxRecordBytes: number): BatchLimits {
-  const free = maxRecordBytes <= READ_LIMITS.bytes ? Math.max(FREE_BYTES, maxRecordBytes) : FREE_BYTES
+  const allowance =
+    maxRecordBytes <= READ_LIMITS.bytes ? Math.max(BASE_ALLOWANCE_BYTES, maxRecordBytes) : BASE_ALLOWANCE_BYTES
   return {
-    bytes: Math.min(READ_LIMITS.bytes, free + MAX_GROWTH * size),
-    objects: Math.min(READ_LIMITS.objects, FREE_OBJECTS + size),
+    bytes: Math.min(READ_LIMITS.bytes, allowance + MAX_COMPRESSION_RATIO * size),
+    objects: Math.min(READ_LIMITS.objects, BASE_ALLOWANCE_OBJECTS + size),
   }
 }

@@ -27,18 +27,18 @@ export const NO_TIMESTAMP = -1
 export const NO_LEADER_EPOCH = -1
 export const MAX_SEQUENCE = 0x7fffffff
 
-const LENGTH_AT = 8
-const LEADER_EPOCH_AT = 12
-const MAGIC_AT = 16
-const CRC_AT = 17
-const ATTRIBUTES_AT = 21
-const LAST_OFFSET_DELTA_AT = 23
-const BASE_TIMESTAMP_AT = 27
-const MAX_TIMESTAMP_AT = 35
-const PRODUCER_ID_AT = 43
-const PRODUCER_EPOCH_AT = 51
-const BASE_SEQUENCE_AT = 53
-const RECORD_COUNT_AT = 57
+const LENGTH_OFFSET = 8
+const LEADER_EPOCH_OFFSET = 12
+const MAGIC_OFFSET = 16
+const CRC_OFFSET = 17
+const ATTRIBUTES_OFFSET = 21
+const LAST_OFFSET_DELTA_OFFSET = 23
+const BASE_TIMESTAMP_OFFSET = 27
+const MAX_TIMESTAMP_OFFSET = 35
+const PRODUCER_ID_OFFSET = 43
+const PRODUCER_EPOCH_OFFSET = 51
+const BASE_SEQUENCE_OFFSET = 53
+const RECORD_COUNT_OFFSET = 57
 
 export const CODEC_MASK = 0x07
 export const LOG_APPEND_TIME_FLAG = 0x08
@@ -74,64 +74,64 @@ export function batchBaseOffsetExact(buffer: Buffer, position: number): bigint {
 
 /** The value of the length field: the number of bytes after it. Not checked. Any magic. */
 export function batchLength(buffer: Buffer, position: number): number {
-  return buffer.readInt32BE(position + LENGTH_AT)
+  return buffer.readInt32BE(position + LENGTH_OFFSET)
 }
 
 /** The size of the whole batch in bytes, according to its length field. Any magic. */
 export function batchSizeInBytes(buffer: Buffer, position: number): number {
-  return buffer.readInt32BE(position + LENGTH_AT) + LOG_OVERHEAD
+  return buffer.readInt32BE(position + LENGTH_OFFSET) + LOG_OVERHEAD
 }
 
 export function batchLeaderEpoch(buffer: Buffer, position: number): number {
-  return buffer.readInt32BE(position + LEADER_EPOCH_AT)
+  return buffer.readInt32BE(position + LEADER_EPOCH_OFFSET)
 }
 
 /** Valid for every magic. */
 export function batchMagic(buffer: Buffer, position: number): number {
-  return buffer.readInt8(position + MAGIC_AT)
+  return buffer.readInt8(position + MAGIC_OFFSET)
 }
 
 /** The stored CRC as an unsigned number. Not checked. */
 export function batchCrc(buffer: Buffer, position: number): number {
-  return buffer.readUInt32BE(position + CRC_AT)
+  return buffer.readUInt32BE(position + CRC_OFFSET)
 }
 
 export function batchAttributes(buffer: Buffer, position: number): number {
-  return buffer.readInt16BE(position + ATTRIBUTES_AT)
+  return buffer.readInt16BE(position + ATTRIBUTES_OFFSET)
 }
 
 /** A number from 0 to 7. Only 0 to 4 are codecs (`CompressionCodec`). */
 export function batchCodec(buffer: Buffer, position: number): CompressionCodec {
-  return ((buffer[position + ATTRIBUTES_AT + 1] as number) & CODEC_MASK) as CompressionCodec
+  return ((buffer[position + ATTRIBUTES_OFFSET + 1] as number) & CODEC_MASK) as CompressionCodec
 }
 
 export function isLogAppendTime(buffer: Buffer, position: number): boolean {
-  return ((buffer[position + ATTRIBUTES_AT + 1] as number) & LOG_APPEND_TIME_FLAG) !== 0
+  return ((buffer[position + ATTRIBUTES_OFFSET + 1] as number) & LOG_APPEND_TIME_FLAG) !== 0
 }
 
 export function isTransactional(buffer: Buffer, position: number): boolean {
-  return ((buffer[position + ATTRIBUTES_AT + 1] as number) & TRANSACTIONAL_FLAG) !== 0
+  return ((buffer[position + ATTRIBUTES_OFFSET + 1] as number) & TRANSACTIONAL_FLAG) !== 0
 }
 
 export function isControlBatch(buffer: Buffer, position: number): boolean {
-  return ((buffer[position + ATTRIBUTES_AT + 1] as number) & CONTROL_FLAG) !== 0
+  return ((buffer[position + ATTRIBUTES_OFFSET + 1] as number) & CONTROL_FLAG) !== 0
 }
 
 export function hasDeleteHorizon(buffer: Buffer, position: number): boolean {
-  return ((buffer[position + ATTRIBUTES_AT + 1] as number) & DELETE_HORIZON_FLAG) !== 0
+  return ((buffer[position + ATTRIBUTES_OFFSET + 1] as number) & DELETE_HORIZON_FLAG) !== 0
 }
 
 /** The time in ms from which compaction may remove the batch's tombstones and markers. -1 if it is not set. */
 export function batchDeleteHorizonMs(buffer: Buffer, position: number): number {
-  return hasDeleteHorizon(buffer, position) ? readInt64(buffer, position + BASE_TIMESTAMP_AT) : NO_TIMESTAMP
+  return hasDeleteHorizon(buffer, position) ? readInt64(buffer, position + BASE_TIMESTAMP_OFFSET) : NO_TIMESTAMP
 }
 
 export function batchLastOffsetDelta(buffer: Buffer, position: number): number {
-  return buffer.readInt32BE(position + LAST_OFFSET_DELTA_AT)
+  return buffer.readInt32BE(position + LAST_OFFSET_DELTA_OFFSET)
 }
 
 export function batchLastOffset(buffer: Buffer, position: number): number {
-  return readInt64(buffer, position) + buffer.readInt32BE(position + LAST_OFFSET_DELTA_AT)
+  return readInt64(buffer, position) + buffer.readInt32BE(position + LAST_OFFSET_DELTA_OFFSET)
 }
 
 /** The offset after the batch. */
@@ -141,41 +141,41 @@ export function batchNextOffset(buffer: Buffer, position: number): number {
 
 /** The base of the timestamp deltas in ms, or the delete horizon if that flag is set. */
 export function batchBaseTimestamp(buffer: Buffer, position: number): number {
-  return readInt64(buffer, position + BASE_TIMESTAMP_AT)
+  return readInt64(buffer, position + BASE_TIMESTAMP_OFFSET)
 }
 
 export function batchBaseTimestampExact(buffer: Buffer, position: number): bigint {
-  return readInt64Exact(buffer, position + BASE_TIMESTAMP_AT)
+  return readInt64Exact(buffer, position + BASE_TIMESTAMP_OFFSET)
 }
 
 export function batchMaxTimestamp(buffer: Buffer, position: number): number {
-  return readInt64(buffer, position + MAX_TIMESTAMP_AT)
+  return readInt64(buffer, position + MAX_TIMESTAMP_OFFSET)
 }
 
 export function batchMaxTimestampExact(buffer: Buffer, position: number): bigint {
-  return readInt64Exact(buffer, position + MAX_TIMESTAMP_AT)
+  return readInt64Exact(buffer, position + MAX_TIMESTAMP_OFFSET)
 }
 
 /** -1 if there is none. The nearest double: use `batchProducerIdExact` for ids above 2^53. */
 export function batchProducerId(buffer: Buffer, position: number): number {
-  return readInt64(buffer, position + PRODUCER_ID_AT)
+  return readInt64(buffer, position + PRODUCER_ID_OFFSET)
 }
 
 export function batchProducerIdExact(buffer: Buffer, position: number): bigint {
-  return readInt64Exact(buffer, position + PRODUCER_ID_AT)
+  return readInt64Exact(buffer, position + PRODUCER_ID_OFFSET)
 }
 
 /** True if the batch has a producer id, so it is idempotent, transactional or a marker. */
 export function hasProducerId(buffer: Buffer, position: number): boolean {
-  return buffer.readInt32BE(position + PRODUCER_ID_AT) >= 0
+  return buffer.readInt32BE(position + PRODUCER_ID_OFFSET) >= 0
 }
 
 export function batchProducerEpoch(buffer: Buffer, position: number): number {
-  return buffer.readInt16BE(position + PRODUCER_EPOCH_AT)
+  return buffer.readInt16BE(position + PRODUCER_EPOCH_OFFSET)
 }
 
 export function batchBaseSequence(buffer: Buffer, position: number): number {
-  return buffer.readInt32BE(position + BASE_SEQUENCE_AT)
+  return buffer.readInt32BE(position + BASE_SEQUENCE_OFFSET)
 }
 
 /**
@@ -183,13 +183,13 @@ export function batchBaseSequence(buffer: Buffer, position: number): number {
  * if it is not set.
  */
 export function batchLastSequence(buffer: Buffer, position: number): number {
-  const base = buffer.readInt32BE(position + BASE_SEQUENCE_AT)
+  const base = buffer.readInt32BE(position + BASE_SEQUENCE_OFFSET)
   return base === NO_SEQUENCE ? NO_SEQUENCE : incrementSequence(base, batchLastOffsetDelta(buffer, position))
 }
 
 /** The stored value. It may be negative in an invalid batch. */
 export function batchRecordCount(buffer: Buffer, position: number): number {
-  return buffer.readInt32BE(position + RECORD_COUNT_AT)
+  return buffer.readInt32BE(position + RECORD_COUNT_OFFSET)
 }
 
 /** Increments a sequence number. 0 follows 2147483647. */
@@ -263,7 +263,7 @@ export function setBaseOffset(buffer: Buffer, position: number, baseOffset: numb
 
 /** Sets the leader epoch in place. The CRC does not cover it. */
 export function setLeaderEpoch(buffer: Buffer, position: number, leaderEpoch: number): void {
-  buffer.writeInt32BE(leaderEpoch, position + LEADER_EPOCH_AT)
+  buffer.writeInt32BE(leaderEpoch, position + LEADER_EPOCH_OFFSET)
 }
 
 /**
@@ -271,9 +271,9 @@ export function setLeaderEpoch(buffer: Buffer, position: number, leaderEpoch: nu
  * change.
  */
 export function setLogAppendTime(buffer: Buffer, position: number, timestampMs: number): void {
-  buffer.writeInt16BE(batchAttributes(buffer, position) | LOG_APPEND_TIME_FLAG, position + ATTRIBUTES_AT)
-  writeInt64(buffer, position + MAX_TIMESTAMP_AT, timestampMs)
-  buffer.writeUInt32BE(computeCrc(buffer, position), position + CRC_AT)
+  buffer.writeInt16BE(batchAttributes(buffer, position) | LOG_APPEND_TIME_FLAG, position + ATTRIBUTES_OFFSET)
+  writeInt64(buffer, position + MAX_TIMESTAMP_OFFSET, timestampMs)
+  buffer.writeUInt32BE(computeCrc(buffer, position), position + CRC_OFFSET)
 }
 
 /** All fields of the header except size, CRC and magic. */
@@ -296,18 +296,18 @@ export interface BatchHeader {
  */
 export function writeBatchHeader(buffer: Buffer, position: number, size: number, header: BatchHeader): void {
   writeAnyInt64(buffer, position, header.baseOffset)
-  buffer.writeInt32BE(size - LOG_OVERHEAD, position + LENGTH_AT)
-  buffer.writeInt32BE(header.leaderEpoch, position + LEADER_EPOCH_AT)
-  buffer.writeInt8(2, position + MAGIC_AT)
-  buffer.writeInt16BE(header.attributes, position + ATTRIBUTES_AT)
-  buffer.writeInt32BE(header.lastOffsetDelta, position + LAST_OFFSET_DELTA_AT)
-  writeAnyInt64(buffer, position + BASE_TIMESTAMP_AT, header.baseTimestamp)
-  writeAnyInt64(buffer, position + MAX_TIMESTAMP_AT, header.maxTimestamp)
-  writeAnyInt64(buffer, position + PRODUCER_ID_AT, header.producerId)
-  buffer.writeInt16BE(header.producerEpoch, position + PRODUCER_EPOCH_AT)
-  buffer.writeInt32BE(header.baseSequence, position + BASE_SEQUENCE_AT)
-  buffer.writeInt32BE(header.recordCount, position + RECORD_COUNT_AT)
-  buffer.writeUInt32BE(crc32c(buffer, position + CRC_START, position + size), position + CRC_AT)
+  buffer.writeInt32BE(size - LOG_OVERHEAD, position + LENGTH_OFFSET)
+  buffer.writeInt32BE(header.leaderEpoch, position + LEADER_EPOCH_OFFSET)
+  buffer.writeInt8(2, position + MAGIC_OFFSET)
+  buffer.writeInt16BE(header.attributes, position + ATTRIBUTES_OFFSET)
+  buffer.writeInt32BE(header.lastOffsetDelta, position + LAST_OFFSET_DELTA_OFFSET)
+  writeAnyInt64(buffer, position + BASE_TIMESTAMP_OFFSET, header.baseTimestamp)
+  writeAnyInt64(buffer, position + MAX_TIMESTAMP_OFFSET, header.maxTimestamp)
+  writeAnyInt64(buffer, position + PRODUCER_ID_OFFSET, header.producerId)
+  buffer.writeInt16BE(header.producerEpoch, position + PRODUCER_EPOCH_OFFSET)
+  buffer.writeInt32BE(header.baseSequence, position + BASE_SEQUENCE_OFFSET)
+  buffer.writeInt32BE(header.recordCount, position + RECORD_COUNT_OFFSET)
+  buffer.writeUInt32BE(crc32c(buffer, position + CRC_START, position + size), position + CRC_OFFSET)
 }
 
 /** 2^63 is written as 2^63-1, because 2^63-1 becomes 2^63 when a request is read into numbers. */

@@ -1,5 +1,5 @@
 export { AbortedBatches, type AbortedTransaction } from './aborted-batches.ts'
-export { isHeaderWhole, lastOffsetOf, leaderEpochOf, maxTimestampOf, smallestBatch } from './any-magic.ts'
+export { isHeaderComplete, lastOffsetOf, leaderEpochOf, maxTimestampOf, minBatchSize } from './any-magic.ts'
 export * from './batch.ts'
 export { BatchBuilder, type BatchOptions, endTxnMarkerBatch, type RecordHeader } from './batch-builder.ts'
 export { type BatchLimits, produceLimits, READ_LIMITS } from './batch-limits.ts'

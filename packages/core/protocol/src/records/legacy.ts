@@ -22,10 +22,10 @@ import {
 } from './batch.ts'
 import { MAX_LEGACY_RECORDS } from './batch-limits.ts'
 
-const ATTRIBUTES_AT = 17
-const TIMESTAMP_AT = 18
+const ATTRIBUTES_OFFSET = 17
+const TIMESTAMP_OFFSET = 18
 /** The position of the key's length, by magic. */
-const KEY_AT: readonly [number, number] = [18, 26]
+const KEY_SIZE_OFFSET: readonly [number, number] = [18, 26]
 
 /** One message. Key and value are views of the input. */
 export interface LegacyRecord {
@@ -52,26 +52,27 @@ export function messageCrc(buffer: Buffer, position: number): number {
 }
 
 export function messageAttributes(buffer: Buffer, position: number): number {
-  return buffer.readInt8(position + ATTRIBUTES_AT)
+  return buffer.readInt8(position + ATTRIBUTES_OFFSET)
 }
 
 export function messageCodec(buffer: Buffer, position: number): CompressionCodec {
-  return ((buffer[position + ATTRIBUTES_AT] as number) & CODEC_MASK) as CompressionCodec
+  return ((buffer[position + ATTRIBUTES_OFFSET] as number) & CODEC_MASK) as CompressionCodec
 }
 
 /** The stored timestamp in ms. -1 in magic 0. */
 export function messageTimestamp(buffer: Buffer, position: number): number {
-  return batchMagic(buffer, position) === 0 ? NO_TIMESTAMP : readInt64(buffer, position + TIMESTAMP_AT)
+  return batchMagic(buffer, position) === 0 ? NO_TIMESTAMP : readInt64(buffer, position + TIMESTAMP_OFFSET)
 }
 
 /** Like `messageTimestamp`, as a bigint. */
 export function messageTimestampExact(buffer: Buffer, position: number): bigint {
-  return batchMagic(buffer, position) === 0 ? BigInt(NO_TIMESTAMP) : readInt64Exact(buffer, position + TIMESTAMP_AT)
+  return batchMagic(buffer, position) === 0 ? BigInt(NO_TIMESTAMP) : readInt64Exact(buffer, position + TIMESTAMP_OFFSET)
 }
 
 export function isMessageLogAppendTime(buffer: Buffer, position: number): boolean {
   return (
-    batchMagic(buffer, position) === 1 && ((buffer[position + ATTRIBUTES_AT] as number) & LOG_APPEND_TIME_FLAG) !== 0
+    batchMagic(buffer, position) === 1 &&
+    ((buffer[position + ATTRIBUTES_OFFSET] as number) & LOG_APPEND_TIME_FLAG) !== 0
   )
 }
 
@@ -87,49 +88,53 @@ export function readLegacyRecords(
 ): LegacyResult {
   const end = position + batchSizeInBytes(buffer, position)
   const outer = readMessage(buffer, position, end, 0n, false)
-  if (typeof outer === 'string') return failed(outer)
+  if (typeof outer === 'string') return errorResult(outer)
   const codec = messageCodec(buffer, position)
   if (codec === CompressionCodec.NONE) return { error: null, records: [outer] }
   const magic = batchMagic(buffer, position)
-  if (outer.value === null) return failed(`Found invalid compressed record set with null value (magic = ${magic})`)
-  if (codec >= CompressionCodec.ZSTD) return failed(`Compression type ${codec} is not valid for magic ${magic}`)
+  if (outer.value === null) return errorResult(`Found invalid compressed record set with null value (magic = ${magic})`)
+  if (codec >= CompressionCodec.ZSTD) return errorResult(`Compression type ${codec} is not valid for magic ${magic}`)
   let bytes: Buffer
   try {
     bytes = decompress(codec, outer.value, maxDecompressed, magic)
   } catch (error) {
     if (!(error instanceof CompressionError)) throw error
-    return failed(error.message)
+    return errorResult(error.message)
   }
   return readWrapped(bytes, magic, outer, isMessageLogAppendTime(buffer, position))
 }
 
 function readWrapped(bytes: Buffer, magic: number, outer: LegacyRecord, appendTime: boolean): LegacyResult {
-  const smallest = magic === 0 ? MIN_MESSAGE_LENGTH_V0 : MIN_MESSAGE_LENGTH_V1
+  const minLength = magic === 0 ? MIN_MESSAGE_LENGTH_V0 : MIN_MESSAGE_LENGTH_V1
   const records: LegacyRecord[] = []
   let position = 0
   // Ignore an incomplete last message, like Kafka.
   while (bytes.length - position >= LOG_OVERHEAD) {
     const length = batchLength(bytes, position)
-    if (length < smallest) return failed(`Record size ${length} is less than the minimum record overhead (${smallest})`)
+    if (length < minLength)
+      return errorResult(`Record size ${length} is less than the minimum record overhead (${minLength})`)
     const end = position + LOG_OVERHEAD + length
     if (end > bytes.length) break
     if (batchMagic(bytes, position) !== magic) {
-      return failed(`Inner magic ${batchMagic(bytes, position)} does not match outer magic ${magic}`)
+      return errorResult(`Inner magic ${batchMagic(bytes, position)} does not match outer magic ${magic}`)
     }
-    if (messageCodec(bytes, position) !== CompressionCodec.NONE) return failed('Inner messages must not be compressed')
+    if (messageCodec(bytes, position) !== CompressionCodec.NONE)
+      return errorResult('Inner messages must not be compressed')
     const record = readMessage(bytes, position, end, outer.timestampExact, appendTime)
-    if (typeof record === 'string') return failed(record)
+    if (typeof record === 'string') return errorResult(record)
     if (records.push(record) > MAX_LEGACY_RECORDS)
-      return failed(`The message has more than ${MAX_LEGACY_RECORDS} records`)
+      return errorResult(`The message has more than ${MAX_LEGACY_RECORDS} records`)
     position = end
   }
   const last = records.at(-1)
-  if (last === undefined) return failed('Found invalid compressed record set with no inner records')
+  if (last === undefined) return errorResult('Found invalid compressed record set with no inner records')
   if (magic === 0) return { error: null, records }
   // Some old clients sent 0 for the outer offset. Then the inner offsets are used unchanged.
   const base = outer.offsetExact === 0n ? 0n : outer.offsetExact - last.offsetExact
   if (base < 0n) {
-    return failed(`Found invalid wrapper offset ${outer.offsetExact} below its last inner offset ${last.offsetExact}`)
+    return errorResult(
+      `Found invalid wrapper offset ${outer.offsetExact} below its last inner offset ${last.offsetExact}`,
+    )
   }
   return { error: null, records: records.map((record) => withBaseOffset(record, base)) }
 }
@@ -147,7 +152,7 @@ function readMessage(
   appendTime: boolean,
 ): LegacyRecord | string {
   const magic = batchMagic(buffer, position)
-  const keyAt = position + KEY_AT[magic as 0 | 1] + 4
+  const keyAt = position + KEY_SIZE_OFFSET[magic as 0 | 1] + 4
   if (keyAt > end) return 'Message ends before its key'
   const keyLength = buffer.readInt32BE(keyAt - 4)
   const keyEnd = keyAt + Math.max(0, keyLength)
@@ -168,6 +173,6 @@ function readMessage(
   }
 }
 
-function failed(error: string): LegacyResult {
+function errorResult(error: string): LegacyResult {
   return { error, records: null }
 }

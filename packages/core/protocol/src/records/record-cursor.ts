@@ -7,7 +7,7 @@
  *     while (cursor.next()) use(cursor.offset, cursor.key)
  *     if (cursor.error !== null) return cursor.error
  */
-import { type Position, readVarint, readVarlong, readVarlongExact, zigzagDecode } from '@ottla/base'
+import { type ByteCursor, readVarint, readVarlong, readVarlongExact, zigzagDecode } from '@ottla/base'
 import { CompressionCodec, CompressionError } from '../compression/codec.ts'
 import { decompress } from '../compression/index.ts'
 import {
@@ -32,11 +32,11 @@ const EMPTY: Buffer = Buffer.alloc(0)
 /** Node's internal Buffer class, which creates views faster than `Buffer.from`. */
 const BufferView = Reflect.get(Buffer, Symbol.species) as new (
   memory: ArrayBufferLike,
-  at: number,
+  byteOffset: number,
   length: number,
 ) => Buffer
 /** Below this value, a double holds the sum of base timestamp and delta exactly. */
-const MAX_PLAIN_TIME = 2 ** 52
+const MAX_SAFE_TIMESTAMP = 2 ** 52
 
 export class RecordCursor {
   /** The error of the batch, or null. Kafka reports it as CORRUPT_MESSAGE or INVALID_RECORD. */
@@ -75,7 +75,7 @@ export class RecordCursor {
   /** -1 for null. */
   headerValueLength = -1
 
-  private readonly at: Position = { position: 0 }
+  private readonly cursor: ByteCursor = { position: 0 }
   /** The ArrayBuffer behind `bytes`, cached on first use. */
   private memory: ArrayBufferLike | null = null
   private memoryOffset = 0
@@ -83,22 +83,22 @@ export class RecordCursor {
   private baseOffset = 0
   private baseTimestamp = 0
   private baseSequence = -1
-  private plainTime = true
+  private isBaseTimestampSafe = true
   /** True if the batch's time replaces the timestamps of the records. */
-  private appendTime = false
+  private usesLogAppendTime = false
   private maxTimestamp = 0
   private batchBuffer: Buffer = EMPTY
   private batchPosition = 0
   private timestampDelta = 0
-  private timestampDeltaAt = 0
+  private timestampDeltaStart = 0
   private headersStart = 0
   private headersRead = 0
   private maxObjects = 0
   /** The total header count of the records read so far. */
-  private allHeaders = 0
+  private totalHeaders = 0
   /** The smaller of the record count and the object limit, so that `next` needs only one check. */
   private maxRecords = 0
-  private openedBytes = 0
+  private uncompressedBytes = 0
   private readonly borrows: boolean
 
   /**
@@ -118,16 +118,16 @@ export class RecordCursor {
     this.tooLarge = false
     this.hasTooManyHeaders = false
     this.recordsRead = 0
-    this.allHeaders = 0
-    this.openedBytes = 0
+    this.totalHeaders = 0
+    this.uncompressedBytes = 0
     this.maxObjects = limits.objects
     this.batchBuffer = buffer
     this.batchPosition = position
     this.baseOffset = batchBaseOffset(buffer, position)
     this.baseTimestamp = batchBaseTimestamp(buffer, position)
-    this.plainTime = this.baseTimestamp < MAX_PLAIN_TIME && this.baseTimestamp > -MAX_PLAIN_TIME
+    this.isBaseTimestampSafe = this.baseTimestamp < MAX_SAFE_TIMESTAMP && this.baseTimestamp > -MAX_SAFE_TIMESTAMP
     this.baseSequence = batchBaseSequence(buffer, position)
-    this.appendTime = isLogAppendTime(buffer, position)
+    this.usesLogAppendTime = isLogAppendTime(buffer, position)
     this.maxTimestamp = batchMaxTimestamp(buffer, position)
     this.recordCount = batchRecordCount(buffer, position)
     this.maxRecords = Math.min(this.recordCount, limits.objects) | 0
@@ -143,7 +143,7 @@ export class RecordCursor {
     } catch (error) {
       if (!(error instanceof CompressionError)) throw error
       // The decompressed size of a corrupt batch is unknown, so charge the limit.
-      this.openedBytes = limits.bytes
+      this.uncompressedBytes = limits.bytes
       this.tooLarge = error.tooLarge
       return this.fail(
         error.tooLarge ? `The batch has more than ${limits.bytes} bytes after decompression` : error.message,
@@ -156,7 +156,7 @@ export class RecordCursor {
     if (this.error !== null) return false
     if (this.recordsRead >= this.maxRecords) {
       if (this.recordsRead < this.recordCount) return this.tooManyObjects()
-      if (this.at.position !== this.limit) {
+      if (this.cursor.position !== this.limit) {
         this.fail('Incorrect declared batch size, records still remaining in file')
       }
       return false
@@ -166,8 +166,8 @@ export class RecordCursor {
     const { offsetDelta, timestampDelta } = this
     this.recordsRead++
     this.offset = this.baseOffset + offsetDelta
-    if (this.appendTime) this.timestamp = this.maxTimestamp
-    else if (this.plainTime && timestampDelta < MAX_PLAIN_TIME && timestampDelta > -MAX_PLAIN_TIME) {
+    if (this.usesLogAppendTime) this.timestamp = this.maxTimestamp
+    else if (this.isBaseTimestampSafe && timestampDelta < MAX_SAFE_TIMESTAMP && timestampDelta > -MAX_SAFE_TIMESTAMP) {
       this.timestamp = this.baseTimestamp + timestampDelta
     } else this.timestamp = Number(this.timestampExact)
     this.sequence = this.baseSequence < 0 ? NO_SEQUENCE : incrementSequence(this.baseSequence, offsetDelta)
@@ -184,7 +184,7 @@ export class RecordCursor {
 
   /** The cost of this batch so far, in `LoopBudget` bytes. */
   get work(): number {
-    return this.openedBytes + OBJECT_WORK_BYTES * (this.recordsRead + this.allHeaders)
+    return this.uncompressedBytes + OBJECT_WORK_BYTES * (this.recordsRead + this.totalHeaders)
   }
 
   /** A view of the current record's key, or null. */
@@ -199,7 +199,7 @@ export class RecordCursor {
 
   /** The size of the current record without its length field, in bytes. */
   get recordLength(): number {
-    return this.recordEnd - this.timestampDeltaAt + 1
+    return this.recordEnd - this.timestampDeltaStart + 1
   }
 
   get offsetExact(): bigint {
@@ -209,12 +209,12 @@ export class RecordCursor {
   /** The exact timestamp. An overflow wraps as in Java. */
   get timestampExact(): bigint {
     const { batchBuffer, batchPosition } = this
-    return this.appendTime ? batchMaxTimestampExact(batchBuffer, batchPosition) : this.ownTimestampExact
+    return this.usesLogAppendTime ? batchMaxTimestampExact(batchBuffer, batchPosition) : this.ownTimestampExact
   }
 
   /** The record's stored timestamp, ignoring log append time. */
   get ownTimestampExact(): bigint {
-    const delta = readVarlongExact(this.bytes, { position: this.timestampDeltaAt }, this.recordEnd)
+    const delta = readVarlongExact(this.bytes, { position: this.timestampDeltaStart }, this.recordEnd)
     return BigInt.asIntN(64, batchBaseTimestampExact(this.batchBuffer, this.batchPosition) + (delta as bigint))
   }
 
@@ -222,19 +222,19 @@ export class RecordCursor {
    * The position after the record's timestamp. From there on, its bytes do not depend on the batch's base timestamp.
    */
   get afterTimestamp(): number {
-    let at = this.timestampDeltaAt
-    while ((this.bytes[at] as number) >= 0x80) at++
-    return at + 1
+    let position = this.timestampDeltaStart
+    while ((this.bytes[position] as number) >= 0x80) position++
+    return position + 1
   }
 
   /** Moves to the next header of the current record. Returns false after the last one. `rewindHeaders` starts again. */
   nextHeader(): boolean {
     if (this.headersRead >= this.headerCount) return false
-    const at = this.at
-    const after = at.position
-    at.position = this.headersRead === 0 ? this.headersStart : this.headerEnd
+    const cursor = this.cursor
+    const savedPosition = cursor.position
+    cursor.position = this.headersRead === 0 ? this.headersStart : this.headerEnd
     this.readHeader(this.recordEnd)
-    at.position = after
+    cursor.position = savedPosition
     this.headersRead++
     return true
   }
@@ -270,15 +270,15 @@ export class RecordCursor {
   private start(bytes: Buffer, position: number, limit: number): boolean {
     this.memory = null
     this.bytes = bytes
-    this.at.position = position
+    this.cursor.position = position
     this.limit = limit
-    this.openedBytes = limit - position
+    this.uncompressedBytes = limit - position
     return true
   }
 
   private countHeaders(): boolean {
-    this.allHeaders += this.headerCount
-    const left = this.maxObjects - this.allHeaders
+    this.totalHeaders += this.headerCount
+    const left = this.maxObjects - this.totalHeaders
     if (left < this.maxRecords) this.maxRecords = left
     return this.recordsRead < left || this.tooManyObjects()
   }
@@ -300,8 +300,8 @@ export class RecordCursor {
    * compares both functions with a slow and simple reader.
    */
   private readShortRecord(): boolean {
-    const { bytes, at } = this
-    const start = at.position
+    const { bytes, cursor } = this
+    const start = cursor.position
     // The largest sizes of length, attributes, deltas and key length.
     if (start + 9 > this.limit) return false
     let position = start
@@ -314,7 +314,7 @@ export class RecordCursor {
     }
     const end = position + zigzagDecode(length)
     if (end > this.limit) return false
-    const timestampDeltaAt = ++position
+    const timestampDeltaStart = ++position
     byte = bytes[position++] as number
     let timestampDelta = byte & 0x7f
     if (byte >= 0x80) {
@@ -353,11 +353,11 @@ export class RecordCursor {
     if (valueLength > 0) position += valueLength
     if (position >= end) return false
     const headerCount = bytes[position++] as number
-    if (headerCount === 0 ? position !== end : !this.passHeaders(position, headerCount, end)) return false
-    at.position = end
+    if (headerCount === 0 ? position !== end : !this.validateShortHeaders(position, headerCount, end)) return false
+    cursor.position = end
     this.recordStart = start
     this.recordEnd = end
-    this.timestampDeltaAt = timestampDeltaAt
+    this.timestampDeltaStart = timestampDeltaStart
     this.timestampDelta = zigzagDecode(timestampDelta)
     this.offsetDelta = zigzagDecode(offsetDelta)
     this.keyStart = keyStart
@@ -371,7 +371,7 @@ export class RecordCursor {
   }
 
   /** True if the headers have short keys and values, and fill the bytes between `start` and `end` exactly. */
-  private passHeaders(start: number, countByte: number, end: number): boolean {
+  private validateShortHeaders(start: number, countByte: number, end: number): boolean {
     const { bytes } = this
     // Negative numbers are odd in zigzag.
     if (countByte >= 0x80 || (countByte & 1) !== 0) return false
@@ -391,37 +391,37 @@ export class RecordCursor {
 
   /** Reads any record, or sets `error`. */
   private readAnyRecord(): boolean {
-    const { bytes, at, limit } = this
-    const start = at.position
+    const { bytes, cursor, limit } = this
+    const start = cursor.position
     if (start >= limit) return this.fail('Incorrect declared batch size, premature EOF reached')
-    const length = readVarint(bytes, at, limit)
-    const end = at.position + length
+    const length = readVarint(bytes, cursor, limit)
+    const end = cursor.position + length
     // Negated so that NaN, a malformed length, fails too.
     if (!(length >= 0 && end <= limit)) return this.fail('Invalid record size')
     if (length < 6) return this.fail('Found invalid record structure')
-    at.position++ // Skip the record’s attributes. Kafka does not use them.
-    this.timestampDeltaAt = at.position
-    const timestampDelta = readVarlong(bytes, at, end)
-    const offsetDelta = readVarint(bytes, at, end)
-    const keyLength = readVarint(bytes, at, end)
-    const keyStart = at.position
-    if (keyLength > 0) at.position = keyStart + keyLength
-    if (!(at.position < end)) return this.fail('Found invalid record structure')
-    const valueLength = readVarint(bytes, at, end)
-    const valueStart = at.position
-    if (valueLength > 0) at.position = valueStart + valueLength
-    if (!(at.position < end)) return this.fail('Found invalid record structure')
-    const headerCount = readVarint(bytes, at, end)
+    cursor.position++ // Skip the record’s attributes. Kafka does not use them.
+    this.timestampDeltaStart = cursor.position
+    const timestampDelta = readVarlong(bytes, cursor, end)
+    const offsetDelta = readVarint(bytes, cursor, end)
+    const keyLength = readVarint(bytes, cursor, end)
+    const keyStart = cursor.position
+    if (keyLength > 0) cursor.position = keyStart + keyLength
+    if (!(cursor.position < end)) return this.fail('Found invalid record structure')
+    const valueLength = readVarint(bytes, cursor, end)
+    const valueStart = cursor.position
+    if (valueLength > 0) cursor.position = valueStart + valueLength
+    if (!(cursor.position < end)) return this.fail('Found invalid record structure')
+    const headerCount = readVarint(bytes, cursor, end)
     // If any of these fields is NaN, the sum is NaN. One check is faster than five.
     if (Number.isNaN(timestampDelta + offsetDelta + keyLength + valueLength + headerCount)) {
       return this.fail('Found invalid record structure')
     }
     if (headerCount < 0) return this.fail(`Found invalid number of record headers ${headerCount}`)
-    this.headersStart = at.position
+    this.headersStart = cursor.position
     this.headerCount = headerCount
     this.headersRead = 0
     if (headerCount > 0 && !this.skipHeaders(headerCount, end)) return false
-    if (at.position !== end) return this.fail(`Invalid record size: expected ${length} bytes in record payload`)
+    if (cursor.position !== end) return this.fail(`Invalid record size: expected ${length} bytes in record payload`)
     this.recordStart = start
     this.recordEnd = end
     this.timestampDelta = timestampDelta
@@ -435,7 +435,7 @@ export class RecordCursor {
 
   private skipHeaders(count: number, end: number): boolean {
     // Each header takes at least two bytes. Reject an impossible count before looping over it.
-    if (count > end - this.at.position) return this.fail(`Found invalid number of record headers ${count}`)
+    if (count > end - this.cursor.position) return this.fail(`Found invalid number of record headers ${count}`)
     this.hasTooManyHeaders = count > MAX_RECORD_HEADERS
     if (this.hasTooManyHeaders)
       return this.fail(`A record has ${count} headers, but the limit is ${MAX_RECORD_HEADERS}`)
@@ -446,17 +446,17 @@ export class RecordCursor {
   }
 
   private readHeader(end: number): boolean {
-    const { bytes, at } = this
-    const keyLength = readVarint(bytes, at, end)
-    if (!(keyLength >= 0 && at.position + keyLength <= end)) return false
-    this.headerKeyStart = at.position
+    const { bytes, cursor } = this
+    const keyLength = readVarint(bytes, cursor, end)
+    if (!(keyLength >= 0 && cursor.position + keyLength <= end)) return false
+    this.headerKeyStart = cursor.position
     this.headerKeyLength = keyLength
-    at.position += keyLength
-    const valueLength = readVarint(bytes, at, end)
+    cursor.position += keyLength
+    const valueLength = readVarint(bytes, cursor, end)
     if (Number.isNaN(valueLength)) return false
-    this.headerValueStart = at.position
+    this.headerValueStart = cursor.position
     this.headerValueLength = valueLength < 0 ? -1 : valueLength
-    if (valueLength > 0) at.position += valueLength
-    return at.position <= end
+    if (valueLength > 0) cursor.position += valueLength
+    return cursor.position <= end
   }
 }

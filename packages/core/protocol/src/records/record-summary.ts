@@ -76,20 +76,20 @@ export function summarizeRecords(
   rules: SummaryRules,
   limits: BatchLimits = rules.fromClient ? produceLimits(batch.length, rules.maxRecordBytes) : READ_LIMITS,
 ): RecordSummary {
-  if (!cursor.open(batch, 0, limits)) return unreadable(ErrorCode.UNKNOWN_SERVER_ERROR)
+  if (!cursor.open(batch, 0, limits)) return cursorFault(ErrorCode.UNKNOWN_SERVER_ERROR)
   const { createTime } = rules
   const needsKeys = rules.needsKeys && !isControlBatch(batch, 0)
   const { earliest, latest } = timestampLimits(rules)
-  const stamped = rules.fromClient && isLogAppendTime(batch, 0)
+  const claimsLogAppendTime = rules.fromClient && isLogAppendTime(batch, 0)
   const compressed = batchCodec(batch, 0) !== CompressionCodec.NONE
   const { maxRecordBytes } = rules
   const mayBeTooLarge = compressed && cursor.bytes.length > maxRecordBytes
   const errors: RecordError[] = []
-  let wrong = 0
+  let invalidCount = 0
   let hasInvalidTimestamp = false
   let maxTimestamp = NO_TIMESTAMP
   let isConsecutive = true
-  let expected = batchBaseOffset(batch, 0)
+  let expectedOffset = batchBaseOffset(batch, 0)
   while (cursor.next()) {
     const { timestamp } = cursor
     if (mayBeTooLarge && cursor.recordLength > maxRecordBytes) {
@@ -97,24 +97,24 @@ export function summarizeRecords(
       return faultSummary(ErrorCode.INVALID_RECORD, message, [{ batchIndex: cursor.recordsRead - 1, message }])
     }
     if (needsKeys && cursor.keyLength < 0) {
-      if (++wrong <= MAX_RECORD_ERRORS) {
+      if (++invalidCount <= MAX_RECORD_ERRORS) {
         addRecordError(errors, `Compacted topic cannot accept message without key in topic partition ${rules.where}`)
       }
     } else if (createTime && timestamp !== NO_TIMESTAMP) {
       if (timestamp < earliest || timestamp > latest) {
         hasInvalidTimestamp = true
-        if (++wrong <= MAX_RECORD_ERRORS) addRecordError(errors, outOfRange(rules))
+        if (++invalidCount <= MAX_RECORD_ERRORS) addRecordError(errors, timestampOutOfRangeMessage(rules))
       }
-    } else if (stamped) {
+    } else if (claimsLogAppendTime) {
       hasInvalidTimestamp = true
-      if (++wrong <= MAX_RECORD_ERRORS) addRecordError(errors, invalidTimestampTypeMessage(compressed))
+      if (++invalidCount <= MAX_RECORD_ERRORS) addRecordError(errors, invalidTimestampTypeMessage(compressed))
     }
     if (timestamp > maxTimestamp) maxTimestamp = timestamp
-    if (cursor.offset !== expected) isConsecutive = false
-    expected++
+    if (cursor.offset !== expectedOffset) isConsecutive = false
+    expectedOffset++
   }
-  if (cursor.error !== null) return unreadable(ErrorCode.INVALID_RECORD)
-  if (wrong > 0) return rejected(errors, wrong, hasInvalidTimestamp)
+  if (cursor.error !== null) return cursorFault(ErrorCode.INVALID_RECORD)
+  if (invalidCount > 0) return invalidRecordsFault(errors, invalidCount, hasInvalidTimestamp)
   const recompressed = needsRecompression(batch, rules.compression) ? recompress(batch, rules.compression!) : null
   return { fault: null, maxTimestamp, isConsecutive, work: cursor.work, recompressed }
 }
@@ -127,7 +127,7 @@ export function needsRecompression(batch: Buffer, compression: Compression | nul
 }
 
 /** A response carries a message only with a record error, so both are set to tell the producer about the limit. */
-function unreadable(errorCode: number): RecordSummary {
+function cursorFault(errorCode: number): RecordSummary {
   const message = cursor.error!
   const recordErrors = [{ batchIndex: cursor.recordsRead, message }]
   if (cursor.tooLarge) return faultSummary(ErrorCode.MESSAGE_TOO_LARGE, message, recordErrors)
@@ -146,7 +146,11 @@ function addRecordError(errors: RecordError[], message: string): void {
   errors.push({ batchIndex: cursor.recordsRead - 1, message })
 }
 
-function rejected(errors: readonly RecordError[], count: number, hasInvalidTimestamp: boolean): RecordSummary {
+function invalidRecordsFault(
+  errors: readonly RecordError[],
+  count: number,
+  hasInvalidTimestamp: boolean,
+): RecordSummary {
   if (hasInvalidTimestamp) {
     return faultSummary(
       ErrorCode.INVALID_TIMESTAMP,
@@ -171,7 +175,7 @@ function timestampLimits(rules: SummaryRules): { readonly earliest: number; read
   return { earliest, latest: rules.nowMs + rules.timestampAfterMaxMs }
 }
 
-function outOfRange(rules: SummaryRules): string {
+function timestampOutOfRangeMessage(rules: SummaryRules): string {
   const now = BigInt(rules.nowMs)
   const earliest = BigInt.asIntN(64, now - int64(rules.timestampBeforeMaxMs))
   const latest = BigInt.asIntN(64, now + int64(rules.timestampAfterMaxMs))
@@ -184,8 +188,8 @@ function outOfRange(rules: SummaryRules): string {
  */
 function invalidTimestampTypeMessage(compressed: boolean): string {
   const { offset, timestampExact, keyLength, valueLength } = cursor
-  const [kind, ofNull] = compressed ? ['PartialDefaultRecord', -1] : ['DefaultRecord', 0]
-  const [key, value] = [Math.max(keyLength, ofNull), Math.max(valueLength, ofNull)]
+  const [kind, nullSize] = compressed ? ['PartialDefaultRecord', -1] : ['DefaultRecord', 0]
+  const [key, value] = [Math.max(keyLength, nullSize), Math.max(valueLength, nullSize)]
   const record = `${kind}(offset=${offset}, timestamp=${timestampExact}, key=${key} bytes, value=${value} bytes)`
   return `Invalid timestamp type in message ${record}. Producer should not set timestamp type to LogAppendTime.`
 }

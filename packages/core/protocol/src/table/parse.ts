@@ -49,11 +49,11 @@ export function parseTable(path: string, text: string): Table {
 class Parser {
   readonly #path: string
   readonly #lines: Line[] = []
-  #next = 0
+  #lineIndex = 0
   /** The structs of the current message by name. A name may be used before its `struct` line. */
   #structs = new Map<string, Struct>()
   /** Structs whose fields have been read. */
-  #filled = new Set<string>()
+  #definedStructs = new Set<string>()
 
   constructor(path: string, text: string) {
     this.#path = path
@@ -71,7 +71,7 @@ class Parser {
     let record: Table['record'] = null
     const head = this.#peek()
     if (head?.words[0] === 'api') {
-      this.#next++
+      this.#lineIndex++
       const listeners = head.words.indexOf('listeners')
       api = {
         key: this.#integer(head, head.words[1]),
@@ -79,7 +79,7 @@ class Parser {
         listeners: listeners < 0 ? [] : head.words.slice(listeners + 1),
       }
     } else if (head?.words[0] === 'record') {
-      this.#next++
+      this.#lineIndex++
       record = { key: this.#integer(head, head.words[1]), name: this.#word(head, 2) }
     }
     const messages: Message[] = []
@@ -88,23 +88,23 @@ class Parser {
   }
 
   #message(tableKey: number): Message {
-    const line = this.#take()
+    const line = this.#nextLine()
     const kind = this.#word(line, 0)
     if (line.depth !== 0 || !MESSAGE_KINDS.has(kind)) throw this.#error(line, `not a message: ${kind}`)
     const name = this.#word(line, 1)
-    const versions = this.#versions(line, this.#after(line, 'versions') ?? 'none')
-    const flexible = this.#versions(line, this.#after(line, 'flexible') ?? 'none')
-    const key = this.#after(line, 'key')
+    const versions = this.#versions(line, this.#wordAfter(line, 'versions') ?? 'none')
+    const flexible = this.#versions(line, this.#wordAfter(line, 'flexible') ?? 'none')
+    const key = this.#wordAfter(line, 'key')
     this.#structs = new Map()
-    this.#filled = new Set()
+    this.#definedStructs = new Set()
     const root: Struct = { name, versions, fields: [] }
     this.#fields(root, 1)
     for (let next = this.#peek(); next !== undefined && next.words[0] === 'struct'; next = this.#peek()) {
-      this.#next++
-      this.#fields(this.#fill(next, this.#word(next, 1)), 1)
+      this.#lineIndex++
+      this.#fields(this.#defineStruct(next, this.#word(next, 1)), 1)
     }
     for (const struct of this.#structs.values()) {
-      if (!this.#filled.has(struct.name)) throw this.#error(line, `struct without fields: ${struct.name}`)
+      if (!this.#definedStructs.has(struct.name)) throw this.#error(line, `struct without fields: ${struct.name}`)
     }
     return {
       kind: kind as MessageKind,
@@ -120,7 +120,7 @@ class Parser {
 
   #fields(into: Struct, depth: number): void {
     for (let line = this.#peek(); line !== undefined && line.depth === depth; line = this.#peek()) {
-      this.#next++
+      this.#lineIndex++
       const field = this.#field(line)
       if (into.fields.some((other) => other.name === field.name)) throw this.#error(line, `twice: ${field.name}`)
       into.fields.push(field)
@@ -128,7 +128,7 @@ class Parser {
       if (nested !== undefined && nested.depth === depth + 1) {
         const struct = structOf(field.type)
         if (struct === null) throw this.#error(nested, `fields below a field that is not a struct`)
-        this.#fields(this.#fill(nested, struct.name), depth + 1)
+        this.#fields(this.#defineStruct(nested, struct.name), depth + 1)
       }
     }
     const line = this.#peek()
@@ -195,10 +195,10 @@ class Parser {
     return struct
   }
 
-  #fill(line: Line, name: string): Struct {
+  #defineStruct(line: Line, name: string): Struct {
     const struct = this.#struct(name)
-    if (this.#filled.has(name)) throw this.#error(line, `struct defined twice: ${name}`)
-    this.#filled.add(name)
+    if (this.#definedStructs.has(name)) throw this.#error(line, `struct defined twice: ${name}`)
+    this.#definedStructs.add(name)
     return struct
   }
 
@@ -220,7 +220,7 @@ class Parser {
     return range
   }
 
-  #after(line: Line, word: string): string | undefined {
+  #wordAfter(line: Line, word: string): string | undefined {
     const at = line.words.indexOf(word, 2)
     return at < 0 ? undefined : line.words[at + 1]
   }
@@ -237,11 +237,11 @@ class Parser {
   }
 
   #peek(): Line | undefined {
-    return this.#lines[this.#next]
+    return this.#lines[this.#lineIndex]
   }
 
-  #take(): Line {
-    const line = this.#lines[this.#next++]
+  #nextLine(): Line {
+    const line = this.#lines[this.#lineIndex++]
     if (line === undefined) throw new TableError(this.#path, 0, 'incomplete file')
     return line
   }
