@@ -14,7 +14,7 @@ type Structure =
   /** With `isMap`, the items are structs of `key` and `value`, which is how converters write keys of any type. */
   | { readonly kind: 'array'; readonly items: DataType; readonly isMap: boolean }
   | { readonly kind: 'map'; readonly keys: DataType; readonly values: DataType }
-  /** With `isPartial`, the schema also describes values that these fields do not cover. */
+  /** With `isPartial`, the schema also allows values that are not objects. */
   | { readonly kind: 'struct'; readonly fields: readonly DataField[]; readonly isPartial?: boolean }
   /** One field for each branch except null. */
   | { readonly kind: 'union'; readonly fields: readonly DataField[]; readonly source: Union }

@@ -2,7 +2,7 @@ import { parseJson } from '@ottla/base'
 import { SchemaError } from '../format.ts'
 import type { JsonDocument } from '../json/document.ts'
 import { isOnlyReference } from '../json/keywords.ts'
-import { isObject, type JsonObject, numberOf } from '../json-text.ts'
+import { exactIntegerOf, isObject, type JsonObject, numberOf, sortedJson } from '../json-text.ts'
 import { STEP, spend, withBudget } from '../work.ts'
 import { LogicalType } from './connect-schema.ts'
 import { ANY, annotate, type DataType, Expansion, type PrimitiveType } from './data-type.ts'
@@ -15,21 +15,24 @@ const BY_TYPE = new Map<unknown, PrimitiveType>([
   ['string', 'string'],
 ])
 const BY_HINT = new Map<unknown, string>(Object.entries(PRIMITIVES).map(([kind, [, hint = kind]]) => [hint, kind]))
-/** Keywords that can add properties which depend on the value. */
-const CONDITIONAL = ['if', 'dependentSchemas', 'patternProperties']
 const CONSTRAINT = /^(?:required|format|pattern|multipleOf|not|description)$|^(?:min|max|exclusive)/
 
+/** The work for each further schema that is merged into a type, because every keyword is searched in all of them. */
+const MERGE_WORK = 10 * STEP
+const ITEM_WORK = STEP / 2
+
 /**
- * JSON is readable without its type, so a schema that is too large has the type `any`. With `isConservative`, so does
- * one whose type would have to be inferred from `allOf`, `const` or the siblings of a choice.
+ * - `full` infers a type wherever possible.
+ * - `conservative` gives `any` if the type depends on `allOf`, `const` or the siblings of a choice, and omits
+ *   conditional properties.
+ * - `inline` ignores `$ref`, `allOf`, `enum`, `const` and conditional properties.
  */
-export function fromJsonSchema(
-  document: JsonDocument,
-  maxTypes: number,
-  { isConservative = false }: { isConservative?: boolean } = {},
-): DataType {
+type Inference = 'full' | 'conservative' | 'inline'
+
+/** JSON is readable without its type, so a schema that is too large has the type `any`. */
+export function fromJsonSchema(document: JsonDocument, maxTypes: number, inference: Inference = 'full'): DataType {
   try {
-    return withBudget('mapping the types', () => new Mapper(document, maxTypes, isConservative).typeOf([document.root]))
+    return withBudget('mapping the types', () => new Mapper(document, maxTypes, inference).typeOf([document.root]))
   } catch (error) {
     if (error instanceof RangeError || error instanceof SchemaError) return ANY
     throw error
@@ -39,26 +42,27 @@ export function fromJsonSchema(
 class Mapper {
   readonly #document: JsonDocument
   readonly #expansion: Expansion
-  readonly #isConservative: boolean
+  readonly #inference: Inference
   readonly #ids = new Map<JsonObject, number>()
 
-  constructor(document: JsonDocument, maxTypes: number, isConservative: boolean) {
-    this.#isConservative = isConservative
+  constructor(document: JsonDocument, maxTypes: number, inference: Inference) {
+    this.#inference = inference
     this.#document = document
     this.#expansion = new Expansion(maxTypes)
   }
 
-  /** The type of a value that satisfies all of `schemas`. */
-  typeOf(schemas: readonly unknown[]): DataType {
+  /** The type of a value that satisfies all of `schemas`. Its `variants` apply conditionally, and only add fields. */
+  typeOf(schemas: readonly unknown[], variants: readonly unknown[] = []): DataType {
     this.#expansion.count()
     const { parts, isNullable } = this.#flatten(schemas)
+    spend(MERGE_WORK * Math.max(0, parts.length - 2))
     const definitions = parts.filter((part) =>
       ['type', 'properties', 'items', 'enum', 'const'].some((name) => name in part),
     )
     for (const part of definitions) if (!this.#ids.has(part)) this.#ids.set(part, this.#ids.size)
     // A parent and its child may extend the same base, so only the same combination is a recursion.
     const key = definitions.map((part) => this.#ids.get(part)).join()
-    const structure = this.#expansion.expand(key, () => this.#structureOf(parts))
+    const structure = this.#expansion.expand(key, () => this.#structureOf(parts, this.#variantsOf(parts, variants)))
     if (structure === ANY) return ANY
     const keyword = (name: string): unknown => valuesOf(definitions, name).at(-1)
     const fallback = keyword('default') ?? null
@@ -85,8 +89,8 @@ class Mapper {
       spend(STEP)
       if (!isObject(schema) || seen.has(schema)) continue
       seen.add(schema)
-      if (this.#isConservative && 'allOf' in schema) return { parts: [], isNullable }
-      const { $ref, allOf } = schema
+      if (this.#inference === 'conservative' && 'allOf' in schema) return { parts: [], isNullable }
+      const { $ref, allOf } = this.#inference === 'inline' ? {} : schema
       const branches = this.#branchesOf(schema)
       if (typeof $ref === 'string') stack.push(this.#document.find($ref, schema).schema)
       if (isOnlyReference(schema, this.#document.infoOf(schema).resource.draft)) continue
@@ -94,7 +98,8 @@ class Mapper {
       if (choices.length > 1) return { parts: [], isNullable }
       isNullable ||= choices.length < branches.length || typeNames(schema).includes('null')
       for (const inner of [...listOf(allOf), ...choices].reverse()) stack.push(inner)
-      if (!this.#isConservative || choices.length === 0 || Array.isArray(schema['type'])) parts.push(schema)
+      if (this.#inference !== 'conservative' || choices.length === 0 || Array.isArray(schema['type']))
+        parts.push(schema)
     }
     return { parts, isNullable }
   }
@@ -102,52 +107,104 @@ class Mapper {
   /** Omits a choice that only restricts values, such as between two formats, because it does not affect the type. */
   #branchesOf({ anyOf, oneOf = anyOf }: JsonObject): readonly unknown[] {
     const branches = listOf(oneOf)
-    return this.#isConservative || branches.some(mayAffectType) ? branches : []
+    return this.#inference === 'conservative' || branches.some(mayAffectType) ? branches : []
   }
 
-  #structureOf(parts: readonly JsonObject[]): DataType {
+  /** All schemas that apply to the value only under a condition. */
+  #variantsOf(parts: readonly JsonObject[], inherited: readonly unknown[]): JsonObject[] {
+    if (this.#inference !== 'full') return []
+    const variants = new Set([...inherited, ...parts.flatMap(conditionalSchemas)].filter(isObject))
+    // The iterator of a set also visits the items that the loop adds.
+    for (const variant of variants) {
+      spend(MERGE_WORK)
+      const { $ref, allOf, anyOf, oneOf } = variant
+      const nested = [...conditionalSchemas(variant), ...[allOf, anyOf, oneOf].flatMap(listOf)]
+      if (typeof $ref === 'string') nested.push(this.#document.find($ref, variant).schema)
+      for (const schema of nested.filter(isObject)) variants.add(schema)
+    }
+    return [...variants]
+  }
+
+  /** The type names of each part that restricts them. */
+  #allowedTypes(parts: readonly JsonObject[]): (readonly unknown[])[] {
     const explicit = parts.filter((part) => 'type' in part)
-    const impliedTypes = this.#isConservative ? firstEnumType : typeNames
-    const types = new Set(explicit.length > 0 ? explicit.flatMap(typeNames) : parts.flatMap(impliedTypes))
-    types.delete('null')
-    if (types.size > 1) return ANY
+    if (explicit.length > 0 || this.#inference === 'inline') return explicit.map(typeNames)
+    return parts.map(this.#inference === 'conservative' ? firstEnumType : typeNames).filter((names) => names.length > 0)
+  }
+
+  #structureOf(parts: readonly JsonObject[], variants: readonly JsonObject[]): DataType {
+    const allowed = this.#allowedTypes(parts)
+    const types = commonTypes(allowed)
+    if (allowed.length > 0 && types.length !== 1) return ANY
     const [type] = types
     const [hint] = valuesOf(parts, 'connect.type')
-    if ((type ?? 'object') === 'object' && valuesOf(parts, 'properties').some(isObject)) {
-      const isConditional =
-        valuesOf(parts, 'allOf').length > 0 && CONDITIONAL.some((name) => valuesOf(parts, name).length > 0)
-      return this.#structOf(parts, type === undefined || isConditional)
-    }
-    if (type === 'object')
-      return { kind: 'map', keys: { kind: 'string' }, values: this.typeOf(valuesOf(parts, 'additionalProperties')) }
-    if (type === 'array') return { kind: 'array', items: this.typeOf(valuesOf(parts, 'items')), isMap: hint === 'map' }
+    if ((type ?? 'object') === 'object' && valuesOf(parts, 'properties').some(isObject))
+      return this.#structOf(parts, variants, type === undefined)
+    const typeAt = (keyword: string): DataType => this.typeOf(valuesOf(parts, keyword), valuesOf(variants, keyword))
+    if (type === 'object') return { kind: 'map', keys: { kind: 'string' }, values: typeAt('additionalProperties') }
+    if (type === 'array') return { kind: 'array', items: typeAt('items'), isMap: hint === 'map' }
     const kind = (BY_HINT.get(hint) as PrimitiveType | undefined) ?? BY_TYPE.get(type)
     return kind === undefined ? ANY : { kind }
   }
 
-  #structOf(parts: readonly JsonObject[], isPartial: boolean): DataType {
+  #structOf(parts: readonly JsonObject[], variants: readonly JsonObject[], isPartial: boolean): DataType {
     const required = new Set(valuesOf(parts, 'required').flatMap(listOf))
-    const properties = valuesOf(parts, 'properties')
-      .filter(isObject)
-      .flatMap((all) => Object.entries(all))
-    const fields = Array.from(
-      Map.groupBy(properties, ([name]) => name),
-      ([name, entries]) => {
-        const schemas = entries.map(([, schema]) => schema)
-        const [index] = valuesOf(schemas.filter(isObject), 'connect.index')
-        // Converters write every field, and they do not use `required`.
-        const optional = (index === undefined && !required.has(name)) || null
-        return { name, type: annotate(this.typeOf(schemas), { optional }), index: Number(index ?? 0) }
-      },
-    )
-    return { kind: 'struct', fields: fields.sort((a, b) => a.index - b.index), isPartial }
+    const properties = propertiesOf(parts)
+    const conditional = propertiesOf(variants)
+    const fields = Array.from(properties, ([name, schemas]) => {
+      const [index] = valuesOf(schemas.filter(isObject), 'connect.index')
+      // Converters write every field, and they do not use `required`.
+      const optional = (index === undefined && !required.has(name)) || null
+      const type = annotate(this.typeOf(schemas, conditional.get(name)), { optional })
+      return { name, type, index: Number(index ?? 0) }
+    }).sort((a, b) => a.index - b.index)
+    for (const [name, schemas] of conditional) {
+      const alternatives = schemas.filter((schema) => schema !== false)
+      if (properties.has(name) || alternatives.length === 0) continue
+      fields.push({ name, type: this.#conditionalType(alternatives), index: fields.length })
+    }
+    return { kind: 'struct', fields, isPartial }
   }
+
+  /** The optional type on which all alternatives agree, or else `any`. */
+  #conditionalType(alternatives: readonly unknown[]): DataType {
+    const [first = ANY, ...others] = alternatives
+      .filter(mayAffectType)
+      .map((schema): DataType => ({ ...this.typeOf([schema]), annotations: {} }))
+    return annotate(others.every((other) => sortedJson(other) === sortedJson(first)) ? first : ANY, { optional: true })
+  }
+}
+
+function conditionalSchemas(schema: JsonObject): readonly unknown[] {
+  const { dependencies, dependentSchemas = dependencies } = schema
+  const dependent = entriesOf(dependentSchemas).map(([, inner]) => inner)
+  return 'if' in schema ? [schema['then'], schema['else'], ...dependent] : dependent
+}
+
+/** The schemas of each property. */
+function propertiesOf(parts: readonly JsonObject[]): Map<string, unknown[]> {
+  const byName = Map.groupBy(valuesOf(parts, 'properties').flatMap(entriesOf), ([name]) => name)
+  return new Map(Array.from(byName, ([name, entries]) => [name, entries.map(([, schema]) => schema)]))
+}
+
+/** The types except null that every list allows. An integer is also a number. */
+function commonTypes(lists: readonly (readonly unknown[])[]): unknown[] {
+  const sets = lists.map((list) => new Set(list))
+  return [...new Set(lists.flat())].filter(
+    (type) => type !== 'null' && sets.every((set) => set.has(type) || (type === 'integer' && set.has('number'))),
+  )
+}
+
+function entriesOf(value: unknown): [string, unknown][] {
+  const entries = isObject(value) ? Object.entries(value) : []
+  spend(STEP * entries.length)
+  return entries
 }
 
 /** Charges for the items, because a definition is visited once for each reference to it. */
 function listOf(value: unknown): readonly unknown[] {
   const items: readonly unknown[] = Array.isArray(value) ? value : []
-  spend(items.length)
+  spend(ITEM_WORK * items.length)
   return items
 }
 
@@ -165,10 +222,17 @@ function valuesOf(parts: readonly JsonObject[], keyword: string): unknown[] {
 /** Without `type`, the allowed values imply it. */
 function typeNames({ type, enum: values, const: constant }: JsonObject): readonly unknown[] {
   if (type !== undefined) return Array.isArray(type) ? listOf(type) : [type]
-  return (constant === undefined ? listOf(values) : [constant]).map((value) => {
+  const allowed = constant === undefined ? listOf(values) : [constant]
+  const numeric = allowed.every((value) => numberOf(value) === null || isInt64(value)) ? 'integer' : 'number'
+  return allowed.map((value) => {
     if (value === null) return 'null'
-    return numberOf(value) === null ? typeof value : 'number'
+    return numberOf(value) === null ? typeof value : numeric
   })
+}
+
+function isInt64(value: unknown): boolean {
+  const integer = exactIntegerOf(value)
+  return integer !== null && integer >= -(2 ** 63) && integer < 2 ** 63
 }
 
 function firstEnumType({ enum: values }: JsonObject): readonly unknown[] {

@@ -26,7 +26,19 @@ it.each<[object, string]>([
   [{ anyOf: [BASE, { type: 'null' }] }, '{id int64}?'],
   [{ allOf: [BASE, object({ child: BASE })] }, '{id int64, child {id int64}?}'],
   [{ allOf: [BASE, { properties: { id: { minimum: 1 } } }] }, '{id int64}'],
-  [{ allOf: [BASE, { if: EXTRA, else: EXTRA }] }, '{id int64 ...}'],
+  [{ allOf: [BASE, { if: EXTRA, else: EXTRA }] }, '{id int64, a string?}'],
+  [{ ...object({}), dependentSchemas: { a: BASE, b: BASE } }, '{id int64?}'],
+  [{ ...object({}), if: {}, else: { oneOf: [EXTRA, object({ a: BASE })] } }, '{a any?}'],
+  [{ ...object({ b: BASE }), if: {}, else: object({ b: EXTRA, c: false }) }, '{b {id int64, a string?}?}'],
+  [{ type: 'array', items: BASE, if: {}, else: { items: EXTRA } }, '[{id int64, a string?}]'],
+  [EXTRA, '{a string? ...}'],
+  [{ type: 'integer', allOf: [{ type: 'number' }] }, 'int64'],
+  [{ type: 'string', allOf: [{ type: ['string', 'boolean'] }] }, 'string'],
+  [{ type: 'string', allOf: [BASE] }, 'any'],
+  [{ enum: [1, 2, null] }, 'int64?'],
+  [{ const: 1 }, 'int64'],
+  [{ enum: [1, 1.5] }, 'double'],
+  [{ const: 1e19 }, 'double'],
   [{ ...BASE, ...EXTRA }, '{id int64}'],
   [{ $schema: 'https://json-schema.org/draft/2020-12/schema', ...BASE, ...EXTRA }, '{a string?, id int64}'],
   [object({ children: { type: 'array', items: { $ref: '#' } } }), '{children [any]?}'],
@@ -46,6 +58,14 @@ it('gives up on references that stand for billions of types', () => {
   const next = (level: number): object => (level < 40 ? { $ref: `#/$defs/${level}` } : { type: 'string' })
   const levels = Array.from({ length: 40 }, (_, level) => [level, object({ a: next(level + 1), b: next(level + 1) })])
   expect(json({ ...next(0), $defs: Object.fromEntries(levels) as object })).toBe('any')
+})
+
+it.each([
+  ['allOf', { type: 'string', allOf: Array.from({ length: 1000 }, () => ({ type: 'string' })) }],
+  ['required', { ...object({}), required: Array.from({ length: 20_000 }, (_, index) => `p${index}`) }],
+])('gives up on many references to a wide %s', (_, wide) => {
+  const properties = Array.from({ length: 500 }, (_, index) => [`p${index}`, { $ref: '#/$defs/wide' }])
+  expect(json({ ...object(Object.fromEntries(properties) as object), $defs: { wide } })).toBe('any')
 })
 
 it('cuts off the recursion of Avro and Protobuf, and limits their size', () => {

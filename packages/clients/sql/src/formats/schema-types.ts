@@ -45,6 +45,11 @@ export function typeOfSchema({ known: { schema }, message }: Pick<Framed, 'known
   })
 }
 
+/** The type of a JSON Schema, with `ANY` for everything that it does not declare inline. */
+export function inlineTypeOf({ document }: JsonSchema): SqlType {
+  return sqlType(mapping.fromJsonSchema(document, MAX_TYPES, 'inline'), true)
+}
+
 function sqlType(type: mapping.DataType, isJson = false): SqlType {
   const { logical } = type
   if (logical !== undefined) return { ...logical, kind: logical.kind.toUpperCase() as Uppercase<typeof logical.kind> }

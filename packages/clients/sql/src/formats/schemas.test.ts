@@ -54,6 +54,24 @@ it('writes declared columns with the existing JSON Schema if it can hold them', 
   expect(await registry.latestVersion('narrow-value')).toMatchObject({ version: 1 })
 })
 
+it('keeps a JSON Schema whose referenced definition lacks a field, and writes that field', async () => {
+  await register('extra', { ...object({ home: LOCAL }), definitions: { address: ADDRESS } })
+  await using script = new Script({ kafka, registry })
+  const rows = await script.run(`create stream s (home struct<zip int, street string>) ${withTopic('extra')}
+    insert into s (home) values (struct(zip := 1, street := 'Main')); select home->street from s`)
+  expect(rows).toEqual([{ STREET: 'Main' }])
+  expect(await registry.latestVersion('extra-value')).toMatchObject({ version: 1 })
+})
+
+it('infers columns for conditional properties', async () => {
+  const condition = { if: { required: ['zip'] }, else: object({ region: { type: 'string' } }) }
+  await register('conditional', { allOf: [ADDRESS, condition] })
+  await using script = new Script({ kafka, registry })
+  const rows = await script.run(`create stream s ${withTopic('conditional')}
+    insert into s (city, zip, region) values ('Brno', 1, 'Moravia'); select * from s`)
+  expect(rows).toEqual([{ CITY: 'Brno', ZIP: 1, REGION: 'Moravia' }])
+})
+
 it('asks for explicit columns if the schema is recursive', async () => {
   await register('tree', object({ id: { type: 'integer' }, parent: { $ref: '#' } }))
   await using script = new Script({ kafka, registry })

@@ -6,6 +6,7 @@ import {
   formats,
   isAvro,
   isProtobuf,
+  type JsonSchema,
   type KnownSchema,
   mismatch,
   prefix,
@@ -18,7 +19,7 @@ import type { Encoding, Format } from '../catalog/source.ts'
 import { BadRecord, SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { findByName, itemOf, type SqlType } from '../types/type.ts'
-import { schemaText, typeOfSchema } from './schema-types.ts'
+import { inlineTypeOf, schemaText, typeOfSchema } from './schema-types.ts'
 import { avroValue, jsonValue, protobufValue } from './values.ts'
 
 export const SCHEMA_TYPES: Partial<Record<Format, string>> = { AVRO: 'AVRO', PROTOBUF: 'PROTOBUF', JSON_SR: 'JSON' }
@@ -34,15 +35,22 @@ function selectRoot(known: KnownSchema, { schemaName }: Encoding): SchemaRoot & 
   return { known, message: messages[at], path: [at] }
 }
 
+interface LatestSchema {
+  readonly id: number
+  readonly known: KnownSchema
+  readonly type: SqlType
+}
+
 /** The latest version of a subject. null if it has none in this format. */
 export async function latestSchema(
   registry: RegistryClient,
   subject: string,
   encoding: Encoding,
-): Promise<{ readonly id: number; readonly type: SqlType } | null> {
+): Promise<LatestSchema | null> {
   const latest = await registry.latestVersion(subject)
   if (latest === null || (latest.schemaType ?? 'AVRO') !== SCHEMA_TYPES[encoding.format]) return null
-  return { id: latest.id, type: typeOfSchema(selectRoot(await registry.byId(latest.id, subject), encoding)) }
+  const known = await registry.byId(latest.id, subject)
+  return { id: latest.id, known, type: typeOfSchema(selectRoot(known, encoding)) }
 }
 
 function ownSchema(type: SqlType, encoding: Encoding): KnownSchema {
@@ -63,7 +71,7 @@ export async function schemaWriter(
   const subject = `${destination.topic}-${destination.part}`
   const latest = await latestSchema(registry, subject, encoding)
   const { id, known } =
-    latest !== null && coversColumns(latest.type, type, encoding.format === 'JSON_SR')
+    latest !== null && canWriteWith(latest, type)
       ? { id: latest.id, known: await schemaForWriter(registry, subject, latest.id) }
       : await writerVersion(registry, subject, ownSchema(type, encoding), true)
   const { path, ...target } = selectRoot(known, encoding)
@@ -87,6 +95,15 @@ export async function schemaWriter(
     }
     return await bytesToSend(registry, { ...target, data, prefix: prefix({ id }, path) }, { ...destination, subject })
   }
+}
+
+/**
+ * A generated schema would replace the references of a handwritten JSON Schema, and is rarely compatible with it. So
+ * only a mismatch in the inline part leads to a new version. Validating each row covers the rest.
+ */
+function canWriteWith({ known, type }: LatestSchema, required: SqlType): boolean {
+  if (known.schemaType !== 'JSON') return coversColumns(type, required, false)
+  return coversColumns(type, required, true) || coversColumns(inlineTypeOf(known.schema as JsonSchema), required, true)
 }
 
 /** JSON has few types, so a property of each kind also holds these columns. Every row is still validated. */

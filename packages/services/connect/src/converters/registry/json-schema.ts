@@ -60,7 +60,7 @@ function connectSchemaOf({ document }: JsonSchema): Schema | null {
   try {
     // A struct drops undeclared properties and fixes a sink's column types, whereas a schemaless value keeps
     // everything.
-    const type = fromJsonSchema(document, MAX_TYPES, { isConservative: true })
+    const type = fromJsonSchema(document, MAX_TYPES, 'conservative')
     return typedOf(type, ({ schema }) => ({ schema, read: (json) => fromJson(schema, json) })).schema
   } catch (error) {
     if (error instanceof UnsupportedTypeError) return null
