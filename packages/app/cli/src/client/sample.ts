@@ -21,6 +21,8 @@ type KeyOrValue = 'key' | 'value'
 /** The limits for one topic. */
 const SAMPLE_TIMEOUT_MS = 30_000
 const MAX_BYTES = 64 * 1024 * 1024
+/** Binary keys can resemble any number of schema ids. After so many misses, only likely ids are looked up. */
+const MAX_MISSING_SCHEMAS = 20
 /** A larger key or value is omitted. */
 const MAX_PAYLOAD_BYTES = 1024 * 1024
 
@@ -96,6 +98,7 @@ class RecordScanner {
   /** After a failure, the registry is not called again. */
   failure: string | null = null
   readonly #decoder: RecordDecoder
+  #misses = 0
 
   constructor(registry: RegistryClient) {
     this.#decoder = new RecordDecoder(registry, { monotonic: () => performance.now() })
@@ -118,7 +121,14 @@ class RecordScanner {
       return true
     }
     if (this.failure !== null) return false
-    const result = await this.#decoder.decode(named, { topic, part, keepsCiphertext: true, read: decodeValue })
+    let known = this.#decoder.cached(named)?.result
+    if (known === undefined) {
+      if (this.#misses >= MAX_MISSING_SCHEMAS && !isLikelySchema(named)) return false
+      known = await this.#decoder.lookup(named)
+      if (known instanceof Error) this.#misses++
+    }
+    const options = { topic, part, keepsCiphertext: true, read: decodeValue }
+    const result = await this.#decoder.decodeWith(known, named, options)
     if (result.kind === 'decoded') this.scans[part].add(result.value, result.writer)
     if (result.kind === 'lookup-failed' && isLikelySchema(named)) {
       const { status, retriable, message } = result.error
