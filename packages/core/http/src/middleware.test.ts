@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer, get, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, it, onTestFinished } from 'vitest'
-import { authenticate, createApp, limitRequests, toRequestListener } from './index.ts'
+import { audit, authenticate, createApp, limitRequests, toRequestListener } from './index.ts'
 import { Quota } from './quota.ts'
 
 it('holds the user and its quota until the handler returns, even if the client disconnects', async () => {
@@ -30,4 +30,24 @@ it('holds the user and its quota until the handler returns, even if the client d
   expect([quota.violation(user)?.status, disposals]).toEqual([429, 0])
   result.resolve(new Response())
   await expect.poll(() => [quota.violation(user), disposals]).toEqual([null, 1])
+})
+
+it('audits the query string only for changes, and never a token', async () => {
+  const paths: string[] = []
+  const app = createApp().all(
+    '*',
+    authenticate(() => ({ principal: 'User:alice' })),
+    audit(({ details }) => void paths.push(details.path)),
+    ({ env, req }) => {
+      if (req.method === 'DELETE') env.onChange?.('DELETE /subject', 'SUBJECT', 'orders')
+      return new Response(null, { status: 403 })
+    },
+  )
+  const server = createServer(toRequestListener(app))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => server.close().closeAllConnections())
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  await fetch(`${url}/events?key=alice@example.com`)
+  await fetch(`${url}/subject?permanent=true&token=secret`, { method: 'DELETE' })
+  expect(paths).toEqual(['/events', '/subject?permanent=true'])
 })

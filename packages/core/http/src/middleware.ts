@@ -55,7 +55,8 @@ export type AuditSink = (event: RequestAuditEvent, request: IncomingMessage) => 
 
 /**
  * Records denied requests, and the changes that routes announce with `c.env.onChange`. Bodies and the `token`
- * parameter are never recorded, because they may contain credentials. Without a sink, it does nothing.
+ * parameter are never recorded, because they may contain credentials. The query string is recorded only for changes,
+ * because in other requests it may contain record data, such as a key. Without a sink, it does nothing.
  */
 export function audit<U extends User>(record: AuditSink | null): Middleware<U> {
   if (record === null) return (_, next) => next()
@@ -76,7 +77,7 @@ export function audit<U extends User>(record: AuditSink | null): Middleware<U> {
       principal: c.get('user').principal,
       ...(change ?? { api: `${c.req.method} ${url.pathname}`, resource: null }),
       errors: status < 400 ? [] : [`HTTP_${status}`],
-      details: { path: url.pathname + url.search },
+      details: { path: change === undefined ? url.pathname : url.pathname + url.search },
     }
     record(event, incoming)
   }
