@@ -40,7 +40,9 @@ type Bindings = {
   /** Default: everything is allowed. */
   readonly rights?: Rights
 }
-export type RegistryApp = App<Bindings>
+/** The permission in the ticket of a forwarded request. null for a request that comes directly from a client. */
+type ForwardedUser = EnforcementPermission | null
+export type RegistryApp = App<Bindings, ForwardedUser>
 
 const ALL_RIGHTS: Rights = { mayRead: true, mayChange: true }
 
@@ -50,7 +52,12 @@ export function registryApp(
   clusterId: () => Promise<string | null>,
   keyRoutes: readonly Route[],
 ): RegistryApp {
-  const app = createApi<Bindings>({ onError })
+  const app = createApi<Bindings, ForwardedUser>({ onError })
+  // A request with a ticket bypasses the login, so no route may run before the ticket is verified.
+  app.use(async (c, next) => {
+    c.set('user', await redeemTicket(peers, c.req.raw))
+    await next()
+  })
   // Identifies the cluster that scopes this registry's ids.
   const about: Route = {
     method: 'GET',
@@ -78,7 +85,7 @@ export function registryApp(
         }
         return authorize(c.env.rights ?? ALL_RIGHTS, route, call)
       }
-      let enforcing = await redeemTicket(peers, c.req.raw)
+      let enforcing = c.get('user')
       if (route.hasSubjectInBody !== true) enforcing ??= await check(Buffer.alloc(0))
       const bytes = route.method === 'GET' ? Buffer.alloc(0) : await readBody(c.env)
       enforcing ??= await check(bytes)
@@ -105,7 +112,7 @@ function onError(error: Error, path: string): Response {
   return respond(status, ERROR_TYPE, JSON.stringify(body))
 }
 
-function callOf({ req }: Context<Bindings>, registry: Registry, { isText }: Route, bytes: Buffer): Call {
+function callOf({ req }: Context<Bindings, ForwardedUser>, registry: Registry, { isText }: Route, bytes: Buffer): Call {
   const given: Call['path'] = req.param()
   const context = given['context']?.replaceAll(':', '') ?? DEFAULT_CONTEXT
   const { subject } = given
