@@ -1,6 +1,6 @@
 export { Caller } from './caller.ts'
 export { ClientPool, type ImpersonationOptions, registryOptions } from './client-pool.ts'
 export { errorCodeOf, statusOfCode } from './error-codes.ts'
-export { PeerAuthenticator } from './peer-authenticator.ts'
+export { PeerAuthenticator, type PeerSigner } from './peer-authenticator.ts'
 export { PeerGroup } from './peer-group.ts'
 export { ReadinessProbe, unlessRejected } from './probes.ts'

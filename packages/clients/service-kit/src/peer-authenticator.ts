@@ -1,8 +1,11 @@
-import { createHash, randomUUID } from 'node:crypto'
+import { createHash, createPublicKey, generateKeyPairSync, randomUUID, sign, verify } from 'node:crypto'
 import { LruCache, Mutex } from '@ottla/base'
 
 /** A proof is needed only shortly after it was written. */
 const MAX_PROOFS = 10_000
+
+/** Returns a signature for an HTTP header. It is valid only for `scope`, and contains no spaces. */
+export type PeerSigner = (scope: readonly string[]) => string
 
 /** The topic of a service. */
 interface ProofLog {
@@ -43,7 +46,7 @@ export class PeerAuthenticator {
     return hashes.map((hash) => this.#proofs.has(hash))
   }
 
-  /** Creates a secret for an HTTP header. It is valid only for `scope`, and carries a `claim` without dots. */
+  /** Creates a secret for an HTTP header. It is valid once, only for `scope`, and carries a `claim` without dots. */
   async issueTicket(scope: readonly string[], claim: string): Promise<string> {
     const ticket = `${claim}.${randomUUID()}`
     await this.attest([JSON.stringify([...scope, ticket])])
@@ -51,13 +54,35 @@ export class PeerAuthenticator {
   }
 
   /** Resolves to the ticket's claim, or to null unless a peer has issued the ticket for this scope. */
-  async redeemTicket(scope: readonly string[], ticket: string, use: 'once' | 'repeatedly'): Promise<string | null> {
+  async redeemTicket(scope: readonly string[], ticket: string): Promise<string | null> {
     const hash = sha256(JSON.stringify([...scope, ticket]))
     if (!this.#proofs.has(hash)) await this.#sharedCatchUp()
     // There is no await between the test and the deletion, so concurrent requests cannot both redeem a ticket.
     if (!this.#proofs.has(hash)) return null
-    if (use === 'once') this.#proofs.delete(hash)
+    this.#proofs.delete(hash)
     return ticket.split('.')[0]!
+  }
+
+  /**
+   * Attests an ephemeral Ed25519 key, for requests that are too frequent for a write each. Replace the signer
+   * regularly, because compaction removes its proof.
+   */
+  async createSigner(): Promise<PeerSigner> {
+    const { publicKey, privateKey } = generateKeyPairSync('ed25519')
+    const encodedKey = publicKey.export({ type: 'spki', format: 'der' }).toString('base64url')
+    await this.attest([keyStatement(encodedKey)])
+    return (scope) =>
+      `${encodedKey}.${sign(null, Buffer.from(JSON.stringify(scope)), privateKey).toString('base64url')}`
+  }
+
+  /** Resolves to whether a peer has signed this scope. A signature can be replayed, so the scope should have a time. */
+  async verifySignature(scope: readonly string[], signature: string): Promise<boolean> {
+    const [encodedKey = '', signed = ''] = signature.split('.')
+    const hash = sha256(keyStatement(encodedKey))
+    if (!this.#proofs.has(hash)) await this.#sharedCatchUp()
+    if (!this.#proofs.has(hash)) return false
+    const key = createPublicKey({ key: Buffer.from(encodedKey, 'base64url'), type: 'spki', format: 'der' })
+    return verify(null, Buffer.from(JSON.stringify(scope)), key, Buffer.from(signed, 'base64url'))
   }
 
   /**
@@ -71,6 +96,10 @@ export class PeerAuthenticator {
     })
     return this.#queuedCatchUp
   }
+}
+
+function keyStatement(encodedKey: string): string {
+  return JSON.stringify({ publicKey: encodedKey })
 }
 
 function sha256(statement: string): string {

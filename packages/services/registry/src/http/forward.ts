@@ -66,7 +66,7 @@ export async function redeemTicket(
 ): Promise<EnforcementPermission | null> {
   const ticket = request.headers.get(TICKET)
   if (ticket === null || tickets === null) return null
-  const claim = await tickets.redeemTicket(scopeOf(election.memberId, request), ticket, 'once')
+  const claim = await tickets.redeemTicket(scopeOf(election.memberId, request), ticket)
   if (claim !== null) return claim as EnforcementPermission
   throw new RegistryError(40101, 'the request is not from a registry of this cluster, or the primary has changed')
 }

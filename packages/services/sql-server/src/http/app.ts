@@ -19,7 +19,7 @@ import * as v from 'valibot'
 import type { Call } from '../call.ts'
 import { ServerError, serverError } from '../errors.ts'
 import { concurrencyQuota } from '../limits.ts'
-import { TICKET_HEADER } from '../queries/peers.ts'
+import { SIGNATURE_HEADER } from '../queries/peers.ts'
 import type { SqlServer } from '../server.ts'
 import { execute, statementsOf } from '../statements/execute.ts'
 import { Rights } from '../statements/rights.ts'
@@ -93,7 +93,7 @@ export function sqlApp(server: SqlServer): App<object, Caller> {
   })
   app.get('/peers/:query/*', async (c) => {
     const { incoming, outgoing } = c.env
-    await server.peers.check(c.req.header(TICKET_HEADER), c.req.param('query'))
+    await server.peers.check(c.req.header(SIGNATURE_HEADER), incoming.url!)
     const { running } = server.runners.stateOf(c.req.param('query'))
     if (running === null) throw new ServerError(42_100, 'this server does not run the query')
     return await new Promise<Response>((resolve) => {

@@ -5,11 +5,11 @@ import { startCluster } from '@ottla/host/test-support'
 import { SimClock } from '@ottla/io-sim'
 import { expect, it, onTestFinished } from 'vitest'
 import { CommandLog } from '../statements/command-log.ts'
-import { Peers, TICKET_HEADER } from './peers.ts'
+import { Peers, SIGNATURE_HEADER } from './peers.ts'
 
-it('accepts a ticket only at its receiver, for its query, and until it expires', async () => {
+it('accepts a signature only at its receiver, for its path, and until it expires', async () => {
   const { kafka } = await startCluster({})
-  const echo = createServer((request, response) => response.end(request.headers[TICKET_HEADER]))
+  const echo = createServer((request, response) => response.end(request.headers[SIGNATURE_HEADER]))
   await once(echo.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => echo.close().closeAllConnections())
   const clock = new SimClock()
@@ -22,19 +22,25 @@ it('accepts a ticket only at its receiver, for its query, and until it expires',
   }
   const receiver = await join((echo.address() as AddressInfo).port)
   const sender = await join(1)
-  const sentTicket = async (): Promise<string> => (await sender.queryPeer(receiver.address, 'Q', '/'))!.text
+  const sentHeader = async (): Promise<string> => (await sender.queryPeer(receiver.address, 'Q', "/a?key=o'b"))!.text
+  const target = '/peers/Q/a?key=o%27b'
   const forbidden = { status: 403 }
 
-  const ticket = await sentTicket()
-  await receiver.check(ticket, 'Q')
-  expect(await sentTicket()).toBe(ticket)
-  await receiver.check(ticket, 'Q')
-  await expect(receiver.check(undefined, 'Q')).rejects.toMatchObject(forbidden)
-  await expect(receiver.check(ticket, 'OTHER')).rejects.toMatchObject(forbidden)
-  await expect(sender.check(ticket, 'Q')).rejects.toMatchObject(forbidden)
+  const header = await sentHeader()
+  await receiver.check(header, target)
+  expect(await sentHeader()).toBe(header)
+  await expect(receiver.check(undefined, target)).rejects.toMatchObject(forbidden)
+  for (const other of ['/peers/R/a?key=o%27b', '/peers/Q/b?key=o%27b', '/peers/Q/a?key=c', '/peers/Q/a'])
+    await expect(receiver.check(header, other)).rejects.toMatchObject(forbidden)
+  await expect(sender.check(header, target)).rejects.toMatchObject(forbidden)
 
-  await clock.runFor(91_000)
-  await expect(receiver.check(ticket, 'Q')).rejects.toMatchObject(forbidden)
-  await expect(receiver.check(ticket.replace(/^\d+/, String(clock.now())), 'Q')).rejects.toMatchObject(forbidden)
-  await receiver.check(await sentTicket(), 'Q')
+  await clock.runFor(61_000)
+  await expect(receiver.check(header, target)).rejects.toMatchObject(forbidden)
+  await expect(receiver.check(header.replace(/^\d+/, String(clock.now())), target)).rejects.toMatchObject(forbidden)
+  await receiver.check(await sentHeader(), target)
+
+  await clock.runFor(600_000)
+  const rotated = await sentHeader()
+  expect(rotated.split(/[ .]/)[1]).not.toBe(header.split(/[ .]/)[1])
+  await receiver.check(rotated, target)
 })

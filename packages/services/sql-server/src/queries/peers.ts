@@ -1,17 +1,14 @@
-/**
- * Servers read each other's state stores. A request carries a ticket that is valid for one query at one server. Tickets
- * are reused until they expire, because otherwise every pull query would write to the command topic.
- */
+/** Servers read each other's state stores. The sender signs the receiver, the time and the path of each request. */
 import { type Clock, LruCache, responseText } from '@ottla/base'
+import type { PeerSigner } from '@ottla/service-kit'
 import { FORBIDDEN, ServerError } from '../errors.ts'
 import type { CommandLog } from '../statements/command-log.ts'
 
-export const TICKET_HEADER = 'ottla-peer'
+export const SIGNATURE_HEADER = 'ottla-peer'
 const TIMEOUT_MS = 5000
-const TICKET_REUSE_MS = 30_000
-/** Allows for 60 s of clock skew after the last reuse. */
-const TICKET_LIFETIME_MS = TICKET_REUSE_MS + 60_000
-const MAX_TICKETS = 10_000
+const MAX_CLOCK_SKEW_MS = 60_000
+/** Far shorter than the retention of tombstones, so that a server that starts later still finds the key's proof. */
+const KEY_ROTATION_MS = 600_000
 
 export class Peers {
   /** `host:port` of this server. */
@@ -19,7 +16,7 @@ export class Peers {
   readonly #url: string
   readonly #log: CommandLog
   readonly #clock: Clock
-  readonly #tickets: LruCache<string, Promise<string>>
+  readonly #signers: LruCache<'current', Promise<PeerSigner>>
 
   constructor(url: string, log: CommandLog, clock: Clock) {
     const { hostname, port, protocol } = new URL(url)
@@ -27,7 +24,7 @@ export class Peers {
     this.#url = url
     this.#log = log
     this.#clock = clock
-    this.#tickets = new LruCache({ maxSize: MAX_TICKETS, ttl: { ms: TICKET_REUSE_MS, clock } })
+    this.#signers = new LruCache({ maxSize: 1, ttl: { ms: KEY_ROTATION_MS, clock } })
   }
 
   async announce(): Promise<void> {
@@ -39,10 +36,14 @@ export class Peers {
   async queryPeer(address: string, queryId: string, path: string): Promise<{ status: number; text: string } | null> {
     const peer = this.#log.peers.get(address)
     if (peer === undefined) return null
-    const target = `/peers/${encodeURIComponent(queryId)}${path}`
+    // `fetch` normalizes the URL, and the signature must cover what the receiver sees.
+    const { pathname, search } = new URL(`/peers/${encodeURIComponent(queryId)}${path}`, this.#url)
+    const target = pathname + search
     try {
+      const sign = await this.#signer()
+      const time = this.#clock.now().toFixed()
       const response = await fetch(peer.url + target, {
-        headers: { [TICKET_HEADER]: await this.#ticketFor(address, queryId) },
+        headers: { [SIGNATURE_HEADER]: `${time} ${sign([address, time, target])}` },
         redirect: 'error',
         signal: AbortSignal.timeout(TIMEOUT_MS),
       })
@@ -52,18 +53,19 @@ export class Peers {
     }
   }
 
-  /** Rejects with ServerError unless a peer has recently issued the ticket, for this query at this server. */
-  async check(ticket: string | undefined, queryId: string): Promise<void> {
-    const issuedAt = await this.#log.authenticator.redeemTicket([this.address, queryId], ticket ?? '', 'repeatedly')
-    if (issuedAt !== null && Math.abs(this.#clock.now() - Number(issuedAt)) <= TICKET_LIFETIME_MS) return
+  /** Rejects with ServerError unless a peer has recently signed this path and query string for this server. */
+  async check(header: string | undefined, target: string): Promise<void> {
+    const [time = '', signature = ''] = header?.split(' ') ?? []
+    const isRecent = Math.abs(this.#clock.now() - Number(time)) <= MAX_CLOCK_SKEW_MS
+    if (isRecent && (await this.#log.authenticator.verifySignature([this.address, time, target], signature))) return
     throw new ServerError(FORBIDDEN, 'only another SQL server may call this endpoint')
   }
 
-  #ticketFor(address: string, queryId: string): Promise<string> {
-    return this.#tickets.getOrCompute(`${address} ${queryId}`, (key) => {
-      const ticket = this.#log.authenticator.issueTicket([address, queryId], this.#clock.now().toFixed())
-      ticket.catch(() => this.#tickets.delete(key))
-      return ticket
+  #signer(): Promise<PeerSigner> {
+    return this.#signers.getOrCompute('current', (key) => {
+      const signer = this.#log.authenticator.createSigner()
+      signer.catch(() => this.#signers.delete(key))
+      return signer
     })
   }
 }

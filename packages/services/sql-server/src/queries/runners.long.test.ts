@@ -24,7 +24,7 @@ it('shares a query between servers, which read the stores of each other', async 
   expect(await rowsOf(sql, 'select * from sales')).toEqual([])
   for (const server of [first, second]) expect(await rowsOf(new SqlClient(server), ALL)).toEqual(TOTALS)
   const stranger = await fetch(`${sql.url}/peers/CTAS_SALES_1/stores/results`, {
-    headers: { 'ottla-peer': `${Date.now()}.forged` },
+    headers: { 'ottla-peer': `${Date.now()} forged` },
   })
   expect(stranger.status).toBe(403)
   await sql.execute('drop table sales delete topic')
