@@ -66,3 +66,9 @@ it('writes y as the year of the era, and u as a signed year', () => {
   expect(legacy('yyyy-MM-dd G').parse('0044-03-15 BC')).toEqual(time)
   expect(modern('yyyy uuuu').format(time)).toBe('0044 -0043')
 })
+
+it("treats repeated a and u as Java 17's SimpleDateFormat does", () => {
+  expect(legacy('aaa aaaa aaaaa uuu uuuu').format(instant('1970-01-01T13:00Z'))).toBe('PM PM PM 004 0004')
+  expect(legacy('h aaaa').parse('1 pm')).toEqual(instant('1970-01-01T13:00Z'))
+  expect(legacy('h aaaa').parse('1 p.m.')).toBeNull()
+})
