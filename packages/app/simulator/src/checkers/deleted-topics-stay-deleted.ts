@@ -19,19 +19,19 @@ export const deletedTopicsStayDeleted: Checker = {
 }
 
 function* reads(history: History): Generator<string> {
-  const isBeingDeleted = goneBefore(history)
+  const isDeleted = goneBefore(history)
   for (const op of history.of('read')) {
     const isTold = op.inSession ? GONE_IN_SESSION.has(op.error) : op.error === GONE
-    if (!op.byName && op.isInResponse && isBeingDeleted(op) && !isTold) {
+    if (!op.byName && op.isInResponse && isDeleted(op) && !isTold) {
       yield `${nameOf(op.at)} of ${op.at.topicId} was deleted, but a fetch gets ${op.error ?? 'no error'}`
     }
   }
 }
 
 function* writes(history: History): Generator<string> {
-  const isBeingDeleted = goneBefore(history)
+  const isDeleted = goneBefore(history)
   for (const op of history.of('produce')) {
-    if (!op.byName && op.acks !== 0 && isBeingDeleted(op) && op.outcome === 'ok') {
+    if (!op.byName && op.acks !== 0 && isDeleted(op) && op.outcome === 'ok') {
       yield `${nameOf(op.at)} of ${op.at.topicId} was deleted, but ${op.records[0]!.id} is acknowledged`
     }
   }

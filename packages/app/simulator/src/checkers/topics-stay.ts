@@ -18,9 +18,9 @@ export const topicsStay: Checker = {
       for (const made of creations) {
         const deletion = deletions.get(made.topicId)?.[0]
         const there = shown.get(made.topicId)
-        const isBeingDeleted = deletion !== undefined && deletion.outcome === 'ok' && isKnown(deletion, listing)
+        const isDeleted = deletion !== undefined && deletion.outcome === 'ok' && isKnown(deletion, listing)
         const mustBe = isKnown(made, listing) && (deletion === undefined || deletion.invoked > completed)
-        if (isBeingDeleted && there !== undefined) found.push(`${made.topic} is listed although it was deleted`)
+        if (isDeleted && there !== undefined) found.push(`${made.topic} is listed although it was deleted`)
         if (mustBe && there === undefined) found.push(`${made.topic} is not listed although it was created`)
         const { minVersion, most } = partitionsOf(history, made, listing)
         const count = there?.leaderEpochs.length ?? minVersion
