@@ -109,7 +109,6 @@ function networkFailure(error: NetworkError, what: string, details: KafkaErrorDe
   })
 }
 
-/** Network errors that are not retriable. */
 const FATAL_NETWORK_ERRORS: readonly string[] = [
   'EPROTO',
   'ETLS',

@@ -19,7 +19,7 @@ it('refuses options with a wrong shape', async () => {
   )
 })
 
-it('makes no dead letter of a good record if the registry is missing or cannot be reached', async () => {
+it('does not dead-letter a valid record if the registry is missing or unreachable', async () => {
   await using cluster = await startKafka({ topics: ['rides'] })
   await using kafka = new Kafka({ brokers: cluster.brokers, logger: 'error' })
   await kafka.producer().send('rides', { value: 'a' })

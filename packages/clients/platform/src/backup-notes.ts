@@ -23,7 +23,7 @@ interface Named {
   readonly id: Uuid
 }
 
-/** A topic that was recreated is not the one in the backup. */
+/** Prefers the topic id, so that a recreated topic does not count as backed up. */
 const identityOf = ({ name, id }: Named): string => (id === ZERO_UUID ? name : id)
 
 export async function reportBackup(kafka: Kafka, { url, atMs }: BackupReport, topics: readonly Named[]): Promise<void> {

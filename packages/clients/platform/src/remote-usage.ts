@@ -41,7 +41,7 @@ export class RemoteUsage {
     })
   }
 
-  /** Reads what is new. Resolves to false if the user may not read the topic. Throws KafkaError. */
+  /** Replays new metadata records. Resolves to false if the user may not read the topic. Throws KafkaError. */
   async refresh(options: AdminCallOptions = {}): Promise<boolean> {
     try {
       await this.#reader.catchUpIfExists(options)

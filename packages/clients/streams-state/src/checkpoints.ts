@@ -19,7 +19,7 @@ export function isSuperseded(
   isCleared: boolean,
   stored: Checkpoint | null,
 ): boolean {
-  // The table was cleared because this stored state did not fit its changelog.
+  // A cleared table may overwrite the stored state that was found inconsistent with its changelog.
   if (stored === null || (isCleared && isSame(table.checkpoint, stored))) return false
   return stored.topicId === NO_TOPIC
     ? !isCleared

@@ -71,7 +71,7 @@ test.each([
   expect(dir.checkpointOf('counts/0')).toEqual(markAt(end))
 })
 
-test('between the steps of a load, the checkpoint fits no changelog', async () => {
+test('the checkpoint of an incomplete bulk load matches no changelog', async () => {
   const table = loading()
   await write(table, 5, { a: 'a'.repeat(32 * 1024 * 1024), b: 'b' })
   const ended = dir.endLoad({ table, checkpoint: markAt(5) })

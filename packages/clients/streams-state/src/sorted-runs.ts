@@ -31,7 +31,6 @@ export class SortedRuns {
     this.#file = file
   }
 
-  /** The name of the file begins with `prefix`. */
   static async open(prefix: string): Promise<SortedRuns> {
     const path = `${prefix}-${randomUUID()}.tmp`
     const file = await open(path, 'wx+', 0o600)
@@ -74,7 +73,7 @@ export class SortedRuns {
   }
 
   async #append(bytes: Buffer): Promise<void> {
-    // `writeFile` would write small pieces, and each of them would wait for the event loop.
+    // `writeFile` would split the buffer into small chunks, each costing an event loop turn.
     for (let at = 0; at < bytes.length; ) at += (await this.#file.write(bytes, at)).bytesWritten
   }
 
@@ -97,14 +96,13 @@ export class SortedRuns {
     }
   }
 
-  /** The system needs some time to free a large file, so this function does not wait for it. */
+  /** Does not wait, because freeing a large file is slow. */
   close(): void {
     this.#file.close().catch(() => {})
   }
 }
 
 class RunReader {
-  /** The key of the current row. */
   key = ''
   /** The end of the run in the file. A later run has a later end. */
   readonly end: number

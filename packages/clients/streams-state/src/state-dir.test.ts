@@ -80,7 +80,7 @@ test('a range has the rows from the disk and the changes in one order, also with
   expect(contents(dir.table('windows/0'), '', 'c')).toEqual([['b', '', 5]])
 })
 
-test('an application gets the id of one that has ended', async () => {
+test('an application reuses the process id of a terminated one', async () => {
   expect(dir.processId('first')).toBe('first')
   expect(dir.processId('second')).toBe('second')
   await dir.close()
@@ -97,7 +97,7 @@ test('does not replace a later state of another process', async () => {
   expect(contents(mine)).toEqual([['a', 'other', 5]])
 })
 
-test('a cleared table replaces only the state that did not fit', async () => {
+test('a cleared table overwrites only the state that was inconsistent', async () => {
   const [first, copy] = [dir.table('counts/0'), dir.table('counts/0')]
   copy.clear()
   set(first, 'a', '10')

@@ -90,7 +90,7 @@ export class StateDir {
    * state, which they now hold.
    */
   async write(tables: readonly TableCheckpoint[]): Promise<StateTable[]> {
-    // The tables may change before the transaction begins, but the checkpoints belong to their state now.
+    // Snapshot the changes now, so that they match the checkpoints even if the tables change before the transaction.
     const batches = tables.flatMap(({ table, checkpoint }) =>
       table.isLoading ? [] : { table, checkpoint, batch: table.changes() },
     )

@@ -64,7 +64,6 @@ export class StateTable {
     if (this.#changes.size > size) this.changedBytes += CHANGE_BYTES + id.length + (value?.length ?? 0)
   }
 
-  /** Deletes all keys. */
   clear(): void {
     this.#changes = new SortedMap()
     this.#isCleared = true
@@ -114,7 +113,7 @@ export class StateTable {
   write({ isCleared, floor, values }: TableChanges): void {
     if (isCleared) this.#db.clearSync()
     else if (floor !== '') deleteRowsBefore(this.#db, floor)
-    // In this order, LMDB fills its pages and finds them faster.
+    // Sorted writes improve LMDB's page fill and locality.
     for (const id of [...values.keys()].sort()) writeRow(this.#db, id, values.get(id)!)
   }
 

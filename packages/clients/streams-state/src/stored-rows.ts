@@ -1,7 +1,7 @@
 // The LMDB encoding of table rows.
 import { createHash } from 'node:crypto'
 
-/** The part of an LMDB database that a table uses. Applications without that package also read these types. */
+/** The subset of LMDB that tables use, declared here so that the types compile without the lmdb package. */
 export interface Database {
   get(key: Buffer): Buffer | undefined
   getRange(range: { start: Buffer; end: Buffer }): Iterable<{ readonly key: Buffer; readonly value: Buffer }>

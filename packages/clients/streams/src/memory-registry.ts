@@ -1,7 +1,7 @@
 import type { RegistryConnection } from '@ottla/base'
 import { StreamsError } from './errors.ts'
 
-/** Tells the serdes of `ottla/schema` to keep their schemas in memory. Each result has its own ids. */
+/** Creates an isolated in-memory registry for the serdes of `ottla/schema`. */
 export function memoryRegistry(): RegistryConnection {
   return {
     url: 'memory:',

@@ -42,7 +42,7 @@ export class TopologyRunner {
   readonly #options: TopologyRunnerOptions
   /** The records that are not processed yet, and the next offset, for each topic. */
   readonly #inputs = new Map<string, { readonly queue: InputRecord[]; offset: number }>()
-  /** By their topics. */
+  /** Keyed by source topic. */
   readonly #globals = new Map<string, GlobalStore>()
   readonly #globalStores = new Map<string, StateStore>()
   readonly #metrics: StreamsMetrics = { droppedRecords: 0, restoredRecords: 0 }

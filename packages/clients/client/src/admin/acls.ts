@@ -63,7 +63,6 @@ const ACL_FIELDS: OptionRules<Acl> = {
   permission: option.knownAs(option.oneOf(...Object.keys(PERMISSIONS)), 'permissionType'),
 }
 
-/** Converts an ACL to protocol codes. */
 export function bindingOf(acl: Acl): AclBinding {
   return {
     resourceType: RESOURCES[acl.resource],

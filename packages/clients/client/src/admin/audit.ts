@@ -45,7 +45,7 @@ export interface TopicUse {
 }
 
 export interface UseReport {
-  /** The newest first. */
+  /** Sorted by most recent use. */
   readonly uses: readonly TopicUse[]
   /** Reasons why the report may be incomplete. */
   readonly warnings: readonly string[]

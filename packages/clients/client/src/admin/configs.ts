@@ -120,7 +120,7 @@ export class Configs {
     return outcomes.settle()
   }
 
-  /** @internal A default config of all brokers, as one broker knows it. undefined if it is not set, null if hidden. */
+  /** @internal Reads a cluster-wide default config from one broker. undefined if unset, null if sensitive. */
   async defaultAt(brokerId: number, key: string, options: AdminCallOptions): Promise<string | null | undefined> {
     const resource = { resourceType: RESOURCE_TYPES.broker, resourceName: '', configurationKeys: [key] }
     const body = DescribeConfigsRequestType.create({ resources: [{ ...resource, unknownTags: null }] })

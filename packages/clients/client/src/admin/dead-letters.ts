@@ -32,7 +32,7 @@ export interface ReadDeadLettersOptions extends AdminCallOptions {
 }
 
 const PROBE_CONCURRENCY = 16
-/** Forged headers can have any number of reasons. */
+/** Bounds memory, because forged headers can contain any number of distinct reasons. */
 const MAX_SUMMARIES = 10_000
 
 /**

@@ -27,10 +27,9 @@ export const NO_CONTROLLER: HealthProblem = {
 
 /** A follower fetches twice a second. If it was not caught up for this many ms, it lags or is down. */
 const MAX_VOTER_LAG_MS = 3000
-/** A directory with less free space than both limits is full. */
+/** A directory is full when its free space is below both limits. */
 const MIN_FREE_BYTES = 100e6
 const MIN_FREE_RATIO = 0.01
-/** The timeout of each broker request. */
 const CALL = { totalTimeoutMs: 5000 } as const
 
 /** Uses the quorum leader's clock, so client clock skew does not matter. */
@@ -73,7 +72,7 @@ export function directoryProblems(directories: readonly LogDirectory[]): HealthP
 }
 
 /**
- * Asks each broker for its directories, and the quorum through each broker. Ends within about 20 s after the cluster is
+ * Queries every broker for its log directories and the quorum. Completes within about 20 s after the cluster is
  * described, even if nodes hang. Needs DESCRIBE on the cluster. Throws a KafkaError if no broker responds, and for
  * CLUSTER_AUTHORIZATION_FAILED.
  */

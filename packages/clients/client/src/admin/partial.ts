@@ -64,7 +64,6 @@ export async function partial<T>(
   }
 }
 
-/** Collects the result or the error of each item. */
 export class Outcomes<T> {
   readonly #succeeded: T[] = []
   readonly #failed = new Map<string, KafkaError>()
@@ -95,10 +94,7 @@ export class Outcomes<T> {
   }
 }
 
-/**
- * An `errorOf` for responses without an error for the whole request. If an item has the error NOT_CONTROLLER, the
- * engine looks for the controller again.
- */
+/** An `errorOf` for responses without a top-level error. NOT_CONTROLLER on any item triggers controller rediscovery. */
 export function notController(items: readonly { readonly errorCode: number }[]): number {
   const moved = items.some(({ errorCode }) => errorCode === ErrorCode.NOT_CONTROLLER)
   return moved ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE

@@ -118,7 +118,7 @@ export async function deleteShareOffsets(
   return await partitionsOf(engine, outcomes.settle(), options)
 }
 
-/** Lets the caller throw NON_EMPTY_GROUP, because this error needs advice. */
+/** Ignores NON_EMPTY_GROUP, so that the caller can throw it with a remedy. */
 function errorOf({ errorCode }: { readonly errorCode: number }): number {
   return errorCode === ErrorCode.NON_EMPTY_GROUP ? ErrorCode.NONE : errorCode
 }

@@ -47,10 +47,7 @@ export class AssignedPartition {
   /** The id of the topic to which the offsets belong. The zero uuid while unknown. */
   topicId: Uuid = ZERO_UUID
   fetchOffset = -1
-  /**
-   * The leader epoch of the last fetched batch. With it, the broker notices if records of this consumer were lost
-   * (KIP-320).
-   */
+  /** The leader epoch of the last fetched batch, for log truncation detection (KIP-320). */
   fetchedEpoch = -1
   /** Increases whenever responses to earlier Fetch requests become obsolete for this partition. */
   fetchGeneration = 0
@@ -66,7 +63,7 @@ export class AssignedPartition {
   preferredReplica = -1
   preferredUntil = 0
 
-  /** The number of records that are being processed, plus the holders from `Feed.retain`. */
+  /** The number of records in progress plus outstanding `Feed.retain` calls. */
   busy = 0
   /** Changes whenever the application receives or resolves records, or calls `touch`. */
   activity = 0

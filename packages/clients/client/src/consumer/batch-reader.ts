@@ -49,7 +49,7 @@ export class BatchReader {
   /** The offset of the next record. */
   position = 0
   error: string | null = null
-  /** True if the error is that a valid batch exceeds a limit. Another replica has the same batch. */
+  /** True if `error` reports a valid but oversized batch, so refetching from another replica cannot help. */
   exceedsLimit = false
   #listBytes = 0
 
@@ -116,7 +116,7 @@ export class BatchReader {
     const topic = this.#topic
     const partition = this.#partition
     const leaderEpoch = this.#leaderEpoch
-    // A batch that has just filled the list gives at least one record, or the caller would make no progress.
+    // Return at least one record even if opening the batch reached the memory limit, to guarantee progress.
     let bytes = Math.min(this.#listBytes, MAX_LIST_BYTES - 1)
     while (records.length < limit && bytes < MAX_LIST_BYTES) {
       if (!cursor.next()) {
@@ -189,9 +189,7 @@ export class BatchReader {
     }
   }
 
-  /**
-   * Reads messages from before Kafka 0.11, which old topics may still have. It reads all messages of a batch at once.
-   */
+  /** Decodes a whole legacy message set (before Kafka 0.11). */
   #readOldBatch(bytes: Buffer, at: number, records: ConsumerRecord[]): void {
     const result = readRecords(bytes, at)
     this.error = result.error

@@ -74,7 +74,7 @@ export class Batch<R extends ConsumerRecord<unknown, unknown>> implements Record
 
   resolve(record: ConsumerRecord<unknown, unknown>): void {
     this.resolvedOffset = record.offset
-    // The progress in a removed partition counts if this consumer gets it back. See `GroupStarts`.
+    // Progress is tracked after removal, in case the partition is reassigned to this consumer. See `GroupStarts`.
     if (this.isInvalidated && this.from.removedAtVersion !== this.#version) return
     const next = record.offset === this.raw.at(-1)!.offset ? Math.max(this.#end, record.offset + 1) : record.offset + 1
     this.from.resolve(next, record.leaderEpoch, record.timestamp)

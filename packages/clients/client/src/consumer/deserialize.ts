@@ -54,7 +54,7 @@ export function deserialize(
   return slow.length === 0 ? { records, error } : Promise.all(slow).then(() => ({ records, error }))
 }
 
-/** The client does not depend on `ottla/schema`, so it knows the errors of its serdes by their properties. */
+/** Serde errors are matched structurally, because the client does not depend on `ottla/schema`. */
 type SerdeFailure = { readonly code?: unknown; readonly retriable?: unknown } | null | undefined
 
 /** True if no registry is configured, which makes every record of the topic unreadable. */

@@ -57,7 +57,6 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     for (const run of this.#waiting.splice(0)) run()
   }
 
-  /** Stops delivering records. */
   stop(): void {
     this.#stopped = true
     for (const timer of this.#timers) timer.cancel()
@@ -103,7 +102,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     }
   }
 
-  /** Calls the user's function with one record of a batch. Returns a promise unless the record is processed. */
+  /** Calls the handler with one record. Returns a promise unless it completed synchronously. */
   process(batch: Batch<R>, raw: ConsumerRecord, record: R, call: (record: R) => unknown): unknown {
     if (this.retry !== null) return this.retry.process(raw, record, call, this.spans, () => batch.isStale)
     const span = this.spans.process(record)

@@ -152,8 +152,7 @@ export class FetchSession {
   }
 
   /**
-   * Call after an error, because the state of the session on the broker is unknown then. The next request begins a new
-   * session.
+   * Starts a new session with the next request. Call after an error, which leaves the broker's session state unknown.
    */
   reset(): void {
     this.#epoch = 0
@@ -193,7 +192,7 @@ function isSame(a: FetchTarget | undefined, b: FetchTarget): boolean {
 function toForgottenTopics(sent: readonly FetchTarget[], version: number): FetchRequest['forgottenTopicsData'] {
   const topics = new Map<string, FetchRequest['forgottenTopicsData'][number]>()
   for (const { partition, topicId } of sent) {
-    // If a topic was recreated, there may be two topics with the same name. So use the id.
+    // Group by id, because a recreated topic shares its name with the deleted one.
     const key = version < FIRST_VERSION_WITH_TOPIC_IDS ? partition.topic : topicId
     let topic = topics.get(key)
     if (topic === undefined) {

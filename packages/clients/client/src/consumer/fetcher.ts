@@ -19,7 +19,7 @@ import { resolveOffsets } from './start-offsets.ts'
 interface BrokerFetchState {
   readonly session: FetchSession
   waiting: boolean
-  /** Partitions that probably have records on the broker, but are missing from the request that it holds. */
+  /** Partitions that probably have records available, but are missing from the long poll in flight. */
   readonly urgent: Map<AssignedPartition, FetchTarget>
   /** The second request, for the urgent partitions, while it is in flight. */
   immediate: FetchSession | null
@@ -174,7 +174,7 @@ export class Fetcher {
     return `${this.#settings.lane}-now`
   }
 
-  /** The offsets of a deleted topic mean nothing in a new one with the same name. All its records are new. */
+  /** Rewinds partitions of recreated topics, whose old offsets are meaningless. */
   #checkTopicIds(): void {
     for (const assigned of this.#partitions.values()) {
       const { topic, partition, topicId, position } = assigned
@@ -423,7 +423,7 @@ export class Fetcher {
     const fromFollower = partition.preferredReplica >= 0
     partition.preferredReplica = -1
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
-      // A follower may not have the offset. Then ask the leader.
+      // The follower may be lagging, so retry on the leader.
       if (fromFollower) return
       const { position } = partition
       partition.seek('reset')

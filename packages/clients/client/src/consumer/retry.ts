@@ -107,7 +107,7 @@ export class RetryPolicy {
   /** Returns when the record becomes due, in ms since the epoch. */
   dueAt({ topic, timestamp }: ConsumerRecord): number {
     const delayMs = this.#stages.get(topic) ?? 0
-    // The clock of the writer may be ahead of this one.
+    // Ignore the timestamp for a zero delay, because the producer's clock may be ahead.
     return delayMs === 0 ? 0 : timestamp + delayMs
   }
 

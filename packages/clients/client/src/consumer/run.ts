@@ -28,8 +28,8 @@ export interface RunOptions<R extends AnyRecord> {
 }
 
 /**
- * Resolves when the feed is stopped and all calls have ended. Rejects with the first error, even after all calls have
- * ended. Failed records are not resolved, so the next run begins with them.
+ * Resolves when the feed is stopped and all calls have ended. Rejects with the first error, once all calls have ended.
+ * Failed records are not resolved, so the next run begins with them.
  */
 export async function run<R extends AnyRecord>(feed: Feed<R>, options: RunOptions<R>): Promise<void> {
   const { eachRecord, eachBatch, concurrency = 1, orderedBy = 'partition' } = options

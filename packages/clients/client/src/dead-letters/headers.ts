@@ -46,7 +46,7 @@ const HEADER_CONVENTIONS = [
 ] as const
 
 const MAX_REASON = 300
-/** Only the beginning of a huge header is decoded, in bytes. */
+/** Only this prefix of an oversized header is decoded. */
 const MAX_REASON_BYTES = 16 * 1024
 const MAX_NAME_BYTES = 1024
 const decoder = new TextDecoder()
@@ -74,7 +74,7 @@ export function failureOf(headers: readonly Header[]): Failure {
   return { group, origin: null, reason: null }
 }
 
-/** The topic whose tags also apply to the record. A data contract names it in a header of its own. */
+/** The original topic, whose tags also apply to the dead letter. Data contract rules record it in `__rule.topic`. */
 export function originOf(headers: readonly Header[]): string | null {
   const ofRule = headers.findLast(({ key }) => key === '__rule.topic')
   const { origin } = failureOf(ofRule === undefined ? headers : [...headers, { ...ofRule, key: HEADER.topic }])

@@ -87,7 +87,7 @@ export class Ledger {
     return { partition: 0, key, value: JSON.stringify(mergeSpans(spans)) }
   }
 
-  /** Tombstones for some entries whose dead letters are deleted. */
+  /** Returns up to 1000 tombstones for entries whose dead letters have been deleted. */
   tombstones(present: readonly Range[]): ProducerRecord[] {
     const starts = new Map(present.map(({ partition, from }) => [partition, from]))
     const old = [...this.#entries].filter(([, { partition, to }]) => to <= (starts.get(partition) ?? 0))

@@ -1,4 +1,4 @@
-/** Decides where each dead letter goes, and moves it. Any producer can forge the headers, so they choose no topic. */
+/** Routes and redrives dead letters. Headers can be forged, so they never select an arbitrary target topic. */
 import { sleep } from '@ottla/base'
 import type { AdminCallOptions } from '../admin/partial.ts'
 import type { Engine } from '../engine/engine.ts'

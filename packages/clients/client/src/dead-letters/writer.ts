@@ -105,7 +105,7 @@ export class RedriveWriter {
     await this.#ledger.readTo(await this.#end())
   }
 
-  /** Taking over at once would fence the other redrive, and both would keep doing that. */
+  /** Waits for a concurrent redrive to finish. Otherwise the two would fence each other indefinitely. */
   async #untilQuiet(): Promise<void> {
     const { clock, random } = this.#engine.world
     for (let before = -1, end = await this.#end(); end !== before; end = await this.#end()) {
@@ -122,7 +122,7 @@ export class RedriveWriter {
   async #release(): Promise<void> {
     const producer = this.#producer
     this.#producer = null
-    // A fenced producer cannot abort, and its successor has done that.
+    // A fenced producer cannot abort, but its successor has already aborted the transaction.
     await producer?.close().catch(() => {})
   }
 }

@@ -47,7 +47,7 @@ export async function callLeaders<Q, R, P extends TopicPartition, A extends { re
     })
     if (left.length === 0 || !(await deadline.backOff())) break
     const topics = [...new Set(left.map(({ topic }) => topic))]
-    // Ignore errors of the refresh, because the results of the partitions already have better ones.
+    // Ignore refresh errors: the per-partition errors are more specific.
     await deadline.within(engine.refresh(topics).catch(() => {}))
   }
   return partitions.map((partition) => results.get(partition)!)
@@ -103,7 +103,7 @@ async function callLeader<Q, R, P extends TopicPartition, A extends { readonly e
       errorOf: () => ErrorCode.NONE,
       ...options,
     })
-    // The error of an earlier attempt says more than a timeout.
+    // An earlier attempt's error is more informative than a timeout.
     const earlier = results.get(partitions[0]!)
     const response = await deadline.within(attempt, () => (earlier instanceof KafkaError ? earlier : null))
     const responses = new Map<string, A>()

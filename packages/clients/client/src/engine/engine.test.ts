@@ -118,7 +118,7 @@ describe('the engine with a real node', () => {
     expect(engine.channel(parseAddress('127.0.0.1:1')).failures).toBe(1)
   })
 
-  it('asks another broker after one gave no response in time', async () => {
+  it('switches to another broker after a timeout', async () => {
     let connections = 0
     await using silent = createServer((socket) => {
       connections++

@@ -64,7 +64,7 @@ export class Engine {
     this.world = world
     if (typeof options.brokers !== 'function') this.#bootstrap = addressesOf(options.brokers, options)
     this.#channels = new Channels(options, world)
-    // A record gets its timestamp before the first connection.
+    // Attach the clock to the brokers now, because records are timestamped before the first connection.
     for (const address of this.#bootstrap) world.clock.follow?.(address)
   }
 
@@ -138,7 +138,7 @@ export class Engine {
       response = await channel.request(type, body, options)
     } catch (error) {
       throwIfAborted(options.signal)
-      // Otherwise a dead broker would always come before those that are avoided.
+      // Deprioritize unreachable brokers too, or they would always rank above slow ones.
       if (to.kind === 'any' && channel !== null && channel.failures > 0) this.avoid(channel.address)
       throw this.#explain(error, to, request, channel)
     }

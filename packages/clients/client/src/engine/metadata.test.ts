@@ -33,7 +33,7 @@ it('does not go back to an older leader, unless the topic was recreated', () => 
   expect([metadata.topicById(ID), metadata.topicById('AAAAAAAAAAAAAAAAAAAAAg')?.name]).toEqual([null, 't'])
 })
 
-it('keeps what is newer than a stale response, until several responses insist on a replaced id', () => {
+it('ignores stale responses, until several report the previous topic id', () => {
   const metadata = new Metadata()
   const other = 'AAAAAAAAAAAAAAAAAAAAAg'
   metadata.learn(partitionResponse(1, 5))

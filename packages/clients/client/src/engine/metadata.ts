@@ -107,7 +107,7 @@ export class Metadata {
     this.#round++
   }
 
-  /** Adds the content of a response. Returns `stale` if this client already knows something newer, which it keeps. */
+  /** Merges a response. Returns `stale` if newer cached metadata was retained. */
   learn(response: MetadataResponse): 'current' | 'stale' {
     this.clusterId = response.clusterId
     this.controllerId = response.controllerId
@@ -156,7 +156,7 @@ export class Metadata {
     if (name === null) return true
     const known = this.#topics.get(name) ?? { info: null, last: null, replaced: null, usedInRound: this.#round }
     let { replaced } = known
-    // Ids have no order. If several brokers insist on the replaced id, the other one was the stale one.
+    // Topic ids are unordered, so revert to the previous id only after several consecutive responses report it.
     if (replaced?.id === topicId && ++replaced.reports < REPORTS_TO_REVERT_ID) return false
     if (replaced !== null) replaced.reports = 0
     const { info: old, last: before, usedInRound } = known

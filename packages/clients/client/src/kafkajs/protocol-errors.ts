@@ -1,7 +1,7 @@
 import { ErrorCode, errorInfo } from '@ottla/protocol'
 import { KafkaJSProtocolError } from './errors.ts'
 
-/** Creates the error for an error code from a broker. Its message is short, as in KafkaJS. `cause` says more. */
+/** Converts a broker error code. The message is terse, as in KafkaJS, and `cause` holds the details. */
 export function protocolError(errorCode: number, cause?: Error): KafkaJSProtocolError {
   const { name, text, retriable } = errorInfo(errorCode)
   const type = OLD_NAMES.get(errorCode) ?? name

@@ -56,7 +56,7 @@ export async function withRetries<T>(
       return await work()
     } catch (error) {
       const reason = reasonOf(error)
-      // An error that is not the client's comes from a function of the application.
+      // Unconverted errors come from application callbacks, and are not retried.
       if (reason === error || !(reason instanceof KafkaJSError) || !reason.retriable) throw reason
       onFailure(reason, { retryCount, retryTime })
       if (retryCount >= retry.retries) throw new KafkaJSNumberOfRetriesExceeded(reason, { retryCount, retryTime })

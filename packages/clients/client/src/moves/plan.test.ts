@@ -106,7 +106,7 @@ describe('planDrain', () => {
     expect(replicasOn(1, after(partitions, moves))).toEqual([])
   })
 
-  it('says that too few brokers are left', () => {
+  it('fails if too few brokers remain', () => {
     expect(() => planDrain(brokers(1, 2), [place([1, 2], 0)], 1)).toThrow(
       't-0 has 2 replicas, and no other broker can take the one of broker 1. Add a broker first',
     )

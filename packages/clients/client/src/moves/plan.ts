@@ -91,7 +91,7 @@ class Plan {
     )
   }
 
-  /** Moves one replica away from a broker, to the best of the others. */
+  /** Moves a replica off a broker, preferring rack diversity and then low load. */
   replace(entry: Entry, from: number): void {
     const others = entry.target.filter((id) => id !== from)
     const candidates = [...this.#loads.values()].filter(({ id }) => !entry.target.includes(id))

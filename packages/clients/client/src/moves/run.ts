@@ -12,7 +12,7 @@ const POLL_MS = 1000
 export interface MoveOptions {
   /** For each broker. null: no limit. */
   readonly bytesPerSecond: number | null
-  /** Gets the number of bytes that are copied so far. */
+  /** Called with the total bytes copied so far. */
   readonly progress: (bytes: number) => void
   readonly clock: Clock
   /** Cancels the moves. Unfinished partitions stay on their old brokers. */

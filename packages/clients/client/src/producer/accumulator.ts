@@ -43,7 +43,7 @@ export class Accumulator {
     const { batchBytes } = this.#settings
     const { open } = queue
     if (open?.codec === pendingSend.codec && open.append(record, batchBytes, pendingSend, index)) {
-      // The sender already knows the other batches.
+      // The sender already tracks this batch, so wake it only when the batch is full.
       if (open.size >= batchBytes) this.#sender.wake(queue)
     } else {
       const initialBytes = Math.min(open?.size ?? queue.lastSentBytes, MAX_INITIAL_BUFFER_BYTES)

@@ -57,7 +57,6 @@ export class Batch {
   #sealed: Buffer | null = null
   identity: BatchIdentity = NO_IDENTITY
   inFlight = false
-  /** The number of send attempts. */
   attempts = 0
   lastError: Error | null = null
   onSettled: (() => void)[] = []
@@ -79,7 +78,6 @@ export class Batch {
     return this.#position
   }
 
-  /** The memory that this batch uses. */
   get heldBytes(): number {
     return this.#buffer.length
   }
@@ -147,12 +145,12 @@ export class Batch {
     this.#settled()
   }
 
-  /** Rejects the calls with records in this batch. The batch itself stays until it is stored or has failed. */
+  /** Rejects the pending sends. The batch stays queued until it is acknowledged or fails. */
   abandon(error: Error): void {
     for (const pendingSend of this.#pendingSends) pendingSend.abandon(error)
   }
 
-  /** Divides the records into two batches, because the topic rejects large ones. The sequence numbers stay the same. */
+  /** Splits the batch after MESSAGE_TOO_LARGE, preserving sequence numbers. */
   split(): [Batch, Batch] {
     const identity = this.identity
     const whole = this.#buffer.subarray(0, this.#position)

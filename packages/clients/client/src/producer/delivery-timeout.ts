@@ -1,7 +1,6 @@
 import { ErrorCode } from '@ottla/protocol'
 import { KafkaError } from '../errors.ts'
 
-/** Creates the error for a record that was not confirmed within `deliveryTimeoutMs`. */
 export function deliveryTimeout(
   timeoutMs: number,
   reason: string,

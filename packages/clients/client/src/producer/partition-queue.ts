@@ -90,7 +90,7 @@ export class PartitionQueue {
     this.#forgetSequences()
   }
 
-  /** A topic that was recreated does not know this producer, so its first batch is sent alone, too. */
+  /** A recreated topic has no producer state, so its first batch is sent alone. */
   writeTo(topicId: Uuid): void {
     if (topicId !== this.#topicId) this.#window = 1
     this.#topicId = topicId
@@ -207,7 +207,7 @@ export class PartitionQueue {
 
 const MAX_EPOCH = 32_767
 
-/** With these errors, the broker says that a batch before this one is missing. */
+/** Errors that indicate a sequence gap before the batch. */
 const UNKNOWN_SEQUENCE: ReadonlySet<number> = new Set([
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   ErrorCode.UNKNOWN_PRODUCER_ID,

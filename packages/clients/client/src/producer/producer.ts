@@ -298,7 +298,7 @@ function encode<K, V>(
   }
   if (typeof (result as Promise<unknown> | undefined)?.then !== 'function') return check(result)
   const later = Promise.resolve(result).then(check)
-  // A later record of the same call may throw, and then nobody waits for this one.
+  // Avoids an unhandled rejection if a later record of the same call throws.
   later.catch(() => {})
   return later
 }

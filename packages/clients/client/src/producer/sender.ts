@@ -17,7 +17,6 @@ import type { ProducerSettings } from './options.ts'
 import type { BatchOutcome, PartitionQueue } from './partition-queue.ts'
 import { type ProducerId, Transactions } from './transactions.ts'
 
-/** A sent batch with its queue. */
 interface InFlightBatch {
   readonly queue: PartitionQueue
   readonly batch: Batch
@@ -194,7 +193,7 @@ export class Sender {
         partition,
         cause: cause ?? undefined,
       })
-      // While requests are unanswered, the queue needs their batches to keep the order. Only the callers stop waiting.
+      // Sent batches stay queued to preserve ordering, so only their pending sends are rejected.
       if (batch.attempts === 0 || batch === queue.next) queue.failBatch(batch, error)
       else batch.abandon(error)
     }
@@ -334,8 +333,7 @@ export class Sender {
         this.#settle(sent, result, response)
       }
     }
-    // If a topic was recreated in the meantime, its old id in the response is unknown. So there is no result for its
-    // batches.
+    // A recreated topic's old id cannot be resolved, which leaves its batches without a result.
     for (const ofTopic of pending.values()) {
       for (const { queue, batch } of ofTopic.values())
         queue.handleNoResponse(batch, new KafkaError('UNKNOWN_SERVER_ERROR', 'the response left a batch out'))

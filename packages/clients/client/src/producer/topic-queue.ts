@@ -23,7 +23,7 @@ export interface PlacedRecord extends EncodedRecord {
   readonly partition: number
 }
 
-/** The records of one topic that are not in the queue of a partition yet. They are in the order of the calls. */
+/** One topic's sends that are not yet partitioned, in call order. */
 export class TopicQueue {
   readonly name: string
   readonly #engine: Engine

@@ -4,7 +4,6 @@ import type { RecordMetadata } from './pending-send.ts'
 import type { ProducerRecord, RecordOptions } from './record.ts'
 import type { CommittingGroup, OffsetToCommit, Transactions } from './transactions.ts'
 
-/** The functions of the producer that a transaction uses. */
 interface TransactionContext {
   add<K, V>(
     topic: string | Topic<K, V>,

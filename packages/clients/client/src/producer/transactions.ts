@@ -59,7 +59,6 @@ export class Transactions {
   #pendingPartitions = new Set<PartitionQueue>()
   #isAddingPartitions = false
   #hasOffsets = false
-  /** True if the cluster has `transaction.version` 2. */
   #isTransactionV2 = false
   /** If set, the open transaction has failed and can only be aborted. */
   error: Error | null = null
@@ -71,10 +70,7 @@ export class Transactions {
     this.#onPartitionsAdded = onPartitionsAdded
   }
 
-  /**
-   * Gets an epoch if there is none. Then the broker also aborts an open transaction of an earlier producer with the
-   * same id.
-   */
+  /** Initializes the producer id on first use, which fences earlier producers and aborts their open transaction. */
   async begin(): Promise<void> {
     if (this.#id === null) await this.#initProducerId()
     const coordinator = await this.#engine.connect(transactionCoordinator(this.transactionalId))

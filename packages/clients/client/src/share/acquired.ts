@@ -26,7 +26,7 @@ export function* acquiredIn(topic: string, data: ShareFetchResponsePartitionData
     oversized.push([reader.position, reader.batchEnd])
     reader.skipBatch()
   }
-  // Only an offset that was read can be a gap. The broker delivers released records again.
+  // Offsets past the last decoded record are released for redelivery instead of being acknowledged as gaps.
   const readUntil = hasMore || reader.error !== null ? reader.position : Infinity
   const missing = (offset: number): Acknowledge => {
     if (offset >= readUntil) return Acknowledge.release

@@ -67,10 +67,10 @@ export class ShareMember {
   async leave(): Promise<void> {
     this.#left = true
     this.#wakeup?.abort()
-    // The first heartbeat may be in flight, and then the broker adds this member. The caller of `run` gets its errors.
+    // Wait for a first heartbeat in flight, which may still add this member. `run` reports its errors.
     if (this.#epoch === 0) await this.#running?.catch(() => {})
     if (this.#epoch === 0) return
-    // Ignore errors. Without this request, the broker only has to wait until the session of this member expires.
+    // Best effort: on failure, the member is removed when its session expires.
     await this.#engine
       .call(ShareGroupHeartbeatRequestType, this.#request(-1, null), groupCoordinator(this.#groupId), {
         totalTimeoutMs: 2000,

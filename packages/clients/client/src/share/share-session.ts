@@ -40,7 +40,6 @@ export interface ShareSessionOptions {
   readonly maxRecords: number
   /** The maximum time for which the locks of a record are renewed, in ms. */
   readonly maxLockMs: number
-  /** Returns true if there is room for more records. */
   readonly hasCapacity: () => boolean
   /** Resolves when `hasCapacity` may have changed, or after a short time. */
   readonly awaitCapacity: () => Promise<void>

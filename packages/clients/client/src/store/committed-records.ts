@@ -43,7 +43,7 @@ export async function committedAt(
   if (nextBatch(fetched.bytes, 0) > 0) return fetched
   // Compaction has removed the last records.
   if (fetched.end >= to) return to
-  // A new leader does not know yet that the rest is committed.
+  // A new leader's high watermark may briefly lag.
   await sleep(engine.world.clock, PAUSE_MS)
   return from
 }

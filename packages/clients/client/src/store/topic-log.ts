@@ -35,7 +35,7 @@ export class TopicLog {
     this.#consumer = kafka.consumer({
       isTraced: false,
       isolationLevel: 'read_committed',
-      // Otherwise one such batch would stop every program that shares the topic, even after a restart.
+      // Otherwise one oversized batch would permanently stop every reader of the topic.
       onOversizedBatch: (batch) => kafka.engine.world.logger.log('warn', 'an oversized batch is skipped', batch),
     })
     this.#producer = kafka.producer({ traced: 'none' })

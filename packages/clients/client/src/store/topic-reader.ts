@@ -27,7 +27,7 @@ export interface TopicReaderOptions {
 
 /** Transaction markers and compacted gaps deliver no record, so a follower also polls its consumer's position. */
 const POLL_INTERVAL_MS = 50
-/** A reader that was idle for longer starts again, because compaction may have removed tombstones that it never saw. */
+/** A reader idle for longer replays the topic, because compaction may have removed tombstones that it never saw. */
 const MAX_IDLE_MS = 3_600_000
 
 /** Replays the committed records of a topic into a state: on demand, or continuously after `follow`. */

@@ -19,7 +19,7 @@ interface TopicStoreOptions<T> extends CompactedTopic {
   readonly partition?: number
 }
 
-/** Limits the live entries together, and each decompressed batch. */
+/** Limits both the total size of live entries and each decompressed batch. */
 const MAX_BYTES = 64 * 1024 * 1024
 const BATCH_LIMITS: BatchLimits = { bytes: MAX_BYTES, objects: 100_000 }
 const ENTRY_OVERHEAD_BYTES = 128

@@ -60,7 +60,7 @@ export class OpenSpan {
     this.#context = withSpan(parent, span)
   }
 
-  /** Calls `run` with this span as the active one. That also works after its end. */
+  /** Calls `run` with this span active, even if the span has ended. */
   enter<T>(run: () => T): T {
     return this.#api.context === undefined ? run() : this.#api.context.with(this.#context, run)
   }
@@ -77,7 +77,7 @@ export class OpenSpan {
     }
   }
 
-  /** Makes this span the parent of what happens with the record: its `send`, or `inTraceOf`. */
+  /** Makes this span the parent of the record's later `send` or `inTraceOf` spans. */
   adopt(record: object): this {
     contexts.set(record, this.#context)
     return this
@@ -149,8 +149,8 @@ export class Spans {
   }
 
   /**
-   * Calls `send` with records that have their span in their headers. Outside of any span, a record continues the trace
-   * that its headers already have. With `onlyAdopted`, other records than those of `OpenSpan.adopt` stay as they are.
+   * Calls `send` with trace context injected into each record. Without an active span, a record continues the trace in
+   * its headers. With `onlyAdopted`, only records passed to `OpenSpan.adopt` are traced.
    */
   async send<R extends Sent>(
     topic: string,

@@ -44,10 +44,7 @@ export class ActiveTask {
     return count
   }
 
-  /**
-   * Returns the offsets that have changed since the last commit. Throws if the group has just taken the task away. The
-   * application then continues at this commit.
-   */
+  /** Returns the offsets changed since the last commit. Throws if the task has just been revoked. */
   uncommitted(consumer: Consumer): OffsetAndMetadata[] {
     const { assignment } = consumer
     const changed: OffsetAndMetadata[] = []
@@ -61,7 +58,7 @@ export class ActiveTask {
         )
       }
       const offset = head?.offset ?? consumer.position(input)
-      // A topic that was recreated can reach the same offset, but the group has lost its commit.
+      // `isChanged` covers a recreated topic, which can reach the same offset after the group's commit was deleted.
       if (offset !== null && (input.isChanged || offset !== this.#committed.get(input))) {
         changed.push({ topic, partition, offset, metadata })
       }

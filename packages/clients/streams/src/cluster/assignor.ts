@@ -16,16 +16,12 @@ export interface AssignorOptions extends Pick<SubscriptionInfo, 'processId' | 'a
   readonly onStandbyTasks: (tasks: readonly string[]) => void
 }
 
-/** The meaning of the error codes in an assignment. */
 const PROBLEMS: ReadonlyMap<number, string> = new Map([
   [1, 'the leader of the group does not find all input topics: create them, and start the application again'],
   [SHUTDOWN_REQUESTED, 'a Java member of the group has failed, and has asked all members to stop: look at its log'],
 ])
 
-/**
- * The assignor for classic groups. It has the name and the messages of Java's, so Java's applications can be in the
- * same group.
- */
+/** The assignor for classic groups. It is wire-compatible with Java's, so that a group can mix both. */
 export function taskAssignor(options: AssignorOptions): PartitionAssignor {
   const { processId, applicationServer } = options
   let unique = 0

@@ -63,8 +63,8 @@ export async function createInternalTopics(
 }
 
 /**
- * A repartition topic has as many partitions as the largest input of the sub-topology that writes to it. This can
- * depend on other repartition topics. But for a join, it has as many as the other side.
+ * Computes partition counts of repartition topics by fixed-point iteration: each matches the largest input of the
+ * sub-topology that writes to it, or its co-partitioned topics in a join.
  */
 function countRepartitions(
   topology: Topology,

@@ -21,7 +21,6 @@ import { retryingRegistry } from './retrying-registry.ts'
 import { StreamThread } from './stream-thread.ts'
 import { connectToMainThread, StreamWorker } from './threads.ts'
 
-/** The backoff after a retriable failure. */
 const RETRY_BACKOFF_MS = 500
 
 /** The value of a key in one window or session. */
@@ -273,7 +272,7 @@ export class KafkaStreams {
     }
   }
 
-  /** Resolves when the work can continue at the last commit. Rejects if it cannot. */
+  /** Resolves if processing can resume from the last commit, and rethrows otherwise. */
   async #recover(error: unknown): Promise<void> {
     // `close` ends the retries of requests to the registry.
     if (this.#isClosed && isRegistryFailure(error)) return

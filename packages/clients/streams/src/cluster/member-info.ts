@@ -92,7 +92,7 @@ export function encodeAssignmentInfo({ active, standby, hosts, errorCode }: Assi
     writer.int32(0)
   }
   writeVersions(writer)
-  // Java sorts the partitions of its assignment, and expects the task of each partition at the same place.
+  // Java sorts the assigned partitions, and expects each partition's task at the same index.
   const inputs = active.flatMap(({ id, partitions }) => partitions.map((one) => ({ id, ...one })))
   inputs.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1))
   writeList(writer, inputs, ({ id }) => writeTask(id))
@@ -132,7 +132,7 @@ export function decodeAssignmentInfo(bytes: Buffer): Assigned {
     readList(reader, () => [reader.string(), reader.int32()])
     return id
   })
-  // The hosts come next. The two last fields have 12 bytes.
+  // Skip the hosts, and read the two trailing fields (12 bytes).
   const last = new Reader(bytes, bytes.length - 12)
   const [errorCode, next] = [last.int32(), last.bigint64()]
   return { standbyTasks, errorCode, nextRebalance: next === NEVER ? null : Number(next) }

@@ -2,8 +2,7 @@ import type { RegistryConnection } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 
 /**
- * The client's registry, with retries for `callTimeoutMs`. Streams cannot give a record back, so without them a short
- * outage would stop the application.
+ * Wraps the client's registry with retries for `callTimeoutMs`, so that a brief outage does not stop the application.
  */
 export function retryingRegistry({ engine }: Kafka, isClosed: () => boolean): RegistryConnection | undefined {
   const { registry } = engine.options

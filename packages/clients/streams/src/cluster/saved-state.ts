@@ -6,7 +6,7 @@ import { changelogTopic } from '../runtime/topic-names.ts'
 import type { StoreBuilder } from '../state/store.ts'
 import { taskId } from './member-info.ts'
 
-/** A write to the disk takes some milliseconds, so it does not happen at each commit. */
+/** Disk writes take milliseconds, so they are less frequent than commits. */
 const INTERVAL_MS = 1000
 /** Brokers may remove tombstones after a day, so an older table could miss deletions. */
 const MAX_AGE_MS = 24 * 60 * 60 * 1000
@@ -40,7 +40,7 @@ export class SavedState {
 
   open(store: StoreBuilder, partition: number): StateTable {
     const { name } = store
-    // An earlier task may have left its offset. The new table must not be saved before it is complete.
+    // Drop any offset left by an earlier task, so that the table is not checkpointed before it is restored.
     this.#offsets.delete(`${changelogTopic(this.#applicationId, name)}/${partition}`)
     this.#stores.set(changelogTopic(this.#applicationId, name), store)
     return this.#dir.table(`${name}/${partition}`)
@@ -79,7 +79,7 @@ export class SavedState {
 
   /** Call with each response of the producer. */
   stored(results: readonly RecordMetadata[]): void {
-    // The records of one call for a changelog can belong to several tasks. Only the last one of each counts.
+    // One send can span several changelog partitions. Only the last offset of each matters.
     for (const [at, { topic, partition, offset }] of results.entries()) {
       if (results[at + 1]?.partition === partition) continue
       const id = `${topic}/${partition}`
@@ -94,20 +94,17 @@ export class SavedState {
     return bytes > MAX_CHANGED_BYTES
   }
 
-  /**
-   * Writes the changes of a task that reads its changelogs, if they need too much memory. Kafka has committed them
-   * already.
-   */
+  /** Persists a restoring task's buffered changes if they exceed the memory limit. They are already committed. */
   async saveRestored(task: SavedTask): Promise<void> {
     if (this.isFull([task])) await this.#write([task])
   }
 
-  /** Call when a task has read its changelogs. Then its tables can be read. */
+  /** Call after a successful restore, to make the tables readable. */
   async endRestore(task: SavedTask): Promise<void> {
     for (const one of this.#checkpointsOf([task])) if (one.table.isLoading) await this.#dir.endLoad(one)
   }
 
-  /** Call when a task cannot read its changelogs. */
+  /** Call after a failed restore. */
   dropRestore({ tables }: SavedTask): void {
     for (const table of tables.values()) this.#dir.dropLoad(table)
   }

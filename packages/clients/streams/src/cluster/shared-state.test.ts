@@ -8,7 +8,7 @@ import type { Task } from '../runtime/task.ts'
 import type { StoreBuilder } from '../state/store.ts'
 import { SavedState } from './saved-state.ts'
 
-test('a copy is not saved before it is complete, even if this member had the task before', async () => {
+test('a standby is not checkpointed before it is restored, even if this member owned the task before', async () => {
   const path = mkdtempSync(join(tmpdir(), 'ottla-shared-'))
   const dir = new StateDir(path)
   onTestFinished(async () => {

@@ -219,7 +219,7 @@ export class StreamThread {
     const counts = tasks.map((task) => task.process(MAX_RECORDS_PER_TASK, this.#consumer, now, this.#clock))
     if (counts.every((count) => count === 0)) this.#flushIfIdle(now)
     await this.#recordCollector.send(this.#transaction)
-    // The disk gets changes only after a commit.
+    // Commit early if the write buffer is full, because only committed state is persisted.
     const isFull = this.#saved?.isFull(tasks.map(({ task }) => task)) === true
     if (now >= this.#nextCommit || isFull) await this.#commit()
     return counts.reduce((sum, count) => sum + count, 0)
@@ -229,7 +229,7 @@ export class StreamThread {
     return this.#options.flushesWhenIdle && this.#cache.bytes > 0
   }
 
-  /** Otherwise the first result of a new application would come after 30 s. */
+  /** Flushes the caches once all input is processed, so that results do not wait for the commit interval. */
   #flushIfIdle(now: number): void {
     if (!this.#wantsIdleFlush || now < this.#nextIdleFlush) return
     const { paused } = this.#consumer
@@ -289,10 +289,9 @@ export class StreamThread {
     for (const { task } of this.tasks.values()) await task.drain()
     // Lost tasks have not released their share of the cache.
     this.#cache.bytes = 0
-    // A timer may have changed a cache without any output, and so without a transaction.
+    // A punctuator may have changed only a cache, in which case no transaction is open yet.
     if (!this.#recordCollector.isEmpty) await this.#begin()
-    // `suppress` deletes its results from the changelog next. Without a transaction, a crash would lose those that are
-    // not stored before.
+    // Without a transaction, results must be durable before `suppress` deletes them from its changelog.
     if (this.#transaction === null) await this.#recordCollector.flush(null)
     for (const { task } of this.tasks.values()) await task.settle()
     await this.#recordCollector.flush(this.#transaction)

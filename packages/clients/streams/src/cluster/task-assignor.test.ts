@@ -61,7 +61,7 @@ test('a free task goes to the member with the newest state', () => {
   expect(inputs(shares)).toEqual(['left1 right1', 'left0 right0'])
 })
 
-test('only other processes get the copy of a task', () => {
+test('standbys are assigned only to other processes', () => {
   const shares = assignTasks([subTopologies[1]!], counts, [member('a1'), member('a2'), member('b1')], 2)
   expect(inputs(shares)).toEqual(['left0 right0', 'left1 right1', ''])
   expect(copies(shares)).toEqual([[], [], ['1_0', '1_1']])

@@ -28,16 +28,15 @@ interface Task extends TaskPartitions {
 }
 
 interface Member extends GroupMemberInfo {
-  /** null: the member uses a later version. It rejoins with ours. */
+  /** null if the member uses a newer version. It will downgrade and rejoin (version probing). */
   readonly info: SubscriptionInfo | null
   readonly active: Task[]
   readonly standby: Task[]
 }
 
 /**
- * Gives each task to one member, and its `replicas` standby replicas to members in other processes. Tasks stay at their
- * member if possible, because it has their state. If its member is gone, a task goes to the member with the newest
- * copy. `counts` has the number of partitions of each topic.
+ * Assigns each task to one member, and `replicas` standbys to other processes. Tasks stick to their owner, or else go
+ * to the member with the most recent state. `counts` holds the partition count of each topic.
  */
 export function assignTasks(
   subTopologies: readonly SubTopologyTasks[],

@@ -13,7 +13,7 @@ interface Change<A> {
   /** The value before the record. */
   readonly old: A | null
   readonly timestamp: number
-  /** False: the window begins after the record, so it only gets the records that follow. */
+  /** False for the record's right window, which starts after the record and does not include it. */
   readonly isAdding: boolean
 }
 
@@ -73,7 +73,7 @@ type FindChanges = <A>(
   initial: () => A | null,
 ) => Change<A>[]
 
-/** `found` has the windows of the key that begin up to twice the size before the record. */
+/** `found` holds the key's windows that start at most two window sizes before the record. */
 const findChanges: FindChanges = (found, time, size, initial) => {
   const changes = found
     .filter(({ start }) => start <= time && start + size >= time)

@@ -25,7 +25,7 @@ async function run(topology: Topology, line: string, options = {}): Promise<(str
   return await driver.createOutputTopic(output).readValuesToList()
 }
 
-it('keeps a key out of a second call, and the results in order although calls end in another one', async () => {
+it('never runs a key in two calls, and preserves result order when calls finish out of order', async () => {
   const events: string[] = []
   const mapper = async (values: string[]): Promise<string[]> => {
     events.push(values.join())

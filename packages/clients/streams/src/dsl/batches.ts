@@ -57,7 +57,7 @@ class Batches {
   readonly #limits: Limits
   #waiting: Item[] = []
   readonly #busyKeys = new Set<unknown>()
-  /** The number of records that wait or are in a call. */
+  /** The number of queued and in-flight records per task. */
   readonly #open = new Map<ProcessorContext, number>()
   #calls = 0
   #isScheduled = false

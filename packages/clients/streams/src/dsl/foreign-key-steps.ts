@@ -13,7 +13,7 @@ import type { TableView } from './table-view.ts'
 /** Hashes a row, to find out later whether it has changed. */
 export type HashRow<V> = (context: ProcessorContext) => (value: V | null) => Buffer | null
 
-/** `topic` is that of the subscriptions. The suffixes of the subjects here and below are Java's. */
+/** `topic` is the subscription topic. The subject suffixes in this file match Java's. */
 export function hashWith<V>(value: Serde<V>, topic: string): HashRow<V> {
   return (context) => {
     const codec = context.codecOf(topic)({ key: bytes(), value }, '-vh')
@@ -88,7 +88,7 @@ export function storeSubscriptions<F, K>(storeName: string): ProcessorSupplier {
   }
 }
 
-/** Answers a new subscription with the current value of the second table. */
+/** Responds to a new subscription with the foreign table's current value. */
 export function respondToSubscription<F, K, O>(view: TableView<F, O>): ProcessorSupplier {
   return (context) => {
     const get = view.open(context, 'flushed')

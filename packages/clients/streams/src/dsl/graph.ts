@@ -61,10 +61,7 @@ export class Graph {
     return node
   }
 
-  /**
-   * Moves an operation to the end, because another one uses it again. Java does this too, and it decides the order of
-   * the topology.
-   */
+  /** Moves a reused node to the end, as Java does, because the order determines the topology. */
   addAgain(node: GraphNode): void {
     this.#nodes = [...this.#nodes.filter((other) => other !== node), node]
   }

@@ -44,7 +44,7 @@ export function repartitionNode<K, V>(
   }
 }
 
-/** The steps after the topic would drop records without a key. */
+/** Drops null keys early, because the downstream steps would drop them anyway. */
 const withKeys: ProcessorSupplier =
   ({ forward }) =>
   (record) => {

@@ -13,9 +13,9 @@ export const INSTRUCTIONS = {
   propagateIfPresent: 3,
 } as const
 
-/** A row of the first table asks for the value of its foreign key, and for all later changes of it. */
+/** Subscribes a row of the primary table to the current and future values of its foreign key. */
 export interface Subscription<K> {
-  /** The hash of the row. null for a deleted row. If the row has changed meanwhile, the response does not count. */
+  /** The row's hash, for detecting stale responses. null for a deleted row. */
   readonly hash: Buffer | null
   readonly instruction: number
   readonly primaryKey: K

@@ -15,7 +15,7 @@ export interface ChangeAggregation<K, V, A> {
 
 type Pair<K, V> = readonly [K | null | undefined, V | null | undefined]
 
-/** Gives new keys to the old and the new value. With different keys, each has its own record. */
+/** Re-keys the old and the new value. They are forwarded separately if their keys differ. */
 export function regroup<K, V, K2, V2>(selector: (key: K, value: V) => Awaitable<readonly [K2, V2]>): ProcessorSupplier {
   return ({ call, forward }) =>
     (record) => {

@@ -1,4 +1,3 @@
-// The current values of tables, for joins.
 import type { ProcessorContext } from '../runtime/processor.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { SessionStore } from '../state/session-store.ts'
@@ -26,7 +25,6 @@ export interface TableView<K, V> {
   readonly open: (context: ProcessorContext, reading?: ReadMode) => ValueGetter<K, V>
 }
 
-/** Reads the values of a table from its store. */
 export function storeView<K, V>(store: string): TableView<K, V> {
   const open = (context: ProcessorContext, reading?: ReadMode): ValueGetter<K, V> => {
     const values = context.store<KeyValueStore<K, V>>(store)
@@ -35,7 +33,6 @@ export function storeView<K, V>(store: string): TableView<K, V> {
   return { stores: [store], open }
 }
 
-/** Reads the values of a windowed table. */
 export function windowView<K, V>(store: string): TableView<Windowed<K>, V> {
   const open = (context: ProcessorContext, reading?: ReadMode): ValueGetter<Windowed<K>, V> => {
     const values = context.store<WindowStore<K, V>>(store)
@@ -45,7 +42,6 @@ export function windowView<K, V>(store: string): TableView<Windowed<K>, V> {
   return { stores: [store], open }
 }
 
-/** Reads the values of a table with sessions. */
 export function sessionView<K, V>(store: string): TableView<Windowed<K>, V> {
   const open = (context: ProcessorContext, reading?: ReadMode): ValueGetter<Windowed<K>, V> => {
     const values = context.store<SessionStore<K, V>>(store)

@@ -12,7 +12,7 @@ export function queryHandler(queries: Queries): QueryHandler {
   const app = import('./app.ts').then(({ queryApp }) => queryApp(queries))
   const responseTo = async ({ method = 'GET', url = '/' }: Parameters<QueryHandler>[0]) => {
     try {
-      // `Request` throws for some methods, and the app rejects all others in the same way.
+      // `Request` throws for methods such as TRACE, so map all unsupported methods to POST, which the app rejects.
       const init = { method: method === 'GET' || method === 'HEAD' ? method : 'POST' }
       return await (await app).fetch(new Request(new URL(url, 'http://localhost'), init))
     } catch (error) {

@@ -142,7 +142,7 @@ export class Queries {
   async #queryOwner(storeQuery: StoreQuery): Promise<QueryResponse | undefined> {
     const { store, partition } = storeQuery
     const { applicationId, topology } = this.#options
-    // This thread is still reading its topic.
+    // The global store is still being restored.
     if (this.#isGlobal(store)) return undefined
     this.#members ??= await this.#describeMembers()
     const part = topology()
@@ -154,7 +154,7 @@ export class Queries {
     )
     if (owner === undefined) return undefined
     const info = owner.userData && decodeSubscriptionInfo(owner.userData)
-    // A thread of this process still reads the changelog.
+    // A thread of this process is still restoring the partition.
     if ((owner.processId ?? info?.processId) === this.#options.processId()) return undefined
     const server = owner.applicationServer ?? info?.applicationServer
     if (!server) {

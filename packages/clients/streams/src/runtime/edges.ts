@@ -41,7 +41,7 @@ export function reader(
   }
 }
 
-/** Steps pass headers on. The id of the input's schema would make readers of the output use the wrong one. */
+/** Strips the input's schema id headers, which would make consumers decode the output with the wrong schema. */
 function withoutSchemaIds(node: SourceNode, headers: RecordHeaders): RecordHeaders {
   if (!('__key_schema_id' in headers || '__value_schema_id' in headers)) return headers
   const used = (['key', 'value'] as const).flatMap((part) => (node[part].prepareFor ? [`__${part}_schema_id`] : []))

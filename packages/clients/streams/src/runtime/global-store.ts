@@ -20,7 +20,7 @@ export class GlobalStore {
     const { nodes } = subTopologiesOf(options.topology).find(({ nodes }) =>
       nodes.some((node) => node.type === 'source' && node.topics.includes(topic)),
     )!
-    // Each process reads these records, so the dead letter topic would get them several times.
+    // Discard dead letters, which every process would otherwise duplicate.
     const send = (): void => {}
     this.#task = new Task({
       ...options,

@@ -8,8 +8,8 @@ interface Processing {
 }
 
 /**
- * Gives each input record of a task a span. Steps can be async, and caches pass records on later. So the span follows
- * the origin of a record, and not the call stack.
+ * Creates a span per input record. Spans follow record origins instead of the call stack, because steps can be async
+ * and caches defer forwarding.
  */
 export class TaskSpans {
   readonly #spans: Spans
@@ -30,7 +30,7 @@ export class TaskSpans {
     }
   }
 
-  /** Returns both functions of a call so that they run in the span of their record. */
+  /** Wraps `run` and `use` so that they execute in their record's span. */
   call<T>(origin: Origin, run: () => T | Promise<T>, use: (result: T) => void): [typeof run, typeof use] {
     const processing = origin.record && this.#byInput.get(origin.record)
     if (processing !== undefined) processing.open++

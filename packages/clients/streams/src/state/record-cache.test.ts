@@ -26,7 +26,7 @@ function drive<V>(build: (builder: StreamsBuilder) => KStream<string, V>, option
 const count = (builder: StreamsBuilder, caching = true) =>
   builder.stream(words).groupByKey().count({ store: 'counts', caching }).toStream()
 
-test('reads see the changes that wait, and a commit forwards the last one of each key', async () => {
+test('reads see buffered changes, and a commit forwards the latest per key', async () => {
   const { driver, found, send, commit } = drive(count)
   await send('abaé')
   const all = driver.getStateStore<KeyValueStore<string, number>>('counts').all()
@@ -45,7 +45,7 @@ test('a full cache evicts its changes, the least recently used first', async () 
   expect(found).toEqual(['b=2', 'a=3', 'c=1'])
 })
 
-test('one store or all of them can do without the cache', async () => {
+test('caching can be disabled per store or globally', async () => {
   for (const { found, send } of [drive((one) => count(one, false)), drive(count, { statestoreCacheMaxBytes: 0 })]) {
     await send('aa')
     expect(found).toEqual(['a=1', 'a=2'])
@@ -70,7 +70,7 @@ test('a join of two tables counts a row once, and deletes it, if both sides chan
   expect(found).toEqual(['rows=1', 'rows=0'])
 })
 
-test('a join by a foreign key never gets a row that came and went in the cache', async () => {
+test('a foreign-key join never sees a row that was added and deleted between flushes', async () => {
   const { found, send, commit } = drive((builder) =>
     builder
       .table(words, { store: 'left', caching: false })

@@ -33,7 +33,7 @@ export function withCache<B extends StoreBuilder>(store: B, options: { readonly 
 /** The record that has changed a store. */
 export type RecordContext = Pick<StreamRecord, 'headers' | 'origin'>
 
-/** All changes of a key since the last flush. Everything but `old` is from the last one. */
+/** A key's coalesced changes since the last flush. All fields except `old` come from the latest change. */
 interface Pending {
   readonly id: string
   /** The value as of the last flush. */

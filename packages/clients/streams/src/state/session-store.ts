@@ -73,7 +73,7 @@ export class SessionStore<K, V> implements StateStore, CachingStore<V> {
       this.cache && this.rows.get(logged.toString('latin1', 0, logged.length - SUFFIX), window.end, window.start)
     this.restore({ key: logged, value: bytes })
     if (this.cache === null) this.#log(logged, bytes, timestamp)
-    // Java's key has a segment, but its value has no timestamp.
+    // Matches Java's size accounting: its keys include a segment id, but its values have no timestamp.
     else this.cache.put(logged.toString('latin1'), old, bytes, timestamp, cause, bytes === null ? 8 : 0)
   }
 

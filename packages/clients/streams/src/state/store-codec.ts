@@ -8,7 +8,7 @@ import type { Serialized, Stored, ValueAndTimestamp } from './store.ts'
 /** The codecs of a task. They are prepared together, before the first record. */
 export class Codecs {
   readonly #registry: RegistryConnection | undefined
-  /** Only those that need the registry, by their topics. */
+  /** The codecs that need the registry, by topic. */
   readonly #byTopic = new Map<string, StoreCodec<unknown, unknown>[]>()
 
   constructor(registry: RegistryConnection | undefined) {
@@ -46,7 +46,6 @@ export class Codecs {
   }
 }
 
-/** Makes a codec for the changelog of a store. */
 export type CodecOf = <K, V>(serdes: KeyValueSerdes<K, V>, suffix?: string) => StoreCodec<K, V>
 
 /** Keys and values of a store as the bytes of its changelog topic. */
@@ -96,7 +95,7 @@ export class StoreCodec<K, V> {
     if (typeof encoded === 'string' && Buffer.byteLength(encoded) === encoded.length) return encoded
     if (encoded !== null && !isPromise(encoded)) return toBuffer(encoded).toString('latin1')
     void markHandled(encoded)
-    // This throws the right error.
+    // The key is null or its serde is async, so take the slow path to throw.
     return this.encodeKey(key).toString('latin1')
   }
 

@@ -33,7 +33,6 @@ export class SuppressBuffer<K, V> implements StateStore {
     this.#log = log
   }
 
-  /** The number of results. */
   get size(): number {
     return this.#values.size
   }

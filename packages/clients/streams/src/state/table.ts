@@ -17,7 +17,7 @@ export interface Table {
   deleteBefore(id: string): void
 }
 
-/** Comes after all keys. On disk, a key that begins with 1900 bytes of 255 is the only exception. */
+/** An upper bound for all keys, except persisted keys that start with 1900 bytes of 0xff. */
 export const AFTER_ALL: string = '\xff'.repeat(1901)
 export const NO_BYTES: Buffer = Buffer.alloc(0)
 

@@ -54,7 +54,7 @@ export class TimedTable {
   readonly #newest: PersistentNumber
   /** The segments before this one are deleted. */
   #firstSegment = Number.NEGATIVE_INFINITY
-  /** A step reads a row and then writes it. With the same string, a `Map` needs to hash it only once. */
+  /** Caches the last id, because a write usually follows a read of the same row, and V8 hashes a string only once. */
   #last = { key: '', time: Number.NaN, extra: 0, id: '' }
 
   constructor(table: Table, { retentionMs, byTime = false }: TimedOptions) {

@@ -55,7 +55,7 @@ class VersionedStore<K, V> extends KeyValueStore<K, V> {
     const prefix = sizedId(key.toString('latin1'))
     const [newest] = this.#versions(prefix, Number.POSITIVE_INFINITY)
     this.table.set(prefix + timeId(-timestamp), value === null ? DELETED : Buffer.concat([PRESENT, value]), timestamp)
-    // The first of these versions is still valid when the history begins.
+    // Keep the newest of these versions, which is still valid at the start of the history retention.
     const [, ...forgotten] = this.#versions(prefix, this.#newest.value - this.#historyMs)
     for (const { id } of forgotten) this.table.set(id, null, 0)
     return newest !== undefined && newest.timestamp > timestamp ? 'older' : 'newest'

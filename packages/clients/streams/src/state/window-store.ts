@@ -56,7 +56,7 @@ interface WindowOptions extends TimedOptions {
 /** One value for each key and window. Discards windows that began more than the retention before the newest one. */
 export class WindowStore<K, V> implements StateStore, CachingStore<V> {
   readonly cache: StoreCache | null
-  /** Their times are the starts of the windows. */
+  /** `time` is the window start. */
   readonly rows: TimedTable
   readonly #codec: StoreCodec<K, V>
   readonly #log: Changelog

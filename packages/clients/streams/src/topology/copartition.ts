@@ -1,6 +1,6 @@
 import type { Topology, TopologyNode } from './topology.ts'
 
-/** Returns the topics of each join. They must have the same number of partitions, so that the same keys meet. */
+/** Returns the groups of topics that must be co-partitioned, one per join. */
 export function copartitionedTopics(topology: Topology): string[][] {
   const nodes = [...topology.nodes.values()]
   const topicsBefore = (node: TopologyNode): readonly string[] =>

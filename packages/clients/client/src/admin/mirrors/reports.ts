@@ -8,10 +8,10 @@ import { TopicStore } from '../../store/topic-store.ts'
 import type { AdminCallOptions } from '../partial.ts'
 
 /**
- * The first four are steps that a switch waits for:
- * - `truncating`, `truncated`: the partition removes the records that its source does not have. All replicas are done.
- * - `stopped`: nothing is copied any more, and `end` is committed.
- * - `aborted`: no transaction is open any more.
+ * A switchover waits for the first four states:
+ * - `truncating`: the partition is removing records that its source lacks. `truncated`: all replicas have finished.
+ * - `stopped`: replication has ended, and `end` is committed.
+ * - `aborted`: all open transactions are aborted.
  */
 export type ReportedState =
   | 'truncating'

@@ -14,7 +14,7 @@ export interface ReversePlan {
   readonly settings: Pick<MirrorSettings, 'topics' | 'exclude' | 'groups' | 'schemas' | 'acls'>
 }
 
-/** `current` has the stopped mirror `name`. Changes nothing. Throws INVALID_ARGUMENT if failback is impossible. */
+/** Plans a failback of the stopped mirror `name` on `current`. Throws INVALID_ARGUMENT if failback is impossible. */
 export async function planReverse(current: Admin, old: Admin, name: string): Promise<ReversePlan> {
   const { state, topics, exclude = '', groups, schemas = true, acls = false } = await current.mirrors.describe(name)
   if (state !== 'stopped') throw invalid(`the mirror "${name}" is ${state}. Promote it first, or fail over`)

@@ -1,6 +1,6 @@
 /**
- * Finds out whether a mirror is still a prefix of its source. After each new connection and each new leader, the mirror
- * fetches its own last batch again and compares it. So nothing has to be stored about the epochs of the source.
+ * Verifies that a mirror is still a prefix of its source. After each reconnect or leader change, the mirror refetches
+ * and compares its last batch, which avoids storing the source's leader epochs.
  */
 import {
   batchBaseOffset,

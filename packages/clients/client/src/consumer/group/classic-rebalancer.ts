@@ -30,7 +30,7 @@ export interface RebalanceHandler {
   take(assignment: Buffer): Promise<boolean>
   /** Stops all work, because the member leaves the group. */
   release(): Promise<void>
-  /** The group has removed this member, so another one may already do its work. */
+  /** Called when the member was evicted. Its assignment may already have a new owner. */
   lost(): Promise<void>
   /** The membership has ended with a non-retriable error. */
   failed(error: Error): void
@@ -99,8 +99,7 @@ export class ClassicRebalancer {
               members: [{ memberId, groupInstanceId: null, reason: 'the member was closed', unknownTags: null }],
             },
       )
-    // Ignore errors. Without this request, the other members only have to wait until the session of this member
-    // expires.
+    // Best effort: on failure, the member is removed when its session expires.
     await this.#engine
       .call(LeaveGroupRequestType, body, groupCoordinator(groupId), { totalTimeoutMs: LEAVE_TIMEOUT_MS })
       .catch(() => {})
@@ -243,7 +242,7 @@ export class ClassicRebalancer {
     for (let retries = 0; ; retries++) {
       const sentAtMs = this.#engine.world.clock.monotonic()
       let errorCode: number
-      // The client also retries some errors that Kafka's table does not mark, for example if the coordinator is fenced.
+      // Some errors that Kafka does not classify as retriable are retried too, such as a fenced coordinator.
       let isRetriable = false
       try {
         const response = await this.#engine.attempt(type, body, to, options)

@@ -30,7 +30,7 @@ export class ConsumerMember implements Membership {
   #errorMessage: string | null = null
   #working: Promise<void> = Promise.resolve()
   #left = false
-  /** An error while partitions were added or removed. The application or the request for offsets has failed. */
+  /** An error from reconciliation: a rebalance callback or the offset fetch failed. */
   #failure: Error | null = null
   #wakeup: AbortController | null = null
 
@@ -80,7 +80,7 @@ export class ConsumerMember implements Membership {
     const identity = { ...this.identity, generationId: groupInstanceId === null ? LEAVE_EPOCH : STATIC_LEAVE_EPOCH }
     const sendRequest: SendToCoordinator = (type, request) =>
       this.#engine.call(type, request, groupCoordinator(groupId), { totalTimeoutMs: LEAVE_TIMEOUT_MS })
-    // Ignore errors. Without this request, the broker only has to wait until the session of this member expires.
+    // Best effort: on failure, the member is removed when its session expires.
     await this.#heartbeats.leave(identity, sendRequest).catch(() => {})
   }
 
@@ -105,7 +105,7 @@ export class ConsumerMember implements Membership {
         // If a member crashes, its instance id stays in use until its session expires.
         const waited = this.#engine.world.clock.monotonic() - firstTry
         const occupied = errorCode === ErrorCode.UNRELEASED_INSTANCE_ID && waited < UNRELEASED_INSTANCE_TIMEOUT_MS
-        // The coordinator is missing among the brokers while it is fenced.
+        // A fenced coordinator is absent from the metadata.
         const retriable = errorInfo(errorCode).retriable || errorCode === ErrorCode.BROKER_NOT_AVAILABLE
         if (!retriable && !occupied) throw this.#toError(errorCode)
         this.#engine.forget(to, errorCode)
@@ -157,10 +157,7 @@ export class ConsumerMember implements Membership {
     return ErrorCode.NONE
   }
 
-  /**
-   * Removes and adds partitions until this member has those that the broker has assigned. Meanwhile it still sends
-   * heartbeats.
-   */
+  /** Revokes and adds partitions until the owned set matches the target assignment. Heartbeats continue meanwhile. */
   async #reconcile(): Promise<void> {
     this.#isReconciling = true
     try {

@@ -139,7 +139,7 @@ export async function commitOffsets(
   }
 }
 
-/** Retriable errors of the whole request. After them, the engine repeats it. */
+/** Retriable request-level errors, which OffsetCommit reports per partition. */
 const REQUEST_LEVEL_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_COORDINATOR,
   ErrorCode.COORDINATOR_NOT_AVAILABLE,

@@ -36,7 +36,6 @@ export class GroupSession implements Assignee {
   #topicsTimer: Timer | null = null
   readonly #pollTimer: PollTimer
   readonly #starts: GroupStarts
-  /** `close` calls these functions. */
   readonly #onClose = new Set<() => void>()
   /** True after `close` has waited for the current records. */
   #hasWaited = false
@@ -246,7 +245,7 @@ export class GroupSession implements Assignee {
     if (partitions.length > 0) await this.#awaitCallback(this.#settings.hooks.onPartitionsLost?.(partitions))
   }
 
-  /** Waits for the application. After `close` the wait has a limit, because this code may itself wait for `close`. */
+  /** Awaits a rebalance callback. The wait is bounded after `close`, because the callback may itself await `close`. */
   async #awaitCallback(result: unknown): Promise<void> {
     if (result === undefined) return
     const { clock } = this.#engine.world

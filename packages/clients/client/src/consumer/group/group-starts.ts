@@ -64,7 +64,7 @@ export class GroupStarts {
     return assigned
   }
 
-  /** True if the partition was created after this consumer joined. Then all its records are new ones. */
+  /** True if the partition was created after this consumer joined. */
   #isNew({ topic, partition, topicId }: AssignedPartition): boolean {
     if (this.#first === null) return false
     const first = this.#first.get(topic) ?? null

@@ -61,7 +61,7 @@ export class GroupLeader {
     })
   }
 
-  /** Nobody fetches from a missing topic, so nothing else would notice soon that it was created. */
+  /** Missing topics are never fetched, so only polling detects their creation promptly. */
   #pollMissingTopics(topics: readonly string[], attempts: number): void {
     this.#timer = this.#engine.world.clock.schedule(backoffMs(attempts, POLL_INTERVAL_MS, MAX_POLL_INTERVAL_MS), () => {
       this.#pollMissingTopics(topics, attempts + 1)

@@ -7,10 +7,7 @@ export const roundRobin: PartitionAssignor = {
   assign: (members, partitions) => assignRoundRobin(sortMembers(members), partitions),
 }
 
-/**
- * For groups with members that use KafkaJS. It has another name there, and KafkaJS reads only the first version of
- * subscriptions.
- */
+/** For groups with KafkaJS members, which use a different protocol name and read only subscription version 0. */
 export const kafkaJsRoundRobin: PartitionAssignor = {
   name: 'RoundRobinAssigner',
   subscriptionVersion: 0,

@@ -38,10 +38,7 @@ export async function servesStreamsProtocol(engine: Engine, groupId: string): Pr
   return (await engine.connect(groupCoordinator(groupId))).versionFor(type) !== null
 }
 
-/**
- * With these statuses, the group never gives tasks to this member: a stale topology, wrong numbers of partitions, and a
- * shutdown.
- */
+/** Statuses that permanently prevent an assignment: stale topology, incorrectly partitioned topics, and shutdown. */
 const FATAL_STATUSES: ReadonlySet<number> = new Set([0, 2, 4])
 /** The heartbeat interval while the group is not ready or a new member has no tasks. */
 const FAST_HEARTBEAT_MS = 200

@@ -38,7 +38,6 @@ export function checkNumber(what: string, entry: object, field: string, numbers:
   if (!Object.values(numbers).includes(value as number)) throw invalid(`Invalid ${what} ${String(value)}${suffix}`)
 }
 
-/** Checks the `configEntries` of a new topic. */
 export function checkConfigEntries(topic: string, entries: unknown): void {
   if (entries === undefined || entries === null) return
   const problem = `Invalid configEntries for topic "${topic}"`

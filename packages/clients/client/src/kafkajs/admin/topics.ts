@@ -65,7 +65,6 @@ function newTopic({ topic, numPartitions, replicationFactor, replicaAssignment, 
   }
 }
 
-/** Waits until every partition has a leader. */
 async function awaitLeaders(engine: Engine, names: readonly string[], timeoutMs: number): Promise<void> {
   const { clock } = engine.world
   for (const end = clock.monotonic() + timeoutMs; ; await sleep(clock, POLL_MS)) {
@@ -154,6 +153,6 @@ export async function deleteTopicRecords(
   }
 }
 
-/** The text of KafkaJS, because programs look for it in their logs. */
+/** Matches KafkaJS exactly, because applications search their logs for it. */
 const ALREADY_DELETED =
   'The requested offset is before the earliest offset maintained on the partition - no records will be deleted from this partition'

@@ -4,8 +4,8 @@ import type { Client } from '../client.ts'
 import type { ConsumerEvents } from '../types/consumer.ts'
 
 /**
- * FETCH_START and FETCH, between a join and the next rebalance. Programs wait for FETCH to know that the consumer has
- * its positions, and then send a message. So it must not come earlier.
+ * Emits FETCH_START and FETCH between a join and the next rebalance. FETCH is delayed until all positions are known,
+ * because applications wait for it before producing.
  */
 export class FetchEvents {
   readonly #client: Client<ConsumerEvents>

@@ -127,7 +127,7 @@ export class Handler {
       isRunning: () => this.#host.isRunning(),
       isStale: () => batch.isStale,
     })
-    // `isStale` is also true after a pause and during a rebalance. The rest of the batch must come again then.
+    // `isStale` is also true after a pause and during a rebalance, when the rest of the batch must be redelivered.
     if (this.#config.eachBatchAutoResolve !== false && !batch.wasSeenStale) this.#resolve(batch, track, records.at(-1)!)
   }
 

@@ -32,7 +32,7 @@ export function engineOptions(
     maxPartitionFetchBytes: options.maxBytesPerPartition ?? 1024 * 1024,
     autoOffsetReset: (topic) => subscriptions.startOf(topic),
     autoCommit: run.autoCommit ?? true,
-    // There are also commits after each batch. This one is for offsets from `seek`.
+    // Batches are committed as they finish, so the periodic commit only covers offsets set by `seek`.
     autoCommitIntervalMs: run.autoCommitInterval ?? 5000,
   }
 }
