@@ -28,7 +28,7 @@ export {
   reportedName,
 } from './admin/mirrors/reports.ts'
 export { beginReverse, planReverse, type ReversePlan } from './admin/mirrors/reverse.ts'
-export { agrees } from './admin/mirrors/same-batch.ts'
+export { matchesSourceBatch } from './admin/mirrors/same-batch.ts'
 export { type Comparison, comparePartition } from './admin/mirrors/verify.ts'
 export { wholeBatches } from './admin/mirrors/whole-batches.ts'
 export { setShareOffsets } from './admin/share-groups.ts'

@@ -53,8 +53,8 @@ export class Kafka {
     const { logger, tls = false, sasl, world, registry, ...engineOptions } = options
     if (typeof tls === 'object') checkOptions('`tls`', tls, TLS_OPTIONS)
     if (sasl !== undefined) checkSaslOptions(sasl)
-    const chosen = world ?? nodeWorld(logger === undefined ? { tls } : { tls, logger })
-    const authenticate = sasl === undefined ? {} : { authenticate: clientAuthenticator(sasl, chosen) }
+    const clientWorld = world ?? nodeWorld(logger === undefined ? { tls } : { tls, logger })
+    const authenticate = sasl === undefined ? {} : { authenticate: clientAuthenticator(sasl, clientWorld) }
     let deadLetters: Producer | undefined
     const sendDeadLetter = ({ topic, ...record }: RuleDeadLetter): Promise<unknown> => {
       deadLetters ??= this.producer()
@@ -63,9 +63,9 @@ export class Kafka {
     const schemas =
       registry === undefined
         ? {}
-        : { registry: { ...registryConnection(registry, tls), sendDeadLetter, clock: chosen.clock } }
+        : { registry: { ...registryConnection(registry, tls), sendDeadLetter, clock: clientWorld.clock } }
     // A client derived from another one shares its network, and so inherits `isPlaintext` instead of receiving `tls`.
-    this.engine = new Engine({ isPlaintext: tls === false, ...engineOptions, ...authenticate, ...schemas }, chosen)
+    this.engine = new Engine({ isPlaintext: tls === false, ...engineOptions, ...authenticate, ...schemas }, clientWorld)
   }
 
   /**

@@ -1,7 +1,7 @@
 /** Plans and executes partition reassignments. */
 export { placedPartitions } from './moves/placed.ts'
 export {
-  added,
+  addedReplicas,
   type Move,
   nameOf,
   type PlacedPartition,

@@ -13,25 +13,29 @@ export interface BackupReport {
 }
 
 /** Keyed by the URL of the backup. */
-interface Note {
+interface StoredBackup {
   readonly atMs: number
   readonly topics: readonly string[]
 }
 
-interface Named {
+interface TopicIdentity {
   readonly name: string
   readonly id: Uuid
 }
 
 /** Prefers the topic id, so that a recreated topic does not count as backed up. */
-const identityOf = ({ name, id }: Named): string => (id === ZERO_UUID ? name : id)
+const identityOf = ({ name, id }: TopicIdentity): string => (id === ZERO_UUID ? name : id)
 
-export async function reportBackup(kafka: Kafka, { url, atMs }: BackupReport, topics: readonly Named[]): Promise<void> {
+export async function reportBackup(
+  kafka: Kafka,
+  { url, atMs }: BackupReport,
+  topics: readonly TopicIdentity[],
+): Promise<void> {
   await storeOf(kafka).write(url, { atMs, topics: topics.map(identityOf) })
 }
 
 /** Returns a lookup of all backups or those of one topic, newest first. It is empty without read permission. */
-export async function readBackups(kafka: Kafka): Promise<(topic?: Named) => BackupReport[]> {
+export async function readBackups(kafka: Kafka): Promise<(topic?: TopicIdentity) => BackupReport[]> {
   const store = storeOf(kafka)
   await store.read().catch((error: unknown) => {
     if (!(error instanceof KafkaError) || error.code !== 'TOPIC_AUTHORIZATION_FAILED') throw error
@@ -44,12 +48,12 @@ export async function readBackups(kafka: Kafka): Promise<(topic?: Named) => Back
       .map(({ url, atMs }) => ({ url, atMs }))
 }
 
-function storeOf({ engine }: Kafka): TopicStore<Note> {
+function storeOf({ engine }: Kafka): TopicStore<StoredBackup> {
   return new TopicStore(engine, { topic: BACKUPS_TOPIC, configs: { 'segment.ms': '86400000' }, partition: 0, parse })
 }
 
-function parse(json: unknown): Note {
-  const { atMs, topics } = json as Note
+function parse(json: unknown): StoredBackup {
+  const { atMs, topics } = json as StoredBackup
   if (!Number.isSafeInteger(atMs) || !Array.isArray(topics)) throw new Error('the record is not a backup note')
   return { atMs, topics }
 }

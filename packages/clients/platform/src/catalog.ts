@@ -3,10 +3,10 @@ import { CATALOG_TOPIC } from '@ottla/base/system-topics'
 import { type AdminCallOptions, type Kafka, KafkaError } from '@ottla/client'
 import { TopicStore, topicRights } from '@ottla/client/internal'
 
-const MAX_OWNER = 100
-const MAX_DESCRIPTION = 2000
+const MAX_OWNER_LENGTH = 100
+const MAX_DESCRIPTION_LENGTH = 2000
 const MAX_TAGS = 20
-const TAG = /^[\p{L}\p{N}_.:/=-]{1,60}$/u
+const TAG_PATTERN = /^[\p{L}\p{N}_.:/=-]{1,60}$/u
 const MAX_ENTRY_BYTES = 64 * 1024
 
 /** An empty value means that it is not set. */
@@ -21,13 +21,13 @@ export const NO_ENTRY: CatalogEntry = { owner: '', description: '', tags: [] }
 /** Returns the entry in its stored form. A missing part is empty. Throws a KafkaError with INVALID_REQUEST. */
 export function checkedEntry(given: { readonly [Part in keyof CatalogEntry]?: unknown }): CatalogEntry {
   const { owner = '', description = '', tags = [] } = given
-  if (typeof owner !== 'string' || owner.length > MAX_OWNER || /\p{Cc}/u.test(owner))
-    refuse(`the owner must be one line with at most ${MAX_OWNER} characters`)
+  if (typeof owner !== 'string' || owner.length > MAX_OWNER_LENGTH || /\p{Cc}/u.test(owner))
+    refuse(`the owner must be one line with at most ${MAX_OWNER_LENGTH} characters`)
   const text = typeof description === 'string' ? description.replaceAll('\r\n', '\n').trim() : null
-  if (text === null || text.length > MAX_DESCRIPTION || /[^\P{Cc}\n\t]/u.test(text))
-    refuse(`the description must have at most ${MAX_DESCRIPTION} characters, and no control characters`)
+  if (text === null || text.length > MAX_DESCRIPTION_LENGTH || /[^\P{Cc}\n\t]/u.test(text))
+    refuse(`the description must have at most ${MAX_DESCRIPTION_LENGTH} characters, and no control characters`)
   if (!Array.isArray(tags) || tags.length > MAX_TAGS) refuse(`the tags must be a list of at most ${MAX_TAGS}`)
-  if (!tags.every((tag): tag is string => typeof tag === 'string' && TAG.test(tag)))
+  if (!tags.every((tag): tag is string => typeof tag === 'string' && TAG_PATTERN.test(tag)))
     refuse('a tag must have 1 to 60 letters, digits or characters of _.:/=-, and no space')
   return { owner: owner.trim(), description: text, tags: [...new Set(tags)].sort() }
 }
@@ -62,7 +62,7 @@ export class TopicCatalog {
     // Without new records the store fetches nothing, and would not notice a revoked permission.
     const { mayRead, isMissing } = await topicRights(this.#kafka.engine, CATALOG_TOPIC)
     if (isMissing) return new Map()
-    if (!mayRead) throw denied(`READ for the topic ${CATALOG_TOPIC} to see owners, descriptions and tags`)
+    if (!mayRead) throw authorizationError(`READ for the topic ${CATALOG_TOPIC} to see owners, descriptions and tags`)
     return await this.#store.read(options)
   }
 }
@@ -85,10 +85,10 @@ export async function writeCatalog(kafka: Kafka, topic: string, given: CatalogEn
   const entry = checkedEntry(given)
   const { mayAlterConfigs, isMissing } = await topicRights(kafka.engine, topic)
   // The responding broker may not know a new topic yet.
-  if (!mayAlterConfigs && !isMissing) throw denied(`ALTER_CONFIGS for the topic ${topic}`)
+  if (!mayAlterConfigs && !isMissing) throw authorizationError(`ALTER_CONFIGS for the topic ${topic}`)
   await storeOf(kafka).write(topic, JSON.stringify(entry) === JSON.stringify(NO_ENTRY) ? null : entry)
 }
 
-function denied(permission: string): KafkaError {
+function authorizationError(permission: string): KafkaError {
   return new KafkaError('TOPIC_AUTHORIZATION_FAILED', `you need the permission ${permission}`)
 }

@@ -6,8 +6,8 @@ import { type AdminCallOptions, type Kafka, KafkaError } from '@ottla/client'
 import { TopicReader } from '@ottla/client/internal'
 import { decodeRemoteLogRecord, type RemoteLogRecord } from '@ottla/protocol'
 
-const STARTED = 0
-const FINISHED = 1
+const COPY_SEGMENT_STARTED = 0
+const COPY_SEGMENT_FINISHED = 1
 
 export interface RemotePartition {
   readonly remoteBytes: number
@@ -72,12 +72,12 @@ export class RemoteUsage {
     const key = `${topicIdPartition.id}/${topicIdPartition.partition}`
     const uploads = this.#partitions.get(key) ?? { segments: new Map<Uuid, Segment>(), attempt: null }
     this.#partitions.set(key, uploads)
-    if (type === 'RemoteLogSegmentMetadataRecord' && record.remoteLogSegmentState === STARTED) {
+    if (type === 'RemoteLogSegmentMetadataRecord' && record.remoteLogSegmentState === COPY_SEGMENT_STARTED) {
       const nextOffset = Number(record.endOffset) + 1
       if (!uploads.segments.has(id))
         uploads.segments.set(id, { size: record.segmentSizeInBytes, nextOffset, isFinished: false })
       uploads.attempt = { atMs: uploads.attempt?.atMs ?? Number(record.eventTimestampMs), nextOffset }
-    } else if (record.remoteLogSegmentState === FINISHED && uploads.segments.has(id)) {
+    } else if (record.remoteLogSegmentState === COPY_SEGMENT_FINISHED && uploads.segments.has(id)) {
       uploads.segments.get(id)!.isFinished = true
       uploads.attempt = null
     } else uploads.segments.delete(id)

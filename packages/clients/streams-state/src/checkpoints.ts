@@ -7,9 +7,9 @@ export interface TableCheckpoint {
 }
 
 /** The checkpoint's topic id while a bulk load is incomplete. */
-export const NO_TOPIC = ''
+export const LOADING_TOPIC_ID = ''
 
-export function isSame(one: Checkpoint | null, other: Checkpoint | null): boolean {
+export function isSameCheckpoint(one: Checkpoint | null, other: Checkpoint | null): boolean {
   return one?.offset === other?.offset && one?.savedAt === other?.savedAt
 }
 
@@ -20,8 +20,8 @@ export function isSuperseded(
   stored: Checkpoint | null,
 ): boolean {
   // A cleared table may overwrite the stored state that was found inconsistent with its changelog.
-  if (stored === null || (isCleared && isSame(table.checkpoint, stored))) return false
-  return stored.topicId === NO_TOPIC
+  if (stored === null || (isCleared && isSameCheckpoint(table.checkpoint, stored))) return false
+  return stored.topicId === LOADING_TOPIC_ID
     ? !isCleared
     : stored.topicId === checkpoint.topicId && stored.offset > checkpoint.offset
 }

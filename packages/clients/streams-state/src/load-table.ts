@@ -1,11 +1,11 @@
 import { assert } from '@ottla/base'
 import type { Database, RootDatabase } from 'lmdb'
-import { isSame, isSuperseded, NO_TOPIC, type TableCheckpoint } from './checkpoints.ts'
+import { isSameCheckpoint, isSuperseded, LOADING_TOPIC_ID, type TableCheckpoint } from './checkpoints.ts'
 import type { SortedRuns } from './sorted-runs.ts'
 import type { Checkpoint } from './state-table.ts'
 
 /** The approximate size of one transaction. Other work can run between transactions. */
-const STEP_BYTES = 32 * 1024 * 1024
+const TRANSACTION_BYTES = 32 * 1024 * 1024
 const APPEND = { append: true }
 
 interface Databases {
@@ -39,16 +39,16 @@ async function loadInSteps(
 ): Promise<boolean> {
   const rows = runs.merged()
   // This checkpoint reveals an incomplete table after a crash. The random offset identifies the load.
-  const loading: Checkpoint = { topicId: NO_TOPIC, offset: Math.random(), savedAt: checkpoint.savedAt }
+  const loading: Checkpoint = { topicId: LOADING_TOPIC_ID, offset: Math.random(), savedAt: checkpoint.savedAt }
   let last = table.checkpoint
   const step = (): boolean => {
-    if (!isSame(checkpoints.get(table.name) ?? null, last)) return false
+    if (!isSameCheckpoint(checkpoints.get(table.name) ?? null, last)) return false
     if (last !== loading) {
       // The checkpoint comes first, because LMDB also commits a transaction that throws.
       checkpoints.putSync(table.name, loading)
       db.clearSync()
     }
-    last = append(db, rows, STEP_BYTES) ? checkpoint : loading
+    last = append(db, rows, TRANSACTION_BYTES) ? checkpoint : loading
     if (last === checkpoint) checkpoints.putSync(table.name, checkpoint)
     return true
   }

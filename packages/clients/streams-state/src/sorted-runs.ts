@@ -22,7 +22,7 @@ interface Change {
 export class SortedRuns {
   readonly #file: FileHandle
   /** The end of each run in the file. */
-  readonly #ends: number[] = []
+  readonly #runEnds: number[] = []
   /** Reused to encode each run. */
   #buffer = Buffer.alloc(0)
   #writing: Promise<void> = Promise.resolve()
@@ -61,7 +61,7 @@ export class SortedRuns {
       at += ROW_HEADER_BYTES + buffer.write(key, at + ROW_HEADER_BYTES, 'latin1')
       if (value !== null) at = writeStored(buffer, at, id, value)
     }
-    this.#ends.push((this.#ends.at(-1) ?? 0) + size)
+    this.#runEnds.push((this.#runEnds.at(-1) ?? 0) + size)
     this.#writing = this.#append(buffer.subarray(0, size))
     // The caller of `written` gets the error.
     this.#writing.catch(() => {})
@@ -83,8 +83,8 @@ export class SortedRuns {
    */
   *merged(): Generator<readonly [key: Buffer, value: Buffer], undefined> {
     const heap = new Heap<RunReader>((a, b) => (a.key === b.key ? a.end > b.end : a.key < b.key))
-    for (const [at, end] of this.#ends.entries()) {
-      const run = new RunReader(this.#file.fd, this.#ends[at - 1] ?? 0, end)
+    for (const [at, end] of this.#runEnds.entries()) {
+      const run = new RunReader(this.#file.fd, this.#runEnds[at - 1] ?? 0, end)
       if (run.next()) heap.push(run)
     }
     let last: string | null = null
@@ -110,10 +110,10 @@ class RunReader {
   /** The file position of the first unread byte. */
   #position: number
   #buffer = Buffer.allocUnsafeSlow(READ_BYTES)
-  #filled = 0
+  #bufferedBytes = 0
   /** The buffer offset of the current row. */
-  #at = 0
-  #size = 0
+  #rowStart = 0
+  #rowSize = 0
 
   constructor(file: number, start: number, end: number) {
     this.#file = file
@@ -123,36 +123,43 @@ class RunReader {
 
   /** Goes to the next row. Returns false if there is none. */
   next(): boolean {
-    this.#at += this.#size
-    if (this.#at === this.#filled && this.#position === this.end) return false
+    this.#rowStart += this.#rowSize
+    if (this.#rowStart === this.#bufferedBytes && this.#position === this.end) return false
     this.#ensureBuffered(ROW_HEADER_BYTES)
-    const keyLength = this.#buffer.readUInt16BE(this.#at)
-    this.#size = ROW_HEADER_BYTES + keyLength + Math.max(0, this.#buffer.readInt32BE(this.#at + 2))
-    this.#ensureBuffered(this.#size)
-    this.key = this.#buffer.toString('latin1', this.#at + ROW_HEADER_BYTES, this.#at + ROW_HEADER_BYTES + keyLength)
+    const keyLength = this.#buffer.readUInt16BE(this.#rowStart)
+    this.#rowSize = ROW_HEADER_BYTES + keyLength + Math.max(0, this.#buffer.readInt32BE(this.#rowStart + 2))
+    this.#ensureBuffered(this.#rowSize)
+    this.key = this.#buffer.toString(
+      'latin1',
+      this.#rowStart + ROW_HEADER_BYTES,
+      this.#rowStart + ROW_HEADER_BYTES + keyLength,
+    )
     return true
   }
 
   /** Returns null if the key is deleted. */
   row(): readonly [key: Buffer, value: Buffer] | null {
     const buffer = this.#buffer
-    if (buffer.readInt32BE(this.#at + 2) === -1) return null
-    const split = this.#at + ROW_HEADER_BYTES + this.key.length
-    return [buffer.subarray(this.#at + ROW_HEADER_BYTES, split), buffer.subarray(split, this.#at + this.#size)]
+    if (buffer.readInt32BE(this.#rowStart + 2) === -1) return null
+    const split = this.#rowStart + ROW_HEADER_BYTES + this.key.length
+    return [
+      buffer.subarray(this.#rowStart + ROW_HEADER_BYTES, split),
+      buffer.subarray(split, this.#rowStart + this.#rowSize),
+    ]
   }
 
   /** Buffers at least `size` bytes of the current row. */
   #ensureBuffered(size: number): void {
-    if (this.#at + size <= this.#filled) return
+    if (this.#rowStart + size <= this.#bufferedBytes) return
     const buffer = size > this.#buffer.length ? Buffer.allocUnsafeSlow(size) : this.#buffer
-    this.#filled = this.#buffer.copy(buffer, 0, this.#at, this.#filled)
+    this.#bufferedBytes = this.#buffer.copy(buffer, 0, this.#rowStart, this.#bufferedBytes)
     this.#buffer = buffer
-    this.#at = 0
-    while (this.#filled < size) {
-      const wanted = Math.min(buffer.length - this.#filled, this.end - this.#position)
-      const count = readSync(this.#file, buffer, this.#filled, wanted, this.#position)
+    this.#rowStart = 0
+    while (this.#bufferedBytes < size) {
+      const bytesToRead = Math.min(buffer.length - this.#bufferedBytes, this.end - this.#position)
+      const count = readSync(this.#file, buffer, this.#bufferedBytes, bytesToRead, this.#position)
       if (count === 0) throw new Error('a temporary file of the state is shorter than it was written')
-      this.#filled += count
+      this.#bufferedBytes += count
       this.#position += count
     }
   }

@@ -9,7 +9,7 @@ import { type Checkpoint, StateTable } from './state-table.ts'
 
 /** LMDB reserves memory for each possible table. */
 const MAX_TABLES = 2000
-const BYTES = { encoding: 'binary', keyEncoding: 'binary' } as const
+const BINARY_ENCODING = { encoding: 'binary', keyEncoding: 'binary' } as const
 
 /** The process ids in use by this thread. */
 const idsInUse = new Set<string>()
@@ -53,7 +53,7 @@ export class StateDir {
   readonly #checkpoints: Database<Checkpoint, string>
   /** The owner of each Streams process id. */
   readonly #processes: Database<Owner, string>
-  readonly #ids: string[] = []
+  readonly #claimedProcessIds: string[] = []
   readonly #path: string
   /** The spilled rows of tables that are being bulk loaded. */
   readonly #runs = new Map<StateTable, SortedRuns>()
@@ -62,7 +62,7 @@ export class StateDir {
     this.#path = path
     let root: RootDatabase<Buffer, Buffer> | undefined
     try {
-      root = open({ path, maxDbs: MAX_TABLES, ...BYTES })
+      root = open({ path, maxDbs: MAX_TABLES, ...BINARY_ENCODING })
       // Checked after opening, because two applications may race to create the directory.
       refuseCaseCollision(path)
     } catch (cause) {
@@ -77,7 +77,7 @@ export class StateDir {
 
   /** Opens a table, or creates it. */
   table(name: string): StateTable {
-    return new StateTable(name, this.#root.openDB({ name, ...BYTES }), this.checkpointOf(name))
+    return new StateTable(name, this.#root.openDB({ name, ...BINARY_ENCODING }), this.checkpointOf(name))
   }
 
   /** Returns the checkpoint of a table on disk, or null if nothing was written yet. */
@@ -96,10 +96,10 @@ export class StateDir {
     )
     for (const { table } of tables) if (table.isLoading) await this.#spill(table)
     if (batches.length === 0) return []
-    const refused: StateTable[] = []
+    const superseded: StateTable[] = []
     await this.#root.transaction(() => {
       for (const { table, checkpoint, batch } of batches) {
-        if (isSuperseded({ table, checkpoint }, batch.isCleared, this.checkpointOf(table.name))) refused.push(table)
+        if (isSuperseded({ table, checkpoint }, batch.isCleared, this.checkpointOf(table.name))) superseded.push(table)
         else {
           table.write(batch)
           void this.#checkpoints.put(table.name, checkpoint)
@@ -107,7 +107,7 @@ export class StateDir {
       }
     })
     for (const { table, batch } of batches) table.written(batch)
-    return refused
+    return superseded
   }
 
   /**
@@ -127,7 +127,7 @@ export class StateDir {
     if (this.#runs.has(table)) {
       const runs = await this.#spill(table)
       await runs.written()
-      const db = this.#root.openDB({ name: table.name, ...BYTES })
+      const db = this.#root.openDB({ name: table.name, ...BINARY_ENCODING })
       await loadTable({ root: this.#root, checkpoints: this.#checkpoints, db }, { table, checkpoint }, runs)
       table.written({ isCleared: true, floor: '', values: new Map() })
     }
@@ -159,13 +159,13 @@ export class StateDir {
       const id = ended?.key ?? newId
       void this.#processes.put(id, { pid: process.pid, threadId })
       idsInUse.add(id)
-      this.#ids.push(id)
+      this.#claimedProcessIds.push(id)
       return id
     })
   }
 
   async close(): Promise<void> {
-    for (const id of this.#ids) idsInUse.delete(id)
+    for (const id of this.#claimedProcessIds) idsInUse.delete(id)
     await this.#root.close()
   }
 }

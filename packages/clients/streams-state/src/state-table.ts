@@ -22,7 +22,7 @@ export interface TableChanges {
 }
 
 /** The estimated memory overhead of a change, excluding its key and value. */
-const CHANGE_BYTES = 200
+const CHANGE_OVERHEAD_BYTES = 200
 
 /** A sorted key-value table with latin1 keys. Changes are buffered in memory until `StateDir.write`. */
 export class StateTable {
@@ -61,7 +61,7 @@ export class StateTable {
   set(id: string, value: Buffer | null, timestamp: number): void {
     const { size } = this.#changes
     this.#changes.set(id, value === null ? null : { value, timestamp })
-    if (this.#changes.size > size) this.changedBytes += CHANGE_BYTES + id.length + (value?.length ?? 0)
+    if (this.#changes.size > size) this.changedBytes += CHANGE_OVERHEAD_BYTES + id.length + (value?.length ?? 0)
   }
 
   clear(): void {

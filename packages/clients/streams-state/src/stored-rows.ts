@@ -22,7 +22,7 @@ export interface Row extends Value {
 }
 
 /** LMDB allows 1978 bytes. */
-const MAX_KEY = 1900
+const MAX_KEY_BYTES = 1900
 const TIME_SIZE = 8
 const LENGTH_SIZE = 4
 const DIGEST_SIZE = 32
@@ -44,20 +44,23 @@ export function writeRow(db: Database, id: string, row: Value | null): void {
 export function* readRows(db: Database, from: string, to: string): Generator<Row, undefined> {
   const empty = from === '' ? readRow(db, '') : null
   if (empty !== null) yield { id: '', ...empty }
-  const start = Buffer.from(from.slice(0, MAX_KEY) || '\0', 'latin1')
-  const end = Buffer.from(to.length > MAX_KEY ? to.slice(0, MAX_KEY) + '\xff'.repeat(DIGEST_SIZE + 1) : to, 'latin1')
+  const start = Buffer.from(from.slice(0, MAX_KEY_BYTES) || '\0', 'latin1')
+  const end = Buffer.from(
+    to.length > MAX_KEY_BYTES ? to.slice(0, MAX_KEY_BYTES) + '\xff'.repeat(DIGEST_SIZE + 1) : to,
+    'latin1',
+  )
   // Long keys with the same beginning are stored in the order of their digests.
-  const long: Row[] = []
-  const sortedLong = (): Row[] => long.splice(0).sort((a, b) => (a.id < b.id ? -1 : 1))
+  const hashedRows: Row[] = []
+  const takeHashedRows = (): Row[] => hashedRows.splice(0).sort((a, b) => (a.id < b.id ? -1 : 1))
   for (const { key, value } of db.getRange({ start, end })) {
     const id = idOf(key, value)
     if (id === '' || id < from || id >= to) continue
-    if (long.length > 0 && !id.startsWith(long[0]!.id.slice(0, MAX_KEY))) yield* sortedLong()
+    if (hashedRows.length > 0 && !id.startsWith(hashedRows[0]!.id.slice(0, MAX_KEY_BYTES))) yield* takeHashedRows()
     const row = decode(id, value)
-    if (isPlain(id)) yield row
-    else long.push(row)
+    if (isUnhashed(id)) yield row
+    else hashedRows.push(row)
   }
-  if (long.length > 0) yield* sortedLong()
+  if (hashedRows.length > 0) yield* takeHashedRows()
 }
 
 /** Deletes the rows before `id`, which must be short enough to be stored unhashed. */
@@ -69,20 +72,20 @@ export function deleteRowsBefore(db: Database, id: string): void {
 
 /** Returns a row's LMDB key as a latin1 string. */
 export function sortKey(id: string): string {
-  return isPlain(id) ? id : storedKey(id).toString('latin1')
+  return isUnhashed(id) ? id : storedKey(id).toString('latin1')
 }
 
 /** LMDB rejects empty keys and long ones. They get a digest, and their value begins with the whole key. */
 function storedKey(id: string): Buffer {
   const key = Buffer.from(id, 'latin1')
-  if (isPlain(id)) return key
-  const start = Buffer.alloc(MAX_KEY)
+  if (isUnhashed(id)) return key
+  const start = Buffer.alloc(MAX_KEY_BYTES)
   key.copy(start)
   return Buffer.concat([start, createHash('sha256').update(key).digest()])
 }
 
-function isPlain(id: string): boolean {
-  return id.length > 0 && id.length <= MAX_KEY
+function isUnhashed(id: string): boolean {
+  return id.length > 0 && id.length <= MAX_KEY_BYTES
 }
 
 function encode(id: string, row: Value): Buffer {
@@ -94,13 +97,13 @@ function encode(id: string, row: Value): Buffer {
 
 /** Returns the size of a row's encoded value. */
 export function storedSize(id: string, { value }: Value): number {
-  return TIME_SIZE + (isPlain(id) ? 0 : LENGTH_SIZE + id.length) + value.length
+  return TIME_SIZE + (isUnhashed(id) ? 0 : LENGTH_SIZE + id.length) + value.length
 }
 
 /** Encodes a row's value. Returns the end position. */
 export function writeStored(bytes: Buffer, start: number, id: string, { value, timestamp }: Value): number {
   let at = bytes.writeDoubleBE(timestamp, start)
-  if (!isPlain(id)) {
+  if (!isUnhashed(id)) {
     at = bytes.writeUInt32BE(id.length, at)
     at += bytes.write(id, at, 'latin1')
   }
@@ -109,12 +112,12 @@ export function writeStored(bytes: Buffer, start: number, id: string, { value, t
 }
 
 function decode(id: string, bytes: Buffer): Row {
-  const start = TIME_SIZE + (isPlain(id) ? 0 : LENGTH_SIZE + id.length)
+  const start = TIME_SIZE + (isUnhashed(id) ? 0 : LENGTH_SIZE + id.length)
   return { id, value: bytes.subarray(start), timestamp: bytes.readDoubleBE() }
 }
 
 function idOf(stored: Buffer, bytes: Buffer): string {
-  if (stored.length <= MAX_KEY) return stored.toString('latin1')
+  if (stored.length <= MAX_KEY_BYTES) return stored.toString('latin1')
   const start = TIME_SIZE + LENGTH_SIZE
   return bytes.toString('latin1', start, start + bytes.readUInt32BE(TIME_SIZE))
 }

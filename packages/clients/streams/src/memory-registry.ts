@@ -11,4 +11,4 @@ export function memoryRegistry(): RegistryConnection {
 }
 
 /** The bytes of a global store never leave their thread, so they need no subject, and no permission for one. */
-export const GLOBAL_STORES: RegistryConnection = memoryRegistry()
+export const GLOBAL_STORE_REGISTRY: RegistryConnection = memoryRegistry()

@@ -2,7 +2,7 @@
 import type { RecordHeaders } from '@ottla/client'
 import type { Awaitable } from './dsl/stream-steps.ts'
 import { StreamsError } from './errors.ts'
-import { NO_HEADERS, type StreamRecord, TIMER } from './record.ts'
+import { NO_HEADERS, PUNCTUATOR_ORIGIN, type StreamRecord } from './record.ts'
 import { identityOf } from './runtime/ordered-calls.ts'
 import type { ProcessorContext, ProcessorSupplier } from './runtime/processor.ts'
 import type { Cancellable } from './runtime/punctuations.ts'
@@ -52,7 +52,7 @@ export interface ProcessorStore<K, V> {
   all(): Iterable<readonly [K, V]>
 }
 
-const NO_RECORD: StreamRecord = { key: null, value: null, timestamp: 0, headers: NO_HEADERS, origin: TIMER }
+const NO_RECORD: StreamRecord = { key: null, value: null, timestamp: 0, headers: NO_HEADERS, origin: PUNCTUATOR_ORIGIN }
 
 /** Adapts a processor to a step. With `keepsKey`, it cannot change keys. */
 export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, keepsKey: boolean): ProcessorSupplier {
@@ -66,7 +66,7 @@ export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, 
       }
       context.call({ ...record, key: null }, start, () => {})
     }
-    const tools: ProcessingContext<K2, V2> = {
+    const processingContext: ProcessingContext<K2, V2> = {
       forward: ({ key, value, timestamp = current.timestamp, headers = current.headers }, to) => {
         if (keepsKey && identityOf(key) !== identityOf(current.key)) {
           throw new StreamsError(
@@ -89,7 +89,7 @@ export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, 
     }
     let process: ReturnType<typeof processor>
     context.onStart(() => {
-      process = processor(tools)
+      process = processor(processingContext)
     })
     return (record) => runSerially(record, () => process(record as StreamRecord<K, V>))
   }

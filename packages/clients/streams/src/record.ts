@@ -10,7 +10,7 @@ export interface Origin {
 }
 
 /** The origin of records emitted by a punctuator. */
-export const TIMER: Origin = { topic: '', partition: -1, offset: -1 }
+export const PUNCTUATOR_ORIGIN: Origin = { topic: '', partition: -1, offset: -1 }
 
 /** A record between two steps of a topology. */
 export interface StreamRecord<K = unknown, V = unknown> {

@@ -69,7 +69,7 @@ export class TopologyRunner {
       cache: { maxBytes, bytes: 0 },
       globalStores: this.#globalStores,
       partitionCount: () => 1,
-      send: (record) => this.#sent(record),
+      send: (record) => this.#handleOutput(record),
       onStateChange: options.onStateChange,
       startsLater: true,
     })
@@ -105,7 +105,7 @@ export class TopologyRunner {
     if (!this.reads(topic)) throw new StreamsError('INVALID_USAGE', `the topology does not read the topic "${topic}"`)
     if (!this.#isStarted) await this.#start()
     this.#enqueue(topic, record)
-    await this.#work(this.#options.recordsPerCommit ?? 1)
+    await this.#processQueued(this.#options.recordsPerCommit ?? 1)
   }
 
   /** Runs the wall-clock punctuators that are due. */
@@ -113,7 +113,7 @@ export class TopologyRunner {
     if (!this.#isStarted) await this.#start()
     this.#task.punctuate()
     await this.#commit()
-    await this.#work(1)
+    await this.#processQueued(1)
   }
 
   /** Returns a store by its name, to look at its state. Throws StreamsError if there is none. */
@@ -124,8 +124,8 @@ export class TopologyRunner {
     throw new StreamsError('UNKNOWN_STORE', `there is no store "${name}": there are ${names.join(', ') || 'none'}`)
   }
 
-  async #work(recordsPerCommit: number): Promise<void> {
-    for (let next = this.#next(); next !== undefined; next = this.#next()) {
+  async #processQueued(recordsPerCommit: number): Promise<void> {
+    for (let next = this.#takeOldest(); next !== undefined; next = this.#takeOldest()) {
       const global = this.#globals.get(next.topic)
       if (global !== undefined) await global.apply([next])
       else {
@@ -142,7 +142,7 @@ export class TopologyRunner {
   }
 
   /** Takes the oldest record of all inputs, as a task does. */
-  #next(): InputRecord | undefined {
+  #takeOldest(): InputRecord | undefined {
     let oldest: InputRecord[] = []
     for (const { queue } of this.#inputs.values()) {
       if (queue.length > 0 && (oldest.length === 0 || queue[0]!.timestamp < oldest[0]!.timestamp)) oldest = queue
@@ -161,7 +161,7 @@ export class TopologyRunner {
     return input
   }
 
-  #sent({ topic, key, value, timestamp, headers }: OutputRecord): void {
+  #handleOutput({ topic, key, value, timestamp, headers }: OutputRecord): void {
     const record = { key, value, timestamp: timestamp ?? this.#options.now(), headers }
     this.#options.output?.(topic, record)
     if (this.reads(topic)) this.#enqueue(topic, record)

@@ -68,7 +68,7 @@ export class WindowedSerde<K> implements Serde<Windowed<K>> {
   }
 
   serialize({ key, window }: Windowed<K>, context: SerdeContext): Awaitable<Buffer> {
-    return after(encodeLater(this.inner, key, context), (bytes) => withTimes(bytes!, [window.start]))
+    return after(encodeMaybeAsync(this.inner, key, context), (bytes) => withTimes(bytes!, [window.start]))
   }
 
   deserialize(bytes: Buffer, context: SerdeContext): Awaitable<Windowed<K>> {
@@ -109,7 +109,7 @@ export class SessionWindowedSerde<K> implements Serde<Windowed<K>> {
   }
 
   serialize({ key, window }: Windowed<K>, context: SerdeContext): Awaitable<Buffer> {
-    return after(encodeLater(this.inner, key, context), (bytes) => withTimes(bytes!, [window.end, window.start]))
+    return after(encodeMaybeAsync(this.inner, key, context), (bytes) => withTimes(bytes!, [window.end, window.start]))
   }
 
   deserialize(bytes: Buffer, context: SerdeContext): Awaitable<Windowed<K>> {
@@ -152,7 +152,7 @@ export function withTimes(key: Buffer, times: readonly number[]): Buffer {
 }
 
 /** Serializes for a topic, where the serde may be async. */
-export function encodeLater<T>(
+export function encodeMaybeAsync<T>(
   serde: Serde<T>,
   value: T | null | undefined,
   context: SerdeContext,
@@ -164,18 +164,22 @@ export function encodeLater<T>(
 
 /** Serializes synchronously, as state stores require. */
 export function encode<T>(serde: Serde<T>, value: T | null | undefined, context: SerdeContext): Buffer | null {
-  const encoded = encodeLater(serde, value, context)
-  return isPromise(encoded) ? refuse(encoded, serde.prepare?.(context), context) : encoded
+  const encoded = encodeMaybeAsync(serde, value, context)
+  return isPromise(encoded) ? rejectAsyncSerde(encoded, serde.prepare?.(context), context) : encoded
 }
 
 /** Deserializes synchronously. */
 export function decode<T>(serde: Serde<T>, bytes: Buffer | null, context: SerdeContext): T | null {
   if (bytes === null) return null
   const value = serde.deserialize(bytes, context)
-  return isPromise(value) ? refuse(value, serde.prepareFor?.(bytes, context), context) : value
+  return isPromise(value) ? rejectAsyncSerde(value, serde.prepareFor?.(bytes, context), context) : value
 }
 
-function refuse(result: Promise<unknown>, loading: Promise<void> | undefined, { topic, part }: SerdeContext): never {
+function rejectAsyncSerde(
+  result: Promise<unknown>,
+  loading: Promise<void> | undefined,
+  { topic, part }: SerdeContext,
+): never {
   result.then(undefined, () => {})
   if (loading !== undefined) throw new SchemaNotCachedError(topic, loading)
   throw new StreamsError(

@@ -1,7 +1,7 @@
 import { parse, stringify, toBase64 } from './json.ts'
 
 /** The maximum number of characters in a response or event. */
-export const MAX_LENGTH = 200_000_000
+export const MAX_RESPONSE_CHARS = 200_000_000
 
 export interface GatewayOptions {
   /** For example `http://127.0.0.1:8082`. In a page, it can be a path such as `/kafka`. */
@@ -116,13 +116,13 @@ async function textOf({ body }: Response, signal: AbortSignal | undefined): Prom
     const { done, value } = await wrapNetworkError(reader.read(), signal)
     if (done) break
     text += decoder.decode(value, { stream: true })
-    if (text.length > MAX_LENGTH) await reader.cancel().then(throwTooLong)
+    if (text.length > MAX_RESPONSE_CHARS) await reader.cancel().then(throwTooLong)
   }
   return text
 }
 
 export function throwTooLong(): never {
-  throw new GatewayError(413, `the gateway has sent more than ${MAX_LENGTH} characters at once`)
+  throw new GatewayError(413, `the gateway has sent more than ${MAX_RESPONSE_CHARS} characters at once`)
 }
 
 export async function wrapNetworkError<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
@@ -132,8 +132,8 @@ export async function wrapNetworkError<T>(work: Promise<T>, signal: AbortSignal 
     signal?.throwIfAborted()
     // A browser does not tell a page whether the gateway has rejected its origin.
     const origin = pageUrl()?.origin
-    const orRefuses = origin === undefined ? '' : `, and that it was started with --allow-origin ${origin}`
-    throw new GatewayError(0, `the gateway does not respond. Check that it runs at this URL${orRefuses}`, error)
+    const corsHint = origin === undefined ? '' : `, and that it was started with --allow-origin ${origin}`
+    throw new GatewayError(0, `the gateway does not respond. Check that it runs at this URL${corsHint}`, error)
   }
 }
 

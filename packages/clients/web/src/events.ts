@@ -5,7 +5,7 @@ import {
   type Connection,
   type ErrorBody,
   GatewayError,
-  MAX_LENGTH,
+  MAX_RESPONSE_CHARS,
   throwTooLong,
   wrapNetworkError,
 } from './connection.ts'
@@ -125,26 +125,26 @@ async function* eventsOf(
   query: NonNullable<Call['query']>,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Partial<Record<string, string>>> {
-  const own = new AbortController()
-  const abort = (): void => own.abort(new GatewayError(0, 'the gateway is silent'))
+  const controller = new AbortController()
+  const abort = (): void => controller.abort(new GatewayError(0, 'the gateway is silent'))
   const withIdleTimeout = <T>(work: Promise<T>): Promise<T> => {
     const timer = setTimeout(abort, IDLE_TIMEOUT_MS)
     return work.finally(() => clearTimeout(timer))
   }
   signal?.addEventListener('abort', abort)
   try {
-    const response = await withIdleTimeout(connection.request(path, { query, signal: own.signal }))
+    const response = await withIdleTimeout(connection.request(path, { query, signal: controller.signal }))
     if (response.headers.get('content-type')?.startsWith('text/event-stream') !== true) {
       throw new GatewayError(404, `${response.url} is not a gateway`)
     }
     const reader = (response.body as ReadableStream<Uint8Array>).getReader()
     const decoder = new TextDecoder()
     for (let rest = ''; ; ) {
-      const { done, value } = await withIdleTimeout(wrapNetworkError(reader.read(), own.signal))
+      const { done, value } = await withIdleTimeout(wrapNetworkError(reader.read(), controller.signal))
       if (done) throw new GatewayError(0, 'the stream has ended')
       const blocks = (rest + decoder.decode(value, { stream: true })).split('\n\n')
       rest = blocks.pop()!
-      if (rest.length > MAX_LENGTH) throwTooLong()
+      if (rest.length > MAX_RESPONSE_CHARS) throwTooLong()
       for (const block of blocks) {
         yield Object.fromEntries(
           block.split('\n').map((line) => [line.split(':', 1)[0], line.slice(line.indexOf(':') + 2)]),

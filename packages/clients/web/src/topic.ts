@@ -119,8 +119,8 @@ export class WebTopic<K, V> {
         if (failed === undefined) return results as Sent[]
         throw Object.assign(new GatewayError(failed.code, failed.message), { results })
       } catch (error) {
-        const isHarmless = idempotencyKey !== undefined && error instanceof GatewayError && error.retriable
-        if (!isHarmless || attempt === SEND_ATTEMPTS) throw error
+        const canRetry = idempotencyKey !== undefined && error instanceof GatewayError && error.retriable
+        if (!canRetry || attempt === SEND_ATTEMPTS) throw error
         await backOff(attempt, signal)
       }
     }
@@ -142,7 +142,7 @@ export class WebTopic<K, V> {
       onRetry: ['function'],
     })
     const records = follow<WebRecord<K, V>>(this.#connection, `${this.#path}/events`, this.#formats, options)
-    for await (const record of records) yield this.#typed(record)
+    for await (const record of records) yield this.#decodeBinary(record)
   }
 
   /**
@@ -187,7 +187,7 @@ export class WebTopic<K, V> {
       `${this.#path}/partitions/${partition}/records`,
       { query: [...this.#formats, ...Object.entries(rest)], signal },
     )
-    return { ...response, records: response.records.map((record) => this.#typed(record)) }
+    return { ...response, records: response.records.map((record) => this.#decodeBinary(record)) }
   }
 
   /** Takes records of a share group, which works like a queue. There may be none. */
@@ -200,7 +200,7 @@ export class WebTopic<K, V> {
       { query: this.#formats, body: { topic: this.name, ...rest }, signal },
     )
     const { receipt } = response
-    const records = response.records.map((record) => this.#typed(record))
+    const records = response.records.map((record) => this.#decodeBinary(record))
     const acknowledge: Delivery<K, V>['acknowledge'] = async (action = 'accept') => {
       const choice =
         typeof action === 'string'
@@ -211,7 +211,7 @@ export class WebTopic<K, V> {
     return { records, acknowledge }
   }
 
-  #typed<R extends WebRecord<K, V>>(record: R): R {
+  #decodeBinary<R extends WebRecord<K, V>>(record: R): R {
     const bytes = (part: unknown, format: Format | undefined): unknown =>
       format === 'binary' && part !== null ? fromBase64((part as { base64: string }).base64) : part
     const { keyFormat, valueFormat } = this.#options

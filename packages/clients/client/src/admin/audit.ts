@@ -62,20 +62,20 @@ export async function auditTopicOf(kafka: Kafka): Promise<string | null> {
   return described!.entries.find(({ name }) => name === 'ottla.audit.topic')?.value || null
 }
 
-/** Calls `each` for the events that match. Resolves to the warnings. Throws KafkaError. */
+/** Calls `onEvent` for the events that match. Resolves to the warnings. Throws KafkaError. */
 export async function readAudit(
   kafka: Kafka,
   query: AuditQuery,
-  each: (event: StoredAuditEvent) => void,
+  onEvent: (event: StoredAuditEvent) => void,
 ): Promise<string[]> {
   const { auditTopic, sinceMs, untilMs = Infinity, topic, principal, signal } = query
   const { offsets } = kafka.admin()
-  const [starts, froms, ends] = await Promise.all([
+  const [starts, sinceOffsets, ends] = await Promise.all([
     offsets.list(auditTopic, 'start'),
     offsets.list(auditTopic, sinceMs),
     offsets.list(auditTopic, 'end'),
   ])
-  const ranges = froms.map(({ partition, offset }, at) => ({
+  const ranges = sinceOffsets.map(({ partition, offset }, at) => ({
     topic: auditTopic,
     partition,
     from: offset,
@@ -85,20 +85,20 @@ export async function readAudit(
   if (starts.some(({ offset }, at) => offset > 0 && offset === ranges[at]!.from)) {
     warnings.add(`The retention of the topic ${auditTopic} may have deleted the oldest events of this time.`)
   }
-  const take = (event: StoredAuditEvent | null): void => {
+  const handleEvent = (event: StoredAuditEvent | null): void => {
     if (event === null) return void warnings.add(`The topic ${auditTopic} has records that are not audit events.`)
     if (event.time < sinceMs || (detailsOf(event)?.firstTime ?? event.time) > untilMs) return
     if (principal !== undefined && event.principal !== principal) return
     if (event.event === 'dropped' && (event.details as { from?: string }).from !== undefined) {
       warnings.add(`The brokers have dropped events of ${event.principal || event.host}, because there were too many.`)
     }
-    if (topic === undefined || (event.resource?.type === 'TOPIC' && event.resource.name === topic)) each(event)
+    if (topic === undefined || (event.resource?.type === 'TOPIC' && event.resource.name === topic)) onEvent(event)
   }
-  const takeAll = async (records: readonly { readonly value: Buffer | null }[]): Promise<null> => {
-    for (const { value } of records) take(parseEvent(value))
+  const handleRecords = async (records: readonly { readonly value: Buffer | null }[]): Promise<null> => {
+    for (const { value } of records) handleEvent(parseEvent(value))
     return null
   }
-  await readRanges(kafka, ranges, takeAll, signal && { signal })
+  await readRanges(kafka, ranges, handleRecords, signal && { signal })
   if (signal?.aborted === true) warnings.add('Not all events were read.')
   return [...warnings]
 }
@@ -160,9 +160,9 @@ function parseEvent(value: Buffer | null): StoredAuditEvent | null {
       event.host,
       ...(use === null ? [] : [use.clientId, event.resource!.name]),
     ]
-    const isSound =
+    const isValid =
       [event.time, ...numbers].every(Number.isSafeInteger) && strings.every((one) => typeof one === 'string')
-    return isSound && event.details != null ? event : null
+    return isValid && event.details != null ? event : null
   } catch {
     return null
   }

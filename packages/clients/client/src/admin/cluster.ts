@@ -98,7 +98,7 @@ export class Cluster {
       response = await this.#engine.call(type, body, anyBroker, options)
     } catch (error) {
       if (!(error instanceof KafkaError) || error.code !== 'UNSUPPORTED_VERSION') throw error
-      response = await this.#describeOlder(options)
+      response = await this.#describeViaMetadata(options)
     }
     const { clusterId, controllerId } = response
     const brokers = response.brokers
@@ -108,7 +108,7 @@ export class Cluster {
   }
 
   /** Brokers before 2.8 do not have DescribeCluster. */
-  async #describeOlder(
+  async #describeViaMetadata(
     options: AdminCallOptions,
   ): Promise<Pick<DescribeClusterResponse, 'clusterId' | 'controllerId' | 'brokers'>> {
     const body = MetadataRequestType.create({ topics: [] })

@@ -15,7 +15,7 @@ import { type AdminCallOptions, Outcomes } from './partial.ts'
 import { byTopic, partitionName } from './partitions.ts'
 
 /** From version 10 on, requests contain topic ids. With them, the offsets of deleted topics could not be read. */
-const BY_NAME = { maxVersion: 9 }
+const TOPIC_NAME_VERSIONS = { maxVersion: 9 }
 
 export interface CommittedOffset extends TopicPartition {
   /** The offset of the next record for the group. */
@@ -35,14 +35,14 @@ export async function committedOffsets(
     OffsetFetchRequestType,
     (version) => OffsetFetchRequestType.create(version < 8 ? { groupId, topics: null } : { groups }),
     groupCoordinator(groupId),
-    { ...options, ...BY_NAME, errorOf: (found) => groupOf(found).errorCode },
+    { ...options, ...TOPIC_NAME_VERSIONS, errorOf: (found) => groupOf(found).errorCode },
   )
   const outcomes = new Outcomes<CommittedOffset>()
   for (const { name: topic, partitions } of groupOf(response).topics) {
     for (const { partitionIndex: partition, errorCode, committedOffset, metadata } of partitions) {
       const item = partitionName({ topic, partition })
       const details = { request: 'OffsetFetch', topic, partition }
-      if (committedOffset > Number.MAX_SAFE_INTEGER) outcomes.fail(item, impossibleOffset(committedOffset, details))
+      if (committedOffset > Number.MAX_SAFE_INTEGER) outcomes.fail(item, unsafeOffsetError(committedOffset, details))
       else if (committedOffset >= 0n || errorCode !== ErrorCode.NONE) {
         const value = { topic, partition, offset: Number(committedOffset), metadata: metadata ?? '' }
         outcomes.take(item, { errorCode }, details, () => value)
@@ -60,7 +60,7 @@ function groupOf(response: OffsetFetchResponse): Pick<OffsetFetchResponse, 'topi
  * The error for an offset that is too large for a number. Brokers store any offset, so a client must have committed it
  * by mistake.
  */
-function impossibleOffset(offset: bigint, details: { topic: string; partition: number }): KafkaError {
+function unsafeOffsetError(offset: bigint, details: { topic: string; partition: number }): KafkaError {
   const where = `partition ${details.partition} of "${details.topic}"`
   return new KafkaError(
     'OFFSET_OUT_OF_RANGE',
@@ -91,7 +91,7 @@ export async function commitOffsets(
   const body = OffsetCommitRequestType.create({ groupId, topics })
   const response = await engine.call(OffsetCommitRequestType, body, groupCoordinator(groupId), {
     ...options,
-    ...BY_NAME,
+    ...TOPIC_NAME_VERSIONS,
     errorOf: (found) => coordinatorError(found.topics),
   })
   return settlePartitions('OffsetCommit', groupId, response.topics)
@@ -137,7 +137,7 @@ function settlePartitions(request: string, groupId: string, topics: readonly Top
   const outcomes = new Outcomes<TopicPartition>()
   for (const { name: topic, partitions } of topics) {
     for (const { partitionIndex: partition, errorCode } of partitions) {
-      const text = HAS_MEMBERS.has(errorCode)
+      const text = NON_EMPTY_GROUP_ERRORS.has(errorCode)
         ? `the group "${groupId}" has members, and they would overwrite the offsets. Stop its consumers first`
         : null
       const details = { request, topic, partition }
@@ -148,7 +148,7 @@ function settlePartitions(request: string, groupId: string, topics: readonly Top
   return outcomes.settle()
 }
 
-const HAS_MEMBERS: ReadonlySet<number> = new Set([
+const NON_EMPTY_GROUP_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_MEMBER_ID,
   ErrorCode.REBALANCE_IN_PROGRESS,
   ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC,

@@ -37,7 +37,7 @@ export type ConfigSource =
   | 'default'
   | 'unknown'
 
-const SOURCES: Readonly<Record<number, ConfigSource>> = {
+const CONFIG_SOURCES: Readonly<Record<number, ConfigSource>> = {
   1: 'topic',
   2: 'dynamic-broker',
   3: 'dynamic-default-broker',
@@ -192,12 +192,12 @@ interface AlterableConfig {
 }
 
 /** Groups resources by destination. Broker configs and loggers must be requested from that broker. */
-function byDestination(resources: readonly ConfigResource[], others: Destination): [Destination, ConfigResource[]][] {
+function byDestination(resources: readonly ConfigResource[], fallback: Destination): [Destination, ConfigResource[]][] {
   const groups = new Map<string, [Destination, ConfigResource[]]>()
   for (const resource of resources) {
     const isBroker = (resource.type === 'broker' || resource.type === 'broker-logger') && resource.name !== ''
     const key = isBroker ? resource.name : ''
-    const group = groups.get(key) ?? [isBroker ? broker(Number(resource.name)) : others, []]
+    const group = groups.get(key) ?? [isBroker ? broker(Number(resource.name)) : fallback, []]
     groups.set(key, group)
     group[1].push(resource)
   }
@@ -218,7 +218,7 @@ function entriesOf({ configs }: DescribeConfigsResponse['results'][number]): Con
     .map(({ name, value, readOnly, configSource, isSensitive, documentation }) => ({
       name,
       value,
-      source: SOURCES[configSource] ?? 'unknown',
+      source: CONFIG_SOURCES[configSource] ?? 'unknown',
       isReadOnly: readOnly,
       isSensitive,
       documentation,

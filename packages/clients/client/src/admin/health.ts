@@ -30,7 +30,7 @@ const MAX_VOTER_LAG_MS = 3000
 /** A directory is full when its free space is below both limits. */
 const MIN_FREE_BYTES = 100e6
 const MIN_FREE_RATIO = 0.01
-const CALL = { totalTimeoutMs: 5000 } as const
+const PROBE_OPTIONS = { totalTimeoutMs: 5000 } as const
 
 /** Uses the quorum leader's clock, so client clock skew does not matter. */
 export function isCaughtUp({ leaderId, voters }: Quorum, replica: QuorumReplica): boolean {
@@ -115,7 +115,7 @@ export async function checkHealth(engine: Engine, admin: Admin): Promise<HealthP
 /** The brokers that are controllers too. Without DESCRIBE_CONFIGS on the cluster, their roles are unknown. */
 export async function controllersAmong(admin: Admin, brokerIds: readonly number[]): Promise<number[]> {
   const resources = brokerIds.map((id) => ({ type: 'broker', name: String(id) }) as const)
-  const { succeeded } = await partial(admin.configs.describe(resources, { keys: ['process.roles'], ...CALL }))
+  const { succeeded } = await partial(admin.configs.describe(resources, { keys: ['process.roles'], ...PROBE_OPTIONS }))
   return succeeded.filter(({ entries }) => entries[0]?.value?.includes('controller')).map(({ name }) => Number(name))
 }
 
@@ -128,9 +128,9 @@ interface BrokerProbe {
 
 async function probeBroker(engine: Engine, admin: Admin, id: number): Promise<BrokerProbe> {
   const [directories, quorum] = await Promise.all([
-    admin.cluster.logDirectories(id, CALL).catch(asProblem),
+    admin.cluster.logDirectories(id, PROBE_OPTIONS).catch(asProblem),
     // Without a controller, the broker holds this request. It must not block the others.
-    describeQuorum(engine, broker(id), { ...CALL, lane: 'health' }).catch(asProblem),
+    describeQuorum(engine, broker(id), { ...PROBE_OPTIONS, lane: 'health' }).catch(asProblem),
   ])
   const hasQuorum = !(quorum instanceof KafkaError && quorum.code === 'UNSUPPORTED_VERSION')
   return { id, directories, quorum: hasQuorum ? quorum : null }

@@ -22,7 +22,7 @@ import { partitionName } from './partitions.ts'
 import { type ShareOffset, shareOffsets } from './share-groups.ts'
 
 /** The console polls the lag and may share its thread with a broker, so huge batches are not decompressed. */
-const LIMITS: BatchLimits = { bytes: 1024 * 1024, objects: 1024 * 1024 }
+const BATCH_LIMITS: BatchLimits = { bytes: 1024 * 1024, objects: 1024 * 1024 }
 
 export interface PartitionLag extends TopicPartition {
   /**
@@ -59,8 +59,8 @@ export async function groupLag(
   { time = false, only = () => true, ...options }: LagOptions,
 ): Promise<PartitionLag[]> {
   const group = await describeGroup(engine, groupId, options)
-  const isShared = group.type === 'share'
-  const committed: readonly (CommittedOffset | ShareOffset)[] = isShared
+  const isShareGroup = group.type === 'share'
+  const committed: readonly (CommittedOffset | ShareOffset)[] = isShareGroup
     ? await shareOffsets(engine, groupId, options)
     : await committedOffsets(engine, groupId, options)
   const rows = new Map<string, GroupPartition>(
@@ -73,7 +73,7 @@ export async function groupLag(
         topic,
         partition,
         committed: rows.get(name)?.committed ?? null,
-        member: isShared ? null : member,
+        member: isShareGroup ? null : member,
       })
     }
   }
@@ -118,8 +118,15 @@ async function lagOf(
   // Excludes records that a share group has completed past its start offset. These are usually the earliest.
   const unfinished = committed !== null && 'unfinished' in committed ? committed.unfinished : null
   const lag = Math.max(0, Math.min(end - next, unfinished ?? Infinity))
-  const written = !time || lag === 0 ? null : await timestampAt(engine, { topic, partition }, end - lag, options)
-  const lagMs = !time ? null : lag === 0 ? 0 : written === null ? null : Math.max(0, engine.world.clock.now() - written)
+  const oldestTimestamp =
+    !time || lag === 0 ? null : await timestampAt(engine, { topic, partition }, end - lag, options)
+  const lagMs = !time
+    ? null
+    : lag === 0
+      ? 0
+      : oldestTimestamp === null
+        ? null
+        : Math.max(0, engine.world.clock.now() - oldestTimestamp)
   return { topic, partition, committed: committed?.offset ?? null, start, end, lag, lagMs, member }
 }
 
@@ -143,10 +150,10 @@ async function timestampAt(
 /** Allocates no record or header objects, because a small compressed batch can hold millions. */
 function findTimestamp(bytes: Buffer, at: number, offset: number): number | null {
   if (batchMagic(bytes, at) < 2) {
-    return readRecords(bytes, at, LIMITS).records?.find((record) => record.offset >= offset)?.timestamp ?? null
+    return readRecords(bytes, at, BATCH_LIMITS).records?.find((record) => record.offset >= offset)?.timestamp ?? null
   }
   const cursor = new RecordCursor()
-  if (!cursor.open(bytes, at, LIMITS)) {
+  if (!cursor.open(bytes, at, BATCH_LIMITS)) {
     return cursor.tooLarge && !isLogAppendTime(bytes, at) ? batchBaseTimestamp(bytes, at) : null
   }
   while (cursor.next()) if (cursor.offset >= offset) return cursor.timestamp

@@ -28,8 +28,9 @@ export class PartialError<T = unknown> extends KafkaError {
   constructor(succeeded: readonly T[], failed: ReadonlyMap<string, KafkaError>) {
     const first = failed.values().next().value!
     const more = failed.size - 1
-    const rest = more === 0 ? '' : ` ${more} more failed: ${[...failed.keys()].slice(1, MAX_NAMES + 1).join(', ')}`
-    const message = `${first.message}${rest}${more > MAX_NAMES ? ', ...' : rest === '' ? '' : '.'}`
+    const rest =
+      more === 0 ? '' : ` ${more} more failed: ${[...failed.keys()].slice(1, MAX_NAMES_IN_MESSAGE + 1).join(', ')}`
+    const message = `${first.message}${rest}${more > MAX_NAMES_IN_MESSAGE ? ', ...' : rest === '' ? '' : '.'}`
     super(first.code, message, {
       errorCode: first.errorCode,
       retriable: first.retriable,
@@ -44,7 +45,7 @@ export class PartialError<T = unknown> extends KafkaError {
   }
 }
 
-const MAX_NAMES = 5
+const MAX_NAMES_IN_MESSAGE = 5
 
 /**
  * Returns both the results and the errors of a call that can throw PartialError:

@@ -16,8 +16,8 @@ export interface Quota {
   readonly values: Readonly<Record<string, number>>
 }
 
-const EXACT = 0
-const DEFAULT = 1
+const MATCH_EXACT = 0
+const MATCH_DEFAULT = 1
 
 /** `admin.quotas`: limits for users, client ids and addresses (KIP-546). */
 export class Quotas {
@@ -37,7 +37,7 @@ export class Quotas {
     const type = DescribeClientQuotasRequestType
     const components = Object.entries(filter).map(([entityType, match]) => ({
       entityType,
-      matchType: match === null ? DEFAULT : EXACT,
+      matchType: match === null ? MATCH_DEFAULT : MATCH_EXACT,
       match,
       unknownTags: null,
     }))

@@ -61,7 +61,7 @@ export class Replicas {
       for (const result of partitionResult) {
         // The requested replica is already the leader.
         if (result.errorCode === ErrorCode.ELECTION_NOT_NEEDED) continue
-        takePartition(outcomes, 'ElectLeaders', { topic, partition: result.partitionId }, result)
+        addPartitionResult(outcomes, 'ElectLeaders', { topic, partition: result.partitionId }, result)
       }
     }
     return outcomes.settle()
@@ -95,7 +95,7 @@ export class Replicas {
     const outcomes = new Outcomes<TopicPartition>()
     for (const { name: topic, partitions } of response.responses) {
       for (const result of partitions) {
-        takePartition(outcomes, 'AlterPartitionReassignments', { topic, partition: result.partitionIndex }, result)
+        addPartitionResult(outcomes, 'AlterPartitionReassignments', { topic, partition: result.partitionIndex }, result)
       }
     }
     return outcomes.settle()
@@ -140,14 +140,14 @@ export class Replicas {
     const outcomes = new Outcomes<TopicPartition>()
     for (const { topicName: topic, partitions: list } of response.results) {
       for (const result of list) {
-        takePartition(outcomes, 'AlterReplicaLogDirs', { topic, partition: result.partitionIndex }, result)
+        addPartitionResult(outcomes, 'AlterReplicaLogDirs', { topic, partition: result.partitionIndex }, result)
       }
     }
     return outcomes.settle()
   }
 }
 
-function takePartition(
+function addPartitionResult(
   outcomes: Outcomes<TopicPartition>,
   request: string,
   at: TopicPartition,

@@ -21,7 +21,7 @@ export class AssignedPartition {
   readonly #reader: BatchReader
   readonly #onOversizedBatch: OnOversizedBatch | null
   #chunks: Chunk[] = []
-  #reading = false
+  #isChunkOpen = false
   /**
    * Records that the application did not process, for example because the partition was paused. They are redelivered.
    */
@@ -31,8 +31,8 @@ export class AssignedPartition {
   #corruption = { offset: -1, times: 0 }
   #paused = false
   #postponed = false
-  #held = false
-  #withheld = false
+  #hasActiveBatch = false
+  #isDeliverySuspended = false
 
   /**
    * Called on changes to the position, the buffered records or the flags that suspend delivery. The fetcher relies
@@ -120,12 +120,12 @@ export class AssignedPartition {
   }
 
   /** True while a batch of this partition is being processed. To keep the order, no other batch is delivered. */
-  get held(): boolean {
-    return this.#held
+  get hasActiveBatch(): boolean {
+    return this.#hasActiveBatch
   }
 
-  set held(held: boolean) {
-    this.#held = held
+  set hasActiveBatch(hasActiveBatch: boolean) {
+    this.#hasActiveBatch = hasActiveBatch
     this.onChange?.(this)
   }
 
@@ -133,12 +133,12 @@ export class AssignedPartition {
    * True while delivery is suspended: during revocation or shutdown, or while the application may still `seek` a newly
    * assigned partition.
    */
-  get withheld(): boolean {
-    return this.#withheld
+  get isDeliverySuspended(): boolean {
+    return this.#isDeliverySuspended
   }
 
-  set withheld(withheld: boolean) {
-    this.#withheld = withheld
+  set isDeliverySuspended(isDeliverySuspended: boolean) {
+    this.#isDeliverySuspended = isDeliverySuspended
     this.onChange?.(this)
   }
 
@@ -150,7 +150,7 @@ export class AssignedPartition {
 
   /** True while the application processes records of this partition. */
   get isInUse(): boolean {
-    return this.held || this.busy > 0
+    return this.hasActiveBatch || this.busy > 0
   }
 
   get bufferedBytes(): number {
@@ -163,7 +163,7 @@ export class AssignedPartition {
   }
 
   get isDeliverable(): boolean {
-    return this.hasRecords && !this.#paused && !this.#postponed && !this.#held && !this.#withheld
+    return this.hasRecords && !this.#paused && !this.#postponed && !this.#hasActiveBatch && !this.#isDeliverySuspended
   }
 
   /** Repositions the partition, discarding fetched records and invalidating those in progress. */
@@ -184,7 +184,7 @@ export class AssignedPartition {
     this.fetchGeneration++
     this.caughtUp = false
     this.#chunks = []
-    this.#reading = false
+    this.#isChunkOpen = false
     this.#bufferedBytes = 0
     this.fetchedEpoch = leaderEpoch
     if (offset === null) return
@@ -204,9 +204,12 @@ export class AssignedPartition {
       at += size
     }
     if (last < 0) throw this.#corruptionError('the response has no whole batch')
-    const old = batchMagic(bytes, last) < 2
-    this.fetchOffset = Math.max(this.fetchOffset, (old ? lastOffsetOf(bytes, last) : batchLastOffset(bytes, last)) + 1)
-    this.fetchedEpoch = old ? -1 : batchLeaderEpoch(bytes, last)
+    const isLegacy = batchMagic(bytes, last) < 2
+    this.fetchOffset = Math.max(
+      this.fetchOffset,
+      (isLegacy ? lastOffsetOf(bytes, last) : batchLastOffset(bytes, last)) + 1,
+    )
+    this.fetchedEpoch = isLegacy ? -1 : batchLeaderEpoch(bytes, last)
     this.#chunks.push(chunk)
     this.#bufferedBytes += bytes.length
     this.fetchGeneration++
@@ -230,11 +233,11 @@ export class AssignedPartition {
     }
     const records: ConsumerRecord[] = []
     while (records.length < limit && this.#chunks.length > 0) {
-      if (!this.#reading) this.#reader.start(this.#chunks[0]!)
-      this.#reading = this.#reader.read(records, limit)
+      if (!this.#isChunkOpen) this.#reader.start(this.#chunks[0]!)
+      this.#isChunkOpen = this.#reader.read(records, limit)
       if (this.#reader.exceedsLimit && this.#onOversizedBatch !== null) this.#skipBatch(this.#onOversizedBatch)
       if (this.#reader.error !== null) return this.#handleCorruption(records, this.#reader.error)
-      if (!this.#reading) this.#bufferedBytes -= this.#chunks.shift()!.bytes.length
+      if (!this.#isChunkOpen) this.#bufferedBytes -= this.#chunks.shift()!.bytes.length
       if (this.#reader.isListFull) break
     }
     return records
@@ -244,7 +247,7 @@ export class AssignedPartition {
     const { position: offset, batchEnd: nextOffset, error } = this.#reader
     report({ topic: this.topic, partition: this.partition, offset, nextOffset, reason: error! })
     this.#reader.skipBatch()
-    this.#reading = true
+    this.#isChunkOpen = true
   }
 
   /** Requeues unprocessed records for redelivery. */

@@ -40,9 +40,9 @@ export class BatchReader {
   readonly #limits: BatchLimits
   readonly #cursor = new RecordCursor()
   #chunk: Chunk | null = null
-  #at = 0
+  #chunkPosition = 0
   /** True while the cursor is inside a batch. */
-  #open = false
+  #isBatchOpen = false
   #batchEnd = 0
   #leaderEpoch = -1
   #aborted: AbortedBatches | null = null
@@ -86,14 +86,14 @@ export class BatchReader {
     this.position = Math.max(this.position, this.#batchEnd)
     this.error = null
     this.exceedsLimit = false
-    this.#open = false
+    this.#isBatchOpen = false
   }
 
   /** Starts reading a chunk, discarding the rest of the previous one. */
   start(chunk: Chunk): void {
     this.#chunk = chunk
-    this.#at = 0
-    this.#open = false
+    this.#chunkPosition = 0
+    this.#isBatchOpen = false
     this.#aborted = chunk.aborted === null || chunk.aborted.length === 0 ? null : new AbortedBatches(chunk.aborted)
   }
 
@@ -104,8 +104,8 @@ export class BatchReader {
   read(records: ConsumerRecord[], limit: number): boolean {
     if (records.length === 0) this.#listBytes = 0
     while (records.length < limit && !this.isListFull) {
-      if (!this.#open && !this.#openBatch(records)) return false
-      if (this.#open) this.#readBatch(records, limit)
+      if (!this.#isBatchOpen && !this.#openBatch(records)) return false
+      if (this.#isBatchOpen) this.#readBatch(records, limit)
       if (this.error !== null) return false
     }
     return true
@@ -120,9 +120,9 @@ export class BatchReader {
     let bytes = Math.min(this.#listBytes, MAX_LIST_BYTES - 1)
     while (records.length < limit && bytes < MAX_LIST_BYTES) {
       if (!cursor.next()) {
-        this.#takeError()
+        this.#copyCursorError()
         cursor.close()
-        this.#open = false
+        this.#isBatchOpen = false
         // Compaction may have removed the last records of the batch.
         if (cursor.error === null) this.position = Math.max(this.position, this.#batchEnd)
         break
@@ -151,7 +151,7 @@ export class BatchReader {
     this.#listBytes = Math.max(this.#listBytes, bytes)
   }
 
-  #takeError(): void {
+  #copyCursorError(): void {
     const { error, tooLarge, hasTooManyHeaders } = this.#cursor
     this.error = error
     this.exceedsLimit = tooLarge || hasTooManyHeaders
@@ -164,7 +164,7 @@ export class BatchReader {
   #openBatch(records: ConsumerRecord[]): boolean {
     const { bytes } = this.#chunk!
     for (;;) {
-      const at = this.#at
+      const at = this.#chunkPosition
       const size = nextBatch(bytes, at)
       if (size <= 0) {
         if (size < 0) this.error = 'the response has bytes that are not a batch'
@@ -172,35 +172,36 @@ export class BatchReader {
       }
       if (this.#checkCrcs) this.error = batchError(bytes, at, at + size)
       if (this.error !== null) return false
-      this.#at += size
+      this.#chunkPosition += size
       if (batchMagic(bytes, at) < 2) {
-        this.#readOldBatch(bytes, at, records)
+        this.#readLegacyBatch(bytes, at, records)
         return this.error === null
       }
       this.#batchEnd = batchLastOffset(bytes, at) + 1
       this.#leaderEpoch = batchLeaderEpoch(bytes, at)
       if (this.#batchEnd > this.position && this.#isVisible(bytes, at)) {
-        this.#open = this.#cursor.open(bytes, at, this.#limits)
-        this.#takeError()
+        this.#isBatchOpen = this.#cursor.open(bytes, at, this.#limits)
+        this.#copyCursorError()
         this.#listBytes += this.#cursor.work
-        return this.#open
+        return this.#isBatchOpen
       }
       this.position = Math.max(this.position, this.#batchEnd)
     }
   }
 
   /** Decodes a whole legacy message set (before Kafka 0.11). */
-  #readOldBatch(bytes: Buffer, at: number, records: ConsumerRecord[]): void {
+  #readLegacyBatch(bytes: Buffer, at: number, records: ConsumerRecord[]): void {
     const result = readRecords(bytes, at)
     this.error = result.error
     for (const { key, value } of result.records ?? []) {
       this.#listBytes += OBJECT_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
     }
-    for (const record of result.records ?? []) if (record.offset >= this.position) records.push(this.#oldRecord(record))
+    for (const record of result.records ?? [])
+      if (record.offset >= this.position) records.push(this.#toLegacyRecord(record))
     this.position = Math.max(this.position, lastOffsetOf(bytes, at) + 1)
   }
 
-  #oldRecord({ offset, timestamp, key, value }: BatchRecord): ConsumerRecord {
+  #toLegacyRecord({ offset, timestamp, key, value }: BatchRecord): ConsumerRecord {
     const [topic, partition] = [this.#topic, this.#partition]
     return { topic, partition, offset, timestamp, key, value, headers: NO_HEADERS, leaderEpoch: -1, attempt: 1 }
   }

@@ -34,7 +34,7 @@ export class Batch<R extends ConsumerRecord<unknown, unknown>> implements Record
    * The offset of the next batch. Markers of transactions and deleted records may be between the last record and this
    * offset.
    */
-  readonly #end: number
+  readonly #nextOffset: number
   /** The offset of the last resolved record. -1 if there is none. */
   resolvedOffset = -1
   /** True if `isStale` has returned true. The caller may have omitted records then. */
@@ -43,7 +43,7 @@ export class Batch<R extends ConsumerRecord<unknown, unknown>> implements Record
   constructor(from: AssignedPartition, raw: readonly ConsumerRecord[], records: readonly R[]) {
     this.from = from
     this.#version = from.version
-    this.#end = from.position
+    this.#nextOffset = from.position
     this.highWatermark = from.highWatermark
     this.raw = raw
     this.records = records
@@ -58,7 +58,7 @@ export class Batch<R extends ConsumerRecord<unknown, unknown>> implements Record
   }
 
   get isStale(): boolean {
-    const isStale = this.isInvalidated || this.from.paused || this.from.withheld
+    const isStale = this.isInvalidated || this.from.paused || this.from.isDeliverySuspended
     this.wasSeenStale ||= isStale
     return isStale
   }
@@ -76,7 +76,8 @@ export class Batch<R extends ConsumerRecord<unknown, unknown>> implements Record
     this.resolvedOffset = record.offset
     // Progress is tracked after removal, in case the partition is reassigned to this consumer. See `GroupStarts`.
     if (this.isInvalidated && this.from.removedAtVersion !== this.#version) return
-    const next = record.offset === this.raw.at(-1)!.offset ? Math.max(this.#end, record.offset + 1) : record.offset + 1
+    const next =
+      record.offset === this.raw.at(-1)!.offset ? Math.max(this.#nextOffset, record.offset + 1) : record.offset + 1
     this.from.resolve(next, record.leaderEpoch, record.timestamp)
   }
 }

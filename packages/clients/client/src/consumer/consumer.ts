@@ -45,7 +45,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   readonly #fetcher: Fetcher
   readonly #feed: Feed<R>
   readonly #topics: readonly Subscription[]
-  readonly #create: boolean
+  readonly #allowAutoTopicCreation: boolean
   readonly #group: GroupSession | null
   readonly #typedTopics = new Map<string, Topic<unknown, unknown>>()
   #started: Promise<void> | null = null
@@ -60,13 +60,13 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     this.#onClosed = onClosed
     this.#engine = engine
     const retry = retryPolicyOf(engine, options)
-    this.#settings = fetchSettingsOf(retry?.fetchOptions(options) ?? options, `consumer-${consumers++}`)
+    this.#settings = fetchSettingsOf(retry?.fetchOptions(options) ?? options, `consumer-${nextConsumerId++}`)
     this.#fetcher = new Fetcher(engine, this.#settings, () => this.#feed.wake())
     const spans = new Spans(engine, options.groupId, options.isTraced)
     this.#feed = new Feed<R>(engine, this.#fetcher, this.#typedTopics, retry, spans)
     this.#feed.onSkipped = options.onSkipped
     this.#topics = [...(options.topics ?? []), ...(retry?.topics ?? [])]
-    this.#create = options.allowAutoTopicCreation ?? true
+    this.#allowAutoTopicCreation = options.allowAutoTopicCreation ?? true
     const group = groupSettingsOf(options)
     this.#group = group === null ? null : new GroupSession(engine, group, this.#settings, this.#fetcher, this.#feed)
     for (const topic of this.#topics) this.#registerTypedTopic(topic)
@@ -124,7 +124,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
       if (known !== undefined && offset !== undefined) known.seek(offset)
       if (known !== undefined) continue
       if (offset === undefined && this.#group !== null) resumed.push({ topic: nameOf(topic), partition })
-      else this.#add(nameOf(topic), partition, offset ?? 'reset')
+      else this.#addPartition(nameOf(topic), partition, offset ?? 'reset')
     }
     if (resumed.length > 0) this.#group!.read(resumed).catch((error: unknown) => this.#fetcher.fail(error as Error))
     this.#group?.startAutoCommit()
@@ -167,7 +167,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    * consumer does not read the partition.
    */
   seek(partition: TopicPartition, to: StartOffset): void {
-    this.#partition(partition).seek(to)
+    this.#requirePartition(partition).seek(to)
     this.#fetcher.wake()
   }
 
@@ -176,7 +176,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    * INVALID_ARGUMENT if this consumer does not read the partition.
    */
   position(partition: TopicPartition): number | null {
-    const { position } = this.#partition(partition)
+    const { position } = this.#requirePartition(partition)
     return position < 0 ? null : position
   }
 
@@ -185,7 +185,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    * KafkaError INVALID_ARGUMENT if this consumer does not read the partition.
    */
   pause(partitions: readonly TopicPartition[] = this.assignment): void {
-    for (const partition of partitions) this.#partition(partition).paused = true
+    for (const partition of partitions) this.#requirePartition(partition).paused = true
   }
 
   /**
@@ -193,7 +193,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    * INVALID_ARGUMENT if this consumer does not read the partition.
    */
   resume(partitions: readonly TopicPartition[] = this.assignment): void {
-    for (const partition of partitions) this.#partition(partition).paused = false
+    for (const partition of partitions) this.#requirePartition(partition).paused = false
     this.#feed.wake()
     this.#fetcher.wake()
   }
@@ -220,7 +220,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     if (options.eachBatch !== undefined && this.#feed.retry !== null) {
       throw new KafkaError('INVALID_ARGUMENT', '`retry` only works with single records: use `eachRecord`')
     }
-    await this.#begin()
+    await this.#ensureStarted()
     this.#isRunning = true
     await run(this.#feed, options)
   }
@@ -229,7 +229,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    * Use it as `for await (const record of consumer)`. A record counts as processed when the loop requests the next one.
    */
   [Symbol.asyncIterator](): AsyncIterableIterator<R, undefined> {
-    return new RecordIterator(this.#feed, () => this.#begin())
+    return new RecordIterator(this.#feed, () => this.#ensureStarted())
   }
 
   /**
@@ -273,8 +273,8 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     }
   }
 
-  #begin(): Promise<void> {
-    if (this.#topics.length === 0 || this.#feed.stopped) return DONE
+  #ensureStarted(): Promise<void> {
+    if (this.#topics.length === 0 || this.#feed.stopped) return RESOLVED
     if (this.#group !== null) return this.#group.join(() => this.#resolveTopics())
     this.#started ??= this.#assignAllPartitions().catch((error: unknown) => {
       this.#started = null
@@ -290,8 +290,8 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   async #resolveTopics(): Promise<string[]> {
     const patterns = this.#topics.filter((topic) => topic instanceof RegExp)
     const names = new Set(this.#topics.flatMap((topic) => (topic instanceof RegExp ? [] : nameOf(topic))))
-    for (const name of (await this.#feed.retry?.redriveTopics(this.#create)) ?? []) names.add(name)
-    await this.#engine.topics([...names], { create: this.#create })
+    for (const name of (await this.#feed.retry?.redriveTopics(this.#allowAutoTopicCreation)) ?? []) names.add(name)
+    await this.#engine.topics([...names], { create: this.#allowAutoTopicCreation })
     const all = patterns.length === 0 ? [] : await this.#engine.allTopics()
     for (const { name, isInternal } of all) {
       if (!isInternal && patterns.some((pattern) => name.search(pattern) >= 0)) names.add(name)
@@ -309,11 +309,11 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
       if (this.#feed.stopped) return
       for (const name of names) {
         for (const { index } of this.#engine.metadata.topic(name)?.partitions ?? []) {
-          if (!this.#fetcher.partitions.has(keyOf(name, index))) this.#add(name, index, start)
+          if (!this.#fetcher.partitions.has(keyOf(name, index))) this.#addPartition(name, index, start)
         }
       }
     }
-    await this.#engine.topics(names, { create: this.#create })
+    await this.#engine.topics(names, { create: this.#allowAutoTopicCreation })
     if (this.#feed.stopped) return
     addMissing('reset')
     this.#unsubscribeMetadata = this.#engine.metadata.onChange((change) => {
@@ -326,7 +326,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     throw new KafkaError('INVALID_ARGUMENT', 'this consumer has no group, so it cannot commit offsets: set `groupId`')
   }
 
-  #add(topic: string, partition: number, start: StartOffset | 'reset'): void {
+  #addPartition(topic: string, partition: number, start: StartOffset | 'reset'): void {
     this.#fetcher.add(
       new AssignedPartition(
         topic,
@@ -343,7 +343,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     if (typeof topic !== 'string' && !(topic instanceof RegExp)) this.#typedTopics.set(topic.name, topic)
   }
 
-  #partition({ topic, partition }: TopicPartition): AssignedPartition {
+  #requirePartition({ topic, partition }: TopicPartition): AssignedPartition {
     const found = this.#fetcher.partitions.get(keyOf(topic, partition))
     if (found !== undefined) return found
     const message = `this consumer does not currently read partition ${partition} of topic "${topic}"`
@@ -357,6 +357,6 @@ function nameOf(topic: Subscription): string {
   throw new KafkaError('INVALID_ARGUMENT', `the pattern ${String(topic)} needs a \`groupId\``)
 }
 
-let consumers = 0
-const DONE = Promise.resolve()
+let nextConsumerId = 0
+const RESOLVED = Promise.resolve()
 const CLOSE_TIMEOUT_MS = 30_000

@@ -19,16 +19,16 @@ export function deserialize(
   registry: RegistryConnection | undefined,
 ): Deserialized | Promise<Deserialized> {
   const records: ConsumerRecord<unknown, unknown>[] = []
-  const slow: Promise<void>[] = []
+  const pending: Promise<void>[] = []
   let error: KafkaError | null = null
-  const cut = (index: number, reason: KafkaError): void => {
+  const truncateAt = (index: number, reason: KafkaError): void => {
     if (index >= records.length && error !== null) return
     records.length = index
     error = reason
   }
   for (const [i, record] of raw.entries()) {
-    const one: MutableRecord = { ...record }
-    records.push(one)
+    const decoded: MutableRecord = { ...record }
+    records.push(decoded)
     for (const part of ['key', 'value'] as const) {
       const bytes = record[part]
       if (bytes === null) continue
@@ -41,17 +41,17 @@ export function deserialize(
         })
         if (result instanceof Promise) {
           const store = (value: unknown): void => {
-            one[part] = value
+            decoded[part] = value
           }
-          slow.push(result.then(store, (cause: unknown) => cut(i, deserializationError(part, record, cause))))
-        } else one[part] = result
+          pending.push(result.then(store, (cause: unknown) => truncateAt(i, deserializationError(part, record, cause))))
+        } else decoded[part] = result
       } catch (cause) {
-        cut(i, deserializationError(part, record, cause))
+        truncateAt(i, deserializationError(part, record, cause))
       }
     }
     if (error !== null) break
   }
-  return slow.length === 0 ? { records, error } : Promise.all(slow).then(() => ({ records, error }))
+  return pending.length === 0 ? { records, error } : Promise.all(pending).then(() => ({ records, error }))
 }
 
 /** Serde errors are matched structurally, because the client does not depend on `ottla/schema`. */

@@ -26,7 +26,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   /** The handling of records whose processing fails. null if such a failure stops the consumer. */
   readonly retry: RetryPolicy | null
   readonly spans: Spans
-  #waiting: (() => void)[] = []
+  #waiters: (() => void)[] = []
   readonly #timers = new Set<Timer>()
   #stopped = false
   #recordsSinceYield = 0
@@ -54,18 +54,20 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
 
   /** Call when there are new records, when a partition is free again, or after an error. */
   wake(): void {
-    for (const run of this.#waiting.splice(0)) run()
+    for (const run of this.#waiters.splice(0)) run()
   }
 
   stop(): void {
     this.#stopped = true
     for (const timer of this.#timers) timer.cancel()
-    for (const partition of this.#fetcher.partitions.values()) partition.withheld = true
+    for (const partition of this.#fetcher.partitions.values()) partition.isDeliverySuspended = true
     this.wake()
   }
 
-  /** Waits for the next records. Returns null after `stop`, or if `isOver` is true. Throws non-retriable errors. */
-  async take(limit: number, isOver: () => boolean = never): Promise<Batch<R> | null> {
+  /**
+   * Waits for the next records. Returns null after `stop`, or if `isCancelled` is true. Throws non-retriable errors.
+   */
+  async take(limit: number, isCancelled: () => boolean = never): Promise<Batch<R> | null> {
     // Yield periodically, or a handler that never awaits would starve socket I/O. Yielding after every batch would be
     // too expensive with many small batches.
     if (this.#recordsSinceYield >= MAX_POLL_RECORDS || this.#clock.monotonic() >= this.#yieldAt) {
@@ -74,10 +76,10 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
       this.#yieldAt = this.#clock.monotonic() + YIELD_INTERVAL_MS
     }
     for (;;) {
-      if (this.#stopped || isOver()) return null
+      if (this.#stopped || isCancelled()) return null
       this.#fetcher.throwError()
       const partition = this.#fetcher.take()
-      if (partition === null) await new Promise<void>((resolve) => this.#waiting.push(resolve))
+      if (partition === null) await new Promise<void>((resolve) => this.#waiters.push(resolve))
       else {
         const batch = await this.#read(partition, limit)
         if (batch !== null) return batch
@@ -89,7 +91,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   release(batch: Batch<R>, done: number): void {
     const partition = batch.from
     if (!batch.isInvalidated && done < batch.raw.length) partition.requeue(batch.raw.slice(done))
-    partition.held = false
+    partition.hasActiveBatch = false
     this.wake()
   }
 
@@ -117,18 +119,18 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
 
   /**
    * Stops delivering records of these partitions, and waits until the current ones are processed, but at most
-   * `limitMs`. Returns true if some are still being processed.
+   * `timeoutMs`. Returns true if some are still being processed.
    */
-  async settle(partitions: readonly AssignedPartition[], limitMs: number): Promise<boolean> {
-    for (const partition of partitions) partition.withheld = true
+  async settle(partitions: readonly AssignedPartition[], timeoutMs: number): Promise<boolean> {
+    for (const partition of partitions) partition.isDeliverySuspended = true
     const inUse = partitions.filter(({ isInUse }) => isInUse)
     const isBusy = (): boolean => inUse.some(({ isInUse }) => isInUse)
-    let late = false
-    const quiet = async (): Promise<void> => {
-      while (!late && isBusy()) await new Promise<void>((resolve) => this.#waiting.push(resolve))
+    let hasTimedOut = false
+    const awaitIdle = async (): Promise<void> => {
+      while (!hasTimedOut && isBusy()) await new Promise<void>((resolve) => this.#waiters.push(resolve))
     }
-    if (isBusy()) await settledWithin(this.#clock, limitMs, quiet())
-    late = true
+    if (isBusy()) await settledWithin(this.#clock, timeoutMs, awaitIdle())
+    hasTimedOut = true
     return isBusy()
   }
 
@@ -145,15 +147,16 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
       return null
     }
     this.#recordsSinceYield += raw.length
-    partition.held = true
+    partition.hasActiveBatch = true
     partition.activity++
-    const shown = this.retry === null ? raw : raw.map((record) => this.retry!.original(record))
-    const typedTopic = this.#typedTopics.get(shown[0]!.topic)
-    const refusal = this.retry?.validateRedriven(raw[0]!) ?? null
-    if (typedTopic === undefined && refusal === null)
-      return new Batch<R>(partition, raw, shown as readonly unknown[] as R[])
+    const originals = this.retry === null ? raw : raw.map((record) => this.retry!.original(record))
+    const typedTopic = this.#typedTopics.get(originals[0]!.topic)
+    const redriveError = this.retry?.validateRedriven(raw[0]!) ?? null
+    if (typedTopic === undefined && redriveError === null)
+      return new Batch<R>(partition, raw, originals as readonly unknown[] as R[])
     const { version } = partition
-    let result = refusal === null ? deserialize(typedTopic!, shown, this.#registry) : { records: [], error: refusal }
+    let result =
+      redriveError === null ? deserialize(typedTopic!, originals, this.#registry) : { records: [], error: redriveError }
     if (result instanceof Promise) result = await result
     const { records, error } = result as Deserialized & { readonly records: R[] }
     if (partition.version === version) {
@@ -164,7 +167,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     try {
       if (error !== null && partition.version === version) await this.#handleUnreadable(partition, error)
     } finally {
-      partition.held = false
+      partition.hasActiveBatch = false
       this.wake()
     }
     return null
@@ -173,13 +176,13 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   async #handleUnreadable(partition: AssignedPartition, error: KafkaError): Promise<void> {
     if (this.retry === null || lacksRegistry(error.cause)) throw error
     const { version } = partition
-    const [bad, ...others] = partition.read(1)
-    const span = this.spans.process(this.retry.original(bad!))
+    const [unreadable, ...others] = partition.read(1)
+    const span = this.spans.process(this.retry.original(unreadable!))
     span?.fail(error)
-    await this.retry.routeFailure(bad!, error, isTemporary(error.cause), span)
+    await this.retry.routeFailure(unreadable!, error, isTemporary(error.cause), span)
     if (partition.version !== version) return
     partition.requeue(others)
-    partition.resolve(bad!.offset + 1, bad!.leaderEpoch, bad!.timestamp)
+    partition.resolve(unreadable!.offset + 1, unreadable!.leaderEpoch, unreadable!.timestamp)
   }
 
   /**

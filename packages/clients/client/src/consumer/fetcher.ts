@@ -18,7 +18,7 @@ import { resolveOffsets } from './start-offsets.ts'
 /** The fetch state for one broker. */
 interface BrokerFetchState {
   readonly session: FetchSession
-  waiting: boolean
+  isPolling: boolean
   /** Partitions that probably have records available, but are missing from the long poll in flight. */
   readonly urgent: Map<AssignedPartition, FetchTarget>
   /** The second request, for the urgent partitions, while it is in flight. */
@@ -40,7 +40,7 @@ export class Fetcher {
   readonly #engine: Engine
   readonly #settings: FetchSettings
   readonly #partitions = new Map<string, AssignedPartition>()
-  readonly #sources = new Map<number, BrokerFetchState>()
+  readonly #brokerStates = new Map<number, BrokerFetchState>()
   /** Partitions to re-evaluate before the next requests. */
   readonly #dirty = new Set<AssignedPartition>()
   #allDirty = false
@@ -58,7 +58,7 @@ export class Fetcher {
   #prefetchBytes = 0
   readonly #onChange: () => void
   #unsubscribeMetadata: (() => void) | null = null
-  #resolving = false
+  #isResolvingOffsets = false
   #scheduled = false
   #timer: Timer | null = null
   #timerAt = Infinity
@@ -111,7 +111,7 @@ export class Fetcher {
     else this.#ready.delete(partition)
     if (partition.start === null) this.#unpositioned.delete(partition)
     else this.#unpositioned.add(partition)
-    this.#account(partition, partition.bufferedBytes)
+    this.#setBufferedBytes(partition, partition.bufferedBytes)
   }
 
   #untrack(key: string): void {
@@ -121,11 +121,11 @@ export class Fetcher {
     partition.onChange = null
     partition.fetchGeneration++
     for (const set of [this.#ready, this.#unpositioned, this.#toResolve]) set.delete(partition)
-    this.#account(partition, 0)
+    this.#setBufferedBytes(partition, 0)
     this.#removeFromSession(partition)
   }
 
-  #account(partition: AssignedPartition, bytes: number): void {
+  #setBufferedBytes(partition: AssignedPartition, bytes: number): void {
     const before = this.#buffered.get(partition) ?? 0
     if (bytes === before) return
     this.#bufferedBytes += bytes - before
@@ -193,10 +193,10 @@ export class Fetcher {
   #run(): void {
     const now = this.#engine.world.clock.monotonic()
     const { bufferBytes, maxPartitionFetchBytes, fetchMaxBytes } = this.#settings
-    const room = bufferBytes - this.#bufferedBytes
+    const freeBytes = bufferBytes - this.#bufferedBytes
     // The second half of the memory is only for partitions without records. Otherwise partitions that are processed
     // slowly could fill it.
-    const prefetchBytes = room > bufferBytes / 2 ? maxPartitionFetchBytes : 1
+    const prefetchBytes = freeBytes > bufferBytes / 2 ? maxPartitionFetchBytes : 1
     if (prefetchBytes !== this.#prefetchBytes) this.#markDirty(this.#buffered.keys())
     this.#prefetchBytes = prefetchBytes
     if (this.#allDirty) this.#markDirty(this.#partitions.values())
@@ -205,8 +205,9 @@ export class Fetcher {
       if (this.#partitions.get(partition.key) === partition) this.#review(partition, now)
     }
     this.#dirty.clear()
-    if (room > 0) for (const [id, source] of this.#sources) this.#fetch(id, source, Math.min(room, fetchMaxBytes))
-    if (this.#toResolve.size > 0 && !this.#resolving) void this.#resolve([...this.#toResolve])
+    if (freeBytes > 0)
+      for (const [id, source] of this.#brokerStates) this.#fetch(id, source, Math.min(freeBytes, fetchMaxBytes))
+    if (this.#toResolve.size > 0 && !this.#isResolvingOffsets) void this.#resolveOffsets([...this.#toResolve])
   }
 
   #markDirty(partitions: Iterable<AssignedPartition>): void {
@@ -233,7 +234,7 @@ export class Fetcher {
   #review(partition: AssignedPartition, now: number): void {
     this.#toResolve.delete(partition)
     if (partition.notBefore > now) this.#reviewAllAt(partition.notBefore)
-    const isSuspended = partition.paused || partition.withheld || partition.notBefore > now
+    const isSuspended = partition.paused || partition.isDeliverySuspended || partition.notBefore > now
     if (isSuspended || partition.bufferedBytes >= this.#prefetchBytes) this.#removeFromSession(partition)
     else if (partition.start === null) this.#addToSession(partition, now)
     else {
@@ -247,7 +248,7 @@ export class Fetcher {
 
   /** Leaves the partition out of future requests. The response to a request in flight still counts. */
   #removeFromSession(partition: AssignedPartition): void {
-    const source = this.#sources.get(partition.sourceId)
+    const source = this.#brokerStates.get(partition.sourceId)
     source?.session.delete(partition)
     source?.urgent.delete(partition)
   }
@@ -274,7 +275,8 @@ export class Fetcher {
       generation: partition.fetchGeneration,
     }
     source.session.set(target)
-    if (source.waiting && !partition.caughtUp && !source.session.covers(partition)) source.urgent.set(partition, target)
+    if (source.isPolling && !partition.caughtUp && !source.session.covers(partition))
+      source.urgent.set(partition, target)
   }
 
   #moveTo(partition: AssignedPartition, id: number): BrokerFetchState {
@@ -283,17 +285,17 @@ export class Fetcher {
       partition.sourceId = id
       partition.fetchGeneration++
     }
-    let source = this.#sources.get(id)
+    let source = this.#brokerStates.get(id)
     if (source === undefined) {
-      source = { session: new FetchSession(this.#settings), waiting: false, urgent: new Map(), immediate: null }
-      this.#sources.set(id, source)
+      source = { session: new FetchSession(this.#settings), isPolling: false, urgent: new Map(), immediate: null }
+      this.#brokerStates.set(id, source)
     }
     return source
   }
 
   #fetch(id: number, source: BrokerFetchState, maxBytes: number): void {
-    if (!source.waiting && !source.session.isEmpty) {
-      source.waiting = true
+    if (!source.isPolling && !source.session.isEmpty) {
+      source.isPolling = true
       source.urgent.clear()
       void this.#send(id, source, source.session, maxBytes)
     } else if (source.immediate === null && source.urgent.size > 0) {
@@ -327,7 +329,7 @@ export class Fetcher {
     if (immediate) {
       source.immediate = null
       this.#markDirty(session.requested)
-    } else source.waiting = false
+    } else source.isPolling = false
     this.wake()
   }
 
@@ -363,8 +365,8 @@ export class Fetcher {
     for (const topic of response.responses) {
       for (const { records } of topic.partitions) total += records?.length ?? 0
     }
-    let news = false
-    let isBound = false
+    let hasNewRecords = false
+    let learnedTopicId = false
     for (const topic of response.responses) {
       for (const data of topic.partitions) {
         const partition = session.find(topic, data.partitionIndex)
@@ -372,15 +374,15 @@ export class Fetcher {
         this.#dirty.add(partition)
         if (data.errorCode === ErrorCode.NONE && partition.topicId === ZERO_UUID && topic.topicId !== ZERO_UUID) {
           partition.topicId = topic.topicId
-          isBound = true
+          learnedTopicId = true
         }
         if (data.errorCode !== ErrorCode.NONE) this.#handlePartitionError(partition, data, response)
-        else news = this.#handlePartitionData(partition, data, total) || news
+        else hasNewRecords = this.#handlePartitionData(partition, data, total) || hasNewRecords
       }
     }
     // The metadata may have changed while the request was in flight.
-    if (isBound) this.#checkTopicIds()
-    if (news) this.#onChange()
+    if (learnedTopicId) this.#checkTopicIds()
+    if (hasNewRecords) this.#onChange()
   }
 
   /** Returns true if there are new records. */
@@ -404,7 +406,7 @@ export class Fetcher {
     }
     if (data.preferredReadReplica >= 0) {
       partition.preferredReplica = data.preferredReadReplica
-      partition.preferredUntil = clock.monotonic() + PREFERRED_REPLICA_MS
+      partition.preferredUntil = clock.monotonic() + PREFERRED_REPLICA_TTL_MS
       return false
     }
     const bytes = toSingleBuffer(data.records ?? [])
@@ -412,8 +414,8 @@ export class Fetcher {
     if (bytes.length === 0) return false
     const aborted = this.#settings.isolationLevel === 'read_committed' ? (data.abortedTransactions ?? []) : null
     // Copy small slices, which would otherwise retain the whole response buffer.
-    const own = bytes.length * COPY_RATIO < total ? Buffer.from(bytes) : bytes
-    partition.add({ bytes: own, aborted })
+    const retained = bytes.length * COPY_RATIO < total ? Buffer.from(bytes) : bytes
+    partition.add({ bytes: retained, aborted })
     return true
   }
 
@@ -436,14 +438,14 @@ export class Fetcher {
     else this.fail(brokerError(errorCode, null, { request: 'Fetch', topic, partition: index }))
   }
 
-  async #resolve(partitions: readonly AssignedPartition[]): Promise<void> {
-    this.#resolving = true
+  async #resolveOffsets(partitions: readonly AssignedPartition[]): Promise<void> {
+    this.#isResolvingOffsets = true
     try {
       await resolveOffsets(this.#engine, partitions, this.#settings)
     } catch (error) {
       if (!this.#closed) this.fail(error as Error)
     } finally {
-      this.#resolving = false
+      this.#isResolvingOffsets = false
       this.#markDirty(partitions)
       this.wake()
     }
@@ -453,5 +455,5 @@ export class Fetcher {
 const RETRY_MS = 100
 const MAX_RETRY_MS = 1000
 /** How long a preferred read replica stays valid, as in Kafka's client. */
-const PREFERRED_REPLICA_MS = 300_000
+const PREFERRED_REPLICA_TTL_MS = 300_000
 const COPY_RATIO = 4

@@ -27,30 +27,30 @@ export async function readRanges(
   each: (records: readonly ConsumerRecord[]) => Promise<ConsumerRecord | null>,
   { signal, ...options }: ReadOptions = {},
 ): Promise<void> {
-  const open = new Map(
+  const unfinished = new Map(
     ranges
       .filter(({ from, to }) => to === null || from < to)
       .map((range) => [`${range.topic}/${range.partition}`, range]),
   )
-  if (open.size === 0) return
+  if (unfinished.size === 0) return
   await using consumer = kafka.consumer({
     ...options,
     isTraced: false,
     autoOffsetReset: 'earliest',
     ...(signal && { signal }),
   })
-  consumer.assign(Array.from(open.values(), ({ topic, partition, from }) => ({ topic, partition, offset: from })))
+  consumer.assign(Array.from(unfinished.values(), ({ topic, partition, from }) => ({ topic, partition, offset: from })))
   const { clock } = kafka.engine.world
   let busy = false
   const finish = (key: string): void => {
-    open.delete(key)
-    if (open.size === 0) consumer.stop()
+    unfinished.delete(key)
+    if (unfinished.size === 0) consumer.stop()
   }
   const scheduleCompletionCheck = (): Timer =>
     clock.schedule(POLL_INTERVAL_MS, () => {
       timer = scheduleCompletionCheck()
       if (busy) return
-      for (const [key, range] of open) {
+      for (const [key, range] of unfinished) {
         if (range.to !== null && (consumer.position(range) ?? -1) >= range.to) finish(key)
       }
     })
@@ -61,7 +61,7 @@ export async function readRanges(
         busy = true
         const { topic, partition } = records[0]!
         const key = `${topic}/${partition}`
-        const range = open.get(key)
+        const range = unfinished.get(key)
         if (range !== undefined) {
           const { to } = range
           const inRange = to === null ? records : records.filter(({ offset }) => offset < to)

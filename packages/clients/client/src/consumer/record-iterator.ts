@@ -11,7 +11,7 @@ export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implemen
   readonly #feed: Feed<R>
   readonly #begin: () => Promise<void>
   #batch: Batch<R> | null = null
-  #next = 0
+  #nextIndex = 0
   /** The span of the current record. */
   #span: OpenSpan | null = null
 
@@ -29,12 +29,12 @@ export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implemen
     this.#span?.end()
     const batch = this.#batch
     if (batch !== null) {
-      batch.resolve(batch.raw[this.#next - 1]!)
-      if (this.#next < batch.records.length && !batch.isStale) {
+      batch.resolve(batch.raw[this.#nextIndex - 1]!)
+      if (this.#nextIndex < batch.records.length && !batch.isStale) {
         return Promise.resolve(this.#deliver(batch))
       }
     }
-    return this.#more()
+    return this.#nextFromNewBatch()
   }
 
   return(): Promise<IteratorResult<R, undefined>> {
@@ -42,28 +42,28 @@ export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implemen
     return Promise.resolve({ done: true, value: undefined })
   }
 
-  async #more(): Promise<IteratorResult<R, undefined>> {
+  async #nextFromNewBatch(): Promise<IteratorResult<R, undefined>> {
     await this.#begin()
     for (;;) {
       this.#release()
       const batch = await this.#feed.take(MAX_POLL_RECORDS)
       if (batch === null) return { done: true, value: undefined }
       this.#batch = batch
-      this.#next = 0
+      this.#nextIndex = 0
       // The partition may have been paused or removed while its records were deserialized.
       if (!batch.isStale) return this.#deliver(batch)
     }
   }
 
   #deliver(batch: Batch<R>): IteratorResult<R, undefined> {
-    const value = batch.records[this.#next++]!
+    const value = batch.records[this.#nextIndex++]!
     this.#span = this.#feed.spans.process(value)
     return { done: false, value }
   }
 
   #release(): void {
     this.#span?.end()
-    if (this.#batch !== null) this.#feed.release(this.#batch, this.#next)
+    if (this.#batch !== null) this.#feed.release(this.#batch, this.#nextIndex)
     this.#batch = null
   }
 }

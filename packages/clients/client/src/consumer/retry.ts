@@ -50,7 +50,7 @@ export class RetryPolicy {
   readonly #subscription: readonly Subscription[]
   readonly #producer: Producer
   /** The delay of each retry topic, by topic name. */
-  readonly #stages: ReadonlyMap<string, number>
+  readonly #delayByTopic: ReadonlyMap<string, number>
   /** null if there is no dead letter topic. */
   readonly #redriveTopic: string | null
   #hasWarned = false
@@ -61,18 +61,18 @@ export class RetryPolicy {
     this.#options = options
     this.#subscription = subscription
     this.#producer = new Producer(engine, { traced: 'adopted' })
-    this.#stages = new Map((options.delaysMs ?? []).map((delayMs) => [`${groupId}.retry.${delayMs}`, delayMs]))
+    this.#delayByTopic = new Map((options.delaysMs ?? []).map((delayMs) => [`${groupId}.retry.${delayMs}`, delayMs]))
     this.#redriveTopic = options.deadLetterTopic === undefined ? null : redriveTopicOf(groupId)
   }
 
   /** The retry topics of `delaysMs`. */
   get topics(): string[] {
-    return [...this.#stages.keys()]
+    return [...this.#delayByTopic.keys()]
   }
 
   /** True for this group's retry topics. */
   owns(topic: string): boolean {
-    return this.#stages.has(topic) || topic === this.#redriveTopic
+    return this.#delayByTopic.has(topic) || topic === this.#redriveTopic
   }
 
   /** Adjusts the user's options so that retry topics neither lose nor duplicate records. */
@@ -106,7 +106,7 @@ export class RetryPolicy {
 
   /** Returns when the record becomes due, in ms since the epoch. */
   dueAt({ topic, timestamp }: ConsumerRecord): number {
-    const delayMs = this.#stages.get(topic) ?? 0
+    const delayMs = this.#delayByTopic.get(topic) ?? 0
     // Ignore the timestamp for a zero delay, because the producer's clock may be ahead.
     return delayMs === 0 ? 0 : timestamp + delayMs
   }
@@ -152,41 +152,41 @@ export class RetryPolicy {
     const { attempts = 1 } = this.#options
     for (let failed = 0; ; failed++) {
       const attempt = record.attempt + failed
-      const shown = failed === 0 ? record : { ...record, attempt }
-      const span = spans.process(shown)
+      const delivered = failed === 0 ? record : { ...record, attempt }
+      const span = spans.process(delivered)
       try {
-        await (span === null ? call(shown) : span.around(() => call(shown)))
+        await (span === null ? call(delivered) : span.around(() => call(delivered)))
         return
       } catch (error) {
-        const again = !isNonRetriable(error)
-        if (!again || failed + 1 >= attempts || isStale())
-          return await this.routeFailure(raw, error, again, span, attempt)
+        const isRetriable = !isNonRetriable(error)
+        if (!isRetriable || failed + 1 >= attempts || isStale())
+          return await this.routeFailure(raw, error, isRetriable, span, attempt)
         await sleep(this.#engine.world.clock, backoffMs(failed, RETRY_MS, MAX_RETRY_MS))
       }
     }
   }
 
   /**
-   * Moves a record to the next retry topic, or to the dead letter topic. If `again` is false, another attempt is
+   * Moves a record to the next retry topic, or to the dead letter topic. If `isRetriable` is false, another attempt is
    * useless, so the record goes to the dead letter topic. Throws the error if there is no such topic. The record
    * stays in the trace of `span`, the failed attempt.
    */
   async routeFailure(
     raw: ConsumerRecord,
     error: unknown,
-    again: boolean,
+    isRetriable: boolean,
     span: OpenSpan | null,
     attempt?: number,
   ): Promise<void> {
     const stages = this.topics
-    const next = again ? stages[stages.indexOf(raw.topic) + 1] : undefined
+    const next = isRetriable ? stages[stages.indexOf(raw.topic) + 1] : undefined
     const to = next ?? this.#options.deadLetterTopic
     if (to === undefined) throw error
     const { topic, partition, offset, attempt: first } = this.original(raw)
     const reason = error instanceof Error ? error.message : String(error)
-    const { [HEADER.redrivenFrom]: _, ...kept } = raw.headers
+    const { [HEADER.redrivenFrom]: _, ...otherHeaders } = raw.headers
     const headers = {
-      ...kept,
+      ...otherHeaders,
       [HEADER.topic]: topic,
       [HEADER.partition]: String(partition),
       [HEADER.offset]: String(offset),

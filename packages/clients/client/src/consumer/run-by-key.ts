@@ -5,7 +5,7 @@ import type { ConsumerRecord } from './record.ts'
 type AnyRecord = ConsumerRecord<unknown, unknown>
 
 /** Bounds the pending records per unit of concurrency. Most wait behind a record with the same key. */
-const WAITING_PER_CALL = 10
+const MAX_PENDING_PER_WORKER = 10
 
 /** Calls `eachRecord` concurrently across keys, and sequentially within a key. */
 export class KeyedRun<R extends AnyRecord> {
@@ -15,9 +15,9 @@ export class KeyedRun<R extends AnyRecord> {
   readonly #hasFailed: () => boolean
   readonly #fail: (error: unknown) => void
   /** The waiting records of each key that is being processed. */
-  readonly #queues = new Map<string, PendingRecord<R>[]>()
+  readonly #keyQueues = new Map<string, PendingRecord<R>[]>()
   readonly #partitionQueues = new Map<string, PendingRecord<R>[]>()
-  #started = 0
+  #pendingCount = 0
   #wake: () => void = () => {}
 
   constructor(
@@ -39,36 +39,36 @@ export class KeyedRun<R extends AnyRecord> {
       for (;;) {
         const batch = await this.#feed.take(MAX_POLL_RECORDS, this.#hasFailed)
         if (batch === null) break
-        await this.#start(batch)
+        await this.#dispatch(batch)
       }
     } catch (error) {
       this.#fail(error)
     }
-    while (this.#started > 0) await this.#awaitChange()
+    while (this.#pendingCount > 0) await this.#awaitChange()
     // After a failure, deliver all unresolved records again.
     for (const [first] of this.#partitionQueues.values()) {
       if (first !== undefined && !first.batch.isInvalidated) this.#feed.rewind(first.batch.from, first.raw.offset)
     }
   }
 
-  async #start(batch: Batch<R>): Promise<void> {
+  async #dispatch(batch: Batch<R>): Promise<void> {
     let next = 0
     while (next < batch.records.length && !batch.isStale && !this.#hasFailed()) {
       const key = keyOf(batch, next)
-      const queue = this.#queues.get(key)
-      const isFull = queue === undefined && this.#queues.size >= this.#concurrency
-      if (isFull || this.#started >= this.#concurrency * WAITING_PER_CALL) {
+      const queue = this.#keyQueues.get(key)
+      const isFull = queue === undefined && this.#keyQueues.size >= this.#concurrency
+      if (isFull || this.#pendingCount >= this.#concurrency * MAX_PENDING_PER_WORKER) {
         await this.#awaitChange()
         continue
       }
       const partitionQueue = this.#partitionQueueOf(batch)
       const started = { batch, partitionQueue, record: batch.records[next]!, raw: batch.raw[next++]!, done: false }
       partitionQueue.push(started)
-      this.#started++
+      this.#pendingCount++
       batch.from.busy++
       if (queue !== undefined) queue.push(started)
       else {
-        this.#queues.set(key, [started])
+        this.#keyQueues.set(key, [started])
         void this.#process(key)
       }
     }
@@ -76,7 +76,7 @@ export class KeyedRun<R extends AnyRecord> {
   }
 
   async #process(key: string): Promise<void> {
-    const queue = this.#queues.get(key)!
+    const queue = this.#keyQueues.get(key)!
     for (let one = queue.shift(); one !== undefined; one = queue.shift()) {
       const { batch } = one
       try {
@@ -88,12 +88,12 @@ export class KeyedRun<R extends AnyRecord> {
       } catch (error) {
         this.#fail(error)
       }
-      this.#started--
+      this.#pendingCount--
       batch.from.busy--
       this.#feed.wake()
       this.#wake()
     }
-    this.#queues.delete(key)
+    this.#keyQueues.delete(key)
     this.#wake()
   }
 

@@ -62,12 +62,12 @@ async function processRecords<R extends AnyRecord>(
   feed: Feed<R>,
   batch: Batch<R>,
   eachRecord: (record: R) => unknown,
-  isOver: () => boolean,
+  isCancelled: () => boolean,
 ): Promise<void> {
   const { records } = batch
   let done = 0
   try {
-    while (done < records.length && !batch.isStale && !isOver()) {
+    while (done < records.length && !batch.isStale && !isCancelled()) {
       const record = records[done]!
       const raw = batch.raw[done]!
       const work = feed.process(batch, raw, record, eachRecord)

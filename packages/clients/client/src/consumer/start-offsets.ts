@@ -30,12 +30,12 @@ export async function resolveOffsets(
   for (const [i, one] of requested.entries()) {
     const result = endOf.get(one) ?? found[i]!
     if (one.assigned.version !== one.version) continue
-    if (isFound(result)) begin(engine, one.assigned, result.offset)
+    if (isFound(result)) seekToResolved(engine, one.assigned, result.offset)
     else if (!result.retriable) throw result
   }
 }
 
-function begin(engine: Engine, assigned: AssignedPartition, to: number): void {
+function seekToResolved(engine: Engine, assigned: AssignedPartition, to: number): void {
   const { topic, partition, outOfRange: from } = assigned
   assigned.seek(to)
   if (from < 0) return

@@ -45,7 +45,7 @@ const HEADER_CONVENTIONS = [
   { prefix: 'x-exception-', topic: 'x-original-topic', reasons: ['x-exception-message', 'x-exception-fqcn'] },
 ] as const
 
-const MAX_REASON = 300
+const MAX_REASON_LENGTH = 300
 /** Only this prefix of an oversized header is decoded. */
 const MAX_REASON_BYTES = 16 * 1024
 const MAX_NAME_BYTES = 1024
@@ -91,7 +91,7 @@ export function quotesRecord({ key }: Header): boolean {
 export function kindOf({ reason }: Failure): string | null {
   if (reason === null) return null
   const [line = ''] = reason.trim().split('\n', 1)
-  return line.replace(/\b[\da-f]{8}-[\da-f-]{27}\b|\d+/gi, '…').slice(0, MAX_REASON)
+  return line.replace(/\b[\da-f]{8}-[\da-f-]{27}\b|\d+/gi, '…').slice(0, MAX_REASON_LENGTH)
 }
 
 /** The headers that the record had before it failed. */

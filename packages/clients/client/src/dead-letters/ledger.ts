@@ -22,12 +22,12 @@ import { ledgerTopicOf } from './headers.ts'
 export type Span = readonly [from: number, to: number]
 
 /** Bounds the time for which one hostile batch can block the console. */
-export const SMALL_BATCH: BatchLimits = { bytes: 2 * 1024 * 1024, objects: 100_000 }
+export const SMALL_BATCH_LIMITS: BatchLimits = { bytes: 2 * 1024 * 1024, objects: 100_000 }
 const MAX_SPANS = 2_000_000
 
 export class Ledger {
   readonly #engine: Engine
-  readonly #info: TopicInfo
+  readonly #topicInfo: TopicInfo
   readonly #options: AdminCallOptions
   readonly name: string
   /** Sorted, non-adjacent spans by partition. */
@@ -43,14 +43,14 @@ export class Ledger {
 
   constructor(engine: Engine, info: TopicInfo, options: AdminCallOptions) {
     this.#engine = engine
-    this.#info = info
+    this.#topicInfo = info
     this.#options = options
     this.name = ledgerTopicOf(info.name)
     this.#reader = new TopicReader(engine, {
       topic: this.name,
       // A skipped entry would redrive its records twice.
       isStrict: true,
-      batchLimits: SMALL_BATCH,
+      batchLimits: SMALL_BATCH_LIMITS,
       apply: ({ key, value }) => this.#add(String(key), value),
     })
   }
@@ -83,13 +83,13 @@ export class Ledger {
     { partition, offset }: { readonly partition: number; readonly offset: number },
     spans: readonly Span[],
   ): ProducerRecord {
-    const key = `${this.#info.id}/${partition}/${offset}`
+    const key = `${this.#topicInfo.id}/${partition}/${offset}`
     return { partition: 0, key, value: JSON.stringify(mergeSpans(spans)) }
   }
 
   /** Returns up to 1000 tombstones for entries whose dead letters have been deleted. */
-  tombstones(present: readonly Range[]): ProducerRecord[] {
-    const starts = new Map(present.map(({ partition, from }) => [partition, from]))
+  tombstones(logRanges: readonly Range[]): ProducerRecord[] {
+    const starts = new Map(logRanges.map(({ partition, from }) => [partition, from]))
     const old = [...this.#entries].filter(([, { partition, to }]) => to <= (starts.get(partition) ?? 0))
     return old.slice(0, 1000).map(([key]) => ({ partition: 0, key, value: null }))
   }
@@ -97,7 +97,7 @@ export class Ledger {
   /** Creates the ledger topic if missing, with the replication factor of the dead letter topic. */
   async create(): Promise<void> {
     if (this.#exists) return
-    const replicationFactor = this.#info.partitions[0]!.replicas.length
+    const replicationFactor = this.#topicInfo.partitions[0]!.replicas.length
     const configs = { 'cleanup.policy': 'compact', 'compression.type': 'uncompressed' }
     const requested = { name: this.name, partitions: 1, replicationFactor, configs }
     const { failed } = await partial(new Topics(this.#engine).create(requested, this.#options))
@@ -131,7 +131,7 @@ export class Ledger {
   }
 
   async #findSourceId(): Promise<string | null> {
-    const { id, name } = this.#info
+    const { id, name } = this.#topicInfo
     try {
       const topicState = (await new Mirrors(this.#engine).stored(this.#options)).marks.get(name)
       return topicState !== undefined && (topicState.writableTopicId ?? id) === id ? topicState.sourceTopicId : null
@@ -146,7 +146,7 @@ export class Ledger {
 
   #add(key: string, value: Buffer | null): void {
     const [id, number] = key.split('/')
-    if (id !== this.#info.id && id !== this.#sourceId) return void (this.#hasUnknownId = true)
+    if (id !== this.#topicInfo.id && id !== this.#sourceId) return void (this.#hasUnknownId = true)
     if (value === null) return void this.#entries.delete(key)
     const spans: unknown = JSON.parse(String(value))
     if (!isSpanList(spans)) throw this.#invalidEntryError()
@@ -162,7 +162,7 @@ export class Ledger {
   #invalidEntryError(): KafkaError {
     const message =
       `the topic "${this.name}" has a record at or after offset ${this.#reader.position(0)} that no redrive has written. ` +
-      `So it is unknown which records of "${this.#info.name}" are redriven. If you delete "${this.name}", all of them wait again`
+      `So it is unknown which records of "${this.#topicInfo.name}" are redriven. If you delete "${this.name}", all of them wait again`
     return new KafkaError('CORRUPT_MESSAGE', message, { topic: this.name })
   }
 }

@@ -15,7 +15,7 @@ import type { Engine } from '../engine/engine.ts'
 import { fetchBatches } from '../engine/fetch-batches.ts'
 import type { Range } from '../store/committed-records.ts'
 import { failureOf } from './headers.ts'
-import { type Ledger, SMALL_BATCH } from './ledger.ts'
+import { type Ledger, SMALL_BATCH_LIMITS } from './ledger.ts'
 
 const MAX_HEADERS = 1000
 const PEEK_BYTES = 256 * 1024
@@ -30,7 +30,7 @@ export async function beginsWithDeadLetter(
   const { bytes } = await fetchBatches(engine, topicPartition, offset, 1, options)
   if (nextBatch(bytes, 0) <= 0 || batchMagic(bytes, 0) < 2 || isControlBatch(bytes, 0)) return false
   const cursor = new RecordCursor()
-  if (!cursor.open(bytes, 0, SMALL_BATCH) || !cursor.next() || cursor.headerCount > MAX_HEADERS) return false
+  if (!cursor.open(bytes, 0, SMALL_BATCH_LIMITS) || !cursor.next() || cursor.headerCount > MAX_HEADERS) return false
   return failureOf(readHeaders(cursor)).origin !== null
 }
 

@@ -39,11 +39,11 @@ export interface RedriveResult {
   readonly skipped: readonly { readonly reason: string; readonly records: number }[]
 }
 
-const MAX_RECORDS = 500
-const MAX_BYTES = 4 * 1024 * 1024
+const MAX_TRANSACTION_RECORDS = 500
+const MAX_TRANSACTION_BYTES = 4 * 1024 * 1024
 /** Forged headers can name any number of groups. */
 const MAX_REASONS = 20
-const TO_ORIGINAL = 'They can only be written to their original topic, where every group gets them again'
+const TO_ORIGINAL_ADVICE = 'They can only be written to their original topic, where every group gets them again'
 
 export async function redrive(
   engine: Engine,
@@ -53,23 +53,23 @@ export async function redrive(
 ): Promise<RedriveResult> {
   const { toOriginal, perSecond = Infinity, dryRun = false, call } = options
   if (!(perSecond > 0)) throw new KafkaError('INVALID_ARGUMENT', '`perSecond` must be more than 0')
-  const present = await currentRanges(engine, topic, call)
+  const logRanges = await currentRanges(engine, topic, call)
   const topics = new Set((await engine.allTopics(call)).map(({ name }) => name))
   if (toOriginal !== undefined && (!topics.has(toOriginal) || toOriginal === topic)) {
     const code = toOriginal === topic ? 'INVALID_ARGUMENT' : 'UNKNOWN_TOPIC_OR_PARTITION'
     throw new KafkaError(code, `there is no original topic "${toOriginal}"`, { topic: toOriginal })
   }
-  const tally = new Tally(toOriginal === undefined)
-  const size = Math.max(1, Math.min(MAX_RECORDS, Math.round(perSecond / 5)))
-  await using writer = new RedriveWriter(engine, ledger, present, call)
-  for (const range of present) {
+  const counts = new RedriveCounts(toOriginal === undefined)
+  const size = Math.max(1, Math.min(MAX_TRANSACTION_RECORDS, Math.round(perSecond / 5)))
+  await using writer = new RedriveWriter(engine, ledger, logRanges, call)
+  for (const range of logRanges) {
     let moves: Move[] = []
     let bytes = 0
     const flush = async (): Promise<void> => {
       call.signal?.throwIfAborted()
       const committed = dryRun ? moves : await writer.commit(moves)
-      for (const { to } of committed) tally.moved(to!.topic)
-      options.onProgress?.(tally.result)
+      for (const { to } of committed) counts.moved(to!.topic)
+      options.onProgress?.(counts.result)
       if (perSecond < Infinity && !dryRun) await sleep(engine.world.clock, (committed.length / perSecond) * 1000)
       moves = []
       bytes = 0
@@ -80,16 +80,16 @@ export async function redrive(
       if (ledger.has(letter) || !isSelected(letter, options)) continue
       const to = targetOf(letter, topic, toOriginal, topics)
       if (typeof to === 'string') {
-        tally.skipped(to)
+        counts.skipped(to)
         continue
       }
       moves.push({ partition: letter.partition, offset: letter.offset, span, to })
       bytes += sizeOf(letter)
-      if (moves.length >= size || bytes >= MAX_BYTES) await flush()
+      if (moves.length >= size || bytes >= MAX_TRANSACTION_BYTES) await flush()
     }
     if (moves.length > 0) await flush()
   }
-  return tally.result
+  return counts.result
 }
 
 function isSelected(letter: DeadLetter, { group, filter }: RedriveOptions): boolean {
@@ -132,12 +132,13 @@ function targetOf(
     }
     return { topic: toOriginal, record: recordOf(letter, withoutFailure(headers)) }
   }
-  if (group === null) return `They name no group, like the dead letters of Connect, Streams and Spring. ${TO_ORIGINAL}`
+  if (group === null)
+    return `They name no group, like the dead letters of Connect, Streams and Spring. ${TO_ORIGINAL_ADVICE}`
   const topic = redriveTopicOf(group)
   if (!topics.has(topic)) {
     return (
       `The topic ${quoted(topic)} is missing, or this user may not describe it. A consumer with \`retry.deadLetterTopic\` ` +
-      `creates and reads it, but share groups and other clients do not. ${TO_ORIGINAL}`
+      `creates and reads it, but share groups and other clients do not. ${TO_ORIGINAL_ADVICE}`
     )
   }
   const own = headers.filter(({ key }) => key !== HEADER.redrivenFrom)
@@ -155,7 +156,7 @@ function quoted(name: string): string {
   return JSON.stringify(name.slice(0, 249))
 }
 
-class Tally {
+class RedriveCounts {
   readonly #isToGroups: boolean
   readonly #targets = new Map<string, number>()
   readonly #reasons = new Map<string, number>()

@@ -26,23 +26,28 @@ export interface Move {
 /** Consumers with `read_committed` wait this long behind the open transaction of a killed redrive. */
 const TRANSACTION_TIMEOUT_MS = 20_000
 /** Another redrive counts as finished when it has written nothing for this time, or up to twice as long. */
-const QUIET_MS = 1200
-const ATTEMPTS = 8
-const FENCED = new Set(['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH', 'INVALID_TXN_STATE', 'TRANSACTION_ABORTABLE'])
+const QUIET_PERIOD_MS = 1200
+const MAX_ATTEMPTS = 8
+const FENCED_ERRORS = new Set([
+  'PRODUCER_FENCED',
+  'INVALID_PRODUCER_EPOCH',
+  'INVALID_TXN_STATE',
+  'TRANSACTION_ABORTABLE',
+])
 
 export class RedriveWriter {
   readonly #engine: Engine
   readonly #ledger: Ledger
-  readonly #present: readonly Range[]
+  readonly #logRanges: readonly Range[]
   readonly #options: AdminCallOptions
   #producer: Producer | null = null
   /** The offset after the last entry of this writer. */
-  #written = 0
+  #writtenEndOffset = 0
 
-  constructor(engine: Engine, ledger: Ledger, present: readonly Range[], options: AdminCallOptions) {
+  constructor(engine: Engine, ledger: Ledger, logRanges: readonly Range[], options: AdminCallOptions) {
     this.#engine = engine
     this.#ledger = ledger
-    this.#present = present
+    this.#logRanges = logRanges
     this.#options = options
   }
 
@@ -52,8 +57,8 @@ export class RedriveWriter {
       try {
         return await this.#attempt(moves)
       } catch (error) {
-        await this.#release()
-        if (!(error instanceof KafkaError) || !FENCED.has(error.code) || attempt === ATTEMPTS) throw error
+        await this.#closeProducer()
+        if (!(error instanceof KafkaError) || !FENCED_ERRORS.has(error.code) || attempt === MAX_ATTEMPTS) throw error
         await this.#untilQuiet()
       }
     }
@@ -62,8 +67,8 @@ export class RedriveWriter {
   /** Waits until the commits are visible to ledger readers, since transaction markers follow the response. */
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#producer === null) return
-    await this.#release()
-    if (this.#options.signal?.aborted !== true) await this.#ledger.readTo(this.#written)
+    await this.#closeProducer()
+    if (this.#options.signal?.aborted !== true) await this.#ledger.readTo(this.#writtenEndOffset)
   }
 
   async #attempt(moves: readonly Move[]): Promise<readonly Move[]> {
@@ -80,9 +85,9 @@ export class RedriveWriter {
     const { left, end } = await this.#producer.transact(async (transaction) => {
       // Earlier writers are fenced now, so the ledger is complete. It stays so until this one is fenced.
       if (isFirst) await this.#catchUp()
-      return await this.#write(transaction, moves, isFirst ? ledger.tombstones(this.#present) : [])
+      return await this.#write(transaction, moves, isFirst ? ledger.tombstones(this.#logRanges) : [])
     })
-    this.#written = Math.max(this.#written, end)
+    this.#writtenEndOffset = Math.max(this.#writtenEndOffset, end)
     return left
   }
 
@@ -102,24 +107,24 @@ export class RedriveWriter {
   }
 
   async #catchUp(): Promise<void> {
-    await this.#ledger.readTo(await this.#end())
+    await this.#ledger.readTo(await this.#ledgerEndOffset())
   }
 
   /** Waits for a concurrent redrive to finish. Otherwise the two would fence each other indefinitely. */
   async #untilQuiet(): Promise<void> {
     const { clock, random } = this.#engine.world
-    for (let before = -1, end = await this.#end(); end !== before; end = await this.#end()) {
+    for (let before = -1, end = await this.#ledgerEndOffset(); end !== before; end = await this.#ledgerEndOffset()) {
       before = end
-      await sleep(clock, QUIET_MS + random.below(QUIET_MS))
+      await sleep(clock, QUIET_PERIOD_MS + random.below(QUIET_PERIOD_MS))
     }
   }
 
-  async #end(): Promise<number> {
+  async #ledgerEndOffset(): Promise<number> {
     const [end] = await new Offsets(this.#engine).list({ topic: this.#ledger.name, partition: 0 }, 'end', this.#options)
     return end!.offset
   }
 
-  async #release(): Promise<void> {
+  async #closeProducer(): Promise<void> {
     const producer = this.#producer
     this.#producer = null
     // A fenced producer cannot abort, but its successor has already aborted the transaction.

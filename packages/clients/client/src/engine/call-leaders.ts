@@ -33,20 +33,20 @@ export async function callLeaders<Q, R, P extends TopicPartition, A extends { re
 ): Promise<(A | KafkaError)[]> {
   const deadline = engine.deadline(options.totalTimeoutMs, options.signal)
   const results = new Map<P, A | KafkaError>()
-  const missingUntil =
+  const missingTopicDeadline =
     engine.world.clock.monotonic() + (engine.options.missingTopicTimeoutMs ?? DEFAULT_MISSING_TOPIC_TIMEOUT_MS)
-  for (let left = partitions; ; ) {
-    const groups = await byLeader(engine, left, deadline, results)
+  for (let pending = partitions; ; ) {
+    const groups = await byLeader(engine, pending, deadline, results)
     const limited = { ...options, deadline }
     await Promise.all([...groups].map(([id, group]) => callLeader(engine, type, id, group, request, limited, results)))
-    const mayAppear = engine.world.clock.monotonic() < missingUntil
-    left = left.filter((partition) => {
+    const mayAppear = engine.world.clock.monotonic() < missingTopicDeadline
+    pending = pending.filter((partition) => {
       const result = results.get(partition)
       if (!(result instanceof KafkaError) || !result.retriable) return false
       return mayAppear || result.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     })
-    if (left.length === 0 || !(await deadline.backOff())) break
-    const topics = [...new Set(left.map(({ topic }) => topic))]
+    if (pending.length === 0 || !(await deadline.backOff())) break
+    const topics = [...new Set(pending.map(({ topic }) => topic))]
     // Ignore refresh errors: the per-partition errors are more specific.
     await deadline.within(engine.refresh(topics).catch(() => {}))
   }

@@ -16,12 +16,12 @@ export class Channels {
   readonly #byAddress = new WeakMap<Address, Channel>()
   /** When `avoid` was last called for each address. Monotonic ms. */
   readonly #avoidedAt = new Map<string, number>()
-  readonly #open: (options: ChannelOptions) => Channel
+  readonly #openChannel: (options: ChannelOptions) => Channel
   #closed = false
 
   constructor(options: EngineOptions, world: ClientWorld) {
     const { clientId = DEFAULT_CLIENT_ID, requestTimeoutMs, connectTimeoutMs, authenticate, onExchange } = options
-    this.#open = options.openChannel ?? ((own) => new Channel(own))
+    this.#openChannel = options.openChannel ?? ((own) => new Channel(own))
     this.#options = {
       network: world.network,
       clock: world.clock,
@@ -32,9 +32,9 @@ export class Channels {
       softwareVersion: SOFTWARE_VERSION,
       pool: new BufferPool(),
       readBuffer: new ReadBuffer(),
-      minLinkedBytes: LINK_FROM,
+      minLinkedBytes: MIN_LINKED_BYTES,
       knownNodes: new Set(),
-      isWrongNode: (errorCode) => WRONG_NODE.has(errorCode),
+      isWrongNode: (errorCode) => WRONG_NODE_ERRORS.has(errorCode),
       ...(requestTimeoutMs === undefined ? {} : { requestTimeoutMs }),
       ...(connectTimeoutMs === undefined ? {} : { connectTimeoutMs }),
       ...(authenticate === undefined ? {} : { authenticate }),
@@ -50,7 +50,7 @@ export class Channels {
     let channel = this.#channels.get(key)
     if (channel === undefined) {
       this.#options.clock.follow?.(address)
-      channel = this.#open({ ...this.#options, address, onTimeout: () => this.avoid(address) })
+      channel = this.#openChannel({ ...this.#options, address, onTimeout: () => this.avoid(address) })
       this.#channels.set(key, channel)
     }
     if (lane === '') this.#byAddress.set(address, channel)
@@ -69,11 +69,13 @@ export class Channels {
    */
   best(channels: readonly Channel[]): Channel {
     const now = this.#options.clock.monotonic()
-    const doubt = ({ address }: Channel): number =>
-      Math.max(0, (this.#avoidedAt.get(formatAddress(address)) ?? -Infinity) + AVOID_MS - now)
+    const penaltyMs = ({ address }: Channel): number =>
+      Math.max(0, (this.#avoidedAt.get(formatAddress(address)) ?? -Infinity) + AVOID_DURATION_MS - now)
     const cost = (channel: Channel): number =>
       channel.load + (channel.connected ? 0 : NOT_CONNECTED_COST * (1 + channel.failures))
-    return channels.reduce((best, next) => ((doubt(next) - doubt(best) || cost(next) - cost(best)) < 0 ? next : best))
+    return channels.reduce((best, next) =>
+      (penaltyMs(next) - penaltyMs(best) || cost(next) - cost(best)) < 0 ? next : best,
+    )
   }
 
   /** Returns the reason why the brokers cannot be reached. null if there is no known problem. */
@@ -105,15 +107,15 @@ export class Channels {
   }
 }
 
-const WRONG_NODE: ReadonlySet<number> = new Set([ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.NOT_COORDINATOR])
+const WRONG_NODE_ERRORS: ReadonlySet<number> = new Set([ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.NOT_COORDINATOR])
 
 const NOT_CONNECTED_COST = 1000
 
 /** How long `avoid` deprioritizes a broker. */
-const AVOID_MS = 120_000
+const AVOID_DURATION_MS = 120_000
 
 /** Below this size, copying is cheaper than a vectored write. */
-const LINK_FROM = 16 * 1024
+const MIN_LINKED_BYTES = 16 * 1024
 
 /** The version of this client. ApiVersions sends it to the brokers. */
 const SOFTWARE_VERSION = '0.1.0'

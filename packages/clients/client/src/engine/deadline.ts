@@ -7,19 +7,19 @@ export class Deadline {
   readonly signal: AbortSignal | undefined
   readonly #clock: Clock
   readonly #random: Random
-  readonly #at: number
+  readonly #expiresAt: number
   #attempts = 0
 
   constructor(world: { readonly clock: Clock; readonly random: Random }, timeoutMs: number, signal?: AbortSignal) {
     this.#clock = world.clock
     this.#random = world.random
-    this.#at = world.clock.monotonic() + timeoutMs
+    this.#expiresAt = world.clock.monotonic() + timeoutMs
     this.signal = signal
     throwIfAborted(signal)
   }
 
   get leftMs(): number {
-    return Math.max(0, this.#at - this.#clock.monotonic())
+    return Math.max(0, this.#expiresAt - this.#clock.monotonic())
   }
 
   /**
@@ -38,7 +38,7 @@ export class Deadline {
         reject(error as Error)
       }
       const onAbort = (): void => fail(abortedError(signal!))
-      const timer = this.#clock.schedule(this.leftMs, () => fail(cause() ?? timedOut()))
+      const timer = this.#clock.schedule(this.leftMs, () => fail(cause() ?? timeoutError()))
       signal?.addEventListener('abort', onAbort, { once: true })
       work.then((value) => {
         end()
@@ -62,7 +62,7 @@ export class Deadline {
 const BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 1000
 
-function timedOut(): KafkaError {
+function timeoutError(): KafkaError {
   return new KafkaError('REQUEST_TIMED_OUT', 'the brokers did not respond in the time for this call', {
     errorCode: ErrorCode.REQUEST_TIMED_OUT,
     retriable: true,

@@ -41,7 +41,7 @@ const BROKER_FAILURE_ERRORS: ReadonlySet<number> = new Set([
 ])
 
 /** After this many requests for the same metadata, the next one goes to another broker. */
-const MAX_REPEATS = 5
+const MAX_REFRESHES_PER_BROKER = 5
 
 /** Routes the requests of producers, consumers and admins to brokers. Owns the cluster metadata and the connections. */
 export class Engine {
@@ -54,7 +54,7 @@ export class Engine {
   /** The topics for the next metadata request. */
   #pendingRefresh: PendingRefresh | null = null
   #refreshing: Promise<void> = Promise.resolve()
-  #ageTimer: Timer | null = null
+  #refreshTimer: Timer | null = null
   /** The broker that supplied the last metadata, and its count of consecutive refreshes of known topics. */
   #metadataSource: { readonly address: Address; repeats: number } | null = null
   #closed = false
@@ -85,7 +85,7 @@ export class Engine {
     options: CallOptions<R> = {},
   ): Promise<R> {
     const deadline = this.deadline(options.totalTimeoutMs, options.signal)
-    return await this.#repeat(to, deadline, async () =>
+    return await this.#withRetries(to, deadline, async () =>
       deadline.within(this.attempt(type, body, to, options), () => this.#channels.problem(nameOf(type))),
     )
   }
@@ -95,18 +95,18 @@ export class Engine {
    */
   async connect(to: Destination): Promise<PeerConnection> {
     const deadline = this.deadline(undefined)
-    return await this.#repeat(to, deadline, async () => {
+    return await this.#withRetries(to, deadline, async () => {
       let channel: Channel | null = null
       try {
         channel = await deadline.within(this.channelTo(to), () => this.#channels.problem('the connection'))
         return await channel.connect()
       } catch (error) {
-        throw this.#explain(error, to, 'the connection', channel)
+        throw this.#toClientError(error, to, 'the connection', channel)
       }
     })
   }
 
-  async #repeat<T>(to: Destination, deadline: Deadline, attempt: () => Promise<T>): Promise<T> {
+  async #withRetries<T>(to: Destination, deadline: Deadline, attempt: () => Promise<T>): Promise<T> {
     for (;;) {
       try {
         return await attempt()
@@ -140,7 +140,7 @@ export class Engine {
       throwIfAborted(options.signal)
       // Deprioritize unreachable brokers too, or they would always rank above slow ones.
       if (to.kind === 'any' && channel !== null && channel.failures > 0) this.avoid(channel.address)
-      throw this.#explain(error, to, request, channel)
+      throw this.#toClientError(error, to, request, channel)
     }
     if (type.key === MetadataRequestType.key && this.#metadataSource?.address !== channel.address)
       this.#metadataSource = { address: channel.address, repeats: 0 }
@@ -234,17 +234,17 @@ export class Engine {
     if (!infos.includes(null)) return infos as TopicInfo[]
     const deadline = this.deadline(options.totalTimeoutMs, options.signal)
     const { missingTopicTimeoutMs = DEFAULT_MISSING_TOPIC_TIMEOUT_MS } = this.options
-    const missingUntil = this.world.clock.monotonic() + missingTopicTimeoutMs
+    const missingTopicDeadline = this.world.clock.monotonic() + missingTopicTimeoutMs
     for (;;) {
       const unknown = names.filter((name) => this.metadata.topic(name) === null)
       if (unknown.length === 0) return names.map((name) => this.metadata.topic(name)!)
       await deadline.within(this.refresh(unknown, options.create), () => this.#channels.problem('Metadata'))
-      const left = unknown.find((name) => this.metadata.topic(name) === null)
-      if (left === undefined) continue
-      const errorCode = this.metadata.topicError(left)
-      const failure = brokerError(errorCode, null, { request: 'Metadata', topic: left })
+      const unresolved = unknown.find((name) => this.metadata.topic(name) === null)
+      if (unresolved === undefined) continue
+      const errorCode = this.metadata.topicError(unresolved)
+      const failure = brokerError(errorCode, null, { request: 'Metadata', topic: unresolved })
       const missing = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-      if (!failure.retriable || (missing && this.world.clock.monotonic() >= missingUntil)) throw failure
+      if (!failure.retriable || (missing && this.world.clock.monotonic() >= missingTopicDeadline)) throw failure
       if (!(await deadline.backOff())) throw failure
     }
   }
@@ -275,7 +275,7 @@ export class Engine {
   /** Closes all connections. In-flight requests are rejected. */
   close(): void {
     this.#closed = true
-    this.#ageTimer?.cancel()
+    this.#refreshTimer?.cancel()
     this.#channels.close()
   }
 
@@ -285,14 +285,14 @@ export class Engine {
     const topics = Array.from(names, (name) => ({ topicId: ZERO_UUID, name, unknownTags: null }))
     const body = MetadataRequestType.create({ topics, allowAutoTopicCreation: create })
     const isRepeat = this.metadata.names().some((name) => names.has(name))
-    if (isRepeat && this.#metadataSource !== null && ++this.#metadataSource.repeats > MAX_REPEATS)
+    if (isRepeat && this.#metadataSource !== null && ++this.#metadataSource.repeats > MAX_REFRESHES_PER_BROKER)
       this.#rotateMetadataSource()
     const response = await this.call(MetadataRequestType, body, anyBroker)
     if (this.metadata.learn(response) === 'stale') this.#rotateMetadataSource()
-    this.#ageTimer?.cancel()
+    this.#refreshTimer?.cancel()
     if (this.#closed) return
     const { metadataMaxAgeMs = DEFAULT_METADATA_MAX_AGE_MS } = this.options
-    this.#ageTimer = this.world.clock.schedule(metadataMaxAgeMs, () => {
+    this.#refreshTimer = this.world.clock.schedule(metadataMaxAgeMs, () => {
       this.metadata.dropUnused()
       this.#rotateMetadataSource()
       this.refresh().catch(() => {})
@@ -324,9 +324,9 @@ export class Engine {
       const brokers = await this.deadline(undefined).within(Promise.resolve(this.options.brokers()))
       this.#bootstrap = addressesOf(brokers, this.options)
     }
-    const first = this.#bootstrap.map((address) => this.channel(address, lane))
-    const ready = [...usable, ...first.filter((channel) => !channel.failing)]
-    return this.#channels.best(ready.length > 0 ? ready : first)
+    const bootstrapChannels = this.#bootstrap.map((address) => this.channel(address, lane))
+    const ready = [...usable, ...bootstrapChannels.filter((channel) => !channel.failing)]
+    return this.#channels.best(ready.length > 0 ? ready : bootstrapChannels)
   }
 
   #coordinator(type: CoordinatorType, key: string): Promise<number> {
@@ -357,7 +357,7 @@ export class Engine {
   }
 
   /** Turns an error of the network or the protocol into a KafkaError with advice for the user. */
-  #explain(error: unknown, to: Destination, request: string, channel: Channel | null): Error {
+  #toClientError(error: unknown, to: Destination, request: string, channel: Channel | null): Error {
     const address = channel === null ? undefined : formatAddress(channel.address)
     const failure = toKafkaError(error, { request, address, ...topicOf(to) })
     const advertised = channel !== null && this.metadata.brokers.size > 0 && channel.lastError === error

@@ -52,7 +52,7 @@ export class Metadata {
   readonly #namesById = new Map<Uuid, string>()
   readonly #listeners = new Set<(change: MetadataChange) => void>()
   #revision = 0
-  #round = 0
+  #evictionCycle = 0
 
   /** Increases with each change. */
   get revision(): number {
@@ -67,7 +67,7 @@ export class Metadata {
   topic(name: string): TopicInfo | null {
     const known = this.#topics.get(name)
     if (known === undefined) return null
-    known.usedInRound = this.#round
+    known.lastUsedCycle = this.#evictionCycle
     return known.info
   }
 
@@ -100,11 +100,11 @@ export class Metadata {
   /** Evicts topics that were not used during the last two intervals between calls. */
   dropUnused(): void {
     for (const [name, topic] of this.#topics) {
-      if (topic.usedInRound >= this.#round - 1) continue
+      if (topic.lastUsedCycle >= this.#evictionCycle - 1) continue
       this.#topics.delete(name)
       this.#namesById.delete(topic.info?.id ?? ZERO_UUID)
     }
-    this.#round++
+    this.#evictionCycle++
   }
 
   /** Merges a response. Returns `stale` if newer cached metadata was retained. */
@@ -115,7 +115,7 @@ export class Metadata {
     for (const { nodeId, host, port, rack } of response.brokers)
       this.#brokers.set(nodeId, { id: nodeId, host, port, rack })
     const stale = response.topics.filter((topic) => !this.#updateTopic(topic))
-    this.#changed('refresh')
+    this.#notifyListeners('refresh')
     return stale.length > 0 ? 'stale' : 'current'
   }
 
@@ -126,20 +126,20 @@ export class Metadata {
   learnLeader(
     topic: string,
     partition: number,
-    named: LeaderHint,
+    hint: LeaderHint,
     endpoints: readonly { nodeId: number; host: string; port: number; rack: string | null }[],
   ): boolean {
     const known = this.#topics.get(topic)
     const old = known?.info?.partitions[partition]
-    if (known === undefined || old === undefined || named.leaderId < 0 || named.leaderEpoch <= old.leaderEpoch)
+    if (known === undefined || old === undefined || hint.leaderId < 0 || hint.leaderEpoch <= old.leaderEpoch)
       return false
     for (const { nodeId, host, port, rack } of endpoints) this.#brokers.set(nodeId, { id: nodeId, host, port, rack })
-    if (!this.#brokers.has(named.leaderId)) return false
+    if (!this.#brokers.has(hint.leaderId)) return false
     const info = known.info!
-    const changed = { ...old, leader: named.leaderId, leaderEpoch: named.leaderEpoch }
+    const changed = { ...old, leader: hint.leaderId, leaderEpoch: hint.leaderEpoch }
     known.info = { ...info, partitions: info.partitions.with(partition, changed) }
-    known.last = known.info
-    this.#changed('leader')
+    known.lastKnown = known.info
+    this.#notifyListeners('leader')
     return true
   }
 
@@ -154,12 +154,17 @@ export class Metadata {
   #updateTopic(topic: MetadataResponseTopic): boolean {
     const { name, errorCode, topicId } = topic
     if (name === null) return true
-    const known = this.#topics.get(name) ?? { info: null, last: null, replaced: null, usedInRound: this.#round }
+    const known = this.#topics.get(name) ?? {
+      info: null,
+      lastKnown: null,
+      replaced: null,
+      lastUsedCycle: this.#evictionCycle,
+    }
     let { replaced } = known
     // Topic ids are unordered, so revert to the previous id only after several consecutive responses report it.
     if (replaced?.id === topicId && ++replaced.reports < REPORTS_TO_REVERT_ID) return false
     if (replaced !== null) replaced.reports = 0
-    const { info: old, last: before, usedInRound } = known
+    const { info: old, lastKnown: before, lastUsedCycle } = known
     // Remove the topic only if it does not exist any more. After other errors, for example without a leader, it still
     // exists.
     const isDeleted = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
@@ -167,8 +172,8 @@ export class Metadata {
     if (info !== null && before !== null && before.id !== info.id && before.id !== ZERO_UUID)
       replaced = { id: before.id, reports: 0 }
     this.#indexById(name, old, info)
-    const last = info ?? (before?.id === ZERO_UUID ? null : before)
-    this.#topics.set(name, { info, last, replaced, errorCode, usedInRound })
+    const lastKnown = info ?? (before?.id === ZERO_UUID ? null : before)
+    this.#topics.set(name, { info, lastKnown, replaced, errorCode, lastUsedCycle })
     if (info === null) return true
     return topic.partitions.every((one) => one.leaderEpoch >= (info.partitions[one.partitionIndex]?.leaderEpoch ?? -1))
   }
@@ -178,7 +183,7 @@ export class Metadata {
     if (info !== null && info.id !== ZERO_UUID) this.#namesById.set(info.id, name)
   }
 
-  #changed(change: MetadataChange): void {
+  #notifyListeners(change: MetadataChange): void {
     this.#revision++
     for (const listener of this.#listeners) listener(change)
   }
@@ -189,12 +194,12 @@ const REPORTS_TO_REVERT_ID = 3
 interface KnownTopic {
   info: TopicInfo | null
   /** Like `info`, but it stays if the topic is reported as missing, because that report may be stale. */
-  last: TopicInfo | null
+  lastKnown: TopicInfo | null
   /** The id before the topic was recreated, and the number of responses in a row that still had it. */
   readonly replaced: { readonly id: Uuid; reports: number } | null
   readonly errorCode: number
   /** The last `dropUnused` interval in which the topic was used. Unused topics are no longer refreshed. */
-  usedInRound: number
+  lastUsedCycle: number
 }
 
 /**

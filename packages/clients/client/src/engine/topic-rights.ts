@@ -12,7 +12,7 @@ import type { Engine } from './engine.ts'
 
 /** The first version of Metadata that contains permissions. */
 const FIRST_VERSION_WITH_PERMISSIONS = 8
-const TIMEOUT_MS = 1000
+const SCHEMAS_PROBE_TIMEOUT_MS = 1000
 /** The last version of Metadata that contains the permissions for the cluster. */
 const LAST_VERSION_WITH_CLUSTER_PERMISSIONS = 10
 const { READ, WRITE, ALTER, ALTER_CONFIGS } = AclOperation
@@ -83,6 +83,6 @@ export async function unmaskRefusal(engine: Engine, topic: string, user: string 
 export async function hasNoSchemas(engine: Engine): Promise<boolean> {
   let isMissing = false
   const pending = topicRights(engine, SCHEMAS_TOPIC).then((rights) => (isMissing = rights.isMissing))
-  await settledWithin(engine.world.clock, TIMEOUT_MS, pending)
+  await settledWithin(engine.world.clock, SCHEMAS_PROBE_TIMEOUT_MS, pending)
   return isMissing
 }

@@ -17,7 +17,7 @@ export const AssignerProtocol: {
   MemberAssignment: ISerializer<MemberAssignment>
 } = {
   MemberMetadata: {
-    encode: ({ version, topics, userData = Buffer.alloc(0) }: Written<MemberMetadata>) => {
+    encode: ({ version, topics, userData = Buffer.alloc(0) }: WithOptionalUserData<MemberMetadata>) => {
       return encode(
         ConsumerProtocolSubscriptionType,
         version,
@@ -30,7 +30,7 @@ export const AssignerProtocol: {
     },
   },
   MemberAssignment: {
-    encode: ({ version, assignment, userData = Buffer.alloc(0) }: Written<MemberAssignment>) => {
+    encode: ({ version, assignment, userData = Buffer.alloc(0) }: WithOptionalUserData<MemberAssignment>) => {
       const assignedPartitions = Object.entries(assignment).map(([topic, partitions]) => ({ topic, partitions }))
       return encode(ConsumerProtocolAssignmentType, version, { assignedPartitions, userData })
     },
@@ -45,7 +45,7 @@ export const AssignerProtocol: {
 }
 
 /** JavaScript programs may omit `userData`. */
-type Written<T> = Omit<T, 'userData'> & { userData?: Buffer }
+type WithOptionalUserData<T> = Omit<T, 'userData'> & { userData?: Buffer }
 
 const VERSION_BYTES = 2
 

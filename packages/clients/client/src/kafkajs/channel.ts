@@ -15,7 +15,7 @@ type Body<Q> = Q | ((version: number) => Q)
 /** A channel with two KafkaJS features: a request queue and custom compression codecs. */
 export class KafkaJsChannel extends Channel {
   readonly #hooks: ChannelHooks
-  readonly #waiting: (() => void)[] = []
+  readonly #queuedRequests: (() => void)[] = []
   #inFlight = 0
   /** Produce requests are compressed one at a time, so that they keep their order. */
   readonly #compressionMutex = new Mutex()
@@ -31,8 +31,8 @@ export class KafkaJsChannel extends Channel {
     options?: Parameters<Channel['request']>[2],
   ): Promise<R> {
     this.#hooks.onRequest(type.key, this.address)
-    const send = (ready: Body<Q>): Promise<R> => this.#inTurn(() => super.request(type, ready, options))
-    if (type.key !== ApiKey.Fetch || !hasCustomCodecs()) return this.#prepared(type, body, send)
+    const send = (ready: Body<Q>): Promise<R> => this.#limitInFlight(() => super.request(type, ready, options))
+    if (type.key !== ApiKey.Fetch || !hasCustomCodecs()) return this.#compressAndSend(type, body, send)
     return send(body).then(async (response) => (await withCustomDecompression(response as FetchResponse)) as R)
   }
 
@@ -41,28 +41,32 @@ export class KafkaJsChannel extends Channel {
     body: Body<Q>,
     options?: Parameters<Channel['sendOnly']>[2],
   ): Promise<void> {
-    return this.#prepared(type, body, (ready) => super.sendOnly(type, ready, options))
+    return this.#compressAndSend(type, body, (ready) => super.sendOnly(type, ready, options))
   }
 
-  #prepared<Q, T>({ key }: { readonly key: number }, body: Body<Q>, send: (body: Body<Q>) => Promise<T>): Promise<T> {
+  #compressAndSend<Q, T>(
+    { key }: { readonly key: number },
+    body: Body<Q>,
+    send: (body: Body<Q>) => Promise<T>,
+  ): Promise<T> {
     if (key !== ApiKey.Produce || !hasCustomCodecs()) return send(body)
     const ready = this.#compressionMutex.runExclusive(() => withCustomCompression(body as ProduceRequest))
     return ready.then((request) => send(request as Q))
   }
 
-  #inTurn<T>(send: () => Promise<T>): Promise<T> {
+  #limitInFlight<T>(send: () => Promise<T>): Promise<T> {
     if (this.#hooks.maxInFlight === Infinity) return send()
     const start = (): Promise<T> => {
       this.#inFlight++
       return send().finally(() => {
         this.#inFlight--
-        this.#waiting.shift()?.()
+        this.#queuedRequests.shift()?.()
       })
     }
     if (this.#inFlight < this.#hooks.maxInFlight) return start()
-    const report = (): void => this.#hooks.onQueueSize(formatAddress(this.address), this.#waiting.length)
+    const report = (): void => this.#hooks.onQueueSize(formatAddress(this.address), this.#queuedRequests.length)
     return new Promise((resolve) => {
-      this.#waiting.push(() => {
+      this.#queuedRequests.push(() => {
         resolve(start())
         report()
       })

@@ -74,7 +74,7 @@ export class Client<Names extends CommonEvents> {
   /** The engine for requests. Connects if necessary. Throws after `disconnect()`. */
   get engine(): Engine {
     if (this.#disconnected) throw new KafkaJSError(`The ${this.#options.role} is disconnected`)
-    this.#engine ??= this.#open()
+    this.#engine ??= this.#createEngine()
     return this.#engine
   }
 
@@ -126,7 +126,7 @@ export class Client<Names extends CommonEvents> {
     this.#disconnected = true
   }
 
-  #open(): Engine {
+  #createEngine(): Engine {
     const { config, metadataMaxAge, logger, tracing = true, onRequest = () => {} } = this.#options
     const { brokers, clientId = 'kafkajs', connectionTimeout = DEFAULT_CONNECT_TIMEOUT_MS, sasl } = config
     // KafkaJS also takes null and false for "no authentication".
@@ -146,7 +146,7 @@ export class Client<Names extends CommonEvents> {
       connectTimeoutMs: Number(connectionTimeout),
       requestTimeoutMs: requestTimeoutOf(config),
       callTimeoutMs: this.callTimeoutMs,
-      onExchange: (exchange: Exchange) => this.#report(exchange, clientId),
+      onExchange: (exchange: Exchange) => this.#emitRequestEvent(exchange, clientId),
       ...(metadataMaxAge === undefined ? {} : { metadataMaxAgeMs: metadataMaxAge }),
       ...authenticate,
     }
@@ -157,7 +157,7 @@ export class Client<Names extends CommonEvents> {
     }
   }
 
-  #report(exchange: Exchange, clientId: string): void {
+  #emitRequestEvent(exchange: Exchange, clientId: string): void {
     const { REQUEST, REQUEST_TIMEOUT } = this.events.names
     const { address, apiKey, apiVersion, correlationId, sentAtMs, durationMs, responseBytes } = exchange
     const request = {

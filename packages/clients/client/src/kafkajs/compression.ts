@@ -27,8 +27,8 @@ export const CompressionCodecs: {
   [CompressionTypes.ZSTD]: codec(CompressionTypes.ZSTD),
 }
 
-const BUILT_IN = { ...CompressionCodecs }
-const IDS = [CompressionTypes.GZIP, CompressionTypes.Snappy, CompressionTypes.LZ4, CompressionTypes.ZSTD]
+const BUILT_IN_CODECS = { ...CompressionCodecs }
+const CODEC_IDS = [CompressionTypes.GZIP, CompressionTypes.Snappy, CompressionTypes.LZ4, CompressionTypes.ZSTD]
 /** Byte offsets in the batch header. */
 const HEADER_OFFSETS = { length: 8, crc: 17, attributes: 21 }
 
@@ -42,18 +42,18 @@ function codec(type: CompressionTypes) {
 }
 
 export function hasCustomCodecs(): boolean {
-  return IDS.some((id) => CompressionCodecs[id] !== BUILT_IN[id])
+  return CODEC_IDS.some((id) => CompressionCodecs[id] !== BUILT_IN_CODECS[id])
 }
 
 /** Recompresses batches with custom codecs. The producer itself can only use the synchronous built-in ones. */
 export async function withCustomCompression(request: ProduceRequest): Promise<ProduceRequest> {
   for (const partition of request.topicData.flatMap(({ partitionData }) => partitionData)) {
     const batch = toSingleBuffer(partition.records ?? [])
-    const own = customCodecOf(batch)
-    if (own === null) continue
+    const custom = customCodecOf(batch)
+    if (custom === null) continue
     const buffer = decompress(batchCodec(batch, 0), batch.subarray(BATCH_HEADER_SIZE))
     Object.assign(partition, {
-      records: rebuildBatch(batch, await own.compress({ buffer }), batchAttributes(batch, 0)),
+      records: rebuildBatch(batch, await custom.compress({ buffer }), batchAttributes(batch, 0)),
     })
   }
   return request
@@ -65,29 +65,33 @@ export async function withCustomDecompression(response: FetchResponse): Promise<
     const bytes = toSingleBuffer(partition.records ?? [])
     const batches: Buffer[] = []
     let [at, total] = [0, 0]
-    for (let size = nextBatch(bytes, 0); size > 0 && total < MAX_BYTES; at += size, size = nextBatch(bytes, at)) {
+    for (
+      let size = nextBatch(bytes, 0);
+      size > 0 && total < MAX_DECOMPRESSED_BYTES;
+      at += size, size = nextBatch(bytes, at)
+    ) {
       let batch = bytes.subarray(at, at + size)
-      const own = customCodecOf(batch)
+      const custom = customCodecOf(batch)
       // A corrupt batch must not get a new checksum.
-      if (own !== null && batchError(batch, 0) === null) {
+      if (custom !== null && batchError(batch, 0) === null) {
         const attributes = batchAttributes(batch, 0) ^ batchCodec(batch, 0)
-        batch = rebuildBatch(batch, await own.decompress(batch.subarray(BATCH_HEADER_SIZE)), attributes)
+        batch = rebuildBatch(batch, await custom.decompress(batch.subarray(BATCH_HEADER_SIZE)), attributes)
       }
       batches.push(batch)
       total += batch.length
     }
-    if (total < MAX_BYTES) batches.push(bytes.subarray(at))
+    if (total < MAX_DECOMPRESSED_BYTES) batches.push(bytes.subarray(at))
     if (bytes.length > 0) Object.assign(partition, { records: Buffer.concat(batches) })
   }
   return response
 }
 
 /** After this many uncompressed bytes of a partition, the rest is left for the next fetch. */
-const MAX_BYTES = 16 * 1024 * 1024
+const MAX_DECOMPRESSED_BYTES = 16 * 1024 * 1024
 
 function customCodecOf(batch: Buffer): Codec | null {
-  const id = batchMagic(batch, 0) < 2 ? undefined : IDS.find((one) => one === batchCodec(batch, 0))
-  return id === undefined || CompressionCodecs[id] === BUILT_IN[id] ? null : (CompressionCodecs[id]() as Codec)
+  const id = batchMagic(batch, 0) < 2 ? undefined : CODEC_IDS.find((one) => one === batchCodec(batch, 0))
+  return id === undefined || CompressionCodecs[id] === BUILT_IN_CODECS[id] ? null : (CompressionCodecs[id]() as Codec)
 }
 
 function rebuildBatch(batch: Buffer, records: Uint8Array, attributes: number): Buffer {

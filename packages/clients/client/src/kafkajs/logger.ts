@@ -10,21 +10,21 @@ import type { LogEntry, Logger, logCreator } from './types/client.ts'
 export function createLogger(clock: Clock, level: logLevel, creator: logCreator): Logger {
   let rootLevel = fromEnvironment() ?? level
   const write = creator(rootLevel)
-  const withNamespace = (namespace: string | undefined, own: logLevel | undefined): Logger => {
-    const at = (label: 'ERROR' | 'WARN' | 'INFO' | 'DEBUG') => {
+  const withNamespace = (namespace: string | undefined, namespaceLevel: logLevel | undefined): Logger => {
+    const logAt = (label: 'ERROR' | 'WARN' | 'INFO' | 'DEBUG') => {
       const entryLevel = logLevel[label]
       return (message: string, extra: object = {}): void => {
-        if (entryLevel > (own ?? rootLevel)) return
+        if (entryLevel > (namespaceLevel ?? rootLevel)) return
         const timestamp = new Date(clock.now()).toISOString()
         const log = { timestamp, logger: 'kafkajs', message, ...extra }
         write({ namespace, level: entryLevel, label, log } as LogEntry)
       }
     }
     return {
-      error: at('ERROR'),
-      warn: at('WARN'),
-      info: at('INFO'),
-      debug: at('DEBUG'),
+      error: logAt('ERROR'),
+      warn: logAt('WARN'),
+      info: logAt('INFO'),
+      debug: logAt('DEBUG'),
       namespace: (name, nameLevel) => withNamespace(name, fromEnvironment() ?? nameLevel),
       setLogLevel: (changed) => {
         rootLevel = changed
@@ -51,7 +51,15 @@ export function engineLogger(logger: Logger): EngineLogger {
 
 /** Adds fields to all entries of a logger and of its namespaces. */
 export function withFields(logger: Logger, fields: object): Logger {
-  const at = (level: LogLevel) => (message: string, extra?: object) => logger[level](message, { ...fields, ...extra })
+  const logAt = (level: LogLevel) => (message: string, extra?: object) =>
+    logger[level](message, { ...fields, ...extra })
   const namespace: Logger['namespace'] = (name, level) => withFields(logger.namespace(name, level), fields)
-  return { ...logger, error: at('error'), warn: at('warn'), info: at('info'), debug: at('debug'), namespace }
+  return {
+    ...logger,
+    error: logAt('error'),
+    warn: logAt('warn'),
+    info: logAt('info'),
+    debug: logAt('debug'),
+    namespace,
+  }
 }

@@ -1,7 +1,7 @@
 import type { Engine } from '../engine/engine.ts'
 import type { TopicInfo } from '../engine/metadata.ts'
 import type { CompressionName } from '../producer/options.ts'
-import type { RecordMetadata as Placed } from '../producer/pending-send.ts'
+import type { RecordMetadata as EngineRecordMetadata } from '../producer/pending-send.ts'
 import { Producer as EngineProducer } from '../producer/producer.ts'
 import type { ProducerRecord as EngineRecord } from '../producer/record.ts'
 import { Client } from './client.ts'
@@ -51,7 +51,7 @@ export function createProducer(
   if (idempotent && client.retry.retries < 1) {
     throw new KafkaJSNonRetriableError('Idempotent producer must allow retries to protect against transient errors')
   }
-  const sending = new ProducerPool(client, options)
+  const pool = new ProducerPool(client, options)
   return {
     events: EVENTS,
     on: (name, listener) => client.events.on(name, listener as (event: unknown) => void),
@@ -59,26 +59,26 @@ export function createProducer(
     isIdempotent: () => idempotent,
     connect: () => client.connect(),
     disconnect: async () => {
-      await sending.close()
+      await pool.close()
       client.disconnect()
     },
-    send: async (record) => await sending.send(oneTopic(record)),
-    sendBatch: (batch) => sending.send(batch),
-    transaction: async () => await sending.transaction(),
+    send: async (record) => await pool.send(toProducerBatch(record)),
+    sendBatch: (batch) => pool.send(batch),
+    transaction: async () => await pool.transaction(),
   }
 }
 
-function oneTopic({ topic, messages, ...options }: TopicMessages & ProducerBatch): ProducerBatch {
+function toProducerBatch({ topic, messages, ...options }: TopicMessages & ProducerBatch): ProducerBatch {
   return { ...options, topicMessages: [{ topic, messages }] }
 }
 
 /** A producer of this client, or a transaction. */
-interface Target {
+interface BatchSender {
   sendBatch(
     topic: string,
     records: readonly EngineRecord[],
     options: { readonly compression: CompressionName },
-  ): Promise<Placed[]>
+  ): Promise<EngineRecordMetadata[]>
 }
 
 /**
@@ -91,7 +91,7 @@ class ProducerPool {
   readonly #partitioner: (args: PartitionerArgs) => number
   #producers = new Map<string | number, EngineProducer>()
   #closing = false
-  #current: { readonly isActive: boolean } | null = null
+  #transaction: { readonly isActive: boolean } | null = null
 
   constructor(client: Client<ProducerEvents>, options: ProducerConfig) {
     this.#client = client
@@ -130,7 +130,7 @@ class ProducerPool {
     if (!transactionalId) {
       throw new KafkaJSNonRetriableError('Must provide transactional id for transactional producer')
     }
-    if (this.#current?.isActive === true) {
+    if (this.#transaction?.isActive === true) {
       throw new KafkaJSNonRetriableError(
         'There is already an ongoing transaction for this producer. Please end the transaction before beginning another.',
       )
@@ -139,7 +139,7 @@ class ProducerPool {
     return await this.#client.run(async (engine) => {
       const producer = this.#producer(engine, 'transaction', () => ({ transactionalId, ...limit }))
       const inner = await producer.beginTransaction()
-      this.#current = inner
+      this.#transaction = inner
       const guarded = async <T>(work: () => Promise<T>): Promise<T> => {
         if (!inner.isActive) throw new KafkaJSNonRetriableError('Cannot continue to use transaction once ended')
         try {
@@ -155,7 +155,7 @@ class ProducerPool {
           return await this.#sendTo(engine, batch, inner)
         })
       return {
-        send: (record) => send(() => oneTopic(record)),
+        send: (record) => send(() => toProducerBatch(record)),
         sendBatch: (batch) => send(() => batch),
         sendOffsets: ({ consumerGroupId, topics }) =>
           guarded(async () => {
@@ -207,26 +207,26 @@ class ProducerPool {
     return producer
   }
 
-  async #sendTo(engine: Engine, batch: ProducerBatch, target: Target): Promise<RecordMetadata[]> {
+  async #sendTo(engine: Engine, batch: ProducerBatch, target: BatchSender): Promise<RecordMetadata[]> {
     const { topicMessages = [], compression = 0, acks } = batch
     const codec = { compression: CODECS[compression]! }
     if (topicMessages.length === 1) {
-      const placed = await this.#sendTopic(engine, topicMessages[0]!, target, codec)
-      return acks === 0 ? [] : byPartition(placed)
+      const stored = await this.#sendTopic(engine, topicMessages[0]!, target, codec)
+      return acks === 0 ? [] : byPartition(stored)
     }
     const settled = await Promise.allSettled(topicMessages.map((one) => this.#sendTopic(engine, one, target, codec)))
     const failed = settled.find((one) => one.status === 'rejected')
     if (failed !== undefined) throw failed.reason
-    const placed = settled.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
-    return acks === 0 ? [] : byPartition(placed)
+    const stored = settled.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
+    return acks === 0 ? [] : byPartition(stored)
   }
 
   async #sendTopic(
     engine: Engine,
     { topic, messages }: TopicMessages,
-    target: Target,
+    target: BatchSender,
     codec: { readonly compression: CompressionName },
-  ): Promise<Placed[]> {
+  ): Promise<EngineRecordMetadata[]> {
     const { allowAutoTopicCreation = true } = this.#options
     const info = engine.metadata.topic(topic) ?? (await engine.topics([topic], { create: allowAutoTopicCreation }))[0]!
     return await target.sendBatch(topic, this.#records(info, messages), codec)
@@ -265,10 +265,10 @@ function checkTopics({ topicMessages = [] }: ProducerBatch): void {
 }
 
 /** Returns one result for each partition, with the offset of its first record. */
-function byPartition(placed: readonly Placed[]): RecordMetadata[] {
+function byPartition(stored: readonly EngineRecordMetadata[]): RecordMetadata[] {
   const results: RecordMetadata[] = []
   const seen = new Map<string, Set<number>>()
-  for (const { topic, partition, offset, appendTimeMs, logStartOffset } of placed) {
+  for (const { topic, partition, offset, appendTimeMs, logStartOffset } of stored) {
     let partitions = seen.get(topic)
     if (partitions === undefined) seen.set(topic, (partitions = new Set()))
     if (partitions.has(partition)) continue

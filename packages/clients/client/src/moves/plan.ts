@@ -52,7 +52,7 @@ export function planRebalance(brokers: readonly PlanBroker[], partitions: readon
   return plan.moves(needsElection)
 }
 
-interface Entry extends PlacedPartition {
+interface PlanEntry extends PlacedPartition {
   target: number[]
 }
 
@@ -61,16 +61,16 @@ function needsElection({ leader, isr, target }: Move): boolean {
   return leader !== target[0] && isr.includes(target[0]!)
 }
 
-interface Load {
+interface BrokerLoad {
   readonly id: number
-  readonly entries: Set<Entry>
+  readonly entries: Set<PlanEntry>
   bytes: number
 }
 
 class Plan {
-  readonly entries: readonly Entry[]
+  readonly entries: readonly PlanEntry[]
   readonly #racks: ReadonlyMap<number, string | null>
-  readonly #loads: ReadonlyMap<number, Load>
+  readonly #loads: ReadonlyMap<number, BrokerLoad>
 
   constructor(brokers: readonly PlanBroker[], partitions: readonly PlacedPartition[]) {
     this.entries = partitions.map((partition) => ({
@@ -79,20 +79,20 @@ class Plan {
     }))
     this.#racks = new Map(brokers.map(({ id, rack }) => [id, rack]))
     this.#loads = new Map(brokers.map(({ id }) => [id, { id, entries: new Set(), bytes: 0 }]))
-    for (const entry of this.entries) for (const id of entry.target) this.#count(id, entry, 1)
+    for (const entry of this.entries) for (const id of entry.target) this.#updateLoad(id, entry, 1)
   }
 
-  moves(isWanted: (move: Move) => boolean = () => false): Move[] {
+  moves(alsoInclude: (move: Move) => boolean = () => false): Move[] {
     return this.entries.filter(
       (entry) =>
         entry.target.length !== entry.replicas.length ||
         entry.target.some((id, at) => id !== entry.replicas[at]) ||
-        isWanted(entry),
+        alsoInclude(entry),
     )
   }
 
   /** Moves a replica off a broker, preferring rack diversity and then low load. */
-  replace(entry: Entry, from: number): void {
+  replace(entry: PlanEntry, from: number): void {
     const others = entry.target.filter((id) => id !== from)
     const candidates = [...this.#loads.values()].filter(({ id }) => !entry.target.includes(id))
     if (candidates.length === 0) {
@@ -102,7 +102,7 @@ class Plan {
         `${topic}-${partition} has ${target.length} ${target.length === 1 ? 'replica' : 'replicas'}, and no other broker can take the one of broker ${from}. Add a broker first`,
       )
     }
-    const racks = ({ id }: Load): number => this.#racksOf([...others, id])
+    const racks = ({ id }: BrokerLoad): number => this.#rackCount([...others, id])
     const [best] = candidates.sort(
       (a, b) => racks(b) - racks(a) || a.entries.size - b.entries.size || a.bytes - b.bytes || a.id - b.id,
     )
@@ -114,7 +114,7 @@ class Plan {
     const racks = new Set(this.#racks.values()).size
     for (const entry of this.entries) {
       for (const id of [...entry.target].reverse()) {
-        if (this.#racksOf(entry.target) >= Math.min(racks, entry.target.length)) break
+        if (this.#rackCount(entry.target) >= Math.min(racks, entry.target.length)) break
         const rack = this.#racks.get(id)
         if (entry.target.some((other) => other !== id && this.#racks.get(other) === rack)) this.replace(entry, id)
       }
@@ -129,18 +129,18 @@ class Plan {
   }
 
   /** Moves one replica to a less loaded broker. Returns false if no move improves the balance. */
-  #moveOneReplica(loads: readonly Load[]): boolean {
-    for (const full of loads) {
-      for (const empty of loads.toReversed()) {
-        if (full.entries.size - empty.entries.size < 2) break
-        const ideal = Math.max(0, (full.bytes - empty.bytes) / 2)
+  #moveOneReplica(loads: readonly BrokerLoad[]): boolean {
+    for (const heavier of loads) {
+      for (const lighter of loads.toReversed()) {
+        if (heavier.entries.size - lighter.entries.size < 2) break
+        const ideal = Math.max(0, (heavier.bytes - lighter.bytes) / 2)
         const entry = closest(
-          [...full.entries].filter((one) => this.#canMove(one, full.id, empty.id)),
+          [...heavier.entries].filter((one) => this.#canMove(one, heavier.id, lighter.id)),
           (one) => one.bytes,
           ideal,
         )
         if (entry === null) continue
-        this.#move(entry, full.id, empty.id)
+        this.#move(entry, heavier.id, lighter.id)
         return true
       }
     }
@@ -154,43 +154,43 @@ class Plan {
     // Bound the iterations, because each swap may improve the balance only slightly.
     for (let left = this.entries.length; left > 0; left--) {
       const loads = [...this.#loads.values()].sort((a, b) => b.bytes - a.bytes)
-      const full = loads[0]
-      const empty = loads.at(-1)
-      if (full === undefined || empty === undefined || full.bytes - empty.bytes <= tolerance) return
-      if (!this.#exchange(full, empty, tolerance)) return
+      const heavier = loads[0]
+      const lighter = loads.at(-1)
+      if (heavier === undefined || lighter === undefined || heavier.bytes - lighter.bytes <= tolerance) return
+      if (!this.#exchange(heavier, lighter, tolerance)) return
     }
   }
 
-  #exchange(full: Load, empty: Load, tolerance: number): boolean {
-    const gap = full.bytes - empty.bytes
-    const small = [...empty.entries]
-      .filter((one) => this.#canMove(one, empty.id, full.id))
+  #exchange(heavier: BrokerLoad, lighter: BrokerLoad, tolerance: number): boolean {
+    const gap = heavier.bytes - lighter.bytes
+    const small = [...lighter.entries]
+      .filter((one) => this.#canMove(one, lighter.id, heavier.id))
       .sort((a, b) => a.bytes - b.bytes)
       .slice(0, 100)
-    const pairs = [...full.entries]
-      .filter((one) => one.bytes > tolerance / 2 && this.#canMove(one, full.id, empty.id))
+    const pairs = [...heavier.entries]
+      .filter((one) => one.bytes > tolerance / 2 && this.#canMove(one, heavier.id, lighter.id))
       .flatMap((large) => small.map((one) => ({ large, small: one, bytes: large.bytes - one.bytes })))
       .filter(({ bytes }) => bytes > 0 && bytes < gap)
     const best = closest(pairs, (pair) => pair.bytes, gap / 2)
     if (best === null) return false
-    this.#move(best.large, full.id, empty.id)
-    this.#move(best.small, empty.id, full.id)
+    this.#move(best.large, heavier.id, lighter.id)
+    this.#move(best.small, lighter.id, heavier.id)
     return true
   }
 
   /** Balances preferred leaders by reordering replicas, which copies no data. */
-  balanceLeaders(mayChange: (entry: Entry) => boolean): void {
-    const led = new Map([...this.#loads.keys()].map((id) => [id, new Set<Entry>()]))
-    for (const entry of this.entries) led.get(entry.target[0]!)?.add(entry)
-    const lead = (entry: Entry, to: number): void => {
-      led.get(entry.target[0]!)?.delete(entry)
-      led.get(to)!.add(entry)
+  balanceLeaders(mayChange: (entry: PlanEntry) => boolean): void {
+    const ledByBroker = new Map([...this.#loads.keys()].map((id) => [id, new Set<PlanEntry>()]))
+    for (const entry of this.entries) ledByBroker.get(entry.target[0]!)?.add(entry)
+    const lead = (entry: PlanEntry, to: number): void => {
+      ledByBroker.get(entry.target[0]!)?.delete(entry)
+      ledByBroker.get(to)!.add(entry)
       entry.target = [to, ...entry.target.filter((id) => id !== to)]
     }
     for (let isEven = false; !isEven; ) {
       isEven = true
-      for (const [id, entries] of [...led].sort(([, a], [, b]) => b.size - a.size)) {
-        const path = this.#findLeaderTransferPath(led, id, entries.size - 2, mayChange)
+      for (const [id, entries] of [...ledByBroker].sort(([, a], [, b]) => b.size - a.size)) {
+        const path = this.#findLeaderTransferPath(ledByBroker, id, entries.size - 2, mayChange)
         if (path === null) continue
         for (const { entry, to } of path) lead(entry, to)
         isEven = false
@@ -205,39 +205,40 @@ class Plan {
    * after this.
    */
   #findLeaderTransferPath(
-    led: ReadonlyMap<number, ReadonlySet<Entry>>,
+    ledByBroker: ReadonlyMap<number, ReadonlySet<PlanEntry>>,
     from: number,
     limit: number,
-    mayChange: (entry: Entry) => boolean,
-  ): { entry: Entry; to: number }[] | null {
-    const reached = new Map<number, { entry: Entry; to: number; before: number } | null>([[from, null]])
+    mayChange: (entry: PlanEntry) => boolean,
+  ): { entry: PlanEntry; to: number }[] | null {
+    const reached = new Map<number, { entry: PlanEntry; to: number; before: number } | null>([[from, null]])
     for (const id of reached.keys()) {
-      if (id !== from && led.get(id)!.size <= limit) return pathTo(reached, id)
-      for (const entry of led.get(id)!) {
+      if (id !== from && ledByBroker.get(id)!.size <= limit) return pathTo(reached, id)
+      for (const entry of ledByBroker.get(id)!) {
         if (!mayChange(entry)) continue
-        for (const to of entry.target) if (led.has(to) && !reached.has(to)) reached.set(to, { entry, to, before: id })
+        for (const to of entry.target)
+          if (ledByBroker.has(to) && !reached.has(to)) reached.set(to, { entry, to, before: id })
       }
     }
     return null
   }
 
-  #canMove(entry: Entry, from: number, to: number): boolean {
+  #canMove(entry: PlanEntry, from: number, to: number): boolean {
     if (entry.target.includes(to)) return false
     const after = entry.target.map((id) => (id === from ? to : id))
-    return this.#racksOf(after) >= this.#racksOf(entry.target)
+    return this.#rackCount(after) >= this.#rackCount(entry.target)
   }
 
-  #racksOf(brokers: readonly number[]): number {
+  #rackCount(brokers: readonly number[]): number {
     return new Set(brokers.map((id) => this.#racks.get(id) ?? null)).size
   }
 
-  #move(entry: Entry, from: number, to: number): void {
+  #move(entry: PlanEntry, from: number, to: number): void {
     entry.target = entry.target.map((id) => (id === from ? to : id))
-    this.#count(from, entry, -1)
-    this.#count(to, entry, 1)
+    this.#updateLoad(from, entry, -1)
+    this.#updateLoad(to, entry, 1)
   }
 
-  #count(id: number, entry: Entry, sign: 1 | -1): void {
+  #updateLoad(id: number, entry: PlanEntry, sign: 1 | -1): void {
     const load = this.#loads.get(id)
     if (load === undefined) return
     load.bytes += sign * entry.bytes
@@ -247,10 +248,10 @@ class Plan {
 }
 
 function pathTo(
-  reached: ReadonlyMap<number, { entry: Entry; to: number; before: number } | null>,
+  reached: ReadonlyMap<number, { entry: PlanEntry; to: number; before: number } | null>,
   end: number,
-): { entry: Entry; to: number }[] {
-  const path: { entry: Entry; to: number }[] = []
+): { entry: PlanEntry; to: number }[] {
+  const path: { entry: PlanEntry; to: number }[] = []
   for (let step = reached.get(end) ?? null; step !== null; step = reached.get(step.before) ?? null) path.unshift(step)
   return path
 }
@@ -269,6 +270,6 @@ export function nameOf({ topic, partition }: { readonly topic: string; readonly 
 }
 
 /** The brokers that have to copy the partition. */
-export function added({ replicas, target }: Move): number[] {
+export function addedReplicas({ replicas, target }: Move): number[] {
   return target.filter((id) => !replicas.includes(id))
 }

@@ -2,11 +2,11 @@
 import { type Clock, settledWithin } from '@ottla/base'
 import type { Admin } from '../admin/admin.ts'
 import { partial } from '../admin/partial.ts'
-import { added, type Move, nameOf } from './plan.ts'
+import { addedReplicas, type Move, nameOf } from './plan.ts'
 import { removeThrottle, setThrottle } from './throttle.ts'
 
 /** The maximum number of partitions that move at the same time. After a stop, only these are cancelled. */
-const MAX_RUNNING = 50
+const MAX_CONCURRENT_MOVES = 50
 const POLL_MS = 1000
 
 export interface MoveOptions {
@@ -24,19 +24,19 @@ export async function runMoves(admin: Admin, moves: readonly Move[], options: Mo
   const { bytesPerSecond, progress, clock, signal } = options
   const stopped = new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }))
   const running = new Map<string, Move>()
-  let arrived = 0
-  let arrivedBytes = 0
+  let completed = 0
+  let completedBytes = 0
   try {
     if (bytesPerSecond !== null) await setThrottle(admin, moves, bytesPerSecond)
     const waiting = [...moves]
     while (!signal.aborted && (waiting.length > 0 || running.size > 0)) {
-      await start(admin, waiting.splice(0, MAX_RUNNING - running.size), running)
+      await start(admin, waiting.splice(0, MAX_CONCURRENT_MOVES - running.size), running)
       for (const move of await takeCompleted(admin, running)) {
-        arrived++
-        arrivedBytes += copiedBytes(move)
+        completed++
+        completedBytes += copiedBytes(move)
       }
       if (running.size === 0) continue
-      progress(arrivedBytes + (await bytesSoFar(admin, running)))
+      progress(completedBytes + (await bytesSoFar(admin, running)))
       await settledWithin(clock, POLL_MS, stopped)
     }
   } finally {
@@ -46,12 +46,12 @@ export async function runMoves(admin: Admin, moves: readonly Move[], options: Mo
       if (bytesPerSecond !== null) await removeThrottle(admin)
     }
   }
-  return arrived
+  return completed
 }
 
 /** Bytes that the new brokers of a partition have to copy. */
 export function copiedBytes(move: Move): number {
-  return move.bytes * added(move).length
+  return move.bytes * addedReplicas(move).length
 }
 
 async function start(admin: Admin, moves: readonly Move[], running: Map<string, Move>): Promise<void> {
@@ -68,8 +68,8 @@ async function start(admin: Admin, moves: readonly Move[], running: Map<string, 
 
 /** Removes completed moves from `running` and elects their preferred leaders. */
 async function takeCompleted(admin: Admin, running: Map<string, Move>): Promise<Move[]> {
-  const open = new Set((await admin.replicas.reassignments()).map(nameOf))
-  const done = [...running.values()].filter((move) => !open.has(nameOf(move)))
+  const inProgress = new Set((await admin.replicas.reassignments()).map(nameOf))
+  const done = [...running.values()].filter((move) => !inProgress.has(nameOf(move)))
   for (const move of done) running.delete(nameOf(move))
   // If a preferred leader is not ready yet, the controller elects it later.
   if (done.length > 0) await partial(admin.replicas.electLeaders('preferred', done))
@@ -77,12 +77,12 @@ async function takeCompleted(admin: Admin, running: Map<string, Move>): Promise<
 }
 
 async function bytesSoFar(admin: Admin, running: ReadonlyMap<string, Move>): Promise<number> {
-  const brokers = new Set([...running.values()].flatMap(added))
+  const brokers = new Set([...running.values()].flatMap(addedReplicas))
   let sum = 0
   for (const { brokerId, replicas } of await admin.cluster.logDirectories([...brokers])) {
     for (const replica of replicas) {
       const move = running.get(nameOf(replica))
-      if (move !== undefined && added(move).includes(brokerId)) sum += Math.min(replica.bytes, move.bytes)
+      if (move !== undefined && addedReplicas(move).includes(brokerId)) sum += Math.min(replica.bytes, move.bytes)
     }
   }
   return sum

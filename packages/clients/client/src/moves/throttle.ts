@@ -3,9 +3,9 @@ import type { Admin } from '../admin/admin.ts'
 import type { ConfigResource } from '../admin/configs.ts'
 import { partial } from '../admin/partial.ts'
 import { byTopic } from '../admin/partitions.ts'
-import { added, type Move } from './plan.ts'
+import { addedReplicas, type Move } from './plan.ts'
 
-const RATES = ['leader.replication.throttled.rate', 'follower.replication.throttled.rate']
+const RATE_CONFIGS = ['leader.replication.throttled.rate', 'follower.replication.throttled.rate']
 /** The metadata version 4.0-IV0. Older brokers may ignore a cluster-wide default of the rates. */
 const FIRST_LEVEL_WITH_DEFAULT_RATES = 22
 const LEADER_REPLICAS_CONFIG = 'leader.replication.throttled.replicas'
@@ -13,7 +13,7 @@ const FOLLOWER_REPLICAS_CONFIG = 'follower.replication.throttled.replicas'
 
 /** After this, each broker sends and receives at most `bytesPerSecond` for the copies of these partitions. */
 export async function setThrottle(admin: Admin, moves: readonly Move[], bytesPerSecond: number): Promise<void> {
-  const rates = Object.fromEntries(RATES.map((name) => [name, String(bytesPerSecond)]))
+  const rates = Object.fromEntries(RATE_CONFIGS.map((name) => [name, String(bytesPerSecond)]))
   // Only a broker itself can remove its own configs, so a broker that dies would keep them. Prefer the default.
   const features = await admin.cluster.features()
   const hasDefault = features.some(
@@ -22,13 +22,13 @@ export async function setThrottle(admin: Admin, moves: readonly Move[], bytesPer
   for (const name of hasDefault ? [''] : (await aliveBrokers(admin)).map(String)) {
     await admin.configs.change({ type: 'broker', name }, { set: rates })
   }
-  const copying = moves.filter((move) => added(move).length > 0)
+  const copying = moves.filter((move) => addedReplicas(move).length > 0)
   for (const [name, list] of byTopic(copying)) {
     const pairs = (brokersOf: (move: Move) => readonly number[]): string =>
       list.flatMap((move) => brokersOf(move).map((id) => `${move.partition}:${id}`)).join(',')
     const set = {
       [LEADER_REPLICAS_CONFIG]: pairs(({ replicas }) => replicas),
-      [FOLLOWER_REPLICAS_CONFIG]: pairs(added),
+      [FOLLOWER_REPLICAS_CONFIG]: pairs(addedReplicas),
     }
     await admin.configs.change({ type: 'topic', name }, { set })
   }
@@ -40,9 +40,9 @@ export async function setThrottle(admin: Admin, moves: readonly Move[], bytesPer
  */
 export async function removeThrottle(admin: Admin): Promise<boolean> {
   const topics = await admin.topics.list({ internal: true })
-  const shared = topics.map(({ name }): ConfigResource => ({ type: 'topic', name }))
+  const topicResources = topics.map(({ name }): ConfigResource => ({ type: 'topic', name }))
   // These come first, because they need no particular broker.
-  const removed = [await removeFrom(admin, [{ type: 'broker', name: '' }]), await removeFrom(admin, shared)]
+  const removed = [await removeFrom(admin, [{ type: 'broker', name: '' }]), await removeFrom(admin, topicResources)]
   for (const id of await aliveBrokers(admin))
     removed.push(await removeFrom(admin, [{ type: 'broker', name: String(id) }]))
   return removed.includes(true)
@@ -51,12 +51,12 @@ export async function removeThrottle(admin: Admin): Promise<boolean> {
 async function removeFrom(admin: Admin, resources: readonly ConfigResource[]): Promise<boolean> {
   // A topic may have been deleted after the list was read.
   const { succeeded } = await partial(
-    admin.configs.describe(resources, { keys: [...RATES, LEADER_REPLICAS_CONFIG, FOLLOWER_REPLICAS_CONFIG] }),
+    admin.configs.describe(resources, { keys: [...RATE_CONFIGS, LEADER_REPLICAS_CONFIG, FOLLOWER_REPLICAS_CONFIG] }),
   )
   let isRemoved = false
   for (const { type, name, entries } of succeeded) {
-    const own = type === 'topic' ? 'topic' : name === '' ? 'dynamic-default-broker' : 'dynamic-broker'
-    const reset = entries.filter(({ source }) => source === own).map((one) => one.name)
+    const dynamicSource = type === 'topic' ? 'topic' : name === '' ? 'dynamic-default-broker' : 'dynamic-broker'
+    const reset = entries.filter(({ source }) => source === dynamicSource).map((one) => one.name)
     if (reset.length === 0) continue
     await admin.configs.change({ type, name }, { reset })
     isRemoved = true

@@ -16,7 +16,7 @@ export class Accumulator {
   readonly #settings: ProducerSettings
   readonly #sender: Sender
   readonly #pool = new BufferPool({ minBufferBytes: MIN_BATCH_BUFFER_BYTES })
-  readonly #open = new Set<Batch>()
+  readonly #incompleteBatches = new Set<Batch>()
   #memoryWaiters: (() => void)[] = []
 
   constructor(clock: Clock, settings: ProducerSettings, sender: Sender) {
@@ -31,7 +31,7 @@ export class Accumulator {
 
   /** True while any batch is unacknowledged. */
   get busy(): boolean {
-    return this.#open.size > 0
+    return this.#incompleteBatches.size > 0
   }
 
   /** Calls `run` once buffer memory is available. */
@@ -50,9 +50,9 @@ export class Accumulator {
       const batch = new Batch(this.#pool, pendingSend.calledAt, pendingSend.codec, initialBytes)
       batch.append(record, batchBytes, pendingSend, index)
       queue.batches.push(batch)
-      this.#open.add(batch)
+      this.#incompleteBatches.add(batch)
       batch.onSettled.push(() => {
-        this.#open.delete(batch)
+        this.#incompleteBatches.delete(batch)
         if (this.#memoryWaiters.length > 0 && !this.isFull) this.#clock.defer(this.#notifyMemoryWaiters)
       })
       this.#sender.wake(queue)
@@ -61,7 +61,9 @@ export class Accumulator {
 
   /** Resolves when all current batches are confirmed or have failed. */
   async drained(): Promise<void> {
-    await Promise.all(Array.from(this.#open, (batch) => new Promise<void>((resolve) => batch.onSettled.push(resolve))))
+    await Promise.all(
+      Array.from(this.#incompleteBatches, (batch) => new Promise<void>((resolve) => batch.onSettled.push(resolve))),
+    )
   }
 
   readonly #notifyMemoryWaiters = (): void => {

@@ -52,7 +52,7 @@ export class Batch {
   #baseTimestamp: number | bigint = -1
   #maxTimestamp: number | bigint = -1
   #pendingSends: PendingSend[] = []
-  #indexes: number[] = []
+  #sendIndexes: number[] = []
   /** The bytes of the complete batch, without a valid header. null while records can be added. */
   #sealed: Buffer | null = null
   identity: BatchIdentity = NO_IDENTITY
@@ -112,7 +112,7 @@ export class Batch {
     this.#count++
     if (this.#count === 1 || timestamp > this.#maxTimestamp) this.#maxTimestamp = timestamp
     this.#pendingSends.push(pendingSend)
-    this.#indexes.push(index)
+    this.#sendIndexes.push(index)
     return true
   }
 
@@ -132,17 +132,17 @@ export class Batch {
     for (let i = 0; i < pendingSends.length; i++) {
       const offset = baseOffset < 0 ? null : baseOffset + i
       const result: RecordMetadata = { topic, partition, offset, appendTimeMs, logStartOffset }
-      pendingSends[i]!.stored(this.#indexes[i]!, result)
+      pendingSends[i]!.stored(this.#sendIndexes[i]!, result)
     }
     // The broker has responded, so no connection reads from this memory any more.
     this.#memory.release()
-    this.#settled()
+    this.#notifySettled()
   }
 
   failed(error: Error): void {
     for (const pendingSend of this.#pendingSends) pendingSend.failed(error)
     this.#memory.detach()
-    this.#settled()
+    this.#notifySettled()
   }
 
   /** Rejects the pending sends. The batch stays queued until it is acknowledged or fails. */
@@ -158,11 +158,11 @@ export class Batch {
     const { records, error } = readRecords(whole, 0)
     if (records === null) throw new AssertionError(`a batch of this producer cannot be read: ${error}`)
     const half = this.#count >> 1
-    const halves: [Batch, Batch] = [this.#empty(identity), this.#empty(nextIdentity(identity, half))]
+    const halves: [Batch, Batch] = [this.#createEmpty(identity), this.#createEmpty(nextIdentity(identity, half))]
     for (const [i, { key, value, headers, timestampExact }] of records.entries()) {
       const pairs = headers.map((header) => [header.key, header.value] as const)
       const record = { key, value, headers: pairs, timestamp: timestampExact }
-      halves[i < half ? 0 : 1].append(record, Infinity, this.#pendingSends[i]!, this.#indexes[i]!)
+      halves[i < half ? 0 : 1].append(record, Infinity, this.#pendingSends[i]!, this.#sendIndexes[i]!)
     }
     // The second half is the last one to be settled. After it, the whole batch is settled.
     halves[1].onSettled = this.onSettled
@@ -170,14 +170,14 @@ export class Batch {
     return halves
   }
 
-  #empty(identity: BatchIdentity): Batch {
+  #createEmpty(identity: BatchIdentity): Batch {
     const batch = new Batch(this.#pool, this.createdAt, this.codec)
     batch.identity = identity
     batch.attempts = this.attempts
     return batch
   }
 
-  #settled(): void {
+  #notifySettled(): void {
     for (const run of this.onSettled) run()
   }
 

@@ -34,16 +34,16 @@ export class PartitionQueue {
   /** When the sender re-evaluates this queue, after a linger time or backoff. */
   reviewAt: number = Infinity
   /** The broker whose ready list contains this queue, or -1. */
-  readyFor = -1
+  readyLeader = -1
   /** The size of the last sent batch, before compression. */
   lastSentBytes = 0
   #inFlight = 0
-  #window = 1
+  #inFlightLimit = 1
   #sentTo = -1
   #topicId: Uuid | null = null
   /** True after a failure, until all responses have arrived. */
   #recovering = false
-  #renumber = false
+  #needsEpochBump = false
   #producerId = -1
   #epoch = -1
   #nextSequence = 0
@@ -64,7 +64,7 @@ export class PartitionQueue {
 
   /** The next batch to send. It may still be lingering or backing off. */
   get next(): Batch | null {
-    if (this.#recovering || this.#inFlight >= this.#window) return null
+    if (this.#recovering || this.#inFlight >= this.#inFlightLimit) return null
     return this.batches[this.#inFlight] ?? null
   }
 
@@ -87,18 +87,18 @@ export class PartitionQueue {
     if (producerId === this.#producerId && epoch === this.#epoch) return
     this.#producerId = producerId
     this.#epoch = epoch
-    this.#forgetSequences()
+    this.#resetSequences()
   }
 
   /** A recreated topic has no producer state, so its first batch is sent alone. */
   writeTo(topicId: Uuid): void {
-    if (topicId !== this.#topicId) this.#window = 1
+    if (topicId !== this.#topicId) this.#inFlightLimit = 1
     this.#topicId = topicId
   }
 
   /** False while a batch is in flight to another broker, because the new leader might append the later batch first. */
   maySendTo(leader: number): boolean {
-    return this.#inFlight === 0 || (this.#sentTo === leader && this.#inFlight < this.#window)
+    return this.#inFlight === 0 || (this.#sentTo === leader && this.#inFlight < this.#inFlightLimit)
   }
 
   /** Marks `next` as sent to a broker. With `isIdempotent`, the batch gets a sequence number. */
@@ -124,16 +124,16 @@ export class PartitionQueue {
     let retry: Error | null = null
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
       this.#remove(batch)
-      if (!this.#recovering) this.#window = this.#maxInFlight
+      if (!this.#recovering) this.#inFlightLimit = this.#maxInFlight
       batch.stored(this.topic, this.index, errorCode === ErrorCode.NONE ? outcome : { ...outcome, baseOffset: -1 })
     } else {
       this.#recovering = true
-      this.#window = 1
+      this.#inFlightLimit = 1
       const details = { request: 'Produce', topic: this.topic, partition: this.index }
       const error = brokerError(errorCode, outcome.errorMessage, details)
       retry = this.#handleError(batch, errorCode, error)
     }
-    this.#recovered()
+    this.#finishRecoveryIfIdle()
     return retry
   }
 
@@ -142,9 +142,9 @@ export class PartitionQueue {
     this.#inFlight--
     batch.inFlight = false
     this.#recovering = true
-    this.#window = 1
+    this.#inFlightLimit = 1
     batch.lastError = error
-    this.#recovered()
+    this.#finishRecoveryIfIdle()
   }
 
   /** Removes a batch and fails its records. The batch must not be in flight. */
@@ -167,8 +167,8 @@ export class PartitionQueue {
     // In a transaction, only the coordinator can change the epoch. So the transaction fails, and the next one gets a
     // new epoch.
     const isOldest = this.batches[0] === batch
-    if (batch.identity.baseSequence >= 0 && UNKNOWN_SEQUENCE.has(errorCode) && !(this.#transactional && isOldest)) {
-      this.#renumber ||= isOldest
+    if (batch.identity.baseSequence >= 0 && SEQUENCE_GAP_ERRORS.has(errorCode) && !(this.#transactional && isOldest)) {
+      this.#needsEpochBump ||= isOldest
       return error
     }
     if (errorInfo(errorCode).retriable) return error
@@ -176,18 +176,18 @@ export class PartitionQueue {
     return null
   }
 
-  #recovered(): void {
+  #finishRecoveryIfIdle(): void {
     if (this.#inFlight > 0) return
     this.#recovering = false
-    if (!this.#renumber) return
-    this.#renumber = false
+    if (!this.#needsEpochBump) return
+    this.#needsEpochBump = false
     this.#epoch++
-    this.#forgetSequences()
+    this.#resetSequences()
   }
 
-  #forgetSequences(): void {
+  #resetSequences(): void {
     this.#nextSequence = 0
-    this.#window = 1
+    this.#inFlightLimit = 1
     for (const batch of this.batches) batch.identity = NO_IDENTITY
   }
 
@@ -208,7 +208,7 @@ export class PartitionQueue {
 const MAX_EPOCH = 32_767
 
 /** Errors that indicate a sequence gap before the batch. */
-const UNKNOWN_SEQUENCE: ReadonlySet<number> = new Set([
+const SEQUENCE_GAP_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   ErrorCode.UNKNOWN_PRODUCER_ID,
   ErrorCode.INVALID_PRODUCER_EPOCH,

@@ -12,8 +12,8 @@ import type { PartitionQueue } from './partition-queue.ts'
 export class Partitioner {
   readonly #random: Random
   readonly #switchAfterBytes: number
-  #current = -1
-  #bytes = 0
+  #stickyPartition = -1
+  #stickyBytes = 0
   #candidates: { readonly topic: TopicInfo; readonly partitions: TopicInfo['partitions'] } | null = null
 
   constructor(random: Random, switchAfterBytes: number) {
@@ -24,20 +24,20 @@ export class Partitioner {
   choose(topic: TopicInfo, queues: readonly PartitionQueue[], key: Encoded | null, valueLength: number): number {
     const count = topic.partitions.length
     if (key !== null) return partitionOfKey(typeof key === 'string' ? Buffer.from(key) : key, count)
-    this.#bytes += valueLength
-    const leader = topic.partitions[this.#current]?.leader ?? -1
-    if (leader < 0 || this.#bytes >= this.#switchAfterBytes) {
-      this.#current = this.#next(topic, queues)
-      this.#bytes = valueLength
+    this.#stickyBytes += valueLength
+    const leader = topic.partitions[this.#stickyPartition]?.leader ?? -1
+    if (leader < 0 || this.#stickyBytes >= this.#switchAfterBytes) {
+      this.#stickyPartition = this.#pickPartition(topic, queues)
+      this.#stickyBytes = valueLength
     }
-    return this.#current
+    return this.#stickyPartition
   }
 
   /** Takes the shorter queue of two random partitions, which avoids slow brokers without visiting every queue. */
-  #next(topic: TopicInfo, queues: readonly PartitionQueue[]): number {
+  #pickPartition(topic: TopicInfo, queues: readonly PartitionQueue[]): number {
     if (this.#candidates?.topic !== topic) {
-      const led = topic.partitions.filter((partition) => partition.leader >= 0)
-      this.#candidates = { topic, partitions: led.length > 0 ? led : topic.partitions }
+      const available = topic.partitions.filter((partition) => partition.leader >= 0)
+      this.#candidates = { topic, partitions: available.length > 0 ? available : topic.partitions }
     }
     const { partitions } = this.#candidates
     const pick = (): number => partitions[Math.floor(this.#random.float() * partitions.length)]!.index

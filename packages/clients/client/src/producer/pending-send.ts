@@ -23,7 +23,7 @@ export class PendingSend {
   readonly calledAt: number
   readonly promise: Promise<RecordMetadata[]>
   readonly #results: RecordMetadata[] = []
-  #left: number
+  #unsettledCount: number
   #error: Error | null = null
   #resolve!: (results: RecordMetadata[]) => void
   #reject!: (error: Error) => void
@@ -32,7 +32,7 @@ export class PendingSend {
     this.calledAt = calledAt
     this.size = records
     this.codec = codec
-    this.#left = records
+    this.#unsettledCount = records
     // Results arrive partition by partition. Writes far beyond its end would turn an array into a hash table.
     if (records > 1) this.#results.length = records
     this.promise = new Promise((resolve, reject) => {
@@ -43,13 +43,13 @@ export class PendingSend {
 
   stored(index: number, result: RecordMetadata): void {
     this.#results[index] = result
-    this.#done()
+    this.#settleRecord()
   }
 
   /** A record has failed. The call rejects when all its records are settled, so that none of them is stored later. */
   failed(error: Error): void {
     this.#error ??= error
-    this.#done()
+    this.#settleRecord()
   }
 
   /** Rejects the call now, although some of its records are not settled. */
@@ -57,8 +57,8 @@ export class PendingSend {
     this.#reject(this.#error ?? error)
   }
 
-  #done(): void {
-    if (--this.#left > 0) return
+  #settleRecord(): void {
+    if (--this.#unsettledCount > 0) return
     if (this.#error === null) this.#resolve(this.#results)
     else this.#reject(this.#error)
   }

@@ -13,7 +13,7 @@ import { PendingSend, type RecordMetadata } from './pending-send.ts'
 import type { ProducerRecord, RecordOptions, SendOptions } from './record.ts'
 import { Sender } from './sender.ts'
 import { codecOf, settingsOf } from './settings.ts'
-import { type Pending, type PlacedRecord, TopicQueue } from './topic-queue.ts'
+import { type QueuedRecord, type QueuedSend, TopicQueue } from './topic-queue.ts'
 import { Transaction } from './transaction.ts'
 
 /**
@@ -102,7 +102,7 @@ export class Producer {
     record: ProducerRecord<NoInfer<KeyInput>, NoInfer<ValueInput>>,
     options: SendOptions = {},
   ): Promise<RecordMetadata> {
-    return (await this.#addAlone<unknown, unknown>(topic, [record], options))[0]!
+    return (await this.#addNonTransactional<unknown, unknown>(topic, [record], options))[0]!
   }
 
   /**
@@ -114,7 +114,7 @@ export class Producer {
     records: readonly ProducerRecord<NoInfer<KeyInput>, NoInfer<ValueInput>>[],
     options: SendOptions = {},
   ): Promise<RecordMetadata[]> {
-    return await this.#addAlone<unknown, unknown>(topic, records, options)
+    return await this.#addNonTransactional<unknown, unknown>(topic, records, options)
   }
 
   /**
@@ -144,11 +144,11 @@ export class Producer {
     try {
       if (this.#transaction?.isActive === true) await this.#transaction.abort()
     } finally {
-      await this.#finish(options.timeoutMs ?? DEFAULT_CLOSE_TIMEOUT_MS)
+      await this.#flushAndClose(options.timeoutMs ?? DEFAULT_CLOSE_TIMEOUT_MS)
     }
   }
 
-  async #finish(timeoutMs: number): Promise<void> {
+  async #flushAndClose(timeoutMs: number): Promise<void> {
     try {
       await this.#engine.deadline(timeoutMs).within(this.flush())
     } catch {
@@ -171,7 +171,7 @@ export class Producer {
     return busy
   }
 
-  #addAlone<K, V>(
+  #addNonTransactional<K, V>(
     topic: string | Topic<K, V>,
     records: readonly ProducerRecord<K, V>[],
     options: SendOptions,
@@ -214,7 +214,7 @@ export class Producer {
     const pendingSend = new PendingSend(records.length, codec, this.#engine.world.clock.monotonic())
     const encoded = this.#encode(topic, records)
     if (Array.isArray(encoded)) queue.add({ records: encoded, pendingSend })
-    else this.#addLater(queue, encoded as Promise<PlacedRecord[]>, pendingSend)
+    else this.#addWhenSerialized(queue, encoded as Promise<QueuedRecord[]>, pendingSend)
     return pendingSend.promise
   }
 
@@ -222,8 +222,8 @@ export class Producer {
    * Adds records whose serializer is asynchronous, for example because it uses a schema registry. Their order is
    * preserved.
    */
-  #addLater(queue: TopicQueue, encoded: Promise<PlacedRecord[]>, pendingSend: PendingSend): void {
-    const pending: Pending = { records: null, pendingSend }
+  #addWhenSerialized(queue: TopicQueue, encoded: Promise<QueuedRecord[]>, pendingSend: PendingSend): void {
+    const pending: QueuedSend = { records: null, pendingSend }
     queue.add(pending)
     encoded.then(
       (records) => {
@@ -237,11 +237,11 @@ export class Producer {
   #encode<K, V>(
     topic: string | Topic<K, V>,
     records: readonly ProducerRecord<K, V>[],
-  ): PlacedRecord[] | Promise<PlacedRecord[]> {
+  ): QueuedRecord[] | Promise<QueuedRecord[]> {
     const now = this.#engine.world.clock.now()
     const { registry } = this.#engine.options
-    const placed: PlacedRecord[] = []
-    const slow: (() => Promise<unknown>)[] = []
+    const encodedRecords: QueuedRecord[] = []
+    const pendingSerializations: (() => Promise<unknown>)[] = []
     for (const record of records) {
       const { partition = -1, timestamp = now } = record
       if (!Number.isInteger(Number(partition))) throw invalid(`\`partition\` must be an integer, but is ${partition}.`)
@@ -252,11 +252,13 @@ export class Producer {
       const key = encode(topic, 'key', record.key ?? null, headers, registry)
       const value = encode(topic, 'value', record.value, headers, registry)
       const one = { key, value, headers, partition, timestamp }
-      placed.push(one as PlacedRecord)
-      if (key instanceof Promise) slow.push(async () => Object.assign(one, { key: await key }))
-      if (value instanceof Promise) slow.push(async () => Object.assign(one, { value: await value }))
+      encodedRecords.push(one as QueuedRecord)
+      if (key instanceof Promise) pendingSerializations.push(async () => Object.assign(one, { key: await key }))
+      if (value instanceof Promise) pendingSerializations.push(async () => Object.assign(one, { value: await value }))
     }
-    return slow.length === 0 ? placed : Promise.all(slow.map((finish) => finish())).then(() => placed)
+    return pendingSerializations.length === 0
+      ? encodedRecords
+      : Promise.all(pendingSerializations.map((finish) => finish())).then(() => encodedRecords)
   }
 }
 

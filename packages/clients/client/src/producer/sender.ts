@@ -47,8 +47,8 @@ export class Sender {
   #scheduled = false
   #timer: Timer | null = null
   #timerAt = Infinity
-  #requestingId = false
-  #id: ProducerId | null = null
+  #isInitializingId = false
+  #producerId: ProducerId | null = null
   /** The number of running `flush` calls. During a flush, no batch waits for more records. */
   flushing = 0
 
@@ -148,9 +148,9 @@ export class Sender {
 
   /** Moves the queue to the ready list of `leader`, or to none for -1. An existing entry keeps its position. */
   #markReady(queue: PartitionQueue, leader: number): void {
-    if (queue.readyFor === leader) return
-    this.#ready.get(queue.readyFor)?.delete(queue)
-    queue.readyFor = leader
+    if (queue.readyLeader === leader) return
+    this.#ready.get(queue.readyLeader)?.delete(queue)
+    queue.readyLeader = leader
     if (leader >= 0) this.#ready.set(leader, (this.#ready.get(leader) ?? new Set()).add(queue))
   }
 
@@ -224,18 +224,18 @@ export class Sender {
   #hasIdentity(queue: PartitionQueue): boolean {
     if (this.transactions !== null) return this.transactions.admits(queue)
     if (!this.#settings.idempotent || !queue.needsId) return true
-    const id = this.#id
+    const id = this.#producerId
     if (id !== null && id.producerId !== queue.producerId) {
       queue.adopt(id.producerId, id.producerEpoch)
       return true
     }
-    if (!this.#requestingId) void this.#requestId()
+    if (!this.#isInitializingId) void this.#initProducerId()
     return false
   }
 
   /** Requests a producer id. All partitions use the same one. */
-  async #requestId(): Promise<void> {
-    this.#requestingId = true
+  async #initProducerId(): Promise<void> {
+    this.#isInitializingId = true
     const body = InitProducerIdRequestType.create({
       transactionalId: null,
       transactionTimeoutMs: 0x7fffffff,
@@ -243,20 +243,20 @@ export class Sender {
       producerEpoch: -1,
     })
     try {
-      this.#id = await this.#engine.call(InitProducerIdRequestType, body, anyBroker)
+      this.#producerId = await this.#engine.call(InitProducerIdRequestType, body, anyBroker)
     } catch (error) {
-      this.#idFailed(error as Error)
+      this.#handleInitFailure(error as Error)
     }
-    this.#requestingId = false
+    this.#isInitializingId = false
     this.wakeAll()
   }
 
-  #idFailed(error: Error): void {
-    const final = !(error instanceof KafkaError) || !error.retriable
+  #handleInitFailure(error: Error): void {
+    const isFatal = !(error instanceof KafkaError) || !error.retriable
     for (const queue of this.#active) {
       if (!queue.needsId) continue
       for (const batch of queue.batches.slice()) {
-        if (final) queue.failBatch(batch, error)
+        if (isFatal) queue.failBatch(batch, error)
         else batch.lastError = error
       }
     }

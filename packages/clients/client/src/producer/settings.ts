@@ -29,7 +29,7 @@ export function settingsOf(options: ProducerOptions): ProducerSettings {
 
 /** Returns the codec for a name. Throws INVALID_ARGUMENT if this Node does not support it. */
 export function codecOf(compression: CompressionName): CompressionCodec {
-  const known = USABLE.get(compression)
+  const known = VERIFIED_CODECS.get(compression)
   if (known !== undefined) return known
   const codec = CODEC_NAMES.indexOf(compression)
   if (codec < 0) throw invalid(`there is no compression "${compression}". Use one of ${CODEC_NAMES.join(', ')}.`)
@@ -38,12 +38,12 @@ export function codecOf(compression: CompressionName): CompressionCodec {
   } catch (error) {
     throw invalid((error as Error).message)
   }
-  USABLE.set(compression, codec as CompressionCodec)
+  VERIFIED_CODECS.set(compression, codec as CompressionCodec)
   return codec as CompressionCodec
 }
 
 /** Caches the codecs known to work, because every `send` looks one up. */
-const USABLE = new Map<CompressionName, CompressionCodec>()
+const VERIFIED_CODECS = new Map<CompressionName, CompressionCodec>()
 
 function invalid(message: string): KafkaError {
   return new KafkaError('INVALID_ARGUMENT', message)

@@ -13,12 +13,12 @@ import type { PendingSend } from './pending-send.ts'
 import { MAX_REQUESTS_IN_FLIGHT } from './sender.ts'
 
 /** The records of one call. They are null until the serializer has finished. */
-export interface Pending {
-  records: readonly PlacedRecord[] | null
+export interface QueuedSend {
+  records: readonly QueuedRecord[] | null
   readonly pendingSend: PendingSend
 }
 
-export interface PlacedRecord extends EncodedRecord {
+export interface QueuedRecord extends EncodedRecord {
   /** -1 if the partitioner chooses it. */
   readonly partition: number
 }
@@ -31,9 +31,9 @@ export class TopicQueue {
   readonly #accumulator: Accumulator
   readonly #partitioner: Partitioner
   readonly #queues: PartitionQueue[] = []
-  #waiting: Pending[] = []
+  #waiting: QueuedSend[] = []
   #isFetchingMetadata = false
-  #blocked = false
+  #isAwaitingMemory = false
   /** Active while sends are waiting. Fires no later than the oldest one's deadline. */
   #timer: Timer | null = null
 
@@ -50,7 +50,7 @@ export class TopicQueue {
     return this.#waiting.at(-1)?.pendingSend ?? null
   }
 
-  add(pending: Pending): void {
+  add(pending: QueuedSend): void {
     this.#waiting.push(pending)
     this.pump()
   }
@@ -60,16 +60,16 @@ export class TopicQueue {
    * finished.
    */
   pump(): void {
-    this.#move()
+    this.#drainToBatches()
     this.#scheduleExpiry()
   }
 
-  #move(): void {
+  #drainToBatches(): void {
     for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
       if (next.records === null) return
       if (this.#accumulator.isFull) {
-        if (!this.#blocked) this.#accumulator.onceMemoryAvailable(this.#unblock)
-        this.#blocked = true
+        if (!this.#isAwaitingMemory) this.#accumulator.onceMemoryAvailable(this.#unblock)
+        this.#isAwaitingMemory = true
         return
       }
       const info = this.#engine.metadata.topic(this.name)
@@ -85,7 +85,7 @@ export class TopicQueue {
   }
 
   /** Fails a call, because its serializer has failed. */
-  withdraw(pending: Pending, error: Error): void {
+  withdraw(pending: QueuedSend, error: Error): void {
     const at = this.#waiting.indexOf(pending)
     if (at < 0) return
     this.#waiting.splice(at, 1)
@@ -117,9 +117,9 @@ export class TopicQueue {
     this.#timer = null
     const { deliveryTimeoutMs } = this.#settings
     const now = this.#engine.world.clock.monotonic()
-    const inTime = this.#waiting.findIndex(({ pendingSend }) => pendingSend.calledAt + deliveryTimeoutMs > now)
+    const firstUnexpired = this.#waiting.findIndex(({ pendingSend }) => pendingSend.calledAt + deliveryTimeoutMs > now)
     const error = deliveryTimeout(deliveryTimeoutMs, `${this.#blockedReason()} It was not sent.`, { topic: this.name })
-    this.fail(error, inTime < 0 ? this.#waiting.length : inTime)
+    this.fail(error, firstUnexpired < 0 ? this.#waiting.length : firstUnexpired)
     this.pump()
   }
 
@@ -130,7 +130,7 @@ export class TopicQueue {
   }
 
   readonly #unblock = (): void => {
-    this.#blocked = false
+    this.#isAwaitingMemory = false
     this.pump()
   }
 
@@ -146,7 +146,7 @@ export class TopicQueue {
     this.pump()
   }
 
-  #appendToPartition(info: TopicInfo, record: PlacedRecord, pendingSend: PendingSend, index: number): void {
+  #appendToPartition(info: TopicInfo, record: QueuedRecord, pendingSend: PendingSend, index: number): void {
     const size = lengthOf(record.key) + lengthOf(record.value)
     const chosen = record.partition
     const partition = chosen >= 0 ? chosen : this.#partitioner.choose(info, this.#queues, record.key, size)

@@ -20,12 +20,12 @@ export class Transaction {
   /** False after `commit` or `abort`. */
   isActive = true
   readonly #transactions: Transactions
-  readonly #host: TransactionContext
+  readonly #context: TransactionContext
 
   /** @internal */
-  constructor(transactions: Transactions, host: TransactionContext) {
+  constructor(transactions: Transactions, context: TransactionContext) {
     this.#transactions = transactions
-    this.#host = host
+    this.#context = context
   }
 
   /**
@@ -55,8 +55,8 @@ export class Transaction {
    * ILLEGAL_GENERATION or UNKNOWN_MEMBER_ID after a rebalance (KIP-447).
    */
   async sendOffsets(group: CommittingGroup, offsets: readonly OffsetToCommit[]): Promise<void> {
-    this.#check()
-    await this.#noting(this.#transactions.sendOffsets(group, offsets))
+    this.#assertActive()
+    await this.#recordFailure(this.#transactions.sendOffsets(group, offsets))
   }
 
   /**
@@ -64,14 +64,14 @@ export class Transaction {
    * again. After PRODUCER_FENCED, another producer has this transactional id, so close this one.
    */
   async commit(): Promise<void> {
-    this.#check()
-    await this.#host.flush()
+    this.#assertActive()
+    await this.#context.flush()
     const { error } = this.#transactions
     if (error !== null) {
       const message = `the transaction cannot be committed, because a part of it failed: ${error.message} Abort it, and try again.`
       throw new KafkaError('TRANSACTION_ABORTABLE', message, { errorCode: 120, cause: error })
     }
-    await this.#noting(this.#transactions.commit())
+    await this.#recordFailure(this.#transactions.commit())
     this.isActive = false
   }
 
@@ -80,9 +80,9 @@ export class Transaction {
    * example PRODUCER_FENCED, or INVALID_ARGUMENT if the transaction has ended.
    */
   async abort(): Promise<void> {
-    this.#check()
+    this.#assertActive()
     this.isActive = false
-    const dropped = await this.#host.discard(new KafkaError('ABORTED', 'the transaction was aborted'))
+    const dropped = await this.#context.discard(new KafkaError('ABORTED', 'the transaction was aborted'))
     await this.#transactions.abort(dropped)
   }
 
@@ -91,11 +91,11 @@ export class Transaction {
     records: readonly ProducerRecord<K, V>[],
     options?: RecordOptions,
   ): Promise<RecordMetadata[]> {
-    this.#check()
-    return await this.#noting(this.#host.add(topic, records, options))
+    this.#assertActive()
+    return await this.#recordFailure(this.#context.add(topic, records, options))
   }
 
-  async #noting<T>(work: Promise<T>): Promise<T> {
+  async #recordFailure<T>(work: Promise<T>): Promise<T> {
     try {
       return await work
     } catch (error) {
@@ -104,7 +104,7 @@ export class Transaction {
     }
   }
 
-  #check(): void {
+  #assertActive(): void {
     if (!this.isActive) throw new KafkaError('INVALID_ARGUMENT', 'this transaction was committed or aborted already')
   }
 }

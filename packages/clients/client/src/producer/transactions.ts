@@ -54,7 +54,7 @@ export class Transactions {
   readonly #timeoutMs: number
   /** Called when partitions were added to the transaction, so that their batches can be sent. */
   readonly #onPartitionsAdded: () => void
-  #id: ProducerId | null = null
+  #producerId: ProducerId | null = null
   #addedPartitions = new Set<PartitionQueue>()
   #pendingPartitions = new Set<PartitionQueue>()
   #isAddingPartitions = false
@@ -72,7 +72,7 @@ export class Transactions {
 
   /** Initializes the producer id on first use, which fences earlier producers and aborts their open transaction. */
   async begin(): Promise<void> {
-    if (this.#id === null) await this.#initProducerId()
+    if (this.#producerId === null) await this.#initProducerId()
     const coordinator = await this.#engine.connect(transactionCoordinator(this.transactionalId))
     this.#isTransactionV2 = coordinator.featureLevel('transaction.version') >= 2
     this.error = null
@@ -80,7 +80,7 @@ export class Transactions {
 
   /** The highest possible version of Produce. In later versions, the broker adds the partition to the transaction. */
   get maxProduceVersion(): number {
-    return this.#isTransactionV2 ? ProduceRequestType.maxVersion : LAST_PRODUCE_WITH_ANNOUNCED_PARTITIONS
+    return this.#isTransactionV2 ? ProduceRequestType.maxVersion : TXN_V1_MAX_PRODUCE_VERSION
   }
 
   /**
@@ -88,9 +88,9 @@ export class Transactions {
    * calls `onPartitionsAdded`.
    */
   admits(queue: PartitionQueue): boolean {
-    if (this.#id === null || this.error !== null) return false
+    if (this.#producerId === null || this.error !== null) return false
     if (this.#addedPartitions.has(queue)) return true
-    queue.adopt(this.#id.producerId, this.#id.producerEpoch)
+    queue.adopt(this.#producerId.producerId, this.#producerId.producerEpoch)
     if (this.#isTransactionV2) {
       this.#addedPartitions.add(queue)
       return true
@@ -101,13 +101,13 @@ export class Transactions {
   }
 
   async sendOffsets(group: CommittingGroup, offsets: readonly OffsetToCommit[]): Promise<void> {
-    const id = this.#id!
+    const id = this.#producerId!
     const { groupId, memberId = '', generationId = -1, groupInstanceId = null } = group
     const { transactionalId } = this
     this.#hasOffsets = true
     if (!this.#isTransactionV2) {
-      const joined = AddOffsetsToTxnRequestType.create({ transactionalId, groupId, ...id })
-      await this.#engine.call(AddOffsetsToTxnRequestType, joined, transactionCoordinator(transactionalId), {
+      const addOffsets = AddOffsetsToTxnRequestType.create({ transactionalId, groupId, ...id })
+      await this.#engine.call(AddOffsetsToTxnRequestType, addOffsets, transactionCoordinator(transactionalId), {
         maxVersion: 3,
       })
     }
@@ -128,7 +128,7 @@ export class Transactions {
     const commit = (version: number): TxnOffsetCommitRequest =>
       TxnOffsetCommitRequestType.create({ transactionalId, groupId, ...id, ...(version < 3 ? {} : member), topics })
     await this.#engine.call(TxnOffsetCommitRequestType, commit, groupCoordinator(groupId), {
-      maxVersion: this.#isTransactionV2 ? LAST_COMMIT_WITH_NAMES : LAST_COMMIT_WITH_ANNOUNCED_GROUPS,
+      maxVersion: this.#isTransactionV2 ? TXN_V2_MAX_COMMIT_VERSION : TXN_V1_MAX_COMMIT_VERSION,
       errorOf: ({ topics: results }) =>
         firstError(results.flatMap((topic) => topic.partitions.map((one) => one.errorCode))),
     })
@@ -136,7 +136,7 @@ export class Transactions {
 
   /** Commits the transaction. No request may be in flight, and `error` must be null. */
   async commit(): Promise<void> {
-    await this.#end(true)
+    await this.#endTransaction(true)
     this.#reset()
   }
 
@@ -146,20 +146,20 @@ export class Transactions {
    */
   async abort(dropped: boolean): Promise<void> {
     const failed = this.error !== null
-    if (!failed && !dropped) await this.#end(false)
+    if (!failed && !dropped) await this.#endTransaction(false)
     this.#reset()
     if (failed || dropped) await this.#initProducerId()
   }
 
-  async #end(committed: boolean): Promise<void> {
+  async #endTransaction(committed: boolean): Promise<void> {
     if (this.#addedPartitions.size === 0 && !this.#hasOffsets) return
     const { transactionalId } = this
-    const request = EndTxnRequestType.create({ transactionalId, ...this.#id!, committed })
+    const request = EndTxnRequestType.create({ transactionalId, ...this.#producerId!, committed })
     const response = await this.#engine.call(EndTxnRequestType, request, transactionCoordinator(transactionalId), {
-      maxVersion: this.#isTransactionV2 ? EndTxnRequestType.maxVersion : LAST_END_THAT_KEEPS_THE_EPOCH,
+      maxVersion: this.#isTransactionV2 ? EndTxnRequestType.maxVersion : TXN_V1_MAX_END_TXN_VERSION,
     })
     const { producerId, producerEpoch } = response
-    if (producerId >= 0) this.#id = { producerId, producerEpoch }
+    if (producerId >= 0) this.#producerId = { producerId, producerEpoch }
   }
 
   #reset(): void {
@@ -171,7 +171,7 @@ export class Transactions {
 
   async #initProducerId(): Promise<void> {
     const { transactionalId } = this
-    const known = this.#id ?? { producerId: -1, producerEpoch: -1 }
+    const known = this.#producerId ?? { producerId: -1, producerEpoch: -1 }
     // Versions before 3 do not have these fields.
     const request = (version: number) =>
       InitProducerIdRequestType.create({
@@ -185,7 +185,7 @@ export class Transactions {
       transactionCoordinator(transactionalId),
       { maxVersion: 5 },
     )
-    this.#id = { producerId, producerEpoch }
+    this.#producerId = { producerId, producerEpoch }
   }
 
   async #addPartitions(): Promise<void> {
@@ -200,13 +200,13 @@ export class Transactions {
     const { transactionalId } = this
     const request = AddPartitionsToTxnRequestType.create({
       v3AndBelowTransactionalId: transactionalId,
-      v3AndBelowProducerId: this.#id!.producerId,
-      v3AndBelowProducerEpoch: this.#id!.producerEpoch,
+      v3AndBelowProducerId: this.#producerId!.producerId,
+      v3AndBelowProducerEpoch: this.#producerId!.producerEpoch,
       v3AndBelowTopics: topics,
     })
     try {
       await this.#engine.call(AddPartitionsToTxnRequestType, request, transactionCoordinator(transactionalId), {
-        maxVersion: LAST_VERSION_OF_CLIENTS,
+        maxVersion: MAX_ADD_PARTITIONS_VERSION,
         errorOf: ({ resultsByTopicV3AndBelow: results }) =>
           firstError(results.flatMap((topic) => topic.resultsByPartition.map((one) => one.partitionErrorCode))),
       })
@@ -221,18 +221,18 @@ export class Transactions {
 }
 
 /** Later versions are only for brokers. */
-const LAST_VERSION_OF_CLIENTS = 3
-const LAST_PRODUCE_WITH_ANNOUNCED_PARTITIONS = 11
-const LAST_COMMIT_WITH_ANNOUNCED_GROUPS = 4
+const MAX_ADD_PARTITIONS_VERSION = 3
+const TXN_V1_MAX_PRODUCE_VERSION = 11
+const TXN_V1_MAX_COMMIT_VERSION = 4
 /** Later versions contain topic ids instead of names. */
-const LAST_COMMIT_WITH_NAMES = 5
-const LAST_END_THAT_KEEPS_THE_EPOCH = 4
+const TXN_V2_MAX_COMMIT_VERSION = 5
+const TXN_V1_MAX_END_TXN_VERSION = 4
 
 /**
  * Returns the most useful error. OPERATION_NOT_ATTEMPTED only means that another partition has failed, so it comes
  * last.
  */
 function firstError(codes: readonly number[]): number {
-  const real = codes.find((code) => code !== ErrorCode.NONE && code !== ErrorCode.OPERATION_NOT_ATTEMPTED)
-  return real ?? codes.find((code) => code !== ErrorCode.NONE) ?? ErrorCode.NONE
+  const rootCause = codes.find((code) => code !== ErrorCode.NONE && code !== ErrorCode.OPERATION_NOT_ATTEMPTED)
+  return rootCause ?? codes.find((code) => code !== ErrorCode.NONE) ?? ErrorCode.NONE
 }

@@ -63,7 +63,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   readonly #options: ShareConsumerOptions<string | Topic<unknown, unknown>>
   readonly #member: ShareMember
   readonly #spans: Spans
-  readonly #lane = `share-${consumers++}`
+  readonly #lane = `share-${nextConsumerId++}`
   readonly #sessions = new Map<number, { readonly session: ShareSession; readonly done: Promise<void> }>()
   readonly #typedTopics: ReadonlyMap<string, Topic<unknown, unknown>>
   #assigned: readonly TopicPartition[] = []
@@ -72,7 +72,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   readonly #idleWorkers: (() => void)[] = []
   /** Wakes the sessions that wait until the queue is empty. */
   readonly #blockedSessions: (() => void)[] = []
-  readonly #onStop: (() => void)[] = []
+  readonly #stopWaiters: (() => void)[] = []
   #stopped = false
   #error: Error | null = null
   #running: Promise<void> | null = null
@@ -88,7 +88,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     )
     this.#member = new ShareMember(engine, options.groupId, names, (partitions) => {
       this.#assigned = partitions
-      this.#distribute()
+      this.#assignToSessions()
     })
   }
 
@@ -108,7 +108,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   /** Stops delivering records. */
   stop(): void {
     this.#stopped = true
-    wake(this.#onStop)
+    wake(this.#stopWaiters)
     this.#wake()
   }
 
@@ -126,7 +126,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   }
 
   async #run({ eachRecord, concurrency = 1 }: ShareRunOptions<R>): Promise<void> {
-    const unfollow = this.#engine.metadata.onChange(() => this.#distribute())
+    const unsubscribeMetadata = this.#engine.metadata.onChange(() => this.#assignToSessions())
     const membership = this.#member.run().catch((error: unknown) => this.#fail(error))
     const worker = async (): Promise<void> => {
       while (!this.#stopped) {
@@ -137,10 +137,10 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
       }
     }
     const workers = Promise.all(Array.from({ length: concurrency }, worker))
-    if (!this.#stopped) await new Promise<void>((resolve) => this.#onStop.push(resolve))
+    if (!this.#stopped) await new Promise<void>((resolve) => this.#stopWaiters.push(resolve))
     // After this time, other consumers get the records anyway.
     await settledWithin(this.#engine.world.clock, this.#options.maxPollIntervalMs ?? MAX_POLL_INTERVAL_MS, workers)
-    unfollow()
+    unsubscribeMetadata()
     for (const { acknowledge } of this.#queue.splice(0)) acknowledge(Acknowledge.release)
     for (const { session } of this.#sessions.values()) session.close()
     this.#wake()
@@ -163,12 +163,14 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
           ? { records: [record], error: null }
           : await deserialize(typedTopic, [record], this.#engine.options.registry)
       if (error !== null) throw error
-      const shown = {
+      const delivered = {
         ...records[0],
         attempt: deliveryCount,
         deliveryCount,
       } as unknown as SharedRecord<R>
-      const verdict = await (span === null ? eachRecord(shown) : span.adopt(shown).around(() => eachRecord(shown)))
+      const verdict = await (span === null
+        ? eachRecord(delivered)
+        : span.adopt(delivered).around(() => eachRecord(delivered)))
       acknowledge(Acknowledge[verdict ?? 'accept'])
     } catch (error) {
       span?.fail(error)
@@ -186,7 +188,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   }
 
   /** Divides the partitions among sessions. There is one session for each leader. */
-  #distribute(): void {
+  #assignToSessions(): void {
     if (this.#stopped) return
     const { metadata } = this.#engine
     const byLeader = new Map<number, SharePartition[]>(Array.from(this.#sessions.keys(), (id) => [id, []]))
@@ -198,7 +200,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     }
     for (const [id, partitions] of byLeader) {
       const known = this.#sessions.get(id)
-      const session = known?.session ?? this.#open(id)
+      const session = known?.session ?? this.#createSession(id)
       session.read(partitions)
       if (known === undefined) {
         this.#sessions.set(id, { session, done: session.run().catch((error: unknown) => this.#fail(error)) })
@@ -207,7 +209,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     this.#wake()
   }
 
-  #open(id: number): ShareSession {
+  #createSession(id: number): ShareSession {
     return new ShareSession(this.#engine, id, {
       groupId: this.#options.groupId,
       memberId: this.#member.memberId,
@@ -229,12 +231,12 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   }
 
   /**
-   * Waits until there may be room for records, but at most `ACKNOWLEDGE_MS`, because processed records must be
-   * acknowledged.
+   * Waits until there may be room for records, but at most `MAX_ACKNOWLEDGE_DELAY_MS`, because processed records must
+   * be acknowledged.
    */
   #awaitCapacity(): Promise<void> {
     return new Promise((resolve) => {
-      const timer = this.#engine.world.clock.schedule(ACKNOWLEDGE_MS, resolve)
+      const timer = this.#engine.world.clock.schedule(MAX_ACKNOWLEDGE_DELAY_MS, resolve)
       this.#blockedSessions.push(() => {
         timer.cancel()
         resolve()
@@ -252,9 +254,9 @@ function wake(waiting: (() => void)[]): void {
   for (const run of waiting.splice(0)) run()
 }
 
-let consumers = 0
+let nextConsumerId = 0
 const MAX_POLL_INTERVAL_MS = 300_000
 /**
  * Processed records are acknowledged after this time in ms at the latest, even while others are still being processed.
  */
-const ACKNOWLEDGE_MS = 500
+const MAX_ACKNOWLEDGE_DELAY_MS = 500

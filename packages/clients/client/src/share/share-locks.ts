@@ -5,7 +5,7 @@ interface Lock {
   readonly partition: SharePartition
   readonly offset: number
   /** No renewal after this monotonic time. */
-  readonly until: number
+  readonly renewUntil: number
   renewAt: number
 }
 
@@ -14,13 +14,13 @@ interface Lock {
  * the records to other members (KIP-1222).
  */
 export class ShareLocks {
-  readonly #maxMs: number
+  readonly #maxLockMs: number
   readonly #locks = new Set<Lock>()
   #durationMs = 0
 
-  /** `maxMs` limits how long a lock is renewed, so that a stalled handler cannot hold a record forever. */
-  constructor(maxMs: number) {
-    this.#maxMs = maxMs
+  /** `maxLockMs` limits how long a lock is renewed, so that a stalled handler cannot hold a record forever. */
+  constructor(maxLockMs: number) {
+    this.#maxLockMs = maxLockMs
   }
 
   /** Sets how long the broker locks records. 0 if it cannot renew locks. */
@@ -31,7 +31,7 @@ export class ShareLocks {
   /** Tracks an acquired record. Call the returned function when it is acknowledged. */
   add(partition: SharePartition, offset: number, now: number): () => void {
     if (this.#durationMs === 0) return () => {}
-    const lock = { partition, offset, until: now + this.#maxMs, renewAt: now + this.#durationMs / 2 }
+    const lock = { partition, offset, renewUntil: now + this.#maxLockMs, renewAt: now + this.#durationMs / 2 }
     this.#locks.add(lock)
     return () => this.#locks.delete(lock)
   }
@@ -42,7 +42,7 @@ export class ShareLocks {
     for (const lock of this.#locks) {
       if (lock.renewAt > now) continue
       lock.renewAt = now + this.#durationMs / 2
-      if (lock.until <= now) this.#locks.delete(lock)
+      if (lock.renewUntil <= now) this.#locks.delete(lock)
       else addToGroup(due, lock.partition, lock.offset)
     }
     return due

@@ -13,7 +13,7 @@ export class ShareMember {
   readonly #topics: readonly string[]
   readonly #onAssigned: (partitions: readonly TopicPartition[]) => void
   #epoch = 0
-  #left = false
+  #hasLeft = false
   #running: Promise<void> | null = null
   #wakeup: AbortController | null = null
 
@@ -38,7 +38,7 @@ export class ShareMember {
 
   async #run(): Promise<void> {
     const to = groupCoordinator(this.#groupId)
-    while (!this.#left) {
+    while (!this.#hasLeft) {
       const topics = this.#epoch === 0 ? [...this.#topics] : null
       let errorCode: number
       try {
@@ -65,7 +65,7 @@ export class ShareMember {
   }
 
   async leave(): Promise<void> {
-    this.#left = true
+    this.#hasLeft = true
     this.#wakeup?.abort()
     // Wait for a first heartbeat in flight, which may still add this member. `run` reports its errors.
     if (this.#epoch === 0) await this.#running?.catch(() => {})
@@ -101,7 +101,7 @@ export class ShareMember {
   }
 
   #pause(delayMs: number): Promise<void> {
-    if (this.#left) return Promise.resolve()
+    if (this.#hasLeft) return Promise.resolve()
     this.#wakeup = new AbortController()
     return sleep(this.#engine.world.clock, delayMs, this.#wakeup.signal)
   }

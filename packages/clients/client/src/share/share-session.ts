@@ -28,7 +28,7 @@ export interface AcquiredRecord {
   readonly acknowledge: (acknowledgeType: Acknowledge) => void
 }
 
-interface Acknowledged {
+interface Acknowledgement {
   readonly offset: number
   readonly acknowledgeType: Acknowledge
 }
@@ -55,8 +55,8 @@ export class ShareSession {
   readonly #brokerId: number
   readonly #options: ShareSessionOptions
   #desired = new Map<string, SharePartition>()
-  #known = new Map<string, SharePartition>()
-  #acknowledged = new Map<SharePartition, Acknowledged[]>()
+  #inSession = new Map<string, SharePartition>()
+  #pendingAcks = new Map<SharePartition, Acknowledgement[]>()
   readonly #locks: ShareLocks
   #epoch = 0
   #closed = false
@@ -87,14 +87,14 @@ export class ShareSession {
         if (this.#options.hasCapacity() && this.#desired.size > 0) await this.#fetch()
         else {
           await this.#options.awaitCapacity()
-          if (this.#acknowledged.size > 0) await this.#acknowledge(this.#takeAcknowledged())
+          if (this.#pendingAcks.size > 0) await this.#acknowledge(this.#takeAcknowledged())
         }
       } catch (error) {
         if (!(error instanceof KafkaError)) throw error
         if (!error.retriable && !SESSION_ERRORS.has(error.errorCode)) throw error
         // The session is lost. The broker gives its records to other members, so acknowledgements are useless.
         this.#epoch = 0
-        this.#acknowledged.clear()
+        this.#pendingAcks.clear()
         this.#locks.forget()
         this.#engine.forget(broker(this.#brokerId), error.errorCode)
         await sleep(this.#engine.world.clock, RETRY_MS)
@@ -109,19 +109,19 @@ export class ShareSession {
 
   async #fetch(): Promise<void> {
     const { groupId, memberId, maxRecords, lane } = this.#options
-    const opens = this.#epoch === 0
-    const known = opens ? new Map<string, SharePartition>() : this.#known
+    const isNewSession = this.#epoch === 0
+    const known = isNewSession ? new Map<string, SharePartition>() : this.#inSession
     const desired = this.#desired
     const added = difference(desired, known)
     const removed = difference(known, desired)
-    const acknowledged = opens ? new Map<SharePartition, Acknowledged[]>() : this.#takeAcknowledged()
+    const acknowledged = isNewSession ? new Map<SharePartition, Acknowledgement[]>() : this.#takeAcknowledged()
     const request = ShareFetchRequestType.create({
       groupId,
       memberId,
       shareSessionEpoch: this.#epoch,
-      maxWaitMs: MAX_WAIT_MS,
+      maxWaitMs: FETCH_MAX_WAIT_MS,
       minBytes: 1,
-      maxBytes: MAX_BYTES,
+      maxBytes: FETCH_MAX_BYTES,
       maxRecords,
       batchSize: maxRecords,
       shareAcquireMode: RECORD_LIMIT_MODE,
@@ -139,14 +139,14 @@ export class ShareSession {
     }
     const response = await this.#engine.attempt(ShareFetchRequestType, body, broker(this.#brokerId), { lane })
     this.#locks.durationMs = canRenew ? response.acquisitionLockTimeoutMs : 0
-    this.#known = desired
+    this.#inSession = desired
     this.#epoch = this.#epoch === LARGEST_EPOCH ? 1 : this.#epoch + 1
     const staleTopics = new Set<string>()
     for (const { topicId, partitions } of response.responses) {
       for (const data of partitions) {
         const partition = desired.get(`${topicId}/${data.partitionIndex}`)
         if (partition === undefined) continue
-        if (data.errorCode === ErrorCode.NONE) this.#take(partition, data)
+        if (data.errorCode === ErrorCode.NONE) this.#deliverAcquired(partition, data)
         else staleTopics.add(partition.topic)
       }
     }
@@ -154,7 +154,7 @@ export class ShareSession {
     if (staleTopics.size > 0) await this.#engine.refresh([...staleTopics])
   }
 
-  #take(partition: SharePartition, data: ShareFetchResponsePartitionData): void {
+  #deliverAcquired(partition: SharePartition, data: ShareFetchResponsePartitionData): void {
     if (data.acquiredRecords.length === 0) return
     const acquired: AcquiredRecord[] = []
     const now = this.#engine.world.clock.monotonic()
@@ -173,13 +173,13 @@ export class ShareSession {
     this.#options.onRecords(acquired)
   }
 
-  #queueAcknowledgement(partition: SharePartition, one: Acknowledged): void {
-    addToGroup(this.#acknowledged, partition, one)
+  #queueAcknowledgement(partition: SharePartition, one: Acknowledgement): void {
+    addToGroup(this.#pendingAcks, partition, one)
   }
 
-  #takeAcknowledged(): Map<SharePartition, Acknowledged[]> {
-    const taken = this.#acknowledged
-    this.#acknowledged = new Map()
+  #takeAcknowledged(): Map<SharePartition, Acknowledgement[]> {
+    const taken = this.#pendingAcks
+    this.#pendingAcks = new Map()
     return taken
   }
 
@@ -208,7 +208,7 @@ export class ShareSession {
   }
 
   async #acknowledge(
-    acknowledged: ReadonlyMap<SharePartition, readonly Acknowledged[]>,
+    acknowledged: ReadonlyMap<SharePartition, readonly Acknowledgement[]>,
     { isLast = false, isRenewAck = false } = {},
   ): Promise<ShareAcknowledgeResponse> {
     const { groupId, memberId, lane } = this.#options
@@ -235,7 +235,7 @@ type Topics = ShareAcknowledgeRequest['topics']
 /** Groups partitions by topic, with the acknowledgements of their records. */
 function topicsOf(
   partitions: readonly SharePartition[],
-  acknowledged: ReadonlyMap<SharePartition, readonly Acknowledged[]>,
+  acknowledged: ReadonlyMap<SharePartition, readonly Acknowledgement[]>,
 ): (Topics[number] & { partitions: (Topics[number]['partitions'][number] & { partitionMaxBytes: number })[] })[] {
   const topics = new Map<Uuid, ReturnType<typeof topicsOf>[number]>()
   for (const one of partitions) {
@@ -254,7 +254,7 @@ function topicsOf(
 
 /** Combines neighbouring records with the same acknowledgement into ranges. */
 function toAcknowledgementBatches(
-  acknowledged: readonly Acknowledged[],
+  acknowledged: readonly Acknowledgement[],
 ): Topics[number]['partitions'][number]['acknowledgementBatches'] {
   const ranges: Topics[number]['partitions'][number]['acknowledgementBatches'] = []
   for (const { offset, acknowledgeType } of [...acknowledged].sort((a, b) => a.offset - b.offset)) {
@@ -267,8 +267,8 @@ function toAcknowledgementBatches(
   return ranges
 }
 
-const MAX_WAIT_MS = 500
-const MAX_BYTES = 16 * 1024 * 1024
+const FETCH_MAX_WAIT_MS = 500
+const FETCH_MAX_BYTES = 16 * 1024 * 1024
 /** The broker must not send more than `maxRecords`, even if it has to divide a batch (KIP-1206). */
 const RECORD_LIMIT_MODE = 1
 const FINAL_EPOCH = -1

@@ -18,9 +18,9 @@ export interface Range extends TopicPartition {
   readonly to: number
 }
 
-const READ_BYTES = 512 * 1024
-const PAUSE_MS = 200
-const RECORDS_AT_A_TIME = 500
+const FETCH_BYTES = 512 * 1024
+const RETRY_BACKOFF_MS = 200
+const RECORDS_PER_YIELD = 500
 
 /** Resolves to at least one batch from the start of the range, or to the offset for the next attempt. */
 export async function committedAt(
@@ -32,7 +32,7 @@ export async function committedAt(
   const { topic, partition, from, to } = range
   let fetched: FetchedBatches
   try {
-    fetched = await throttle(() => fetchBatches(engine, range, from, READ_BYTES, { ...options, isCommitted: true }))
+    fetched = await throttle(() => fetchBatches(engine, range, from, FETCH_BYTES, { ...options, isCommitted: true }))
   } catch (error) {
     if (!(error instanceof KafkaError) || error.code !== 'OFFSET_OUT_OF_RANGE') throw error
     // Retention may have deleted the oldest records in the meantime.
@@ -44,7 +44,7 @@ export async function committedAt(
   // Compaction has removed the last records.
   if (fetched.end >= to) return to
   // A new leader's high watermark may briefly lag.
-  await sleep(engine.world.clock, PAUSE_MS)
+  await sleep(engine.world.clock, RETRY_BACKOFF_MS)
   return from
 }
 
@@ -88,7 +88,7 @@ export async function* committedRecords(
       if (budget.isSpent) await budget.refilled()
       throwIfAborted(options.signal)
       const records: ConsumerRecord[] = []
-      hasMore = budget.timed(() => reader.read(records, RECORDS_AT_A_TIME))
+      hasMore = budget.timed(() => reader.read(records, RECORDS_PER_YIELD))
       yield records.filter(({ offset }) => offset < to)
     }
     if (reader.exceedsLimit && decoding.skipsOversized === true) {

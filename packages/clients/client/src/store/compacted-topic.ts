@@ -38,7 +38,7 @@ export async function prepareCompacted(
 
 /** Throws if Kafka would delete old records of the topic. */
 export async function checkCompacted(engine: Engine, topic: string): Promise<void> {
-  const [described] = await untilKnown(engine, () =>
+  const [described] = await retryOnUnknownTopic(engine, () =>
     new Configs(engine).describe({ type: 'topic', name: topic }, { keys: ['cleanup.policy'] }),
   )
   if (described!.entries[0]!.value === 'compact') return
@@ -49,7 +49,7 @@ export async function checkCompacted(engine: Engine, topic: string): Promise<voi
 }
 
 /** Retries a request about a topic that may be so new that some brokers do not know it yet. */
-export async function untilKnown<T>(engine: Engine, request: () => Promise<T>): Promise<T> {
+export async function retryOnUnknownTopic<T>(engine: Engine, request: () => Promise<T>): Promise<T> {
   for (let triesLeft = NEW_TOPIC_RETRIES; ; triesLeft--) {
     try {
       return await request()

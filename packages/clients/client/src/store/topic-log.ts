@@ -1,7 +1,7 @@
 import type { Consumer } from '../consumer/consumer.ts'
 import type { Kafka } from '../kafka.ts'
 import type { Producer } from '../producer/producer.ts'
-import { type CompactedTopic, prepareCompacted, untilKnown } from './compacted-topic.ts'
+import { type CompactedTopic, prepareCompacted, retryOnUnknownTopic } from './compacted-topic.ts'
 import { TopicReader, type TopicReaderOptions } from './topic-reader.ts'
 
 export interface TopicLogOptions extends CompactedTopic, Pick<TopicReaderOptions, 'reset'> {
@@ -44,7 +44,7 @@ export class TopicLog {
   /** Creates the topic if it is missing. Resolves when all its records were applied. */
   static async open(kafka: Kafka, options: TopicLogOptions): Promise<TopicLog> {
     await prepareCompacted(kafka.engine, options)
-    const [info] = await untilKnown(kafka.engine, () => kafka.admin().topics.describe(options.topic))
+    const [info] = await retryOnUnknownTopic(kafka.engine, () => kafka.admin().topics.describe(options.topic))
     const log = new TopicLog(kafka, options)
     log.#reader.follow(log.#consumer, info!)
     // This does not wait for the open transaction of another application, which may take a minute.
@@ -61,11 +61,11 @@ export class TopicLog {
   async append(records: readonly (readonly [key: string, value: string | null])[]): Promise<void> {
     if (records.length === 0) return
     this.#reader.checkTopicId()
-    const placed = await this.#producer.sendBatch(
+    const stored = await this.#producer.sendBatch(
       this.#topic,
       records.map(([key, value]) => ({ key, value })),
     )
-    for (const { partition, offset } of placed) await this.#reader.readTo(partition, offset! + 1)
+    for (const { partition, offset } of stored) await this.#reader.readTo(partition, offset! + 1)
   }
 
   async close(): Promise<void> {

@@ -9,7 +9,7 @@ import type { Engine } from '../engine/engine.ts'
 import type { TopicInfo } from '../engine/metadata.ts'
 import { KafkaError } from '../errors.ts'
 import { committedRecords } from './committed-records.ts'
-import { untilKnown } from './compacted-topic.ts'
+import { retryOnUnknownTopic } from './compacted-topic.ts'
 
 export interface TopicReaderOptions {
   readonly topic: string
@@ -37,7 +37,7 @@ export class TopicReader {
   readonly #mutex = new Mutex()
   /** The next offset to apply, by partition. */
   readonly #positions = new Map<number, number>()
-  readonly #waiting: (() => void)[] = []
+  readonly #waiters: (() => void)[] = []
   #topicId: Uuid = ZERO_UUID
   #hasState = false
   #lastReadMs = Infinity
@@ -69,7 +69,7 @@ export class TopicReader {
    * to the high watermark. Rejects with a KafkaError, for example UNKNOWN_TOPIC_OR_PARTITION.
    */
   async catchUp(options: ListOffsetsOptions = {}): Promise<void> {
-    if (this.#consumer === null) return await untilKnown(this.#engine, () => this.#fetchToEnd(options))
+    if (this.#consumer === null) return await retryOnUnknownTopic(this.#engine, () => this.#fetchToEnd(options))
     const ends = await new Offsets(this.#engine).list(this.#options.topic, 'end', {
       isolation: 'committed',
       ...options,
@@ -149,7 +149,7 @@ export class TopicReader {
       this.checkTopicId()
       if (this.position(partition) >= offset) return
       if (this.#failure !== null) throw new Error(`the topic ${topic} cannot be read: ${this.#failure.message}`)
-      const applied = new Promise<true>((resolve) => this.#waiting.push(() => resolve(true)))
+      const applied = new Promise<true>((resolve) => this.#waiters.push(() => resolve(true)))
       if ((await Promise.race([applied, sleep(this.#engine.world.clock, POLL_INTERVAL_MS)])) === true) continue
       if ((this.#consumer!.position({ topic, partition }) ?? 0) >= offset) this.#positions.set(partition, offset)
     }
@@ -177,6 +177,6 @@ export class TopicReader {
   }
 
   #wake(): void {
-    for (const resolve of this.#waiting.splice(0)) resolve()
+    for (const resolve of this.#waiters.splice(0)) resolve()
   }
 }

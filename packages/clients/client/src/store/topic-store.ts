@@ -20,8 +20,8 @@ interface TopicStoreOptions<T> extends CompactedTopic {
 }
 
 /** Limits both the total size of live entries and each decompressed batch. */
-const MAX_BYTES = 64 * 1024 * 1024
-const BATCH_LIMITS: BatchLimits = { bytes: MAX_BYTES, objects: 100_000 }
+const MAX_STORE_BYTES = 64 * 1024 * 1024
+const BATCH_LIMITS: BatchLimits = { bytes: MAX_STORE_BYTES, objects: 100_000 }
 const ENTRY_OVERHEAD_BYTES = 128
 
 /** A typed map of JSON values in a compacted topic. Each read fetches only the records that are new. */
@@ -58,8 +58,8 @@ export class TopicStore<T> {
     const { topic } = this.#options
     const exists = await this.#reader.catchUpIfExists(options).catch(explainDenial(`READ for the topic ${topic}`))
     if (!exists) return new Map()
-    if (this.#bytes <= MAX_BYTES) return this.#entries
-    const message = `the entries of ${topic} exceed ${MAX_BYTES} bytes. Delete the topic, or delete entries and restart after its compaction`
+    if (this.#bytes <= MAX_STORE_BYTES) return this.#entries
+    const message = `the entries of ${topic} exceed ${MAX_STORE_BYTES} bytes. Delete the topic, or delete entries and restart after its compaction`
     throw new KafkaError('RECORD_LIST_TOO_LARGE', message, { topic })
   }
 
@@ -69,14 +69,14 @@ export class TopicStore<T> {
     const value = entry === null ? null : Buffer.from(JSON.stringify(entry))
     this.#checkSize(value)
     const explain = explainDenial(`WRITE for the topic ${topic}, and CREATE if it does not exist yet`)
-    await this.#prepare().catch(explain)
+    await this.#ensureTopic().catch(explain)
     await using producer = new Producer(this.#engine, { traced: 'none', allowAutoTopicCreation: false })
     await producer
       .send(topic, { key: prefix + name, value, ...(partition !== undefined && { partition }) })
       .catch(explain)
   }
 
-  async #prepare(): Promise<void> {
+  async #ensureTopic(): Promise<void> {
     const { topic } = this.#options
     const { failed } = await partial(new Topics(this.#engine).describe(topic))
     if (failed.size > 0) return await prepareCompacted(this.#engine, this.#options)
@@ -87,7 +87,7 @@ export class TopicStore<T> {
   }
 
   #checkSize(value: Buffer | null): void {
-    const { maxEntryBytes = MAX_BYTES } = this.#options
+    const { maxEntryBytes = MAX_STORE_BYTES } = this.#options
     if ((value?.length ?? 0) > maxEntryBytes)
       throw new KafkaError('INVALID_REQUEST', `an entry may have at most ${maxEntryBytes} bytes`)
   }
@@ -95,7 +95,7 @@ export class TopicStore<T> {
   #apply({ key, value }: ConsumerRecord): void {
     const { prefix = '', parse } = this.#options
     // After an overflow the entries are incomplete, so later tombstones must not make the store readable again.
-    if (key === null || !String(key).startsWith(prefix) || this.#bytes > MAX_BYTES) return
+    if (key === null || !String(key).startsWith(prefix) || this.#bytes > MAX_STORE_BYTES) return
     const name = String(key).slice(prefix.length)
     const previousSize = this.#sizes.get(name) ?? 0
     if (value === null) {

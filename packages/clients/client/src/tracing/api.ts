@@ -42,24 +42,24 @@ export interface OpenTelemetry {
   }
 }
 
-const API = Symbol.for('opentelemetry.js.api.1')
-const SPAN = Symbol.for('OpenTelemetry Context Key SPAN')
+const API_SYMBOL = Symbol.for('opentelemetry.js.api.1')
+const SPAN_KEY = Symbol.for('OpenTelemetry Context Key SPAN')
 
-export const KIND = { producer: 3, consumer: 4 } as const
+export const SPAN_KIND = { producer: 3, consumer: 4 } as const
 export const STATUS_ERROR = 2
 
 /** null while the application has no tracer provider. */
 export function openTelemetry(): OpenTelemetry | null {
-  const api = (globalThis as { [API]?: Partial<OpenTelemetry> })[API]
+  const api = (globalThis as { [API_SYMBOL]?: Partial<OpenTelemetry> })[API_SYMBOL]
   return api?.trace === undefined ? null : (api as OpenTelemetry)
 }
 
 export function spanIn(context: Context): Span | undefined {
-  return context.getValue(SPAN) as Span | undefined
+  return context.getValue(SPAN_KEY) as Span | undefined
 }
 
 export function withSpan(context: Context, span: Span): Context {
-  return context.setValue(SPAN, span)
+  return context.setValue(SPAN_KEY, span)
 }
 
 function contextWith(values: ReadonlyMap<symbol, unknown>): Context {
@@ -70,4 +70,4 @@ function contextWith(values: ReadonlyMap<symbol, unknown>): Context {
   }
 }
 
-export const ROOT: Context = contextWith(new Map())
+export const ROOT_CONTEXT: Context = contextWith(new Map())

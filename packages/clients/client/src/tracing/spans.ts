@@ -6,10 +6,10 @@ import type { ProducerRecord } from '../producer/record.ts'
 import {
   type Attributes,
   type Context,
-  KIND,
   type OpenTelemetry,
   openTelemetry,
-  ROOT,
+  ROOT_CONTEXT,
+  SPAN_KIND,
   type Span,
   STATUS_ERROR,
   spanIn,
@@ -17,10 +17,10 @@ import {
 } from './api.ts'
 
 type Headers = Readonly<Record<string, unknown>>
-type Sent = ProducerRecord<unknown, unknown>
+type OutgoingRecord = ProducerRecord<unknown, unknown>
 
 /** The fields of a consumed record that a span needs. */
-export interface Received {
+export interface IncomingRecord {
   readonly topic: string
   readonly partition: number
   readonly offset: number
@@ -84,9 +84,9 @@ export class OpenSpan {
   }
 
   /** Returns the headers with this span as their trace context. */
-  inject(headers: Sent['headers']): NonNullable<Sent['headers']> {
+  inject(headers: OutgoingRecord['headers']): NonNullable<OutgoingRecord['headers']> {
     const own: Record<string, string> = {}
-    this.#api.propagation?.inject(this.#context, own, SETTER)
+    this.#api.propagation?.inject(this.#context, own, HEADER_SETTER)
     // `tracestate` belongs to the parent being replaced.
     const { tracestate: _, ...others } = headers ?? {}
     return { ...('traceparent' in own ? others : headers), ...own }
@@ -110,11 +110,11 @@ export class OpenSpan {
 
 /** Creates the spans of one producer or consumer. Without OpenTelemetry, the methods return null. */
 export class Spans {
-  readonly #isOn: boolean
+  readonly #isEnabled: boolean
   readonly #attributes: Attributes
 
-  constructor({ options }: Engine, groupId?: string, isOn = true) {
-    this.#isOn = isOn && options.tracing !== false
+  constructor({ options }: Engine, groupId?: string, isEnabled = true) {
+    this.#isEnabled = isEnabled && options.tracing !== false
     this.#attributes = {
       'messaging.system': 'kafka',
       'messaging.client.id': options.clientId ?? DEFAULT_CLIENT_ID,
@@ -123,12 +123,12 @@ export class Spans {
   }
 
   get isActive(): boolean {
-    return this.#isOn && openTelemetry() !== null
+    return this.#isEnabled && openTelemetry() !== null
   }
 
   /** The span is a child of the record's `send` span, and not of whatever was active when the consumer started. */
-  process(record: Received): OpenSpan | null {
-    const api = this.#isOn ? openTelemetry() : null
+  process(record: IncomingRecord): OpenSpan | null {
+    const api = this.#isEnabled ? openTelemetry() : null
     if (api === null) return null
     const parent = extract(api, record.headers)
     const attributes = { ...positionAttributes(record), ...contentAttributes(record) }
@@ -136,8 +136,8 @@ export class Spans {
   }
 
   /** One span for records of one partition. They have different traces, so it has a link to each, and no parent. */
-  processBatch(records: readonly Received[]): OpenSpan | null {
-    const api = this.#isOn ? openTelemetry() : null
+  processBatch(records: readonly IncomingRecord[]): OpenSpan | null {
+    const api = this.#isEnabled ? openTelemetry() : null
     if (api === null) return null
     const { topic, partition } = records[0]!
     const attributes = {
@@ -145,21 +145,21 @@ export class Spans {
       'messaging.batch.message_count': records.length,
     }
     const parents = records.map(({ headers }) => extract(api, headers))
-    return this.#start(api, 'process', topic, attributes, parents.length === 1 ? parents[0]! : ROOT, parents)
+    return this.#start(api, 'process', topic, attributes, parents.length === 1 ? parents[0]! : ROOT_CONTEXT, parents)
   }
 
   /**
    * Calls `send` with trace context injected into each record. Without an active span, a record continues the trace in
    * its headers. With `onlyAdopted`, only records passed to `OpenSpan.adopt` are traced.
    */
-  async send<R extends Sent>(
+  async send<R extends OutgoingRecord>(
     topic: string,
     records: readonly R[],
     onlyAdopted: boolean,
     send: (records: readonly R[]) => Promise<RecordMetadata[]>,
   ): Promise<RecordMetadata[]> {
     const api = openTelemetry()!
-    const active = api.context?.active() ?? ROOT
+    const active = api.context?.active() ?? ROOT_CONTEXT
     const spans = records.map((record) => {
       const adopted = onlyAdopted ? contexts.get(record) : active
       if (adopted === undefined) return null
@@ -194,7 +194,7 @@ export class Spans {
       ...own,
     }
     const links = linked.flatMap((one) => spanIn(one) ?? []).map((span) => ({ context: span.spanContext() }))
-    const kind = operation === 'send' ? KIND.producer : KIND.consumer
+    const kind = operation === 'send' ? SPAN_KIND.producer : SPAN_KIND.consumer
     const span = api.trace.getTracer('ottla').startSpan(`${operation} ${topic}`, { kind, attributes, links }, parent)
     return new OpenSpan(api, span, parent)
   }
@@ -202,7 +202,7 @@ export class Spans {
 
 /** Lets a record that has no span of its own continue the trace of its headers when it is sent. */
 export function adoptByHeaders(record: object): void {
-  contexts.set(record, ROOT)
+  contexts.set(record, ROOT_CONTEXT)
 }
 
 function positionAttributes({
@@ -229,16 +229,16 @@ function textOf(value: unknown, maxLength: number): string | undefined {
   return ArrayBuffer.isView(value) && value.byteLength <= maxLength ? decoder.decode(value as Uint8Array) : undefined
 }
 
-function extract(api: OpenTelemetry, headers: Headers | undefined, into: Context = ROOT): Context {
-  return headers === undefined ? into : (api.propagation?.extract(into, headers, GETTER) ?? into)
+function extract(api: OpenTelemetry, headers: Headers | undefined, into: Context = ROOT_CONTEXT): Context {
+  return headers === undefined ? into : (api.propagation?.extract(into, headers, HEADER_GETTER) ?? into)
 }
 
-const GETTER = {
+const HEADER_GETTER = {
   keys: (headers: Headers): string[] => Object.keys(headers),
   get: (headers: Headers, name: string): string | undefined => textOf([headers[name]].flat().at(-1), MAX_HEADER_BYTES),
 }
 
-const SETTER = {
+const HEADER_SETTER = {
   set: (headers: Record<string, string>, name: string, value: string): void => {
     headers[name] = value
   },

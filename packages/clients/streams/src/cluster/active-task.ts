@@ -37,7 +37,7 @@ export class ActiveTask {
     let count = 0
     for (; count < limit && !this.task.isFull; count++) {
       if (count % 4 === 3 && clock.monotonic() > now + TIME_SLICE_MS) break
-      const input = this.#next(consumer, now)
+      const input = this.#nextInput(consumer, now)
       if (input === null) break
       this.task.process(input.take())
     }
@@ -76,7 +76,7 @@ export class ActiveTask {
     }
   }
 
-  #next(consumer: Consumer, now: number): RecordQueue | null {
+  #nextInput(consumer: Consumer, now: number): RecordQueue | null {
     if (this.inputs.length === 1) return this.inputs[0]!.head && this.inputs[0]!
     let next: RecordQueue | null = null
     const missing: RecordQueue[] = []
@@ -88,7 +88,7 @@ export class ActiveTask {
         if (next === null || input.time < next.time!) next = input
       }
     }
-    if (next === null || missing.length === 0 || !this.#hasMore(missing, consumer)) {
+    if (next === null || missing.length === 0 || !this.#hasLag(missing, consumer)) {
       this.#idleSince = null
       return next
     }
@@ -97,7 +97,7 @@ export class ActiveTask {
   }
 
   /** True if the brokers have more records for one of these inputs, or if this is not known yet. */
-  #hasMore(inputs: readonly RecordQueue[], consumer: Consumer): boolean {
+  #hasLag(inputs: readonly RecordQueue[], consumer: Consumer): boolean {
     const lags = consumer.lag()
     return inputs.some(({ topic, partition }) => {
       const lag = lags.find((one) => one.topic === topic && one.partition === partition)

@@ -16,7 +16,7 @@ export interface AssignorOptions extends Pick<SubscriptionInfo, 'processId' | 'a
   readonly onStandbyTasks: (tasks: readonly string[]) => void
 }
 
-const PROBLEMS: ReadonlyMap<number, string> = new Map([
+const ASSIGNMENT_ERRORS: ReadonlyMap<number, string> = new Map([
   [1, 'the leader of the group does not find all input topics: create them, and start the application again'],
   [SHUTDOWN_REQUESTED, 'a Java member of the group has failed, and has asked all members to stop: look at its log'],
 ])
@@ -44,7 +44,7 @@ export function taskAssignor(options: AssignorOptions): PartitionAssignor {
       if (errorCode !== 0) {
         throw new StreamsError(
           errorCode === 1 ? 'MISSING_SOURCE_TOPIC' : 'ASSIGNMENT_FAILED',
-          PROBLEMS.get(errorCode) ??
+          ASSIGNMENT_ERRORS.get(errorCode) ??
             `the leader of the group cannot assign the tasks (error ${errorCode}): look at its log`,
         )
       }

@@ -29,7 +29,7 @@ export class GlobalStores {
   static async open(kafka: Kafka, options: GlobalOptions, isolation: Isolation): Promise<GlobalStores> {
     const globals = new GlobalStores(options)
     for (const { codecs } of globals.#byTopic.values()) await codecs.prepare()
-    if (globals.#topics.length > 0) await globals.#read(kafka, isolation)
+    if (globals.#topics.length > 0) await globals.#restoreAndFollow(kafka, isolation)
     return globals
   }
 
@@ -43,7 +43,7 @@ export class GlobalStores {
     await this.#following
   }
 
-  async #read(kafka: Kafka, isolation: Isolation): Promise<void> {
+  async #restoreAndFollow(kafka: Kafka, isolation: Isolation): Promise<void> {
     const infos = await kafka.engine.topics(this.#topics)
     const partitions = infos.flatMap(({ name, partitions }) =>
       Array.from(partitions, (_, partition) => ({ topic: name, partition })),
@@ -57,15 +57,15 @@ export class GlobalStores {
       await this.#byTopic.get(records[0]!.topic)!.apply(records)
       return null
     }
-    const before = ends.map(({ topic, partition, offset }, at) => ({
+    const restoreRanges = ends.map(({ topic, partition, offset }, at) => ({
       topic,
       partition,
       from: starts[at]!.offset,
       to: offset,
     }))
-    await readRanges(kafka, before, apply, isolation)
-    const since = before.map((range) => ({ ...range, from: range.to, to: null }))
-    this.#following = readRanges(kafka, since, apply, { ...isolation, signal: this.#stop.signal }).catch(
+    await readRanges(kafka, restoreRanges, apply, isolation)
+    const followRanges = restoreRanges.map((range) => ({ ...range, from: range.to, to: null }))
+    this.#following = readRanges(kafka, followRanges, apply, { ...isolation, signal: this.#stop.signal }).catch(
       (error: Error) => {
         this.#error = new StreamsError(
           'RESTORE_FAILED',

@@ -11,8 +11,8 @@ export class IncompatibleMembers {
   readonly #clock: Clock
   readonly #logger: Logger
   readonly #applicationId: string
-  #since = 0
-  #last = Number.NEGATIVE_INFINITY
+  #firstRejectedAt = 0
+  #lastRejectedAt = Number.NEGATIVE_INFINITY
 
   constructor(clock: Clock, logger: Logger, applicationId: string) {
     this.#clock = clock
@@ -20,7 +20,7 @@ export class IncompatibleMembers {
     this.#applicationId = applicationId
   }
 
-  static refuse(error: unknown): boolean {
+  static isRejection(error: unknown): boolean {
     return error instanceof KafkaError && error.code === 'INCONSISTENT_GROUP_PROTOCOL'
   }
 
@@ -28,21 +28,21 @@ export class IncompatibleMembers {
   async wait(cause: unknown): Promise<void> {
     const applicationId = this.#applicationId
     const now = this.#clock.monotonic()
-    if (now - this.#last > TIMEOUT_MS) {
-      this.#since = now
+    if (now - this.#lastRejectedAt > TIMEOUT_MS) {
+      this.#firstRejectedAt = now
       this.#logger.log('warn', 'the application waits for the old members of its group', {
         applicationId,
         reason: 'they have another topology or another group protocol, so they must leave first',
         limitMs: TIMEOUT_MS,
       })
-    } else if (now - this.#since > TIMEOUT_MS) {
+    } else if (now - this.#firstRejectedAt > TIMEOUT_MS) {
       throw new StreamsError(
         'INCOMPATIBLE_GROUP',
         `the group "${applicationId}" has members of another kind: plain consumers, or an application with another topology or \`groupProtocol\`. Stop them, or choose another applicationId`,
         { cause },
       )
     }
-    this.#last = now
+    this.#lastRejectedAt = now
     await sleep(this.#clock, RETRY_BACKOFF_MS)
   }
 }

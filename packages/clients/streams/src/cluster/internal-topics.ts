@@ -38,10 +38,10 @@ export async function createInternalTopics(
   const used = [...topology.nodes.values()].flatMap(topicsOf)
   if (deadLetterTopic !== undefined) used.push(deadLetterTopic)
   const external = [...new Set(used)].filter((topic) => !topology.internalTopics.has(topic))
-  const written = [...topology.nodes.values()].flatMap((node) => (node.type === 'sink' ? topicsOf(node) : []))
+  const sinkTopics = [...topology.nodes.values()].flatMap((node) => (node.type === 'sink' ? topicsOf(node) : []))
   await checkSourceTopics(
     kafka,
-    external.filter((topic) => topic !== deadLetterTopic && !written.includes(topic)),
+    external.filter((topic) => topic !== deadLetterTopic && !sinkTopics.includes(topic)),
   )
   const infos = await kafka.engine.topics(external, { create: true })
   const counts = new Map(infos.map(({ name, partitions }) => [name, partitions.length]))
@@ -53,13 +53,13 @@ export async function createInternalTopics(
     configs: REPARTITION_CONFIGS,
   }))
   if (hasReports) required.push({ name: reportTopic(applicationId), partitions: 1, configs: REPORT_CONFIGS })
-  for (const part of subTopologies) {
-    const partitions = taskCount(part, counts)
-    for (const store of storesOf(topology, part)) {
+  for (const subTopology of subTopologies) {
+    const partitions = taskCount(subTopology, counts)
+    for (const store of storesOf(topology, subTopology)) {
       required.push({ name: changelogTopic(applicationId, store.name), partitions, configs: changelogConfigs(store) })
     }
   }
-  await create(kafka, required)
+  await createAndVerify(kafka, required)
 }
 
 /**
@@ -93,11 +93,11 @@ function countRepartitions(
   }
   for (let changed = true; changed; ) {
     changed = false
-    for (const part of subTopologies) {
-      for (const node of part.nodes) {
+    for (const subTopology of subTopologies) {
+      for (const node of subTopology.nodes) {
         const topic =
           node.type === 'sink' ? topicsOf(node).find((name) => topology.internalTopics.has(name)) : undefined
-        if (topic !== undefined && raise(topic, taskCount(part, counts))) changed = true
+        if (topic !== undefined && raise(topic, taskCount(subTopology, counts))) changed = true
       }
     }
     for (const topics of joins) {
@@ -120,7 +120,7 @@ function taskCount({ nodes }: SubTopology, counts: ReadonlyMap<string, number>):
   return Math.max(0, ...topics.map((topic) => counts.get(topic) ?? 0))
 }
 
-async function create(kafka: Kafka, required: readonly NewTopic[]): Promise<void> {
+async function createAndVerify(kafka: Kafka, required: readonly NewTopic[]): Promise<void> {
   if (required.length === 0) return
   const { failed } = await partial(kafka.admin().topics.create(required))
   for (const error of failed.values()) if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error

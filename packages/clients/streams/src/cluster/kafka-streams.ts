@@ -13,7 +13,7 @@ import { GlobalStores } from './global-stores.ts'
 import { IncompatibleMembers } from './incompatible-members.ts'
 import { createInternalTopics } from './internal-topics.ts'
 import { checkOptions, groupProtocolOf, type KafkaStreamsOptions } from './options.ts'
-import { Patterns } from './patterns.ts'
+import { SourcePatterns } from './patterns.ts'
 import { prepareStores } from './prepare-stores.ts'
 import { ReadOnlyStore } from './read-only-store.ts'
 import { isRecoverable } from './retriable-errors.ts'
@@ -168,15 +168,15 @@ export class KafkaStreams {
     const tasks = [...(this.#thread?.tasks.values() ?? [])]
     return new Map(
       tasks.flatMap(({ task }) => {
-        const part = task.stores.get(store)
-        return part === undefined ? [] : [[task.partition, part]]
+        const storePartition = task.stores.get(store)
+        return storePartition === undefined ? [] : [[task.partition, storePartition]]
       }),
     )
   }
 
   async #stop(): Promise<void> {
     this.#isClosed = true
-    for (const other of this.#workers) other.close()
+    for (const worker of this.#workers) worker.close()
     await this.#thread?.close()
   }
 
@@ -186,12 +186,12 @@ export class KafkaStreams {
     const role = connectToMainThread({ applicationId, query: (one) => this.#queries.queryThread(one), close: stop })
     if (stateDir !== undefined) {
       // Only applications with a `stateDir` load the native database.
-      const state = await import('@ottla/streams-state').catch(withAdvice)
+      const state = await import('@ottla/streams-state').catch(throwLmdbLoadError)
       this.#stateDir = new state.StateDir(`${stateDir}/${applicationId}`)
     }
     if (role !== null) {
       this.#metrics = role.metrics
-      return await this.#work(role.processId, role.number)
+      return await this.#runThread(role.processId, role.number)
     }
     const newId = randomUuid(kafka.engine.world.random)
     const processId = this.#stateDir?.processId(newId) ?? newId
@@ -200,30 +200,30 @@ export class KafkaStreams {
       (_, at) => new StreamWorker(threadModule!, { applicationId, processId, number: at + 2 }),
     )
     // If one thread ends, all of them end.
-    const ends = Promise.all(this.#workers.map(({ ended }) => ended.finally(stop)))
+    const workerExits = Promise.all(this.#workers.map(({ ended }) => ended.finally(stop)))
     try {
-      await this.#work(processId, 1)
+      await this.#runThread(processId, 1)
     } finally {
-      for (const other of this.#workers) other.close()
-      await ends
+      for (const worker of this.#workers) worker.close()
+      await workerExits
     }
-    for (const error of await ends) if (error !== null) throw error
+    for (const error of await workerExits) if (error !== null) throw error
   }
 
   /** Runs this thread's tasks. Threads are numbered from 1. */
-  async #work(processId: string, number: number): Promise<void> {
+  async #runThread(processId: string, threadNumber: number): Promise<void> {
     this.#processId = processId
-    const threadId = `${processId}-${number}`
+    const threadId = `${processId}-${threadNumber}`
     const { kafka, applicationId, processingGuarantee = 'at_least_once' } = this.#options
     const { clock, logger } = kafka.engine.world
-    const isExact = processingGuarantee === 'exactly_once_v2'
-    const commitIntervalMs = this.#options.commitIntervalMs ?? (isExact ? 100 : 30_000)
+    const isExactlyOnce = processingGuarantee === 'exactly_once_v2'
+    const commitIntervalMs = this.#options.commitIntervalMs ?? (isExactlyOnce ? 100 : 30_000)
     const { statestoreCacheMaxBytes = DEFAULT_CACHE_BYTES, numStreamThreads = 1 } = this.#options
     const purgeIntervalMs = this.#options.repartitionPurgeIntervalMs ?? 30_000
     const oldMembers = new IncompatibleMembers(clock, logger, applicationId)
-    const transactionalId = isExact ? `${applicationId}-${threadId}` : null
+    const transactionalId = isExactlyOnce ? `${applicationId}-${threadId}` : null
     const { reportIntervalMs = 5000, errorsDeadLetterQueueTopicName: deadLetterTopic } = this.#options
-    const patterns = new Patterns(kafka, applicationId, this.#topology)
+    const patterns = new SourcePatterns(kafka, applicationId, this.#topology)
     const common = { applicationId, handlers: this.#options, metrics: this.#metrics, registry: this.#registry }
     while (!this.#isClosed) {
       try {
@@ -233,7 +233,7 @@ export class KafkaStreams {
           hasReports: reportIntervalMs > 0,
         })
         await prepareStores(applicationId, this.#topology, this.#registry)
-        const isolationLevel = isExact ? 'read_committed' : 'read_uncommitted'
+        const isolationLevel = isExactlyOnce ? 'read_committed' : 'read_uncommitted'
         this.#globals ??= await GlobalStores.open(
           kafka,
           { ...common, topology: this.#topology, logger, now: () => clock.now() },
@@ -251,7 +251,7 @@ export class KafkaStreams {
           transactionalId,
           commitIntervalMs,
           cacheMaxBytes: Math.floor(statestoreCacheMaxBytes / numStreamThreads),
-          flushesWhenIdle: !isExact && this.#options.commitIntervalMs === undefined,
+          flushesWhenIdle: !isExactlyOnce && this.#options.commitIntervalMs === undefined,
           purgeIntervalMs,
           sessionTimeoutMs: this.#options.sessionTimeoutMs,
           transactionTimeoutMs: this.#options.transactionTimeoutMs,
@@ -266,7 +266,7 @@ export class KafkaStreams {
         patterns.watch(() => void thread.close())
         await thread.run().finally(() => patterns.stop())
       } catch (error) {
-        if (IncompatibleMembers.refuse(error)) await oldMembers.wait(error)
+        if (IncompatibleMembers.isRejection(error)) await oldMembers.wait(error)
         else await this.#recover(error)
       }
     }
@@ -290,7 +290,7 @@ export class KafkaStreams {
 }
 
 /** The published package does not install the database, because most applications do not need it. */
-function withAdvice(cause: NodeJS.ErrnoException): never {
+function throwLmdbLoadError(cause: NodeJS.ErrnoException): never {
   if (cause.code?.endsWith('MODULE_NOT_FOUND') !== true) {
     throw new Error(`\`stateDir\` needs the native add-on lmdb, which does not load here: ${cause.message}`, { cause })
   }

@@ -7,10 +7,10 @@ import { StreamsError } from '../errors.ts'
 /** Used since Kafka Streams 3.2. Newer members downgrade to it through version probing. */
 const VERSION = 11
 /** `Long.MAX_VALUE`. */
-const NEVER = 2n ** 63n - 1n
+const NO_REBALANCE = 2n ** 63n - 1n
 
 /** The offset sum of a task that the member runs now. */
-export const RUNNING = -2
+export const ACTIVE_TASK_OFFSET_SUM = -2
 /** The error code with which a Java application asks all members to stop. */
 export const SHUTDOWN_REQUESTED = 4
 
@@ -24,7 +24,9 @@ export interface SubscriptionInfo {
   readonly processId: Uuid
   /** `host:port` for queries, or empty. */
   readonly applicationServer: string
-  /** For each task whose state the member has: the sum of the offsets of its changelogs, or `RUNNING`. */
+  /**
+   * For each task whose state the member has: the sum of the offsets of its changelogs, or `ACTIVE_TASK_OFFSET_SUM`.
+   */
   readonly offsetSums: ReadonlyMap<string, number>
   /** Changes with each request, because the broker only rebalances if a member's metadata has changed. */
   readonly unique: number
@@ -105,12 +107,12 @@ export function encodeAssignmentInfo({ active, standby, hosts, errorCode }: Assi
   })
   writeHosts(writer, hosts)
   writer.int32(errorCode)
-  writer.bigint64(NEVER)
+  writer.bigint64(NO_REBALANCE)
   return writer.toBuffer()
 }
 
 /** The part of an assignment that a member needs. It finds its active tasks by their partitions. */
-export interface Assigned {
+export interface DecodedAssignment {
   readonly standbyTasks: readonly string[]
   readonly errorCode: number
   /** The member must begin the next rebalance at this time, in ms since the epoch. */
@@ -118,7 +120,7 @@ export interface Assigned {
 }
 
 /** Throws for an earlier version. */
-export function decodeAssignmentInfo(bytes: Buffer): Assigned {
+export function decodeAssignmentInfo(bytes: Buffer): DecodedAssignment {
   const reader = new Reader(bytes)
   const readTask = (): string => {
     const id = taskId(reader.int32(), reader.int32())
@@ -135,7 +137,7 @@ export function decodeAssignmentInfo(bytes: Buffer): Assigned {
   // Skip the hosts, and read the two trailing fields (12 bytes).
   const last = new Reader(bytes, bytes.length - 12)
   const [errorCode, next] = [last.int32(), last.bigint64()]
-  return { standbyTasks, errorCode, nextRebalance: next === NEVER ? null : Number(next) }
+  return { standbyTasks, errorCode, nextRebalance: next === NO_REBALANCE ? null : Number(next) }
 }
 
 /** Writes a topic index, then each host's active partitions, then its standby partitions. */

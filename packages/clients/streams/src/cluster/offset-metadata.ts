@@ -4,13 +4,13 @@ import { readLong } from '../serdes.ts'
 
 const VERSION = 2
 /** The header size: the version and the partition time, which is unused here. */
-const START = 9
+const HEADER_BYTES = 9
 
 export function encodeMetadata(times: ReadonlyMap<string, number>): string {
   if (times.size === 0) return ''
-  const parts = [Buffer.alloc(START + 4, 0xff)]
+  const parts = [Buffer.alloc(HEADER_BYTES + 4, 0xff)]
   parts[0]!.writeUInt8(VERSION)
-  parts[0]!.writeInt32BE(times.size, START)
+  parts[0]!.writeInt32BE(times.size, HEADER_BYTES)
   for (const [name, time] of times) {
     const bytes = Buffer.from(name)
     const part = Buffer.alloc(4 + bytes.length + 8)
@@ -27,9 +27,9 @@ export function decodeMetadata(committed: readonly (OffsetAndMetadata | null)[])
   const times = new Map<string, number>()
   for (const one of committed) {
     const bytes = Buffer.from(one?.metadata ?? '', 'base64')
-    if (bytes[0] !== VERSION || bytes.length < START + 4) continue
-    let at = START + 4
-    for (let left = bytes.readInt32BE(START); left > 0; left--) {
+    if (bytes[0] !== VERSION || bytes.length < HEADER_BYTES + 4) continue
+    let at = HEADER_BYTES + 4
+    for (let left = bytes.readInt32BE(HEADER_BYTES); left > 0; left--) {
       const end = at + 4 + bytes.readInt32BE(at)
       const name = bytes.toString('utf8', at + 4, end)
       times.set(name, Math.max(times.get(name) ?? -1, readLong(bytes, end)))

@@ -9,11 +9,11 @@ import { reportTopic } from './reports.ts'
 const POLL_INTERVAL_MS = 30_000
 
 /** Finds the topics of sources with a pattern. */
-export class Patterns {
+export class SourcePatterns {
   readonly #kafka: Kafka
   readonly #applicationId: string
   readonly #topology: Topology
-  #found = ''
+  #resolvedTopicsJson = ''
   #timer: Timer | null = null
 
   constructor(kafka: Kafka, applicationId: string, topology: Topology) {
@@ -24,7 +24,7 @@ export class Patterns {
 
   /** Resolves to the topology with the topics that exist now. */
   async resolve(): Promise<Topology> {
-    const topology = await this.#current()
+    const topology = await this.#matchTopics()
     const empty = [...topology.nodes.values()].find((node) => node.type === 'source' && node.topics.length === 0)
     if (empty?.type === 'source') {
       throw new StreamsError(
@@ -32,22 +32,22 @@ export class Patterns {
         `no topic matches the pattern ${empty.pattern}: create one before you start the application`,
       )
     }
-    this.#found = topicsIn(topology)
+    this.#resolvedTopicsJson = topicsIn(topology)
     return topology
   }
 
-  /** Calls `changed` once, when the matching topics differ from the result of `resolve`. */
-  watch(changed: () => void): void {
+  /** Calls `onChange` once, when the matching topics differ from the result of `resolve`. */
+  watch(onChange: () => void): void {
     if (!this.#topology.hasPatterns) return
     const { world, options } = this.#kafka.engine
     const timer = world.clock.schedule(options.metadataMaxAgeMs ?? POLL_INTERVAL_MS, () => {
       // Errors are ignored, because the next poll retries.
-      void this.#current()
-        .then(topicsIn, () => this.#found)
+      void this.#matchTopics()
+        .then(topicsIn, () => this.#resolvedTopicsJson)
         .then((topics) => {
           if (this.#timer !== timer) return
-          if (topics === this.#found) this.watch(changed)
-          else changed()
+          if (topics === this.#resolvedTopicsJson) this.watch(onChange)
+          else onChange()
         })
     })
     this.#timer = timer
@@ -58,16 +58,16 @@ export class Patterns {
     this.#timer = null
   }
 
-  async #current(): Promise<Topology> {
+  async #matchTopics(): Promise<Topology> {
     const [applicationId, topology] = [this.#applicationId, this.#topology]
     if (!topology.hasPatterns) return topology
-    const own = [
+    const internalTopics = [
       reportTopic(applicationId),
       ...Array.from(topology.internalTopics, (topic) => topicName(applicationId, topology, topic)),
       ...Array.from(topology.stores.keys(), (store) => changelogTopic(applicationId, store)),
     ]
     const all = await this.#kafka.engine.allTopics()
-    const names = all.flatMap(({ name, isInternal }) => (isInternal || own.includes(name) ? [] : name))
+    const names = all.flatMap(({ name, isInternal }) => (isInternal || internalTopics.includes(name) ? [] : name))
     return topology.withTopics(names.sort())
   }
 }

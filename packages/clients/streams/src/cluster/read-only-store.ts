@@ -12,8 +12,8 @@ export class ReadOnlyStore<K, V> {
 
   /** Returns the value of a key, or null. */
   get(key: K): V | null {
-    for (const part of this.#stores()) {
-      const found = part.get(key)
+    for (const store of this.#stores()) {
+      const found = store.get(key)
       if (found !== null) return found.value
     }
     return null
@@ -21,6 +21,6 @@ export class ReadOnlyStore<K, V> {
 
   /** All keys with their values. `timestamp` is the time of the newest record in the value. */
   *all(): Generator<ValueAndTimestamp<V> & { readonly key: K }> {
-    for (const part of this.#stores()) yield* part.all()
+    for (const store of this.#stores()) yield* store.all()
   }
 }

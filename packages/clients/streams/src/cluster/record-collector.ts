@@ -9,15 +9,15 @@ const RECORD_ERRORS: ReadonlySet<string> = new Set(['INVALID_RECORD', 'INVALID_T
 /** Collects the output of all tasks and sends it in order. */
 export class RecordCollector {
   readonly #producer: Producer
-  readonly #stored: (results: readonly RecordMetadata[]) => void
+  readonly #onStored: (results: readonly RecordMetadata[]) => void
   readonly #records = new Map<string, OutputRecord[]>()
   readonly #sending = new Set<Promise<void>>()
   #unconfirmed = 0
   #error: unknown = null
 
-  constructor(producer: Producer, stored: (results: readonly RecordMetadata[]) => void = () => {}) {
+  constructor(producer: Producer, onStored: (results: readonly RecordMetadata[]) => void = () => {}) {
     this.#producer = producer
-    this.#stored = stored
+    this.#onStored = onStored
   }
 
   get isEmpty(): boolean {
@@ -39,7 +39,7 @@ export class RecordCollector {
     }
     this.#records.clear()
     if (this.#unconfirmed > MAX_UNCONFIRMED) await this.#producer.flush()
-    this.#check()
+    this.#throwIfFailed()
   }
 
   /** Resolves when all records are stored. */
@@ -50,7 +50,7 @@ export class RecordCollector {
       await this.#producer.flush()
       await Promise.all(this.#sending)
     } while (!this.isEmpty)
-    this.#check()
+    this.#throwIfFailed()
   }
 
   /** Discards records that are not sent yet. */
@@ -62,7 +62,9 @@ export class RecordCollector {
     this.#unconfirmed += group.length
     const sent = (transaction ?? this.#producer)
       .sendBatch(topic, group as readonly ProducerRecord[])
-      .then(this.#stored, (error: unknown) => this.#failed(error, transaction === null ? group[0]!.refused : undefined))
+      .then(this.#onStored, (error: unknown) =>
+        this.#handleSendError(error, transaction === null ? group[0]!.refused : undefined),
+      )
     this.#sending.add(sent)
     void sent.then(() => {
       this.#sending.delete(sent)
@@ -70,7 +72,7 @@ export class RecordCollector {
     })
   }
 
-  #failed(error: unknown, refused: OutputRecord['refused']): void {
+  #handleSendError(error: unknown, refused: OutputRecord['refused']): void {
     // The group has given the tasks to other members, so the thread has aborted its transaction.
     if (error instanceof KafkaError && error.code === 'ABORTED') return
     try {
@@ -81,7 +83,7 @@ export class RecordCollector {
     }
   }
 
-  #check(): void {
+  #throwIfFailed(): void {
     if (this.#error !== null) throw this.#error as Error
   }
 }

@@ -6,7 +6,7 @@ export class RepartitionPurge {
   readonly #topics: ReadonlySet<string>
   readonly #intervalMs: number
   readonly #processed = new Map<string, OffsetAndMetadata>()
-  #next = 0
+  #nextPurgeAt = 0
 
   constructor(kafka: Kafka, topics: ReadonlySet<string>, intervalMs: number) {
     this.#kafka = kafka
@@ -19,8 +19,8 @@ export class RepartitionPurge {
     for (const one of offsets)
       if (this.#topics.has(one.topic)) this.#processed.set(`${one.topic}/${one.partition}`, one)
     const { clock, logger } = this.#kafka.engine.world
-    if (clock.monotonic() < this.#next || this.#processed.size === 0) return
-    this.#next = clock.monotonic() + this.#intervalMs
+    if (clock.monotonic() < this.#nextPurgeAt || this.#processed.size === 0) return
+    this.#nextPurgeAt = clock.monotonic() + this.#intervalMs
     const before = [...this.#processed.values()]
     this.#processed.clear()
     this.#kafka

@@ -63,7 +63,7 @@ export class Reports {
   readonly #options: ReportOptions
   readonly #producer: Producer
   #timer: Timer | null = null
-  #before: { readonly time: number; readonly steps: readonly StepReport[] } | null = null
+  #previousReport: { readonly time: number; readonly steps: readonly StepReport[] } | null = null
   #hasFailed = false
 
   constructor(options: ReportOptions) {
@@ -87,13 +87,13 @@ export class Reports {
   #report(): TopologyReport {
     const { kafka, applicationId, topology, intervalMs, counts } = this.#options
     const time = kafka.engine.world.clock.monotonic()
-    const seconds = (time - (this.#before?.time ?? time)) / 1000
+    const seconds = (time - (this.#previousReport?.time ?? time)) / 1000
     const [tasks, lags] = [this.#options.tasks(), this.#options.lags()]
     const steps = topology.subTopologies().flatMap(({ id, nodes }) =>
       nodes.map((node): StepReport => {
         const { name, type, parents } = node
         const { records, dropped } = counts.get(name) ?? { records: 0, dropped: 0 }
-        const added = records - (this.#before?.steps.find((step) => step.name === name)?.records ?? 0)
+        const added = records - (this.#previousReport?.steps.find((step) => step.name === name)?.records ?? 0)
         const topics = topicsOf(node).map((topic) => topicName(applicationId, topology, topic))
         const behind =
           type === 'source'
@@ -105,7 +105,7 @@ export class Reports {
         return { name, type, subTopology: id, parents, topics, stores, records, rate, dropped, lag }
       }),
     )
-    this.#before = { time, steps }
+    this.#previousReport = { time, steps }
     return { version: 1, intervalMs, tasks: tasks.map(({ id }) => id), steps }
   }
 

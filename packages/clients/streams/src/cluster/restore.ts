@@ -19,13 +19,13 @@ export interface RestoreOptions {
 type RestoredTask = Pick<Task, 'partition' | 'stores' | 'tables' | 'codecs'>
 
 /**
- * Restores a task's stores from disk and then from their changelogs. `since` holds the offsets already restored.
- * Returns the next offsets.
+ * Restores a task's stores from disk and then from their changelogs. `restoredOffsets` holds the offsets already
+ * restored. Returns the next offsets.
  */
 export async function restore(
   task: RestoredTask,
   options: RestoreOptions,
-  since: ReadonlyMap<string, number> | null = null,
+  restoredOffsets: ReadonlyMap<string, number> | null = null,
 ): Promise<Map<string, number>> {
   const { kafka, applicationId, isolationLevel, saved } = options
   const { partition, stores, tables } = task
@@ -42,7 +42,7 @@ export async function restore(
   const ranges = []
   for (const [at, { topic, offset: to }] of ends.entries()) {
     const start = starts[at]!.offset
-    const known = since?.get(topic)
+    const known = restoredOffsets?.get(topic)
     if (known !== undefined) {
       ranges.push({ topic, partition, from: Math.max(start, known), to })
       continue
@@ -51,7 +51,7 @@ export async function restore(
     ranges.push({
       topic,
       partition,
-      from: table === undefined ? start : saved!.missing(table, topic, { from: start, to }),
+      from: table === undefined ? start : saved!.restoreOffset(table, topic, { from: start, to }),
       to,
     })
     if (table !== undefined) stores.get(names[at]!)!.load?.()
@@ -60,7 +60,7 @@ export async function restore(
   const next = new Map(ranges.map(({ topic, from }) => [topic, from]))
   for (const [topic, offset] of next) saved?.restored(topic, partition, offset)
   try {
-    await readRanges(kafka, ranges, applyTo(task, options, next), {
+    await readRanges(kafka, ranges, changelogApplier(task, options, next), {
       isolationLevel,
       maxPartitionFetchBytes: FETCH_BYTES,
     })
@@ -81,14 +81,14 @@ export async function follow(
 ): Promise<void> {
   const { partition } = task
   const ranges = Array.from(offsets, ([topic, from]) => ({ topic, partition, from, to: null }))
-  await readRanges(options.kafka, ranges, applyTo(task, options, offsets), {
+  await readRanges(options.kafka, ranges, changelogApplier(task, options, offsets), {
     isolationLevel: options.isolationLevel,
     signal,
   })
 }
 
 /** Keeps `offsets` up to date. */
-function applyTo(
+function changelogApplier(
   task: RestoredTask,
   { applicationId, metrics, saved }: RestoreOptions,
   offsets: Map<string, number>,

@@ -7,9 +7,9 @@ import type { StoreBuilder } from '../state/store.ts'
 import { taskId } from './member-info.ts'
 
 /** Disk writes take milliseconds, so they are less frequent than commits. */
-const INTERVAL_MS = 1000
+const SAVE_INTERVAL_MS = 1000
 /** Brokers may remove tombstones after a day, so an older table could miss deletions. */
-const MAX_AGE_MS = 24 * 60 * 60 * 1000
+const MAX_CHECKPOINT_AGE_MS = 24 * 60 * 60 * 1000
 
 /** Buffered changes beyond this size are written early. */
 const MAX_CHANGED_BYTES = 64 * 1024 * 1024
@@ -30,7 +30,7 @@ export class SavedState {
   readonly #offsets = new Map<string, number | null>()
   /** The store of each changelog. */
   readonly #stores = new Map<string, StoreBuilder>()
-  #next = 0
+  #nextSaveAt = 0
 
   constructor(kafka: Kafka, applicationId: string, dir: StateDir) {
     this.#kafka = kafka
@@ -60,13 +60,14 @@ export class SavedState {
   }
 
   /** Returns the offset to restore from. A table whose checkpoint does not match the changelog is rebuilt. */
-  missing(table: StateTable, topic: string, { from, to }: Range): number {
+  restoreOffset(table: StateTable, topic: string, { from, to }: Range): number {
     const { checkpoint } = table
     const { clock } = this.#kafka.engine.world
     const { layout, restoreOnlyWrites } = this.#stores.get(topic)!
-    const isSame = checkpoint !== null && checkpoint.topicId === this.#idOf(topic) && checkpoint.layout === layout
-    const fits = isSame && checkpoint.offset >= from && checkpoint.offset <= to
-    if (fits && (checkpoint.offset === to || clock.now() - checkpoint.savedAt < MAX_AGE_MS)) return checkpoint.offset
+    const isSame = checkpoint !== null && checkpoint.topicId === this.#topicIdOf(topic) && checkpoint.layout === layout
+    const isInRange = isSame && checkpoint.offset >= from && checkpoint.offset <= to
+    if (isInRange && (checkpoint.offset === to || clock.now() - checkpoint.savedAt < MAX_CHECKPOINT_AGE_MS))
+      return checkpoint.offset
     if (restoreOnlyWrites) this.#dir.beginLoad(table)
     else table.clear()
     return from
@@ -112,11 +113,11 @@ export class SavedState {
   /** Persists buffered changes after a commit. `isLast` is true if the tasks are being revoked. */
   async save(active: readonly Task[], standby: readonly Task[], isLast: boolean): Promise<void> {
     const { clock } = this.#kafka.engine.world
-    if (!isLast && clock.monotonic() < this.#next && !this.isFull(active)) return
-    this.#next = clock.monotonic() + INTERVAL_MS
+    if (!isLast && clock.monotonic() < this.#nextSaveAt && !this.isFull(active)) return
+    this.#nextSaveAt = clock.monotonic() + SAVE_INTERVAL_MS
     // Another process on this machine may own a standby's task and be ahead of it.
-    const refused = await this.#write([...active, ...standby])
-    if (active.some(({ tables }) => [...tables.values()].some((table) => refused.includes(table)))) {
+    const superseded = await this.#write([...active, ...standby])
+    if (active.some(({ tables }) => [...tables.values()].some((table) => superseded.includes(table)))) {
       throw new StreamsError(
         'STATE_CONFLICT',
         'another application has written the same state: choose another `stateDir` or `applicationId`',
@@ -139,12 +140,14 @@ export class SavedState {
         const topic = changelogTopic(this.#applicationId, store)
         const offset = this.#offsets.get(`${topic}/${partition}`) ?? null
         const { layout } = this.#stores.get(topic)!
-        return offset === null ? [] : { table, checkpoint: { topicId: this.#idOf(topic), offset, savedAt, layout } }
+        return offset === null
+          ? []
+          : { table, checkpoint: { topicId: this.#topicIdOf(topic), offset, savedAt, layout } }
       }),
     )
   }
 
-  #idOf(topic: string): string {
+  #topicIdOf(topic: string): string {
     return this.#kafka.engine.metadata.topic(topic)!.id
   }
 }

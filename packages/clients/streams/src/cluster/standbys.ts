@@ -3,7 +3,7 @@ import type { Task } from '../runtime/task.ts'
 import { follow, type RestoreOptions, restore } from './restore.ts'
 
 /** How often standby tasks are reconciled with the assignment. */
-const INTERVAL_MS = 1000
+const RECONCILE_INTERVAL_MS = 1000
 
 /** The group revokes a standby shortly before promoting it to active, so it is retained for this long. */
 const REVOKED_RETENTION_MS = 15_000
@@ -22,7 +22,7 @@ class StandbyTask {
   hasFailed = false
   readonly #stop = new AbortController()
   readonly #following: Promise<void>
-  #reading: Promise<void> | null = null
+  #pendingTimesRead: Promise<void> | null = null
 
   constructor(task: Task, options: RestoreOptions) {
     this.task = task
@@ -44,18 +44,18 @@ class StandbyTask {
 
   readCommittedTimes(options: StandbyOptions): void {
     if (this.#stop.signal.aborted) return
-    this.#reading ??= options
+    this.#pendingTimesRead ??= options
       .readCommittedTimes(this.task)
       // A failure only retains old windows until the next call.
       .catch(() => {})
       .finally(() => {
-        this.#reading = null
+        this.#pendingTimesRead = null
       })
   }
 
   async end(): Promise<void> {
     this.#stop.abort()
-    await Promise.all([this.#following, this.#reading])
+    await Promise.all([this.#following, this.#pendingTimesRead])
   }
 }
 
@@ -87,8 +87,8 @@ export class Standbys {
 
   /** Starts and stops standby tasks until `close`. */
   start(): void {
-    this.#update()
-    this.#timer = this.#options.kafka.engine.world.clock.schedule(INTERVAL_MS, () => this.start())
+    this.#reconcile()
+    this.#timer = this.#options.kafka.engine.world.clock.schedule(RECONCILE_INTERVAL_MS, () => this.start())
   }
 
   assign(ids: readonly string[]): void {
@@ -101,7 +101,7 @@ export class Standbys {
   async activate(id: string): Promise<StandbyTask | null> {
     this.#active.add(id)
     this.#assigned.delete(id)
-    const standby = await this.#end(id)
+    const standby = await this.#stopStandby(id)
     return standby === null || standby.hasFailed || standby.offsets === null ? null : standby
   }
 
@@ -112,10 +112,10 @@ export class Standbys {
 
   async close(): Promise<void> {
     this.#timer?.cancel()
-    await Promise.all([...this.#standbys.keys()].map((id) => this.#end(id)))
+    await Promise.all([...this.#standbys.keys()].map((id) => this.#stopStandby(id)))
   }
 
-  async #end(id: string): Promise<StandbyTask | null> {
+  async #stopStandby(id: string): Promise<StandbyTask | null> {
     const standby = this.#standbys.get(id)
     // No other task may write the same tables until this standby has stopped.
     await standby?.end()
@@ -123,10 +123,11 @@ export class Standbys {
     return standby ?? null
   }
 
-  #update(): void {
+  #reconcile(): void {
     const now = this.#options.kafka.engine.world.clock.monotonic()
     for (const [id, until] of this.#assigned) if (until <= now) this.#assigned.delete(id)
-    for (const [id, { hasFailed }] of this.#standbys) if (hasFailed || !this.#assigned.has(id)) void this.#end(id)
+    for (const [id, { hasFailed }] of this.#standbys)
+      if (hasFailed || !this.#assigned.has(id)) void this.#stopStandby(id)
     for (const id of this.#assigned.keys()) {
       const task = this.#standbys.has(id) || this.#active.has(id) ? null : this.#options.open(id)
       if (task !== null) this.#standbys.set(id, new StandbyTask(task, this.#options))

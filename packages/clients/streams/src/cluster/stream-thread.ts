@@ -12,7 +12,7 @@ import { ActiveTask } from './active-task.ts'
 import { taskAssignor } from './assignor.ts'
 import type { GlobalStores } from './global-stores.ts'
 import { storesOf } from './internal-topics.ts'
-import { RUNNING, taskId } from './member-info.ts'
+import { ACTIVE_TASK_OFFSET_SUM, taskId } from './member-info.ts'
 import { decodeMetadata } from './offset-metadata.ts'
 import { resetOffsets } from './offset-reset.ts'
 import { RecordCollector } from './record-collector.ts'
@@ -69,22 +69,22 @@ export class StreamThread {
   readonly #consumer: Consumer
   readonly #producer: Producer
   readonly #recordCollector: RecordCollector
-  readonly #saved: SavedState | null
-  readonly #restoring: RestoreOptions
+  readonly #savedState: SavedState | null
+  readonly #restoreOptions: RestoreOptions
   readonly #standbys: Standbys
   readonly #subTopologies: readonly (SubTopology & SubTopologyTasks)[]
   readonly #purge: RepartitionPurge
   readonly #inputs = new Map<string, RecordQueue>()
-  readonly #counts = new Map<string, StepCounts>()
+  readonly #stepCounts = new Map<string, StepCounts>()
   readonly #reports: Reports
   readonly #cache: CacheBudget
   #nextIdleFlush = 0
   #transaction: Transaction | null = null
   readonly #mutex = new Mutex()
-  #nextCommit: number
+  #nextCommitAt: number
   /** The wall-clock time of the next punctuation. */
-  #nextTimer = Number.POSITIVE_INFINITY
-  #isAwake = false
+  #nextPunctuationAt = Number.POSITIVE_INFINITY
+  #hasPendingWakeup = false
   #wakeUp: () => void = () => {}
   #isClosed = false
   #error: unknown = null
@@ -100,18 +100,24 @@ export class StreamThread {
       hasState: storesOf(topology, part).length > 0,
     }))
     this.#producer = producerOf(options)
-    this.#saved = options.stateDir && new SavedState(kafka, applicationId, options.stateDir)
+    this.#savedState = options.stateDir && new SavedState(kafka, applicationId, options.stateDir)
     const { metrics } = options
-    this.#restoring = { kafka, applicationId, isolationLevel: this.#isolationLevel, saved: this.#saved, metrics }
+    this.#restoreOptions = {
+      kafka,
+      applicationId,
+      isolationLevel: this.#isolationLevel,
+      saved: this.#savedState,
+      metrics,
+    }
     this.#standbys = new Standbys({
-      ...this.#restoring,
+      ...this.#restoreOptions,
       open: (id) => this.#newStandby(id),
       readCommittedTimes: (task) => this.#readCommittedTimes(task),
     })
-    this.#recordCollector = new RecordCollector(this.#producer, (results) => this.#saved?.stored(results))
+    this.#recordCollector = new RecordCollector(this.#producer, (results) => this.#savedState?.stored(results))
     const repartitions = Array.from(topology.internalTopics, (name) => topicName(applicationId, topology, name))
     this.#purge = new RepartitionPurge(kafka, new Set(repartitions), options.purgeIntervalMs)
-    this.#nextCommit = this.#clock.monotonic() + options.commitIntervalMs
+    this.#nextCommitAt = this.#clock.monotonic() + options.commitIntervalMs
     this.#consumer = kafka.consumer({
       groupId: applicationId,
       topics: this.#topics,
@@ -148,7 +154,7 @@ export class StreamThread {
     this.#reports = new Reports({
       ...options,
       intervalMs: options.reportIntervalMs,
-      counts: this.#counts,
+      counts: this.#stepCounts,
       tasks: () => Array.from(this.tasks.values(), ({ id, task }) => ({ id, waiting: (step) => task.waiting(step) })),
       lags: () => this.#consumer.lag(),
     })
@@ -159,7 +165,7 @@ export class StreamThread {
     const { metadata } = this.#options.kafka.engine
     const partitions = this.#topics.map((topic) => metadata.topic(topic)?.partitions.length ?? 1)
     const reading = this.#consumer.run({
-      eachBatch: (batch) => this.#take(batch),
+      eachBatch: (batch) => this.#enqueueBatch(batch),
       autoResolve: false,
       concurrency: partitions.reduce((sum, count) => sum + count, 0),
     })
@@ -173,7 +179,7 @@ export class StreamThread {
       }
     } catch (error) {
       this.#fail(error)
-      this.#drop([...this.tasks.keys()])
+      this.#closeTasks([...this.tasks.keys()])
       await this.#consumer.close()
     }
     await this.#standbys.close()
@@ -212,16 +218,16 @@ export class StreamThread {
     const tasks = [...this.tasks.values()]
     // Processors may emit records on startup, so they start here, inside a transaction.
     for (const { task } of tasks) task.start()
-    this.#nextTimer = Math.min(...tasks.map(({ task }) => task.punctuate() ?? Number.POSITIVE_INFINITY))
+    this.#nextPunctuationAt = Math.min(...tasks.map(({ task }) => task.punctuate() ?? Number.POSITIVE_INFINITY))
     for (const input of this.#inputs.values()) input.releaseIfStale()
     const hasWork = !this.#recordCollector.isEmpty || tasks.some(({ isWaiting }) => isWaiting)
-    if (hasWork) await this.#begin()
+    if (hasWork) await this.#ensureTransaction()
     const counts = tasks.map((task) => task.process(MAX_RECORDS_PER_TASK, this.#consumer, now, this.#clock))
     if (counts.every((count) => count === 0)) this.#flushIfIdle(now)
     await this.#recordCollector.send(this.#transaction)
     // Commit early if the write buffer is full, because only committed state is persisted.
-    const isFull = this.#saved?.isFull(tasks.map(({ task }) => task)) === true
-    if (now >= this.#nextCommit || isFull) await this.#commit()
+    const isFull = this.#savedState?.isFull(tasks.map(({ task }) => task)) === true
+    if (now >= this.#nextCommitAt || isFull) await this.#commit()
     return counts.reduce((sum, count) => sum + count, 0)
   }
 
@@ -246,17 +252,17 @@ export class StreamThread {
     if (ready.length > 0) this.#consumer.resume(ready)
   }
 
-  async #begin(): Promise<void> {
+  async #ensureTransaction(): Promise<void> {
     if (this.#options.transactionalId !== null) this.#transaction ??= await this.#producer.beginTransaction()
   }
 
   /** Waits for new records, or until something else is due. */
   async #waitForWork(): Promise<void> {
     const isWaiting = this.#wantsIdleFlush || [...this.tasks.values()].some((task) => task.isWaiting)
-    const untilCommit = Math.max(0, this.#nextCommit - this.#clock.monotonic())
-    if (!this.#isAwake) {
+    const untilCommit = Math.max(0, this.#nextCommitAt - this.#clock.monotonic())
+    if (!this.#hasPendingWakeup) {
       await new Promise<void>((resolve) => {
-        const untilTimer = Math.max(0, this.#nextTimer - this.#clock.now())
+        const untilTimer = Math.max(0, this.#nextPunctuationAt - this.#clock.now())
         const wakeUp = (): void => {
           timer.cancel()
           alarm?.cancel()
@@ -264,19 +270,20 @@ export class StreamThread {
         }
         const timer = this.#clock.schedule(isWaiting ? POLL_INTERVAL_MS : Math.min(untilCommit, untilTimer), wakeUp)
         // A test may advance the clock to the next punctuation.
-        const alarm = this.#nextTimer === Infinity ? null : this.#clock.scheduleAt?.(this.#nextTimer, wakeUp)
+        const alarm =
+          this.#nextPunctuationAt === Infinity ? null : this.#clock.scheduleAt?.(this.#nextPunctuationAt, wakeUp)
         this.#wakeUp = wakeUp
       })
     }
-    this.#isAwake = false
+    this.#hasPendingWakeup = false
   }
 
   #wake(): void {
-    this.#isAwake = true
+    this.#hasPendingWakeup = true
     this.#wakeUp()
   }
 
-  async #take(batch: RecordBatch): Promise<void> {
+  async #enqueueBatch(batch: RecordBatch): Promise<void> {
     const input = this.#inputs.get(`${batch.topic}/${batch.partition}`)
     if (input === undefined || this.#error !== null) return
     const done = input.offer(batch)
@@ -290,12 +297,12 @@ export class StreamThread {
     // Lost tasks have not released their share of the cache.
     this.#cache.bytes = 0
     // A punctuator may have changed only a cache, in which case no transaction is open yet.
-    if (!this.#recordCollector.isEmpty) await this.#begin()
+    if (!this.#recordCollector.isEmpty) await this.#ensureTransaction()
     // Without a transaction, results must be durable before `suppress` deletes them from its changelog.
     if (this.#transaction === null) await this.#recordCollector.flush(null)
     for (const { task } of this.tasks.values()) await task.settle()
     await this.#recordCollector.flush(this.#transaction)
-    this.#nextCommit = this.#clock.monotonic() + this.#options.commitIntervalMs
+    this.#nextCommitAt = this.#clock.monotonic() + this.#options.commitIntervalMs
     const tasks = [...this.tasks.values()]
     const offsets = tasks.flatMap((task) => task.uncommitted(this.#consumer))
     if (this.#transaction !== null) {
@@ -312,7 +319,7 @@ export class StreamThread {
     }
     for (const task of tasks) task.markCommitted(offsets)
     this.#purge.committed(offsets)
-    await this.#saved?.save(
+    await this.#savedState?.save(
       tasks.map(({ task }) => task),
       this.#standbys.tasks,
       isLast,
@@ -324,7 +331,7 @@ export class StreamThread {
     this.#consumer.pause(partitions.filter(({ topic }) => waiting.includes(topic)))
     // This ends a transaction that an earlier process with the same id has left open. Otherwise, reading the changelogs
     // would wait for its timeout.
-    await this.#mutex.runExclusive(() => this.#begin())
+    await this.#mutex.runExclusive(() => this.#ensureTransaction())
     const opened = this.#subTopologies.flatMap((part) => {
       const own = partitions.filter(({ topic }) => part.topics.includes(topic))
       return [...new Set(own.map(({ partition }) => partition))].map((number) =>
@@ -340,9 +347,11 @@ export class StreamThread {
 
   /** Tells the leader of a classic group how much of each task's state this member has. */
   #offsetSums(): Map<string, number> {
-    const running = [...this.tasks].filter(([, { task }]) => task.stores.size > 0).map(([id]) => [id, RUNNING] as const)
+    const running = [...this.tasks]
+      .filter(([, { task }]) => task.stores.size > 0)
+      .map(([id]) => [id, ACTIVE_TASK_OFFSET_SUM] as const)
     const saved = this.#subTopologies.flatMap(
-      (part) => this.#saved?.offsetSums(part.id, storesOf(this.#options.topology, part)) ?? [],
+      (part) => this.#savedState?.offsetSums(part.id, storesOf(this.#options.topology, part)) ?? [],
     )
     return new Map([...saved, ...this.#standbys.offsetSums(), ...running])
   }
@@ -356,7 +365,7 @@ export class StreamThread {
 
   #newTask(part: SubTopology, partition: number): Task {
     const { kafka, topology, applicationId, handlers, metrics } = this.#options
-    const saved = this.#saved
+    const saved = this.#savedState
     const id = taskId(part.id, partition)
     const task: Task = new Task({
       topology,
@@ -371,7 +380,7 @@ export class StreamThread {
       logger: kafka.engine.world.logger,
       handlers,
       metrics,
-      counts: this.#counts,
+      counts: this.#stepCounts,
       cache: this.#cache,
       spans: new Spans(kafka.engine, applicationId),
       partitionCount: (topic) =>
@@ -390,11 +399,11 @@ export class StreamThread {
 
   async #openTask(part: SubTopology, partition: number, partitions: readonly TopicPartition[]): Promise<void> {
     const id = taskId(part.id, partition)
-    const copy = await this.#standbys.activate(id)
-    const task = copy?.task ?? this.#newTask(part, partition)
+    const standby = await this.#standbys.activate(id)
+    const task = standby?.task ?? this.#newTask(part, partition)
     await task.codecs.prepare()
     await this.#readCommittedTimes(task)
-    await restore(task, this.#restoring, copy?.offsets)
+    await restore(task, this.#restoreOptions, standby?.offsets)
     await resetOffsets(this.#consumer, part, partitions, this.#clock.now())
     const inputs = partitions.map(({ topic }) => new RecordQueue(topic, partition))
     for (const input of inputs) this.#inputs.set(`${input.topic}/${partition}`, input)
@@ -414,12 +423,12 @@ export class StreamThread {
 
   async #onRevoked(partitions: readonly TopicPartition[]): Promise<void> {
     if (this.#error === null) await this.#commit(true)
-    this.#drop(this.#tasksWith(partitions))
+    this.#closeTasks(this.#tasksWith(partitions))
   }
 
   /** The group has removed this member, so others may have its tasks already. */
   async #onLost(partitions: readonly TopicPartition[]): Promise<void> {
-    this.#drop(this.#tasksWith(partitions))
+    this.#closeTasks(this.#tasksWith(partitions))
     if (this.#transaction === null) return
     this.#recordCollector.clear()
     await this.#transaction.abort()
@@ -432,7 +441,7 @@ export class StreamThread {
     return [...this.tasks].filter(([, { inputs }]) => inputs.some(has)).map(([id]) => id)
   }
 
-  #drop(ids: readonly string[]): void {
+  #closeTasks(ids: readonly string[]): void {
     for (const id of ids) {
       for (const input of this.tasks.get(id)!.inputs) {
         input.close()

@@ -11,35 +11,35 @@ import { topicsOf } from './reports.ts'
 type TopicInfo = StreamsSubtopology['stateChangelogTopics'][number]
 
 export function subtopologiesOf(applicationId: string, topology: Topology): StreamsSubtopology[] {
-  const real = (topic: string): string => topicName(applicationId, topology, topic)
+  const fullName = (topic: string): string => topicName(applicationId, topology, topic)
   const isInternal = (topic: string): boolean => topology.internalTopics.has(topic)
   const joins = copartitionedTopics(topology)
-  const all = topology.subTopologies().map((part): StreamsSubtopology => {
+  const all = topology.subTopologies().map((subTopology): StreamsSubtopology => {
     const [inputs, outputs] = ['source', 'sink'].map((type) =>
-      [...new Set(part.nodes.filter((node) => node.type === type).flatMap(topicsOf))].sort(),
+      [...new Set(subTopology.nodes.filter((node) => node.type === type).flatMap(topicsOf))].sort(),
     ) as [string[], string[]]
     const external = inputs.filter((topic) => !isInternal(topic))
     const internal = inputs.filter(isInternal)
-    const placesIn = (list: readonly string[], topics: readonly string[]): number[] =>
+    const indexesIn = (list: readonly string[], topics: readonly string[]): number[] =>
       list.flatMap((topic, at) => (topics.includes(topic) ? at : []))
-    const changelogs = storesOf(topology, part).map((store) =>
+    const changelogs = storesOf(topology, subTopology).map((store) =>
       topicInfo(changelogTopic(applicationId, store.name), 0, changelogConfigs(store)),
     )
     return {
-      subtopologyId: String(part.id),
+      subtopologyId: String(subTopology.id),
       sourceTopics: external,
       sourceTopicRegex: [],
       stateChangelogTopics: changelogs.sort((a, b) => (a.name < b.name ? -1 : 1)),
-      repartitionSinkTopics: outputs.filter(isInternal).map(real),
+      repartitionSinkTopics: outputs.filter(isInternal).map(fullName),
       repartitionSourceTopics: internal.map((topic) =>
-        topicInfo(real(topic), topology.partitionCounts.get(topic) ?? 0, REPARTITION_CONFIGS),
+        topicInfo(fullName(topic), topology.partitionCounts.get(topic) ?? 0, REPARTITION_CONFIGS),
       ),
       copartitionGroups: joins
         .filter((topics) => topics.some((topic) => inputs.includes(topic)))
         .map((topics) => ({
-          sourceTopics: placesIn(external, topics),
+          sourceTopics: indexesIn(external, topics),
           sourceTopicRegex: [],
-          repartitionSourceTopics: placesIn(internal, topics),
+          repartitionSourceTopics: indexesIn(internal, topics),
           unknownTags: null,
         })),
       unknownTags: null,

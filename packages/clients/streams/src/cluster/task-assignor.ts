@@ -2,10 +2,10 @@
 import { assignBalanced } from '@ottla/base'
 import type { GroupMemberInfo, MemberAssignment } from '@ottla/client'
 import {
+  ACTIVE_TASK_OFFSET_SUM,
   decodeSubscriptionInfo,
   encodeAssignmentInfo,
   type HostTasks,
-  RUNNING,
   SHUTDOWN_REQUESTED,
   type SubscriptionInfo,
   type TaskPartitions,
@@ -88,17 +88,17 @@ function tasksOf(
 /** Fills `active` and `standby` of the members. */
 function distributeTasks(tasks: readonly Task[], members: readonly Member[], replicas: number): void {
   /** The processes that host each task, as active or standby. */
-  const holders = new Map(tasks.map((task) => [task, new Set<string>()]))
-  const distribute = (wanted: readonly Task[], give: (task: Task, member: Member) => void): void => {
-    const items = wanted.map((task) => {
-      const free = members.filter((member) => !holders.get(task)!.has(processOf(member)))
-      const best = free.find((member) => member === task.owner) ?? withNewestState(free, task)
-      return { candidates: free.map((member) => members.indexOf(member)), owner: members.indexOf(best!) }
+  const hostProcesses = new Map(tasks.map((task) => [task, new Set<string>()]))
+  const distribute = (unassigned: readonly Task[], assign: (task: Task, member: Member) => void): void => {
+    const items = unassigned.map((task) => {
+      const eligible = members.filter((member) => !hostProcesses.get(task)!.has(processOf(member)))
+      const best = eligible.find((member) => member === task.owner) ?? withNewestState(eligible, task)
+      return { candidates: eligible.map((member) => members.indexOf(member)), owner: members.indexOf(best!) }
     })
     for (const [at, assignee] of assignBalanced(items, members.length).entries()) {
       if (assignee === -1) continue
-      holders.get(wanted[at]!)!.add(processOf(members[assignee]!))
-      give(wanted[at]!, members[assignee]!)
+      hostProcesses.get(unassigned[at]!)!.add(processOf(members[assignee]!))
+      assign(unassigned[at]!, members[assignee]!)
     }
   }
   distribute(tasks, (task, member) => {
@@ -118,7 +118,7 @@ function processOf({ info, memberId }: Member): string {
 function withNewestState(members: readonly Member[], { id }: Task): Member | undefined {
   const sumOf = ({ info }: Member): number => {
     const sum = info?.offsetSums.get(id) ?? -1
-    return sum === RUNNING ? Number.MAX_SAFE_INTEGER : sum
+    return sum === ACTIVE_TASK_OFFSET_SUM ? Number.MAX_SAFE_INTEGER : sum
   }
   return members.filter((member) => sumOf(member) >= 0).sort((a, b) => sumOf(b) - sumOf(a))[0]
 }

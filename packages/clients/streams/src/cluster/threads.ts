@@ -43,7 +43,7 @@ export class StreamWorker {
   /** Resolves to the error of the thread, or to null after `close`. */
   readonly ended: Promise<Error | null>
   readonly #worker: Worker
-  readonly #waiting = new Map<number, (response: QueryResponse | undefined) => void>()
+  readonly #pendingQueries = new Map<number, (response: QueryResponse | undefined) => void>()
   #nextId = 0
   /** False while the thread loads its module, and after its end. */
   #isListening = false
@@ -70,7 +70,7 @@ export class StreamWorker {
     this.ended = new Promise((resolve) => {
       this.#worker.on('exit', () => {
         this.#isListening = false
-        for (const id of this.#waiting.keys()) this.#handleReply({ id, response: undefined })
+        for (const id of this.#pendingQueries.keys()) this.#handleReply({ id, response: undefined })
         const reason = cause instanceof Error ? cause.message : 'it has ended by itself'
         const message = `thread ${identity.number} with the \`threadModule\` ${url} has failed: ${reason}`
         resolve(cause === null && this.#isClosed ? null : new StreamsError('THREAD_FAILED', message, { cause }))
@@ -83,7 +83,7 @@ export class StreamWorker {
     if (!this.#isListening) return undefined
     const id = this.#nextId++
     this.#send({ id, storeQuery })
-    return await new Promise((resolve) => this.#waiting.set(id, resolve))
+    return await new Promise((resolve) => this.#pendingQueries.set(id, resolve))
   }
 
   /** The thread commits, leaves the group, and ends. */
@@ -97,8 +97,8 @@ export class StreamWorker {
   }
 
   #handleReply({ id, response }: Reply): void {
-    this.#waiting.get(id)!(response)
-    this.#waiting.delete(id)
+    this.#pendingQueries.get(id)!(response)
+    this.#pendingQueries.delete(id)
   }
 }
 

@@ -26,19 +26,19 @@ export function aggregateSessions<K, V, A>(
   return (context) => {
     const store = context.store<SessionStore<K, A>>(storeName)
     const forward = forwarder(context, store)
-    let newestTime = -1
+    let streamTime = -1
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, V>
       if (key === null || key === undefined) return context.drop(record, 'its key is null')
-      newestTime = Math.max(newestTime, timestamp)
-      const closed = newestTime - graceMs - gapMs
+      streamTime = Math.max(streamTime, timestamp)
+      const closeTime = streamTime - graceMs - gapMs
       const run = (): Awaitable<Update<A> | null> => {
         const merged = store.findSessions(key, timestamp - gapMs, timestamp + gapMs)
         const window = {
           start: Math.min(timestamp, ...merged.map((one) => one.window.start)),
           end: Math.max(timestamp, ...merged.map((one) => one.window.end)),
         }
-        if (window.end < closed) return null
+        if (window.end < closeTime) return null
         const result = combine(aggregation, key, value, merged)
         const update = (newValue: A | null): Update<A> => ({ window, merged, value: newValue })
         return result instanceof Promise ? result.then(update) : update(result)
@@ -68,14 +68,14 @@ function combine<K, V, A>(
 
 /** Deletes the old sessions, and stores the new one. */
 function replace<K, V, A>(
-  pass: Step,
+  downstream: Step,
   store: SessionStore<K, A>,
   record: StreamRecord<K, V>,
   { window, merged, value }: Update<A>,
 ): void {
   const { key, timestamp } = record
   const forward = (of: Window, newValue: A | null, oldValue: A | null): void =>
-    pass({
+    downstream({
       ...record,
       key: { key, window: of },
       value: { newValue, oldValue },

@@ -8,7 +8,7 @@ import { type Awaitable, after, allOf } from './stream-steps.ts'
 import { forwarder } from './table-steps.ts'
 
 /** A window that the record changes or creates. */
-interface Change<A> {
+interface WindowChange<A> {
   readonly start: number
   /** The value before the record. */
   readonly old: A | null
@@ -29,20 +29,20 @@ export function aggregateSliding<K, V, A>(
   return (context) => {
     const store = context.store<WindowStore<K, A>>(storeName)
     const forward = forwarder(context, store)
-    let newestTime = -1
+    let streamTime = -1
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, V>
       if (key === null || key === undefined || value === null || value === undefined) {
         return context.drop(record, 'its key or value is null')
       }
-      newestTime = Math.max(newestTime, timestamp)
-      const closed = newestTime - graceMs
-      if (timestamp + timeDifferenceMs < closed) return context.drop(record, 'its window is closed')
-      const run = (): Awaitable<(readonly [Change<A>, A | null])[]> => {
+      streamTime = Math.max(streamTime, timestamp)
+      const closeTime = streamTime - graceMs
+      if (timestamp + timeDifferenceMs < closeTime) return context.drop(record, 'its window is closed')
+      const run = (): Awaitable<(readonly [WindowChange<A>, A | null])[]> => {
         const found = store.fetchRange(key, Math.max(0, timestamp - 2 * timeDifferenceMs), timestamp + 1)
         const find = timestamp < timeDifferenceMs ? findEarlyChanges : findChanges
         const results = find(found, timestamp, timeDifferenceMs, initial).map((change) => {
-          const isLate = change.isAdding && change.start + timeDifferenceMs < closed
+          const isLate = change.isAdding && change.start + timeDifferenceMs < closeTime
           const result = change.isAdding && !isLate ? next(key, value, change.old) : change.old
           return after(result, (newValue) => [change, newValue] as const)
         })
@@ -51,7 +51,7 @@ export function aggregateSliding<K, V, A>(
       return context.call(record, run, (results) => {
         for (const [{ start, old, timestamp: newest, isAdding }, newValue] of results) {
           const window = { start, end: start + timeDifferenceMs }
-          if (isAdding && window.end < closed) {
+          if (isAdding && window.end < closeTime) {
             context.drop(record, 'its window is closed')
             continue
           }
@@ -71,7 +71,7 @@ type FindChanges = <A>(
   time: number,
   size: number,
   initial: () => A | null,
-) => Change<A>[]
+) => WindowChange<A>[]
 
 /** `found` holds the key's windows that start at most two window sizes before the record. */
 const findChanges: FindChanges = (found, time, size, initial) => {
@@ -118,7 +118,7 @@ const findEarlyChanges: FindChanges = (found, time, _size, initial) => {
   return changes
 }
 
-function addToWindow<A>({ start, value, timestamp }: StoredWindow<A>, time: number): Change<A> {
+function addToWindow<A>({ start, value, timestamp }: StoredWindow<A>, time: number): WindowChange<A> {
   return { start, old: value, timestamp: Math.max(timestamp, time), isAdding: true }
 }
 
@@ -127,7 +127,7 @@ function rightWindow<A>(
   found: readonly StoredWindow<A>[],
   later: StoredWindow<A> | undefined,
   time: number,
-): Change<A>[] {
+): WindowChange<A>[] {
   const start = time + 1
   if (later === undefined || later.timestamp <= time || found.some((window) => window.start === start)) return []
   return [{ start, old: later.value, timestamp: later.timestamp, isAdding: false }]

@@ -58,7 +58,7 @@ export function aggregateWindows<K, V, A>(
   return (context) => {
     const store = context.store<WindowStore<K, A>>(storeName)
     const forward = forwarder(context, store)
-    let newestTime = -1
+    let streamTime = -1
     const update = (record: StreamRecord<K, V>, window: Window): void => {
       const { key, value, timestamp } = record
       let stored: ValueAndTimestamp<A> | null
@@ -76,9 +76,9 @@ export function aggregateWindows<K, V, A>(
     }
     return (record) => {
       if (record.key === null || record.key === undefined) return context.drop(record, 'its key is null')
-      newestTime = Math.max(newestTime, record.timestamp)
+      streamTime = Math.max(streamTime, record.timestamp)
       for (const window of windows.windowsFor(record.timestamp)) {
-        if (window.end > newestTime - windows.graceMs) update(record as StreamRecord<K, V>, window)
+        if (window.end > streamTime - windows.graceMs) update(record as StreamRecord<K, V>, window)
         else context.drop(record, 'its window is closed')
       }
       return undefined

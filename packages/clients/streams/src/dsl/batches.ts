@@ -6,7 +6,7 @@ import type { Clock, Timer } from '@ottla/base'
 import { StreamsError } from '../errors.ts'
 import { identityOf } from '../runtime/ordered-calls.ts'
 import type { ProcessorContext, ProcessorSupplier } from '../runtime/processor.ts'
-import { MAX_OPEN } from '../runtime/task.ts'
+import { MAX_PENDING_CALLS } from '../runtime/task.ts'
 import type { BatchOptions } from './options.ts'
 import type { Awaitable } from './stream-steps.ts'
 
@@ -18,7 +18,7 @@ export type BatchMapper<K = unknown, V = unknown, R = unknown> = (
 
 type Limits = Required<Pick<BatchOptions<unknown>, 'maxBatchSize' | 'concurrency' | 'timeoutMs'>>
 
-interface Item {
+interface QueuedRecord {
   readonly task: ProcessorContext
   readonly key: unknown
   /** Equal for equal keys, and unique for each record without a key. */
@@ -33,33 +33,33 @@ export function batchStep(mapper: BatchMapper, options: Partial<Limits>): Proces
   const { maxBatchSize = 32, concurrency = 1, timeoutMs = 10_000 } = options
   const limits = { maxBatchSize, concurrency, timeoutMs }
   for (const [name, value] of Object.entries(limits)) {
-    const max = name === 'timeoutMs' ? 2 ** 31 - 1 : MAX_OPEN
+    const max = name === 'timeoutMs' ? 2 ** 31 - 1 : MAX_PENDING_CALLS
     if (!Number.isInteger(value) || value < 1 || value > max) {
       throw new StreamsError('INVALID_TOPOLOGY', `${name} must be a whole number from 1 to ${max}, and not ${value}`)
     }
   }
-  const batches = new Batches(mapper, limits)
+  const batcher = new Batcher(mapper, limits)
   return (task) => {
-    task.limitOpen(() => batches.share)
+    task.limitPending(() => batcher.maxPendingPerTask)
     return (record) =>
       task.call(
         // With the real key, a batch could have only one record of each key.
         { key: Symbol(), origin: record.origin },
-        () => batches.add(task, record.key, record.value),
+        () => batcher.add(task, record.key, record.value),
         (value) => task.forward({ ...record, value }),
       )
   }
 }
 
 /** The calls of one step, for all its tasks. */
-class Batches {
+class Batcher {
   readonly #mapper: BatchMapper
   readonly #limits: Limits
-  #waiting: Item[] = []
+  #queue: QueuedRecord[] = []
   readonly #busyKeys = new Set<unknown>()
   /** The number of queued and in-flight records per task. */
-  readonly #open = new Map<ProcessorContext, number>()
-  #calls = 0
+  readonly #pendingByTask = new Map<ProcessorContext, number>()
+  #runningCalls = 0
   #isScheduled = false
 
   constructor(mapper: BatchMapper, limits: Limits) {
@@ -71,15 +71,15 @@ class Batches {
    * The limit of pending records per task: enough to fill the running and the next calls. More could delay a commit
    * beyond the transaction timeout.
    */
-  get share(): number {
-    return Math.ceil((2 * this.#limits.maxBatchSize * this.#limits.concurrency) / Math.max(1, this.#open.size))
+  get maxPendingPerTask(): number {
+    return Math.ceil((2 * this.#limits.maxBatchSize * this.#limits.concurrency) / Math.max(1, this.#pendingByTask.size))
   }
 
   add(task: ProcessorContext, key: unknown, value: unknown): Promise<unknown> {
-    this.#open.set(task, (this.#open.get(task) ?? 0) + 1)
+    this.#pendingByTask.set(task, (this.#pendingByTask.get(task) ?? 0) + 1)
     this.#scheduleCalls(task.clock)
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ task, key, identity: identityOf(key) ?? Symbol(), value, resolve, reject })
+      this.#queue.push({ task, key, identity: identityOf(key) ?? Symbol(), value, resolve, reject })
     })
   }
 
@@ -89,8 +89,8 @@ class Batches {
     this.#isScheduled = true
     const start = (): void => {
       this.#isScheduled = false
-      while (this.#calls < this.#limits.concurrency) {
-        const batch = this.#take()
+      while (this.#runningCalls < this.#limits.concurrency) {
+        const batch = this.#takeBatch()
         if (batch.length === 0) return
         void this.#call(batch)
       }
@@ -100,21 +100,21 @@ class Batches {
   }
 
   /** Takes the oldest records whose keys are not in flight. */
-  #take(): Item[] {
-    const batch: Item[] = []
-    const rest: Item[] = []
-    for (const item of this.#waiting) {
+  #takeBatch(): QueuedRecord[] {
+    const batch: QueuedRecord[] = []
+    const rest: QueuedRecord[] = []
+    for (const item of this.#queue) {
       if (item.task.hasEnded()) this.#release(item)
       else if (batch.length < this.#limits.maxBatchSize && !this.#busyKeys.has(item.identity)) batch.push(item)
       else rest.push(item)
     }
-    this.#waiting = rest
+    this.#queue = rest
     return batch
   }
 
-  async #call(batch: readonly Item[]): Promise<void> {
+  async #call(batch: readonly QueuedRecord[]): Promise<void> {
     const { clock } = batch[0]!.task
-    this.#calls++
+    this.#runningCalls++
     for (const { identity } of batch) this.#busyKeys.add(identity)
     try {
       for (const [at, result] of (await this.#resultsOf(batch, clock)).entries()) {
@@ -128,13 +128,13 @@ class Batches {
       this.#busyKeys.delete(item.identity)
       this.#release(item)
     }
-    this.#calls--
+    this.#runningCalls--
     this.#scheduleCalls(clock)
   }
 
-  async #resultsOf(batch: readonly Item[], clock: Clock | undefined): Promise<readonly unknown[]> {
+  async #resultsOf(batch: readonly QueuedRecord[], clock: Clock | undefined): Promise<readonly unknown[]> {
     const { timeoutMs } = this.#limits
-    const late = new AbortController()
+    const timeout = new AbortController()
     let timer: Timer | undefined
     const deadline = new Promise<never>((_resolve, reject) => {
       timer = (clock ?? realTime).schedule(timeoutMs, () => {
@@ -143,11 +143,11 @@ class Batches {
           `the call for ${batch.length} records took more than ${timeoutMs} ms (timeoutMs)`,
         )
         reject(error)
-        late.abort(error)
+        timeout.abort(error)
       })
     })
     try {
-      const call = { keys: batch.map(({ key }) => key), signal: late.signal }
+      const call = { keys: batch.map(({ key }) => key), signal: timeout.signal }
       const results: unknown = await Promise.race([
         this.#mapper(
           batch.map(({ value }) => value),
@@ -166,10 +166,10 @@ class Batches {
     }
   }
 
-  #release({ task }: Item): void {
-    const left = this.#open.get(task)! - 1
-    if (left === 0) this.#open.delete(task)
-    else this.#open.set(task, left)
+  #release({ task }: QueuedRecord): void {
+    const left = this.#pendingByTask.get(task)! - 1
+    if (left === 0) this.#pendingByTask.delete(task)
+    else this.#pendingByTask.set(task, left)
   }
 }
 

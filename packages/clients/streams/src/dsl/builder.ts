@@ -45,7 +45,7 @@ export class StreamsBuilder {
     const sources = (pattern === undefined ? [topics].flat() : []) as readonly Source<K, V>[]
     if (sources.length === 0 && pattern === undefined)
       throw new StreamsError('INVALID_TOPOLOGY', '`stream` needs at least one topic')
-    const serdes = this.#formOf(sources[0] ?? '', options)
+    const serdes = this.#serdesOf(sources[0] ?? '', options)
     const names = sources.map(nameOf)
     const name = this.#graph.name('KSTREAM-SOURCE-', options.name)
     const node = this.#graph.add({
@@ -126,14 +126,14 @@ export class StreamsBuilder {
   }
 
   #tableOf<K, V>(topic: Source<K, V>, options: StoreOptions<V> & SourceOptions<K, V>) {
-    const serdes = this.#formOf(topic, options)
+    const serdes = this.#serdesOf(topic, options)
     const store = this.#graph.storeName(`${nameOf(topic)}-`, options.store)
     const source = this.#graph.name('KSTREAM-SOURCE-', options.name && `${options.name}-source`)
     const name = this.#graph.name('KTABLE-SOURCE-', options.name)
     return { store, source: sourceOf(source, [nameOf(topic)], serdes, options), name, serdes }
   }
 
-  #formOf<K, V>(source: Source<K, V>, { key, value }: SourceOptions<K, V>): KeyValueSerdes<K, V> {
+  #serdesOf<K, V>(source: Source<K, V>, { key, value }: SourceOptions<K, V>): KeyValueSerdes<K, V> {
     const defaults = this.#graph.defaults as KeyValueSerdes<K, V>
     return typeof source === 'string' ? { key: key ?? defaults.key, value: value ?? defaults.value } : source
   }

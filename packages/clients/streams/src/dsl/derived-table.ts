@@ -1,5 +1,5 @@
 // Tables whose values come from those of one other table: `filter`, `mapValues` and `transformValues`.
-import { NO_HEADERS, type StreamRecord, TIMER } from '../record.ts'
+import { NO_HEADERS, PUNCTUATOR_ORIGIN, type StreamRecord } from '../record.ts'
 import type { ProcessorContext, ProcessorSupplier } from '../runtime/processor.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
@@ -29,14 +29,14 @@ export interface Derivation<K, V, V2> extends StoreOptions<V2>, ProcessorOptions
 export function derivedTable<K, V, V2>(
   graph: Graph,
   parent: GraphNode,
-  before: TableStep<K, V>,
+  parentStep: TableStep<K, V>,
   derivation: Derivation<K, V, V2>,
 ): TableArguments<K, V2> {
   const { name, serdes, store, historyRetentionMs, stores = [], isFilter = false } = derivation
-  const isVersioned = before.isVersioned === true
+  const isVersioned = parentStep.isVersioned === true
   // In a versioned table, each delete is a version.
-  const state = { oldValues: isFilter && before.sendOldValues(false), skipsDeletes: isFilter && !isVersioned }
-  const kept = store === undefined ? [] : [tableStore(store, serdes, derivation)]
+  const state = { oldValues: isFilter && parentStep.sendOldValues(false), skipsDeletes: isFilter && !isVersioned }
+  const materialized = store === undefined ? [] : [tableStore(store, serdes, derivation)]
   const node = graph.add({
     name,
     store,
@@ -44,14 +44,14 @@ export function derivedTable<K, V, V2>(
     write: (topology, parents) => {
       topology
         .addStep({ name, supplier: derivedStep(derivation, state), parents })
-        .addStores([...stores, ...kept], name)
+        .addStores([...stores, ...materialized], name)
     },
   })
   const step: TableStep<K, V2> = {
     isVersioned: store === undefined ? isVersioned : historyRetentionMs !== undefined,
-    view: () => (store === undefined ? derivedView(before.view(), derivation) : storeView(store)),
+    view: () => (store === undefined ? derivedView(parentStep.view(), derivation) : storeView(store)),
     sendOldValues: (force) => {
-      state.oldValues ||= store !== undefined || before.sendOldValues(force)
+      state.oldValues ||= store !== undefined || parentStep.sendOldValues(force)
       return state.oldValues
     },
   }
@@ -97,7 +97,7 @@ function derivedView<K, V, V2>(view: TableView<K, V>, { open, stores = [] }: Der
         after(get(key, asOf), (stored) => {
           if (stored === null) return null
           const { timestamp } = stored
-          const record = { key, value: stored.value, timestamp, headers: NO_HEADERS, origin: TIMER }
+          const record = { key, value: stored.value, timestamp, headers: NO_HEADERS, origin: PUNCTUATOR_ORIGIN }
           return after(derive(record), (value) => (value === null ? null : { value, timestamp }))
         })
     },

@@ -14,43 +14,43 @@ export interface WindowCloser {
   /** A window closes when stream time passes its end by this much. */
   readonly graceMs: number
   /** False for records that the aggregation skips. Their time does not count. */
-  readonly counts: (record: StreamRecord) => boolean
+  readonly advancesTime: (record: StreamRecord) => boolean
   /** Returns the results of the windows that closed after `from`, up to `to`. The first one to close comes first. */
-  readonly find: (store: StateStore, from: number, to: number) => Iterable<FinalResult>
+  readonly findClosed: (store: StateStore, from: number, to: number) => Iterable<FinalResult>
   /** Lets the store expire windows closed by this time. Later windows are kept even past their retention. */
-  readonly forget: (store: StateStore, closed: number) => void
+  readonly allowExpiry: (store: StateStore, closeTime: number) => void
 }
 
 /** Forwards only the final results of an aggregation by window. */
 export function emitFinal(
   storeName: string,
   aggregate: ProcessorSupplier,
-  { graceMs, counts, find, forget }: WindowCloser,
+  { graceMs, advancesTime, findClosed, allowExpiry }: WindowCloser,
 ): ProcessorSupplier {
   return (context) => {
     const step = aggregate({ ...context, forward: () => {} })
     const store = context.store(storeName)
-    let newestTime = -1
+    let streamTime = -1
     // After a failure, the results since the last commit are forwarded again. So their windows must stay, even while
     // the store is restored.
-    forget(store, -1)
-    context.offsetMetadata.onCommit(() => forget(store, context.offsetMetadata.get(storeName) ?? -1))
+    allowExpiry(store, -1)
+    context.offsetMetadata.onCommit(() => allowExpiry(store, context.offsetMetadata.get(storeName) ?? -1))
     return (record) => {
       step(record)
-      if (!counts(record) || record.timestamp <= newestTime) return
-      newestTime = record.timestamp
-      const closed = newestTime - graceMs
+      if (!advancesTime(record) || record.timestamp <= streamTime) return
+      streamTime = record.timestamp
+      const closeTime = streamTime - graceMs
       // The results of earlier records may still be in flight.
       context.call(
         record,
         () => null,
         () => {
           const last = context.offsetMetadata.get(storeName) ?? -1
-          if (closed <= last) return
-          for (const { key, value, timestamp } of find(store, last, closed)) {
+          if (closeTime <= last) return
+          for (const { key, value, timestamp } of findClosed(store, last, closeTime)) {
             context.forward({ ...record, key, value: { newValue: value, oldValue: null }, timestamp })
           }
-          context.offsetMetadata.set(storeName, closed)
+          context.offsetMetadata.set(storeName, closeTime)
         },
       )
     }

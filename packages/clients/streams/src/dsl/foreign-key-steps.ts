@@ -7,7 +7,7 @@ import type { ProcessorContext, ProcessorSupplier } from '../runtime/processor.t
 import type { SubscriptionStore } from '../state/subscription-store.ts'
 import { type Awaitable, after } from './stream-steps.ts'
 import { INSTRUCTIONS, type Subscription, type SubscriptionResponse } from './subscription.ts'
-import { bothOf, type Change, OLDER } from './table-steps.ts'
+import { bothOf, type Change, OUT_OF_ORDER_REASON } from './table-steps.ts'
 import type { TableView } from './table-view.ts'
 
 /** Hashes a row, to find out later whether it has changed. */
@@ -38,7 +38,7 @@ export function subscribe<K, V, F>(
     return (record) => {
       const { key, value: change, origin } = record as StreamRecord<K, Change<V>>
       const { newValue, oldValue } = change
-      if (change.isOlder === true) return context.drop(record, OLDER)
+      if (change.isOlder === true) return context.drop(record, OUT_OF_ORDER_REASON)
       const extract = (value: V | null): Awaitable<F | null> =>
         value === null ? null : after(foreignKeyOf(key, value), (found) => found ?? null)
       const send = (foreignKey: F | null, instruction: number): void => {
@@ -78,8 +78,9 @@ export function storeSubscriptions<F, K>(storeName: string): ProcessorSupplier {
       const { key, value } = record as StreamRecord<F | null, Subscription<K>>
       const { instruction } = value
       if (key !== null) {
-        const isEnd = instruction === INSTRUCTIONS.unsubscribe || instruction === INSTRUCTIONS.unsubscribeAndPropagate
-        store.put(key, value, isEnd, record)
+        const isUnsubscribe =
+          instruction === INSTRUCTIONS.unsubscribe || instruction === INSTRUCTIONS.unsubscribeAndPropagate
+        store.put(key, value, isUnsubscribe, record)
       } else if (instruction !== INSTRUCTIONS.propagate) {
         return context.drop(record, 'its foreign key is null')
       }
@@ -102,8 +103,8 @@ export function respondToSubscription<F, K, O>(view: TableView<F, O>): Processor
         () => found,
         (stored) => {
           if (stored === null && instruction === INSTRUCTIONS.propagateIfPresent) return
-          const isEnd = instruction === INSTRUCTIONS.unsubscribeAndPropagate
-          const foreignValue = isEnd ? null : (stored?.value ?? null)
+          const isUnsubscribe = instruction === INSTRUCTIONS.unsubscribeAndPropagate
+          const foreignValue = isUnsubscribe ? null : (stored?.value ?? null)
           const response = { hash, foreignValue, partition }
           const time = Math.max(timestamp, stored?.timestamp ?? timestamp)
           context.forward({ ...record, key: primaryKey, value: response, timestamp: time })
@@ -119,7 +120,7 @@ export function notifySubscribers<F, K, O>(storeName: string): ProcessorSupplier
     const store = context.store<SubscriptionStore<F, K>>(storeName)
     return (record) => {
       const { key, value } = record as StreamRecord<F, Change<O>>
-      if (value.isOlder === true) context.drop(record, OLDER)
+      if (value.isOlder === true) context.drop(record, OUT_OF_ORDER_REASON)
       for (const { hash, primaryKey, partition } of value.isOlder === true ? [] : store.fetch(key)) {
         context.forward({ ...record, key: primaryKey, value: { hash, foreignValue: value.newValue, partition } })
       }

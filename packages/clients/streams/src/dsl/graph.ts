@@ -33,7 +33,7 @@ export class Graph {
   readonly defaults: KeyValueSerdes<unknown, unknown>
   readonly #newStream: NewStream
   #nodes: GraphNode[] = []
-  #names = 0
+  #nextNameIndex = 0
 
   /** `newStream` is injected to avoid an import cycle between KTable and KStream. */
   constructor(defaults: Partial<KeyValueSerdes<unknown, unknown>>, newStream: NewStream) {
@@ -43,7 +43,7 @@ export class Graph {
 
   /** Returns the chosen name, or generates one with this prefix. Both consume a name index, as in Java. */
   name(prefix: string, chosen?: string): string {
-    const generated = prefix + String(this.#names++).padStart(10, '0')
+    const generated = prefix + String(this.#nextNameIndex++).padStart(10, '0')
     return chosen ?? generated
   }
 
@@ -67,13 +67,13 @@ export class Graph {
   }
 
   write(topology: Topology): void {
-    const first = new Map<string, GraphNode>()
+    const sourceByTopics = new Map<string, GraphNode>()
     const replaced = new Map<GraphNode, GraphNode>()
     for (const node of this.#nodes) {
       if (node.topics === undefined) continue
       const topics = node.topics.join('\n')
-      const same = first.get(topics)
-      if (same === undefined) first.set(topics, node)
+      const same = sourceByTopics.get(topics)
+      if (same === undefined) sourceByTopics.set(topics, node)
       else if (hasSameOptions(node.consumed, same.consumed)) replaced.set(node, same)
       else
         throw new StreamsError(
@@ -81,7 +81,7 @@ export class Graph {
           `two streams read "${node.topics.join('", "')}" with different options: use one stream for both`,
         )
     }
-    const waiting = new Set(this.#nodes.filter((node) => !replaced.has(node)))
+    const unwritten = new Set(this.#nodes.filter((node) => !replaced.has(node)))
     const parentsOf = (node: GraphNode): GraphNode[] => [
       ...new Set(node.parents.map((parent) => replaced.get(parent) ?? parent)),
     ]
@@ -93,9 +93,9 @@ export class Graph {
       }
     }
     for (const node of this.#nodes) if (node.keepsNullKeys === true) mark(node)
-    while (waiting.size > 0) {
-      const next = [...waiting].find((node) => !parentsOf(node).some((parent) => waiting.has(parent)))!
-      waiting.delete(next)
+    while (unwritten.size > 0) {
+      const next = [...unwritten].find((node) => !parentsOf(node).some((parent) => unwritten.has(parent)))!
+      unwritten.delete(next)
       const parents = parentsOf(next).map(({ name }) => name)
       next.write(topology, parents, beforeLeftJoins.has(next))
     }

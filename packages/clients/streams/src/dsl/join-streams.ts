@@ -15,7 +15,7 @@ interface JoinOptions {
   readonly name: string | undefined
   readonly store: string | undefined
   /** The sides whose unmatched records are emitted. */
-  readonly keeps: { readonly left: boolean; readonly right: boolean }
+  readonly emitsUnmatched: { readonly left: boolean; readonly right: boolean }
 }
 
 type Joiner<L, R, K> = (left: L | null, right: R | null, key: K) => unknown
@@ -29,61 +29,66 @@ export function joinStreams<K, L, R>(
   right: Side<K, R>,
   joiner: Joiner<L, R, K>,
   windows: JoinWindows,
-  { name, store, keeps }: JoinOptions,
+  { name, store, emitsUnmatched }: JoinOptions,
 ): GraphNode {
   const named = (suffix: string): string | undefined => name && name + suffix
-  const keepLeft = graph.name('KSTREAM-WINDOWED-', named('-this-windowed'))
-  const keepRight = graph.name('KSTREAM-WINDOWED-', named('-other-windowed'))
-  const generatedLeft = graph.name(keeps.right ? 'KSTREAM-OUTERTHIS-' : 'KSTREAM-JOINTHIS-')
-  const generatedRight = graph.name(keeps.left ? 'KSTREAM-OUTEROTHER-' : 'KSTREAM-JOINOTHER-')
-  const suffixLeft = keeps.right ? '-outer-this-join' : '-this-join'
-  const suffixRight = keeps.left ? '-outer-other-join' : '-other-join'
+  const leftWindowed = graph.name('KSTREAM-WINDOWED-', named('-this-windowed'))
+  const rightWindowed = graph.name('KSTREAM-WINDOWED-', named('-other-windowed'))
+  const generatedLeft = graph.name(emitsUnmatched.right ? 'KSTREAM-OUTERTHIS-' : 'KSTREAM-JOINTHIS-')
+  const generatedRight = graph.name(emitsUnmatched.left ? 'KSTREAM-OUTEROTHER-' : 'KSTREAM-JOINOTHER-')
+  const suffixLeft = emitsUnmatched.right ? '-outer-this-join' : '-this-join'
+  const suffixRight = emitsUnmatched.left ? '-outer-other-join' : '-other-join'
   const merge = graph.name('KSTREAM-MERGE-', named('-merge'))
   const { beforeMs, afterMs, graceMs, isEager } = windows
-  const waits = keeps.left && !isEager
+  const buffersUnmatched = emitsUnmatched.left && !isEager
   const retentionMs = beforeMs + afterMs + graceMs
   const storeName = (generated: string, suffix: string): string =>
     `${store === undefined ? generated : store + suffix}-store`
   const leftStore = joinStore(storeName(generatedLeft, suffixLeft), left.serdes, retentionMs)
   const rightStore = joinStore(storeName(generatedRight, suffixRight), right.serdes, retentionMs)
-  const waiting = waits
+  const unmatched = buffersUnmatched
     ? unmatchedStore(
         storeName(
           generatedLeft.replace(/^.*-/, 'KSTREAM-OUTERSHARED-'),
-          keeps.right ? '-outer-shared-join' : '-left-shared-join',
+          emitsUnmatched.right ? '-outer-shared-join' : '-left-shared-join',
         ),
         left.serdes,
         right.serdes,
         { left: afterMs + graceMs, right: beforeMs + graceMs },
       )
     : null
-  graph.add(windowStoreNode(keepLeft, left.node, leftStore))
-  graph.add(windowStoreNode(keepRight, right.node, rightStore))
+  graph.add(windowStoreNode(leftWindowed, left.node, leftStore))
+  graph.add(windowStoreNode(rightWindowed, right.node, rightStore))
   const joinLeft = named(suffixLeft) ?? generatedLeft
   const joinRight = named(suffixRight) ?? generatedRight
-  const common = { joiner, waiting: waiting?.name, beforeMs, afterMs }
-  const forLeft = findMatches({ ...common, isLeft: true, keeps: keeps.left, others: rightStore.name })
+  const common = { joiner, unmatched: unmatched?.name, beforeMs, afterMs }
+  const forLeft = findMatches({
+    ...common,
+    isLeft: true,
+    emitsUnmatched: emitsUnmatched.left,
+    otherStore: rightStore.name,
+  })
   const forRight = findMatches({
     ...common,
     isLeft: false,
-    keeps: keeps.right,
-    others: leftStore.name,
+    emitsUnmatched: emitsUnmatched.right,
+    otherStore: leftStore.name,
     beforeMs: afterMs,
     afterMs: beforeMs,
   })
   return graph.add({
     name: merge,
     parents: [left.node, right.node],
-    keepsNullKeys: keeps.left,
+    keepsNullKeys: emitsUnmatched.left,
     write: (topology) => {
       topology
-        .addStep({ name: joinLeft, supplier: forLeft, parents: [keepLeft] })
+        .addStep({ name: joinLeft, supplier: forLeft, parents: [leftWindowed] })
         .connectStores(joinLeft, [rightStore.name])
-        .addStep({ name: joinRight, supplier: forRight, parents: [keepRight] })
+        .addStep({ name: joinRight, supplier: forRight, parents: [rightWindowed] })
         .connectStores(joinRight, [leftStore.name])
         .addStep({ name: merge, supplier: ({ forward }) => forward, parents: [joinLeft, joinRight] })
         .copartition(merge)
-      if (waiting !== null) topology.addStateStore(waiting, joinLeft, joinRight)
+      if (unmatched !== null) topology.addStateStore(unmatched, joinLeft, joinRight)
     },
   })
 }
@@ -91,10 +96,10 @@ export function joinStreams<K, L, R>(
 /** Forwards a record, then stores it for the other side to match. */
 function windowStoreNode<K, V>(name: string, parent: GraphNode, store: ReturnType<typeof joinStore<K, V>>): GraphNode {
   const supplier: ProcessorSupplier = (context) => {
-    const kept = context.store<JoinStore<K, V>>(store.name)
+    const windowStore = context.store<JoinStore<K, V>>(store.name)
     return (record) => {
       context.forward(record)
-      if (record.key !== null && record.key !== undefined) kept.add(record as StreamRecord<K, V>)
+      if (record.key !== null && record.key !== undefined) windowStore.add(record as StreamRecord<K, V>)
     }
   }
   return {
@@ -110,20 +115,20 @@ interface JoinSideOptions<K, L, R> {
   readonly joiner: Joiner<L, R, K>
   readonly isLeft: boolean
   /** True if unmatched records are emitted. */
-  readonly keeps: boolean
+  readonly emitsUnmatched: boolean
   /** The store with the records of the other side. */
-  readonly others: string
+  readonly otherStore: string
   /** The store with the records that wait for a match. */
-  readonly waiting: string | undefined
+  readonly unmatched: string | undefined
   readonly beforeMs: number
   readonly afterMs: number
 }
 
 function findMatches<K, L, R>(search: JoinSideOptions<K, L, R>): ProcessorSupplier {
-  const { joiner, isLeft, keeps, beforeMs, afterMs } = search
+  const { joiner, isLeft, emitsUnmatched, beforeMs, afterMs } = search
   return (context) => {
-    const others = context.store<JoinStore<K, unknown>>(search.others)
-    const waiting = search.waiting === undefined ? null : context.store<UnmatchedStore<K, L, R>>(search.waiting)
+    const otherStore = context.store<JoinStore<K, unknown>>(search.otherStore)
+    const unmatched = search.unmatched === undefined ? null : context.store<UnmatchedStore<K, L, R>>(search.unmatched)
     const join = (record: StreamRecord, left: unknown, right: unknown): void =>
       context.call(
         record,
@@ -134,27 +139,27 @@ function findMatches<K, L, R>(search: JoinSideOptions<K, L, R>): ProcessorSuppli
       isLeft ? join(record, value, null) : join(record, null, value)
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, unknown>
-      if (waiting !== null) waiting.newestTime = Math.max(waiting.newestTime, timestamp)
+      if (unmatched !== null) unmatched.newestTime = Math.max(unmatched.newestTime, timestamp)
       if (value === null || value === undefined) return context.drop(record, 'its value is null')
       if (key === null || key === undefined) {
-        return keeps ? emitUnmatched(record, isLeft, value) : context.drop(record, 'its key is null')
+        return emitsUnmatched ? emitUnmatched(record, isLeft, value) : context.drop(record, 'its key is null')
       }
-      if (timestamp === waiting?.newestTime) {
-        for (const one of waiting.takeClosed(isLeft, timestamp)) {
+      if (timestamp === unmatched?.newestTime) {
+        for (const one of unmatched.takeClosed(isLeft, timestamp)) {
           emitUnmatched({ ...record, key: one.key, timestamp: one.timestamp }, one.isLeft, one.value)
         }
       }
-      const found = others.fetch(key, timestamp - beforeMs, timestamp + afterMs)
+      const found = otherStore.fetch(key, timestamp - beforeMs, timestamp + afterMs)
       for (const other of found) {
-        waiting?.remove(!isLeft, key, other.timestamp, timestamp)
+        unmatched?.remove(!isLeft, key, other.timestamp, timestamp)
         const joined = { ...record, timestamp: Math.max(timestamp, other.timestamp) }
         if (isLeft) join(joined, value, other.value)
         else join(joined, other.value, value)
       }
-      if (found.length > 0 || !keeps) return undefined
+      if (found.length > 0 || !emitsUnmatched) return undefined
       // There is no outer join buffer, or the record's join window has already passed.
-      if (waiting === null || timestamp + afterMs < waiting.newestTime) return emitUnmatched(record, isLeft, value)
-      return waiting.add({ isLeft, key, value, timestamp }, timestamp)
+      if (unmatched === null || timestamp + afterMs < unmatched.newestTime) return emitUnmatched(record, isLeft, value)
+      return unmatched.add({ isLeft, key, value, timestamp }, timestamp)
     }
   }
 }

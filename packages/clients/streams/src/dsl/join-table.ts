@@ -25,12 +25,12 @@ export function joinTable<K, V, G, T>(
       // Read the table now, because an async function may run after the next change of the table.
       const found: Awaitable<ValueAndTimestamp<T> | null> = hasKey ? get(tableKey, timestamp) : null
       const join = (stored: ValueAndTimestamp<T> | null): unknown =>
-        stored === null && !isLeft ? NOTHING : joiner(value, stored?.value ?? null, key)
+        stored === null && !isLeft ? NO_MATCH : joiner(value, stored?.value ?? null, key)
       context.call(
         record,
         () => after(found, join),
         (result) => {
-          if (result !== NOTHING) context.forward({ ...record, value: result })
+          if (result !== NO_MATCH) context.forward({ ...record, value: result })
         },
       )
     }
@@ -47,4 +47,4 @@ export function joinTable<K, V, G, T>(
   }
 }
 
-const NOTHING = Symbol('nothing')
+const NO_MATCH = Symbol('nothing')

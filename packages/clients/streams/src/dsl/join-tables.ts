@@ -2,7 +2,7 @@ import type { StreamRecord } from '../record.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import { type Awaitable, after } from './stream-steps.ts'
-import { bothOf, type Change, forwarder, OLDER } from './table-steps.ts'
+import { bothOf, type Change, forwarder, OUT_OF_ORDER_REASON } from './table-steps.ts'
 import type { TableView } from './table-view.ts'
 
 /** The sides that must have a value: both for an inner join, neither for an outer join. */
@@ -26,7 +26,7 @@ export function joinChanges<K, V, O>(
     const get = other.open(context, 'flushed')
     return (record) => {
       const { key, value: change, timestamp } = record as StreamRecord<K, Change<V>>
-      if (change.isOlder === true) return context.drop(record, OLDER)
+      if (change.isOlder === true) return context.drop(record, OUT_OF_ORDER_REASON)
       // Read the other table now, because an async function may run after its next change.
       const found = get(key)
       const run = () =>

@@ -30,7 +30,7 @@ export function repartitionNode<K, V>(
     write: (topology, parents, keepsNullKeys) => {
       topology
         .addInternalTopic(topic, numberOfPartitions)
-        .addStep({ name: filter, supplier: keepsNullKeys ? passThrough : withKeys, parents })
+        .addStep({ name: filter, supplier: keepsNullKeys ? passThrough : dropNullKeys, parents })
         .addSink({
           name: sink,
           topic,
@@ -45,7 +45,7 @@ export function repartitionNode<K, V>(
 }
 
 /** Drops null keys early, because the downstream steps would drop them anyway. */
-const withKeys: ProcessorSupplier =
+const dropNullKeys: ProcessorSupplier =
   ({ forward }) =>
   (record) => {
     if (record.key !== null && record.key !== undefined) forward(record)

@@ -69,9 +69,9 @@ export class SessionWindowedKStream<K, V> {
     options: WindowStoreOptions<A>,
   ): KTable<Windowed<K>, A> {
     const { key } = this.#aggregates.serdes
-    const keeping = { ...options, emit: this.#emit }
+    const specOptions = { ...options, emit: this.#emit }
     return this.#aggregates.table(prefix, options, (store, value) => {
-      const { step, closing, ...spec } = sessionWindowSpec<K, V, A>(this.#windows, store, { key, value }, keeping)
+      const { step, closing, ...spec } = sessionWindowSpec<K, V, A>(this.#windows, store, { key, value }, specOptions)
       const supplier = step(aggregation)
       if (this.#emit === 'onWindowUpdate') return { ...spec, supplier }
       return { ...spec, supplier: emitFinal(store, supplier, closing), needsOffsetMetadata: true }

@@ -9,10 +9,10 @@ export type Branch<K, V> = true | ((key: K, value: V) => Awaitable<boolean>)
 export function split<K, V>(branches: readonly (readonly [string, Branch<K, V>])[]): ProcessorSupplier {
   const find = (key: K, value: V, from: number): Awaitable<string | undefined> => {
     for (let at = from; at < branches.length; at++) {
-      const [name, takes] = branches[at]!
-      const taken = takes === true || takes(key, value)
-      if (taken === true) return name
-      if (taken !== false) return taken.then((isTaken) => (isTaken ? name : find(key, value, at + 1)))
+      const [name, predicate] = branches[at]!
+      const matched = predicate === true || predicate(key, value)
+      if (matched === true) return name
+      if (matched !== false) return matched.then((isMatch) => (isMatch ? name : find(key, value, at + 1)))
     }
     return undefined
   }

@@ -37,7 +37,7 @@ import { KTable } from './table.ts'
 type Joiner<V, O, K, V2> = (value: V | null, otherValue: O | null, key: K) => Awaitable<V2>
 
 /** Records of both sides need a match. */
-const INNER = { left: false, right: false }
+const INNER_JOIN = { left: false, right: false }
 
 /**
  * A stream of records. All functions may be async, for example to ask a database. Then calls for different keys run
@@ -66,12 +66,12 @@ export class KStream<K, V> {
 
   /** Keeps the records for which the function returns true. */
   filter(predicate: (key: K, value: V) => Awaitable<boolean>, options: StepOptions = {}): KStream<K, V> {
-    return this.#then('KSTREAM-FILTER-', options, steps.filter(predicate, true), this.#serdes)
+    return this.#chain('KSTREAM-FILTER-', options, steps.filter(predicate, true), this.#serdes)
   }
 
   /** Omits the records for which the function returns true. */
   filterNot(predicate: (key: K, value: V) => Awaitable<boolean>, options: StepOptions = {}): KStream<K, V> {
-    return this.#then('KSTREAM-FILTER-', options, steps.filter(predicate, false), this.#serdes)
+    return this.#chain('KSTREAM-FILTER-', options, steps.filter(predicate, false), this.#serdes)
   }
 
   /** Changes keys and values: the function returns `[key, value]`. To change only values, `mapValues` is cheaper. */
@@ -79,7 +79,7 @@ export class KStream<K, V> {
     mapper: (key: K, value: V) => Awaitable<readonly [K2, V2]>,
     options: KeyValueOptions<K2, V2> = {},
   ): KStream<K2, V2> {
-    return this.#then('KSTREAM-MAP-', options, steps.map(mapper), this.#newForm(options), true)
+    return this.#chain('KSTREAM-MAP-', options, steps.map(mapper), this.#serdesOrDefaults(options), true)
   }
 
   /** Maps each record to zero or more `[key, value]` pairs. */
@@ -87,13 +87,13 @@ export class KStream<K, V> {
     mapper: (key: K, value: V) => Awaitable<Iterable<readonly [K2, V2]>>,
     options: KeyValueOptions<K2, V2> = {},
   ): KStream<K2, V2> {
-    return this.#then('KSTREAM-FLATMAP-', options, steps.flatMap(mapper), this.#newForm(options), true)
+    return this.#chain('KSTREAM-FLATMAP-', options, steps.flatMap(mapper), this.#serdesOrDefaults(options), true)
   }
 
   /** Changes only the values. The keys stay, so downstream steps need no repartition topic. */
   mapValues<V2>(mapper: (value: V, key: K) => Awaitable<V2>, options: ValueOptions<V2> = {}): KStream<K, V2> {
-    const serdes = { key: this.#serdes.key, value: this.#newForm(options).value }
-    return this.#then('KSTREAM-MAPVALUES-', options, steps.mapValues(mapper), serdes)
+    const serdes = { key: this.#serdes.key, value: this.#serdesOrDefaults(options).value }
+    return this.#chain('KSTREAM-MAPVALUES-', options, steps.mapValues(mapper), serdes)
   }
 
   /**
@@ -104,8 +104,8 @@ export class KStream<K, V> {
    *     texts.mapValuesInBatches((values, { signal }) => embed(values, signal), { maxBatchSize: 64, concurrency: 4 })
    */
   mapValuesInBatches<V2>(mapper: BatchMapper<K, V, V2>, options: BatchOptions<V2> = {}): KStream<K, V2> {
-    const serdes = { key: this.#serdes.key, value: this.#newForm(options).value }
-    return this.#then('KSTREAM-MAPVALUES-', options, batchStep(mapper as BatchMapper, options), serdes)
+    const serdes = { key: this.#serdes.key, value: this.#serdesOrDefaults(options).value }
+    return this.#chain('KSTREAM-MAPVALUES-', options, batchStep(mapper as BatchMapper, options), serdes)
   }
 
   /** Maps each value to zero or more values with the same key. */
@@ -113,23 +113,23 @@ export class KStream<K, V> {
     mapper: (value: V, key: K) => Awaitable<Iterable<V2>>,
     options: ValueOptions<V2> = {},
   ): KStream<K, V2> {
-    const serdes = { key: this.#serdes.key, value: this.#newForm(options).value }
-    return this.#then('KSTREAM-FLATMAPVALUES-', options, steps.flatMapValues(mapper), serdes)
+    const serdes = { key: this.#serdes.key, value: this.#serdesOrDefaults(options).value }
+    return this.#chain('KSTREAM-FLATMAPVALUES-', options, steps.flatMapValues(mapper), serdes)
   }
 
   /** Gives each record a new key. A later join or aggregation repartitions the stream. */
   selectKey<K2>(mapper: (key: K, value: V) => Awaitable<K2>, options: KeyOptions<K2> = {}): KStream<K2, V> {
-    return this.#then('KSTREAM-KEY-SELECT-', options, steps.selectKey(mapper), this.#rekeyed(options), true)
+    return this.#chain('KSTREAM-KEY-SELECT-', options, steps.selectKey(mapper), this.#rekeyedSerdes(options), true)
   }
 
   /** Calls the function for each record, for example to log it. */
   peek(action: (key: K, value: V) => unknown, options: StepOptions = {}): KStream<K, V> {
-    return this.#then('KSTREAM-PEEK-', options, steps.peek(action), this.#serdes)
+    return this.#chain('KSTREAM-PEEK-', options, steps.peek(action), this.#serdes)
   }
 
   /** Calls the function for each record. This is a terminal operation. */
   forEach(action: (key: K, value: V) => unknown, options: StepOptions = {}): void {
-    this.#then('KSTREAM-FOREACH-', options, steps.peek(action), this.#serdes)
+    this.#chain('KSTREAM-FOREACH-', options, steps.peek(action), this.#serdes)
   }
 
   /** Prints each record as `[label]: key, value`. This is a terminal operation. */
@@ -248,7 +248,7 @@ export class KStream<K, V> {
     options?: StoreOptions<V2>,
   ): KStream<K, V2>
   join<V2>(other: unknown, ...rest: unknown[]): KStream<K, V2> {
-    return this.#joinAny(other, rest, INNER)
+    return this.#joinAny(other, rest, INNER_JOIN)
   }
 
   /** Like `join`, but keeps all records. If the key is not in the table, its value is null. */
@@ -299,7 +299,7 @@ export class KStream<K, V> {
   ): KStream<K2, V2> {
     const name = options.name ?? this.#graph.name('KSTREAM-PROCESSOR-')
     const node = this.#process(name, processorStep(processor, false), options)
-    return new KStream(this.#graph, node, this.#newForm(options), true)
+    return new KStream(this.#graph, node, this.#serdesOrDefaults(options), true)
   }
 
   /** Like `process`, but the step cannot change keys. So a later `groupByKey` needs no repartition topic. */
@@ -309,7 +309,7 @@ export class KStream<K, V> {
   ): KStream<K, V2> {
     const name = options.name ?? this.#graph.name('KSTREAM-PROCESSVALUES-')
     const node = this.#process(name, processorStep(processor, true), options)
-    const serdes = { key: this.#serdes.key, value: this.#newForm(options).value }
+    const serdes = { key: this.#serdes.key, value: this.#serdesOrDefaults(options).value }
     return new KStream(this.#graph, node, serdes, this.#isRekeyed)
   }
 
@@ -326,15 +326,15 @@ export class KStream<K, V> {
   ): KGroupedStream<K2, V> {
     const name = this.#graph.name('KSTREAM-KEY-SELECT-', options.name)
     const node = this.#add(name, steps.selectKey(selector), this.#node)
-    const serdes = { key: this.#rekeyed(options).key, value: options.value ?? this.#serdes.value }
+    const serdes = { key: this.#rekeyedSerdes(options).key, value: options.value ?? this.#serdes.value }
     return new KGroupedStream(this.#graph, node, serdes, { isRekeyed: true, name: options.name })
   }
 
   /** `rest` has the other arguments of `join` or `leftJoin`. They depend on the kind of the other side. */
-  #joinAny<V2>(other: unknown, rest: readonly unknown[], keeps: typeof INNER): KStream<K, V2> {
+  #joinAny<V2>(other: unknown, rest: readonly unknown[], emitsUnmatched: typeof INNER_JOIN): KStream<K, V2> {
     if (other instanceof KStream) {
       const [joiner, windows, options = {}] = rest as [Joiner<V, unknown, K, V2>, JoinWindows, StoreOptions<V2>?]
-      return this.#joinStream(other as KStream<K, unknown>, joiner, windows, options, keeps)
+      return this.#joinStream(other as KStream<K, unknown>, joiner, windows, options, emitsUnmatched)
     }
     if (other instanceof GlobalKTable) {
       const [selector, joiner, options = {}] = rest as [
@@ -342,10 +342,10 @@ export class KStream<K, V> {
         Joiner<V, unknown, K, V2>,
         ValueOptions<V2>?,
       ]
-      return this.#joinGlobal(other as GlobalKTable<unknown, unknown>, selector, joiner, keeps.left, options)
+      return this.#joinGlobal(other as GlobalKTable<unknown, unknown>, selector, joiner, emitsUnmatched.left, options)
     }
     const [joiner, options = {}] = rest as [Joiner<V, unknown, K, V2>, ValueOptions<V2>?]
-    return this.#join(other as KTable<K, unknown>, joiner, keeps.left, options)
+    return this.#join(other as KTable<K, unknown>, joiner, emitsUnmatched.left, options)
   }
 
   #joinGlobal<G, T, V2>(
@@ -365,7 +365,7 @@ export class KStream<K, V> {
         topology.addStep({ name, supplier, parents })
       },
     })
-    const serdes = { key: this.#serdes.key, value: this.#newForm(options).value }
+    const serdes = { key: this.#serdes.key, value: this.#serdesOrDefaults(options).value }
     return new KStream(this.#graph, node, serdes, this.#isRekeyed)
   }
 
@@ -374,13 +374,13 @@ export class KStream<K, V> {
     joiner: Joiner<V, O, K, V2>,
     windows: JoinWindows,
     options: StoreOptions<V2>,
-    keeps: typeof INNER,
+    emitsUnmatched: typeof INNER_JOIN,
   ): KStream<K, V2> {
     const { name, store } = options
-    const left = { node: this.#joinable(name && `${name}-left`), serdes: this.#serdes }
-    const right = { node: other.#joinable(name && `${name}-right`), serdes: other.#serdes }
-    const node = joinStreams(this.#graph, left, right, joiner, windows, { name, store, keeps })
-    return new KStream(this.#graph, node, { key: this.#serdes.key, value: this.#newForm(options).value })
+    const left = { node: this.#repartitionForJoin(name && `${name}-left`), serdes: this.#serdes }
+    const right = { node: other.#repartitionForJoin(name && `${name}-right`), serdes: other.#serdes }
+    const node = joinStreams(this.#graph, left, right, joiner, windows, { name, store, emitsUnmatched })
+    return new KStream(this.#graph, node, { key: this.#serdes.key, value: this.#serdesOrDefaults(options).value })
   }
 
   #join<T, V2>(
@@ -396,7 +396,7 @@ export class KStream<K, V> {
         '`gracePeriodMs` must not be negative, and needs a table with `historyRetentionMs`',
       )
     }
-    const parent = this.#joinable(options.name)
+    const parent = this.#repartitionForJoin(options.name)
     const name = this.#graph.name(isLeft ? 'KSTREAM-LEFTJOIN-' : 'KSTREAM-JOIN-', options.name)
     const view = table.view()
     const buffer = gracePeriodMs === undefined ? [] : [graceBuffer(`${name}-Buffer`, this.#serdes, gracePeriodMs)]
@@ -409,11 +409,11 @@ export class KStream<K, V> {
         topology.addStores([...view.stores, ...buffer], name).copartition(name)
       },
     })
-    return new KStream(this.#graph, node, { key: this.#serdes.key, value: this.#newForm(options).value })
+    return new KStream(this.#graph, node, { key: this.#serdes.key, value: this.#serdesOrDefaults(options).value })
   }
 
   /** Adds a repartition topic if keys have changed. All joins of this stream without a name share one. */
-  #joinable(name: string | undefined): GraphNode {
+  #repartitionForJoin(name: string | undefined): GraphNode {
     if (!this.#isRekeyed) return this.#node
     const node = repartitionNode(this.#graph, this.#node, name ?? this.#node.name, this.#serdes)
     if (name !== undefined) return this.#graph.add(node)
@@ -421,7 +421,7 @@ export class KStream<K, V> {
     return this.#repartition
   }
 
-  #then<K2, V2>(
+  #chain<K2, V2>(
     prefix: string,
     options: StepOptions,
     supplier: ProcessorSupplier,
@@ -452,7 +452,7 @@ export class KStream<K, V> {
     })
   }
 
-  #newForm<K2, V2>({ key, value }: KeyValueOptions<K2, V2>): KeyValueSerdes<K2, V2> {
+  #serdesOrDefaults<K2, V2>({ key, value }: KeyValueOptions<K2, V2>): KeyValueSerdes<K2, V2> {
     const { defaults } = this.#graph
     return { key: key ?? defaults.key, value: value ?? defaults.value } as KeyValueSerdes<K2, V2>
   }
@@ -461,7 +461,7 @@ export class KStream<K, V> {
     return { key, value }
   }
 
-  #rekeyed<K2>(options: KeyOptions<K2>): KeyValueSerdes<K2, V> {
-    return { key: this.#newForm(options).key, value: this.#serdes.value }
+  #rekeyedSerdes<K2>(options: KeyOptions<K2>): KeyValueSerdes<K2, V> {
+    return { key: this.#serdesOrDefaults(options).key, value: this.#serdes.value }
   }
 }

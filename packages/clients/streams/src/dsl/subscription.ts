@@ -1,7 +1,7 @@
 // The messages of a foreign-key join, wire-compatible with Java.
 import type { Serde, SerdeContext } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
-import { encodeLater } from '../serdes.ts'
+import { encodeMaybeAsync } from '../serdes.ts'
 import { after } from './stream-steps.ts'
 
 /** How the foreign table handles a subscription. The codes match Java's. */
@@ -29,34 +29,38 @@ export interface SubscriptionResponse<V> {
   readonly partition: number
 }
 
-const NOTHING = Buffer.alloc(0)
+const NO_BYTES = Buffer.alloc(0)
 const HASH_SIZE = 16
 const VERSION = 1
 /** Set in the first byte if there is no hash. */
-const NO_HASH = 0x80
+const NO_HASH_FLAG = 0x80
 
 export function subscriptionSerde<K>(key: Serde<K>): Serde<Subscription<K>> {
-  const ofKey = (context: SerdeContext): SerdeContext => ({ ...context, topic: `${context.topic}-pk`, part: 'key' })
+  const keyContext = (context: SerdeContext): SerdeContext => ({
+    ...context,
+    topic: `${context.topic}-pk`,
+    part: 'key',
+  })
   const read = (bytes: Buffer, topic: string): Omit<Subscription<K>, 'primaryKey'> & { keyBytes: Buffer } => {
-    const { version, hash } = readStart(bytes, 2, topic)
+    const { version, hash } = readHeader(bytes, 2, topic)
     const end = version === 0 ? bytes.length : bytes.length - 4
     const keyBytes = bytes.subarray(2 + (hash?.length ?? 0), end)
     return { hash, instruction: bytes[1]!, keyBytes, partition: version === 0 ? -1 : bytes.readInt32BE(end) }
   }
   return {
     serialize: ({ hash, instruction, primaryKey, partition }, context) =>
-      after(encodeLater(key, primaryKey, ofKey(context)), (keyBytes) => {
+      after(encodeMaybeAsync(key, primaryKey, keyContext(context)), (keyBytes) => {
         const end = Buffer.alloc(4)
         end.writeInt32BE(partition)
-        return Buffer.concat([Buffer.of(firstByte(VERSION, hash), instruction), hash ?? NOTHING, keyBytes!, end])
+        return Buffer.concat([Buffer.of(firstByte(VERSION, hash), instruction), hash ?? NO_BYTES, keyBytes!, end])
       }),
     deserialize: (bytes, context) => {
       const { keyBytes, ...rest } = read(bytes, context.topic)
-      return after(key.deserialize(keyBytes, ofKey(context)), (primaryKey) => ({ ...rest, primaryKey }))
+      return after(key.deserialize(keyBytes, keyContext(context)), (primaryKey) => ({ ...rest, primaryKey }))
     },
     ...(key.prepare && {
-      prepare: (context) => key.prepare!(ofKey(context)),
-      prepareFor: (bytes, context) => key.prepareFor?.(read(bytes, context.topic).keyBytes, ofKey(context)),
+      prepare: (context) => key.prepare!(keyContext(context)),
+      prepareFor: (bytes, context) => key.prepareFor?.(read(bytes, context.topic).keyBytes, keyContext(context)),
     }),
   }
 }
@@ -64,11 +68,11 @@ export function subscriptionSerde<K>(key: Serde<K>): Serde<Subscription<K>> {
 export function responseSerde<V>(value: Serde<V>): Serde<SubscriptionResponse<V>> {
   return {
     serialize: ({ hash, foreignValue }, context) =>
-      after(encodeLater(value, foreignValue, context), (bytes) =>
-        Buffer.concat([Buffer.of(firstByte(0, hash)), hash ?? NOTHING, bytes ?? NOTHING]),
+      after(encodeMaybeAsync(value, foreignValue, context), (bytes) =>
+        Buffer.concat([Buffer.of(firstByte(0, hash)), hash ?? NO_BYTES, bytes ?? NO_BYTES]),
       ),
     deserialize: (bytes, context) => {
-      const { hash } = readStart(bytes, 1, context.topic)
+      const { hash } = readHeader(bytes, 1, context.topic)
       const rest = bytes.subarray(1 + (hash?.length ?? 0))
       const found = rest.length === 0 ? null : value.deserialize(rest, context)
       return after(found, (foreignValue: V | null) => ({ hash, foreignValue, partition: -1 }))
@@ -77,13 +81,13 @@ export function responseSerde<V>(value: Serde<V>): Serde<SubscriptionResponse<V>
 }
 
 function firstByte(version: number, hash: Buffer | null): number {
-  return hash === null ? version | NO_HASH : version
+  return hash === null ? version | NO_HASH_FLAG : version
 }
 
-function readStart(bytes: Buffer, hashAt: number, topic: string): { version: number; hash: Buffer | null } {
-  const version = bytes[0]! & ~NO_HASH
+function readHeader(bytes: Buffer, hashAt: number, topic: string): { version: number; hash: Buffer | null } {
+  const version = bytes[0]! & ~NO_HASH_FLAG
   if (version > VERSION)
     throw new StreamsError('SERIALIZATION_FAILED', `"${topic}" has a message of the unknown version ${version}`)
-  const hasHash = (bytes[0]! & NO_HASH) === 0
+  const hasHash = (bytes[0]! & NO_HASH_FLAG) === 0
   return { version, hash: hasHash ? bytes.subarray(hashAt, hashAt + HASH_SIZE) : null }
 }

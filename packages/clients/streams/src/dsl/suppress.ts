@@ -14,13 +14,13 @@ export function suppress<K, V>(
 ): ProcessorSupplier {
   return (context) => {
     const buffer = context.store<SuppressBuffer<K, V>>(store)
-    let newestTime = -1
+    let streamTime = -1
     const isFull = (): boolean => buffer.size > maxRecords || buffer.bytes > maxBytes
     return (record) => {
       const change = record as StreamRecord<K, Change<V>>
-      newestTime = Math.max(newestTime, change.timestamp)
+      streamTime = Math.max(streamTime, change.timestamp)
       buffer.put(timeOf(change.key, change.timestamp), change)
-      for (const result of buffer.takeWhile((time) => time <= newestTime - waitMs)) {
+      for (const result of buffer.takeWhile((time) => time <= streamTime - waitMs)) {
         // No earlier result was emitted for the window, so a tombstone is unnecessary.
         if (!isFinal || result.value.newValue !== null) context.forward(result)
       }

@@ -14,7 +14,7 @@ export interface Change<V> {
 }
 
 /** The reason why a join skips a change with `isOlder`. */
-export const OLDER = 'its table has a newer value'
+export const OUT_OF_ORDER_REASON = 'its table has a newer value'
 
 /** The step that produces a table. Downstream steps can request its old and current values. */
 export interface TableStep<K, V> {

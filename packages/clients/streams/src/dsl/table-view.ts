@@ -22,31 +22,31 @@ type ReadMode = 'newest' | 'flushed'
 export interface TableView<K, V> {
   /** The stores that `open` reads. */
   readonly stores: readonly string[]
-  readonly open: (context: ProcessorContext, reading?: ReadMode) => ValueGetter<K, V>
+  readonly open: (context: ProcessorContext, readMode?: ReadMode) => ValueGetter<K, V>
 }
 
 export function storeView<K, V>(store: string): TableView<K, V> {
-  const open = (context: ProcessorContext, reading?: ReadMode): ValueGetter<K, V> => {
+  const open = (context: ProcessorContext, readMode?: ReadMode): ValueGetter<K, V> => {
     const values = context.store<KeyValueStore<K, V>>(store)
-    return (key, asOf) => (reading === 'flushed' ? values.getFlushed(key, asOf) : values.get(key, asOf))
+    return (key, asOf) => (readMode === 'flushed' ? values.getFlushed(key, asOf) : values.get(key, asOf))
   }
   return { stores: [store], open }
 }
 
 export function windowView<K, V>(store: string): TableView<Windowed<K>, V> {
-  const open = (context: ProcessorContext, reading?: ReadMode): ValueGetter<Windowed<K>, V> => {
+  const open = (context: ProcessorContext, readMode?: ReadMode): ValueGetter<Windowed<K>, V> => {
     const values = context.store<WindowStore<K, V>>(store)
     return ({ key, window }) =>
-      reading === 'flushed' ? values.fetchFlushed(key, window.start) : values.fetch(key, window.start)
+      readMode === 'flushed' ? values.fetchFlushed(key, window.start) : values.fetch(key, window.start)
   }
   return { stores: [store], open }
 }
 
 export function sessionView<K, V>(store: string): TableView<Windowed<K>, V> {
-  const open = (context: ProcessorContext, reading?: ReadMode): ValueGetter<Windowed<K>, V> => {
+  const open = (context: ProcessorContext, readMode?: ReadMode): ValueGetter<Windowed<K>, V> => {
     const values = context.store<SessionStore<K, V>>(store)
     return ({ key, window }) => {
-      const value = reading === 'flushed' ? values.fetchFlushed(key, window) : values.fetch(key, window)
+      const value = readMode === 'flushed' ? values.fetchFlushed(key, window) : values.fetch(key, window)
       return value === null ? null : { value, timestamp: window.end }
     }
   }

@@ -98,11 +98,11 @@ export class KTable<K, V> {
 
   #filter(
     predicate: (key: K, value: V) => Awaitable<boolean>,
-    wanted: boolean,
+    keepIf: boolean,
     options: TableOptions<V>,
   ): KTable<K, V> {
     const derive: Derive<K, V, V> = ({ key, value }) =>
-      value === null ? null : after(predicate(key, value), (kept) => (Boolean(kept) === wanted ? value : null))
+      value === null ? null : after(predicate(key, value), (kept) => (Boolean(kept) === keepIf ? value : null))
     return this.#derive(
       'KTABLE-FILTER-',
       { value: this.#serdes.value, ...options },

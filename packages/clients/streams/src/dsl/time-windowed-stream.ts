@@ -72,9 +72,9 @@ export class TimeWindowedKStream<K, V> {
 
   #table<A>(prefix: string, aggregation: Aggregation<K, V, A>, options: WindowStoreOptions<A>): KTable<Windowed<K>, A> {
     const { key } = this.#aggregates.serdes
-    const keeping = { ...options, emit: this.#emit }
+    const specOptions = { ...options, emit: this.#emit }
     return this.#aggregates.table(prefix, options, (store, value) => {
-      const { step, closing, ...spec } = timeWindowSpec<K, V, A>(this.#windows, store, { key, value }, keeping)
+      const { step, closing, ...spec } = timeWindowSpec<K, V, A>(this.#windows, store, { key, value }, specOptions)
       const supplier = step(aggregation)
       if (this.#emit === 'onWindowUpdate') return { ...spec, supplier }
       return { ...spec, supplier: emitFinal(store, supplier, closing), needsOffsetMetadata: true }

@@ -30,13 +30,13 @@ interface WindowSpecOptions {
   readonly caching?: boolean | undefined
 }
 
-/** `needed` is the time for which records can change a window. */
-function retentionOf(store: string, requestedMs: number | undefined, needed: number): number {
-  if (requestedMs === undefined) return needed
-  if (Number.isSafeInteger(requestedMs) && requestedMs >= needed) return requestedMs
+/** `minimumMs` is the time for which records can change a window. */
+function retentionOf(store: string, requestedMs: number | undefined, minimumMs: number): number {
+  if (requestedMs === undefined) return minimumMs
+  if (Number.isSafeInteger(requestedMs) && requestedMs >= minimumMs) return requestedMs
   throw new StreamsError(
     'INVALID_TOPOLOGY',
-    `\`retentionMs\` of "${store}" is ${requestedMs}: its windows need an integer of at least ${needed}`,
+    `\`retentionMs\` of "${store}" is ${requestedMs}: its windows need an integer of at least ${minimumMs}`,
   )
 }
 
@@ -69,14 +69,14 @@ export function timeWindowSpec<K, V, A>(
       isSliding ? aggregateSliding(store, windows, aggregation) : aggregateWindows(store, windows, aggregation),
     closing: {
       graceMs,
-      counts: (record) => isPresent(record.key) && (!isSliding || isPresent(record.value)),
-      *find(results, from, to) {
+      advancesTime: (record) => isPresent(record.key) && (!isSliding || isPresent(record.value)),
+      *findClosed(results, from, to) {
         const all = (results as WindowStore<K, A>).fetchAll(from - closesAfterMs + 1, to - closesAfterMs)
         for (const { key, start, ...result } of all) {
           yield { key: { key, window: { start, end: start + sizeMs } }, ...result }
         }
       },
-      forget: (results, closed) => {
+      allowExpiry: (results, closed) => {
         ;(results as WindowStore<K, A>).rows.keep(closed - closesAfterMs + 1)
       },
     },
@@ -100,13 +100,13 @@ export function sessionWindowSpec<K, V, A>(
     step: (aggregation) => aggregateSessions(store, windows, aggregation),
     closing: {
       graceMs: closesAfterMs,
-      counts: ({ key }) => isPresent(key),
-      *find(results, from, to) {
+      advancesTime: ({ key }) => isPresent(key),
+      *findClosed(results, from, to) {
         for (const { key, window, value } of (results as SessionStore<K, A>).findEnded(from, to - 1)) {
           yield { key: { key, window }, value, timestamp: window.end }
         }
       },
-      forget: (results, closed) => {
+      allowExpiry: (results, closed) => {
         ;(results as SessionStore<K, A>).rows.keep(closed)
       },
     },

@@ -6,7 +6,7 @@ import type { Queries } from './queries.ts'
 
 const DEFAULT_LIMIT = 1000
 
-interface Call {
+interface QueryRequest {
   readonly queries: Queries
   readonly path: Readonly<Record<string, string>>
   readonly query: URLSearchParams
@@ -20,8 +20,8 @@ export function queryApp(queries: Queries): App {
     notFound: 'there is nothing here: try /stores',
     notAllowed: 'the state can only be read: use GET',
   })
-  const get = (path: string, run: (call: Call) => unknown): void => {
-    app.get(path, async (c) => json(200, await run(callOf(queries, c))))
+  const get = (path: string, run: (call: QueryRequest) => unknown): void => {
+    app.get(path, async (c) => json(200, await run(parseRequest(queries, c))))
   }
   get('/stores', () => queries.stores)
   get('/stores/:store', (call) => find(call, null))
@@ -33,11 +33,11 @@ export function queryApp(queries: Queries): App {
     return found[0]
   })
   // Internal endpoint for the application's other processes.
-  get('/stores/:store/partitions/:partition', responseOf)
+  get('/stores/:store/partitions/:partition', queryPartition)
   return app
 }
 
-async function find({ queries, path, limit, range }: Call, requestedKey: Buffer | null): Promise<object[]> {
+async function find({ queries, path, limit, range }: QueryRequest, requestedKey: Buffer | null): Promise<object[]> {
   return await queries.find(path['store']!, requestedKey, limit, range)
 }
 
@@ -56,7 +56,7 @@ async function keyBytes(queries: Queries, store: string, key: string): Promise<B
   throw new HttpError(400, `the key does not fit the store "${store}": ${reason}. Write it as JSON`)
 }
 
-async function responseOf({ queries, path, query, limit, range }: Call): Promise<QueryResponse> {
+async function queryPartition({ queries, path, query, limit, range }: QueryRequest): Promise<QueryResponse> {
   const location = { store: path['store']!, partition: Number(path['partition']) }
   const response = await queries.queryProcess({ ...location, key: query.get('key'), limit, ...range })
   if (response === undefined) throw new HttpError(421, 'this process does not have the partition')
@@ -69,8 +69,8 @@ function timeOf(query: URLSearchParams, name: string, byDefault: number): number
   return time
 }
 
-function callOf(queries: Queries, { req }: Context): Call {
-  const path: Call['path'] = req.param()
+function parseRequest(queries: Queries, { req }: Context): QueryRequest {
+  const path: QueryRequest['path'] = req.param()
   const query = new URL(req.url).searchParams
   const { store } = path
   if (store !== undefined && !queries.stores.includes(store)) {

@@ -5,9 +5,9 @@ import { decodeSubscriptionInfo } from '../cluster/member-info.ts'
 import type { KafkaStreamsOptions } from '../cluster/options.ts'
 import type { StreamWorker } from '../cluster/threads.ts'
 import { StreamsError } from '../errors.ts'
-import { GLOBAL_STORES } from '../memory-registry.ts'
+import { GLOBAL_STORE_REGISTRY } from '../memory-registry.ts'
 import { changelogTopic, sourceTopics } from '../runtime/topic-names.ts'
-import { encodeLater, type KeyValueSerdes } from '../serdes.ts'
+import { encodeMaybeAsync, type KeyValueSerdes } from '../serdes.ts'
 import type { Entry, StateStore } from '../state/store.ts'
 import type { Topology } from '../topology/topology.ts'
 import { decodeEntries, encodeEntries, type QueryResponse, type StoreQuery, type WindowRange } from './messages.ts'
@@ -60,12 +60,12 @@ export class Queries {
   }
 
   async encodeKey(store: string, key: unknown): Promise<Buffer> {
-    return (await encodeLater(this.serdesOf(store).key, key, this.#contextOf(store, 'key')))!
+    return (await encodeMaybeAsync(this.serdesOf(store).key, key, this.#contextOf(store, 'key')))!
   }
 
   #contextOf(store: string, part: SerdeContext['part']): SerdeContext {
     const { applicationId } = this.#options
-    const registry = this.#isGlobal(store) ? GLOBAL_STORES : this.#options.registry
+    const registry = this.#isGlobal(store) ? GLOBAL_STORE_REGISTRY : this.#options.registry
     return { topic: changelogTopic(applicationId, store), part, registry, isInternal: true }
   }
 
@@ -85,8 +85,8 @@ export class Queries {
 
   /** Resolves to undefined if no thread of this process has the partition. */
   async queryProcess(storeQuery: StoreQuery): Promise<QueryResponse | undefined> {
-    const own = this.queryThread(storeQuery)
-    if (own !== undefined || this.#isGlobal(storeQuery.store)) return own
+    const local = this.queryThread(storeQuery)
+    if (local !== undefined || this.#isGlobal(storeQuery.store)) return local
     const responses = await Promise.all(this.#options.threads().map((thread) => thread.query(storeQuery)))
     return responses.find((response) => response !== undefined)
   }
@@ -97,7 +97,7 @@ export class Queries {
    */
   async find(store: string, key: Buffer | null, limit: number, range: WindowRange = {}): Promise<DecodedEntry[]> {
     const { fromMs = Number.NEGATIVE_INFINITY, toMs = Number.POSITIVE_INFINITY } = range
-    const count = await this.#countOf(store)
+    const count = await this.#partitionCount(store)
     const partitions = key === null ? Array.from({ length: count }, (_, at) => at) : [partitionOfKey(key, count)]
     const storeQuery = { store, key: key?.toString('base64url') ?? null, limit, fromMs, toMs }
     const responses = await Promise.all(partitions.map((partition) => this.#execute({ ...storeQuery, partition })))
@@ -111,7 +111,7 @@ export class Queries {
     )
   }
 
-  async #countOf(store: string): Promise<number> {
+  async #partitionCount(store: string): Promise<number> {
     const { kafka, applicationId } = this.#options
     // Global stores are fully replicated.
     if (this.#isGlobal(store)) return 1
@@ -122,13 +122,13 @@ export class Queries {
   async #execute(storeQuery: StoreQuery): Promise<QueryResponse> {
     const { store, partition } = storeQuery
     const { clock } = this.#options.kafka.engine.world
-    const end = clock.monotonic() + QUERY_TIMEOUT_MS
+    const deadline = clock.monotonic() + QUERY_TIMEOUT_MS
     for (;;) {
       let response = await this.queryProcess(storeQuery)
       if (response === undefined) response = await this.#queryOwner(storeQuery)
       if (response !== undefined) return response
       this.#members = null
-      if (clock.monotonic() > end) {
+      if (clock.monotonic() > deadline) {
         throw new StreamsError(
           'STORE_NOT_AVAILABLE',
           `no process has partition ${partition} of the store "${store}" now: try again later`,

@@ -4,7 +4,7 @@ import { type Awaitable, after } from '../dsl/stream-steps.ts'
 import { bothOf } from '../dsl/table-steps.ts'
 import { StreamsError } from '../errors.ts'
 import type { InputRecord, Origin, OutputRecord, StreamRecord } from '../record.ts'
-import { encodeLater, SessionWindowedSerde, toBuffer, WindowedSerde } from '../serdes.ts'
+import { encodeMaybeAsync, SessionWindowedSerde, toBuffer, WindowedSerde } from '../serdes.ts'
 import type { SinkNode, SourceNode } from '../topology/topology.ts'
 import { isPromise, markHandled } from './ordered-calls.ts'
 import type { ProcessorContext, Step } from './processor.ts'
@@ -83,7 +83,7 @@ export function sinkStep(node: SinkNode, context: ProcessorContext, output: Sink
   const { send, partitionCount, refused } = output
   const { partitioner } = node
   const windowed = node.key instanceof WindowedSerde || node.key instanceof SessionWindowedSerde ? node.key : null
-  const topicContext = (
+  const toOutputRecords = (
     record: StreamRecord,
     topic: string,
     key: Buffer | null,
@@ -116,9 +116,11 @@ export function sinkStep(node: SinkNode, context: ProcessorContext, output: Sink
     const addHeader: SerdeContext['addHeader'] = (name, one) => {
       sent = { ...sent, headers: { ...sent.headers, [name]: toBuffer(one) } }
     }
-    const key = markHandled(encodeLater(node.key, record.key, { topic, part: 'key', registry, isInternal, addHeader }))
-    const value = encodeLater(node.value, record.value, { topic, part: 'value', registry, isInternal, addHeader })
-    return after(bothOf(key, value), (both) => topicContext(sent, topic, ...both))
+    const key = markHandled(
+      encodeMaybeAsync(node.key, record.key, { topic, part: 'key', registry, isInternal, addHeader }),
+    )
+    const value = encodeMaybeAsync(node.value, record.value, { topic, part: 'value', registry, isInternal, addHeader })
+    return after(bothOf(key, value), (both) => toOutputRecords(sent, topic, ...both))
   }
   const sendAll = (records: readonly OutputRecord[]): void => {
     for (const record of records) send(record)

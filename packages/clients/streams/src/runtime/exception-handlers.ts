@@ -37,14 +37,14 @@ export const HANDLER_OPTIONS: OptionRules<ExceptionHandlers> = {
   errorsDeadLetterQueueTopicName: option.string,
 }
 
-const OPTION_OF = {
+const HANDLER_BY_NODE_TYPE = {
   source: 'deserializationExceptionHandler',
   processor: 'processingExceptionHandler',
   sink: 'productionExceptionHandler',
 } as const
 
 export function canContinue(handlers: ExceptionHandlers, type: TopologyNode['type'], error: ProcessingError): boolean {
-  const handler = handlers[OPTION_OF[type]] ?? 'fail'
+  const handler = handlers[HANDLER_BY_NODE_TYPE[type]] ?? 'fail'
   return (typeof handler === 'function' ? handler(error) : handler) === 'continue'
 }
 
@@ -57,7 +57,7 @@ export function deadLetter(topic: string, origin: Origin, { cause }: ProcessingE
     headers: {},
   }
   const error = cause instanceof Error ? cause : new Error(String(cause))
-  const about = {
+  const errorHeaders = {
     exception: error.name,
     message: error.message,
     stacktrace: error.stack ?? '',
@@ -66,6 +66,6 @@ export function deadLetter(topic: string, origin: Origin, { cause }: ProcessingE
     offset: String(origin.offset),
   }
   const all: Record<string, RecordHeaders[string]> = { ...headers }
-  for (const [name, text] of Object.entries(about)) all[`__streams.errors.${name}`] = Buffer.from(text)
+  for (const [name, text] of Object.entries(errorHeaders)) all[`__streams.errors.${name}`] = Buffer.from(text)
   return { topic, partition: undefined, key, value, timestamp, headers: all, refused: undefined }
 }

@@ -1,4 +1,4 @@
-import { GLOBAL_STORES } from '../memory-registry.ts'
+import { GLOBAL_STORE_REGISTRY } from '../memory-registry.ts'
 import type { InputRecord } from '../record.ts'
 import type { StateStore } from '../state/store.ts'
 import type { Codecs } from '../state/store-codec.ts'
@@ -24,7 +24,7 @@ export class GlobalStore {
     const send = (): void => {}
     this.#task = new Task({
       ...options,
-      storeRegistry: GLOBAL_STORES,
+      storeRegistry: GLOBAL_STORE_REGISTRY,
       nodes,
       partition: 0,
       globalStores: new Map(),

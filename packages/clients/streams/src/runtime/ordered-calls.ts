@@ -44,7 +44,7 @@ export class OrderedCalls {
     if (this.#queue.length === 0) {
       const result = run()
       if (!isPromise(result)) use(result)
-      else this.#follow(this.#add(key, origin, () => result, use) as Call<T>, result)
+      else this.#awaitResult(this.#add(key, origin, () => result, use) as Call<T>, result)
       return
     }
     const call = this.#add(key, origin, run, use)
@@ -53,9 +53,9 @@ export class OrderedCalls {
 
   #add<T>(key: unknown, origin: Origin, run: () => T | Promise<T>, use: (result: T) => void): Call {
     const call = { key: identityOf(key), origin, run, use, result: null } as unknown as Call
-    const same = this.#byKey.get(call.key)
-    if (same === undefined) this.#byKey.set(call.key, [call])
-    else same.push(call)
+    const keyQueue = this.#byKey.get(call.key)
+    if (keyQueue === undefined) this.#byKey.set(call.key, [call])
+    else keyQueue.push(call)
     this.#queue.push(call)
     this.#owner.began()
     return call
@@ -64,27 +64,27 @@ export class OrderedCalls {
   #start(call: Call): void {
     try {
       const result = call.run()
-      if (isPromise(result)) this.#follow(call, result)
+      if (isPromise(result)) this.#awaitResult(call, result)
       else call.result = { value: result }
     } catch (error) {
       this.#fail(call, error)
     }
   }
 
-  #follow<T>(call: Call<T>, result: Promise<T>): void {
+  #awaitResult<T>(call: Call<T>, result: Promise<T>): void {
     result.then(
       (value) => {
         call.result = { value }
-        this.#useResults()
+        this.#applyResults()
       },
       (error: unknown) => {
         this.#fail(call as Call, error)
-        this.#useResults()
+        this.#applyResults()
       },
     )
   }
 
-  #useResults(): void {
+  #applyResults(): void {
     while (!this.#hasFailed && this.#queue[0]?.result) {
       const call = this.#queue[0]
       try {
@@ -94,10 +94,10 @@ export class OrderedCalls {
         if (this.#hasFailed) return
       }
       this.#queue.shift()
-      const same = this.#byKey.get(call.key)!
-      same.shift()
-      if (same.length === 0) this.#byKey.delete(call.key)
-      else this.#start(same[0]!)
+      const keyQueue = this.#byKey.get(call.key)!
+      keyQueue.shift()
+      if (keyQueue.length === 0) this.#byKey.delete(call.key)
+      else this.#start(keyQueue[0]!)
       this.#owner.ended()
     }
   }

@@ -43,7 +43,7 @@ export interface ProcessorContext {
   /** True if the task has failed or migrated, so its results are discarded. */
   readonly hasEnded: () => boolean
   /** The task takes no more input while `limit()` records wait for async functions. */
-  readonly limitOpen: (limit: () => number) => void
+  readonly limitPending: (limit: () => number) => void
   readonly offsetMetadata: OffsetMetadata
   /** Counts and logs a record that this step cannot use. */
   readonly drop: (record: StreamRecord, reason: string) => void

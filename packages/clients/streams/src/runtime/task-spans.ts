@@ -4,7 +4,7 @@ import type { InputRecord, Origin, OutputRecord, RawRecord } from '../record.ts'
 interface Processing {
   readonly span: OpenSpan
   /** The calls for this record that have not ended. The span ends with the last one. */
-  open: number
+  pendingCalls: number
 }
 
 /**
@@ -21,7 +21,7 @@ export class TaskSpans {
   }
 
   process(input: InputRecord, run: (input: InputRecord) => void): void {
-    const processing = { span: this.#spans.process(input)!, open: 1 }
+    const processing = { span: this.#spans.process(input)!, pendingCalls: 1 }
     this.#byInput.set(input, processing)
     try {
       this.#enter(processing, () => run(input))
@@ -33,7 +33,7 @@ export class TaskSpans {
   /** Wraps `run` and `use` so that they execute in their record's span. */
   call<T>(origin: Origin, run: () => T | Promise<T>, use: (result: T) => void): [typeof run, typeof use] {
     const processing = origin.record && this.#byInput.get(origin.record)
-    if (processing !== undefined) processing.open++
+    if (processing !== undefined) processing.pendingCalls++
     const useAndRelease = (result: T): void => {
       this.#enter(processing, () => use(result))
       if (processing !== undefined) release(processing)
@@ -65,5 +65,5 @@ export class TaskSpans {
 }
 
 function release(processing: Processing): void {
-  if (--processing.open === 0) processing.span.end()
+  if (--processing.pendingCalls === 0) processing.span.end()
 }

@@ -3,7 +3,14 @@ import type { Spans } from '@ottla/client/internal'
 import type { StateTable } from '@ottla/streams-state'
 import type { Awaitable } from '../dsl/stream-steps.ts'
 import { isRegistryFailure, ProcessingError } from '../errors.ts'
-import { type InputRecord, NO_HEADERS, type Origin, type OutputRecord, type StreamRecord, TIMER } from '../record.ts'
+import {
+  type InputRecord,
+  NO_HEADERS,
+  type Origin,
+  type OutputRecord,
+  PUNCTUATOR_ORIGIN,
+  type StreamRecord,
+} from '../record.ts'
 import { type CacheBudget, StoreCache } from '../state/record-cache.ts'
 import type { Changelog, StateStore } from '../state/store.ts'
 import { Codecs } from '../state/store-codec.ts'
@@ -20,7 +27,7 @@ import { TaskSpans } from './task-spans.ts'
 import { changelogTopic, sourceTopics, topicName } from './topic-names.ts'
 
 /** The number of records that may wait for async functions. */
-export const MAX_OPEN = 1000
+export const MAX_PENDING_CALLS = 1000
 
 export interface TaskOptions {
   readonly topology: Topology
@@ -98,16 +105,16 @@ export class Task {
   /** In the order of the topology. */
   readonly #caches: StoreCache[] = []
   readonly #counts: Map<string, StepCounts>
-  readonly #byStreamTime = new Punctuations()
-  readonly #byWallClock = new Punctuations()
+  readonly #streamTimePunctuations = new Punctuations()
+  readonly #wallClockPunctuations = new Punctuations()
   /** null until a record arrives while the application has OpenTelemetry. */
   #spans: TaskSpans | null = null
   #streamTime = -1
-  #open = 0
+  #pendingCalls = 0
   #error: Error | null = null
-  readonly #waiting: (() => void)[] = []
-  readonly #limits: (() => number)[] = []
-  readonly #starts: (() => void)[] = []
+  readonly #idleWaiters: (() => void)[] = []
+  readonly #pendingLimits: (() => number)[] = []
+  readonly #startCallbacks: (() => void)[] = []
 
   constructor(options: TaskOptions) {
     this.#options = options
@@ -127,12 +134,15 @@ export class Task {
 
   /** Creates the processors of the user, which may read their stores immediately. Further calls do nothing. */
   start(): void {
-    for (const run of this.#starts.splice(0)) run()
+    for (const run of this.#startCallbacks.splice(0)) run()
   }
 
   /** Backpressure: true if too many records are waiting for async functions. */
   get isFull(): boolean {
-    return this.#open > 0 && (this.#open >= MAX_OPEN || this.#limits.some((limit) => this.#open >= limit()))
+    return (
+      this.#pendingCalls > 0 &&
+      (this.#pendingCalls >= MAX_PENDING_CALLS || this.#pendingLimits.some((limit) => this.#pendingCalls >= limit()))
+    )
   }
 
   /** The topics that the sources have named. */
@@ -172,17 +182,17 @@ export class Task {
     if (this.#error !== null) throw this.#error
     const source = this.#sources.get(record.topic)!
     // Stream time advances even if the record cannot be deserialized.
-    if (source.read === undefined) this.#advance(record.timestamp)
+    if (source.read === undefined) this.#advanceStreamTime(record.timestamp)
     const { spans } = this.#options
     if (spans?.isActive === true) (this.#spans ??= new TaskSpans(spans)).process(record, source.process)
     else source.process(record)
-    this.#byStreamTime.run(this.#streamTime)
+    this.#streamTimePunctuations.run(this.#streamTime)
   }
 
   /** Runs the due wall-clock punctuators. Returns the next due time, or null. */
   punctuate(): number | null {
-    this.#byWallClock.run(this.#options.now())
-    return this.#byWallClock.next
+    this.#wallClockPunctuations.run(this.#options.now())
+    return this.#wallClockPunctuations.next
   }
 
   /**
@@ -216,16 +226,17 @@ export class Task {
 
   /** Resolves when no async function runs any more. Rejects if a function has failed. */
   async finishCalls(): Promise<void> {
-    if (this.#open > 0 && this.#error === null) await new Promise<void>((resolve) => this.#waiting.push(resolve))
+    if (this.#pendingCalls > 0 && this.#error === null)
+      await new Promise<void>((resolve) => this.#idleWaiters.push(resolve))
     if (this.#error !== null) throw this.#error
   }
 
-  #advance(time: number): void {
+  #advanceStreamTime(time: number): void {
     if (time > this.#streamTime) this.#streamTime = time
   }
 
   #wake(): void {
-    for (const resolve of this.#waiting.splice(0)) resolve()
+    for (const resolve of this.#idleWaiters.splice(0)) resolve()
   }
 
   #openStore(name: string): void {
@@ -255,14 +266,14 @@ export class Task {
       return
     }
     const step = node.type === 'sink' ? this.#sink(node, context) : node.supplier(context)
-    const guarded = this.#guarded(node, step, ({ origin }: StreamRecord) => origin, this.#countsOf(node))
+    const guarded = this.#withErrorHandler(node, step, ({ origin }: StreamRecord) => origin, this.#countsOf(node))
     this.#steps.set(node.name, guarded)
   }
 
   #addSource(node: SourceNode, topic: string, context: ProcessorContext): void {
-    const step = sourceStep(node, this.#topicContextOf(topic), context, (time) => this.#advance(time))
+    const step = sourceStep(node, this.#topicContextOf(topic), context, (time) => this.#advanceStreamTime(time))
     const read = node.timestampExtractor && reader(node, this.#topicContextOf(topic))
-    this.#sources.set(topic, { process: this.#guarded(node, step, originOf, this.#countsOf(node)), read })
+    this.#sources.set(topic, { process: this.#withErrorHandler(node, step, originOf, this.#countsOf(node)), read })
   }
 
   #topicContextOf(topic: string): TopicContext {
@@ -279,7 +290,7 @@ export class Task {
     const { topology, applicationId, handlers, partitionCount } = this.#options
     const send = (record: OutputRecord): void => this.#options.send(this.#spans?.adopt(record) ?? record)
     const canSkip = (handlers.productionExceptionHandler ?? 'fail') !== 'fail'
-    const refused = canSkip ? (origin: Origin, error: unknown) => this.#skip(node, origin, error) : undefined
+    const refused = canSkip ? (origin: Origin, error: unknown) => this.#handleError(node, origin, error) : undefined
     const topic = typeof node.topic === 'string' ? topicName(applicationId, topology, node.topic) : node.topic
     return sinkStep(node, context, {
       topic,
@@ -291,8 +302,8 @@ export class Task {
   }
 
   #contextOf(node: TopologyNode): ProcessorContext {
-    const after = this.#options.nodes.filter(({ parents }) => parents.includes(node.name))
-    const next = after.map(({ name }) => this.#steps.get(name)!)
+    const children = this.#options.nodes.filter(({ parents }) => parents.includes(node.name))
+    const next = children.map(({ name }) => this.#steps.get(name)!)
     const calls = new OrderedCalls(this.#ownerOf(node))
     this.#calls.set(node.name, calls)
     return {
@@ -307,32 +318,32 @@ export class Task {
       store: <S extends StateStore>(name: string) =>
         (this.stores.get(name) ?? this.#options.globalStores.get(name)) as S,
       codecOf: (topic) => this.codecs.of(topicName(this.#options.applicationId, this.#options.topology, topic)),
-      onStart: (run) => void this.#starts.push(run),
+      onStart: (run) => void this.#startCallbacks.push(run),
       schedule: (type, intervalMs, run) => {
-        const punctuate = this.#guarded(node, run, () => TIMER, { records: 0 })
-        if (type === 'STREAM_TIME') return this.#byStreamTime.schedule(0, intervalMs, punctuate)
-        return this.#byWallClock.schedule(this.#options.now() + intervalMs, intervalMs, punctuate)
+        const punctuate = this.#withErrorHandler(node, run, () => PUNCTUATOR_ORIGIN, { records: 0 })
+        if (type === 'STREAM_TIME') return this.#streamTimePunctuations.schedule(0, intervalMs, punctuate)
+        return this.#wallClockPunctuations.schedule(this.#options.now() + intervalMs, intervalMs, punctuate)
       },
       streamTime: () => this.#streamTime,
       offsetMetadata: this.offsetMetadata,
       now: this.#options.now,
       clock: this.#options.clock,
       hasEnded: () => this.#error !== null || this.#options.hasMoved?.() === true,
-      limitOpen: (limit) => void this.#limits.push(limit),
+      limitPending: (limit) => void this.#pendingLimits.push(limit),
       drop: ({ origin }, reason) => this.#drop(node, origin, reason),
     }
   }
 
   #ownerOf(node: TopologyNode): CallOwner {
     return {
-      began: () => this.#open++,
+      began: () => this.#pendingCalls++,
       ended: () => {
-        if (--this.#open === 0) this.#wake()
+        if (--this.#pendingCalls === 0) this.#wake()
         this.#options.wake?.()
       },
       failed: (origin, error) => {
         try {
-          this.#skip(node, origin, error)
+          this.#handleError(node, origin, error)
           return true
         } catch (failure) {
           this.#error ??= failure as Error
@@ -347,7 +358,7 @@ export class Task {
   /**
    * Applies the exception handler: skips the failed record, or throws an error naming the step and the input record.
    */
-  #skip(node: TopologyNode, origin: Origin, cause: unknown): void {
+  #handleError(node: TopologyNode, origin: Origin, cause: unknown): void {
     // A downstream step's handler has already decided to fail.
     if (cause instanceof ProcessingError) throw cause
     const { handlers, send } = this.#options
@@ -368,7 +379,7 @@ export class Task {
     logger.log('warn', 'a record was skipped', { reason, step: node.name, topic, partition, offset })
   }
 
-  #guarded<R>(
+  #withErrorHandler<R>(
     node: TopologyNode,
     step: (record: R) => void,
     origin: (record: R) => Origin,
@@ -379,7 +390,7 @@ export class Task {
       try {
         step(record)
       } catch (error) {
-        this.#skip(node, origin(record), error)
+        this.#handleError(node, origin(record), error)
       }
     }
   }

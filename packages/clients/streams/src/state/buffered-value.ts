@@ -16,12 +16,12 @@ export interface BufferedValue {
   readonly newValue: Buffer | null
 }
 
-const NONE = -1
+const NULL_LENGTH = -1
 const SAME_AS_PRIOR = -2
 
 export function encodeBuffered(value: BufferedValue): Buffer {
   const { time, timestamp, headers, origin, prior, oldValue, newValue } = value
-  const list = listOf(headers)
+  const list = flattenHeaders(headers)
   const isSame = oldValue !== null && prior !== null && oldValue.equals(prior)
   return Buffer.concat([
     int64(timestamp),
@@ -41,27 +41,28 @@ export function decodeBuffered(bytes: Buffer): BufferedValue {
   let at = 0
   const long = (): number => readLong(bytes, (at += 8) - 8)
   const int = (): number => bytes.readInt32BE((at += 4) - 4)
-  const part = (length: number): Buffer | null => (length === NONE ? null : bytes.subarray((at += length) - length, at))
+  const readBytes = (length: number): Buffer | null =>
+    length === NULL_LENGTH ? null : bytes.subarray((at += length) - length, at)
   const timestamp = long()
   const offset = long()
-  const topic = part(int())!.toString()
+  const topic = readBytes(int())!.toString()
   const partition = int()
   const headers: Record<string, RecordHeaders[string]> = {}
   for (let left = int(); left > 0; left--) {
-    const name = part(int())!.toString()
-    const value = part(int())
+    const name = readBytes(int())!.toString()
+    const value = readBytes(int())
     headers[name] = Object.hasOwn(headers, name) ? [...[headers[name]!].flat(), value] : value
   }
-  const prior = part(int())
+  const prior = readBytes(int())
   const oldSize = int()
-  const oldValue = oldSize === SAME_AS_PRIOR ? prior : part(oldSize)
-  const newValue = part(int())
+  const oldValue = oldSize === SAME_AS_PRIOR ? prior : readBytes(oldSize)
+  const newValue = readBytes(int())
   const time = long()
   return { time, timestamp, headers, origin: { topic, partition, offset }, prior, oldValue, newValue }
 }
 
 /** A header can have several values. */
-export function listOf(headers: RecordHeaders): (readonly [name: string, value: Buffer | null])[] {
+export function flattenHeaders(headers: RecordHeaders): (readonly [name: string, value: Buffer | null])[] {
   return Object.entries(headers).flatMap(([name, values]) =>
     (Array.isArray(values) ? (values as readonly (Buffer | null)[]) : [values as Buffer | null]).map(
       (one) => [name, one] as const,
@@ -70,7 +71,7 @@ export function listOf(headers: RecordHeaders): (readonly [name: string, value: 
 }
 
 function lengthPrefixed(bytes: Buffer | null): Buffer[] {
-  return bytes === null ? [int32(NONE)] : [int32(bytes.length), bytes]
+  return bytes === null ? [int32(NULL_LENGTH)] : [int32(bytes.length), bytes]
 }
 
 function int32(value: number): Buffer {

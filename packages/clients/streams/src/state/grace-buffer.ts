@@ -9,8 +9,8 @@ import { PersistentNumber, type Table } from './table.ts'
  * A key of the changelog has a zero (1), the time (8), the key of the record, and a sequence number (4). The table has
  * the same keys.
  */
-const PREFIX = 9
-const SUFFIX = 4
+const KEY_PREFIX_BYTES = 9
+const SEQUENCE_BYTES = 4
 
 /** Buffers stream records for the grace period of a stream-table join. */
 export class GraceBuffer<K, V> implements StateStore {
@@ -18,62 +18,62 @@ export class GraceBuffer<K, V> implements StateStore {
   readonly #codec: StoreCodec<K, V>
   readonly #graceMs: number
   readonly #log: Changelog
-  readonly #newest: PersistentNumber
-  readonly #number: PersistentNumber
+  readonly #streamTime: PersistentNumber
+  readonly #sequence: PersistentNumber
   /** A lower bound on the buffered timestamps, which lets scans skip deleted rows. */
-  #from = 0
+  #minTimestamp = 0
 
   constructor(serdes: KeyValueSerdes<K, V>, graceMs: number, codecOf: CodecOf, log: Changelog, table: Table) {
     this.#table = table
     this.#codec = codecOf(serdes)
     this.#graceMs = graceMs
     this.#log = log
-    this.#newest = new PersistentNumber(table, 'newest', -1)
-    this.#number = new PersistentNumber(table, 'number', 0)
+    this.#streamTime = new PersistentNumber(table, 'newest', -1)
+    this.#sequence = new PersistentNumber(table, 'number', 0)
   }
 
   /** Buffers a record, or returns false if its grace period has elapsed. */
   put({ key, value, timestamp, headers, origin }: StreamRecord<K, V>): boolean {
-    if (timestamp < this.#newest.value - this.#graceMs) return false
-    const number = Buffer.alloc(SUFFIX)
-    number.writeInt32BE((this.#number.value + 1) & 0x7fffffff)
-    const logged = Buffer.concat([prefixOf(timestamp), this.#codec.encodeKey(key), number])
+    if (timestamp < this.#streamTime.value - this.#graceMs) return false
+    const sequence = Buffer.alloc(SEQUENCE_BYTES)
+    sequence.writeInt32BE((this.#sequence.value + 1) & 0x7fffffff)
+    const changelogKey = Buffer.concat([prefixOf(timestamp), this.#codec.encodeKey(key), sequence])
     const newValue = this.#codec.encodeValue(value)
     const bytes = encodeBuffered({ time: 0, timestamp, headers, origin, prior: null, oldValue: null, newValue })
-    this.restore({ key: logged, value: bytes })
-    this.#log(logged, bytes, null)
+    this.restore({ key: changelogKey, value: bytes })
+    this.#log(changelogKey, bytes, null)
     return true
   }
 
   /** Removes the records whose grace period has elapsed, earliest first. */
   *takeDue(): Generator<StreamRecord<K, V>> {
-    const due = Math.max(-1, this.#newest.value - this.#graceMs)
-    const [from, to] = [this.#from, due + 1].map((time) => prefixOf(time).toString('latin1'))
+    const due = Math.max(-1, this.#streamTime.value - this.#graceMs)
+    const [from, to] = [this.#minTimestamp, due + 1].map((time) => prefixOf(time).toString('latin1'))
     for (const { id, value } of this.#table.range(from!, to!)) {
       const { timestamp, headers, origin, newValue } = decodeBuffered(value)
       this.#table.set(id, null, 0)
       this.#log(Buffer.from(id, 'latin1'), null, null)
-      const key = this.#codec.keyOf(id.slice(PREFIX, -SUFFIX))
+      const key = this.#codec.keyOf(id.slice(KEY_PREFIX_BYTES, -SEQUENCE_BYTES))
       yield { key, value: this.#codec.decodeValue(newValue)!, timestamp, headers, origin }
     }
-    this.#from = Math.max(0, due)
+    this.#minTimestamp = Math.max(0, due)
   }
 
   serializedIn({ key, value }: RawRecord): Serialized {
-    return { key: key?.subarray(PREFIX) ?? null, values: [value && decodeBuffered(value).newValue] }
+    return { key: key?.subarray(KEY_PREFIX_BYTES) ?? null, values: [value && decodeBuffered(value).newValue] }
   }
 
   restore({ key, value }: Pick<RawRecord, 'key' | 'value'>): void {
     if (key === null) return
     this.#table.set(key.toString('latin1'), value, 0)
     if (value === null) return
-    this.#newest.value = Math.max(this.#newest.value, readLong(key, 1))
-    this.#number.value = Math.max(this.#number.value, key.readInt32BE(key.length - SUFFIX))
+    this.#streamTime.value = Math.max(this.#streamTime.value, readLong(key, 1))
+    this.#sequence.value = Math.max(this.#sequence.value, key.readInt32BE(key.length - SEQUENCE_BYTES))
   }
 }
 
 function prefixOf(time: number): Buffer {
-  const bytes = Buffer.alloc(PREFIX)
+  const bytes = Buffer.alloc(KEY_PREFIX_BYTES)
   writeLong(bytes, 1, time)
   return bytes
 }

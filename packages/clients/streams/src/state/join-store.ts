@@ -4,7 +4,7 @@ import type { Changelog, StateStore, StoreBuilder, ValueAndTimestamp } from './s
 import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { PersistentNumber, type Table } from './table.ts'
 import { DAY_MS, layoutOf, TimedTable } from './timed-table.ts'
-import { WINDOW_SUFFIX, windowKey } from './window-store.ts'
+import { WINDOW_SUFFIX_BYTES, windowKey } from './window-store.ts'
 
 /** The records of one side of a join, until no record of the other side can match them. */
 export class JoinStore<K, V> implements StateStore {
@@ -12,12 +12,12 @@ export class JoinStore<K, V> implements StateStore {
   readonly #codec: StoreCodec<K, V>
   readonly #log: Changelog
   /** Each record has a sequence number, because records can have the same key and time. */
-  readonly #number: PersistentNumber
+  readonly #sequence: PersistentNumber
 
   constructor(serdes: KeyValueSerdes<K, V>, retentionMs: number, codecOf: CodecOf, log: Changelog, table: Table) {
     this.#codec = codecOf(serdes)
     this.#rows = new TimedTable(table, { retentionMs })
-    this.#number = new PersistentNumber(table, 'number', 0)
+    this.#sequence = new PersistentNumber(table, 'number', 0)
     this.#log = log
   }
 
@@ -30,20 +30,20 @@ export class JoinStore<K, V> implements StateStore {
   add({ key, value, timestamp, headers }: StreamRecord<K, V>): void {
     const keyBytes = this.#codec.encodeKey(key)
     const bytes = this.#codec.encodeValue(value)
-    const number = (this.#number.value + 1) & 0x7fffffff
-    this.#number.value = number
-    if (bytes !== null) this.#rows.set(keyBytes.toString('latin1'), timestamp, number, bytes, timestamp)
-    this.#log(windowKey(keyBytes, timestamp, number), bytes, timestamp, headers)
+    const sequence = (this.#sequence.value + 1) & 0x7fffffff
+    this.#sequence.value = sequence
+    if (bytes !== null) this.#rows.set(keyBytes.toString('latin1'), timestamp, sequence, bytes, timestamp)
+    this.#log(windowKey(keyBytes, timestamp, sequence), bytes, timestamp, headers)
   }
 
   restore({ key, value }: RawRecord): void {
     if (key === null || value === null) return
-    const split = key.length - WINDOW_SUFFIX
+    const split = key.length - WINDOW_SUFFIX_BYTES
     const time = readLong(key, split)
-    const number = key.readInt32BE(split + 8)
+    const sequence = key.readInt32BE(split + 8)
     // New records must not have the number of an old one with the same key and time.
-    this.#number.value = Math.max(this.#number.value, number)
-    this.#rows.set(key.toString('latin1', 0, split), time, number, value, time)
+    this.#sequence.value = Math.max(this.#sequence.value, sequence)
+    this.#rows.set(key.toString('latin1', 0, split), time, sequence, value, time)
   }
 }
 

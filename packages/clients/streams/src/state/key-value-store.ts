@@ -3,7 +3,7 @@ import type { KeyValueSerdes } from '../serdes.ts'
 import type { CachingStore, RecordContext, StoreCache } from './record-cache.ts'
 import type { Changelog, Entry, StateStore, StoreBuilder, Stored, ValueAndTimestamp } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
-import { AFTER_ALL, type Table } from './table.ts'
+import { KEY_UPPER_BOUND, type Table } from './table.ts'
 
 /** The result of `put`. Only a versioned store has older values, and rejects those that are too old. */
 export type PutResult = 'newest' | 'older' | 'refused'
@@ -75,7 +75,7 @@ export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
 
   /** @internal All keys with their values as bytes, in the order of the keys. */
   *entries(): Generator<Stored & { readonly key: Buffer }> {
-    for (const { id, value, timestamp } of this.table.range('', AFTER_ALL)) {
+    for (const { id, value, timestamp } of this.table.range('', KEY_UPPER_BOUND)) {
       yield { key: Buffer.from(id, 'latin1'), value, timestamp }
     }
   }

@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { JoinWindows, SessionWindows, SlidingWindows, StreamsBuilder, TimeWindows } from '../index.ts'
 import { NO_HEADERS } from '../record.ts'
 import { Task } from '../runtime/task.ts'
-import { AFTER_ALL } from './table.ts'
+import { KEY_UPPER_BOUND } from './table.ts'
 
 function everyStore(): StreamsBuilder {
   const builder = new StreamsBuilder({ value: string() })
@@ -76,7 +76,7 @@ test('windows, sessions, joins and versions have the same results on disk as in 
   )
   expect(task.tables.size).toBe(8)
   for (const name of task.tables.keys()) {
-    const { length } = [...dir.table(name).range('', AFTER_ALL)]
+    const { length } = [...dir.table(name).range('', KEY_UPPER_BOUND)]
     expect(length, name).toBeGreaterThan(0)
     expect(length, name).toBeLessThan(180)
   }

@@ -8,7 +8,7 @@ import type { Changelog, StoreBuilder, Stored } from './store.ts'
 /** Java's default. */
 export const DEFAULT_CACHE_BYTES: number = 10 * 1024 * 1024
 /** Java's per-entry overhead, excluding key, value, topic and headers. */
-const ENTRY_BYTES = 53
+const ENTRY_OVERHEAD_BYTES = 53
 
 /** The memory budget shared by all caches of a thread. */
 export interface CacheBudget {
@@ -34,7 +34,7 @@ export function withCache<B extends StoreBuilder>(store: B, options: { readonly 
 export type RecordContext = Pick<StreamRecord, 'headers' | 'origin'>
 
 /** A key's coalesced changes since the last flush. All fields except `old` come from the latest change. */
-interface Pending {
+interface DirtyEntry {
   readonly id: string
   /** The value as of the last flush. */
   readonly old: Stored | null
@@ -45,8 +45,8 @@ interface Pending {
   partition: number
   offset: number
   bytes: number
-  before: Pending | null
-  after: Pending | null
+  previous: DirtyEntry | null
+  next: DirtyEntry | null
 }
 
 /** A store that supports the record cache. */
@@ -62,11 +62,11 @@ export interface CachingStore<V> {
 /** The unflushed changes of one store. An `id` is a changelog key as `latin1`. */
 export class StoreCache {
   /** Called for each flushed change, after its changelog write. */
-  listener: (key: Buffer, change: Pending, origin: Origin) => void = () => {}
-  readonly #pending = new Map<string, Pending>()
+  listener: (key: Buffer, change: DirtyEntry, origin: Origin) => void = () => {}
+  readonly #pending = new Map<string, DirtyEntry>()
   /** The ends of the LRU list. */
-  #oldest: Pending | null = null
-  #newest: Pending | null = null
+  #oldest: DirtyEntry | null = null
+  #newest: DirtyEntry | null = null
   readonly #budget: CacheBudget
   readonly #log: Changelog
   readonly #isTaskFull: () => boolean
@@ -81,7 +81,7 @@ export class StoreCache {
     return this.#pending.size === 0
   }
 
-  get(id: string): Pending | undefined {
+  get(id: string): DirtyEntry | undefined {
     return this.#pending.get(id)
   }
 
@@ -98,7 +98,7 @@ export class StoreCache {
     extraBytes = 0,
   ): void {
     const { topic, partition, offset } = cause.origin
-    let bytes = ENTRY_BYTES + extraBytes + id.length + (value?.length ?? -8) + topic.length
+    let bytes = ENTRY_OVERHEAD_BYTES + extraBytes + id.length + (value?.length ?? -8) + topic.length
     // Copy the headers, whose views would otherwise retain the whole fetch response.
     let headers: Record<string, RecordHeaders[string]> | null = null
     for (const name in cause.headers) {
@@ -122,8 +122,8 @@ export class StoreCache {
         partition,
         offset,
         bytes: 0,
-        before: null,
-        after: null,
+        previous: null,
+        next: null,
       }
       this.#pending.set(id, change)
     } else this.#unlink(change)
@@ -162,18 +162,18 @@ export class StoreCache {
     }
   }
 
-  #append(change: Pending): void {
-    change.before = this.#newest
-    change.after = null
+  #append(change: DirtyEntry): void {
+    change.previous = this.#newest
+    change.next = null
     if (this.#newest === null) this.#oldest = change
-    else this.#newest.after = change
+    else this.#newest.next = change
     this.#newest = change
   }
 
-  #unlink({ before, after }: Pending): void {
-    if (before === null) this.#oldest = after
-    else before.after = after
-    if (after === null) this.#newest = before
-    else after.before = before
+  #unlink({ previous, next }: DirtyEntry): void {
+    if (previous === null) this.#oldest = next
+    else previous.next = next
+    if (next === null) this.#newest = previous
+    else next.previous = previous
   }
 }

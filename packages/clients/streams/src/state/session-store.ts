@@ -13,7 +13,7 @@ export interface Session<V> {
 }
 
 /** The bytes after the key in the changelog: the end (8) and the start (8). */
-const SUFFIX = 16
+const KEY_SUFFIX_BYTES = 16
 
 /** The sessions of each key. Discards sessions that ended more than the retention before the newest one. */
 export class SessionStore<K, V> implements StateStore, CachingStore<V> {
@@ -67,18 +67,23 @@ export class SessionStore<K, V> implements StateStore, CachingStore<V> {
 
   /** `value` null deletes the session. With a cache, the change is buffered. */
   put(key: K, window: Window, value: V | null, timestamp: number, cause: RecordContext): void {
-    const logged = withTimes(this.#codec.encodeKey(key), [window.end, window.start])
+    const changelogKey = withTimes(this.#codec.encodeKey(key), [window.end, window.start])
     const bytes = this.#codec.encodeValue(value)
     const old =
-      this.cache && this.rows.get(logged.toString('latin1', 0, logged.length - SUFFIX), window.end, window.start)
-    this.restore({ key: logged, value: bytes })
-    if (this.cache === null) this.#log(logged, bytes, timestamp)
+      this.cache &&
+      this.rows.get(
+        changelogKey.toString('latin1', 0, changelogKey.length - KEY_SUFFIX_BYTES),
+        window.end,
+        window.start,
+      )
+    this.restore({ key: changelogKey, value: bytes })
+    if (this.cache === null) this.#log(changelogKey, bytes, timestamp)
     // Matches Java's size accounting: its keys include a segment id, but its values have no timestamp.
-    else this.cache.put(logged.toString('latin1'), old, bytes, timestamp, cause, bytes === null ? 8 : 0)
+    else this.cache.put(changelogKey.toString('latin1'), old, bytes, timestamp, cause, bytes === null ? 8 : 0)
   }
 
   flushed(key: Buffer): { key: Windowed<K>; timestamp: number } {
-    const split = key.length - SUFFIX
+    const split = key.length - KEY_SUFFIX_BYTES
     const window = { start: readLong(key, split + 8), end: readLong(key, split) }
     return { key: { key: this.#codec.decodeKey(key.subarray(0, split)), window }, timestamp: window.end }
   }
@@ -95,7 +100,7 @@ export class SessionStore<K, V> implements StateStore, CachingStore<V> {
 
   restore({ key, value }: Pick<RawRecord, 'key' | 'value'>): void {
     if (key === null) return
-    const split = key.length - SUFFIX
+    const split = key.length - KEY_SUFFIX_BYTES
     this.rows.set(key.toString('latin1', 0, split), readLong(key, split), readLong(key, split + 8), value, 0)
   }
 

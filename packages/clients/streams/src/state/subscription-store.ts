@@ -11,7 +11,7 @@ export class SubscriptionStore<F, K> implements StateStore {
   /** Its keys are those of the changelog: the size of the foreign key, the foreign key, and the primary key. */
   readonly #table: Table
   readonly #codec: StoreCodec<F, Subscription<K>>
-  readonly #primary: StoreCodec<K, Buffer>
+  readonly #primaryKeyCodec: StoreCodec<K, Buffer>
   readonly #log: Changelog
 
   constructor(
@@ -23,7 +23,7 @@ export class SubscriptionStore<F, K> implements StateStore {
   ) {
     this.#table = table
     this.#codec = codecOf(foreign)
-    this.#primary = codecOf({ key: primary.key, value: bytes() }, '-pk')
+    this.#primaryKeyCodec = codecOf({ key: primary.key, value: bytes() }, '-pk')
     this.#log = log
   }
 
@@ -34,10 +34,15 @@ export class SubscriptionStore<F, K> implements StateStore {
   }
 
   /** Stores a subscription, or deletes it if it ends. */
-  put(foreignKey: F, subscription: Subscription<K>, isEnd: boolean, { timestamp, headers }: StreamRecord): void {
-    const id = sizedId(this.#codec.idOf(foreignKey)) + this.#primary.idOf(subscription.primaryKey)
+  put(
+    foreignKey: F,
+    subscription: Subscription<K>,
+    isUnsubscribe: boolean,
+    { timestamp, headers }: StreamRecord,
+  ): void {
+    const id = sizedId(this.#codec.idOf(foreignKey)) + this.#primaryKeyCodec.idOf(subscription.primaryKey)
     const key = Buffer.from(id, 'latin1')
-    const value = isEnd ? null : this.#codec.encodeValue(subscription)
+    const value = isUnsubscribe ? null : this.#codec.encodeValue(subscription)
     this.#log(key, value, timestamp, headers)
     this.restore({ key, value, timestamp })
   }

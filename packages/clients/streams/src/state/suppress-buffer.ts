@@ -2,10 +2,10 @@ import { Heap } from '@ottla/base'
 import type { Change } from '../dsl/table-steps.ts'
 import type { RawRecord, StreamRecord } from '../record.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
-import { type BufferedValue, decodeBuffered, encodeBuffered, listOf } from './buffered-value.ts'
+import { type BufferedValue, decodeBuffered, encodeBuffered, flattenHeaders } from './buffered-value.ts'
 import type { Changelog, Serialized, StateStore, StoreBuilder } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
-import { AFTER_ALL, type Table } from './table.ts'
+import { KEY_UPPER_BOUND, type Table } from './table.ts'
 
 interface Entry {
   readonly id: string
@@ -13,16 +13,16 @@ interface Entry {
 }
 
 /** Java marks records in this format with a header. */
-const HEADERS = { v: Buffer.from([3]) }
+const VERSION_HEADERS = { v: Buffer.from([3]) }
 
 /** Buffers each key's latest result until it is due. Entries are in memory, as in Java, and mirrored in the table. */
 export class SuppressBuffer<K, V> implements StateStore {
   readonly #values = new Map<string, BufferedValue>()
   /** May contain stale entries for deleted or rescheduled keys. */
-  readonly #order = new Heap<Entry>((a, b) => a.time < b.time || (a.time === b.time && a.id < b.id))
+  readonly #dueQueue = new Heap<Entry>((a, b) => a.time < b.time || (a.time === b.time && a.id < b.id))
   /** The size of all results, as Java counts it. */
   bytes = 0
-  readonly #changed = new Set<string>()
+  readonly #dirtyKeys = new Set<string>()
   readonly #codec: StoreCodec<K, V>
   readonly #log: Changelog
   readonly #table: Table
@@ -47,17 +47,17 @@ export class SuppressBuffer<K, V> implements StateStore {
     // Without the input record itself, which would need more memory than the result.
     const position = { topic: origin.topic, partition: origin.partition, offset: origin.offset }
     this.#set(id, { time: waiting?.time ?? time, timestamp, headers, origin: position, prior, oldValue, newValue })
-    this.#changed.add(id)
+    this.#dirtyKeys.add(id)
   }
 
   /** Removes results as long as `isDue` returns true for the time of the next one. The earliest comes first. */
   *takeWhile(isDue: (time: number) => boolean): Generator<StreamRecord<K, Change<V>>> {
-    for (let next = this.#order.peek(); next !== undefined && isDue(next.time); next = this.#order.peek()) {
-      this.#order.pop()
+    for (let next = this.#dueQueue.peek(); next !== undefined && isDue(next.time); next = this.#dueQueue.peek()) {
+      this.#dueQueue.pop()
       const value = this.#values.get(next.id)
       if (value?.time !== next.time) continue
       this.#delete(next.id)
-      this.#changed.add(next.id)
+      this.#dirtyKeys.add(next.id)
       const { timestamp, headers, origin } = value
       const change = {
         newValue: this.#codec.decodeValue(value.newValue),
@@ -70,18 +70,18 @@ export class SuppressBuffer<K, V> implements StateStore {
 
   /** Results buffered and emitted between two commits never write their value to the changelog. */
   flush(): void {
-    for (const id of this.#changed) {
+    for (const id of this.#dirtyKeys) {
       const value = this.#values.get(id)
       const key = Buffer.from(id, 'latin1')
       const bytes = value === undefined ? null : encodeBuffered(value)
       this.#table.set(id, bytes, 0)
-      this.#log(key, bytes, null, bytes === null ? undefined : HEADERS)
+      this.#log(key, bytes, null, bytes === null ? undefined : VERSION_HEADERS)
     }
-    this.#changed.clear()
+    this.#dirtyKeys.clear()
   }
 
   load(): void {
-    for (const { id, value } of this.#table.range('', AFTER_ALL)) this.#set(id, decodeBuffered(value))
+    for (const { id, value } of this.#table.range('', KEY_UPPER_BOUND)) this.#set(id, decodeBuffered(value))
   }
 
   serializedIn({ key, value }: RawRecord): Serialized {
@@ -98,7 +98,7 @@ export class SuppressBuffer<K, V> implements StateStore {
   }
 
   #set(id: string, value: BufferedValue): void {
-    if (this.#values.get(id)?.time !== value.time) this.#order.push({ id, time: value.time })
+    if (this.#values.get(id)?.time !== value.time) this.#dueQueue.push({ id, time: value.time })
     this.#delete(id)
     this.#values.set(id, value)
     this.bytes += sizeOf(id, value)
@@ -115,7 +115,7 @@ export class SuppressBuffer<K, V> implements StateStore {
 function sizeOf(id: string, { prior, oldValue, newValue, headers, origin }: BufferedValue): number {
   const isSame = oldValue !== null && prior?.equals(oldValue) === true
   const values = (prior?.length ?? 0) + (isSame ? 0 : (oldValue?.length ?? 0)) + (newValue?.length ?? 0)
-  const inHeaders = listOf(headers).reduce((sum, [name, one]) => sum + name.length + (one?.length ?? 0), 0)
+  const inHeaders = flattenHeaders(headers).reduce((sum, [name, one]) => sum + name.length + (one?.length ?? 0), 0)
   // The times, the offset and the partition have 28 bytes.
   return 28 + id.length + values + origin.topic.length + inHeaders
 }

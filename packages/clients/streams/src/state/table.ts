@@ -18,17 +18,17 @@ export interface Table {
 }
 
 /** An upper bound for all keys, except persisted keys that start with 1900 bytes of 0xff. */
-export const AFTER_ALL: string = '\xff'.repeat(1901)
+export const KEY_UPPER_BOUND: string = '\xff'.repeat(1901)
 export const NO_BYTES: Buffer = Buffer.alloc(0)
 
 /** A bias that makes negative timestamps sort correctly. */
-const ZERO_TIME = 2 ** 48
-const LAST_TIME = 2 ** 53 - 1 - ZERO_TIME
+const TIME_BIAS = 2 ** 48
+const MAX_TIME = 2 ** 53 - 1 - TIME_BIAS
 export const TIME_LENGTH = 7
 
 /** Encodes a timestamp as an order-preserving key component. */
 export function timeId(time: number): string {
-  const shifted = Math.min(Math.max(time, -ZERO_TIME), LAST_TIME) + ZERO_TIME
+  const shifted = Math.min(Math.max(time, -TIME_BIAS), MAX_TIME) + TIME_BIAS
   const high = Math.floor(shifted / 2 ** 32)
   const low = shifted % 2 ** 32
   const { fromCharCode: text } = String
@@ -38,7 +38,7 @@ export function timeId(time: number): string {
 export function readTime(id: string, at: number): number {
   let time = 0
   for (let n = at; n < at + TIME_LENGTH; n++) time = time * 256 + id.charCodeAt(n)
-  return time - ZERO_TIME
+  return time - TIME_BIAS
 }
 
 export const SIZE_LENGTH = 4
@@ -107,7 +107,7 @@ export class MemoryTable implements Table {
 }
 
 /** The estimated overhead of a row, excluding key and value. */
-const ROW_BYTES = 200
+const ROW_OVERHEAD_BYTES = 200
 
 /** An in-memory table that reports changes in its size. */
 export class MeasuredTable extends MemoryTable {
@@ -130,5 +130,5 @@ export class MeasuredTable extends MemoryTable {
 }
 
 function bytesOf(id: string, value: Buffer | null): number {
-  return value === null ? 0 : ROW_BYTES + id.length + value.length
+  return value === null ? 0 : ROW_OVERHEAD_BYTES + id.length + value.length
 }

@@ -31,7 +31,7 @@ export const DAY_MS: number = 24 * 60 * 60 * 1000
 const MIN_SEGMENT_MS = 1000
 const BY_KEY = 'k'
 const BY_TIME = 't'
-const START = TIME_LENGTH + 1
+const SEGMENT_PREFIX_LENGTH = TIME_LENGTH + 1
 
 /** A persisted table is reusable only if it was written with the same options. */
 export function layoutOf(kind: string, { retentionMs, byTime = false }: TimedOptions): string {
@@ -51,18 +51,18 @@ export class TimedTable {
   readonly #retentionMs: number
   readonly #segmentMs: number
   readonly #byTime: boolean
-  readonly #newest: PersistentNumber
+  readonly #streamTime: PersistentNumber
   /** The segments before this one are deleted. */
   #firstSegment = Number.NEGATIVE_INFINITY
   /** Caches the last id, because a write usually follows a read of the same row, and V8 hashes a string only once. */
-  #last = { key: '', time: Number.NaN, extra: 0, id: '' }
+  #lastId = { key: '', time: Number.NaN, extra: 0, id: '' }
 
   constructor(table: Table, { retentionMs, byTime = false }: TimedOptions) {
     this.#table = table
     this.#retentionMs = retentionMs
     this.#segmentMs = Math.max(retentionMs, MIN_SEGMENT_MS)
     this.#byTime = byTime
-    this.#newest = new PersistentNumber(table, 'newest', -1)
+    this.#streamTime = new PersistentNumber(table, 'newest', -1)
   }
 
   /** Retains rows from this time on, even after they expire. */
@@ -70,8 +70,8 @@ export class TimedTable {
     this.#keepFrom = from
   }
 
-  isOld(time: number): boolean {
-    return time <= this.#newest.value - this.#retentionMs
+  isExpired(time: number): boolean {
+    return time <= this.#streamTime.value - this.#retentionMs
   }
 
   /** Also returns expired rows that are not yet deleted. */
@@ -81,7 +81,7 @@ export class TimedTable {
 
   /** `value` null deletes the row. */
   set(key: string, time: number, extra: number, value: Buffer | null, timestamp: number): void {
-    if (time > this.#newest.value) this.#advance(time)
+    if (time > this.#streamTime.value) this.#advance(time)
     const segment = this.#segmentOf(time)
     if (segment < this.#firstSegment) return
     this.#table.set(this.#idOf(key, time, extra), value, timestamp)
@@ -91,10 +91,10 @@ export class TimedTable {
 
   /** Returns a key's unexpired rows in an inclusive time range, sorted by `time` and `extra`. */
   ofKey(key: string, from: number, to: number): TimedRow[] {
-    const first = Math.max(from, this.#newest.value - this.#retentionMs + 1)
-    const last = Math.min(to, this.#newest.value)
+    const first = Math.max(from, this.#streamTime.value - this.#retentionMs + 1)
+    const last = Math.min(to, this.#streamTime.value)
     const rows: TimedRow[] = []
-    const at = START + SIZE_LENGTH + key.length
+    const at = SEGMENT_PREFIX_LENGTH + SIZE_LENGTH + key.length
     for (let segment = this.#segmentOf(first); first <= last && segment <= this.#segmentOf(last); segment++) {
       const prefix = this.#prefix(segment, key)
       for (const { id, value, timestamp } of this.#table.range(prefix + timeId(first), prefix + timeId(last + 1))) {
@@ -110,7 +110,7 @@ export class TimedTable {
    */
   between(from: number, to: number): TimedRow[] {
     const rows: TimedRow[] = []
-    const end = Math.min(to, this.#newest.value) + 1
+    const end = Math.min(to, this.#streamTime.value) + 1
     for (let time = from; time < end; ) {
       // Skip empty segments by seeking to the next row.
       const [next] = this.#table.range(timeId(this.#segmentOf(time)), timeId(this.#segmentOf(end) + 1))
@@ -118,10 +118,14 @@ export class TimedTable {
       const segment = readTime(next.id, 0)
       const prefix = timeId(segment) + BY_TIME
       for (const { id } of this.#table.range(prefix + timeId(from), prefix + timeId(end))) {
-        const key = id.slice(START + 2 * TIME_LENGTH)
-        const place = { key, time: readTime(id, START), extra: readTime(id, START + TIME_LENGTH) }
-        const { value, timestamp } = this.get(key, place.time, place.extra)!
-        rows.push({ ...place, value, timestamp })
+        const key = id.slice(SEGMENT_PREFIX_LENGTH + 2 * TIME_LENGTH)
+        const rowKey = {
+          key,
+          time: readTime(id, SEGMENT_PREFIX_LENGTH),
+          extra: readTime(id, SEGMENT_PREFIX_LENGTH + TIME_LENGTH),
+        }
+        const { value, timestamp } = this.get(key, rowKey.time, rowKey.extra)!
+        rows.push({ ...rowKey, value, timestamp })
       }
       time = (segment + 1) * this.#segmentMs
     }
@@ -130,20 +134,26 @@ export class TimedTable {
 
   /** Returns the unexpired rows of one key, or of all keys for null. */
   *current(key: Buffer | null): Generator<TimedRow> {
-    const newest = this.#newest.value
+    const newest = this.#streamTime.value
     for (let segment = this.#segmentOf(newest - this.#retentionMs); segment <= this.#segmentOf(newest); segment++) {
       const prefix = key === null ? timeId(segment) + BY_KEY : this.#prefix(segment, key.toString('latin1'))
       for (const { id, value, timestamp } of this.#table.range(prefix, afterPrefix(prefix))) {
         const at = id.length - 2 * TIME_LENGTH
         const time = readTime(id, at)
-        if (this.isOld(time)) continue
-        yield { key: id.slice(START + SIZE_LENGTH, at), time, extra: readTime(id, at + TIME_LENGTH), value, timestamp }
+        if (this.isExpired(time)) continue
+        yield {
+          key: id.slice(SEGMENT_PREFIX_LENGTH + SIZE_LENGTH, at),
+          time,
+          extra: readTime(id, at + TIME_LENGTH),
+          value,
+          timestamp,
+        }
       }
     }
   }
 
   #advance(newest: number): void {
-    this.#newest.value = newest
+    this.#streamTime.value = newest
     const first = this.#segmentOf(Math.min(newest - this.#retentionMs, this.#keepFrom))
     if (first <= this.#firstSegment) return
     this.#firstSegment = first
@@ -151,10 +161,10 @@ export class TimedTable {
   }
 
   #idOf(key: string, time: number, extra: number): string {
-    const last = this.#last
+    const last = this.#lastId
     if (last.time === time && last.extra === extra && last.key === key) return last.id
     const id = this.#prefix(this.#segmentOf(time), key) + timeId(time) + timeId(extra)
-    this.#last = { key, time, extra, id }
+    this.#lastId = { key, time, extra, id }
     return id
   }
 

@@ -2,7 +2,7 @@ import type { RawRecord } from '../record.ts'
 import { type KeyValueSerdes, readLong } from '../serdes.ts'
 import type { Changelog, Serialized, StateStore, StoreBuilder } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
-import { AFTER_ALL, type Table } from './table.ts'
+import { KEY_UPPER_BOUND, type Table } from './table.ts'
 
 /** A record of one side of a join that had no match yet. */
 export interface Unmatched<K> {
@@ -19,7 +19,7 @@ interface WaitMs {
 }
 
 /** The bytes before the key in the changelog: the time (8), and the side (1). */
-const PREFIX = 9
+const KEY_PREFIX_BYTES = 9
 
 /** The records of a left or outer join that still wait for a match. Both sides share it. */
 export class UnmatchedStore<K, L, R> implements StateStore {
@@ -28,12 +28,12 @@ export class UnmatchedStore<K, L, R> implements StateStore {
   /** The records of each time, side and key. Keys and values are those of the changelog. */
   readonly #table: Table
   /** A lower bound on the stored keys, which lets scans skip deleted rows. */
-  #first = ''
+  #minId = ''
   /** As in Java, the scan for closed records runs only once this timestamp's window has closed. null if unknown. */
   #minTimestamp: number | null = null
   readonly #waitMs: WaitMs
-  readonly #left: StoreCodec<K, L>
-  readonly #right: StoreCodec<K, R>
+  readonly #leftCodec: StoreCodec<K, L>
+  readonly #rightCodec: StoreCodec<K, R>
   readonly #log: Changelog
 
   constructor(
@@ -45,8 +45,8 @@ export class UnmatchedStore<K, L, R> implements StateStore {
     table: Table,
   ) {
     this.#table = table
-    this.#left = codecOf(left)
-    this.#right = codecOf({ key: left.key, value: right.value }, '-right')
+    this.#leftCodec = codecOf(left)
+    this.#rightCodec = codecOf({ key: left.key, value: right.value }, '-right')
     this.#waitMs = waitMs
     this.#log = log
   }
@@ -54,12 +54,12 @@ export class UnmatchedStore<K, L, R> implements StateStore {
   /** `now` is the time of the record that is processed. */
   add({ isLeft, key, value, timestamp }: Unmatched<K>, now: number): void {
     const id = this.#idOf(isLeft, key, timestamp)
-    const bytes = isLeft ? this.#left.encodeValue(value as L) : this.#right.encodeValue(value as R)
+    const bytes = isLeft ? this.#leftCodec.encodeValue(value as L) : this.#rightCodec.encodeValue(value as R)
     this.#minTimestamp = Math.min(this.#minTimestamp ?? timestamp, timestamp)
     const before = this.#table.get(id)
     const withSide = Buffer.concat([Buffer.of(Number(isLeft)), bytes!])
     this.#set(id, encodeList([...(before === null ? [] : decodeList(before.value)), withSide]), now)
-    if (id < this.#first) this.#first = id
+    if (id < this.#minId) this.#minId = id
   }
 
   /** Removes the records of this side, key and time, because they have found a match. */
@@ -79,32 +79,32 @@ export class UnmatchedStore<K, L, R> implements StateStore {
     const taken: Unmatched<K>[] = []
     const open = { left: false, right: false }
     let firstKept: string | null = null
-    for (const { id, value: values } of this.#table.range(this.#first, AFTER_ALL)) {
+    for (const { id, value: values } of this.#table.range(this.#minId, KEY_UPPER_BOUND)) {
       const bytes = Buffer.from(id, 'latin1')
       const timestamp = readLong(bytes, 0)
       this.#minTimestamp = timestamp
       if (open.left && open.right) break
-      const side = bytes[PREFIX - 1] === 1 ? 'left' : 'right'
+      const side = bytes[KEY_PREFIX_BYTES - 1] === 1 ? 'left' : 'right'
       if (timestamp + this.#waitMs[side] >= this.newestTime) {
         open[side] = true
         firstKept ??= id
         continue
       }
-      const codec = side === 'left' ? this.#left : this.#right
-      const key = codec.decodeKey(bytes.subarray(PREFIX))
+      const codec = side === 'left' ? this.#leftCodec : this.#rightCodec
+      const key = codec.decodeKey(bytes.subarray(KEY_PREFIX_BYTES))
       for (const value of decodeList(values)) {
         taken.push({ isLeft: side === 'left', key, value: codec.decodeValue(value.subarray(1)), timestamp })
       }
       this.#set(id, null, now)
-      this.#first = id
+      this.#minId = id
     }
-    this.#first = firstKept ?? this.#first
+    this.#minId = firstKept ?? this.#minId
     return taken
   }
 
   serializedIn({ key, value }: RawRecord): Serialized {
     const values = value === null ? [] : decodeList(value).map((one) => one.subarray(1))
-    return { key: key?.subarray(PREFIX) ?? null, values }
+    return { key: key?.subarray(KEY_PREFIX_BYTES) ?? null, values }
   }
 
   restore({ key, value }: RawRecord): void {
@@ -117,9 +117,9 @@ export class UnmatchedStore<K, L, R> implements StateStore {
   }
 
   #idOf(isLeft: boolean, key: K, timestamp: number): string {
-    const prefix = Buffer.alloc(PREFIX, Number(isLeft))
+    const prefix = Buffer.alloc(KEY_PREFIX_BYTES, Number(isLeft))
     prefix.writeBigInt64BE(BigInt(timestamp))
-    return Buffer.concat([prefix, this.#left.encodeKey(key)]).toString('latin1')
+    return Buffer.concat([prefix, this.#leftCodec.encodeKey(key)]).toString('latin1')
   }
 }
 

@@ -23,17 +23,17 @@ const PRESENT = Buffer.of(1)
 /** A store with one row per key and timestamp. Timestamps are negated in keys, so the newest version sorts first. */
 class VersionedStore<K, V> extends KeyValueStore<K, V> {
   readonly #historyMs: number
-  readonly #newest: PersistentNumber
+  readonly #streamTime: PersistentNumber
 
   constructor(serdes: KeyValueSerdes<K, V>, historyMs: number, codecOf: CodecOf, log: Changelog, table: Table) {
     super(serdes, codecOf, log, table)
     this.#historyMs = historyMs
-    this.#newest = new PersistentNumber(table, 'newest', -1)
+    this.#streamTime = new PersistentNumber(table, 'newest', -1)
   }
 
   override getById(id: string, asOf: number = Number.POSITIVE_INFINITY): Stored | null {
     // Beyond the history retention, only the latest value is reliable.
-    const hasHistory = asOf >= this.#newest.value - this.#historyMs
+    const hasHistory = asOf >= this.#streamTime.value - this.#historyMs
     const [row] = this.#versions(sizedId(id), hasHistory ? asOf : Number.POSITIVE_INFINITY)
     return row === undefined || row.timestamp > asOf ? null : storedIn(row)
   }
@@ -50,14 +50,14 @@ class VersionedStore<K, V> extends KeyValueStore<K, V> {
   }
 
   protected override set(key: Buffer, value: Buffer | null, timestamp: number): PutResult {
-    if (timestamp < this.#newest.value - this.#historyMs) return 'refused'
-    this.#newest.value = Math.max(this.#newest.value, timestamp)
+    if (timestamp < this.#streamTime.value - this.#historyMs) return 'refused'
+    this.#streamTime.value = Math.max(this.#streamTime.value, timestamp)
     const prefix = sizedId(key.toString('latin1'))
     const [newest] = this.#versions(prefix, Number.POSITIVE_INFINITY)
     this.table.set(prefix + timeId(-timestamp), value === null ? DELETED : Buffer.concat([PRESENT, value]), timestamp)
     // Keep the newest of these versions, which is still valid at the start of the history retention.
-    const [, ...forgotten] = this.#versions(prefix, this.#newest.value - this.#historyMs)
-    for (const { id } of forgotten) this.table.set(id, null, 0)
+    const [, ...expired] = this.#versions(prefix, this.#streamTime.value - this.#historyMs)
+    for (const { id } of expired) this.table.set(id, null, 0)
     return newest !== undefined && newest.timestamp > timestamp ? 'older' : 'newest'
   }
 

@@ -11,15 +11,15 @@ import { DAY_MS, layoutOf, type TimedOptions, TimedTable } from './timed-table.t
  * The bytes after the key in the changelog: the start of the window (8), and a number for several values of one window
  * (4).
  */
-export const WINDOW_SUFFIX = 12
+export const WINDOW_SUFFIX_BYTES = 12
 /** `Long.MAX_VALUE`: Java's changelog retention for unlimited windows. */
 const UNLIMITED_RETENTION = '9223372036854775807'
 
-export function windowKey(key: Buffer, start: number, number: number): Buffer {
-  const bytes = Buffer.allocUnsafe(key.length + WINDOW_SUFFIX)
+export function windowKey(key: Buffer, start: number, sequence: number): Buffer {
+  const bytes = Buffer.allocUnsafe(key.length + WINDOW_SUFFIX_BYTES)
   bytes.set(key)
   writeLong(bytes, key.length, start)
-  bytes.writeInt32BE(number, key.length + 8)
+  bytes.writeInt32BE(sequence, key.length + 8)
   return bytes
 }
 
@@ -78,7 +78,7 @@ export class WindowStore<K, V> implements StateStore, CachingStore<V> {
   }
 
   fetch(key: K, start: number): ValueAndTimestamp<V> | null {
-    const stored = this.rows.isOld(start) ? null : this.rows.get(this.#codec.idOf(key), start, 0)
+    const stored = this.rows.isExpired(start) ? null : this.rows.get(this.#codec.idOf(key), start, 0)
     return stored && this.#codec.read(stored)
   }
 
@@ -108,13 +108,13 @@ export class WindowStore<K, V> implements StateStore, CachingStore<V> {
     const id = this.#codec.idOf(key)
     const bytes = this.#codec.encodeValue(value)
     const old = this.cache && this.rows.get(id, start, 0)
-    if (!this.rows.isOld(start)) this.rows.set(id, start, 0, bytes, timestamp)
+    if (!this.rows.isExpired(start)) this.rows.set(id, start, 0, bytes, timestamp)
     if (this.cache === null) this.#log(Buffer.from(windowId(id, start), 'latin1'), bytes, timestamp)
     else this.cache.put(windowId(id, start), old, bytes, timestamp, cause, SEGMENT_BYTES)
   }
 
   flushed(key: Buffer, timestamp: number): { key: Windowed<K>; timestamp: number } {
-    const split = key.length - WINDOW_SUFFIX
+    const split = key.length - WINDOW_SUFFIX_BYTES
     const start = readLong(key, split)
     const window = { start, end: Math.min(start + this.#sizeMs, Number.MAX_SAFE_INTEGER) }
     return { key: { key: this.#codec.decodeKey(key.subarray(0, split)), window }, timestamp }
@@ -133,9 +133,9 @@ export class WindowStore<K, V> implements StateStore, CachingStore<V> {
 
   restore({ key, value, timestamp }: RawRecord): void {
     if (key === null) return
-    const split = key.length - WINDOW_SUFFIX
+    const split = key.length - WINDOW_SUFFIX_BYTES
     const start = readLong(key, split)
-    if (!this.rows.isOld(start)) this.rows.set(key.toString('latin1', 0, split), start, 0, value, timestamp)
+    if (!this.rows.isExpired(start)) this.rows.set(key.toString('latin1', 0, split), start, 0, value, timestamp)
   }
 }
 

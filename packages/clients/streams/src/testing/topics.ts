@@ -2,7 +2,7 @@ import type { RegistryConnection } from '@ottla/base'
 import type { Encoded, RecordHeaders, Topic } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import { NO_HEADERS, type RawRecord } from '../record.ts'
-import { encodeLater, toBuffer } from '../serdes.ts'
+import { encodeMaybeAsync, toBuffer } from '../serdes.ts'
 
 export interface TestRecord<K, V> {
   readonly key: K | null
@@ -45,8 +45,8 @@ export class TestInputTopic<K, V> {
       headers = { ...headers, [name]: toBuffer(one) }
     }
     const context = { topic: this.#topic.name, registry: this.#registry, addHeader }
-    const keyBytes = await encodeLater(this.#topic.key, key, { ...context, part: 'key' })
-    const valueBytes = await encodeLater(this.#topic.value, value, { ...context, part: 'value' })
+    const keyBytes = await encodeMaybeAsync(this.#topic.key, key, { ...context, part: 'key' })
+    const valueBytes = await encodeMaybeAsync(this.#topic.value, value, { ...context, part: 'value' })
     await this.#pipe({ key: keyBytes, value: valueBytes, timestamp, headers })
   }
 }

@@ -2,10 +2,10 @@ import { hashOrder } from './java-order.ts'
 import { type SubTopology, subTopologiesOf } from './sub-topologies.ts'
 import type { Topology, TopologyNode } from './topology.ts'
 
-interface Described {
+interface NodeDescription {
   readonly node: TopologyNode
-  readonly before: Described[]
-  readonly after: Described[]
+  readonly predecessors: NodeDescription[]
+  readonly successors: NodeDescription[]
   /** The size of this node's subtree. Descendants count once per path. */
   size: number
 }
@@ -16,15 +16,15 @@ export function describe(topology: Topology): string {
 }
 
 function subTopology({ id, nodes, isGlobal }: SubTopology): string {
-  const described = new Map<string, Described>()
+  const described = new Map<string, NodeDescription>()
   for (const name of hashOrder(nodes.map((node) => node.name))) {
-    described.set(name, { node: nodes.find((node) => node.name === name)!, before: [], after: [], size: 1 })
+    described.set(name, { node: nodes.find((node) => node.name === name)!, predecessors: [], successors: [], size: 1 })
   }
   for (const one of described.values()) {
     for (const parent of one.node.parents) {
       const before = described.get(parent)!
-      insert(one.before, before)
-      insert(before.after, one)
+      insert(one.predecessors, before)
+      insert(before.successors, one)
       grow(before, one.size)
     }
   }
@@ -36,9 +36,9 @@ function subTopology({ id, nodes, isGlobal }: SubTopology): string {
   return `  Sub-topology: ${id}\n${lines.join('')}\n`
 }
 
-function text({ node, before, after }: Described): string {
-  const next = `\n      --> ${names(after)}`
-  const previous = `\n      <-- ${names(before)}`
+function text({ node, predecessors, successors }: NodeDescription): string {
+  const next = `\n      --> ${names(successors)}`
+  const previous = `\n      <-- ${names(predecessors)}`
   if (node.type === 'source') {
     return `Source: ${node.name} (topics: ${node.pattern?.source ?? `[${hashOrder(node.topics).join(', ')}]`})${next}`
   }
@@ -50,21 +50,21 @@ function text({ node, before, after }: Described): string {
   return `Processor: ${node.name} (stores: [${hashOrder([...node.stores]).join(', ')}])${next}${previous}`
 }
 
-function names(nodes: readonly Described[]): string {
+function names(nodes: readonly NodeDescription[]): string {
   return nodes.length === 0 ? 'none' : nodes.map(({ node }) => node.name).join(', ')
 }
 
-function grow(one: Described, by: number): void {
+function grow(one: NodeDescription, by: number): void {
   one.size += by
-  for (const before of one.before) grow(before, by)
+  for (const before of one.predecessors) grow(before, by)
 }
 
 /** Java sorts neighbours while it still counts sizes, so their order depends on the sizes at that time. */
-function insert(sorted: Described[], one: Described): void {
+function insert(sorted: NodeDescription[], one: NodeDescription): void {
   const at = sorted.findIndex((other) => compare(one, other) < 0)
   sorted.splice(at < 0 ? sorted.length : at, 0, one)
 }
 
-function compare(a: Described, b: Described): number {
+function compare(a: NodeDescription, b: NodeDescription): number {
   return b.size - a.size || (a.node.name < b.node.name ? -1 : 1)
 }

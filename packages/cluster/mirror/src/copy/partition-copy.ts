@@ -1,7 +1,7 @@
 /** Chooses the fetch offset of one partition, and appends the batches that the source returns. */
 import { backoffMs, type Clock } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
-import { agrees, brokerError, wholeBatches } from '@ottla/client/internal'
+import { brokerError, matchesSourceBatch, wholeBatches } from '@ottla/client/internal'
 import {
   batchBaseOffset,
   batchNextOffset,
@@ -111,7 +111,7 @@ export class PartitionCopy {
     const reading = log.read(end - 1, 1)
     const { errorCode, chunks } = reading instanceof Promise ? await reading : reading
     if (errorCode !== ErrorCode.NONE) throw new Error(`the last batch cannot be read: ${errorInfo(errorCode).text}`)
-    if (chunks.length === 0 || agrees(chunks[0]!, records)) return
+    if (chunks.length === 0 || matchesSourceBatch(chunks[0]!, records)) return
     const causes = 'It had an unclean leader election, or its topic was created again'
     throw new DivergenceError(`the source has other records at offset ${end - 1} than the mirror. ${causes}`)
   }

@@ -2,7 +2,7 @@
 import { crc32c } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
 import type { Kafka, TopicPartition } from '@ottla/client'
-import { agrees } from '@ottla/client/internal'
+import { matchesSourceBatch } from '@ottla/client/internal'
 import {
   BATCH_HEADER_SIZE,
   batchMaxTimestamp,
@@ -111,7 +111,7 @@ export class PartitionBackup {
     const savedHeader = Buffer.from(lastBatch, 'base64')
     const offset = batchNextOffset(savedHeader, 0) - 1
     const [sourceBatch] = offset < this.start ? [] : ((await this.#fetch(offset, sourceEnd, 1)) ?? [])
-    return sourceBatch === undefined || agrees(savedHeader, sourceBatch)
+    return sourceBatch === undefined || matchesSourceBatch(savedHeader, sourceBatch)
   }
 
   /** Resolves to null if the offset is out of range. */

@@ -31,9 +31,9 @@ export interface MirrorWaitOptions {
 }
 
 const ALL_BROKERS = { type: 'broker', name: '' } as const
-const NAME = /^[\w.-]{1,100}$/
+const MIRROR_NAME_PATTERN = /^[\w.-]{1,100}$/
 const POLL_MS = 200
-const BROKER_WAIT_MS = 2000
+const PROPAGATION_TIMEOUT_MS = 2000
 /** Far above any producer id that a cluster allocates sequentially. */
 const MIN_PRODUCER_ID_FLOOR = 2 ** 40
 
@@ -72,7 +72,8 @@ export class Mirrors {
     marks: ReadonlyMap<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>,
     options: AdminCallOptions = {},
   ): Promise<void> {
-    if (!NAME.test(name)) throw invalid(`"${name}" is not a valid mirror name. Use letters, digits, ".", "_" and "-"`)
+    if (!MIRROR_NAME_PATTERN.test(name))
+      throw invalid(`"${name}" is not a valid mirror name. Use letters, digits, ".", "_" and "-"`)
     const { random } = this.#engine.world
     const link = validateLink({
       exclude: DEFAULT_MIRROR_EXCLUDE,
@@ -157,7 +158,7 @@ export class Mirrors {
    */
   async promote(name: string, options: MirrorWaitOptions = {}): Promise<MirrorStatus> {
     checkOptions('`mirrors.promote`', options, WAIT_OPTIONS)
-    return await this.#switch(name, 'promoting', options)
+    return await this.#switchOver(name, 'promoting', options)
   }
 
   /**
@@ -166,7 +167,7 @@ export class Mirrors {
    */
   async failover(name: string, options: MirrorWaitOptions = {}): Promise<MirrorStatus> {
     checkOptions('`mirrors.failover`', options, WAIT_OPTIONS)
-    return await this.#switch(name, 'stopping', options)
+    return await this.#switchOver(name, 'stopping', options)
   }
 
   /** Stops the mirror like `failover` and deletes it. Its topics remain and accept writes. */
@@ -184,13 +185,13 @@ export class Mirrors {
     return { ...configs, hasFloor: entries.some(({ name }) => name === PRODUCER_ID_FLOOR) }
   }
 
-  async #switch(
+  async #switchOver(
     name: string,
     order: DesiredMirrorState,
     { signal, onStatus }: MirrorWaitOptions,
   ): Promise<MirrorStatus> {
     const call = signal === undefined ? {} : { signal }
-    const link = await this.#link(name, call)
+    const link = await this.#requireLink(name, call)
     if (link.order !== 'stopping') await this.#store(name, { ...link, order }, call)
     for (;;) {
       const status = await this.describe(name, call)
@@ -204,13 +205,13 @@ export class Mirrors {
     }
   }
 
-  async #link(name: string, options: AdminCallOptions): Promise<MirrorLink> {
+  async #requireLink(name: string, options: AdminCallOptions): Promise<MirrorLink> {
     const { links } = await this.stored(options)
     return links.get(name) ?? noSuchMirror(name, [...links.keys()])
   }
 
   async #requireRunning(name: string, options: AdminCallOptions): Promise<MirrorLink> {
-    const link = await this.#link(name, options)
+    const link = await this.#requireLink(name, options)
     if (link.order === 'stopping') throw invalid(`the mirror "${name}" was stopped, and cannot run again`)
     return link
   }
@@ -226,8 +227,8 @@ export class Mirrors {
    */
   async #awaitPropagation(name: string, link: MirrorLink, options: AdminCallOptions): Promise<boolean> {
     const key = MIRROR_LINK_PREFIX + name
-    const isShownBy = async (brokerId: number): Promise<boolean> => {
-      const deadline = this.#engine.deadline(BROKER_WAIT_MS, options.signal)
+    const isVisibleOn = async (brokerId: number): Promise<boolean> => {
+      const deadline = this.#engine.deadline(PROPAGATION_TIMEOUT_MS, options.signal)
       do {
         const value = await this.#configs.defaultAt(brokerId, key, { ...options, totalTimeoutMs: deadline.leftMs })
         if (value === null) return false
@@ -237,7 +238,7 @@ export class Mirrors {
       return true
     }
     // Unresponsive brokers can be ignored: they cannot serve the next call either.
-    const shown = await Promise.allSettled([...this.#engine.metadata.brokers.keys()].map(isShownBy))
+    const shown = await Promise.allSettled([...this.#engine.metadata.brokers.keys()].map(isVisibleOn))
     return shown.every((result) => result.status === 'rejected' || result.value)
   }
 }

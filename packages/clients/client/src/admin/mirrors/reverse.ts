@@ -18,7 +18,7 @@ export interface ReversePlan {
 export async function planReverse(current: Admin, old: Admin, name: string): Promise<ReversePlan> {
   const { state, topics, exclude = '', groups, schemas = true, acls = false } = await current.mirrors.describe(name)
   if (state !== 'stopped') throw invalid(`the mirror "${name}" is ${state}. Promote it first, or fail over`)
-  const [stored, own, oldCluster] = await Promise.all([
+  const [stored, currentCluster, oldCluster] = await Promise.all([
     current.mirrors.stored(),
     current.cluster.describe(),
     old.cluster.describe(),
@@ -39,7 +39,7 @@ export async function planReverse(current: Admin, old: Admin, name: string): Pro
     if (![id, ZERO_UUID].includes(sourceTopicId) || partitions.length > truncateTo.length) {
       throw invalid(`the old source has created topic ${topic} again, or has added partitions. Delete the topic there`)
     }
-    marks.set(topic, { sourceClusterId: own.clusterId, sourceTopicId: ids.get(topic)!, truncateTo })
+    marks.set(topic, { sourceClusterId: currentCluster.clusterId, sourceTopicId: ids.get(topic)!, truncateTo })
   }
   const settings = { topics, exclude, schemas, acls, ...(groups === undefined ? {} : { groups }) }
   return { extra: await extraRecords(old, marks), marks, settings }

@@ -21,7 +21,7 @@ const PRESERVED_FIELDS = [batchBaseOffset, batchNextOffset, batchProducerIdExact
  * `mirror` is the last batch of the mirror. `source` is the first batch of a fetch from the last offset of
  * `mirror`.
  */
-export function agrees(mirror: Buffer, source: Buffer): boolean {
+export function matchesSourceBatch(mirror: Buffer, source: Buffer): boolean {
   // Only compaction leaves an offset gap. A source that lost records reuses their offsets.
   if (batchBaseOffset(source, 0) >= batchNextOffset(mirror, 0)) return true
   if (PRESERVED_FIELDS.some((field) => field(mirror, 0) !== field(source, 0))) return false

@@ -66,9 +66,9 @@ export interface MirrorStatus extends MirrorSettings {
 }
 
 /** Brokers report every two seconds, so a report this old indicates a failed broker. */
-const STALE_MS = 20_000
+const MAX_REPORT_AGE_MS = 20_000
 
-const STATES: Readonly<Record<ReportedState, MirrorPartitionStatus['state']>> = {
+const PUBLIC_STATES: Readonly<Record<ReportedState, MirrorPartitionStatus['state']>> = {
   truncating: 'truncating',
   truncated: 'truncating',
   stopping: 'stopping',
@@ -91,7 +91,7 @@ export interface MirrorStatusInputs {
 
 export function statusOf({ name, link, marks, topics, reports, nowMs }: MirrorStatusInputs): MirrorStatus {
   const { id, order, ...settings } = link
-  const own = [...marks.values()].filter(({ linkId }) => linkId === id)
+  const topicStates = [...marks.values()].filter(({ linkId }) => linkId === id)
   const reported = reports.ofPartitions(id)
   const partitions = topics.flatMap((topic) => {
     const topicState = marks.get(topic.name)
@@ -105,25 +105,25 @@ export function statusOf({ name, link, marks, topics, reports, nowMs }: MirrorSt
       }))
   })
   const report = reports.ofLink(id)
-  const isStopped = order === 'stopping' && own.every(({ writableTopicId }) => writableTopicId !== undefined)
+  const isStopped = order === 'stopping' && topicStates.every(({ writableTopicId }) => writableTopicId !== undefined)
   const contacts = [report, ...partitions].flatMap((one) => one?.lastContactMs ?? [])
   return {
     name,
     ...settings,
     state: isStopped ? 'stopped' : order,
-    lag: fold(
+    lag: reduceIfKnown(
       partitions.map(({ lag }) => lag),
       (a, b) => a + b,
     ),
-    lagMs: fold(
+    lagMs: reduceIfKnown(
       partitions.map(({ lagMs }) => lagMs),
       Math.max,
     ),
-    lastContactMs: contacts.length === 0 ? null : fold(contacts, Math.max),
+    lastContactMs: contacts.length === 0 ? null : reduceIfKnown(contacts, Math.max),
     problems: isStopped ? [] : (report?.problems ?? []),
     warnings: isStopped ? [] : (report?.warnings ?? []),
     waitingFor: isStopped ? null : (report?.waitingFor ?? null),
-    abortedTransactions: own.reduce((sum, topicState) => sum + (topicState.abortedTransactions ?? 0), 0),
+    abortedTransactions: topicStates.reduce((sum, topicState) => sum + (topicState.abortedTransactions ?? 0), 0),
     partitions,
   }
 }
@@ -141,13 +141,13 @@ function partitionStatus(
   const known = { end, sourceEnd, lag, lastContactMs, gap }
   const sinceMs = (atMs: number): number | null => (caughtUpMs === null ? null : Math.max(0, atMs - caughtUpMs))
   if (isWritable) return { state: 'stopped', reason: null, lagMs: sinceMs(report?.atMs ?? nowMs), ...known }
-  if (report === undefined || nowMs - report.atMs > STALE_MS) {
+  if (report === undefined || nowMs - report.atMs > MAX_REPORT_AGE_MS) {
     return { state: 'waiting', reason: 'no leader reports this partition', lagMs: sinceMs(nowMs), ...known }
   }
   const lagMs = report.state === 'mirroring' && lag === 0 ? 0 : sinceMs(report.atMs)
-  return { state: STATES[report.state], reason: report.reason, lagMs, ...known }
+  return { state: PUBLIC_STATES[report.state], reason: report.reason, lagMs, ...known }
 }
 
-function fold(values: readonly (number | null)[], combine: (a: number, b: number) => number): number | null {
+function reduceIfKnown(values: readonly (number | null)[], combine: (a: number, b: number) => number): number | null {
   return values.reduce<number | null>((all, one) => (all === null || one === null ? null : combine(all, one)), 0)
 }

@@ -3,7 +3,7 @@ import { batchBaseOffset, batchCrc, batchNextOffset, isCrcValid, nextBatch } fro
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { fetchBatches } from '../../engine/fetch-batches.ts'
-import { agrees } from './same-batch.ts'
+import { matchesSourceBatch } from './same-batch.ts'
 
 const FETCH_BYTES = 4 << 20
 
@@ -28,12 +28,12 @@ export async function comparePartition(
   let [source, mirror] = await Promise.all([next(0), next(1)])
   while (source !== null || mirror !== null) {
     const offset = Math.min(offsetOf(source), offsetOf(mirror))
-    const [theirs, own] = [source, mirror].map((batch) => (offsetOf(batch) === offset ? batch : null))
-    const verdict = compare(theirs!, own!, range.isCompacted)
+    const [sourceBatch, mirrorBatch] = [source, mirror].map((batch) => (offsetOf(batch) === offset ? batch : null))
+    const verdict = compare(sourceBatch!, mirrorBatch!, range.isCompacted)
     if (verdict !== 'equal' && verdict !== 'compacted') return { ...result, difference: { offset, reason: verdict } }
     result[verdict]++
-    if (theirs !== null) source = await next(0)
-    if (own !== null) mirror = await next(1)
+    if (sourceBatch !== null) source = await next(0)
+    if (mirrorBatch !== null) mirror = await next(1)
   }
   return result
 }
@@ -44,7 +44,7 @@ function compare(source: Buffer | null, mirror: Buffer | null, isCompacted: bool
   if (!isCrcValid(source, 0, source.length)) return 'the batch of the source is damaged'
   if (!isCrcValid(mirror, 0, mirror.length)) return 'the batch of the mirror is damaged'
   if (batchCrc(source, 0) === batchCrc(mirror, 0)) return 'equal'
-  return isCompacted && agrees(mirror, source) ? 'compacted' : 'the checksums differ'
+  return isCompacted && matchesSourceBatch(mirror, source) ? 'compacted' : 'the checksums differ'
 }
 
 async function* batchesOf(

@@ -100,11 +100,11 @@ export class ClassicMember implements Membership, RebalanceHandler {
       this.#assignee.unsubscribed?.([...new Set(partitions.map(({ topic }) => topic))], this.#topics)
     const { owned } = this.#assignee
     const target = new Set(assigned.map(({ topic, partition }) => keyOf(topic, partition)))
-    const had = new Set(owned.map(({ topic, partition }) => keyOf(topic, partition)))
+    const ownedKeys = new Set(owned.map(({ topic, partition }) => keyOf(topic, partition)))
     const revoked = owned.filter(({ topic, partition }) => !target.has(keyOf(topic, partition)))
     if (revoked.length > 0) await this.#assignee.revoked(revoked)
     this.#lastAssignment = assigned
-    await this.#assignee.assigned(assigned.filter(({ topic, partition }) => !had.has(keyOf(topic, partition))))
+    await this.#assignee.assigned(assigned.filter(({ topic, partition }) => !ownedKeys.has(keyOf(topic, partition))))
     return revoked.length > 0
   }
 

@@ -51,11 +51,11 @@ export class ClassicRebalancer {
   #generation = -1
   #protocol = ''
   #leaderId = ''
-  #working: Promise<void> = Promise.resolve()
-  #left = false
+  #loop: Promise<void> = Promise.resolve()
+  #hasLeft = false
   /** Interrupts the wait for the next heartbeat. */
   #wakeup: AbortController | null = null
-  #rejoin = false
+  #needsRejoin = false
   /** When this member sent the last request that the group has accepted, in ms of the monotonic clock. */
   #lastContactMs = 0
 
@@ -67,21 +67,21 @@ export class ClassicRebalancer {
 
   get identity(): ConsumerGroupMetadata {
     const { groupId, groupInstanceId } = this.#options
-    const round = { leaderId: this.#leaderId, assignor: this.#protocol }
-    return { groupId, memberId: this.#memberId, generationId: this.#generation, groupInstanceId, ...round }
+    const generationInfo = { leaderId: this.#leaderId, assignor: this.#protocol }
+    return { groupId, memberId: this.#memberId, generationId: this.#generation, groupInstanceId, ...generationInfo }
   }
 
   start(): void {
-    this.#working = this.#run()
+    this.#loop = this.#run()
   }
 
   async leave(): Promise<void> {
-    if (this.#left) return
-    this.#left = true
+    if (this.#hasLeft) return
+    this.#hasLeft = true
     this.#wakeup?.abort()
     // This ends a JoinGroup request that waits for other members.
     this.#engine.closeLane(this.#options.lane)
-    await this.#working
+    await this.#loop
     await this.#handler.release()
     await this.#sendLeaveGroup()
   }
@@ -107,19 +107,19 @@ export class ClassicRebalancer {
 
   /** Requests a rebalance. */
   rejoin(): void {
-    this.#rejoin = true
+    this.#needsRejoin = true
     this.#wakeup?.abort()
   }
 
   async #run(): Promise<void> {
     try {
-      while (!this.#left) {
-        this.#rejoin = false
+      while (!this.#hasLeft) {
+        this.#needsRejoin = false
         await this.#keepAlive(this.#handler.prepare())
-        if (!this.#left && (await this.#join())) await this.#heartbeatLoop()
+        if (!this.#hasLeft && (await this.#join())) await this.#heartbeatLoop()
       }
     } catch (error) {
-      this.#left = true
+      this.#hasLeft = true
       await this.#handler.lost()
       await this.#sendLeaveGroup()
       this.#handler.failed(error as Error)
@@ -149,7 +149,7 @@ export class ClassicRebalancer {
     this.#protocol = response.protocolName ?? ''
     this.#leaderId = response.leader
     const assignments = response.leader === response.memberId ? await this.#handler.assign(response) : []
-    if (this.#left) return false
+    if (this.#hasLeft) return false
     const synced = await this.#sendToCoordinator(
       SyncGroupRequestType,
       SyncGroupRequestType.create({
@@ -164,7 +164,7 @@ export class ClassicRebalancer {
     const { assignment } = (synced as { response: { assignment: Buffer } }).response
     let isIncomplete = false
     await this.#keepAlive(this.#handler.take(assignment).then((again) => void (isIncomplete = again)))
-    if (isIncomplete) this.#rejoin = true
+    if (isIncomplete) this.#needsRejoin = true
     return true
   }
 
@@ -199,9 +199,9 @@ export class ClassicRebalancer {
 
   /** Sends heartbeats until the next rebalance begins. */
   async #heartbeatLoop(): Promise<void> {
-    while (!this.#left && !this.#rejoin) {
+    while (!this.#hasLeft && !this.#needsRejoin) {
       await this.#pause(this.#options.heartbeatIntervalMs)
-      if (this.#left || this.#rejoin) return
+      if (this.#hasLeft || this.#needsRejoin) return
       const heartbeat = await this.#sendToCoordinator(
         HeartbeatRequestType,
         HeartbeatRequestType.create(this.identity),
@@ -238,7 +238,7 @@ export class ClassicRebalancer {
     const { groupId, lane, rebalanceTimeoutMs } = this.#options
     const to = groupCoordinator(groupId)
     // The broker responds only when all members have joined.
-    const options = { lane, timeoutMs: rebalanceTimeoutMs + RESPONSE_TIMEOUT_MS, errorOf: () => ErrorCode.NONE }
+    const options = { lane, timeoutMs: rebalanceTimeoutMs + JOIN_TIMEOUT_MARGIN_MS, errorOf: () => ErrorCode.NONE }
     for (let retries = 0; ; retries++) {
       const sentAtMs = this.#engine.world.clock.monotonic()
       let errorCode: number
@@ -250,19 +250,19 @@ export class ClassicRebalancer {
         this.#noteResponse(errorCode, sentAtMs)
         if (errorCode === ErrorCode.NONE) return { response }
       } catch (error) {
-        if (this.#left) return 'again'
+        if (this.#hasLeft) return 'again'
         if (!(error instanceof KafkaError) || !error.retriable) throw error
         errorCode = error.errorCode
         isRetriable = true
       }
-      if (this.#left || errorCode === ErrorCode.REBALANCE_IN_PROGRESS) return 'again'
+      if (this.#hasLeft || errorCode === ErrorCode.REBALANCE_IN_PROGRESS) return 'again'
       if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID || errorCode === ErrorCode.ILLEGAL_GENERATION)
         return 'as a new member'
       if (!isRetriable && !errorInfo(errorCode).retriable)
         throw this.#toError(errorCode, type.name.replace(/Request$/, ''))
       this.#engine.forget(to, errorCode)
       await this.#pause(backoffMs(retries, RETRY_MS, MAX_RETRY_MS))
-      if (this.#left) return 'again'
+      if (this.#hasLeft) return 'again'
     }
   }
 
@@ -293,7 +293,7 @@ export class ClassicRebalancer {
 const FIRST_VERSION_WITH_STATIC_MEMBERS = 5
 const RETRY_MS = 100
 const MAX_RETRY_MS = 1000
-const RESPONSE_TIMEOUT_MS = 5000
+const JOIN_TIMEOUT_MARGIN_MS = 5000
 const LEAVE_TIMEOUT_MS = 2000
 
 const ADVICE: ReadonlyMap<number, string> = new Map([

@@ -40,13 +40,13 @@ export class ConsumerHeartbeats implements Heartbeats {
 
   async send({ identity, topics, owned }: HeartbeatState, sendRequest: SendToCoordinator): Promise<HeartbeatResult> {
     const { rebalanceTimeoutMs, clientRack } = this.#options
-    const ownedById = this.#byId(owned)
+    const ownedById = this.#groupByTopicId(owned)
     const ownedText = JSON.stringify(ownedById)
-    const everything = this.#sentOwned === null
+    const isFullHeartbeat = this.#sentOwned === null
     const request = type.create({
       ...memberFields(identity),
-      rackId: everything && clientRack !== '' ? clientRack : null,
-      rebalanceTimeoutMs: everything ? rebalanceTimeoutMs : -1,
+      rackId: isFullHeartbeat && clientRack !== '' ? clientRack : null,
+      rebalanceTimeoutMs: isFullHeartbeat ? rebalanceTimeoutMs : -1,
       subscribedTopicNames: this.#sentTopics === topics ? null : [...topics],
       topicPartitions: this.#sentOwned === ownedText ? null : ownedById,
     })
@@ -70,7 +70,7 @@ export class ConsumerHeartbeats implements Heartbeats {
     return sendRequest(type, type.create(memberFields(identity)))
   }
 
-  #byId(owned: readonly TopicPartition[]): { topicId: Uuid; partitions: number[]; unknownTags: null }[] {
+  #groupByTopicId(owned: readonly TopicPartition[]): { topicId: Uuid; partitions: number[]; unknownTags: null }[] {
     return byTopic(owned).flatMap(({ topic, partitions }) => {
       const topicId = this.#engine.metadata.topic(topic)?.id
       return topicId === undefined ? [] : [{ topicId, partitions: partitions.sort((a, b) => a - b), unknownTags: null }]

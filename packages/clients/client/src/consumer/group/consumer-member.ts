@@ -28,8 +28,8 @@ export class ConsumerMember implements Membership {
   #reconciled: Promise<void> = Promise.resolve()
   /** The broker's reason for the last error. */
   #errorMessage: string | null = null
-  #working: Promise<void> = Promise.resolve()
-  #left = false
+  #loop: Promise<void> = Promise.resolve()
+  #hasLeft = false
   /** An error from reconciliation: a rebalance callback or the offset fetch failed. */
   #failure: Error | null = null
   #wakeup: AbortController | null = null
@@ -55,7 +55,7 @@ export class ConsumerMember implements Membership {
   }
 
   start(): void {
-    this.#working = this.#heartbeatLoop()
+    this.#loop = this.#heartbeatLoop()
   }
 
   subscribe(topics: readonly string[]): void {
@@ -64,11 +64,11 @@ export class ConsumerMember implements Membership {
   }
 
   async leave(): Promise<void> {
-    if (this.#left) return
-    this.#left = true
+    if (this.#hasLeft) return
+    this.#hasLeft = true
     this.#wakeup?.abort()
     this.#engine.closeLane(this.#options.lane)
-    await this.#working
+    await this.#loop
     await this.#reconciled
     await this.#assignee.revoked(this.#assignee.owned)
     await this.#sendLeave()
@@ -85,17 +85,17 @@ export class ConsumerMember implements Membership {
   }
 
   async #heartbeatLoop(): Promise<void> {
-    const firstTry = this.#engine.world.clock.monotonic()
+    const startedAt = this.#engine.world.clock.monotonic()
     let retries = 0
     try {
-      while (!this.#left) {
+      while (!this.#hasLeft) {
         if (this.#failure !== null) throw this.#failure
         const errorCode = await this.#heartbeat()
         if (errorCode === ErrorCode.NONE) {
           retries = 0
           continue
         }
-        if (this.#left) return
+        if (this.#hasLeft) return
         const to = groupCoordinator(this.#options.groupId)
         this.#heartbeats.reset()
         if (FENCED_ERRORS.has(errorCode)) {
@@ -103,16 +103,17 @@ export class ConsumerMember implements Membership {
           continue
         }
         // If a member crashes, its instance id stays in use until its session expires.
-        const waited = this.#engine.world.clock.monotonic() - firstTry
-        const occupied = errorCode === ErrorCode.UNRELEASED_INSTANCE_ID && waited < UNRELEASED_INSTANCE_TIMEOUT_MS
+        const waited = this.#engine.world.clock.monotonic() - startedAt
+        const isInstanceIdInUse =
+          errorCode === ErrorCode.UNRELEASED_INSTANCE_ID && waited < UNRELEASED_INSTANCE_TIMEOUT_MS
         // A fenced coordinator is absent from the metadata.
         const retriable = errorInfo(errorCode).retriable || errorCode === ErrorCode.BROKER_NOT_AVAILABLE
-        if (!retriable && !occupied) throw this.#toError(errorCode)
+        if (!retriable && !isInstanceIdInUse) throw this.#toError(errorCode)
         this.#engine.forget(to, errorCode)
         await this.#pause(backoffMs(retries++, RETRY_MS, MAX_RETRY_MS))
       }
     } catch (error) {
-      this.#left = true
+      this.#hasLeft = true
       await this.#reconciled
       await this.#assignee.lost(this.#assignee.owned)
       await this.#sendLeave()
@@ -142,7 +143,7 @@ export class ConsumerMember implements Membership {
     try {
       response = await this.#heartbeats.send({ identity: this.identity, topics, owned }, sendRequest)
     } catch (error) {
-      if (this.#left) return ErrorCode.NETWORK_EXCEPTION
+      if (this.#hasLeft) return ErrorCode.NETWORK_EXCEPTION
       if (!(error instanceof KafkaError) || !error.retriable) throw error
       return error.errorCode
     }
@@ -153,7 +154,7 @@ export class ConsumerMember implements Membership {
       if (!this.#isReconciling) this.#reconciled = this.#reconcile()
     }
     const changed = this.#topics !== topics || JSON.stringify(this.#assignee.owned) !== JSON.stringify(owned)
-    if (!this.#left && !changed) await this.#pause(response.heartbeatIntervalMs)
+    if (!this.#hasLeft && !changed) await this.#pause(response.heartbeatIntervalMs)
     return ErrorCode.NONE
   }
 
@@ -161,12 +162,12 @@ export class ConsumerMember implements Membership {
   async #reconcile(): Promise<void> {
     this.#isReconciling = true
     try {
-      while (!this.#left) {
+      while (!this.#hasLeft) {
         const { owned } = this.#assignee
         const targetKeys = new Set(this.#target.map(({ topic, partition }) => keyOf(topic, partition)))
-        const had = new Set(owned.map(({ topic, partition }) => keyOf(topic, partition)))
+        const ownedKeys = new Set(owned.map(({ topic, partition }) => keyOf(topic, partition)))
         const revoked = owned.filter(({ topic, partition }) => !targetKeys.has(keyOf(topic, partition)))
-        const added = this.#target.filter(({ topic, partition }) => !had.has(keyOf(topic, partition)))
+        const added = this.#target.filter(({ topic, partition }) => !ownedKeys.has(keyOf(topic, partition)))
         if (revoked.length > 0) await this.#assignee.revoked(revoked)
         else if (added.length > 0) await this.#assignee.assigned(added)
         else return

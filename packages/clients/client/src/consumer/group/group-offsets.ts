@@ -24,7 +24,7 @@ export interface OffsetAndMetadata extends TopicPartition {
 }
 
 /** From version 10 on, requests contain topic ids instead of names. */
-const BY_NAME = { maxVersion: 9 }
+const TOPIC_NAME_VERSIONS = { maxVersion: 9 }
 const FIRST_VERSION_WITH_GROUPS = 8
 const FIRST_VERSION_WITH_STABLE = 7
 
@@ -53,7 +53,7 @@ export async function fetchCommitted(
       return OffsetFetchRequestType.create({ groupId, topics, requireStable })
     },
     groupCoordinator(groupId),
-    { ...BY_NAME, errorOf: fetchError },
+    { ...TOPIC_NAME_VERSIONS, errorOf: fetchError },
   )
   const found = new Map<string, OffsetAndMetadata>()
   for (const { name: topic, partitions: list } of groupOf(response).topics) {
@@ -120,7 +120,7 @@ export async function commitOffsets(
     })),
   })
   const response = await engine.call(OffsetCommitRequestType, body, groupCoordinator(groupId), {
-    ...(body.topics.some(({ topicId }) => topicId === ZERO_UUID) ? BY_NAME : {}),
+    ...(body.topics.some(({ topicId }) => topicId === ZERO_UUID) ? TOPIC_NAME_VERSIONS : {}),
     ...(totalTimeoutMs === undefined ? {} : { totalTimeoutMs }),
     errorOf: ({ topics: results }) => {
       const first = results
@@ -151,10 +151,10 @@ const REQUEST_LEVEL_ERRORS: ReadonlySet<number> = new Set([
  * True if this member no longer belongs to the current generation of the group. Other members read its partitions then.
  */
 export function isNotMember(error: unknown): boolean {
-  return error instanceof KafkaError && NOT_MEMBER.has(error.errorCode)
+  return error instanceof KafkaError && STALE_MEMBER_ERRORS.has(error.errorCode)
 }
 
-const NOT_MEMBER: ReadonlySet<number> = new Set([
+const STALE_MEMBER_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_MEMBER_ID,
   ErrorCode.ILLEGAL_GENERATION,
   ErrorCode.REBALANCE_IN_PROGRESS,

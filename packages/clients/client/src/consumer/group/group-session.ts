@@ -23,7 +23,7 @@ import { StreamsHeartbeats, servesStreamsProtocol } from './streams-heartbeats.t
 export class GroupSession implements Assignee {
   readonly #engine: Engine
   readonly #settings: GroupSettings
-  readonly #fetch: FetchSettings
+  readonly #fetchSettings: FetchSettings
   readonly #fetcher: Fetcher
   readonly #feed: Feed<ConsumerRecord<unknown, unknown>>
   #membership: Membership | null = null
@@ -36,9 +36,9 @@ export class GroupSession implements Assignee {
   #topicsTimer: Timer | null = null
   readonly #pollTimer: PollTimer
   readonly #starts: GroupStarts
-  readonly #onClose = new Set<() => void>()
+  readonly #closeListeners = new Set<() => void>()
   /** True after `close` has waited for the current records. */
-  #hasWaited = false
+  #hasDrained = false
 
   constructor(
     engine: Engine,
@@ -49,7 +49,7 @@ export class GroupSession implements Assignee {
   ) {
     this.#engine = engine
     this.#settings = settings
-    this.#fetch = fetch
+    this.#fetchSettings = fetch
     this.#fetcher = fetcher
     this.#feed = feed
     this.#starts = new GroupStarts(engine, fetch)
@@ -92,20 +92,21 @@ export class GroupSession implements Assignee {
     if (this.#closed) return
     const { groupId, protocol, streamsGroup } = this.#settings
     const serves = streamsGroup === null ? servesConsumerProtocol : servesStreamsProtocol
-    const isNew = protocol === 'consumer' || (protocol === 'auto' && (await serves(this.#engine, groupId)))
+    const usesServerAssignment =
+      protocol === 'consumer' || (protocol === 'auto' && (await serves(this.#engine, groupId)))
     if (this.#closed) return
     this.#topics = topics
-    this.#start(isNew)
+    this.#start(usesServerAssignment)
     this.#watchTopics(resolveTopics, topics)
     this.startAutoCommit()
   }
 
-  #start(isNew: boolean): void {
-    const { lane, clientRack } = this.#fetch
+  #start(usesServerAssignment: boolean): void {
+    const { lane, clientRack } = this.#fetchSettings
     const options = { ...this.#settings, clientRack, lane: `${lane}-group` }
     const { streamsGroup } = options
     const heartbeats = streamsGroup === null ? undefined : new StreamsHeartbeats(this.#engine, options, streamsGroup)
-    this.#membership = isNew
+    this.#membership = usesServerAssignment
       ? new ConsumerMember(this.#engine, options, this.#topics, this, heartbeats)
       : new ClassicMember(this.#engine, options, this.#topics, this.#settings.assignors, this)
     this.#membership.start()
@@ -127,14 +128,14 @@ export class GroupSession implements Assignee {
     const removed = [...this.#fetcher.partitions.values()]
     await this.#drop(this.owned, identity)
     await membership.leave()
-    while (!this.#closed && (await this.#feed.settle(removed, SETTLE_MS)));
+    while (!this.#closed && (await this.#feed.settle(removed, SETTLE_TIMEOUT_MS)));
     if (!this.#closed && !this.#feed.stopped) this.#start(membership instanceof ConsumerMember)
   }
 
   /** Commits all processed records, and leaves the group. */
   async close(): Promise<void> {
     this.#closed = true
-    for (const run of this.#onClose) run()
+    for (const run of this.#closeListeners) run()
     this.#topicsTimer?.cancel()
     this.#commitTimer?.cancel()
     this.#pollTimer.stop()
@@ -148,15 +149,15 @@ export class GroupSession implements Assignee {
   async #commitBeforeLeaving(): Promise<void> {
     const partitions = [...this.#fetcher.partitions.values()]
     await this.#feed.settle(partitions, 0.8 * this.#settings.rebalanceTimeoutMs)
-    this.#hasWaited = true
-    for (let attempt = 1; attempt <= LEAVE_ATTEMPTS; attempt++) {
+    this.#hasDrained = true
+    for (let attempt = 1; attempt <= FINAL_COMMIT_ATTEMPTS; attempt++) {
       try {
         await this.#commitProcessed([...this.#fetcher.partitions.values()])
         return
       } catch (error) {
         // `revoked` makes the last attempt, and logs its error.
         if (!isNotMember(error)) return
-        await sleep(this.#engine.world.clock, attempt * LEAVE_WAIT_MS)
+        await sleep(this.#engine.world.clock, attempt * FINAL_COMMIT_BACKOFF_MS)
       }
     }
   }
@@ -193,31 +194,31 @@ export class GroupSession implements Assignee {
     if (former.size > 0)
       await this.#feed.settle([...former.values()], Math.min(sessionTimeoutMs, rebalanceTimeoutMs / 2))
     const topics = partitions.map(({ topic }) => topic)
-    const fresh = topics.length === 0 ? null : this.#engine.refresh(topics)
-    const [committed] = await Promise.all([this.committed(partitions), fresh])
+    const metadataRefresh = topics.length === 0 ? null : this.#engine.refresh(topics)
+    const [committed] = await Promise.all([this.committed(partitions), metadataRefresh])
     const added = partitions.map((topicPartition, i) => {
       const assigned = this.#starts.open(
         topicPartition,
         committed[i]!,
         former.get(keyOf(topicPartition.topic, topicPartition.partition)),
       )
-      assigned.withheld = true
+      assigned.isDeliverySuspended = true
       this.#fetcher.add(assigned)
       return assigned
     })
     // Commit now, because the next record may outlast the session, too.
     if (former.size > 0) await this.#commitProcessed(added).catch((error: unknown) => this.#logCommitFailure(error))
     await ready()
-    for (const assigned of added) assigned.withheld = this.#feed.stopped
+    for (const assigned of added) assigned.isDeliverySuspended = this.#feed.stopped
     this.#fetcher.wake()
   }
 
   async revoked(partitions: readonly TopicPartition[]): Promise<void> {
     if (partitions.length === 0) return
-    const removed = this.#find(partitions)
+    const removed = this.#findAssigned(partitions)
     // The remaining time is for the commit and for the application.
-    const late = await this.#feed.settle(removed, this.#hasWaited ? 0 : 0.8 * this.#settings.rebalanceTimeoutMs)
-    if (late) this.#log('warn', 'records are still being processed, and another member will process them again')
+    const timedOut = await this.#feed.settle(removed, this.#hasDrained ? 0 : 0.8 * this.#settings.rebalanceTimeoutMs)
+    if (timedOut) this.#log('warn', 'records are still being processed, and another member will process them again')
     if (this.#settings.autoCommit)
       await this.#commitProcessed(removed).catch((error: unknown) => this.#logCommitFailure(error))
     await this.#awaitCallback(this.#settings.hooks.onPartitionsRevoked?.(partitions))
@@ -238,9 +239,10 @@ export class GroupSession implements Assignee {
   }
 
   async #drop(partitions: readonly TopicPartition[], identity: ConsumerGroupMetadata): Promise<void> {
-    const removed = this.#find(partitions)
+    const removed = this.#findAssigned(partitions)
     // Without `autoCommit`, a processed record is not final: it may be part of a transaction that is now aborted.
-    if (this.#settings.autoCommit) this.#starts.rememberLost(removed, this.#settings.maxPollIntervalMs + SETTLE_MS)
+    if (this.#settings.autoCommit)
+      this.#starts.rememberLost(removed, this.#settings.maxPollIntervalMs + SETTLE_TIMEOUT_MS)
     this.#remove(removed, identity)
     if (partitions.length > 0) await this.#awaitCallback(this.#settings.hooks.onPartitionsLost?.(partitions))
   }
@@ -250,13 +252,13 @@ export class GroupSession implements Assignee {
     if (result === undefined) return
     const { clock } = this.#engine.world
     const work = Promise.resolve(result)
-    let limit = (): void => {}
-    const late = new Promise<void>((resolve) => {
-      limit = () => void settledWithin(clock, this.#settings.rebalanceTimeoutMs, work).then(resolve)
+    let startTimeout = (): void => {}
+    const timedOut = new Promise<void>((resolve) => {
+      startTimeout = () => void settledWithin(clock, this.#settings.rebalanceTimeoutMs, work).then(resolve)
     })
-    if (this.#closed) limit()
-    else this.#onClose.add(limit)
-    await Promise.race([work, late]).finally(() => this.#onClose.delete(limit))
+    if (this.#closed) startTimeout()
+    else this.#closeListeners.add(startTimeout)
+    await Promise.race([work, timedOut]).finally(() => this.#closeListeners.delete(startTimeout))
   }
 
   failed(error: Error): void {
@@ -268,7 +270,7 @@ export class GroupSession implements Assignee {
       error.errorCode === ErrorCode.INVALID_REQUEST
     if (
       error instanceof KafkaError &&
-      (NEEDS_CLASSIC.has(error.errorCode) || refusesTopology) &&
+      (CLASSIC_FALLBACK_ERRORS.has(error.errorCode) || refusesTopology) &&
       this.#settings.protocol === 'auto' &&
       this.#membership instanceof ConsumerMember &&
       !this.#closed
@@ -296,7 +298,7 @@ export class GroupSession implements Assignee {
     }
   }
 
-  #find(partitions: readonly TopicPartition[]): AssignedPartition[] {
+  #findAssigned(partitions: readonly TopicPartition[]): AssignedPartition[] {
     return partitions.flatMap(({ topic, partition }) => this.#fetcher.partitions.get(keyOf(topic, partition)) ?? [])
   }
 
@@ -318,7 +320,7 @@ export class GroupSession implements Assignee {
    * Commits offsets. With the new protocol, the member epoch may change before the request arrives. Then it retries.
    */
   async #commit(offsets: readonly OffsetAndMetadata[], totalTimeoutMs?: number): Promise<void> {
-    const topicIds = new Map(this.#find(offsets).map(({ topic, topicId }) => [topic, topicId]))
+    const topicIds = new Map(this.#findAssigned(offsets).map(({ topic, topicId }) => [topic, topicId]))
     const idOf = (topic: string) => topicIds.get(topic) ?? ZERO_UUID
     for (let attempt = 1; ; attempt++) {
       try {
@@ -326,8 +328,8 @@ export class GroupSession implements Assignee {
         return
       } catch (error) {
         const isStale = error instanceof KafkaError && error.errorCode === ErrorCode.STALE_MEMBER_EPOCH
-        if (!isStale || attempt === STALE_ATTEMPTS) throw error
-        await sleep(this.#engine.world.clock, attempt * STALE_WAIT_MS)
+        if (!isStale || attempt === STALE_EPOCH_ATTEMPTS) throw error
+        await sleep(this.#engine.world.clock, attempt * STALE_EPOCH_BACKOFF_MS)
       }
     }
   }
@@ -378,11 +380,14 @@ export class GroupSession implements Assignee {
  * members with the classic protocol, and the broker cannot convert it. UNSUPPORTED_VERSION: the cluster's feature
  * `group.version` is 0.
  */
-const NEEDS_CLASSIC: ReadonlySet<number> = new Set([ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.UNSUPPORTED_VERSION])
+const CLASSIC_FALLBACK_ERRORS: ReadonlySet<number> = new Set([
+  ErrorCode.GROUP_ID_NOT_FOUND,
+  ErrorCode.UNSUPPORTED_VERSION,
+])
 const COMMIT_TIMEOUT_MS = 10_000
-const LEAVE_ATTEMPTS = 5
-const LEAVE_WAIT_MS = 50
-const STALE_ATTEMPTS = 5
-const STALE_WAIT_MS = 50
+const FINAL_COMMIT_ATTEMPTS = 5
+const FINAL_COMMIT_BACKOFF_MS = 50
+const STALE_EPOCH_ATTEMPTS = 5
+const STALE_EPOCH_BACKOFF_MS = 50
 /** Arbitrary, because the wait is repeated. */
-const SETTLE_MS = 60_000
+const SETTLE_TIMEOUT_MS = 60_000

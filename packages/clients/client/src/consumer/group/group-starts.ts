@@ -11,9 +11,9 @@ export class GroupStarts {
   readonly #engine: Engine
   readonly #settings: FetchSettings
   /** The subscribed topics when the consumer first joined. null before that. */
-  #first: ReadonlyMap<string, TopicInfo | null> | null = null
-  /** Partitions lost before their progress was committed. `until` is a monotonic expiry time. */
-  readonly #lost = new Map<string, { readonly assigned: AssignedPartition; readonly until: number }>()
+  #initialTopics: ReadonlyMap<string, TopicInfo | null> | null = null
+  /** Partitions lost before their progress was committed. `expiresAt` is a monotonic expiry time. */
+  readonly #lost = new Map<string, { readonly assigned: AssignedPartition; readonly expiresAt: number }>()
 
   constructor(engine: Engine, settings: FetchSettings) {
     this.#engine = engine
@@ -22,15 +22,15 @@ export class GroupStarts {
 
   /** Call before the consumer joins. */
   async recordInitialTopics(topics: readonly string[]): Promise<void> {
-    if (this.#first !== null) return
+    if (this.#initialTopics !== null) return
     await this.#engine.refresh(topics)
-    this.#first = new Map(topics.map((name) => [name, this.#engine.metadata.topic(name)]))
+    this.#initialTopics = new Map(topics.map((name) => [name, this.#engine.metadata.topic(name)]))
   }
 
   /** Keeps the progress in these partitions for `keepMs`, in case this member gets them back. */
   rememberLost(partitions: readonly AssignedPartition[], keepMs: number): void {
-    const until = this.#engine.world.clock.monotonic() + keepMs
-    for (const assigned of partitions) this.#lost.set(assigned.key, { assigned, until })
+    const expiresAt = this.#engine.world.clock.monotonic() + keepMs
+    for (const assigned of partitions) this.#lost.set(assigned.key, { assigned, expiresAt })
   }
 
   /** Removes and returns the saved state of recently lost partitions. */
@@ -38,9 +38,9 @@ export class GroupStarts {
     const now = this.#engine.world.clock.monotonic()
     const keys = new Set(partitions.map(({ topic, partition }) => keyOf(topic, partition)))
     const found = new Map<string, AssignedPartition>()
-    for (const [key, { assigned, until }] of this.#lost) {
-      if (until > now && keys.has(key)) found.set(key, assigned)
-      if (until <= now || keys.has(key)) this.#lost.delete(key)
+    for (const [key, { assigned, expiresAt }] of this.#lost) {
+      if (expiresAt > now && keys.has(key)) found.set(key, assigned)
+      if (expiresAt <= now || keys.has(key)) this.#lost.delete(key)
     }
     return found
   }
@@ -66,8 +66,8 @@ export class GroupStarts {
 
   /** True if the partition was created after this consumer joined. */
   #isNew({ topic, partition, topicId }: AssignedPartition): boolean {
-    if (this.#first === null) return false
-    const first = this.#first.get(topic) ?? null
+    if (this.#initialTopics === null) return false
+    const first = this.#initialTopics.get(topic) ?? null
     return first === null || partition >= first.partitions.length || (topicId !== ZERO_UUID && topicId !== first.id)
   }
 }

@@ -42,21 +42,24 @@ export class GroupLeader {
     }))
     const topics = [...new Set(members.flatMap((member) => member.topics))]
     await this.#engine.refresh(topics)
-    const partitions = this.#count(topics)
+    const partitions = this.#partitionCounts(topics)
     this.#unsubscribeMetadata = this.#engine.metadata.onChange(() => {
-      const now = this.#count(topics)
-      if (topics.every((topic) => now.get(topic) === partitions.get(topic))) return
+      const currentCounts = this.#partitionCounts(topics)
+      if (topics.every((topic) => currentCounts.get(topic) === partitions.get(topic))) return
       this.stop()
       this.#onNewPartitions()
     })
     if (partitions.size < topics.length) this.#pollMissingTopics(topics, 0)
     // A static leader has restarted within its session timeout. The assignment of the group stays the same (KIP-814).
     if (response.skipAssignment) return []
-    const shares = await assignor.assign(members, partitions)
+    const assignments = await assignor.assign(members, partitions)
     const version = Math.min(assignor.subscriptionVersion ?? ASSIGNMENT_VERSION, ASSIGNMENT_VERSION)
     return members.map(({ memberId }) => {
-      const share = shares.get(memberId) ?? []
-      const assignment = encodeAssignment('userData' in share ? share : { partitions: share, userData: null }, version)
+      const assigned = assignments.get(memberId) ?? []
+      const assignment = encodeAssignment(
+        'userData' in assigned ? assigned : { partitions: assigned, userData: null },
+        version,
+      )
       return { memberId, assignment, unknownTags: null }
     })
   }
@@ -70,7 +73,7 @@ export class GroupLeader {
   }
 
   /** Returns the number of partitions of each topic, without topics that do not exist. */
-  #count(topics: readonly string[]): Map<string, number> {
+  #partitionCounts(topics: readonly string[]): Map<string, number> {
     const counts = new Map<string, number>()
     for (const topic of [...topics].sort()) {
       const info = this.#engine.metadata.topic(topic)

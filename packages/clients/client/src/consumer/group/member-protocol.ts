@@ -37,7 +37,7 @@ export function decodeSubscription(bytes: Buffer): Omit<GroupMemberInfo, 'member
   const message = decodeConsumerMessage(ConsumerProtocolSubscriptionType, bytes)
   return {
     topics: message.topics,
-    owned: flat(message.ownedPartitions),
+    owned: flattenPartitions(message.ownedPartitions),
     generation: message.generationId,
     rack: message.rackId,
     userData: message.userData === null ? null : Buffer.from(message.userData as Buffer),
@@ -54,7 +54,7 @@ export function encodeAssignment({ partitions, userData }: MemberAssignment, ver
 export function decodeAssignment(bytes: Buffer): MemberAssignment {
   if (bytes.length < 2) return { partitions: [], userData: null }
   const { assignedPartitions, userData } = decodeConsumerMessage(ConsumerProtocolAssignmentType, bytes)
-  return { partitions: flat(assignedPartitions), userData: userData as Buffer | null }
+  return { partitions: flattenPartitions(assignedPartitions), userData: userData as Buffer | null }
 }
 
 export function byTopic(partitions: readonly TopicPartition[]): { topic: string; partitions: number[] }[] {
@@ -63,6 +63,8 @@ export function byTopic(partitions: readonly TopicPartition[]): { topic: string;
   return Array.from(topics, ([topic, list]) => ({ topic, partitions: list }))
 }
 
-function flat(topics: readonly { readonly topic: string; readonly partitions: readonly number[] }[]): TopicPartition[] {
+function flattenPartitions(
+  topics: readonly { readonly topic: string; readonly partitions: readonly number[] }[],
+): TopicPartition[] {
   return topics.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })))
 }

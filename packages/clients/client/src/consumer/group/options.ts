@@ -122,13 +122,19 @@ export function groupSettingsOf(options: GroupOptions): GroupSettings | null {
 
 function assignorOf(assignor: AssignorName | PartitionAssignor): PartitionAssignor {
   if (typeof assignor === 'object') return assignor
-  const found = BUILT_IN.find(({ name }) => name === assignor)
+  const found = BUILT_IN_ASSIGNORS.find(({ name }) => name === assignor)
   if (found !== undefined) return found
-  const names = BUILT_IN.map(({ name }) => name).join(', ')
+  const names = BUILT_IN_ASSIGNORS.map(({ name }) => name).join(', ')
   throw new KafkaError(
     'INVALID_ARGUMENT',
     `there is no assignor "${assignor}". Use one of ${names}, or your own object.`,
   )
 }
 
-const BUILT_IN: readonly PartitionAssignor[] = [range, roundRobin, sticky, cooperativeSticky, kafkaJsRoundRobin]
+const BUILT_IN_ASSIGNORS: readonly PartitionAssignor[] = [
+  range,
+  roundRobin,
+  sticky,
+  cooperativeSticky,
+  kafkaJsRoundRobin,
+]

@@ -4,7 +4,7 @@ import type { AssignedPartition } from '../assigned-partition.ts'
 /** Detects a stalled handler, like `max.poll.interval.ms` in Kafka's consumer. */
 export class PollTimer {
   readonly #clock: Clock
-  readonly #limitMs: number
+  readonly #timeoutMs: number
   readonly #partitions: ReadonlyMap<string, AssignedPartition>
   readonly #onHung: (partition: AssignedPartition) => void
   /** The partitions that were busy at the last check, with their activity counter and when it last changed. */
@@ -13,20 +13,20 @@ export class PollTimer {
 
   constructor(
     clock: Clock,
-    limitMs: number,
+    timeoutMs: number,
     partitions: ReadonlyMap<string, AssignedPartition>,
     onHung: (partition: AssignedPartition) => void,
   ) {
     this.#clock = clock
-    this.#limitMs = limitMs
+    this.#timeoutMs = timeoutMs
     this.#partitions = partitions
     this.#onHung = onHung
   }
 
   start(): void {
     this.stop()
-    if (this.#limitMs === Infinity) return
-    this.#timer = this.#clock.schedule(this.#limitMs / CHECKS, () => this.#check())
+    if (this.#timeoutMs === Infinity) return
+    this.#timer = this.#clock.schedule(this.#timeoutMs / CHECKS_PER_TIMEOUT, () => this.#check())
   }
 
   stop(): void {
@@ -39,12 +39,12 @@ export class PollTimer {
     this.#busy = new Map()
     this.start()
     for (const partition of this.#partitions.values()) {
-      if (!partition.held && partition.busy === 0) continue
+      if (!partition.hasActiveBatch && partition.busy === 0) continue
       const { activity } = partition
       const known = before.get(partition)
       const since = known?.activity === activity ? known.since : now
       this.#busy.set(partition, { activity, since })
-      if (now - since < this.#limitMs) continue
+      if (now - since < this.#timeoutMs) continue
       this.#onHung(partition)
       return
     }
@@ -52,4 +52,4 @@ export class PollTimer {
 }
 
 /** Checks per time limit, so a stall is detected at most 25 % late. */
-const CHECKS = 4
+const CHECKS_PER_TIMEOUT = 4

@@ -8,15 +8,15 @@ import { type PartitionAssignor, sortMembers } from './assignor.ts'
 export const range: PartitionAssignor = {
   name: 'range',
   assign(members, partitions) {
-    const shares = new Map<string, TopicPartition[]>(members.map(({ memberId }) => [memberId, []]))
+    const assignments = new Map<string, TopicPartition[]>(members.map(({ memberId }) => [memberId, []]))
     for (const [topic, count] of partitions) {
-      const readers = sortMembers(members).filter(({ topics }) => topics.includes(topic))
+      const subscribers = sortMembers(members).filter(({ topics }) => topics.includes(topic))
       let next = 0
-      for (const [i, { memberId }] of readers.entries()) {
-        const share = Math.floor(count / readers.length) + (i < count % readers.length ? 1 : 0)
-        for (const end = next + share; next < end; next++) shares.get(memberId)!.push({ topic, partition: next })
+      for (const [i, { memberId }] of subscribers.entries()) {
+        const share = Math.floor(count / subscribers.length) + (i < count % subscribers.length ? 1 : 0)
+        for (const end = next + share; next < end; next++) assignments.get(memberId)!.push({ topic, partition: next })
       }
     }
-    return shares
+    return assignments
   },
 }

@@ -22,11 +22,11 @@ function assignRoundRobin(
   members: readonly GroupMemberInfo[],
   partitions: ReadonlyMap<string, number>,
 ): Map<string, TopicPartition[]> {
-  const shares = new Map<string, TopicPartition[]>(members.map(({ memberId }) => [memberId, []]))
+  const assignments = new Map<string, TopicPartition[]>(members.map(({ memberId }) => [memberId, []]))
   let next = 0
   for (const partition of allPartitions(members, partitions)) {
     while (!members[next % members.length]!.topics.includes(partition.topic)) next++
-    shares.get(members[next++ % members.length]!.memberId)!.push(partition)
+    assignments.get(members[next++ % members.length]!.memberId)!.push(partition)
   }
-  return shares
+  return assignments
 }

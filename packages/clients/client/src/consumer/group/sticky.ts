@@ -50,25 +50,25 @@ interface Distribution {
  * data.
  */
 function withPreviousAssignment(member: GroupMemberInfo): GroupMemberInfo {
-  const remembered = member.owned.length === 0 ? readStickyData(member.userData) : null
-  return remembered === null ? member : { ...member, ...remembered }
+  const previous = member.owned.length === 0 ? readStickyData(member.userData) : null
+  return previous === null ? member : { ...member, ...previous }
 }
 
 function distribute(members: readonly GroupMemberInfo[], partitions: ReadonlyMap<string, number>): Distribution {
   const all = allPartitions(members, partitions)
   const owners = currentOwners(members, partitions)
   const sorted = sortMembers(members)
-  const numbers = new Map(sorted.map(({ memberId }, i) => [memberId, i]))
-  const readers = new Map<string, number[]>()
+  const memberIndexes = new Map(sorted.map(({ memberId }, i) => [memberId, i]))
+  const subscribers = new Map<string, number[]>()
   for (const topic of new Set(all.map(({ topic }) => topic))) {
-    readers.set(
+    subscribers.set(
       topic,
       [...sorted.keys()].filter((i) => sorted[i]!.topics.includes(topic)),
     )
   }
   const items = all.map((partition) => ({
-    candidates: readers.get(partition.topic)!,
-    owner: numbers.get(owners.get(nameOf(partition)) ?? '') ?? -1,
+    candidates: subscribers.get(partition.topic)!,
+    owner: memberIndexes.get(owners.get(nameOf(partition)) ?? '') ?? -1,
   }))
   const assignments = new Map<string, TopicPartition[]>(sorted.map(({ memberId }) => [memberId, []]))
   for (const [i, assignee] of assignBalanced(items, sorted.length).entries()) {

@@ -60,7 +60,7 @@ export class StreamsHeartbeats implements Heartbeats {
   #sentTasks: string | null = null
   #heartbeatsWithoutTasks = 0
   /** The broker sends each assignment only once, so it may be in a response that was lost. */
-  #mayHaveMissed = false
+  #mayHaveMissedAssignment = false
 
   constructor(engine: Engine, options: MembershipOptions, group: StreamsGroupOptions) {
     this.#engine = engine
@@ -94,9 +94,11 @@ export class StreamsHeartbeats implements Heartbeats {
       throw new KafkaError('INVALID_ARGUMENT', `the group "${identity.groupId}" cannot work: ${fatal.statusDetail}`)
     }
     const assigned =
-      response.activeTasks === null && this.#mayHaveMissed ? await describeAssignment(identity, sendRequest) : response
+      response.activeTasks === null && this.#mayHaveMissedAssignment
+        ? await describeAssignment(identity, sendRequest)
+        : response
     const { activeTasks, standbyTasks, warmupTasks } = assigned
-    if (activeTasks !== null) this.#mayHaveMissed = false
+    if (activeTasks !== null) this.#mayHaveMissedAssignment = false
     if (activeTasks !== null) this.#setStandbyTasks(standbyTasks ?? [], warmupTasks ?? [])
     const isWaiting = owned.length === 0 && this.#heartbeatsWithoutTasks++ < MAX_FAST_HEARTBEATS
     // After a change, the broker waits for this member to report its standby tasks.
@@ -109,7 +111,7 @@ export class StreamsHeartbeats implements Heartbeats {
 
   reset(): void {
     this.#sentTasks = null
-    this.#mayHaveMissed = true
+    this.#mayHaveMissedAssignment = true
   }
 
   leave(identity: ConsumerGroupMetadata, sendRequest: SendToCoordinator): Promise<unknown> {

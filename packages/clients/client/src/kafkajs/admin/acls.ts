@@ -5,14 +5,14 @@ import type { Engine } from '../../engine/engine.ts'
 import { brokerError } from '../../errors.ts'
 import { AclOperationTypes, AclPermissionTypes, AclResourceTypes, ResourcePatternTypes } from '../constants.ts'
 import type { Acl, AclEntry, AclFilter, DeleteAclResponse, DescribeAclResponse } from '../types/admin.ts'
-import { checkNotEmpty, checkNumber, invalid } from './check.ts'
+import { checkEnum, checkNotEmpty, invalid } from './check.ts'
 
 export async function describeAcls(engine: Engine, filter: AclFilter): Promise<DescribeAclResponse> {
-  for (const name of NAMES) {
+  for (const name of STRING_FIELDS) {
     if (!isText(filter[name], true)) throw invalid(`Invalid ${name}, the ${name} have to be a valid string`)
   }
-  for (const [what, field, numbers] of TYPES) {
-    checkNumber(what.replace('pattern type', 'pattern filter type'), filter, field, numbers)
+  for (const [what, field, numbers] of ENUM_FIELDS) {
+    checkEnum(what.replace('pattern type', 'pattern filter type'), filter, field, numbers)
   }
   const body = DescribeAclsRequestType.create(filterOf(filter))
   const response = await engine.call(DescribeAclsRequestType, body, anyBroker)
@@ -79,22 +79,22 @@ function filterOf(filter: AclFilter) {
 
 function checkAcls(what: 'ACL' | 'ACL Filter', entries: readonly AclFilter[]): void {
   checkNotEmpty(what, entries)
-  for (const name of NAMES) {
+  for (const name of STRING_FIELDS) {
     if (entries.every((entry) => isText(entry[name], what === 'ACL Filter'))) continue
     throw invalid(`Invalid ${what} array, the ${name}s have to be a valid string`)
   }
-  for (const [type, field, numbers] of TYPES) {
-    for (const entry of entries) checkNumber(type, entry, field, numbers, `: ${JSON.stringify(entry)}`)
+  for (const [type, field, numbers] of ENUM_FIELDS) {
+    for (const entry of entries) checkEnum(type, entry, field, numbers, `: ${JSON.stringify(entry)}`)
   }
 }
 
-function isText(value: unknown, mayMiss: boolean): boolean {
-  return typeof value === 'string' || (mayMiss && value === undefined)
+function isText(value: unknown, isOptional: boolean): boolean {
+  return typeof value === 'string' || (isOptional && value === undefined)
 }
 
-const NAMES = ['principal', 'host', 'resourceName'] as const
+const STRING_FIELDS = ['principal', 'host', 'resourceName'] as const
 
-const TYPES = [
+const ENUM_FIELDS = [
   ['operation type', 'operation', AclOperationTypes],
   ['resource pattern type', 'resourcePatternType', ResourcePatternTypes],
   ['permission type', 'permissionType', AclPermissionTypes],

@@ -5,7 +5,7 @@
 import { KafkaJSNonRetriableError } from '../errors.ts'
 
 type Entry = Readonly<Record<string, unknown>>
-type Numbers = Readonly<Record<string, number>>
+type EnumValues = Readonly<Record<string, number>>
 
 export function checkArray(what: string, items: unknown): void {
   if (!Array.isArray(items)) throw invalid(`Invalid ${what} array ${String(items)}`)
@@ -33,7 +33,7 @@ export function checkName(what: 'topic' | 'groupId', name: string): void {
 }
 
 /** Checks that `entry[field]` is one of the numbers of an enum. `suffix` is added to the message. */
-export function checkNumber(what: string, entry: object, field: string, numbers: Numbers, suffix = ''): void {
+export function checkEnum(what: string, entry: object, field: string, numbers: EnumValues, suffix = ''): void {
   const value = (entry as Entry)[field]
   if (!Object.values(numbers).includes(value as number)) throw invalid(`Invalid ${what} ${String(value)}${suffix}`)
 }

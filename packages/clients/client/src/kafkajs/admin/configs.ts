@@ -4,7 +4,7 @@ import type { Engine } from '../../engine/engine.ts'
 import { brokerError } from '../../errors.ts'
 import { ConfigResourceTypes, ConfigSource } from '../constants.ts'
 import type { DescribeConfigResponse, IResourceConfig, ResourceConfigQuery } from '../types/admin.ts'
-import { checkArray, checkNumber, invalid } from './check.ts'
+import { checkArray, checkEnum, invalid } from './check.ts'
 
 export async function describeConfigs(
   engine: Engine,
@@ -71,23 +71,23 @@ export async function alterConfigs(
 }
 
 /** Returns the destination of a request. For the configs of a broker, it is that broker. */
-function destinationOf(type: ConfigResourceTypes, name: string, others: Destination): Destination {
+function destinationOf(type: ConfigResourceTypes, name: string, fallback: Destination): Destination {
   const isBroker = type === ConfigResourceTypes.BROKER || type === ConfigResourceTypes.BROKER_LOGGER
-  return isBroker ? broker(Number(name)) : others
+  return isBroker ? broker(Number(name)) : fallback
 }
 
 function checkResources(resources: readonly ResourceConfigQuery[]): void {
   checkArray('resources', resources)
   if (resources.length === 0) throw invalid('Resources array cannot be empty')
   for (const resource of resources) {
-    checkNumber('resource type', resource, 'type', ConfigResourceTypes, `: ${JSON.stringify(resource)}`)
+    checkEnum('resource type', resource, 'type', ConfigResourceTypes, `: ${JSON.stringify(resource)}`)
   }
   for (const resource of resources) {
-    const shown = JSON.stringify(resource)
+    const json = JSON.stringify(resource)
     const { name, configNames } = resource
-    if (typeof name !== 'string' || name === '') throw invalid(`Invalid resource name ${name}: ${shown}`)
+    if (typeof name !== 'string' || name === '') throw invalid(`Invalid resource name ${name}: ${json}`)
     if (configNames !== undefined && configNames !== null && !Array.isArray(configNames)) {
-      throw invalid(`Invalid resource configNames ${String(configNames)}: ${shown}`)
+      throw invalid(`Invalid resource configNames ${String(configNames)}: ${json}`)
     }
   }
 }
@@ -95,12 +95,12 @@ function checkResources(resources: readonly ResourceConfigQuery[]): void {
 function checkEntries(resources: readonly IResourceConfig[]): void {
   for (const resource of resources) {
     const { configEntries } = resource
-    const shown = JSON.stringify(resource)
+    const json = JSON.stringify(resource)
     if (!Array.isArray(configEntries)) {
-      throw invalid(`Invalid resource configEntries ${String(configEntries)}: ${shown}`)
+      throw invalid(`Invalid resource configEntries ${String(configEntries)}: ${json}`)
     }
     if (configEntries.some(({ name, value }) => typeof name !== 'string' || typeof value !== 'string')) {
-      throw invalid(`Invalid resource config value: ${shown}`)
+      throw invalid(`Invalid resource config value: ${json}`)
     }
   }
 }

@@ -17,7 +17,7 @@ import type {
 } from '../types/admin.ts'
 import type { SeekEntry } from '../types/offsets.ts'
 import { checkArray, checkName } from './check.ts'
-import { realOffsets } from './offsets.ts'
+import { resolveSymbolicOffsets } from './offsets.ts'
 
 export async function listGroups(engine: Engine): Promise<{ groups: GroupOverview[] }> {
   const groups = await new Groups(engine, new Offsets(engine)).list()
@@ -93,7 +93,7 @@ export async function fetchOffsets(
   const fetched = await committed(engine, groupId, topics)
   if (!resolveOffsets) return fetched
   for (const { topic, partitions } of fetched) {
-    const real = await realOffsets(engine, topic, partitions)
+    const real = await resolveSymbolicOffsets(engine, topic, partitions)
     await new Groups(engine, new Offsets(engine)).commit(groupId, real)
     for (const [index, entry] of partitions.entries()) entry.offset = String(real[index]!.offset)
   }
@@ -135,7 +135,7 @@ export async function setOffsets(
     const message = `The consumer group must have no running instances, current state: ${state}`
     throw new KafkaJSNonRetriableError(message)
   }
-  await new Groups(engine, new Offsets(engine)).commit(groupId, await realOffsets(engine, topic, partitions))
+  await new Groups(engine, new Offsets(engine)).commit(groupId, await resolveSymbolicOffsets(engine, topic, partitions))
 }
 
 export async function resetOffsets(

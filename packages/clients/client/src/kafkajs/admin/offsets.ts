@@ -30,19 +30,19 @@ export async function fetchTopicOffsetsByTimestamp(
 }
 
 /** These numbers mean the end and the start of a partition. */
-export const END = -1
-const START = -2
+export const LATEST_OFFSET = -1
+const EARLIEST_OFFSET = -2
 
 /** Converts offsets to numbers. Replaces -1 and -2 by the end and the start of the partition. */
-export async function realOffsets(
+export async function resolveSymbolicOffsets(
   engine: Engine,
   topic: string,
   entries: readonly SeekEntry[],
 ): Promise<{ topic: string; partition: number; offset: number }[]> {
   const requested = entries.map(({ partition, offset }) => ({ topic, partition, offset: Number(offset) }))
   for (const [number, position] of [
-    [END, 'end'],
-    [START, 'start'],
+    [LATEST_OFFSET, 'end'],
+    [EARLIEST_OFFSET, 'start'],
   ] as const) {
     const symbolic = requested.filter(({ offset }) => offset === number)
     if (symbolic.length === 0) continue

@@ -23,7 +23,7 @@ import { protocolError } from '../protocol-errors.ts'
 import type { Admin, ITopicConfig } from '../types/admin.ts'
 import type { Logger } from '../types/client.ts'
 import { checkArray, checkConfigEntries, checkName, checkNotEmpty, checkTopics, invalid } from './check.ts'
-import { END } from './offsets.ts'
+import { LATEST_OFFSET } from './offsets.ts'
 
 type Options<Call extends keyof Admin> = Admin[Call] extends (options: infer O) => unknown ? O : never
 
@@ -138,7 +138,8 @@ export async function deleteTopicRecords(
   const { succeeded: starts } = await partial(new Offsets(engine).list(before, 'start'))
   for (const { partition, offset } of partitions) {
     const start = starts.find((one) => one.partition === partition)?.offset ?? 0
-    if (Number(offset) !== END && Number(offset) < start) logger.warn(ALREADY_DELETED, { topic, partition, offset })
+    if (Number(offset) !== LATEST_OFFSET && Number(offset) < start)
+      logger.warn(ALREADY_DELETED, { topic, partition, offset })
   }
   try {
     await new Topics(engine).deleteRecords(before)

@@ -11,7 +11,7 @@ export class FetchEvents {
   readonly #client: Client<ConsumerEvents>
   readonly #consumer: Consumer
   readonly #maxWaitMs: number
-  #idle: Timer
+  #idleTimer: Timer
   /** A listener can stop the consumer. */
   #isClosed = false
 
@@ -19,12 +19,12 @@ export class FetchEvents {
     this.#client = client
     this.#consumer = consumer
     this.#maxWaitMs = maxWaitMs
-    this.#idle = client.world.clock.schedule(0, () => this.#whileIdle())
+    this.#idleTimer = client.world.clock.schedule(0, () => this.#emitWhileIdle())
   }
 
   began(address?: Address): void {
     const { events } = this.#client
-    events.emit(events.names.FETCH_START, { nodeId: this.#idOf(address) })
+    events.emit(events.names.FETCH_START, { nodeId: this.#nodeIdOf(address) })
   }
 
   ended(address: Address | undefined, durationMs: number): void {
@@ -35,7 +35,7 @@ export class FetchEvents {
     const { events } = this.#client
     // KafkaJS does not count the batches either.
     events.emit(events.names.FETCH, {
-      nodeId: this.#idOf(address),
+      nodeId: this.#nodeIdOf(address),
       numberOfBatches: 0,
       duration: Math.round(durationMs),
     })
@@ -43,22 +43,22 @@ export class FetchEvents {
 
   close(): void {
     this.#isClosed = true
-    this.#idle.cancel()
+    this.#idleTimer.cancel()
   }
 
   /** KafkaJS also emits these events while idle, and applications use them as a liveness signal. */
-  #whileIdle(): void {
+  #emitWhileIdle(): void {
     const isIdle = (): boolean => this.#consumer.paused.length === this.#consumer.assignment.length
     const wasIdle = isIdle()
-    this.#idle = this.#client.world.clock.schedule(Math.max(1, this.#maxWaitMs), () => {
+    this.#idleTimer = this.#client.world.clock.schedule(Math.max(1, this.#maxWaitMs), () => {
       if (wasIdle && isIdle()) this.ended(undefined, this.#maxWaitMs)
-      if (!this.#isClosed) this.#whileIdle()
+      if (!this.#isClosed) this.#emitWhileIdle()
     })
     if (wasIdle) this.began()
   }
 
   /** KafkaJS declares this id as a number, but it is a string. */
-  #idOf(address: Address | undefined): string {
+  #nodeIdOf(address: Address | undefined): string {
     const brokers = [...this.#client.engine.metadata.brokers.values()]
     const found = brokers.find(
       ({ host, port }) => address === undefined || (host === address.host && port === address.port),

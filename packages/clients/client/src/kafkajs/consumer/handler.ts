@@ -36,70 +36,75 @@ export interface HandlerContext {
  * that commit, and share the next one. Otherwise each fetch would cost one round trip per partition.
  */
 export class Handler {
-  readonly #host: HandlerContext
+  readonly #context: HandlerContext
   readonly #config: ConsumerRunConfig
   /** Settles after the last background commit. It never rejects. */
   #backgroundCommits: Promise<void> = Promise.resolve()
   /** The progress of finished batches, queued for the next background commit. */
   readonly #queued: { readonly track: PartitionProgress; readonly release: () => void }[] = []
 
-  constructor(config: ConsumerRunConfig, host: HandlerContext) {
-    this.#host = host
+  constructor(config: ConsumerRunConfig, context: HandlerContext) {
+    this.#context = context
     this.#config = config
   }
 
-  async handle(given: RecordBatch): Promise<void> {
-    const batch = given as Batch
+  async handle(recordBatch: RecordBatch): Promise<void> {
+    const batch = recordBatch as Batch
     const { topic, partition, records } = batch
-    const track = this.#host.progress.track(batch.from)
+    const track = this.#context.progress.track(batch.from)
     if (this.#config.autoCommit !== false && isUncommitted(track)) {
       await this.#commit()
       if (batch.isStale) return
     }
-    const shown = batchOf(batch)
+    const kafkaJsBatch = batchOf(batch)
     const event = {
       topic,
       partition,
-      highWatermark: shown.highWatermark,
-      offsetLag: shown.offsetLag(),
-      offsetLagLow: shown.offsetLagLow(),
+      highWatermark: kafkaJsBatch.highWatermark,
+      offsetLag: kafkaJsBatch.offsetLag(),
+      offsetLagLow: kafkaJsBatch.offsetLagLow(),
       batchSize: records.length,
-      firstOffset: shown.firstOffset(),
-      lastOffset: shown.lastOffset(),
+      firstOffset: kafkaJsBatch.firstOffset(),
+      lastOffset: kafkaJsBatch.lastOffset(),
     }
-    const begin = this.#host.clock.now()
-    this.#host.emit('START_BATCH_PROCESS', event)
+    const startedAt = this.#context.clock.now()
+    this.#context.emit('START_BATCH_PROCESS', event)
     try {
       if (this.#config.eachMessage) await this.#eachMessage(batch, track)
       else {
-        const span = this.#host.spans.processBatch(records)
+        const span = this.#context.spans.processBatch(records)
         await (span === null ? this.#eachBatch(batch, track) : span.around(() => this.#eachBatch(batch, track)))
       }
     } catch (error) {
       const offset = String(records.find((one) => one.offset > batch.resolvedOffset)?.offset ?? event.lastOffset)
       const fields = { topic, partition, offset, stack: (error as Error | null)?.stack, error }
       const name = this.#config.eachMessage ? 'eachMessage' : 'eachBatch'
-      this.#host.logger.namespace('Runner').error(`Error when calling ${name}`, fields)
+      this.#context.logger.namespace('Runner').error(`Error when calling ${name}`, fields)
       // The messages before the failed one are done. The next owner of the partition must not get them again.
       if (this.#config.autoCommit !== false) await this.#commit()
       throw error
     }
-    this.#host.emit('END_BATCH_PROCESS', { ...event, duration: this.#host.clock.now() - begin })
+    this.#context.emit('END_BATCH_PROCESS', { ...event, duration: this.#context.clock.now() - startedAt })
     const last = records.at(-1)!.offset
     if (!batch.isInvalidated && batch.resolvedOffset === last && batch.from.position > last + 1)
-      reportSkipped(batch.from, (name, payload) => this.#host.emit(name, payload))
+      reportSkipped(batch.from, (name, payload) => this.#context.emit(name, payload))
     if (this.#config.autoCommit === false) return
-    if (this.#host.hasWaitingBatch()) this.#commitInBackground(track)
+    if (this.#context.hasWaitingBatch()) this.#commitInBackground(track)
     else await this.#commit()
   }
 
   async #eachMessage(batch: Batch, track: PartitionProgress): Promise<void> {
     const { topic, partition, records } = batch
-    const common = { topic, partition, heartbeat: heartbeatOf(batch), pause: () => this.#host.pause(topic, partition) }
+    const common = {
+      topic,
+      partition,
+      heartbeat: heartbeatOf(batch),
+      pause: () => this.#context.pause(topic, partition),
+    }
     for (const record of records) {
       if (batch.isStale) return
       const payload = { ...common, message: messageOf(record) }
-      const span = this.#host.spans.process(record)
+      const span = this.#context.spans.process(record)
       await (span === null ? this.#config.eachMessage!(payload) : span.around(() => this.#config.eachMessage!(payload)))
       this.#resolve(batch, track, record)
       await this.#commitIfNecessary()
@@ -118,13 +123,13 @@ export class Handler {
         if (next > 0) this.#resolve(batch, track, records[next - 1]!)
       },
       heartbeat: heartbeatOf(batch),
-      pause: () => this.#host.pause(topic, partition),
+      pause: () => this.#context.pause(topic, partition),
       commitOffsetsIfNecessary: async (offsets) => {
         if (offsets === undefined) await this.#commitIfNecessary()
-        else await this.#host.commit(flattenOffsets(offsets.topics))
+        else await this.#context.commit(flattenOffsets(offsets.topics))
       },
-      uncommittedOffsets: () => offsetsOf(this.#host.progress.uncommitted().map(positionOf)),
-      isRunning: () => this.#host.isRunning(),
+      uncommittedOffsets: () => offsetsOf(this.#context.progress.uncommitted().map(positionOf)),
+      isRunning: () => this.#context.isRunning(),
       isStale: () => batch.isStale,
     })
     // `isStale` is also true after a pause and during a rebalance, when the rest of the batch must be redelivered.
@@ -133,12 +138,12 @@ export class Handler {
 
   #resolve(batch: Batch, track: PartitionProgress, record: ConsumerRecord): void {
     batch.resolve(record)
-    this.#host.progress.resolve(track, record.offset)
+    this.#context.progress.resolve(track, record.offset)
   }
 
   async #commitIfNecessary(): Promise<void> {
     const { autoCommit = true, autoCommitThreshold = null, autoCommitInterval = null } = this.#config
-    if (autoCommit && this.#host.progress.isDue(autoCommitThreshold, autoCommitInterval)) await this.#commit()
+    if (autoCommit && this.#context.progress.isDue(autoCommitThreshold, autoCommitInterval)) await this.#commit()
   }
 
   /**
@@ -147,7 +152,7 @@ export class Handler {
    */
   #commitInBackground(track: PartitionProgress): void {
     if (!isUncommitted(track)) return
-    this.#queued.push({ track, release: this.#host.retain(track.assigned) })
+    this.#queued.push({ track, release: this.#context.retain(track.assigned) })
     if (this.#queued.length === 1) this.#backgroundCommits = this.#backgroundCommits.then(() => this.#commitQueued())
   }
 
@@ -156,13 +161,13 @@ export class Handler {
     const tracks = new Set(queued.map(({ track }) => track).filter(isUncommitted))
     // A consumer that stops commits by itself. After a failure, the offsets stay uncommitted, so the next awaited
     // commit repeats them and reports the error.
-    if (this.#host.isRunning()) await this.#sendCommit([...tracks]).catch(() => {})
+    if (this.#context.isRunning()) await this.#sendCommit([...tracks]).catch(() => {})
     for (const { release } of queued) release()
   }
 
   async #commit(): Promise<void> {
     await this.#backgroundCommits
-    const { progress } = this.#host
+    const { progress } = this.#context
     if (await this.#sendCommit(progress.uncommitted())) progress.resetDue()
   }
 
@@ -171,14 +176,14 @@ export class Handler {
     if (tracks.length === 0) return false
     const positions = tracks.map(positionOf)
     try {
-      await this.#host.commit(positions)
+      await this.#context.commit(positions)
     } catch (error) {
       // Ignore this error: the next owner of the partitions begins at the last commit.
       if (!isNotMember(error)) throw error
-      this.#host.logger.warn('Offsets are not committed, because the group is rebalancing')
+      this.#context.logger.warn('Offsets are not committed, because the group is rebalancing')
       return false
     }
-    this.#host.progress.committed(tracks.map((track, index) => ({ track, offset: positions[index]!.offset })))
+    this.#context.progress.committed(tracks.map((track, index) => ({ track, offset: positions[index]!.offset })))
     return true
   }
 }

@@ -25,12 +25,12 @@ export function isUncommitted(track: PartitionProgress): boolean {
 /** Tracks processed and committed offsets. */
 export class Progress {
   readonly #clock: Clock
-  readonly #tracks = new Map<string, PartitionProgress>()
+  readonly #byPartition = new Map<string, PartitionProgress>()
   /**
    * The partitions that may have something to commit. A commit follows every batch, so it must not visit the others.
    */
   readonly #changed = new Set<PartitionProgress>()
-  #messages = 0
+  #messagesSinceCommit = 0
   #committedAt: number
 
   constructor(clock: Clock) {
@@ -39,26 +39,26 @@ export class Progress {
   }
 
   track(assigned: AssignedPartition): PartitionProgress {
-    const known = this.#tracks.get(assigned.key)
+    const known = this.#byPartition.get(assigned.key)
     if (known?.assigned === assigned && isCurrent(known)) return known
     this.forget(assigned)
     const track = { assigned, version: assigned.version, next: -1, committed: -1 }
-    this.#tracks.set(assigned.key, track)
+    this.#byPartition.set(assigned.key, track)
     return track
   }
 
   /** Drops the state of a removed partition, which would otherwise retain its fetched records. */
   forget({ topic, partition }: { readonly topic: string; readonly partition: number }): void {
     const key = keyOf(topic, partition)
-    const track = this.#tracks.get(key)
+    const track = this.#byPartition.get(key)
     if (track !== undefined) this.#changed.delete(track)
-    this.#tracks.delete(key)
+    this.#byPartition.delete(key)
   }
 
   resolve(track: PartitionProgress, offset: number): void {
     track.next = offset + 1
     if (isCurrent(track)) this.#changed.add(track)
-    this.#messages++
+    this.#messagesSinceCommit++
   }
 
   /**
@@ -66,7 +66,7 @@ export class Progress {
    * commit in ms.
    */
   isDue(threshold: number | null, interval: number | null): boolean {
-    if (threshold !== null && this.#messages >= threshold) return true
+    if (threshold !== null && this.#messagesSinceCommit >= threshold) return true
     return interval !== null && this.#clock.monotonic() >= this.#committedAt + interval
   }
 
@@ -85,7 +85,7 @@ export class Progress {
 
   /** Restarts the count and the interval of `isDue`. Call after a commit that included all partitions. */
   resetDue(): void {
-    this.#messages = 0
+    this.#messagesSinceCommit = 0
     this.#committedAt = this.#clock.monotonic()
   }
 }

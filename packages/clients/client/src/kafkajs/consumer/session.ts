@@ -27,16 +27,16 @@ export class Session {
   readonly #subscriptions = new Subscriptions()
   readonly #pauses = new Pauses()
   /** The offsets of `seek` calls for partitions that the consumer does not have yet. */
-  readonly #seeks = new Map<string, TopicPartitionOffset>()
+  readonly #pendingSeeks = new Map<string, TopicPartitionOffset>()
   readonly #progress: Progress
   #consumer: EngineConsumer | null = null
-  #restart: Timer | null = null
+  #restartTimer: Timer | null = null
   /** Resolves when the previous consumer has closed. */
   #closing: Promise<void> = Promise.resolve()
   /** The number of `stop` calls. */
-  #stops = 0
+  #stopCount = 0
   /** null unless the consumer has joined its group. */
-  #fetches: FetchEvents | null = null
+  #fetchEvents: FetchEvents | null = null
   /** False if the application has no message handler. */
   #hasHandler = true
   #rebalanceStartedAt = 0
@@ -79,16 +79,16 @@ export class Session {
   }
 
   async stop(): Promise<void> {
-    this.#restart?.cancel()
-    this.#stops++
+    this.#restartTimer?.cancel()
+    this.#stopCount++
     // A second call waits, too. Otherwise `disconnect` would close the connections before the last commit.
     await (this.#consumer === null ? this.#closing : this.#close(this.#consumer))
   }
 
   #close(consumer: EngineConsumer): Promise<void> {
     this.#consumer = null
-    this.#fetches?.close()
-    this.#fetches = null
+    this.#fetchEvents?.close()
+    this.#fetchEvents = null
     const closed = consumer.close().then(() => {
       this.#emit('STOP')
       this.#client.logger.info('Stopped')
@@ -100,7 +100,7 @@ export class Session {
   seek(position: TopicPartitionOffset): void {
     const consumer = this.#requireConsumer()
     if (consumer.isAssigned(position)) consumer.seek(position, startOf(position))
-    else this.#seeks.set(`${position.topic}/${position.partition}`, position)
+    else this.#pendingSeeks.set(`${position.topic}/${position.partition}`, position)
   }
 
   pause(selection: Selection, paused: boolean): void {
@@ -120,19 +120,20 @@ export class Session {
   async commit(offsets: readonly OffsetAndMetadata[]): Promise<void> {
     const consumer = this.#requireConsumer()
     await consumer.commit(offsets)
-    this.#emit('COMMIT_OFFSETS', { ...this.#member(consumer), ...offsetsOf(offsets) })
+    this.#emit('COMMIT_OFFSETS', { ...this.#memberFields(consumer), ...offsetsOf(offsets) })
   }
 
   /** Emits the events that KafkaJS has before requests. */
   handleRequest(apiKey: number, address: Address): void {
-    if (apiKey === ApiKey.Fetch) this.#fetches?.began(address)
-    if (apiKey === ApiKey.JoinGroup && this.#consumer !== null) this.#rebalancing(this.#consumer)
+    if (apiKey === ApiKey.Fetch) this.#fetchEvents?.began(address)
+    if (apiKey === ApiKey.JoinGroup && this.#consumer !== null) this.#emitRebalancing(this.#consumer)
   }
 
   /** Emits the events that KafkaJS has after responses. */
   handleExchange({ apiKey, address, durationMs }: Exchange): void {
-    if (apiKey === ApiKey.Fetch) this.#fetches?.ended(address, durationMs)
-    if (apiKey === ApiKey.Heartbeat && this.#consumer !== null) this.#emit('HEARTBEAT', this.#member(this.#consumer))
+    if (apiKey === ApiKey.Fetch) this.#fetchEvents?.ended(address, durationMs)
+    if (apiKey === ApiKey.Heartbeat && this.#consumer !== null)
+      this.#emit('HEARTBEAT', this.#memberFields(this.#consumer))
   }
 
   #requireConsumer(): EngineConsumer {
@@ -144,7 +145,7 @@ export class Session {
     this.#client.events.emit(this.#client.events.names[event], payload)
   }
 
-  #member({ groupMetadata }: EngineConsumer): { groupId: string; memberId: string; groupGenerationId: number } {
+  #memberFields({ groupMetadata }: EngineConsumer): { groupId: string; memberId: string; groupGenerationId: number } {
     const { groupId, memberId, generationId } = groupMetadata
     return { groupId, memberId, groupGenerationId: generationId }
   }
@@ -156,8 +157,8 @@ export class Session {
       ...engineOptions(this.#options, config, this.#subscriptions, engine, logger),
       isTraced: false,
       onSkipped: (partition) => reportSkipped(partition, (event, payload) => this.#emit(event, payload)),
-      onUnsubscribedTopics: (assigned, subscribed) => this.#unsubscribed(consumer, assigned, subscribed),
-      onPartitionsAssigned: (partitions) => this.#assigned(consumer, partitions),
+      onUnsubscribedTopics: (assigned, subscribed) => this.#onUnsubscribedTopics(consumer, assigned, subscribed),
+      onPartitionsAssigned: (partitions) => this.#onAssigned(consumer, partitions),
       onPartitionsRevoked: (partitions) => this.#onRevoked(consumer, partitions),
       onPartitionsLost: (partitions) => this.#onRevoked(consumer, partitions),
     })
@@ -166,19 +167,19 @@ export class Session {
     this.#emit('CONNECT')
     await new Promise<void>((resolve) => {
       this.#onJoined = resolve
-      void this.#work(consumer, config).finally(resolve)
+      void this.#consume(consumer, config).finally(resolve)
       // Without topics, the consumer does not join the group.
       if (this.#subscriptions.topics.length === 0) resolve()
     })
   }
 
   /** Called when the consumer gets partitions. Their messages are delivered after this function has returned. */
-  #assigned(consumer: EngineConsumer, partitions: readonly TopicPartition[]): void {
+  #onAssigned(consumer: EngineConsumer, partitions: readonly TopicPartition[]): void {
     for (const position of partitions) {
       const name = `${position.topic}/${position.partition}`
-      const sought = this.#seeks.get(name)
-      this.#seeks.delete(name)
-      if (sought !== undefined) consumer.seek(position, startOf(sought))
+      const pendingSeek = this.#pendingSeeks.get(name)
+      this.#pendingSeeks.delete(name)
+      if (pendingSeek !== undefined) consumer.seek(position, startOf(pendingSeek))
     }
     this.#applyPauses(consumer, consumer.assignment)
     const { groupId, memberId, leaderId = '', assignor = '' } = consumer.groupMetadata
@@ -196,11 +197,11 @@ export class Session {
     this.#emit('GROUP_JOIN', payload)
     this.#client.logger.namespace('ConsumerGroup').info('Consumer has joined the group', payload)
     const { maxWaitTimeInMs = 5000 } = this.#options
-    if (this.#consumer === consumer) this.#fetches ??= new FetchEvents(this.#client, consumer, maxWaitTimeInMs)
+    if (this.#consumer === consumer) this.#fetchEvents ??= new FetchEvents(this.#client, consumer, maxWaitTimeInMs)
     this.#onJoined()
   }
 
-  #unsubscribed(
+  #onUnsubscribedTopics(
     consumer: EngineConsumer,
     assignedTopics: readonly string[],
     topicsSubscribed: readonly string[],
@@ -214,14 +215,14 @@ export class Session {
 
   #onRevoked(consumer: EngineConsumer, partitions: readonly TopicPartition[]): void {
     for (const position of partitions) this.#progress.forget(position)
-    this.#rebalancing(consumer)
+    this.#emitRebalancing(consumer)
   }
 
   /** Emits REBALANCING once per rebalance, except for the first join. */
-  #rebalancing(consumer: EngineConsumer): void {
-    if (this.#consumer !== consumer || this.#fetches === null) return
-    this.#fetches.close()
-    this.#fetches = null
+  #emitRebalancing(consumer: EngineConsumer): void {
+    if (this.#consumer !== consumer || this.#fetchEvents === null) return
+    this.#fetchEvents.close()
+    this.#fetchEvents = null
     this.#rebalanceStartedAt = this.#client.world.clock.monotonic()
     const { groupId, memberId } = consumer.groupMetadata
     this.#client.logger.namespace('Runner').warn('The group is rebalancing, re-joining', { memberId })
@@ -235,7 +236,7 @@ export class Session {
   }
 
   /** Runs the consumer until `stop`, or until the application's handler has failed as often as `retry` allows. */
-  async #work(consumer: EngineConsumer, config: ConsumerRunConfig): Promise<void> {
+  async #consume(consumer: EngineConsumer, config: ConsumerRunConfig): Promise<void> {
     const { world, retry } = this.#client
     const isRunning = (): boolean => this.#consumer === consumer
     const handler = new Handler(config, {
@@ -280,15 +281,15 @@ export class Session {
     const { groupId } = this.#options
     const { logger, world, retry } = this.#client
     logger.error(`Crash: ${error.name}: ${error.message}`, { groupId, stack: error.stack })
-    const stops = this.#stops
+    const stops = this.#stopCount
     await this.#close(consumer)
     this.#client.disconnect()
-    const restart = (await this.#mayRestart(error)) && this.#stops === stops
+    const restart = (await this.#mayRestart(error)) && this.#stopCount === stops
     this.#emit('CRASH', { error, groupId, restart })
     // A listener may have called `stop`.
-    if (!restart || this.#stops !== stops) return
+    if (!restart || this.#stopCount !== stops) return
     logger.error(`Restarting the consumer in ${retry.initialRetryTime}ms`, { groupId })
-    this.#restart = world.clock.schedule(retry.initialRetryTime, () => {
+    this.#restartTimer = world.clock.schedule(retry.initialRetryTime, () => {
       if (this.#consumer !== null) return
       this.#client.reopen()
       this.#start(config).catch((reason: unknown) => logger.error(`Restart failed: ${String(reason)}`, { groupId }))
