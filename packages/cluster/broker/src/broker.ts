@@ -101,7 +101,7 @@ export class Broker implements MetadataPublisher {
   readonly fetchMemory: FetchMemory = new FetchMemory()
   /** DeleteRecords waits until the followers have deleted the records, too. */
   readonly deleteRecordsPurgatory: Purgatory<Partition>
-  /** Share groups that read partitions of this broker. */
+  /** The share partitions that this broker leads. */
   readonly shares: SharePartitionManager
   readonly producerIds: ProducerIds
   readonly autoTopics: AutoTopics

@@ -12,7 +12,7 @@ export interface SkippedTime {
   readonly goneMembers: readonly DisconnectedMember[]
   /** The brokers that could not have fetched from this one. */
   readonly goneFollowers: readonly number[]
-  /** The longest wait in ms for records of the coordinators. They cannot commit while a replica is unreachable. */
+  /** How long to wait for coordinator writes, which cannot commit while a replica is unreachable. */
   readonly commitLimitMs: number
 }
 

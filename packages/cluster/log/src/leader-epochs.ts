@@ -49,7 +49,7 @@ export class LeaderEpochs {
     }
   }
 
-  /** The log now begins at `startOffset`. The epoch of this offset now begins there too. */
+  /** Drops the epochs below the new log start offset, and moves the start of the first remaining epoch up to it. */
   truncateFromStart(startOffset: number): void {
     let drop = 0
     while (drop + 1 < this.#entries.length && this.#entries[drop + 1]!.startOffset <= startOffset) drop++

@@ -19,8 +19,8 @@ import type { Durability, LogConfig, LogState, LogWorld, OpenLogOptions } from '
 import type { JournaledSegment } from './wal/journaled-segment.ts'
 
 /**
- * Kafka's default for `flush.messages` and `flush.ms` is 2^63-1 and means "not set". Values from here on count as not
- * set.
+ * Kafka's default for `flush.messages` and `flush.ms` is 2^63-1 and means "not set". Any value at or above this one
+ * counts as unset.
  */
 export const UNSET: number = 2 ** 53
 
@@ -34,7 +34,7 @@ export class LogCore {
   readonly topicId: Uuid | null
   readonly tail: Tail
   readonly reader: LogReader
-  /** A truncation replaces it. */
+  /** Rebuilt after a truncation. */
   producers: ProducerState
   readonly epochs: LeaderEpochs
   /** Changes when the log moves to another directory. */
@@ -43,7 +43,7 @@ export class LogCore {
   durability: Durability
   state: LogState = 'online'
   problem: Error | null = null
-  /** What is wrong with the first damaged batch that a read has found. null if there is none. */
+  /** Describes the first corrupt batch that a read has found, or null. */
   damage: string | null = null
   /** True during a truncation. Appends are refused. */
   truncating = false
@@ -62,7 +62,7 @@ export class LogCore {
 
   /** True if the log may start before its first segment. */
   isTiered: boolean
-  /** null without tiered storage, and until that has started. */
+  /** null if tiered storage is disabled or has not started yet. */
   remote: RemoteLog | null = null
 
   logStartOffset: number
@@ -76,9 +76,9 @@ export class LogCore {
   highWatermark: number
   /** All records below this offset were compacted. null if the log was never compacted. */
   cleanedOffset: number | null
-  /** The compaction that runs now. It never rejects. */
+  /** The compaction in progress. Never rejects. */
   cleaning: Promise<void> | null = null
-  /** While compaction replaces files, nobody may open them. */
+  /** Pending while compaction swaps segment files. Readers must await it before opening one. */
   replacing: Promise<void> | null = null
   /** All records below this offset must be flushed, independent of the durability policy. */
   flushTo = 0
@@ -253,7 +253,7 @@ export class LogCore {
     await this.journaled.discard()
   }
 
-  /** Removes the checkpoint of the epochs until the next `writeEpochs`. A start rebuilds it from the batches. */
+  /** Removes the leader epoch checkpoint until the next `writeEpochs`. Recovery can rebuild it from the batches. */
   async removeEpochs(): Promise<void> {
     this.epochs.dirty = true
     await this.disk.remove(`${this.dir}/${LEADER_EPOCH_FILE}`)

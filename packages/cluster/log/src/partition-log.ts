@@ -178,7 +178,7 @@ export class PartitionLog {
     return this.#log.problem
   }
 
-  /** What is wrong with the stored bytes, or null. The rest of the log still works unless it is `corrupt`. */
+  /** Describes the detected corruption, or null. The rest of the log stays usable unless its state is `corrupt`. */
   get damage(): string | null {
     const { state, problem, damage } = this.#log
     return state === 'corrupt' ? problem!.message : damage
@@ -194,14 +194,14 @@ export class PartitionLog {
   get isTiered(): boolean {
     return this.#log.isTiered
   }
-  /** null without tiered storage, and until that has started. */
+  /** null if tiered storage is disabled or has not started yet. */
   get remote(): RemoteLog | null {
     return this.#log.remote
   }
   set remote(remote: RemoteLog | null) {
     this.#log.remote = remote
   }
-  /** The oldest first. */
+  /** Sorted oldest first. */
   localSegments(): LocalSegment[] {
     return localSegments(this.#log)
   }
@@ -253,7 +253,7 @@ export class PartitionLog {
   get segmentCount(): number {
     return this.#log.segments.length
   }
-  /** The first offset after a power cut, without the checkpoint of log starts. */
+  /** The offset at which the log would start after a power loss, ignoring the log start checkpoint. */
   get firstOffsetOnDisk(): number {
     return this.#log.firstOffsetOnDisk
   }
@@ -280,8 +280,8 @@ export class PartitionLog {
   }
 
   /**
-   * Begins a new leader epoch at the current end of the log (`becomeLeader`). The checkpoint gets it with the first
-   * records, or at the stop. An epoch without records may be lost in a crash, and nothing depends on it. So a failover
+   * Begins a new leader epoch at the current end of the log (`becomeLeader`). It is checkpointed with its first
+   * records, or at shutdown. An epoch without records may be lost in a crash, and nothing depends on it. So a failover
    * of many partitions needs no flush.
    */
   assignLeaderEpoch(epoch: number): void {
@@ -331,9 +331,9 @@ export class PartitionLog {
   }
 
   /**
-   * Returns the written batches, beginning with the one that contains `offset`. Returns a result at once if it comes
-   * from memory, and a promise if it needs a read from a file. The error is OFFSET_OUT_OF_RANGE if `offset` is not in
-   * [logStartOffset, writtenOffset].
+   * Returns the written batches, beginning with the one that contains `offset`. Returns a result synchronously if it
+   * comes from memory, and a promise if it needs a read from a file. The error is OFFSET_OUT_OF_RANGE if `offset` is
+   * not in [logStartOffset, writtenOffset].
    */
   read(offset: number, maxBytes: number, options?: ReadOptions): ReadResult | Promise<ReadResult> {
     const log = this.#log
@@ -524,7 +524,7 @@ export class PartitionLog {
     return this.#retention.deleteSegmentsBelow(offset)
   }
 
-  /** The cleaner leaves out the active segment. Without this, `max.compaction.lag.ms` would need a new record. */
+  /** The cleaner skips the active segment, so an idle log must roll to honor `max.compaction.lag.ms`. */
   rollForCompaction(): void {
     const { cleanupCompact, maxCompactionLagMs } = this.config
     if (this.state === 'online' && cleanupCompact && maxCompactionLagMs < UNSET && this.#appender.isRollDue())
@@ -546,8 +546,8 @@ export class PartitionLog {
   }
 
   /**
-   * Removes all records at and above `offset`. If `offset` is in the middle of a batch, the whole batch goes, so the
-   * log can end below `offset`. Resolves when the files are truncated.
+   * Removes all records at and above `offset`. If `offset` is in the middle of a batch, the whole batch is removed, so
+   * the log can end below `offset`. Resolves when the files are truncated.
    */
   async truncateTo(offset: number): Promise<void> {
     if (offset >= this.#log.endOffset) {
@@ -573,7 +573,7 @@ export class PartitionLog {
     await scrub(this.#log, pause).catch((error: Error) => this.#writer.onError(error))
   }
 
-  /** Removes everything. The next record gets `offset`. With `history`, the older records are in the object store. */
+  /** Empties the log and restarts it at `offset`. `history` describes earlier records in the object store. */
   async truncateFullyAndStartAt(offset: number, history?: RemoteHistory): Promise<void> {
     await this.#writer.exclusively(() => this.#truncator.startAt(offset, this.isTiered ? history : undefined))
   }
@@ -599,7 +599,7 @@ export class PartitionLog {
   }
 
   /**
-   * Writes and flushes everything, including the indexes and a producer snapshot. Resolves to true if the next start
+   * Writes and flushes everything, including the indexes and a producer snapshot. Resolves to true if the next startup
    * does not have to read the log. Idempotent. Throws DiskError.
    */
   async close(): Promise<boolean> {
@@ -646,7 +646,7 @@ export class PartitionLog {
     return (await this.#log.journaled?.detachAbandoned().catch(() => false)) ?? true
   }
 
-  /** Closes the files without writing anything. The next start treats them like after a crash. */
+  /** Closes the files without writing anything. The next startup recovers them as after a crash. */
   async abandon(): Promise<void> {
     const log = this.#log
     log.stopTimers()

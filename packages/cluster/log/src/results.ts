@@ -59,7 +59,7 @@ export function nothingAt(offset: number, errorCode: number): ReadResult {
   }
 }
 
-/** `holders` keep the memory of the chunks. Memory that is never reused needs none. */
+/** Builds a successful read result. `holders` pin the chunks' buffers. Buffers that are never reused need none. */
 export function found(
   chunks: readonly Buffer[],
   sizeInBytes: number,

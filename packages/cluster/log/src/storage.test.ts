@@ -103,7 +103,7 @@ describe('durability', () => {
     expect(log.recoveryPoint).toBe(1)
   })
 
-  it('no more flushes at once than the gate allows', async () => {
+  it('concurrent flushes do not exceed the flush permits', async () => {
     const world = makeWorld()
     world.sim.latency = (operation) => (operation === 'sync' ? 10 : 0)
     const gate = new Semaphore(2)

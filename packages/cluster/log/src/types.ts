@@ -201,7 +201,7 @@ export interface ReadResult {
   readonly baseOffset: number
   /** The offset after the last returned batch. If there is no batch, the requested offset. */
   readonly nextOffset: number
-  /** True if the next batch in the segment is allowed, but does not fit into `maxBytes`. */
+  /** True if the segment's next batch is below `limitOffset` but does not fit into `maxBytes`. */
   readonly cut: boolean
   /** Keeps `chunks` valid after an `await`. */
   retain(): void
@@ -240,7 +240,7 @@ export interface EndTxnMarkerAppend {
   readonly committed: boolean
   readonly coordinatorEpoch: number
   readonly leaderEpoch: number
-  /** 2 if the epoch of the marker is newer than that of the transaction (KIP-890). 0 if left out. */
+  /** 2 if the epoch of the marker is newer than that of the transaction (KIP-890). Default: 0. */
   readonly transactionVersion?: number
 }
 

@@ -13,7 +13,7 @@ export class BrokerMirrors {
   readonly #status: StatusTopic
   readonly #running = new Map<string, RunningLink>()
   readonly #reading: Loop
-  /** The reports say which partitions have failed, so nothing is copied before they were read. */
+  /** Replication waits for the status reports, because they identify permanently failed partitions. */
   #hasReports = false
   #failures = 0
   #isClosed = false
@@ -70,7 +70,7 @@ export class BrokerMirrors {
       ![...configsOf(this.#world).links.values()].some(({ id }) => key.startsWith(`${id}/`))
     const old = this.#status.reports.keys().filter(isOld)
     if (old.length === 0) return
-    // Another broker may know a new mirror already.
+    // A report may belong to a new mirror that is not in this broker's metadata yet.
     await this.#world.broker.metadata.caughtUp()
     await Promise.all(old.filter(isOld).map((key) => this.#status.write(key, null)))
     await this.#status.catchUp()

@@ -13,7 +13,7 @@ export class Loop {
     void this.#run(step)
   }
 
-  /** The next step begins without a pause. */
+  /** Skips the pause before the next step. */
   wake(): void {
     this.#isDue = true
     this.#wakeup?.abort()

@@ -59,7 +59,7 @@ export class RunningLink {
     this.#fetchers.bytesPerSecond =
       ((link.bytesPerSecond ?? Infinity) * Math.max(1, this.#partitions.size)) / Math.max(1, total)
     this.#fetchers.assign([...this.#partitions.values()])
-    // A stop must not wait for a request to a source that is gone.
+    // Stopping must not wait for a request to an unreachable source.
     if (link.order === 'stopping') this.#source.close()
     if (!this.#status.isLeader || isNewOrder) {
       this.#sync?.close()
@@ -115,7 +115,7 @@ export class RunningLink {
       .join()
     const isDue =
       summary !== this.#reported.summary || broker.clock.monotonic() >= this.#reported.atMs + REPORT_INTERVAL_MS
-    // The last report stays when the topics are writable. It has the last known lag.
+    // Once the topics are writable, keep the final report, which records the last known lag.
     if (isDue && partitions.length > 0) {
       try {
         const report: BrokerReport = { atMs: broker.clock.now(), partitions: this.#withStopped(partitions) }

@@ -3,7 +3,7 @@ import type { Kafka } from '@ottla/client'
 import type { MirrorLink } from '@ottla/protocol'
 import type { MirrorBroker, MirrorWorld } from './world.ts'
 
-/** Without a response for this time in ms, the client is replaced. The new one has the current password. */
+/** A client that gets no response for this long is replaced, which also picks up rotated credentials. */
 const RECONNECT_MS = 30_000
 
 interface SourceWorld extends Pick<MirrorWorld, 'connect'> {
@@ -11,7 +11,7 @@ interface SourceWorld extends Pick<MirrorWorld, 'connect'> {
 }
 
 export class Source {
-  /** The last response, in ms since 1970. */
+  /** The time of the last response, in epoch ms. */
   lastContactMs: number | null = null
   readonly #world: SourceWorld
   readonly #link: MirrorLink

@@ -4,7 +4,7 @@ import type { Producer } from '@ottla/client'
 import { MirrorReports, prepareCompacted } from '@ottla/client/internal'
 import type { MirrorWorld } from './world.ts'
 
-/** Small segments are compacted soon, so a reader has little to read. */
+/** Small segments are compacted sooner, which keeps the replay short. */
 const CONFIGS = {
   'segment.bytes': String(2 << 20),
   'max.message.bytes': String(2 << 20),

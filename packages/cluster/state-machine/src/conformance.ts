@@ -14,7 +14,7 @@ import { AppendError } from './replicated-log.ts'
 
 export interface LogConformanceCase {
   readonly name: string
-  /** The test only runs if the log has this control. */
+  /** The fault injection hook that the test requires, if any. */
   readonly needs: 'crash' | 'failNextWrite' | null
   readonly run: <R>(open: () => Promise<LogUnderTest<R>>) => Promise<void>
 }

@@ -9,7 +9,7 @@ export interface LogUnderTest<R> {
   record(n: number): R
   /** Returns the number of a record. null if the log has written it by itself. */
   numberOf(record: R): number | null
-  /** Moves the time until the log has finished its work. */
+  /** Advances the clock until the log is idle. */
   settle(): Promise<void>
   /** Ends the term, as if another node had taken over. */
   endTerm(): void

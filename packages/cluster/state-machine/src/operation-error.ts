@@ -17,5 +17,5 @@ export class OperationError extends Error {
   }
 }
 
-/** Kafka's code for unexpected errors. This package cannot import the table of errors. */
+/** Duplicated here because this package cannot import the protocol's error codes. */
 export const UNKNOWN_SERVER_ERROR = -1

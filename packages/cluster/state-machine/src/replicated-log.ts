@@ -73,7 +73,7 @@ export interface TransactionalProducer {
 export interface EndTransaction extends TransactionalProducer {
   readonly committed: boolean
   readonly coordinatorEpoch: number
-  /** 2 if the epoch of the marker is newer than that of the transaction (KIP-890). 0 if left out. */
+  /** 2 if the epoch of the marker is newer than that of the transaction (KIP-890). Default: 0. */
   readonly transactionVersion?: number
 }
 

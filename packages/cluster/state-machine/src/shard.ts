@@ -35,7 +35,8 @@ export interface Decision<R, T> {
   readonly records: readonly R[]
   readonly reply: T
   /**
-   * Sends the reply at once. Only for replies that do not depend on uncommitted records, such as those to heartbeats.
+   * Sends the reply immediately. Only for replies that do not depend on uncommitted records, such as those to
+   * heartbeats.
    */
   readonly immediate?: boolean
   /** The records are part of this producer's transaction. `replayMarker` is called when it ends. */

@@ -1,4 +1,4 @@
-/** The timers of one shard: deadlines by key in one heap, and one timer of the clock for the earliest. */
+/** A shard's keyed timers: a heap of deadlines, and a single clock timer for the earliest. */
 import { type Clock, Heap, type Timer } from '@ottla/base'
 import type { Decision, ShardTimers } from './shard.ts'
 
@@ -6,11 +6,11 @@ type Operation<R> = (now: number) => Decision<R, void>
 
 interface Entry<R> {
   readonly key: string
-  /** The time at which it is due, in ms of the monotonic clock. It changes when the key gets a later deadline. */
+  /** In monotonic ms. Updated in place when the key is rescheduled for later. */
   deadline: number
   /**
-   * The time under which it is in the heap, at most `deadline`. A later deadline does not change the heap, so renewing
-   * a session with each heartbeat is cheap.
+   * The heap's sort key, at most `deadline`. Postponing a deadline leaves the heap untouched, so renewing a session on
+   * each heartbeat is cheap.
    */
   readonly queuedAt: number
   readonly sequence: number
@@ -18,7 +18,7 @@ interface Entry<R> {
   operation: Operation<R> | null
 }
 
-/** Unused entries are removed when there are at least this many, and more than used ones. */
+/** Cancelled entries are swept once there are at least this many and they outnumber the live ones. */
 const MIN_DEAD_TO_SWEEP = 64
 
 export class Timers<R> implements ShardTimers<R> {

@@ -7,7 +7,7 @@ import type { SegmentStore } from './store/segment-store.ts'
 
 export interface TieringSettings {
   readonly keyPrefix: string
-  /** `rsm.config.chunk.size`, for the manifests. It decides how Aiven's plug-in reads. */
+  /** `rsm.config.chunk.size`, recorded in manifests. It sets the read size of Aiven's plug-in. */
   readonly chunkBytes: number
   /** The size of the download cache. */
   readonly cacheBytes: number

@@ -25,7 +25,7 @@ export class StoreQuota {
   readonly #otherLimit: number
   readonly #rate: WindowedRate
 
-  /** `otherLimit` is in bytes per second. The lower limit counts. */
+  /** `otherLimit` is a static limit. The lower of it and the dynamic broker config applies. */
   constructor(broker: QuotaBroker, kind: keyof typeof KEYS, otherLimit: number = Infinity) {
     const { limit, windows, seconds } = KEYS[kind]
     this.#broker = broker

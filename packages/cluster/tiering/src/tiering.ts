@@ -38,7 +38,7 @@ export class Tiering {
   readonly #quota: StoreQuota
   readonly #deletedTopics: DeletedTopics
   readonly #uploads = new WeakMap<Partition, Uploads>()
-  /** Each kind has its own jobs, so a store that hangs does not stop the retention. */
+  /** Separate queues, so that a hanging object store does not block retention. */
   readonly #jobs: Readonly<Record<'retention' | 'upload' | 'deletion', JobQueue>>
   /** The replicas of this broker that are tiered, or have been. */
   #partitions: Partition[] = []

@@ -27,7 +27,7 @@ const MAX_TOPICS_PER_REQUEST = 100
 const TIMEOUT_MS = 30_000
 /** How long a request waits for its topics. It blocks later requests on the same connection. */
 const WAIT_MS = 3000
-/** Bounds the failures that are tracked in order to log each only once. */
+/** Bounds the cache that ensures each failure is logged only once. */
 const MAX_REPORTED = 1000
 /** The backoff after a Streams internal topic could not be created. */
 const RETRY_MS = 10_000
@@ -62,7 +62,7 @@ export class AutoTopics {
     this.#options = options
   }
 
-  /** Resolves when clients can see the topics, when creating them has failed, or after WAIT_MS. */
+  /** Resolves when clients can see the topics, when creating them has failed, or after `WAIT_MS`. */
   async create(names: readonly string[], cause: TriggeringCall = null): Promise<void> {
     this.#start(names, (name) => this.#topic(name), cause)
     await settledWithin(
@@ -160,7 +160,7 @@ export class AutoTopics {
   }
 }
 
-/** The configs for the number of replicas of internal topics. */
+/** The replication factor config of each internal topic. */
 const REPLICATION_FACTORS: ReadonlyMap<string, string> = new Map([
   [GROUP_TOPIC, 'offsets.topic.replication.factor'],
   [TRANSACTION_TOPIC, 'transaction.state.log.replication.factor'],

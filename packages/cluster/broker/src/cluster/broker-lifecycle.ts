@@ -50,7 +50,7 @@ export interface BrokerLifecycleOptions {
   readonly cordonedLogDirs: () => readonly Uuid[]
   /** True while this broker is unhealthy, so that the controller moves its leaderships elsewhere. */
   readonly wantFence?: () => boolean
-  /** Resolves to true if there will be no active controller, because too few controllers run. */
+  /** Resolves to true if too few controllers are running to elect a leader. */
   readonly isQuorumLost: () => Promise<boolean>
 }
 

@@ -1,4 +1,4 @@
-/** Requests to other brokers, over the listener for brokers (`inter.broker.listener.name`). */
+/** Sends requests to other brokers over `inter.broker.listener.name`. */
 import { type Clock, type Logger, type Network, NetworkError, type Random } from '@ottla/base'
 import type { BrokerConfig } from '@ottla/metadata'
 import { type Authenticate, Channel } from '@ottla/net'

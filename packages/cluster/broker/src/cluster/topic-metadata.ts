@@ -23,7 +23,7 @@ export function offlineReplicas(cluster: ClusterImage, partition: PartitionRegis
   })
 }
 
-/** The error for a topic that does not exist. It is different if the name is invalid. */
+/** The error code for a nonexistent topic, which depends on whether its name is valid. */
 export function missingTopicError(name: string): number {
   try {
     validateTopicName(name)

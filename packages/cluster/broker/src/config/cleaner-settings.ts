@@ -1,7 +1,6 @@
 import type { CleanerSettings } from '@ottla/log'
 import type { ConfigResolver } from '@ottla/metadata'
 
-/** The current configs of the log cleaner. */
 export function cleanerSettingsOf(configs: Pick<ConfigResolver, 'brokerValue'>): CleanerSettings {
   const number = (name: string): number => Number(configs.brokerValue(name))
   return {

@@ -36,7 +36,7 @@ export function invalidRequest(errorMessage: string): Refusal {
   return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage }
 }
 
-/** The refusal for an error code of `configRefusals`. null for NONE. */
+/** Converts an error code from `authorizeConfigResources`. Returns null for NONE. */
 export function authorizationRefusal(errorCode: number): Refusal | null {
   return errorCode === ErrorCode.NONE ? null : { errorCode, errorMessage: errorInfo(errorCode).text }
 }

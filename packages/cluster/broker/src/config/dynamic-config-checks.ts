@@ -26,12 +26,11 @@ const THREAD_POOLS: readonly string[] = [
   'remote.log.manager.expiration.thread.pool.size',
   'remote.log.manager.follower.thread.pool.size',
 ]
-/** Configs that name Java classes. */
 const CLASSES: readonly string[] = ['principal.builder.class', 'ssl.engine.factory.class']
 const JMX_REPORTER = 'org.apache.kafka.common.metrics.JmxReporter'
 const MIN_DEDUPE_BYTES_PER_THREAD = 1024 * 1024
 const UNLIMITED = -1
-/** Means that the local retention is equal to the whole retention. */
+/** Sentinel: local retention equals total retention. */
 const SAME_AS_TOTAL = -2
 
 /**
@@ -146,7 +145,7 @@ function checkLocalRetention(after: Values, unit: 'ms' | 'bytes'): void {
     number(after, lagName) <= effective, `${lagName} must be at most ${effective}, the effective value of ${localName}`)
 }
 
-/** The value in the smallest unit that is set. */
+/** `log.retention.ms` takes precedence over `.minutes`, and `.minutes` over `.hours`. */
 function retentionMs(values: Values): number {
   for (const [unit, factor] of [
     ['ms', 1],

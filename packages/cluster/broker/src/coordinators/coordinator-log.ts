@@ -86,7 +86,7 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
     return this.#appendWith(() => this.#partition.appendAsCoordinator(builder.build()))
   }
 
-  /** The marker gets the time of the partition's clock, not `now`. */
+  /** The marker is timestamped by the partition's clock. */
   appendMarker(marker: EndTransaction): number {
     return this.#appendWith(() => this.#partition.appendMarker(marker))
   }

@@ -44,7 +44,7 @@ export class Coordinators implements LeadershipListener {
     this.register(SHARE_STATE_TOPIC, shares)
   }
 
-  /** Call this before the first image is applied, because past elections are not reported again. */
+  /** Call this before the first image is applied, because past elections are not replayed. */
   register<R>(topic: string, coordinator: Coordinator<R>): void {
     this.#byTopic.set(topic, {
       coordinator,

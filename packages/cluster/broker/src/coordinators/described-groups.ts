@@ -10,7 +10,7 @@ interface DescribedGroup {
 }
 
 export interface GroupDescriber<G extends DescribedGroup> {
-  /** False if the cluster's features do not allow such groups. */
+  /** False if the cluster's feature levels disable this group type. */
   readonly isEnabled: boolean
   readonly describe: (groupIds: readonly string[]) => Promise<G[]>
   readonly refused: (groupId: string, errorCode: number, errorMessage: string | null) => G

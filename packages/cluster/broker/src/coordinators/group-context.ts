@@ -1,4 +1,3 @@
-/** The request context that the group coordinator needs. */
 import type { GroupRequestContext } from '@ottla/coordinator'
 import type { Call } from '../handler.ts'
 

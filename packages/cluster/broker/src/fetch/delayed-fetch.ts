@@ -10,7 +10,6 @@ export interface FetchWork<R> {
    */
   read(): FetchRead | Promise<FetchRead>
   isEnough(read: FetchRead): boolean
-  /** Builds the response from the result. */
   respond(read: FetchRead): R
   /** Wakes the waiter on timeout, or when a partition has changed since the last read began. */
   park(waiter: DelayedOperation): ParkedOperation

@@ -48,7 +48,7 @@ export class Purgatory<K extends object> {
     return this.#size
   }
 
-  /** While this number stays the same, no key has changed. */
+  /** Increments on every `wake`, so callers can detect that some key has changed. */
   get wakeCount(): number {
     return this.#wakeCount
   }

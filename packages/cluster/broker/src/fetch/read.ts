@@ -55,7 +55,6 @@ export interface FetchLimits {
   readonly preferredReplica: (partition: Partition, fetchOffset: number) => number | null
 }
 
-/** The result for one partition. */
 export interface PartitionOutcome {
   readonly errorCode: number
   readonly highWatermark: number
@@ -211,7 +210,7 @@ function readTarget(
   if (typeof diverging === 'number') return errorOutcome(diverging, partition)
   if (diverging !== null) return successOutcome(partition, log, limits, null, diverging)
   const isRemote = target.fetchOffset < log.localStartOffset
-  // Only followers have no memory account. They need the log start from this response.
+  // A null memory account identifies a follower, which needs the log start offset from this response.
   if (isRemote && limits.memory === null) {
     return {
       ...successOutcome(partition, log, limits, null, null),

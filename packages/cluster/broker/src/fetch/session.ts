@@ -296,7 +296,7 @@ function isInShards(id: number): boolean {
   return id > -SHARD_IDS && id < SHARDS * SHARD_IDS
 }
 
-/** A new session cannot be replaced by a session of the same kind. But followers can always replace consumers. */
+/** A recently created session can be evicted only if it belongs to a consumer and a follower needs the slot. */
 function isEvictable(session: FetchSession, { isFollower }: SessionRequest, now: number): boolean {
   if (isFollower && !session.privileged) return true
   return now - session.createdMs > EVICTION_AFTER_MS

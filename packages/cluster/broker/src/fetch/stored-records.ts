@@ -30,9 +30,9 @@ export interface StoredRecord {
 
 export interface StoredRecords {
   readonly records: readonly StoredRecord[]
-  /** All offsets below this one are read. */
+  /** The offset at which the next read continues. */
   readonly next: number
-  /** The reason why the batch that ends before `next` lacks records here, or null. */
+  /** Why records of the last batch were skipped, or null. */
   readonly error: string | null
 }
 

@@ -1,8 +1,8 @@
 /**
  * Fetch, versions 4-18, for consumers and for followers.
  *
- * - A follower gets all records that the leader has written, a consumer gets those below the high watermark. The offset
- *   that a follower asks for tells the leader what it has stored. A broker that has no replica of the partition gets
+ * - A follower gets all records that the leader has written, a consumer gets those below the high watermark. A
+ *   follower's fetch offset acknowledges all earlier records. A broker that has no replica of the partition gets
  *   NOT_LEADER_OR_FOLLOWER.
  * - The client needs READ on each topic, a follower needs CLUSTER_ACTION. Partitions of other topics are
  *   TOPIC_AUTHORIZATION_FAILED.
@@ -329,7 +329,7 @@ class FetchOperation implements FetchWork<FetchResponse> {
   }
 
   park(waiter: DelayedOperation): ParkedOperation {
-    // The time for reading files also counts.
+    // Time spent reading files counts toward `maxWaitMs`.
     const waited = this.#call.clock.monotonic() - this.#startMs
     const delayMs = Math.max(0, Math.min(this.#maxWaitMs, MAX_WAIT_MS) - waited)
     return this.#context.park(delayMs, waiter)

@@ -16,7 +16,7 @@
  * - If clients cannot fetch the record yet, the response is -1 without an error.
  * - If the request names a partition twice, the response contains it once, with INVALID_REQUEST.
  * - v4: leader epochs. A new leader may not know yet which records are committed, so its latest offset could be too
- *   low. Until it knows, the error is OFFSET_NOT_AVAILABLE_SINCE, or LEADER_NOT_AVAILABLE below v5.
+ *   low. Until it knows, the error is OFFSET_NOT_AVAILABLE, or LEADER_NOT_AVAILABLE below v5.
  * - v10: a timeout for searches in the object store. The default is `remote.list.offsets.request.timeout.ms`.
  */
 import { DiskError, forEachConcurrently, settledWithin } from '@ottla/base'
@@ -114,20 +114,20 @@ function errorResponse({ topics }: ListOffsetsRequest): ListOffsetsResponse {
 
 /** The response contains no topics without partitions. A partition is null if the request names it more than once. */
 function byTopic({ topics }: ListOffsetsRequest): Map<string, Map<number, PartitionRequest | null>> {
-  const setResult = new Map<string, Map<number, PartitionRequest | null>>()
+  const result = new Map<string, Map<number, PartitionRequest | null>>()
   for (const { name, partitions } of topics) {
     if (partitions.length === 0) continue
-    let requested = setResult.get(name)
-    if (requested === undefined) setResult.set(name, (requested = new Map<number, PartitionRequest | null>()))
+    let requested = result.get(name)
+    if (requested === undefined) result.set(name, (requested = new Map<number, PartitionRequest | null>()))
     for (const partition of partitions) {
       const { partitionIndex } = partition
       requested.set(partitionIndex, requested.has(partitionIndex) ? null : partition)
     }
   }
-  return setResult
+  return result
 }
 
-/** Fills in the response. If this needs a search in files, it returns the search, which fills in the response later. */
+/** Fills in the response, or returns a deferred search that does so if files must be read. */
 function lookUp(
   topic: string,
   requested: PartitionRequest | null,

@@ -216,7 +216,7 @@ function describePartition(
   const isShown = (id: number) => apiVersion > 0 || hasListener(cluster, id, listenerName)
   const replicaNodes = partition.replicas.filter(isShown)
   const isrNodes = partition.isr.filter(isShown)
-  const describeTopics = createMetadataResponsePartition({
+  const result = createMetadataResponsePartition({
     partitionIndex,
     leaderId: leader,
     leaderEpoch,
@@ -226,12 +226,12 @@ function describePartition(
   })
   if (!hasListener(cluster, leader, listenerName)) {
     const lacksListener = cluster.broker(leader) !== undefined && apiVersion >= REPORTS_LISTENER_NOT_FOUND
-    describeTopics.errorCode = lacksListener ? ErrorCode.LISTENER_NOT_FOUND : ErrorCode.LEADER_NOT_AVAILABLE
-    describeTopics.leaderId = NO_LEADER
+    result.errorCode = lacksListener ? ErrorCode.LISTENER_NOT_FOUND : ErrorCode.LEADER_NOT_AVAILABLE
+    result.leaderId = NO_LEADER
   } else if (replicaNodes.length < partition.replicas.length || isrNodes.length < partition.isr.length) {
-    describeTopics.errorCode = ErrorCode.REPLICA_NOT_AVAILABLE
+    result.errorCode = ErrorCode.REPLICA_NOT_AVAILABLE
   }
-  return describeTopics
+  return result
 }
 
 /** The id of a random live broker. -1 if there is none. */

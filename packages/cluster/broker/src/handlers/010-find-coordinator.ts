@@ -3,7 +3,7 @@
  *
  * - v0: only groups. v1: a key type. v4: several keys, each with its own result. v6: key type 2, share groups.
  * - The client needs DESCRIBE on the group or the transactional id, and CLUSTER_ACTION for share groups.
- * - The group's id decides on a partition of `__consumer_offsets`. The leader of this partition is the group's
+ * - The group id hashes to a partition of `__consumer_offsets`. The leader of this partition is the group's
  *   coordinator. The first request creates the topic. In the same way, transactional ids belong to
  *   `__transaction_state`.
  * - The response waits up to a few seconds until the coordinator is ready. After that it is COORDINATOR_NOT_AVAILABLE.

@@ -1,8 +1,8 @@
 /**
  * OffsetForLeaderEpoch, versions 2-4 (KIP-101, KIP-279, KIP-320): returns the offset at which the records of a leader
- * epoch end. With it, a client or follower finds out from where on its records differ from the log.
+ * epoch end. Clients and followers use it to detect log divergence.
  *
- * | asked epoch | result: epoch, end |
+ * | requested epoch | result: epoch, end |
  * | --- | --- |
  * | the newest | itself, end of the log |
  * | newer, or -1 | -1, -1 |

@@ -57,7 +57,7 @@ function alterReplicaLogDirs(request: AlterReplicaLogDirsRequest, call: Call): A
   return createAlterReplicaLogDirsResponse({ results })
 }
 
-/** The name of a copy is the name of the partition and `.<32 hex>-future`. */
+/** A future replica's directory name ends in `.<32 hex>-future`. */
 const FUTURE_SUFFIX_LENGTH = 40
 const MAX_NAME_LENGTH = 255
 

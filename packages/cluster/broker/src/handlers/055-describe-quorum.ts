@@ -1,4 +1,4 @@
-/** DescribeQuorum, versions 0-2. Only the active controller knows how far the others have copied the metadata log. */
+/** DescribeQuorum, versions 0-2. Forwarded, because only the active controller tracks replication progress. */
 import { DescribeQuorumRequestType } from '@ottla/protocol'
 import { forwardingHandler } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'

@@ -2,7 +2,7 @@
  * ListTransactions, versions 0-2 (KIP-664, KIP-994, KIP-1152): the transactional ids whose coordinator is this broker.
  * Ids without DESCRIBE are omitted.
  *
- * - v1: a filter for transactions that began more than some time ago.
+ * - v1: a filter by minimum transaction duration.
  * - v2: a pattern that must match the whole id. It has the syntax of RE2. For an invalid pattern the response is
  *   INVALID_REGULAR_EXPRESSION.
  */

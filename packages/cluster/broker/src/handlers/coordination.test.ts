@@ -196,7 +196,7 @@ describe('DescribeCluster', () => {
     ])
   })
 
-  it('returns an error to clients that want a controller', async () => {
+  it('rejects a request for controller endpoints', async () => {
     const node = await TestNode.start()
     expect((await ask(node, 1, { endpointType: 2 })).errorCode).toBe(ErrorCode.MISMATCHED_ENDPOINT_TYPE)
     expect((await ask(node, 1, { endpointType: 9 })).errorCode).toBe(ErrorCode.UNSUPPORTED_ENDPOINT_TYPE)

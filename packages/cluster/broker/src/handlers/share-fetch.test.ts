@@ -42,7 +42,7 @@ describe('ShareFetch', () => {
     expect((await b.fetch({ maxWaitMs: 20_000 }))[0]).toBe('1-1 x2')
   })
 
-  it('also takes acknowledgements, but not at the beginning of a session', async () => {
+  it('accepts acknowledgements, except in the first request of a session', async () => {
     const node = await startShareGroup()
     await append(node, 'orders', batch(['a', 'b', 'c']))
     const a = new Member(node, 'a')
@@ -59,7 +59,7 @@ describe('ShareFetch', () => {
     expect(foreign.responses[0]!.partitions[0]!.acknowledgeErrorCode).toBe(ErrorCode.INVALID_RECORD_STATE)
   })
 
-  it('a member that disconnects or leaves gives its records back', async () => {
+  it('releases the records of a member that disconnects or leaves', async () => {
     const node = await startShareGroup()
     await append(node, 'orders', batch(['a']))
     const [a, b, c] = [new Member(node, 'a'), new Member(node, 'b'), new Member(node, 'c')]
@@ -107,7 +107,7 @@ describe('ShareFetch', () => {
     expect(await a.acknowledge({ '0-0': ACCEPT })).toBe(0)
   })
 
-  it('begins at the end of the log, or where the config says, and the next leader begins there too', async () => {
+  it('starts at the log end or the configured offset, and keeps that start across a leader change', async () => {
     const node = await startShareGroup({ 'share.auto.offset.reset': 'latest' })
     await append(node, 'orders', batch(['a']))
     const a = new Member(node, 'a')

@@ -4,7 +4,7 @@ import type { ConnectionContext } from '@ottla/dispatch'
 export class AppendOrder {
   readonly #last = new Map<ConnectionContext, Promise<unknown>>()
 
-  /** Resolves when that request has appended its batches or has failed. undefined if no request waits. */
+  /** Resolves when the connection's latest request has appended or failed. undefined if none is pending. */
   lastOf(connection: ConnectionContext): Promise<unknown> | undefined {
     return this.#last.get(connection)
   }

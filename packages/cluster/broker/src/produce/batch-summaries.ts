@@ -27,7 +27,7 @@ export class BatchSummaries {
     this.#threads = threads
   }
 
-  /** Returns a promise if another thread reads the batch. It resolves to null if this thread fails. */
+  /** Returns a promise if a worker thread reads the batch. It resolves to null if the worker fails. */
   summarize(batch: Buffer, rules: SummaryRules): RecordSummary | Promise<RecordSummary | null> {
     const cost = needsRecompression(batch, rules.compression) ? RECOMPRESSION_COST : 1
     if (this.#threads.wants(batch) || !this.#budget.allows(cost * LOOP_LIMITS.bytes)) {

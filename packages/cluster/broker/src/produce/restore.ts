@@ -78,7 +78,7 @@ function appendTo(partition: Partition, records: Buffer, requiredEnd: number): R
   if (batchBaseOffset(records, first) < endOffset) {
     return [ErrorCode.OFFSET_OUT_OF_RANGE, `The log ends at ${endOffset}, in the middle of a batch of the backup.`]
   }
-  // The memory of the request is only borrowed.
+  // Copy the records, because the request buffer is reused.
   const result = partition.leaderRole!.appendMirrored(Buffer.from(records.subarray(first)))
   if (typeof result === 'number') return [result, null]
   return result.errorCode === ErrorCode.NONE ? null : [result.errorCode, result.errorMessage]

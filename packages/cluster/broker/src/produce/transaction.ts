@@ -85,12 +85,12 @@ async function verifyWithCoordinator(
   const verificationGuards = firstBatches.map((firstBatch) => {
     const { topic, partition } = firstBatch
     partitions.set(topic, [...(partitions.get(topic) ?? []), partition.index])
-    return { beginning: firstBatch, isStillOpen: partition.verificationGuards.begin(producer, adds) }
+    return { firstBatch, isStillOpen: partition.verificationGuards.begin(producer, adds) }
   })
   const result = await broker.addPartitionsToTxnManager.join({ transactionalId, producer, partitions, adds })
   return () => {
     const errors = new Map<string, number>()
-    for (const { beginning: firstBatch, isStillOpen } of verificationGuards) {
+    for (const { firstBatch, isStillOpen } of verificationGuards) {
       const { topic, partition } = firstBatch
       const { index } = partition
       const hasEnded = !isStillOpen()

@@ -35,7 +35,7 @@ export class ProduceWork {
   readonly call: Call
   /** The error that fails the whole request. */
   readonly problem: ProduceError | null
-  /** True if the memory of the records is valid until the response. */
+  /** True if the record buffers stay valid until the response is sent. */
   ownsRecords: boolean
   verification: TransactionVerification | null = null
   /** The batches with records that break a rule of their topic. */

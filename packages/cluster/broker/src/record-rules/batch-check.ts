@@ -27,8 +27,8 @@ const TOO_SLOW: Refusal = {
 }
 
 /**
- * Checks the records of a batch against a rule. It pauses whenever the budget is spent. The result is null if all
- * records are good, and also for a corrupt batch, which the log rejects.
+ * Validates a batch against a rule, yielding whenever the budget is spent. Returns null if all records are valid, and
+ * also for a corrupt batch, which the log rejects.
  */
 export function* checkBatch(
   batch: Buffer,

@@ -145,7 +145,7 @@ export class RecordChecks {
 
   /**
    * Checks one batch at a time for all connections, so that few decompressed batches wait in memory. Batches that need
-   * the thread have their own queue.
+   * the worker thread have their own queue.
    */
   async #refusals(batches: readonly WrittenBatch[]): Promise<Refusals> {
     const refusals = new Map<Buffer, Refusal>()

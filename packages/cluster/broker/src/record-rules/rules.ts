@@ -1,7 +1,6 @@
 import type { RecordError } from '@ottla/log'
 import type { BatchRecord } from '@ottla/protocol'
 
-/** Checks one batch. */
 export interface BatchCheck {
   /** Returns the reason why the topic rejects the record, or null. */
   readonly check: (record: Pick<BatchRecord, 'key' | 'value' | 'headers'>, batchIndex: number) => string | null
@@ -12,9 +11,9 @@ export interface BatchCheck {
   readonly rest: (() => Promise<readonly RecordError[] | null>) | null
 }
 
-/** The rules that a schema registry has in its topic. */
+/** The validation rules stored in the schema registry's topic. */
 export interface RecordRules {
-  /** Gets each record of the topic, in order. Throws an error if the record is damaged. */
+  /** Called for each record of the topic, in order. Throws if the record is malformed. */
   apply(key: string, value: string | null, timestamp: number): void
   /** null if the topic accepts every record. */
   checkOf(topic: string): BatchCheck | null

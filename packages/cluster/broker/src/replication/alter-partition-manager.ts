@@ -98,7 +98,7 @@ export class AlterPartitionManager {
     if (this.#waiting.size > 0) this.#schedule(again.length > 0 ? RETRY_MS : 0)
   }
 
-  /** Handles the response. Returns the partitions that have to be sent again. */
+  /** Returns the partitions whose proposals must be retried. */
   #handleResponse(
     response: AlterPartitionResponse,
     sent: ReadonlyMap<Partition, readonly number[] | null>,

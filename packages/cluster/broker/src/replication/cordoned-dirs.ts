@@ -1,6 +1,5 @@
 import type { ConfigResolver } from '@ottla/metadata'
 
-/** This entry of `cordoned.log.dirs` means all directories. */
 const ALL_DIRS = '*'
 
 /** True if `cordoned.log.dirs` contains the directory, so that it gets no new replicas (KIP-1066). */

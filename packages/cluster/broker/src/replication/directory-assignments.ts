@@ -114,7 +114,7 @@ export class DirectoryAssignments implements MetadataPublisher {
     const health = healthOf(this.#describeReplica(replica, log))
     this.#repairs.onHealth(replica, health, () => this.changed({ topic, partition: index }))
     const target = { online: this.#idOf(dir), lost: DIRECTORY_LOST, incomplete: DIRECTORY_INCOMPLETE }[health]
-    // The leader may have added the replica to the ISR again, before it knew the report.
+    // The leader may have re-added the replica to the ISR before it saw the report in the metadata.
     const isBackInIsr = health === 'lost' && registration.leader !== LEADER_NONE && registration.isr.includes(id)
     const isLostAgain = isIncompleteButElectable && this.#missing.has(nameOf(replica))
     return target !== known || isBackInIsr || isLostAgain ? target : null

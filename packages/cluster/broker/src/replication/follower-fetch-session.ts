@@ -59,7 +59,6 @@ export class FollowerFetchSession<P extends PartitionFetchState> {
     this.#forgotten.set(topicId, partition, state)
   }
 
-  /** Builds the next request. */
   request(): SessionFields {
     const isFull = this.#epoch === INITIAL_EPOCH
     const changed = (isFull ? this.#partitions : this.#changed).byTopic()

@@ -9,15 +9,14 @@
 import { assert } from '@ottla/base'
 import { DIRECTORY_LOST, directoryOf, type PartitionRegistration } from '@ottla/metadata'
 
-/** The clock, the settings and the cluster state that leaders need. */
 export interface ReplicationContext {
   /** The time of a monotonic clock, in ms. */
   now(): number
   /** `replica.lag.time.max.ms`. */
   readonly lagTimeMaxMs: number
   /**
-   * True if the broker runs, is not stopping, and has this epoch (-1 if the epoch is unknown). The controller does not
-   * accept other brokers in an ISR.
+   * True if the broker is unfenced, is not shutting down, and has this epoch (-1 matches any). The controller admits no
+   * other brokers to an ISR.
    */
   isEligible(brokerId: number, brokerEpoch: number): boolean
 }
@@ -63,7 +62,7 @@ export class InSyncReplicas {
     if (registration.leaderEpoch !== leaderEpoch) this.#beginEpoch()
   }
 
-  /** A follower has fetched from `endOffset` on. `leaderEnd` is the end of the records that followers can fetch now. */
+  /** Records a follower's fetch at `endOffset`. `leaderEnd` is the leader's current fetchable end offset. */
   fetched(brokerId: number, endOffset: number, brokerEpoch: number, leaderEnd: number): void {
     const now = this.#context.now()
     const follower = this.#followers.get(brokerId) ?? unknownFollower(-Infinity)

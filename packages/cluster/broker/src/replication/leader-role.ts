@@ -150,7 +150,7 @@ export class LeaderRole {
 
   /**
    * Appends batches of magic 2 from another cluster, with their offsets. Only the leader epoch is replaced, in place.
-   * The checksum does not cover it. With foreign epochs, consumers would take this cluster's metadata for stale.
+   * The checksum does not cover it. With foreign epochs, consumers would consider this cluster's metadata stale.
    */
   appendMirrored(records: Buffer): AppendResult | number {
     if (!this.#hasEnoughReplicas()) return ErrorCode.NOT_ENOUGH_REPLICAS

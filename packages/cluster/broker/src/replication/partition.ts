@@ -29,7 +29,7 @@ export interface PartitionListener {
    * sessions do not read an idle partition, so they miss any change that is not reported here.
    */
   moved(partition: Partition): void
-  /** Followers can fetch more records. The waiting fetches of followers check again. */
+  /** More records are available to followers, so their delayed fetches must be retried. */
   written(partition: Partition): void
   /** The leader proposes a new ISR, which is in `leaderRole.isr.proposed`. */
   isrProposed(partition: Partition): void

@@ -75,7 +75,6 @@ interface FollowedPartition {
   notBeforeMs: number
 }
 
-/** A partition in a fetch request. */
 interface RequestedPartition extends PartitionFetchState {
   readonly followed: FollowedPartition
   readonly role: FollowerRole

@@ -38,7 +38,7 @@ describe('an incomplete replica whose leader has stopped', () => {
     expect(health({ directories, isr: [1] }, { isNew: true, wasMissing: true })).toBe('incomplete')
   })
 
-  it('may not lead if the controller has only left it where it was', () => {
+  it('may not lead merely because the controller left it in the ISR or ELR', () => {
     expect(health({ directories, elr: [1] }, { isNew: true })).toBe('incomplete')
     expect(health({ directories, isr: [1] }, { isNew: true, isElrEnabled: false })).toBe('incomplete')
   })
@@ -52,7 +52,7 @@ describe('if the last leader has lost its records', () => {
     expect(health({ directories, lastKnownElr: [2] })).toBe('online')
   })
 
-  it('an empty replica that is eligible stays so', () => {
+  it('an empty replica that is eligible remains eligible', () => {
     expect(health({ directories, lastKnownElr: [2], elr: [1] }, { isNew: true })).toBe('online')
   })
 })

@@ -258,8 +258,8 @@ export class ReplicaManager {
   }
 
   /**
-   * True if a log that the metadata has in this directory may be in one that is offline. A new empty log would hide its
-   * records, and the partition would be in two directories after the repair.
+   * True if the replica's assigned directory may be an offline one. Creating an empty log would then hide its records,
+   * and leave the partition in two directories after the repair.
    */
   #mayBeOffline(directory: Uuid): boolean {
     const { dirs } = this.logs

@@ -32,8 +32,8 @@ export class DeliveryPlan {
   }
 
   /**
-   * The last offset of the next range, which begins at `offset` and must not go beyond `limit`. null if the response is
-   * complete. `known` is null if no member has had the records yet.
+   * Returns the last offset of the next range, between `offset` and `limit`, or null if the response is full. `known`
+   * is null for records that have never been delivered.
    */
   next(known: InFlightRange | null, offset: number, limit: number): number | null {
     if (known !== null && known.deliveryCount >= this.#failures && !this.#beginSmallGroup(known)) return null

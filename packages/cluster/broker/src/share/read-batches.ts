@@ -1,4 +1,4 @@
-/** The batches of a read from the log, for a share group. */
+/** Splits a log read into batches for a share group. */
 import type { AbortedTransaction } from '@ottla/log'
 import {
   batchBaseOffset,

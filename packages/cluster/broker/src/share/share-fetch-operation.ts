@@ -10,9 +10,8 @@ import type { SharePartition } from './share-partition.ts'
 import type { StateBatch } from './share-partition-state.ts'
 import type { SessionPartition, ShareSession, ShareSessionEntry } from './share-sessions.ts'
 
-/** Values of `ShareAcquireMode`. The other one is 0: whole batches. */
+/** `ShareAcquireMode` 1 enforces `maxRecords` exactly. Mode 0 acquires whole batches. */
 const RECORD_LIMIT = 1
-/** The maximum time in ms that a fetch waits. */
 export const MAX_WAIT_MS = 300_000
 
 /** The records that a member acquired from one partition. */

@@ -81,9 +81,7 @@ export class SharePartitionState {
     return this.#records.ranges.length
   }
 
-  /**
-   * The offset from which the host must read the log for the next member. null if no member can get more records now.
-   */
+  /** The offset at which the host must read next. null if no more records can be acquired now. */
   get nextFetchOffset(): number | null {
     const available = this.#records.ranges.find(isAvailable)
     if (available !== undefined) return available.first

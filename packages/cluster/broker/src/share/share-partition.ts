@@ -77,7 +77,7 @@ export class SharePartition {
     return this.#state?.inFlightBatches ?? 0
   }
 
-  /** The offset from which the next member should read the log. null if there is nothing for members now. */
+  /** The offset at which the next share fetch reads. null if no records are available. */
   nextFetchOffset(): number | null {
     const log = this.partition.log!
     if (this.#state === null) return null
@@ -172,7 +172,6 @@ export class SharePartition {
     return changes.map(() => errorCode)
   }
 
-  /** Schedules the next lock expiry. */
   #schedule(): void {
     this.#timer?.cancel()
     this.#timer = null

@@ -1,4 +1,4 @@
-/** The share groups that read partitions of this broker. */
+/** The share partitions that this broker leads, by partition and group. */
 import type { Clock, Logger, Metrics } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import type { MetadataView } from '../cluster/metadata-view.ts'

@@ -3,7 +3,7 @@ import { ConfigResourceType, type MetadataImage } from '@ottla/metadata'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import type { ShareLimits } from './share-partition-state.ts'
 
-/** The level of `share.version` that has dead letter queues. */
+/** The first `share.version` level that supports dead letter queues. */
 const DEAD_LETTERS = 2
 
 export interface ShareSettings extends ShareLimits {
@@ -19,7 +19,7 @@ export interface ShareSettings extends ShareLimits {
 export class ShareSettingsCache {
   readonly #metadata: MetadataView
   readonly #byGroup = new Map<string, ShareSettings>()
-  /** The metadata from which the settings come. */
+  /** The image from which the cached settings were parsed. */
   #image: MetadataImage | null = null
 
   constructor(metadata: MetadataView) {

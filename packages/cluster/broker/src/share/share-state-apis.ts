@@ -73,7 +73,7 @@ export const summarizeShareState: ShareStateApi<
   buildResponse: summaryResponse,
 }
 
-/** The results if no partition of the request can be served. */
+/** Builds the same error result for every partition of the request. */
 export function errorResults({ topics }: AnyRequest, errorCode: number): Results<FailedPartition>[] {
   const errorMessage = errorInfo(errorCode).text
   return topics.map(({ topicId, partitions }) => ({

@@ -14,7 +14,6 @@ export interface QueuedEvent {
 
 export class AuditQueue {
   readonly #waiting: QueuedEvent[] = []
-  /** By sender. */
   readonly #bytes = new Map<string, number>()
   /** For each sender over its limit, the event that reports the dropped events. */
   readonly #dropped = new Map<string, AuditEvent>()

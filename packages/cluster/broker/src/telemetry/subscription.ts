@@ -1,7 +1,4 @@
-/**
- * Finds out which metrics a client should send. Every `client-metrics` resource whose patterns match the client adds
- * its metrics.
- */
+/** Resolves a client's subscription: the union of all `client-metrics` resources whose patterns match the client. */
 
 import { crc32c, type Uuid } from '@ottla/base'
 import { Pattern, PatternError } from '@ottla/base/pattern'

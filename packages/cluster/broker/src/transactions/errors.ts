@@ -6,7 +6,6 @@ export function fencedError(errorCode: number, isKnown: boolean): number {
   return errorCode === ErrorCode.PRODUCER_FENCED && !isKnown ? ErrorCode.INVALID_PRODUCER_EPOCH : errorCode
 }
 
-/** First version of Produce whose clients know TRANSACTION_ABORTABLE. */
 const PRODUCE_WITH_ABORTABLE = 11
 /**
  * First version of Produce whose clients expect CONCURRENT_TRANSACTIONS, because they do not add partitions themselves.
@@ -32,7 +31,6 @@ export function produceError(errorCode: number, apiVersion: number): number {
   }
 }
 
-/** First version of TxnOffsetCommit whose clients know TRANSACTION_ABORTABLE. */
 const COMMIT_WITH_ABORTABLE = 4
 
 /**

@@ -107,7 +107,7 @@ export class MarkerSender {
     return left
   }
 
-  /** `left` has the partitions without a leader, for the next attempt. Partitions of deleted topics need no marker. */
+  /** `left` holds the leaderless partitions. Partitions of deleted topics need no marker. */
   async #leadersOf(
     partitions: TopicPartitions,
   ): Promise<{ leaders: Map<number, Map<string, number[]>>; left: Map<string, number[]> }> {

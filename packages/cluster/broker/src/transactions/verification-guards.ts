@@ -35,9 +35,9 @@ export class VerificationGuards {
   }
 
   /**
-   * Call this before you ask the coordinator. Call the returned function once, directly before the append. It returns
-   * false if the transaction has ended.
-   * `hasOwnEpoch` is true if each transaction of this producer has its own epoch (KIP-890).
+   * Call this before verifying with the coordinator. Call the returned function once, directly before the append. It
+   * returns false if the transaction has ended. `hasOwnEpoch` is true if each transaction of this producer has its own
+   * epoch (KIP-890).
    */
   begin(producer: ProducerIdentity, hasOwnEpoch: boolean): () => boolean {
     const guard = { producer, hasOwnEpoch, ended: false }

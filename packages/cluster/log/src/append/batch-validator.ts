@@ -92,7 +92,7 @@ export class BatchValidator {
       this.#replace(records, read.recompressed, compression!, config, nowMs)
       return this.size <= config.maxMessageBytes || this.#tooLarge(this.size, config, partitionName)
     }
-    // If a compressed batch is stored unchanged, its offsets must be consecutive. Kafka wants to rewrite such a batch,
+    // If a compressed batch is stored unchanged, its offsets must be consecutive. Kafka tries to rewrite such a batch,
     // but has not read its keys and values at this point, and fails.
     if (batchCodec(records, 0) !== CompressionCodec.NONE && !read.isConsecutive) {
       return this.#fail(

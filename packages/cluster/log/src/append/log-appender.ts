@@ -228,7 +228,7 @@ export class LogAppender {
   }
 }
 
-/** For a new buffer that only the log uses, so it does not have to be copied. */
+/** A no-op retainer for a buffer that the log owns, so that the tail need not copy it. */
 function ownBuffer(bytes: Buffer): Retainer {
   return { retain: noop, release: noop, retainedBytes: bytes.length }
 }

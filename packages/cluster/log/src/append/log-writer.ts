@@ -19,7 +19,6 @@ import { JournaledSegment, type SegmentWriter } from '../wal/journaled-segment.t
 
 /** Pause between flushes with durability `interval`, if neither `flush.ms` nor `flush.messages` is set. */
 const DEFAULT_FLUSH_MS = 1000
-/** How often to check a full disk for free space, in ms. */
 const SPACE_CHECK_MS = 1000
 
 type Job = () => Promise<void>
@@ -209,7 +208,7 @@ export class LogWriter implements SegmentWriter {
       log.journaled ??= new JournaledSegment(log, this, log.options.wal!)
       if (!log.journaled.isMarked) await log.journaled.attach()
     }
-    // Waiting for the flush gate before the write, and not after it, lets the flush cover what arrives meanwhile.
+    // Acquiring the flush permit before the write lets the flush also cover batches that arrive during the wait.
     if (!usesWal && log.durability === 'fsync' && segment.size > segment.writtenSize) await this.#acquirePermit()
     // An epoch reaches the disk before its batches, so recovery can verify their epoch field, which the CRC does not
     // cover.
@@ -418,7 +417,7 @@ export class LogWriter implements SegmentWriter {
     this.pollForSpace()
   }
 
-  /** Checks the disk repeatedly. When it has space, the log goes online again. */
+  /** Polls the disk, and brings the log back online once there is space. */
   pollForSpace(): void {
     const log = this.#log
     log.spaceTimer = log.world.clock.schedule(SPACE_CHECK_MS, () => {

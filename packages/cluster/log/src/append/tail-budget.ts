@@ -37,13 +37,13 @@ export class TailBudget {
     this.#usedBytes -= bytes
   }
 
-  /** The chunk is written, so it may be freed. Idempotent. */
+  /** Marks a written chunk as evictable. Idempotent. */
   offer(chunk: Evictable): void {
     this.#evictable.add(chunk)
     if (this.#usedBytes > this.limitBytes) this.#evict()
   }
 
-  /** The chunk got new bytes or was freed. */
+  /** Call this when the chunk gains unwritten bytes or is freed. */
   withdraw(chunk: Evictable): void {
     this.#evictable.delete(chunk)
   }
@@ -62,5 +62,4 @@ export interface Evictable {
   evict(): void
 }
 
-/** Default of a broker. */
 export const DEFAULT_TAIL_BYTES: number = 64 * 1024 * 1024

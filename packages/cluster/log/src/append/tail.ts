@@ -49,7 +49,7 @@ export class TailChunk implements Evictable {
     this.#tail.dropFirst(this)
   }
 
-  /** Counts a batch whose bytes are already at the end of the chunk. */
+  /** Registers a batch whose bytes were already copied to the end of the chunk. */
   addBatch(size: number, nextOffset: number): void {
     this.#starts.push(this.length)
     this.length += size
@@ -67,7 +67,7 @@ export class TailChunk implements Evictable {
   find(offset: number): number {
     const starts = this.#starts
     let high = starts.length - 1
-    // A reader that has caught up wants the last batch.
+    // Fast path: a caught-up reader needs the last batch.
     let low = batchBaseOffset(this.bytes, starts[high]!) <= offset ? high : 0
     while (low < high) {
       const middle = (low + high) >> 1
@@ -97,7 +97,6 @@ export class TailChunk implements Evictable {
 export class Tail {
   readonly #budget: TailBudget
   chunks: TailChunk[] = []
-  /** True if the last chunk can take more batches. */
   #open = false
   #nextChunkBytes = FIRST_CHUNK_BYTES
 
@@ -110,7 +109,7 @@ export class Tail {
     return this.chunks[0]?.baseOffset ?? -1
   }
 
-  /** Adds a whole batch. The segment must not have counted it yet. */
+  /** Adds a whole batch. Call this before `segment.addBatch`. */
   append(
     segment: Segment,
     batch: Buffer,

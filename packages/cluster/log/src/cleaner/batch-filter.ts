@@ -24,10 +24,7 @@ export interface BatchFilterOptions {
   readonly offsets: OffsetMap
   readonly budget: LoopBudget
   readonly transactions: CleanedTransactions
-  /**
-   * The producers that the log remembers, by id. The last batch of a producer has its last sequence number, so at least
-   * the header stays.
-   */
+  /** The active producers, by id. The header of each one's last batch is retained to preserve its sequence number. */
   readonly producers: ReadonlyMap<number, ProducerSnapshotEntry>
   readonly nowMs: number
   /** `delete.retention.ms` */
@@ -85,7 +82,6 @@ export class BatchFilter {
     return withHorizon(buffer, at, this.#retained, this.#options.nowMs + this.#options.deleteRetentionMs)
   }
 
-  /** Finds the records that remain. */
   #select(buffer: Buffer, at: number, keepsTombstones: boolean): void {
     const { offsets } = this.#options
     const { latestOffset } = offsets
@@ -97,7 +93,7 @@ export class BatchFilter {
     while (cursor.next()) {
       const { offset, keyLength } = cursor
       if (offset <= latestOffset && !isControl) {
-        // Such records were written before the topic was compacted. Kafka removes them, too.
+        // Keyless records predate the topic's compaction policy. Kafka discards them, too.
         if (keyLength < 0) continue
         if (cursor.valueLength < 0 && !keepsTombstones) continue
         if (offset < offsets.get(cursor.bytes, cursor.keyStart, keyLength)) continue

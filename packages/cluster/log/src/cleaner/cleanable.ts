@@ -33,7 +33,7 @@ export function firstDirtyOffsetOf({ cleanedOffset, logStartOffset, endOffset }:
 
 /**
  * Stops at the active segment, at the first segment that ends after the last stable offset, and at the first one with
- * records that are too young.
+ * records newer than `min.compaction.lag.ms`.
  */
 async function dirtySegments(log: LogCore, firstDirtyOffset: number): Promise<Segment[]> {
   const lagMs = log.config.minCompactionLagMs

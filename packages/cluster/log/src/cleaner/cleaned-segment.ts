@@ -10,7 +10,6 @@ import type { AbortedTransaction } from '../types.ts'
 /** The files of a segment without the producer snapshot, which compaction does not change. `.log` comes last. */
 export const CLEANED_NAMES: readonly string[] = [INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX, LOG_SUFFIX]
 
-/** A part of a buffer. */
 interface ByteRange {
   readonly source: Buffer
   readonly start: number
@@ -44,7 +43,7 @@ export class CleanedSegment {
   add(buffer: Buffer, at: number): void {
     const size = batchSizeInBytes(buffer, at)
     const { source, start, end } = this.#range
-    // Neighbors are written as one piece.
+    // Adjacent batches are coalesced into one buffer.
     const isNeighbor = source === buffer && end === at
     if (!isNeighbor) this.#endRange()
     this.#range = { source: buffer, start: isNeighbor ? start : at, end: at + size }
@@ -96,7 +95,7 @@ export class CleanedSegment {
     segment.timeIndex = null
   }
 
-  /** Removes the files. If the log is closed, the next start removes them instead. */
+  /** Removes the files. If the log is closed, recovery removes them at the next startup. */
   async discard(): Promise<void> {
     const { disk, dir, readable } = this.#log
     await this.#file.close()

@@ -27,7 +27,7 @@ export class CleanedTransactions {
     this.#aborted = aborted
   }
 
-  /** True if the batch with records belongs to an aborted transaction. */
+  /** True if this data batch belongs to an aborted transaction. */
   isAborted(buffer: Buffer, at: number): boolean {
     this.#advanceTo(batchLastOffset(buffer, at))
     if (!isTransactional(buffer, at)) return false

@@ -42,7 +42,6 @@ export class CleanerMetrics {
     this.#delaySeconds = Math.floor(Math.max(0, ...cleanables.map(({ overdueMs }) => overdueMs)) / 1000)
   }
 
-  /** The cleaner has cleaned a log in `tookMs`. */
   cleaned({ bytesRead, bytesWritten, mapUtilization }: CompactionResult, tookMs: number): void {
     this.#cleanSeconds = Math.floor(tookMs / 1000)
     this.#recopyPercent = bytesRead === 0 ? 0 : Math.floor((100 * bytesWritten) / bytesRead)

@@ -24,7 +24,7 @@ export interface CompactionOptions {
   readonly dedupeBytes: number
   /** `log.cleaner.io.buffer.load.factor` */
   readonly loadFactor: number
-  /** `log.cleaner.io.buffer.size`: the number of bytes that are read at once. */
+  /** `log.cleaner.io.buffer.size`: the number of bytes per read. */
   readonly bufferBytes: number
   readonly throttler: Throttler
   /** Returns true if the compaction must abort. */
@@ -65,7 +65,7 @@ export class Compaction {
     this.#buffer = Buffer.allocUnsafeSlow(Math.max(BATCH_HEADER_SIZE, options.bufferBytes))
   }
 
-  /** Resolves to null if it had to end early. Throws UncleanableError and DiskError. */
+  /** Resolves to null if the compaction was aborted. Throws UncleanableError and DiskError. */
   async run(cleanable: Cleanable): Promise<CompactionResult | null> {
     const log = this.#log
     const { firstDirtyOffset, dirty } = cleanable
@@ -153,7 +153,7 @@ export class Compaction {
     }
   }
 
-  /** One window can hold hundreds of batches that each grow to many megabytes. */
+  /** One window can hold hundreds of batches that each decompress to many megabytes. */
   async #yield(): Promise<void> {
     await this.#budget.refilled()
     if (this.#isAborted()) throw new CompactionAbortedError()

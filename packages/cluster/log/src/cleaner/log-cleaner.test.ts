@@ -94,7 +94,7 @@ describe('the log cleaner', () => {
     expect(checkpoint(here)).toBe('0\n1\nsound 0 400\n')
   })
 
-  it('compacts a log without much to clean if a record waits for longer than max.compaction.lag.ms', async () => {
+  it('compacts a log below the dirty ratio once a record exceeds max.compaction.lag.ms', async () => {
     const here = await stage({ minCleanableDirtyRatio: 1, maxCompactionLagMs: 100_000 })
     const log = await filled(here, 'a')
     here.manager.start()

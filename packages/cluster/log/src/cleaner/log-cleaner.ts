@@ -54,7 +54,7 @@ export class LogCleaner {
   readonly #options: LogCleanerOptions
   readonly #throttler: Throttler
   readonly #metrics: CleanerMetrics
-  /** Logs that cannot be compacted until the next start. */
+  /** Logs that are skipped until the broker restarts. */
   readonly #uncleanable = new WeakSet<PartitionLog>()
   #running: Promise<void> = Promise.resolve()
   #extraRun: Promise<void> | null = null
@@ -71,14 +71,14 @@ export class LogCleaner {
     )
   }
 
-  /** Compacts logs from now on. */
+  /** Starts the periodic compaction runs. */
   start(scheduler: Scheduler): void {
     scheduler.after(this.#options.settings().backoffMs, () => {
       this.#running = (this.#extraRun ?? this.run()).finally(() => this.start(scheduler))
     })
   }
 
-  /** Resolves when no compaction runs any more. */
+  /** Resolves once any running compaction has ended. */
   async stop(): Promise<void> {
     this.#isStopped = true
     await (this.#extraRun ?? this.#running)
@@ -94,7 +94,7 @@ export class LogCleaner {
 
   /** Compacts until no log needs it. */
   async run(): Promise<void> {
-    /** Logs that changed or had no space. They are tried again in the next run. */
+    /** Logs whose compaction was aborted or ran out of disk space. The next run retries them. */
     const postponed = new Set<PartitionLog>()
     while (!this.#isStopped && this.#options.settings().enabled) {
       const dirtiest = await this.#dirtiest(postponed)

@@ -45,7 +45,7 @@ export class OffsetMap {
     return this.#keys / this.#maxKeys
   }
 
-  /** Remembers `offset` as the last one of the key. Returns false if there is no space for a new key. */
+  /** Stores `offset` as the key's latest offset. Returns false if the map is full. */
   put(bytes: Uint8Array, start: number, length: number, offset: number): boolean {
     const distance = offset - this.#baseOffset + 1
     if (distance > MAX_DISTANCE) return false

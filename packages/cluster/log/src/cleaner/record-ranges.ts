@@ -23,7 +23,7 @@ export class RecordRanges {
     else bounds.push(start, end)
   }
 
-  /** True if the record that begins at `start` remains. Ask in ascending order. */
+  /** True if the record at `start` is retained. Calls must use ascending positions. */
   has(start: number): boolean {
     const bounds = this.#bounds
     while (this.#next < bounds.length && bounds[this.#next + 1]! <= start) this.#next += 2
@@ -38,7 +38,7 @@ export class RecordRanges {
     return size
   }
 
-  /** The remaining records of `bytes` in one buffer. */
+  /** Concatenates the retained ranges of `bytes`. */
   joined(bytes: Buffer): Buffer {
     const bounds = this.#bounds
     if (bounds.length === 2) return bytes.subarray(bounds[0], bounds[1])

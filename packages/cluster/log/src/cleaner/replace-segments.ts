@@ -13,7 +13,7 @@ import { CLEANED_SUFFIX, SNAPSHOT_SUFFIX, SWAP_SUFFIX } from '../segment/format.
 import type { Segment } from '../segment/segment.ts'
 import { CLEANED_NAMES } from './cleaned-segment.ts'
 
-/** Resolves to false if the log changed in the meantime. Then nothing happens. */
+/** Resolves to false, without replacing anything, if the log changed in the meantime. */
 export async function replaceSegments(
   log: LogCore,
   writer: LogWriter,
@@ -38,7 +38,7 @@ export async function replaceSegments(
       const outdated = log.tail.chunks.findLast(({ segment }) => segment.replaced)
       if (outdated !== undefined) log.tail.dropFirst(outdated)
     } catch (error) {
-      // Some files are old and some are new. Only the next start of the broker can finish the replacement.
+      // The swap is half done, and only startup recovery can complete it.
       throw error instanceof DiskError ? new DiskError(error.operation, error.path, 'EIO', error) : error
     } finally {
       log.replacing = null

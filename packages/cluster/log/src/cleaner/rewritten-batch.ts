@@ -29,7 +29,7 @@ import type { RecordRanges } from './record-ranges.ts'
 const cursor = new RecordCursor()
 const NO_RECORDS = Buffer.alloc(0)
 
-/** Only the header remains: with the last sequence number of its producer, and the last offset. */
+/** Builds an empty batch, which preserves the producer's last sequence number and the last offset. */
 export function withoutRecords(buffer: Buffer, at: number): Buffer {
   return assemble(NO_RECORDS, {
     ...headerOf(buffer, at),
@@ -39,7 +39,7 @@ export function withoutRecords(buffer: Buffer, at: number): Buffer {
   })
 }
 
-/** `records` has the remaining records, and `bytes` their bytes. */
+/** Rebuilds the batch from the retained ranges `records` of the decompressed `bytes`. */
 export function withRecords(buffer: Buffer, at: number, bytes: Buffer, records: RecordRanges): Buffer {
   return assemble(compressed(buffer, at, records.joined(bytes)), {
     ...headerOf(buffer, at),

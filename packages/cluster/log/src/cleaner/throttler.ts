@@ -14,10 +14,7 @@ export class Throttler {
     this.#bytesPerSecond = bytesPerSecond
   }
 
-  /**
-   * Call this after each step. It lets other work run, and waits longer if the limit for bytes requires it. Returns
-   * early if `isAborted` becomes true.
-   */
+  /** Yields to the event loop, and sleeps as long as the byte rate requires. Returns early once `isAborted` is true. */
   async throttle(bytes: number, isAborted: () => boolean): Promise<void> {
     const clock = this.#clock
     const nowMs = clock.monotonic()

@@ -21,7 +21,7 @@ export class FlushMarkers {
     this.#onFailure = onFailure
   }
 
-  /** The broker epoch at whose end all directories had all acknowledged records. -1 if there is none. */
+  /** The last broker epoch, if no directory has lost an acknowledged record since. Otherwise -1. */
   get intactEpoch(): number {
     const epochs = new Set(this.#dirs.map((dir) => (dir.online ? dir.intactEpoch : -1)))
     return epochs.size === 1 ? [...epochs][0]! : -1
@@ -34,7 +34,10 @@ export class FlushMarkers {
     return this.#inEachDir((dir) => dir.writeFlushMarker(brokerEpoch))
   }
 
-  /** Call this and wait for it before a log uses a config. null if there is nothing to wait for. Never rejects. */
+  /**
+   * Await this before a log uses `config`: a durability other than `fsync` invalidates the markers. Returns null if
+   * there is nothing to await. Never rejects.
+   */
   admit(config: LogConfig): Promise<void> | null {
     if (durabilityOf(config) === 'fsync') return null
     // A marker from an earlier epoch remains valid.
@@ -43,7 +46,7 @@ export class FlushMarkers {
     return isPromised ? this.distrust() : drained(this.#mutex)
   }
 
-  /** Acknowledged records may be missing. Never rejects. */
+  /** Invalidates the markers, because acknowledged records may be missing. Never rejects. */
   distrust(): Promise<void> {
     return this.#inEachDir((dir) => dir.distrust())
   }

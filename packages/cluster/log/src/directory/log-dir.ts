@@ -1,4 +1,4 @@
-/** One directory of `log.dirs`: its lock, its identity, its checkpoints, the marker of a clean stop. */
+/** One directory of `log.dirs`, with its lock, identity, checkpoints and clean shutdown marker. */
 import { type DiskLock, readWhole, replaceWhole, type Uuid } from '@ottla/base'
 import type { CheckpointEntry, LogWorld } from '../types.ts'
 import { formatOffsetCheckpoint, parseOffsetCheckpoint } from './checkpoint-file.ts'
@@ -27,7 +27,7 @@ export interface LogDirOptions {
 export class LogDir {
   readonly path: string
   readonly meta: MetaProperties
-  /** The marker of the last clean stop. null after a crash. */
+  /** The marker of the last clean shutdown. null after a crash. */
   readonly cleanShutdown: CleanShutdownMarker | null
   readonly #world: LogWorld
   readonly #lock: DiskLock
@@ -54,7 +54,7 @@ export class LogDir {
   }
 
   /**
-   * Locks the directory, reads its identity, and removes the marker of the clean stop, so that the next start notices a
+   * Locks the directory, reads its identity, and removes the marker of the clean shutdown, so that the next startup notices a
    * crash. Throws DiskError ELOCKED if another process uses the directory, and Error if it is not formatted.
    */
   static async open(options: LogDirOptions): Promise<LogDir> {
@@ -84,7 +84,7 @@ export class LogDir {
     }
   }
 
-  /** A directory that could not be opened. It stays offline until the next start, and its id is unknown. */
+  /** A directory that could not be opened. It stays offline until the next startup, and its id is unknown. */
   static offline(options: LogDirOptions, meta: MetaProperties, failure: Error): LogDir {
     const dir = new LogDir(options, { release: () => Promise.resolve() }, { ...meta, directoryId: null }, null)
     dir.fail(failure)
@@ -108,7 +108,7 @@ export class LogDir {
   async space(): Promise<{ readonly totalBytes: number; readonly freeBytes: number }> {
     return await this.#world.disk.space(this.path)
   }
-  /** Takes the directory offline until the next start. Returns true the first time. */
+  /** Takes the directory offline until the next startup. Returns true the first time. */
   fail(error: Error): boolean {
     if (this.#failure !== null) return false
     this.#failure = error
@@ -146,7 +146,7 @@ export class LogDir {
     await writeMarker(this.#world.disk, `${this.path}/${CLEAN_SHUTDOWN_FILE}`, brokerEpoch)
   }
 
-  /** The broker epoch at whose end this directory had all records that it had acknowledged. -1 if there is none. */
+  /** The last broker epoch, if this directory has lost no acknowledged record since. Otherwise -1. */
   get intactEpoch(): number {
     return this.#intactEpoch
   }
@@ -163,7 +163,7 @@ export class LogDir {
     await this.removeFlushMarker()
   }
 
-  /** Only the next start is affected. Throws DiskError. */
+  /** Takes effect at the next startup, and leaves `intactEpoch` unchanged. Throws DiskError. */
   async removeFlushMarker(): Promise<void> {
     if (!this.#hasFlushMarker) return
     await this.#world.disk.remove(`${this.path}/${FLUSH_MARKER_FILE}`)

@@ -1,6 +1,4 @@
-/**
- * Writes the offset checkpoints of log directories: recovery points, log starts, high watermarks, ends of compaction.
- */
+/** Writes a log directory's checkpoints of recovery points, log start offsets, high watermarks and cleaner offsets. */
 import { DiskError } from '@ottla/base'
 import type { CurrentLog, CurrentLogs } from '../manager/current-logs.ts'
 import type { CheckpointEntry } from '../types.ts'
@@ -86,7 +84,7 @@ export class OffsetCheckpoints {
 
 /** The offset of the log for this checkpoint. undefined: the checkpoint needs no line for it. */
 function offsetOf({ log, loaded }: CurrentLog, name: CheckpointName): number | undefined {
-  // Keep the old offsets of a damaged log, so that the next start still notices missing records.
+  // Keep the old offsets of a damaged log, so that the next startup still notices missing records.
   if (log.state === 'corrupt') return loaded[name]
   if (name === 'recovery-point-offset-checkpoint') return log.recoveryPoint
   if (name === 'replication-offset-checkpoint') return Math.min(log.highWatermark, log.flushedOffset)

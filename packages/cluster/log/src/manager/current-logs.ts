@@ -80,7 +80,7 @@ export class CurrentLogs {
     gauge('NumLogSegments', () => log.segmentCount)
   }
 
-  /** The log has moved to another directory. */
+  /** Records that the log has moved to another directory. */
   place(log: PartitionLog, dir: LogDir): void {
     const name = `${log.topic}-${log.partition}`
     this.count(this.#byName.get(name)!.dir, -1)

@@ -76,7 +76,7 @@ describe('log manager', () => {
     expect([log.epochForOffset(0), log.latestEpoch]).toEqual([2, 2])
   })
 
-  it('a log without its flushed end is refused at every start', async () => {
+  it('a log that lacks flushed records is rejected at every startup', async () => {
     const world = makeWorld()
     await formatLogDirs(world)
     const manager = await startLogManager(world)
@@ -169,7 +169,7 @@ describe('log manager', () => {
     }
   })
 
-  it('a power cut while a log starts again leaves a part of the old log or the new one, and no damage', async () => {
+  it('a power cut during a full truncation leaves part of the old log or the new one, without corruption', async () => {
     for (let seed = 0; seed < 80; seed++) {
       const world = makeWorld(seed)
       await formatLogDirs(world)
@@ -353,7 +353,7 @@ describe('log manager', () => {
     expect((await world.sim.list('/logs')).filter((entry) => entry.isDirectory)).toMatchObject([{ name: 'ottla.wal' }])
   })
 
-  it('a damaged checkpoint only makes the start longer', async () => {
+  it('a damaged checkpoint only slows down startup', async () => {
     const world = makeWorld()
     await formatLogDirs(world)
     const manager = await startLogManager(world)
@@ -382,7 +382,7 @@ describe('log manager', () => {
   })
 })
 
-describe('unexpected files at a start', () => {
+describe('unexpected files at startup', () => {
   async function stoppedWith(topics: readonly string[], paths = ['/logs']): Promise<TestWorld> {
     const world = makeWorld()
     await formatLogDirs(world, paths)

@@ -66,7 +66,6 @@ const FULL_DISK_CHECK_MS = 5_000
 const READ_BUFFER_EXPIRY_MS = 60_000
 const DEFAULT_CHECKPOINT_MS = 60_000
 const DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS = 5_000
-/** The number of logs that are opened at the same time. */
 const CONCURRENT_LOADS = 8
 
 /** Two directories contain the same partition, and it is unknown which one is correct. */
@@ -170,7 +169,7 @@ export class LogManager {
     return manager
   }
 
-  /** True if the log is on the disk, but `get` does not have it before `openLater`. */
+  /** True if the log exists on disk but its loading was deferred. `get` returns null until `openLater`. */
   isUnopened(topic: string, partition: number): boolean {
     return this.#logs.unopened.size > 0 && this.#logs.unopened.has(`${topic}-${partition}`)
   }
@@ -191,7 +190,7 @@ export class LogManager {
     for (const log of this.logs()) log.reportAnomalies(this.#options.configFor(log.topic))
   }
 
-  /** Tells `onChanged` about a log, for an owner that was not ready when the log was opened. */
+  /** Calls `onChanged` for a log whose owner was not ready when the log was opened. */
   announce(partition: PartitionName): void {
     this.#options.onChanged?.(partition)
   }
@@ -277,8 +276,8 @@ export class LogManager {
 
   /**
    * Sets logs aside that do not belong to this broker: their topic was deleted shortly before a crash, or while the
-   * broker was down. As in Apache Kafka, the directories are renamed to `-stray` and never removed. Call this at the
-   * start, before the logs are used. If some fail, the others are still processed before DiskError is thrown.
+   * broker was down. As in Apache Kafka, the directories are renamed to `-stray` and never removed. Call this at
+   * startup, before the logs are used. If some fail, the others are still processed before DiskError is thrown.
    */
   async renameStrayLogs(isOurs: (log: PartitionLog) => boolean): Promise<void> {
     const { logger } = this.#options.world
@@ -338,14 +337,14 @@ export class LogManager {
     }
   }
 
-  /** For a test that has advanced the clock. Does the periodic work at once: retention and compaction. */
+  /** Runs retention and compaction immediately, for a test that has advanced the clock. */
   async skipTime(): Promise<void> {
     for (const log of this.logs()) if (log.config.cleanupCompact) await log.rollIfDue()
     await this.#retention()
     await this.#cleaner.runNow()
   }
 
-  /** Flushes and closes every log, writes checkpoints and the marker of a clean stop, and releases the locks. */
+  /** Flushes and closes every log, writes checkpoints and the marker of a clean shutdown, and releases the locks. */
   async shutdown(brokerEpoch: number): Promise<void> {
     this.#scheduler.stop()
     await this.#mover.stop()
@@ -418,7 +417,7 @@ export class LogManager {
     try {
       if (!dir.online) throw new DiskError('open', `${dir.path}/${name}`, 'EIO')
       await this.#loadOne(dir, { ...unopened, name })
-      // The directory may have failed meanwhile, without this log.
+      // If the directory failed during the load, this log was not yet registered and missed the failure.
       if (dir.failure !== null) this.#logs.get(name)?.log.fail(dir.failure)
     } catch (error) {
       if (error instanceof DiskError) this.#dirFailed(dir, error)
@@ -427,7 +426,7 @@ export class LogManager {
       this.#logs.count(dir, -1)
       this.#logs.unopened.delete(name)
     }
-    // It had no segment. A new log must not get its offsets.
+    // The log was dropped for having no segment. A new log must not inherit its checkpointed offsets.
     if (this.#logs.get(name) === undefined) await this.#checkpoints.forgetRemoved(dir)
   }
 

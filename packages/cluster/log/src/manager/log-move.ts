@@ -20,12 +20,12 @@ import { writeFlushed } from '../segment/segment-files.ts'
 import type { OpenLogOptions } from '../types.ts'
 
 const CHUNK_BYTES = 1024 * 1024
-/** When at most this number of bytes is missing, the writer pauses until they are copied. */
+/** Once at most this many bytes remain, the writer pauses while they are copied. */
 const SWITCHOVER_BYTES = 4 * CHUNK_BYTES
 const SEGMENT_SUFFIXES = [LOG_SUFFIX, INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX]
 
 export interface LogMoveOptions {
-  /** Replaces the options of the log. `dir` is the new place. */
+  /** The log's options after the move. `dir` is the destination. */
   readonly target: OpenLogOptions
   /** The directory of the copy until it is complete. */
   readonly futureDir: string
@@ -39,7 +39,6 @@ export class LogMove {
   readonly #log: LogCore
   readonly #writer: LogWriter
   readonly #options: LogMoveOptions
-  /** Copied bytes of each segment. */
   readonly #sizes = new Map<Segment, number>()
   /** Names of copied files that will not change any more. */
   readonly #complete = new Set<string>()
@@ -215,7 +214,7 @@ export class LogMove {
     const closed = log.segments.flatMap((segment) => {
       const oldFile = segment.file
       segment.file = files.get(segment) ?? null
-      // A read that uses one of these files now begins again.
+      // Reads in progress on the old files are retried.
       const forgotten = log.reader.forget(segment)
       return oldFile === null ? [forgotten] : [oldFile.close(), forgotten]
     })

@@ -25,7 +25,7 @@ export interface LogMoverOptions {
   readonly onMoved: (partition: PartitionName) => void
 }
 
-/** A partition on its way to `dir`. */
+/** A partition that is being copied to `dir`. */
 export interface MovingLog extends PartitionName {
   readonly dir: LogDir
   /** The size of the new copy so far. */
@@ -103,7 +103,7 @@ export class LogMover {
     return names.includes(`${current.log.topic}-${current.log.partition}`) ? move.finishing : null
   }
 
-  /** Resolves when nothing is copied any more. */
+  /** Cancels all moves, and resolves once copying has stopped. */
   async stop(): Promise<void> {
     this.#isStopped = true
     for (const { move } of this.#moving.values()) move.cancel()
@@ -135,7 +135,7 @@ export class LogMover {
         if (!isNoSpace(error)) onFailure(damaged, error)
       }
     }
-    // The next start continues the move.
+    // After a shutdown, the leftover copy makes the next startup restart the move.
     if (this.#isStopped || !dir.online) return
     for (const path of leftovers) {
       await world.disk.removeDir(path).catch((error: Error) => onFailure(dir, error))

@@ -1,7 +1,7 @@
 /**
  * The state of each producer in a partition: its last five batches (to detect duplicates), its epoch, the epoch of its
  * coordinator, and its open transaction. Every appended or replayed batch updates it. A snapshot is written with each
- * new segment and at a clean stop.
+ * new segment and at a clean shutdown.
  */
 import { assert } from '@ottla/base'
 import { ErrorCode, NO_PRODUCER_EPOCH, NO_SEQUENCE } from '@ottla/protocol'
@@ -85,7 +85,7 @@ export class ProducerState {
     return producer?.epoch === producerEpoch && producer.currentTxnFirstOffset >= 0
   }
 
-  /** The remembered batch with the same sequence numbers and epoch, or null. */
+  /** The recent batch with the same sequence numbers and epoch, or null. */
   findDuplicate(batch: BatchSummary): ProducerBatch | null {
     const producer = this.#producers.get(batch.producerId)
     if (producer === undefined || producer.epoch !== batch.producerEpoch) return null
@@ -161,10 +161,7 @@ export class ProducerState {
     return null
   }
 
-  /**
-   * Records a marker at `offset`. Returns the transaction that it ends, or null. Pass this to `complete` when the last
-   * stable offset is known.
-   */
+  /** Records a marker at `offset`. Returns the transaction that it completes, or null. */
   endTransaction(
     producerId: number,
     producerEpoch: number,

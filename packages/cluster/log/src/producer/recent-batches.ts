@@ -1,6 +1,5 @@
 import { NO_SEQUENCE } from '@ottla/protocol'
 
-/** One batch of a producer. */
 export interface ProducerBatch {
   readonly lastSequence: number
   readonly lastOffset: number

@@ -1,4 +1,4 @@
-/** Reads batches from the files, with one large read that ends between two batches. */
+/** Reads batches from segment files, using one large read that is trimmed to a batch boundary. */
 import type { BufferPool, Disk, DiskFile } from '@ottla/base'
 import {
   BATCH_HEADER_SIZE,
@@ -35,13 +35,13 @@ export interface FoundBatches {
   readonly bytes: Buffer
   readonly baseOffset: number
   readonly nextOffset: number
-  /** True if the next batch is allowed but did not fit. */
+  /** True if the next batch is below the offset limit but exceeds the byte limit. */
   readonly cut: boolean
   /** Retain this for as long as you use `bytes`. */
   readonly hold: ReadLease
 }
 
-/** A batch has a wrong header. After a clean stop the segments are not checked, so a read can find this. */
+/** A batch has a wrong header. After a clean shutdown the segments are not checked, so a read can find this. */
 export class DamagedBatchError extends Error {
   override name = 'DamagedBatchError'
 }
@@ -53,7 +53,7 @@ function isSizePlausible(buffer: Buffer, at: number, remainingBytes: number): bo
   return magic >= 0 && magic <= 2 && size >= minBatchSize(magic) && size <= remainingBytes
 }
 
-/** For a batch that a read leaves out because of its last offset, which a flipped bit may have changed. */
+/** Checks the CRC of a batch that a read skips because of its last offset, which a flipped bit may have changed. */
 async function verifyBatch(file: ReadableFile, position: number, size: number): Promise<void> {
   const batch = Buffer.allocUnsafe(size)
   const isWhole = (await file.read(batch, position)) === size
@@ -117,7 +117,7 @@ export class LogReader {
     let slot = offsets.slotOf(offset)
     let position = offsets.positionAt(slot)
     let unchecked = offsets.fromFile && slot >= 0
-    /** The size of the batch that ends at `position`, if the read has passed it. */
+    /** The size of the skipped batch that ends at `position`, or 0. */
     let passed = 0
     const nothing = async (): Promise<null> => {
       if (passed > 0) await verifyBatch(file, position - passed, passed)

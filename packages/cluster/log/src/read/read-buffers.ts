@@ -25,7 +25,7 @@ export class ReadLease {
     this.#holders++
   }
 
-  /** Returns the buffer at once, because nothing in it was needed. */
+  /** Returns an unretained buffer to the pool immediately. */
   drop(): void {
     if (this.#holders === 0) this.#buffer.release()
   }

@@ -8,7 +8,6 @@ import { scanBatches, scanOf } from '../segment/scan.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { LogWorld } from '../types.ts'
 
-/** The pause in ms before each pass over all logs. */
 const PAUSE_MS = 30_000
 /** A read counts as at least this many bytes, so that many small logs do not keep the disk busy. */
 const MIN_READ_BYTES: number = 64 * 1024
@@ -41,7 +40,7 @@ export class Scrubber {
     if (this.#bytesPerSecond > 0) scheduler.every(PAUSE_MS, () => (this.#running = this.#pass()))
   }
 
-  /** Resolves when no file is open any more. */
+  /** Resolves once the current pass has closed its files. */
   async stop(): Promise<void> {
     this.#stopped = true
     await this.#running
@@ -56,7 +55,7 @@ export class Scrubber {
       return !this.#stopped
     }
     const logs = [...this.#logs()]
-    // A pass may take longer than the process runs. Each pass begins somewhere else, so that every log gets its turn.
+    // A pass may outlast the process, so each one starts at a random log to ensure that all get scrubbed.
     const first = random.bytes(4).readUInt32BE() % Math.max(1, logs.length)
     for (const log of [...logs.slice(first), ...logs.slice(0, first)]) if (!this.#stopped) await log.scrub(throttle)
     this.#passes.mark(1)

@@ -20,7 +20,6 @@ import type { LogReader } from './log-reader.ts'
 
 const cursor = new RecordCursor()
 
-/** The number of bytes per read of a search. */
 const SEARCH_READ_BYTES: number = 1024 * 1024
 
 /** The parts of a log that a search needs. */

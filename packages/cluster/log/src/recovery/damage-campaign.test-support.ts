@@ -151,7 +151,7 @@ export async function observe(files: Files): Promise<Observed | null> {
   return seen
 }
 
-/** The files after an unclean stop: only the marker is missing. */
+/** The files after an unclean shutdown: only the marker is missing. */
 export function uncleanly(files: Files): Files {
   return new Map([...files].filter(([path]) => !path.endsWith(CLEAN_SHUTDOWN_FILE)))
 }

@@ -42,7 +42,7 @@ async function damage(files: Files, ending: RegExp, stepOf: (path: string) => nu
 
 describe.each(['clean', 'unclean'])('after a %s stop', (stop) => {
   const files = (): Files => (stop === 'clean' ? clean : uncleanly(clean))
-  /** After a clean stop the files are trusted, so test all bits. After an unclean stop many files are rebuilt. */
+  /** After a clean shutdown the files are trusted, so test all bits. After an unclean shutdown many files are rebuilt. */
   const step = stop === 'clean' ? 1 : 5
 
   it('damaged indexes change no response', { timeout: GUARD_MS }, async () => {
@@ -75,7 +75,7 @@ describe.each(['clean', 'unclean'])('after a %s stop', (stop) => {
     expect(tally.refused).toBeGreaterThan(tally.cases / 5)
   })
 
-  it('damage that nobody can see changes only the responses that come from that file', {
+  it('undetectable damage affects only the responses that depend on that file', {
     timeout: GUARD_MS,
   }, async () => {
     const epochs = await damage(files(), /leader-epoch-checkpoint$/, () => 1)

@@ -26,7 +26,7 @@ export interface Anomaly {
   readonly problem: string
   /** True if compaction could explain the anomaly. Recovery runs before the topic's configuration is known. */
   readonly mayBeCompaction: boolean
-  /** The segment whose indexes prove the damage. They must not be rebuilt, so that the next start finds it again. */
+  /** The segment whose indexes prove the damage. They must not be rebuilt, so that the next startup finds it again. */
   readonly witness?: Segment
 }
 
@@ -73,7 +73,7 @@ export async function findGap(
   return doubtful
 }
 
-/** The offset after the last batch. null if there is a bad batch, which is for the scan or the scrub to report. */
+/** The offset after the last batch. null if a batch is invalid, which recovery or the scrubber will report. */
 async function endOf(files: PartitionFiles, segment: Segment): Promise<number | null> {
   const entry = await lastEntry(files, segment.baseOffset, INDEX_SUFFIX, OFFSET_INDEX_ENTRY_SIZE)
   const position = entry?.readInt32BE(4) ?? 0

@@ -102,7 +102,7 @@ function recoverLogStartOffset(
   isTiered: boolean,
 ): number {
   const first = segments[0]!.baseOffset
-  // A tiered log gets its line in the checkpoint before it removes a segment. Until then its epochs know the start.
+  // A tiered log checkpoints its start offset before it removes a segment. Until then, its first epoch gives the start.
   return isTiered
     ? (options.logStartOffset ?? Math.min(first, epochs.epochs.entries[0]?.startOffset ?? first))
     : Math.max(options.logStartOffset ?? 0, first)
@@ -128,7 +128,7 @@ async function loadTopicId(files: PartitionFiles, expected: Uuid | null): Promis
 /**
  * Reads as little as is safe. A segment is scanned if it may contain unflushed bytes or if an index is missing. Others
  * are read only if their batches are needed for the producer state or the epochs. Afterwards the active segment is
- * ready for appends. Resolves to what is wrong with the last batch.
+ * ready for appends. Resolves to any anomaly in the last batch.
  */
 async function readSegments(
   options: OpenLogOptions,

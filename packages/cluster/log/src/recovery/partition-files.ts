@@ -12,7 +12,7 @@ import {
 } from '../segment/format.ts'
 import { writeFlushed } from '../segment/segment-files.ts'
 
-/** Stored bytes are damaged or missing. The partition stays offline until an operator decides. */
+/** Stored bytes are damaged or missing. The partition stays offline until an operator intervenes. */
 export class CorruptLogError extends Error {
   override name = 'CorruptLogError'
 }

@@ -16,7 +16,6 @@ export interface SegmentScan {
   readonly files: PartitionFiles
   readonly logger: Logger
   readonly segment: Segment
-  /** True for the last segment, which gets the next records. */
   readonly isActive: boolean
   /** All records below this offset were flushed, so damage there is not a torn write. */
   readonly recoveryPoint: number
@@ -120,7 +119,7 @@ async function finish(files: PartitionFiles, segment: Segment, file: DiskFile): 
     segment.timeIndex = null
   } catch (error) {
     if (!isNoSpace(error)) throw error
-    // The indexes stay in memory. The next start rebuilds them.
+    // The indexes stay in memory. The next startup rebuilds them.
     for (const suffix of [INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX]) {
       await files.disk.remove(segment.path(files.dir, suffix))
     }

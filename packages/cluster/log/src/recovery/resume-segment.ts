@@ -1,5 +1,5 @@
 /**
- * Opens the active segment after a clean stop. Its index files are valid, and only the batches after their last entries
+ * Opens the active segment after a clean shutdown. Its index files are valid, and only the batches after their last entries
  * are read.
  */
 

@@ -16,7 +16,7 @@ export interface LocalSegment {
   /** The base offset of the next segment, or the end of the log. */
   readonly nextOffset: number
   readonly size: number
-  /** True if it gets no more records, and its files are flushed. */
+  /** True if the segment is sealed and its files are flushed. */
   readonly isFinished: boolean
   /** The largest timestamp, or else the time of the last write. Throws DiskError. */
   newestMs(): Promise<number>
@@ -35,7 +35,7 @@ export interface SegmentFiles {
   readonly producerSnapshot: Buffer
   /** All epochs of the log that begin before the end of the segment. */
   readonly epochs: readonly EpochEntry[]
-  /** -1 if no record has one. */
+  /** -1 if no record has a timestamp. */
   readonly maxTimestamp: number
   /** False after a truncation or a move. Then `log` may have returned other bytes. */
   isUnchanged(): boolean

@@ -5,9 +5,9 @@ import type { AbortedTransaction, ReadResult } from '../types.ts'
 
 /** The part of a log that is in the object store. Only segments in this replica's leader epoch lineage count. */
 export interface RemoteLog {
-  /** The first offset from `from` on that is not in the store. `from` while that is unknown. */
+  /** The first offset at or after `from` that has not been uploaded. Returns `from` until the metadata has loaded. */
   uploadedEnd(from: number): number
-  /** Reads what is in the cache, and never waits. Otherwise it begins the download, and returns null. */
+  /** Reads from the cache without waiting. On a miss, starts the download and returns null. */
   tryRead(wanted: RemoteFetch): RemoteRecords | null
   /**
    * At least one batch. If there is none between `offset` and the local start, `nextOffset` is the local start. Rejects
@@ -52,7 +52,7 @@ export interface RemoteStart {
   load(): Promise<Omit<RemoteHistory, 'logStartOffset'>>
 }
 
-/** What a log knows about the records before its first local one. */
+/** The log state derived from the records below the local start offset. */
 export interface RemoteHistory {
   readonly logStartOffset: number
   readonly epochs: readonly EpochEntry[]

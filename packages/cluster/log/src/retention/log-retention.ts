@@ -100,7 +100,9 @@ export class LogRetention {
     return count
   }
 
-  /** Call it when the topic gets or loses tiered storage. Without it, the log starts with its first segment. */
+  /**
+   * Call this when tiered storage is enabled or disabled. Disabling it moves the log start to the first local segment.
+   */
   setTiered(isTiered: boolean): void {
     const log = this.#log
     if (log.isTiered && !isTiered) this.#moveStart(log.localStartOffset)

@@ -21,7 +21,8 @@ export class LogTruncator {
   }
 
   /**
-   * Removes all records at and above `from`. If `from` is in the middle of a batch, the whole batch goes, as in Kafka.
+   * Removes all records at and above `from`. If `from` is in the middle of a batch, the whole batch is removed, as in
+   * Kafka.
    */
   async truncateTo(from: number): Promise<void> {
     const log = this.#log
@@ -131,7 +132,7 @@ export class LogTruncator {
       log.recoveryPoint = Math.min(recoveryPoint, offset)
       if (offset < recoveryPoint) await log.options.persistRecoveryPoint?.()
       await this.#lowerCleanedOffset(maxCleanedOffset)
-      // An offline directory writes no checkpoints, so the next start would report the removed records as lost.
+      // An offline directory writes no checkpoints, so the next startup would report the removed records as lost.
       if (log.state === 'failed') throw log.problem!
     } catch (error) {
       log.recoveryPoint = recoveryPoint

@@ -9,7 +9,7 @@ import type { Segment } from '../segment/segment.ts'
 
 const COPY_BYTES: number = 1024 * 1024
 
-/** See `PartitionLog.keepFrom`. */
+/** See `PartitionLog.preserveFrom`. */
 export async function preserveTruncatedRecords(log: LogCore, fromOffset: number): Promise<string> {
   const { disk, world, options } = log
   const parent = parentOf(log.dir)

@@ -5,7 +5,7 @@ export const INDEX_SUFFIX = '.index'
 export const TIME_INDEX_SUFFIX = '.timeindex'
 export const TXN_INDEX_SUFFIX = '.txnindex'
 export const SNAPSHOT_SUFFIX = '.snapshot'
-/** The file will be removed soon. If this process does not do it, the next start does. */
+/** The file is scheduled for deletion. Startup recovery removes any that remain. */
 export const DELETED_SUFFIX = '.deleted'
 /** Unfinished output of compaction. */
 export const CLEANED_SUFFIX = '.cleaned'
@@ -20,7 +20,7 @@ export const PARTITION_METADATA_FILE = 'partition.metadata'
 
 export const DELETE_DIR_SUFFIX = '-delete'
 export const FUTURE_DIR_SUFFIX = '-future'
-/** The metadata does not assign this partition to the broker. The directory is kept until an operator decides. */
+/** The metadata does not assign this partition to the broker. The directory is kept until an operator removes it. */
 export const STRAY_DIR_SUFFIX = '-stray'
 
 export const OFFSET_INDEX_ENTRY_SIZE = 8

@@ -2,7 +2,7 @@
  * `.index`: finds the position of an offset in the segment. There is about one entry (int32 relative offset, int32
  * position) for each `index.interval.bytes`. It has the last offset of the batch that begins at the position. While the
  * segment is active, the entries are in memory. The file is written when the segment is sealed, and is not trusted
- * after an unclean stop.
+ * after an unclean shutdown.
  */
 import { MAX_RELATIVE_OFFSET, OFFSET_INDEX_ENTRY_SIZE } from './format.ts'
 
@@ -88,12 +88,12 @@ export class OffsetIndex {
     return high
   }
 
-  /** For slot -1: the beginning of the segment. */
+  /** Returns 0 for slot -1. */
   positionAt(slot: number): number {
     return slot < 0 ? 0 : this.#bytes.readInt32BE(slot * OFFSET_INDEX_ENTRY_SIZE + 4)
   }
 
-  /** For slot -1: -1. */
+  /** Returns -1 for slot -1. */
   offsetAt(slot: number): number {
     return slot < 0 ? -1 : this.baseOffset + this.#bytes.readInt32BE(slot * OFFSET_INDEX_ENTRY_SIZE)
   }

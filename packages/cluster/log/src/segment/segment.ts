@@ -23,11 +23,11 @@ export class Segment {
    * timestamps.
    */
   readonly createdMs: number
-  /** True if a newer segment gets the records now. */
+  /** True once the log has rolled to a newer segment. */
   sealed = false
   /** True if all its files are complete and flushed. */
   finished = false
-  /** True if compaction has put another segment in its place. Then its files are gone or belong to the other one. */
+  /** True once compaction has replaced the segment. Its files are then deleted or belong to the replacement. */
   replaced = false
   /** Open for writing. null before the file exists, and after the segment is finished. */
   file: DiskFile | null = null

@@ -29,7 +29,7 @@ export class WriteBack {
     return this.#deferredBytes
   }
 
-  /** The segment has deferred `bytes` more. */
+  /** Records `bytes` more deferred bytes for the segment. */
   add(journaled: JournaledSegment, bytes: number): void {
     this.#isDraining = false
     this.#deferredBytes += bytes

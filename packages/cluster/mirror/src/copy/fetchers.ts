@@ -24,11 +24,10 @@ import { PartitionCopy } from './partition-copy.ts'
 const MAX_BYTES = 32 << 20
 const PARTITION_MAX_BYTES = 16 << 20
 const MAX_WAIT_MS = 500
-/** While a partition waits for its followers, a request must not wait long for the others. */
+/** Used while a partition waits for its followers, so that a long poll does not delay its next fetch. */
 const SHORT_WAIT_MS = 20
 const DISPATCH_INTERVAL_MS = 100
 const METADATA_BACKOFF_MS = 250
-/** The last version of Fetch that has topic names. */
 const LAST_VERSION_WITH_TOPIC_NAMES = 12
 
 interface FetchTarget {
@@ -57,7 +56,7 @@ export class Fetchers {
     this.#dispatch = new Loop(clock, () => this.#startLoops())
   }
 
-  /** From now on, fetches exactly these partitions. */
+  /** Replaces the set of partitions to fetch. */
   assign(partitions: readonly MirroredPartition[]): void {
     const wanted = new Set(partitions)
     for (const known of this.#copies.keys()) if (!wanted.has(known)) this.#copies.delete(known)
@@ -122,7 +121,7 @@ export class Fetchers {
     this.#running.delete(brokerId)
   }
 
-  /** `isComplete` is false if a partition of this broker will be ready in a moment. */
+  /** `isComplete` is false if a partition of this source broker was omitted only temporarily. */
   #nextTargets(engine: Engine, brokerId: number): { targets: FetchTarget[]; isComplete: boolean } {
     const targets: FetchTarget[] = []
     let isComplete = true
@@ -133,7 +132,7 @@ export class Fetchers {
         targets.push({ copy, offset: copy.fetchOffset(found.leaderEpoch), leaderEpoch: found.leaderEpoch })
       else if (copy.mirrored.blockedReason === null) isComplete = false
     }
-    // The source fills a response in the order of the request.
+    // Rotate the partitions for fairness, because the source fills a response in request order.
     const first = this.#rotation++ % Math.max(1, targets.length)
     return { targets: [...targets.slice(first), ...targets.slice(0, first)], isComplete }
   }

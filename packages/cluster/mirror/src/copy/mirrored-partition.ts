@@ -123,7 +123,7 @@ export class MirroredPartition {
       this.failed(new DivergenceError(`all records of this partition are from after the switch at offset ${offset}`))
       return
     }
-    // The truncation begins no new leader epoch. So nothing could tell old remote segments from new ones.
+    // The truncation starts no new leader epoch, so old remote segments would be indistinguishable from new ones.
     if (this.log.isTiered) {
       this.failed(
         new DivergenceError(`a topic with tiered storage cannot be truncated to the switch at offset ${offset}`),
@@ -193,7 +193,7 @@ export class MirroredPartition {
     return this.log.activeProducers().filter(({ currentTransactionStartOffset }) => currentTransactionStartOffset >= 0)
   }
 
-  /** Their coordinator is in the source. Without a marker, `read_committed` would never get past them. */
+  /** These transactions' coordinator is in the source. Without a marker, they would block `read_committed` forever. */
   #abortOpenTransactions(): void {
     for (const { producerId, producerEpoch, coordinatorEpoch } of this.#openTransactions()) {
       const marker = { producerId, producerEpoch, coordinatorEpoch: Math.max(0, coordinatorEpoch), committed: false }

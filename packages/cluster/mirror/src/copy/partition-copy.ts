@@ -94,7 +94,7 @@ export class PartitionCopy {
       )
   }
 
-  /** The source has deleted all records that the mirror has. So the mirror does the same. */
+  /** Empties the local log and restarts it at `offset`, because the source has deleted all earlier records. */
   async #startAt(offset: number): Promise<void> {
     const { endOffset } = this.mirrored.log
     if (offset <= endOffset) return

@@ -47,7 +47,7 @@ describe('a promotion', () => {
     expect(await two.run(two.b.admin().groups.committed('reset'))).toMatchObject([{ offset: 0 }])
   })
 
-  it('does not happen while the source is gone', async () => {
+  it('does not complete while the source is unreachable', async () => {
     const two = await mirrored()
     two.source.kill(1)
     const promoted = two.b.admin().mirrors.promote('dr')
@@ -77,7 +77,7 @@ describe('a failover', () => {
     expect(await two.read(two.b, 'orders')).toEqual(['0:a', '1:b', '4:c'])
   })
 
-  it('does not take the batch of a local producer for a duplicate of a mirrored one', async () => {
+  it('does not mistake a local producer\'s batch for a duplicate of a mirrored one', async () => {
     const two = await TwoClusters.start()
     await two.run(two.b.admin().topics.create('local'))
     const older = two.b.producer()

@@ -2,7 +2,7 @@
 import type { Acl, Admin } from '@ottla/client'
 import type { SyncPass } from './sync-pass.ts'
 
-/** `copied` are the ACLs that earlier rounds have created. Resolves to their new list. */
+/** `copied` lists the ACLs that earlier passes created. Resolves to the updated list. */
 export async function syncAcls(
   pass: SyncPass,
   source: Admin,

@@ -24,7 +24,7 @@ const HAS_MEMBERS: ReadonlySet<string> = new Set([
 type Ranges = ReadonlyMap<string, { readonly start: number; readonly end: number }>
 
 export class GroupSync {
-  /** The groups of the source that match. */
+  /** The source groups that match the link's pattern. */
   names: readonly string[] = []
   readonly #status: StatusTopic
   #written = new Map<string, { readonly offsets: string; readonly atMs: number }>()

@@ -19,7 +19,7 @@ export function isCopied(name: string): boolean {
   return topicConfigs.has(name) && !LOCAL_CONFIGS.test(name)
 }
 
-/** Resolves to the configs by topic name. A topic whose configs the source does not show is missing. */
+/** Resolves to the configs by topic name, omitting topics whose configs cannot be described. */
 export async function sourceConfigs(
   pass: SyncPass,
   source: Admin,

@@ -111,7 +111,7 @@ it('delays uploads by remote.copy.lag.ms', async () => {
 })
 
 it.for([0, 1, 2, 3, 4, 5])(
-  'loses and leaves nothing after a kill at call %i of an upload and a deletion',
+  'loses no record and leaks no object after a kill at call %i of an upload and a deletion',
   async (step) => {
     const t = await TieredCluster.start({ replicas: step % 2 === 0 ? [1] : [1, 2] })
     let calls = 0

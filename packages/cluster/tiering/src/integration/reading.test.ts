@@ -115,7 +115,7 @@ it('serves producers and new records while the store hangs, and keeps what it co
   expect(await used()).toEqual({ remoteBytes: t.metric('RemoteLogSizeBytes'), uploadLag: 0, uploadingSinceMs: null })
 })
 
-it('does not take a slow store for the end of the partition', async () => {
+it('does not mistake a slow store for the end of the partition', async () => {
   const t = await TieredCluster.start()
   await t.write(1)
   await t.allRemote()

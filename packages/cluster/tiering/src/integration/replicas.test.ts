@@ -41,7 +41,7 @@ it.for([false, true])(
   },
 )
 
-it('a follower that was away begins after the remote part, when the store is back', async () => {
+it('a follower that was offline starts after the remote segments once the store recovers', async () => {
   const t = await TieredCluster.start({ replicas: [1, 2] })
   const written = await t.write(1)
   await t.cluster.stop(2)

@@ -46,7 +46,7 @@ it('downloads little twice for a consumer of more partitions than the cache hold
   expect(await consume(t, 800, 100)).toHaveLength(800)
 })
 
-it('gives each partition its turn before the first ones end', async () => {
+it('gives each partition a time slice before the first ones are fully read', async () => {
   const t = await wide(3, 30, 900_000)
   t.bucket.latencyMs = () => 300
   const seen = await consume(t, 180, 80)
@@ -67,7 +67,7 @@ it('reports a read that needs more than the cache, and does not download it for 
   expect(t.bucket.calls.get).toBeLessThan(20)
 })
 
-it('serves other partitions when a consumer has left those that had their turn', async () => {
+it('serves other partitions after a consumer abandons the admitted ones', async () => {
   const t = await wide(6, 4, 900_000)
   const first = t.kafka.consumer({ groupId: 'first', topics: ['wide'], autoOffsetReset: 'earliest' })
   await t.run(first[Symbol.asyncIterator]().next())
@@ -75,7 +75,7 @@ it('serves other partitions when a consumer has left those that had their turn',
   expect(await consume(t, 48, 60)).toHaveLength(48)
 })
 
-it('does not let a fetch of one partition wait for a turn, as a backup sends several on one connection', async () => {
+it('admits a single-partition fetch immediately, because a backup pipelines several on one connection', async () => {
   const t = await wide(6, 2, 900_000)
   const tryRead = vi.spyOn(Object.getPrototypeOf(t.log(1).remote) as RemoteLog, 'tryRead')
   onTestFinished(() => tryRead.mockRestore())

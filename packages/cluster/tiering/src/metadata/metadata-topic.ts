@@ -107,8 +107,8 @@ export class MetadataTopic {
   }
 
   /**
-   * Gives segments of one partition a new state. Resolves when this broker has read the records. If it rejects, they
-   * may still be written.
+   * Writes a state transition for segments of one partition, and resolves once this broker has read it back. After a
+   * rejection, the records may still have been written.
    */
   async write(segments: readonly RemoteSegment[], state: number): Promise<void> {
     const { id, clock, metadata, replicas } = this.#broker

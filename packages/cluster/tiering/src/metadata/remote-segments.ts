@@ -14,7 +14,7 @@ export interface PartitionId {
 
 export interface RemoteSegment {
   readonly partition: PartitionId
-  /** Segments of different leaders may overlap, so only this id names one. */
+  /** The only unique key, because segments uploaded by different leaders may overlap. */
   readonly id: Uuid
   readonly startOffset: number
   /** Exclusive, whereas Kafka's records store the inclusive end offset. */

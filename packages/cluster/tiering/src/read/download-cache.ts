@@ -138,7 +138,7 @@ export class DownloadCache {
     return result !== undefined && 'error' in result && this.#broker.clock.monotonic() >= result.atMs + RETRY_MS
   }
 
-  /** null if too many downloads wait. */
+  /** Queues a download. Returns null if the queue, or the client's share of it, is full. */
   #begin(download: Download, client: string): Pending | null {
     const limit = this.#broker.config.number('remote.log.reader.max.pending.tasks')
     const own = [...this.#pending.values()].filter((one) => one.client === client).length

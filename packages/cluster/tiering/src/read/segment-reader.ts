@@ -28,7 +28,7 @@ import type { RemoteSegment } from '../metadata/remote-segments.ts'
 import { BadObjectError, type IndexName, type Manifest } from '../store/layout.ts'
 import { type Download, need, type Steps } from './download-cache.ts'
 
-/** The bytes of one request to the store, and the most that one read returns, unless a batch is larger. */
+/** The size of one object store request. Also the maximum size of a read, unless a single batch is larger. */
 export const CHUNK_BYTES: number = 2 * 1024 * 1024
 /** A read starts at an index entry, so it needs about this many bytes more than it returns. */
 const INDEX_SLACK_BYTES = 8192

@@ -8,7 +8,7 @@ import type { RemoteSegment } from '../metadata/remote-segments.ts'
 
 export const INDEX_NAMES = ['offset', 'timestamp', 'producerSnapshot', 'leaderEpoch', 'transaction'] as const
 export type IndexName = (typeof INDEX_NAMES)[number]
-/** A segment without aborted transactions has no such index. */
+/** The byte range of each index. `transaction` is null for a segment without aborted transactions. */
 export type Manifest = Readonly<Record<IndexName, ByteRange | null>>
 
 /** An index or a snapshot is read into memory as a whole. */

@@ -24,8 +24,8 @@ export class JobQueue {
   }
 
   /**
-   * Does nothing if the key has a job. A job that resolves to true waits for its next turn, so a long backlog of one
-   * key does not hold up the others.
+   * Does nothing if the key already has a job. A job that resolves to true is requeued at the back, so one key's
+   * backlog does not starve the others.
    */
   add(key: string, job: () => Promise<boolean | void>): void {
     if (!this.#known.has(key)) this.#known.set(key, this.#run(key, job))

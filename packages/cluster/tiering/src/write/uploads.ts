@@ -9,7 +9,7 @@ import type { StoreQuota } from '../quota.ts'
 /** A throttled upload checks its quota at least this often. */
 const QUOTA_CHECK_MS = 1000
 
-/** The segments that a leader has closed, and that are not in the store yet. */
+/** The finished local segments that have not been uploaded yet. */
 export function notUploaded({ log }: Partition): LocalSegment[] {
   const end = log!.remote?.uploadedEnd(log!.localStartOffset) ?? log!.localStartOffset
   return log!.localSegments().filter(({ isFinished, nextOffset }) => isFinished && nextOffset > end)
@@ -20,7 +20,7 @@ export class Uploads {
   readonly #context: TieringContext
   readonly #quota: StoreQuota
   readonly #partition: Partition
-  /** The next attempt uses the same id. Otherwise an outage of the store would fill the metadata topic. */
+  /** The failed upload whose id the retry reuses. Otherwise a store outage would flood the metadata topic. */
   #unfinished: RemoteSegment | null = null
   #isStoreChecked = false
 
@@ -69,7 +69,7 @@ export class Uploads {
     return copyLagMs > 0 && clock.now() - (await local.newestMs()) >= copyLagMs
   }
 
-  /** With a wrong bucket or prefix, the partition would be in two places, and no setting could read it all. */
+  /** A wrong bucket or prefix would split the partition across two locations, and no configuration could read both. */
   async #checkStore(): Promise<void> {
     if (this.#isStoreChecked) return
     const { store, topic } = this.#context
