@@ -76,11 +76,11 @@ export class ClusterClock implements TestClock {
     for (const alarm of time.alarms) alarm.clockMoved()
     if (isRinging) await this.#waitForIdleClients()
     await cuts.fenceOverdue()
-    const goneMembers = interceptor.goneMembers()
-    const commitLimitMs = cuts.hasCutNodes ? COMMIT_LIMIT_MS.cut : COMMIT_LIMIT_MS.whole
+    const disconnectedMembers = interceptor.disconnectedMembers()
+    const commitTimeoutMs = cuts.hasCutNodes ? COMMIT_LIMIT_MS.cut : COMMIT_LIMIT_MS.whole
     const skips = cluster.running.map(async ({ id, node }) => {
-      const goneFollowers = cluster.brokers.map((other) => other.id).filter((other) => cuts.isCut(id, other))
-      await skipTime(node.broker, { ms, goneMembers, goneFollowers, commitLimitMs })
+      const disconnectedFollowers = cluster.brokers.map((other) => other.id).filter((other) => cuts.isCut(id, other))
+      await skipTime(node.broker, { ms, disconnectedMembers, disconnectedFollowers, commitTimeoutMs })
     })
     await Promise.all(skips)
     if (cuts.hasCutNodes) await this.#waitForIdleClients().then(() => cluster.caughtUp())

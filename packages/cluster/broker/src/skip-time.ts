@@ -9,26 +9,26 @@ import type { Broker } from './broker.ts'
 export interface SkippedTime {
   readonly ms: number
   /** The group members that could not have sent a heartbeat. */
-  readonly goneMembers: readonly DisconnectedMember[]
+  readonly disconnectedMembers: readonly DisconnectedMember[]
   /** The brokers that could not have fetched from this one. */
-  readonly goneFollowers: readonly number[]
+  readonly disconnectedFollowers: readonly number[]
   /** How long to wait for coordinator writes, which cannot commit while a replica is unreachable. */
-  readonly commitLimitMs: number
+  readonly commitTimeoutMs: number
 }
 
 /** Ends locks, sessions and transactions, and shrinks the ISR. Retention and compaction are `LogManager.skipTime`. */
 export async function skipTime(broker: Broker, skipped: SkippedTime): Promise<void> {
-  const { ms, goneMembers, goneFollowers, commitLimitMs } = skipped
-  for (const { leaderRole, log } of goneFollowers.length === 0 ? [] : broker.replicas.all()) {
+  const { ms, disconnectedMembers, disconnectedFollowers, commitTimeoutMs } = skipped
+  for (const { leaderRole, log } of disconnectedFollowers.length === 0 ? [] : broker.replicas.all()) {
     // Idle fetch sessions report their last request now. A later report would undo the skip.
     if (log !== null) broker.fetchPurgatory.wake(log)
-    for (const id of goneFollowers) leaderRole?.isr.skipTime(id, ms)
+    for (const id of disconnectedFollowers) leaderRole?.isr.skipTime(id, ms)
     leaderRole?.checkLag()
   }
   broker.shares.partitions.skipTime(ms)
   const { groups, transactions } = broker.coordinators
   // An expired id is fatal for a producer, and most tests that skip a week keep using their producers.
   const expiresIds = broker.config.properties.has('transactional.id.expiration.ms')
-  const work = Promise.all([groups.skipTime(ms, goneMembers), transactions.skipTime(expiresIds)])
-  await Promise.race([work, settledWithin(broker.clock, commitLimitMs, work)])
+  const work = Promise.all([groups.skipTime(ms, disconnectedMembers), transactions.skipTime(expiresIds)])
+  await Promise.race([work, settledWithin(broker.clock, commitTimeoutMs, work)])
 }

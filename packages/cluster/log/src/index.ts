@@ -35,7 +35,7 @@ export {
   type RemoteRecords,
   type RemoteStart,
 } from './remote/remote-log.ts'
-export { found, nothingAt } from './results.ts'
+export { emptyReadResult, found } from './results.ts'
 export { offsetOfFileName, parsePartitionDir, segmentFileName } from './segment/format.ts'
 export { OffsetIndex } from './segment/offset-index.ts'
 export { validBatches } from './segment/scan.ts'

@@ -89,7 +89,7 @@ export class LogCore {
   flushTimer: Timer | null = null
   spaceTimer: Timer | null = null
   /** Timers that will remove `.deleted` files. */
-  readonly removals: Set<Timer> = new Set()
+  readonly removalTimers: Set<Timer> = new Set()
 
   constructor(options: OpenLogOptions, loaded: LoadedLog) {
     const { shared, world, config } = options
@@ -187,7 +187,7 @@ export class LogCore {
     if (this.active.size === 0) this.recoveryPoint = offset
   }
 
-  foundDamage(problem: string, message = 'a batch on the disk is damaged'): void {
+  reportDamage(problem: string, message = 'a batch on the disk is damaged'): void {
     if (this.damage !== null) return
     this.damage = problem
     this.world.logger.log('error', message, { log: this.where, dir: this.dir, problem })
@@ -210,8 +210,8 @@ export class LogCore {
     this.spaceTimer?.cancel()
     this.flushTimer = null
     this.spaceTimer = null
-    for (const timer of this.removals) timer.cancel()
-    this.removals.clear()
+    for (const timer of this.removalTimers) timer.cancel()
+    this.removalTimers.clear()
   }
 
   /** Writes the files of a new segment, and the producer snapshot from its beginning. */

@@ -25,7 +25,7 @@ import { emptyLog, type LoadedLog, loadLog } from './recovery/loader.ts'
 import { CorruptLogError } from './recovery/partition-files.ts'
 import { type LocalSegment, localSegments } from './remote/local-segments.ts'
 import { type RemoteHistory, type RemoteLog, RemoteLogError } from './remote/remote-log.ts'
-import { nothingAt } from './results.ts'
+import { emptyReadResult } from './results.ts'
 import { LogRetention } from './retention/log-retention.ts'
 import { LogTruncator } from './retention/log-truncator.ts'
 import { preserveTruncatedRecords } from './retention/preserve-truncated.ts'
@@ -156,7 +156,7 @@ export class PartitionLog {
     const anomaly = this.#anomaly
     this.#anomaly = null
     if (anomaly === null || (anomaly.mayBeCompaction && cleanupCompact)) return
-    this.#log.foundDamage(anomaly.problem, 'the files of a log are damaged')
+    this.#log.reportDamage(anomaly.problem, 'the files of a log are damaged')
   }
 
   /** Applies new settings from the next append on. */
@@ -337,11 +337,11 @@ export class PartitionLog {
    */
   read(offset: number, maxBytes: number, options?: ReadOptions): ReadResult | Promise<ReadResult> {
     const log = this.#log
-    if (!log.readable) return nothingAt(offset, ErrorCode.KAFKA_STORAGE_ERROR)
+    if (!log.readable) return emptyReadResult(offset, ErrorCode.KAFKA_STORAGE_ERROR)
     if (offset < log.logStartOffset || offset > log.writtenOffset)
-      return nothingAt(offset, ErrorCode.OFFSET_OUT_OF_RANGE)
+      return emptyReadResult(offset, ErrorCode.OFFSET_OUT_OF_RANGE)
     const limitOffset = Math.min(options?.limitOffset ?? log.writtenOffset, log.writtenOffset)
-    if (offset >= limitOffset) return nothingAt(offset, ErrorCode.NONE)
+    if (offset >= limitOffset) return emptyReadResult(offset, ErrorCode.NONE)
     if (offset < log.localStartOffset) return this.#readRemote(offset, maxBytes, options)
     return this.#readFrom(offset, maxBytes, limitOffset, options?.minOneBatch ?? true)
   }
@@ -356,7 +356,7 @@ export class PartitionLog {
       return { ...next, chunks: next.chunks.map((chunk) => Buffer.from(chunk)), retain: noop, release: noop }
     } catch (error) {
       if (!(error instanceof RemoteLogError)) throw error
-      return nothingAt(offset, error.errorCode)
+      return emptyReadResult(offset, error.errorCode)
     }
   }
 
@@ -458,7 +458,7 @@ export class PartitionLog {
       read: (offset, maxBytes, limitOffset) =>
         log.readable
           ? this.#readFrom(offset, maxBytes, Math.min(limitOffset, log.writtenOffset), true)
-          : nothingAt(offset, ErrorCode.KAFKA_STORAGE_ERROR),
+          : emptyReadResult(offset, ErrorCode.KAFKA_STORAGE_ERROR),
     }
   }
 

@@ -46,7 +46,7 @@ export function refused(
 type Holder = Pick<Retainer, 'retain' | 'release'>
 
 /** The result of a read that found nothing at `offset`. */
-export function nothingAt(offset: number, errorCode: number): ReadResult {
+export function emptyReadResult(offset: number, errorCode: number): ReadResult {
   return {
     errorCode,
     chunks: NO_CHUNKS,

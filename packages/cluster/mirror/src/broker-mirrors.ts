@@ -6,13 +6,13 @@ import { StatusTopic } from './status-topic.ts'
 import { configsOf, type MirrorWorld } from './world.ts'
 
 const STATUS_POLL_INTERVAL_MS = 2000
-const RETRY_MS = 250
+const RETRY_BACKOFF_MS = 250
 
 export class BrokerMirrors {
   readonly #world: MirrorWorld
   readonly #status: StatusTopic
   readonly #running = new Map<string, RunningLink>()
-  readonly #reading: Loop
+  readonly #statusLoop: Loop
   /** Replication waits for the status reports, because they identify permanently failed partitions. */
   #hasReports = false
   #failures = 0
@@ -21,7 +21,7 @@ export class BrokerMirrors {
   constructor(world: MirrorWorld) {
     this.#world = world
     this.#status = new StatusTopic(world)
-    this.#reading = new Loop(world.broker.clock, () => this.#read())
+    this.#statusLoop = new Loop(world.broker.clock, () => this.#pollStatus())
     world.broker.metrics.source(() => this.#samples())
   }
 
@@ -45,12 +45,12 @@ export class BrokerMirrors {
   /** After this call, nothing is appended. */
   close(): void {
     this.#isClosed = true
-    this.#reading.close()
+    this.#statusLoop.close()
     for (const running of this.#running.values()) running.close()
     this.#running.clear()
   }
 
-  async #read(): Promise<number> {
+  async #pollStatus(): Promise<number> {
     try {
       if (configsOf(this.#world).links.size > 0 || !this.#hasReports) await this.#status.catchUp()
       this.#hasReports = true
@@ -61,7 +61,7 @@ export class BrokerMirrors {
     } catch (error) {
       const level = ++this.#failures % 20 === 0 && !this.#isClosed ? 'warn' : 'debug'
       this.#world.logger.log(level, 'the status of the mirrors cannot be read; trying again', { error })
-      return RETRY_MS
+      return RETRY_BACKOFF_MS
     }
   }
 
@@ -82,7 +82,7 @@ export class BrokerMirrors {
       Array.from(Map.groupBy(running.reports(), ({ topic }) => topic)).flatMap(([topic, reports]) => {
         const lags = reports.map(({ end, sourceEnd }) => Math.max(0, (sourceEnd ?? end) - end))
         const ageOf = (atMs: number | null): number => (atMs === null ? 0 : Math.max(0, nowMs - atMs))
-        const count = (wanted: string): number => reports.filter(({ state }) => state === wanted).length
+        const count = (targetState: string): number => reports.filter(({ state }) => state === targetState).length
         const values = {
           Lag: lags.reduce((a, b) => a + b),
           LagMs: Math.max(...reports.map(({ caughtUpMs }) => ageOf(caughtUpMs))),

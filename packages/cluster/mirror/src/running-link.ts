@@ -22,11 +22,11 @@ export class RunningLink {
   readonly #source: Source
   readonly #fetchers: Fetchers
   readonly #reporting: Loop
-  readonly #stopped = new Map<string, PartitionReport>()
+  readonly #finalReports = new Map<string, PartitionReport>()
   #link: MirrorLink
   #partitions = new Map<Partition, MirroredPartition>()
   #sync: LinkSync | null = null
-  #reported = { summary: '', atMs: -Infinity }
+  #lastReport = { summary: '', atMs: -Infinity }
 
   constructor(world: MirrorWorld, status: StatusTopic, name: string, link: MirrorLink) {
     const { clock } = world.broker
@@ -48,11 +48,13 @@ export class RunningLink {
     return [...this.#partitions.values()].filter(({ isLeader }) => isLeader).map((one) => one.report())
   }
 
-  /** Call it after each metadata image. `link` and `marks` are from the image that the partitions have applied. */
-  update(link: MirrorLink, marks: ReadonlyMap<string, MirrorTopicState>): void {
-    const isNewOrder = link.order !== this.#link.order
+  /**
+   * Call it after each metadata image. `link` and `topicStates` are from the image that the partitions have applied.
+   */
+  update(link: MirrorLink, topicStates: ReadonlyMap<string, MirrorTopicState>): void {
+    const isNewDesiredState = link.order !== this.#link.order
     this.#link = link
-    const active = [...marks].filter(
+    const active = [...topicStates].filter(
       ([, topicState]) => topicState.linkId === link.id && topicState.writableTopicId === undefined,
     )
     const total = this.#updatePartitions(active)
@@ -61,7 +63,7 @@ export class RunningLink {
     this.#fetchers.assign([...this.#partitions.values()])
     // Stopping must not wait for a request to an unreachable source.
     if (link.order === 'stopping') this.#source.close()
-    if (!this.#status.isLeader || isNewOrder) {
+    if (!this.#status.isLeader || isNewDesiredState) {
       this.#sync?.close()
       this.#sync = null
     }
@@ -79,13 +81,13 @@ export class RunningLink {
   }
 
   /** Returns the number of partitions on all brokers. */
-  #updatePartitions(marks: readonly (readonly [string, MirrorTopicState])[]): number {
+  #updatePartitions(topicStates: readonly (readonly [string, MirrorTopicState])[]): number {
     const { id, metadata, replicas } = this.#world.broker
     const { order } = this.#link
     const next = new Map<Partition, MirroredPartition>()
     let reported: Map<string, PartitionReport> | undefined
     let total = 0
-    for (const [name, topicState] of marks) {
+    for (const [name, topicState] of topicStates) {
       const topic = metadata.image.topics.topic(name)
       total += topic?.partitions.size ?? 0
       for (const [index, { leader, leaderEpoch }] of topic?.partitions ?? []) {
@@ -95,8 +97,8 @@ export class RunningLink {
         let one = this.#partitions.get(partition)
         if (one?.leaderEpoch !== leaderEpoch) {
           reported ??= this.#status.reports.ofPartitions(this.#link.id)
-          const before = one?.report() ?? reported.get(reportedName(topic!.id, index))
-          one = new MirroredPartition(this.#world, partition, topicState, order, before)
+          const previousReport = one?.report() ?? reported.get(reportedName(topic!.id, index))
+          one = new MirroredPartition(this.#world, partition, topicState, order, previousReport)
         }
         next.set(partition, Object.assign(one, { topicState, order }))
       }
@@ -114,13 +116,13 @@ export class RunningLink {
       .map(({ topicId, partition, leaderEpoch, state }) => `${topicId}${partition}/${leaderEpoch}${state}`)
       .join()
     const isDue =
-      summary !== this.#reported.summary || broker.clock.monotonic() >= this.#reported.atMs + REPORT_INTERVAL_MS
+      summary !== this.#lastReport.summary || broker.clock.monotonic() >= this.#lastReport.atMs + REPORT_INTERVAL_MS
     // Once the topics are writable, keep the final report, which records the last known lag.
     if (isDue && partitions.length > 0) {
       try {
         const report: BrokerReport = { atMs: broker.clock.now(), partitions: this.#withStopped(partitions) }
         await this.#status.write(brokerReportKey(this.#link.id, broker.id), report)
-        this.#reported = { summary, atMs: broker.clock.monotonic() }
+        this.#lastReport = { summary, atMs: broker.clock.monotonic() }
       } catch (error) {
         logger.log('debug', 'the status of a mirror was not written; trying again', { mirror: this.name, error })
       }
@@ -132,8 +134,8 @@ export class RunningLink {
   /** Topics become writable one by one. Their last reports must not be overwritten by those of the others. */
   #withStopped(partitions: readonly PartitionReport[]): PartitionReport[] {
     if (this.#link.order === 'stopping') {
-      for (const one of partitions) this.#stopped.set(reportedName(one.topicId, one.partition), one)
-      return [...this.#stopped.values()]
+      for (const one of partitions) this.#finalReports.set(reportedName(one.topicId, one.partition), one)
+      return [...this.#finalReports.values()]
     }
     return [...partitions]
   }

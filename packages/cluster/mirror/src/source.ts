@@ -4,7 +4,7 @@ import type { MirrorLink } from '@ottla/protocol'
 import type { MirrorBroker, MirrorWorld } from './world.ts'
 
 /** A client that gets no response for this long is replaced, which also picks up rotated credentials. */
-const RECONNECT_MS = 30_000
+const RESPONSE_TIMEOUT_MS = 30_000
 
 interface SourceWorld extends Pick<MirrorWorld, 'connect'> {
   readonly broker: Pick<MirrorBroker, 'clock'>
@@ -16,7 +16,7 @@ export class Source {
   readonly #world: SourceWorld
   readonly #link: MirrorLink
   #client: Promise<Kafka> | null = null
-  #trustedUntilMs = 0
+  #reconnectAtMs = 0
   #isClosed = false
 
   constructor(world: SourceWorld, link: MirrorLink) {
@@ -28,9 +28,9 @@ export class Source {
   async client(): Promise<Kafka> {
     if (this.#isClosed) throw new Error('the mirror has stopped')
     const { clock } = this.#world.broker
-    if (clock.monotonic() > this.#trustedUntilMs) this.#disconnect()
+    if (clock.monotonic() > this.#reconnectAtMs) this.#disconnect()
     if (this.#client === null) {
-      this.#trustedUntilMs = clock.monotonic() + RECONNECT_MS
+      this.#reconnectAtMs = clock.monotonic() + RESPONSE_TIMEOUT_MS
       const connecting = this.#world.connect(this.#link)
       this.#client = connecting
       connecting.catch(() => {
@@ -43,7 +43,7 @@ export class Source {
   responded(): void {
     const { clock } = this.#world.broker
     this.lastContactMs = clock.now()
-    this.#trustedUntilMs = clock.monotonic() + RECONNECT_MS
+    this.#reconnectAtMs = clock.monotonic() + RESPONSE_TIMEOUT_MS
   }
 
   /** Running requests are rejected. */

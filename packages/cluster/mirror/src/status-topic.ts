@@ -5,12 +5,12 @@ import { MirrorReports, prepareCompacted } from '@ottla/client/internal'
 import type { MirrorWorld } from './world.ts'
 
 /** Small segments are compacted sooner, which keeps the replay short. */
-const CONFIGS = {
+const TOPIC_CONFIGS = {
   'segment.bytes': String(2 << 20),
   'max.message.bytes': String(2 << 20),
   'min.cleanable.dirty.ratio': '0.1',
 }
-const TIMEOUT_MS = 10_000
+const DELIVERY_TIMEOUT_MS = 10_000
 
 export class StatusTopic {
   readonly reports: MirrorReports
@@ -20,7 +20,7 @@ export class StatusTopic {
   constructor(world: MirrorWorld) {
     this.#world = world
     this.reports = new MirrorReports(world.local.engine)
-    this.#producer = world.local.producer({ compression: 'gzip', lingerMs: 0, deliveryTimeoutMs: TIMEOUT_MS })
+    this.#producer = world.local.producer({ compression: 'gzip', lingerMs: 0, deliveryTimeoutMs: DELIVERY_TIMEOUT_MS })
   }
 
   /** The leader of this topic also runs the cluster-wide sync of each mirror. */
@@ -33,7 +33,7 @@ export class StatusTopic {
   async catchUp(): Promise<void> {
     const { broker, local } = this.#world
     if (broker.metadata.image.topics.topic(MIRROR_STATUS_TOPIC) === undefined) {
-      await prepareCompacted(local.engine, { topic: MIRROR_STATUS_TOPIC, configs: CONFIGS })
+      await prepareCompacted(local.engine, { topic: MIRROR_STATUS_TOPIC, configs: TOPIC_CONFIGS })
     }
     await this.reports.catchUp()
   }

@@ -4,7 +4,7 @@ import type { LogUnderTest } from './log-under-test.ts'
 import type { ReplicatedLog } from './replicated-log.ts'
 
 /** Opens a new log, and waits until it has finished its own work. */
-export async function settled<R>(open: () => Promise<LogUnderTest<R>>): Promise<LogUnderTest<R>> {
+export async function openSettled<R>(open: () => Promise<LogUnderTest<R>>): Promise<LogUnderTest<R>> {
   const fixture = await open()
   await fixture.settle()
   return fixture
@@ -14,16 +14,16 @@ export async function settled<R>(open: () => Promise<LogUnderTest<R>>): Promise<
  * Returns the numbers of the records in each batch from an offset on. Leaves out batches that the log has written by
  * itself.
  */
-export async function numbers<R>(fixture: LogUnderTest<R>, fromOffset: number): Promise<number[][]> {
+export async function readRecordNumbers<R>(fixture: LogUnderTest<R>, fromOffset: number): Promise<number[][]> {
   const found: number[][] = []
   const log: ReplicatedLog<R> = fixture.log
-  let before = -1
+  let previousEnd = -1
   for await (const batch of log.read(fromOffset)) {
     assert(batch.endOffset > fromOffset, 'a batch below the offset asked for')
-    assert(batch.baseOffset >= before, 'batches out of order')
-    before = batch.endOffset
-    const own = batch.records.map(({ record }) => fixture.numberOf(record)).filter((n) => n !== null)
-    if (own.length > 0) found.push(own)
+    assert(batch.baseOffset >= previousEnd, 'batches out of order')
+    previousEnd = batch.endOffset
+    const testRecords = batch.records.map(({ record }) => fixture.numberOf(record)).filter((n) => n !== null)
+    if (testRecords.length > 0) found.push(testRecords)
   }
   return found
 }

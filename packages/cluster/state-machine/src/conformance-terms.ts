@@ -1,21 +1,21 @@
 /** The conformance tests for the end of a term. */
 import { assert, silentLogger, Timeline } from '@ottla/base'
-import { assertEqual, settled } from './conformance-checks.ts'
+import { assertEqual, openSettled } from './conformance-checks.ts'
 import type { LogUnderTest } from './log-under-test.ts'
 import { OperationError } from './operation-error.ts'
 import { AppendError, type ReplicatedLog } from './replicated-log.ts'
 import { Runtime } from './runtime.ts'
 import type { Shard, ShardTimers } from './shard.ts'
 
-const LOADING = 14
-const CLOSED = 41
+const LOADING_ERROR = 14
+const CLOSED_ERROR = 41
 
 /** A shard that counts the replayed records. */
 class Counter<R> implements Shard<R> {
   readonly timeline = new Timeline()
   readonly timers: ShardTimers<R>
   count = 0
-  readonly gaveUpWith: Error[] = []
+  readonly unloadErrors: Error[] = []
 
   constructor(timers: ShardTimers<R>) {
     this.timers = timers
@@ -28,12 +28,12 @@ class Counter<R> implements Shard<R> {
   loaded(): void {}
 
   unloaded(error: Error): void {
-    this.gaveUpWith.push(error)
+    this.unloadErrors.push(error)
   }
 }
 
 export async function termEnds<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  const fixture = await settled(open)
+  const fixture = await openSettled(open)
   const { log, clock } = fixture
   assertEqual(log.ended, null, 'a term that lasts')
   const notifications: string[] = []
@@ -68,8 +68,8 @@ export async function termEnds<R>(open: () => Promise<LogUnderTest<R>>): Promise
 }
 
 export async function termEndsForShard<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  const fixture = await settled(open)
-  const runtime = host(fixture)
+  const fixture = await openSettled(open)
+  const runtime = createRuntime(fixture)
   await Promise.all([runtime.load(), fixture.settle()])
   const written = runtime.write(() => ({ records: [fixture.record(0)], reply: 'written' }))
   await fixture.settle()
@@ -82,9 +82,9 @@ export async function termEndsForShard<R>(open: () => Promise<LogUnderTest<R>>):
   ]
   runtime.shard.timers.schedule('key', 1, fail)
   fixture.endTerm()
-  const refused = `error ${CLOSED}`
+  const refused = `error ${CLOSED_ERROR}`
   assertEqual(await Promise.all(waiting), [refused, refused], 'requests that waited when the term ended')
-  assertEqual(runtime.shard.gaveUpWith.length, 1, 'how often the shard gave up its parked requests')
+  assertEqual(runtime.shard.unloadErrors.length, 1, 'how often the shard gave up its parked requests')
   const later = [outcome(runtime.read(count)), outcome(runtime.write(() => ({ records: [], reply: 'written' })))]
   assertEqual(await Promise.all(later), [refused, refused], 'requests after the term')
   await fixture.settle()
@@ -92,7 +92,7 @@ export async function termEndsForShard<R>(open: () => Promise<LogUnderTest<R>>):
 }
 
 export async function termEndsForListeners<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  const fixture = await settled(open)
+  const fixture = await openSettled(open)
   const responses: Promise<number | string>[] = []
   // This listener is notified before the runtime, which could respond immediately because nothing awaits the log.
   fixture.log.subscribe({
@@ -100,34 +100,40 @@ export async function termEndsForListeners<R>(open: () => Promise<LogUnderTest<R
     failed: fail,
     ended: () => responses.push(outcome(runtime.read(count))),
   })
-  const runtime = host(fixture)
+  const runtime = createRuntime(fixture)
   await Promise.all([runtime.load(), fixture.settle()])
   fixture.endTerm()
-  assertEqual(await Promise.all(responses), [`error ${CLOSED}`], 'a read before the runtime was told')
+  assertEqual(await Promise.all(responses), [`error ${CLOSED_ERROR}`], 'a read before the runtime was told')
 }
 
 export async function termEndsWhileLoading<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  const fixture = await settled(open)
+  const fixture = await openSettled(open)
   // This record is not committed, so the shard cannot finish loading.
   fixture.log.append([fixture.record(0)], fixture.clock.now())
-  const early = host(fixture)
+  const early = createRuntime(fixture)
   const loading = early.load()
   fixture.endTerm()
   await Promise.all([loading, fixture.settle()])
-  const late = host(fixture)
+  const late = createRuntime(fixture)
   await Promise.all([late.load(), fixture.settle()])
   for (const runtime of [early, late]) {
     assertEqual(runtime.state, 'closed', 'the state of a runtime that did not finish loading in its term')
-    assertEqual(await outcome(runtime.read(count)), `error ${CLOSED}`, 'a read')
+    assertEqual(await outcome(runtime.read(count)), `error ${CLOSED_ERROR}`, 'a read')
   }
 }
 
-function host<R>({ log, clock }: { log: ReplicatedLog<R>; clock: LogUnderTest<R>['clock'] }): Runtime<R, Counter<R>> {
+function createRuntime<R>({
+  log,
+  clock,
+}: {
+  log: ReplicatedLog<R>
+  clock: LogUnderTest<R>['clock']
+}): Runtime<R, Counter<R>> {
   return new Runtime<R, Counter<R>>({
     log,
     clock,
     logger: silentLogger,
-    errorCodes: { loading: LOADING, closed: CLOSED },
+    errorCodes: { loading: LOADING_ERROR, closed: CLOSED_ERROR },
     makeShard: (timers) => new Counter<R>(timers),
   })
 }

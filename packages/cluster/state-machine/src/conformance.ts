@@ -7,7 +7,7 @@
  * offsets from the end of the new log.
  */
 import { assert } from '@ottla/base'
-import { assertEqual, fail, numbers, settled } from './conformance-checks.ts'
+import { assertEqual, fail, openSettled, readRecordNumbers } from './conformance-checks.ts'
 import { termEnds, termEndsForListeners, termEndsForShard, termEndsWhileLoading } from './conformance-terms.ts'
 import type { LogUnderTest } from './log-under-test.ts'
 import { AppendError } from './replicated-log.ts'
@@ -48,7 +48,7 @@ export const REPLICATED_LOG_CONFORMANCE: readonly LogConformanceCase[] = [
 ]
 
 async function appendThenCommit<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  const fixture = await settled(open)
+  const fixture = await openSettled(open)
   const { log, clock } = fixture
   const base = log.endOffset
   assertEqual(log.committedOffset, base, 'a log at rest is committed to its end')
@@ -61,7 +61,7 @@ async function appendThenCommit<R>(open: () => Promise<LogUnderTest<R>>): Promis
 }
 
 async function listeners<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  const fixture = await settled(open)
+  const fixture = await openSettled(open)
   const { log, clock } = fixture
   const notifications: number[] = []
   let appending = false
@@ -94,7 +94,7 @@ async function listeners<R>(open: () => Promise<LogUnderTest<R>>): Promise<void>
 }
 
 async function appendFromListener<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  const fixture = await settled(open)
+  const fixture = await openSettled(open)
   const { log, clock } = fixture
   const base = log.endOffset
   let more = 3
@@ -109,11 +109,11 @@ async function appendFromListener<R>(open: () => Promise<LogUnderTest<R>>): Prom
   log.append([fixture.record(0)], clock.now())
   await fixture.settle()
   assertEqual(log.committedOffset, base + 4, 'end of what the listener appended')
-  assertEqual(await numbers(fixture, base), [[0], [13], [12], [11]], 'records')
+  assertEqual(await readRecordNumbers(fixture, base), [[0], [13], [12], [11]], 'records')
 }
 
 async function batches<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  const fixture = await settled(open)
+  const fixture = await openSettled(open)
   const { log } = fixture
   const base = log.endOffset
   log.append([fixture.record(1), fixture.record(2), fixture.record(3)], 1_700_000_000_001)
@@ -135,7 +135,7 @@ async function batches<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
 }
 
 async function readCommitted<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  const fixture = await settled(open)
+  const fixture = await openSettled(open)
   const { log, clock } = fixture
   const base = log.endOffset
   log.append([fixture.record(0)], clock.now())
@@ -153,7 +153,7 @@ async function readCommitted<R>(open: () => Promise<LogUnderTest<R>>): Promise<v
 }
 
 async function readFrom<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  const fixture = await settled(open)
+  const fixture = await openSettled(open)
   const { log, clock } = fixture
   const base = log.endOffset
   for (let n = 0; n < 10; n++) log.append([fixture.record(2 * n), fixture.record(2 * n + 1)], clock.now())
@@ -161,16 +161,16 @@ async function readFrom<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> 
   for (let from = base; from <= base + 20; from += 2) {
     const expected = Array.from({ length: (base + 20 - from) / 2 }, (_, i) => from - base + 2 * i)
     assertEqual(
-      await numbers(fixture, from),
+      await readRecordNumbers(fixture, from),
       expected.map((n) => [n, n + 1]),
       `records from ${from}`,
     )
   }
-  assertEqual(await numbers(fixture, log.endOffset), [], 'records behind the end')
+  assertEqual(await readRecordNumbers(fixture, log.endOffset), [], 'records behind the end')
 }
 
 async function readHalf<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  const fixture = await settled(open)
+  const fixture = await openSettled(open)
   const { log, clock } = fixture
   const base = log.endOffset
   for (let n = 0; n < 5; n++) log.append([fixture.record(n)], clock.now())
@@ -178,37 +178,37 @@ async function readHalf<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> 
   let read = 0
   for await (const _batch of log.read(base)) if (++read === 2) break
   assertEqual(read, 2, 'batches before giving up')
-  assertEqual(await numbers(fixture, base), [[0], [1], [2], [3], [4]], 'records')
+  assertEqual(await readRecordNumbers(fixture, base), [[0], [1], [2], [3], [4]], 'records')
 }
 
 async function manyAppends<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  const fixture = await settled(open)
+  const fixture = await openSettled(open)
   const { log, clock } = fixture
   const base = log.endOffset
   for (let n = 0; n < 300; n++) log.append([fixture.record(n)], clock.now())
   await fixture.settle()
   assertEqual(log.committedOffset, base + 300, 'committed')
   assertEqual(
-    await numbers(fixture, base),
+    await readRecordNumbers(fixture, base),
     Array.from({ length: 300 }, (_, n) => [n]),
     'records',
   )
 }
 
 async function largeAppend<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  const fixture = await settled(open)
+  const fixture = await openSettled(open)
   const base = fixture.log.endOffset
-  const wanted = Array.from({ length: 5000 }, (_, n) => n)
+  const expectedNumbers = Array.from({ length: 5000 }, (_, n) => n)
   fixture.log.append(
-    wanted.map((n) => fixture.record(n)),
+    expectedNumbers.map((n) => fixture.record(n)),
     fixture.clock.now(),
   )
   await fixture.settle()
-  assertEqual(await numbers(fixture, base), [wanted], 'records')
+  assertEqual(await readRecordNumbers(fixture, base), [expectedNumbers], 'records')
 }
 
 async function reopened<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  let fixture = await settled(open)
+  let fixture = await openSettled(open)
   const base = fixture.log.endOffset
   for (let round = 0; round < 3; round++) {
     fixture.log.append([fixture.record(2 * round), fixture.record(2 * round + 1)], fixture.clock.now())
@@ -218,13 +218,13 @@ async function reopened<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> 
     await fixture.settle()
     assert(fixture.log.endOffset >= end, 'the end went back')
     assertEqual(fixture.log.committedOffset, fixture.log.endOffset, 'committed after opening again')
-    const wanted = Array.from({ length: round + 1 }, (_, i) => [2 * i, 2 * i + 1])
-    assertEqual(await numbers(fixture, base), wanted, 'records')
+    const expectedNumbers = Array.from({ length: round + 1 }, (_, i) => [2 * i, 2 * i + 1])
+    assertEqual(await readRecordNumbers(fixture, base), expectedNumbers, 'records')
   }
 }
 
 async function failedWrite<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  const fixture = await settled(open)
+  const fixture = await openSettled(open)
   const { log, clock, failNextWrite } = fixture
   assert(failNextWrite !== null, 'the log must be able to fail')
   const base = log.endOffset
@@ -250,12 +250,12 @@ async function failedWrite<R>(open: () => Promise<LogUnderTest<R>>): Promise<voi
   assert(error instanceof AppendError && error.errorCode !== 0, 'the error of a lost write must have a code')
   assertEqual(log.committedOffset, base + 1, 'committed')
   // After an error of the disk, reads may fail. A full disk still has the earlier records.
-  const found = await numbers(fixture, base).catch(() => null)
+  const found = await readRecordNumbers(fixture, base).catch(() => null)
   if (found !== null) assertEqual(found, [[0]], 'records')
 }
 
 async function crashed<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  const fixture = await settled(open)
+  const fixture = await openSettled(open)
   const base = fixture.log.endOffset
   for (let n = 0; n < 4; n++)
     fixture.log.append([fixture.record(2 * n), fixture.record(2 * n + 1)], fixture.clock.now())
@@ -265,7 +265,7 @@ async function crashed<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
   assert(fixture.crash !== null, 'the log must be able to crash')
   const after = await fixture.crash()
   await after.settle()
-  const found = await numbers(after, base)
+  const found = await readRecordNumbers(after, base)
   assert(found.length >= 4, 'what was committed is gone')
   assertEqual(
     found,
@@ -275,29 +275,29 @@ async function crashed<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
 }
 
 async function crashedOften<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  let fixture = await settled(open)
+  let fixture = await openSettled(open)
   const base = fixture.log.endOffset
   let next = 0
-  let kept = 0
+  let committedCount = 0
   for (let round = 0; round < 8; round++) {
     const { log, clock } = fixture
     log.subscribe({ committed: () => {}, failed: fail, ended: () => {} })
     for (let n = 0; n < 3; n++) log.append([fixture.record(next++)], clock.now())
     if (round % 3 !== 2) {
       await fixture.settle()
-      kept = next
+      committedCount = next
     }
     assert(fixture.crash !== null, 'the log must be able to crash')
     fixture = await fixture.crash()
     await fixture.settle()
-    const found = (await numbers(fixture, base)).flat()
-    assert(found.length >= kept, 'what was committed is gone')
+    const found = (await readRecordNumbers(fixture, base)).flat()
+    assert(found.length >= committedCount, 'what was committed is gone')
     assertEqual(
       found,
       Array.from({ length: found.length }, (_, n) => n),
       `records after crash ${round}`,
     )
     next = found.length
-    kept = next
+    committedCount = next
   }
 }

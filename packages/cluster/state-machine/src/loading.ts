@@ -13,7 +13,7 @@ export class ShardLoader<R> {
   readonly #shard: Shard<R>
   readonly #clock: Clock
   /** The shard has replayed all records below this offset. */
-  #end = 0
+  #replayedOffset = 0
   #stopped = false
   #wake: () => void = () => {}
 
@@ -35,8 +35,8 @@ export class ShardLoader<R> {
     while (!this.#stopped) {
       await this.#replayTo(this.#log.committedOffset)
       if (this.#stopped) break
-      if (this.#end >= this.#log.endOffset) return this.#end
-      if (this.#log.committedOffset <= this.#end) await this.#nextChange()
+      if (this.#replayedOffset >= this.#log.endOffset) return this.#replayedOffset
+      if (this.#log.committedOffset <= this.#replayedOffset) await this.#nextChange()
     }
     return null
   }
@@ -64,13 +64,13 @@ export class ShardLoader<R> {
       await this.#yield()
       if (this.#stopped) return
     }
-    this.#end = lastContainedOffset + 1
-    timeline.commitTo(this.#end)
+    this.#replayedOffset = lastContainedOffset + 1
+    timeline.commitTo(this.#replayedOffset)
   }
 
   async #replayTo(committed: number): Promise<void> {
     let replayed = 0
-    for await (const batch of this.#log.read(this.#end)) {
+    for await (const batch of this.#log.read(this.#replayedOffset)) {
       if (this.#stopped) return
       this.#replayBatch(batch)
       replayed += batch.records.length
@@ -79,7 +79,7 @@ export class ShardLoader<R> {
       await this.#yield()
     }
     // Compaction may have removed the last records.
-    if (!this.#stopped) this.#end = Math.max(this.#end, committed)
+    if (!this.#stopped) this.#replayedOffset = Math.max(this.#replayedOffset, committed)
   }
 
   #replayBatch(batch: ReadBatch<R>): void {
@@ -92,13 +92,13 @@ export class ShardLoader<R> {
     const context = batch.isTransactional ? { producerId, producerEpoch } : NO_PRODUCER
     for (const { offset, record } of records) {
       // The first batch may begin below the requested offset.
-      if (offset < this.#end) continue
+      if (offset < this.#replayedOffset) continue
       timeline.advance(offset)
       this.#shard.replay(offset, record, context)
     }
-    this.#end = Math.max(this.#end, batch.endOffset)
+    this.#replayedOffset = Math.max(this.#replayedOffset, batch.endOffset)
     // `read` returns only committed records, so this batch is never undone.
-    timeline.commitTo(this.#end)
+    timeline.commitTo(this.#replayedOffset)
   }
 
   #yield(): Promise<void> {

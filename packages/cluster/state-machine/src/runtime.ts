@@ -53,9 +53,9 @@ export class Runtime<R, S extends Shard<R>> {
   readonly #unsubscribe: () => void
   #state: RuntimeState = 'initial'
   /** The shard has replayed all records below this offset, so the result of an operation may depend on all of them. */
-  #end = 0
+  #replayedOffset = 0
   /** True while an operation runs. It must not start another one. */
-  #deciding = false
+  #isInOperation = false
 
   constructor(options: RuntimeOptions<R, S>) {
     this.#options = options
@@ -66,8 +66,8 @@ export class Runtime<R, S extends Shard<R>> {
     this.#shard = options.makeShard(this.#timers, this)
     this.#loader = new ShardLoader(this.#log, this.#shard, this.#clock)
     this.#unsubscribe = this.#log.subscribe({
-      committed: (offset) => this.#committed(offset),
-      failed: (fromOffset, error) => this.#failed(fromOffset, error),
+      committed: (offset) => this.#onCommitted(offset),
+      failed: (fromOffset, error) => this.#onRecordsLost(fromOffset, error),
       ended: (error) => this.#termEnded(error),
     })
   }
@@ -105,7 +105,7 @@ export class Runtime<R, S extends Shard<R>> {
     try {
       const end = await this.#loader.run()
       if (end === null || this.state !== 'loading') return
-      this.#end = end
+      this.#replayedOffset = end
       this.#state = 'active'
       this.#shard.loaded(this.#clock.now())
     } catch (error) {
@@ -120,7 +120,7 @@ export class Runtime<R, S extends Shard<R>> {
    */
   write<T>(operation: (shard: S, now: number) => Decision<R, T>, name = 'operation'): Promise<T> {
     return new Promise((resolve, reject) => {
-      assert(!this.#deciding, 'an operation starts another one')
+      assert(!this.#isInOperation, 'an operation starts another one')
       const refused = this.#refusal()
       if (refused !== null) {
         reject(refused)
@@ -154,7 +154,7 @@ export class Runtime<R, S extends Shard<R>> {
    */
   endTransaction(end: EndTransaction): Promise<void> {
     return new Promise((resolve, reject) => {
-      assert(!this.#deciding, 'an operation starts another one')
+      assert(!this.#isInOperation, 'an operation starts another one')
       const refused = this.#refusal()
       if (refused !== null) {
         reject(refused)
@@ -163,7 +163,7 @@ export class Runtime<R, S extends Shard<R>> {
       assert(this.#log.appendMarker !== undefined, 'this log carries no transactions')
       const base = this.#log.endOffset
       try {
-        this.#end = this.#log.appendMarker(end, this.#clock.now())
+        this.#replayedOffset = this.#log.appendMarker(end, this.#clock.now())
       } catch (error) {
         reject(this.#appendError(error, base))
         return
@@ -195,18 +195,18 @@ export class Runtime<R, S extends Shard<R>> {
   ): Decision<R, T> | OperationError {
     const { timeline } = this.#shard
     const pending = timeline.pending
-    this.#deciding = true
+    this.#isInOperation = true
     try {
       const decision = operation(this.#shard, now)
       assert(timeline.pending === pending, 'an operation changed hard state: only replay may')
       return decision
     } catch (error) {
-      timeline.revertTo(this.#end)
+      timeline.revertTo(this.#replayedOffset)
       if (error instanceof OperationError) return error
       this.#logger.log('error', 'operation failed', { operation: name, error: stackOf(error) })
       return new AppendError(UNKNOWN_SERVER_ERROR, 'the operation failed unexpectedly', { cause: error })
     } finally {
-      this.#deciding = false
+      this.#isInOperation = false
     }
   }
 
@@ -217,7 +217,7 @@ export class Runtime<R, S extends Shard<R>> {
     const { records, producer } = decision
     const { timeline } = this.#shard
     const base = this.#log.endOffset
-    this.#deciding = true
+    this.#isInOperation = true
     try {
       records.forEach((record, i) => {
         timeline.advance(base + i)
@@ -228,15 +228,15 @@ export class Runtime<R, S extends Shard<R>> {
       this.#fatal(error)
       return this.#refusal()
     } finally {
-      this.#deciding = false
+      this.#isInOperation = false
     }
     try {
-      this.#end = this.#log.append(records, now, producer)
+      this.#replayedOffset = this.#log.append(records, now, producer)
     } catch (error) {
       timeline.revertTo(base)
       return this.#appendError(error, base)
     }
-    assert(this.#end === base + records.length, 'the log gave other offsets than the shard replayed')
+    assert(this.#replayedOffset === base + records.length, 'the log gave other offsets than the shard replayed')
     return null
   }
 
@@ -254,31 +254,31 @@ export class Runtime<R, S extends Shard<R>> {
   }
 
   #reply<T>(decision: Decision<R, T>, resolve: (reply: T) => void, reject: (error: Error) => void): void {
-    if (this.#end <= this.#log.committedOffset) {
+    if (this.#replayedOffset <= this.#log.committedOffset) {
       settle(decision, null, resolve, reject)
       return
     }
-    let response = resolve
+    let respond = resolve
     if (decision.immediate === true) {
       resolve(decision.reply)
       if (decision.onCommitted === undefined && decision.onFailed === undefined) return
-      response = () => {}
+      respond = () => {}
     }
-    this.#deferred.add(this.#end, (error) => settle(decision, error, response, reject))
+    this.#deferred.add(this.#replayedOffset, (error) => settle(decision, error, respond, reject))
   }
 
-  #committed(offset: number): void {
+  #onCommitted(offset: number): void {
     this.#loader.logChanged()
     if (this.#state !== 'active') return
-    this.#shard.timeline.commitTo(Math.min(offset, this.#end))
+    this.#shard.timeline.commitTo(Math.min(offset, this.#replayedOffset))
     this.#deferred.completeTo(offset)
   }
 
-  #failed(fromOffset: number, error: AppendError): void {
+  #onRecordsLost(fromOffset: number, error: AppendError): void {
     this.#loader.logChanged()
-    if (this.#state !== 'active' || fromOffset >= this.#end) return
+    if (this.#state !== 'active' || fromOffset >= this.#replayedOffset) return
     this.#shard.timeline.revertTo(fromOffset)
-    this.#end = fromOffset
+    this.#replayedOffset = fromOffset
     // A reply that waits for the offset `fromOffset` does not depend on lost records.
     this.#deferred.failFrom(fromOffset + 1, error)
   }

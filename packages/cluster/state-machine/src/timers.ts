@@ -25,7 +25,7 @@ export class Timers<R> implements ShardTimers<R> {
   readonly #clock: Clock
   readonly #fire: (key: string, operation: Operation<R>) => void
   readonly #live = new Map<string, Entry<R>>()
-  #heap = new Heap<Entry<R>>(before)
+  #heap = new Heap<Entry<R>>(isEarlier)
   #sequence = 0
   #armed: Timer | null = null
   #armedAt = Infinity
@@ -46,13 +46,13 @@ export class Timers<R> implements ShardTimers<R> {
 
   schedule(key: string, delayMs: number, operation: Operation<R>): void {
     const deadline = this.#clock.monotonic() + Math.max(0, delayMs)
-    const present = this.#live.get(key)
-    if (present !== undefined && deadline >= present.queuedAt) {
-      present.deadline = deadline
-      present.operation = operation
+    const existing = this.#live.get(key)
+    if (existing !== undefined && deadline >= existing.queuedAt) {
+      existing.deadline = deadline
+      existing.operation = operation
       return
     }
-    if (present !== undefined) present.operation = null
+    if (existing !== undefined) existing.operation = null
     this.#push({ key, deadline, queuedAt: deadline, sequence: this.#sequence++, operation })
     this.#arm()
   }
@@ -78,7 +78,7 @@ export class Timers<R> implements ShardTimers<R> {
 
   clear(): void {
     this.#live.clear()
-    this.#heap = new Heap<Entry<R>>(before)
+    this.#heap = new Heap<Entry<R>>(isEarlier)
     this.#armed?.cancel()
     this.#armed = null
     this.#armedAt = Infinity
@@ -124,11 +124,11 @@ export class Timers<R> implements ShardTimers<R> {
   #sweep(): void {
     const dead = this.#heap.size - this.#live.size
     if (dead < MIN_DEAD_TO_SWEEP || dead <= this.#live.size) return
-    this.#heap = new Heap<Entry<R>>(before)
+    this.#heap = new Heap<Entry<R>>(isEarlier)
     for (const entry of this.#live.values()) this.#heap.push(entry)
   }
 }
 
-function before(a: Entry<unknown>, b: Entry<unknown>): boolean {
+function isEarlier(a: Entry<unknown>, b: Entry<unknown>): boolean {
   return a.queuedAt < b.queuedAt || (a.queuedAt === b.queuedAt && a.sequence < b.sequence)
 }

@@ -35,12 +35,12 @@ export class TieringMetrics {
     metrics.source(() => {
       const all = partitions()
       const groups = new Map<string | null, readonly PartitionGauges[]>(Map.groupBy(all, ({ topic }) => topic))
-      return [...groups.set(null, all)].flatMap(([topic, some]) =>
+      return [...groups.set(null, all)].flatMap(([topic, topicGauges]) =>
         GAUGES.map(
           (name): MetricSample => ({
             id: idOf(name, topic),
             kind: 'gauge',
-            value: some.reduce((sum, one) => sum + one[name], 0),
+            value: topicGauges.reduce((sum, gauges) => sum + gauges[name], 0),
           }),
         ),
       )

@@ -1,7 +1,7 @@
 import { type Clock, WindowedRate } from '@ottla/base'
 import { type ConfigSource, dynamicNumber } from './context.ts'
 
-const KEYS = {
+const CONFIG_KEYS = {
   copy: {
     limit: 'remote.log.manager.copy.max.bytes.per.second',
     windows: 'remote.log.manager.copy.quota.window.num',
@@ -21,22 +21,22 @@ export interface QuotaBroker extends ConfigSource {
 /** A broker's bandwidth quota for uploads or downloads (KIP-956). */
 export class StoreQuota {
   readonly #broker: QuotaBroker
-  readonly #limit: string
-  readonly #otherLimit: number
+  readonly #limitConfigKey: string
+  readonly #maxBytesPerSecond: number
   readonly #rate: WindowedRate
 
-  /** `otherLimit` is a static limit. The lower of it and the dynamic broker config applies. */
-  constructor(broker: QuotaBroker, kind: keyof typeof KEYS, otherLimit: number = Infinity) {
-    const { limit, windows, seconds } = KEYS[kind]
+  /** `maxBytesPerSecond` is a static limit. The lower of it and the dynamic broker config applies. */
+  constructor(broker: QuotaBroker, kind: keyof typeof CONFIG_KEYS, maxBytesPerSecond: number = Infinity) {
+    const { limit, windows, seconds } = CONFIG_KEYS[kind]
     this.#broker = broker
-    this.#limit = limit
-    this.#otherLimit = otherLimit
+    this.#limitConfigKey = limit
+    this.#maxBytesPerSecond = maxBytesPerSecond
     this.#rate = new WindowedRate(broker.config.number(windows), 1000 * broker.config.number(seconds))
   }
 
   /** 0 if the next transfer may begin now. */
   get delayMs(): number {
-    const perSecond = Math.min(this.#otherLimit, dynamicNumber(this.#broker, this.#limit))
+    const perSecond = Math.min(this.#maxBytesPerSecond, dynamicNumber(this.#broker, this.#limitConfigKey))
     return this.#rate.delayMs(perSecond, this.#broker.clock.monotonic())
   }
 

@@ -18,7 +18,7 @@ import { DeletedTopics } from './write/deleted-topics.ts'
 import { deleteSegments, obsoleteSegments } from './write/deletions.ts'
 import { JobQueue } from './write/job-queue.ts'
 import { retainedStart } from './write/retention.ts'
-import { notUploaded, Uploads } from './write/uploads.ts'
+import { segmentsToUpload, Uploads } from './write/uploads.ts'
 
 const CONCURRENT_RETENTION = 4
 
@@ -122,7 +122,7 @@ export class Tiering {
     this.update()
     for (const partition of this.#partitions.filter((one) => topic.isLoaded(one) && one.log!.state !== 'corrupt')) {
       const key = `${partition.topic}-${partition.index}`
-      if (partition.log!.isTiered) retention.add(key, () => this.#retain(partition))
+      if (partition.log!.isTiered) retention.add(key, () => this.#applyRetention(partition))
       if (!partition.isLeader) continue
       if (partition.log!.isTiered) upload.add(key, () => this.#uploadsOf(partition).next())
       deletion.add(key, () =>
@@ -141,7 +141,7 @@ export class Tiering {
     }
   }
 
-  async #retain(partition: Partition): Promise<void> {
+  async #applyRetention(partition: Partition): Promise<void> {
     const { broker, topic } = this.#context
     const log = partition.log!
     if (partition.isLeader) {
@@ -168,7 +168,7 @@ export class Tiering {
       const { all } = context.topic.segments.of(partition)
       const isCopied =
         partition.log!.isTiered && !context.broker.metadata.topicConfig(partition.topic).remote.copyDisabled
-      const [toCopy, toDelete] = [isCopied ? notUploaded(partition) : [], obsoleteSegments(context, partition)]
+      const [toCopy, toDelete] = [isCopied ? segmentsToUpload(partition) : [], obsoleteSegments(context, partition)]
       return {
         topic: partition.topic,
         RemoteCopyLagBytes: sizeOf(toCopy),

@@ -119,7 +119,7 @@ export class RequestInterceptor {
   }
 
   /** A member is dead if its client has disconnected or is partitioned. */
-  goneMembers(): SkippedTime['goneMembers'] {
+  disconnectedMembers(): SkippedTime['disconnectedMembers'] {
     const isGone = (link: Link | null): boolean => {
       if (link === null) return true
       if (!link.isDropped) return link.connection.closed || this.#isCut(link)

@@ -24,13 +24,13 @@ import type { MetadataView } from './metadata-view.ts'
 const MAX_IN_FLIGHT = 10_000
 /** The maximum number of topics in one request to the controller. */
 const MAX_TOPICS_PER_REQUEST = 100
-const TIMEOUT_MS = 30_000
+const CREATE_TIMEOUT_MS = 30_000
 /** How long a request waits for its topics. It blocks later requests on the same connection. */
-const WAIT_MS = 3000
+const MAX_REQUEST_WAIT_MS = 3000
 /** Bounds the cache that ensures each failure is logged only once. */
-const MAX_REPORTED = 1000
+const MAX_TRACKED_FAILURES = 1000
 /** The backoff after a Streams internal topic could not be created. */
-const RETRY_MS = 10_000
+const RETRY_BACKOFF_MS = 10_000
 
 type NewTopic = ReturnType<typeof createCreateTopicsRequestCreatableTopic>
 
@@ -56,18 +56,18 @@ export class AutoTopics {
   readonly #options: AutoTopicsOptions
   /** The topics that are being created, by name. */
   readonly #inFlight = new Map<string, Promise<void>>()
-  readonly #failures = new LruCache<string, Failure>({ maxSize: MAX_REPORTED })
+  readonly #failures = new LruCache<string, Failure>({ maxSize: MAX_TRACKED_FAILURES })
 
   constructor(options: AutoTopicsOptions) {
     this.#options = options
   }
 
-  /** Resolves when clients can see the topics, when creating them has failed, or after `WAIT_MS`. */
+  /** Resolves when clients can see the topics, when creating them has failed, or after `MAX_REQUEST_WAIT_MS`. */
   async create(names: readonly string[], cause: TriggeringCall = null): Promise<void> {
-    this.#start(names, (name) => this.#topic(name), cause)
+    this.#start(names, (name) => this.#toCreatableTopic(name), cause)
     await settledWithin(
       this.#options.clock,
-      WAIT_MS,
+      MAX_REQUEST_WAIT_MS,
       Promise.all(names.flatMap((name) => this.#inFlight.get(name) ?? [])),
     )
   }
@@ -77,7 +77,7 @@ export class AutoTopics {
     const now = this.#options.clock.monotonic()
     const failed = topics.flatMap(({ name }) => {
       const failure = this.#failures.get(name)
-      return failure === undefined || now - failure.at > RETRY_MS ? [] : [{ name, reason: failure.reason }]
+      return failure === undefined || now - failure.at > RETRY_BACKOFF_MS ? [] : [{ name, reason: failure.reason }]
     })
     const toCreate = new Map(topics.map((topic) => [topic.name, topic]))
     for (const { name } of failed) toCreate.delete(name)
@@ -116,14 +116,14 @@ export class AutoTopics {
     const { controller, events, logger } = this.#options
     try {
       const topics = names.map(describe)
-      const request = createCreateTopicsRequest({ topics, timeoutMs: TIMEOUT_MS })
+      const request = createCreateTopicsRequest({ topics, timeoutMs: CREATE_TIMEOUT_MS })
       const response = await controller.send(CreateTopicsRequestType, request)
       for (const { name, errorCode, errorMessage, numPartitions } of response.topics) {
         if (errorCode === ErrorCode.NONE) {
           this.#failures.delete(name)
           events.topicCreated?.({ name, partitions: numPartitions, automatic: true })
           cause?.createdTopic(name)
-        } else if (errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS) this.#report(name, errorCode, errorMessage)
+        } else if (errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS) this.#recordFailure(name, errorCode, errorMessage)
       }
       await this.#options.metadata.caughtUp()
     } catch (error) {
@@ -133,19 +133,19 @@ export class AutoTopics {
     }
   }
 
-  #report(name: string, errorCode: number, errorMessage: string | null): void {
+  #recordFailure(name: string, errorCode: number, errorMessage: string | null): void {
     const isReported = this.#failures.has(name)
     this.#failures.set(name, { reason: errorMessage ?? `error ${errorCode}`, at: this.#options.clock.monotonic() })
     if (isReported) return
     const remedy =
       errorCode === ErrorCode.INVALID_REPLICATION_FACTOR
-        ? `start more brokers, or lower ${REPLICATION_FACTORS.get(name) ?? 'default.replication.factor'}`
+        ? `start more brokers, or lower ${REPLICATION_FACTOR_CONFIGS.get(name) ?? 'default.replication.factor'}`
         : undefined
     const fields = { topic: name, errorCode, errorMessage, ...(remedy === undefined ? {} : { remedy }) }
     this.#options.logger.log('warn', 'a topic that a client requested could not be created', fields)
   }
 
-  #topic(name: string): NewTopic {
+  #toCreatableTopic(name: string): NewTopic {
     if (!INTERNAL_TOPICS.has(name))
       return createCreateTopicsRequestCreatableTopic({ name, numPartitions: -1, replicationFactor: -1 })
     const { partitions, replicas, configs } = internalSettings(this.#options, name)
@@ -161,7 +161,7 @@ export class AutoTopics {
 }
 
 /** The replication factor config of each internal topic. */
-const REPLICATION_FACTORS: ReadonlyMap<string, string> = new Map([
+const REPLICATION_FACTOR_CONFIGS: ReadonlyMap<string, string> = new Map([
   [GROUP_TOPIC, 'offsets.topic.replication.factor'],
   [TRANSACTION_TOPIC, 'transaction.state.log.replication.factor'],
   [SHARE_STATE_TOPIC, 'share.coordinator.state.topic.replication.factor'],

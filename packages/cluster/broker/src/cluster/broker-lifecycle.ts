@@ -55,11 +55,11 @@ export interface BrokerLifecycleOptions {
 }
 
 /** The backoff between registration attempts, and between heartbeats during controlled shutdown. */
-const RETRY_MS = 50
+const RETRY_BACKOFF_MS = 50
 /** After this timeout, the broker stops without the controller's approval. */
 const SHUTDOWN_TIMEOUT_MS = 10_000
 /** How often a broker checks for a quorum during controlled shutdown. */
-const QUORUM_CHECK_MS = 250
+const QUORUM_CHECK_INTERVAL_MS = 250
 
 /** Explanations of registration errors for the operator. */
 const REGISTRATION_ERROR_HINTS: ReadonlyMap<number, string> = new Map([
@@ -91,7 +91,7 @@ export class BrokerLifecycle {
   #timer: Timer | null = null
   #heartbeat: Promise<void> = Promise.resolve()
   #fenced = true
-  #contactAtMs = -Infinity
+  #lastContactMs = -Infinity
   #stopping = false
   #closed = false
 
@@ -106,7 +106,7 @@ export class BrokerLifecycle {
 
   /** When the controller last accepted a heartbeat, in monotonic ms. */
   get lastContactMs(): number {
-    return this.#contactAtMs
+    return this.#lastContactMs
   }
 
   /**
@@ -119,16 +119,16 @@ export class BrokerLifecycle {
     broker.brokerEpoch = await this.#register(deadline)
     // The epoch is the offset of the registration. The controller unfences a broker that has read it.
     do await broker.metadata.reached(broker.brokerEpoch)
-    while (broker.metadata.appliedOffset < broker.brokerEpoch && this.#mayWait(deadline))
+    while (broker.metadata.appliedOffset < broker.brokerEpoch && this.#checkCanWait(deadline))
     if (!this.#closed) await this.#options.registered?.()
     while (!this.#closed) {
       await this.#sendHeartbeat(false)
-      if (!this.#fenced || !this.#mayWait(deadline)) break
-      await sleep(broker.clock, RETRY_MS)
+      if (!this.#fenced || !this.#checkCanWait(deadline)) break
+      await sleep(broker.clock, RETRY_BACKOFF_MS)
     }
     // Clients see only unfenced brokers, so wait until this one is visible before serving requests.
     await broker.metadata.caughtUp()
-    this.#schedule()
+    this.#scheduleHeartbeat()
   }
 
   /**
@@ -140,14 +140,14 @@ export class BrokerLifecycle {
     if (this.#stopping || broker.brokerEpoch < 0) return
     this.#stopping = true
     this.#timer?.cancel()
-    let hasLeft = false
-    const leaving = this.#controlledShutdown().then(() => {
-      hasLeft = true
+    let isShutDown = false
+    const shutdown = this.#controlledShutdown().then(() => {
+      isShutDown = true
     })
     const deadline = broker.clock.monotonic() + SHUTDOWN_TIMEOUT_MS
     while (broker.clock.monotonic() < deadline) {
-      await settledWithin(broker.clock, QUORUM_CHECK_MS, leaving)
-      if (hasLeft) return
+      await settledWithin(broker.clock, QUORUM_CHECK_INTERVAL_MS, shutdown)
+      if (isShutDown) return
       // When the whole cluster shuts down, the last brokers have no active controller.
       if (await isQuorumLost()) return
     }
@@ -161,7 +161,7 @@ export class BrokerLifecycle {
   }
 
   /** Throws RegistrationError after the deadline. */
-  #mayWait(deadline: number): boolean {
+  #checkCanWait(deadline: number): boolean {
     if (this.#options.broker.clock.monotonic() < deadline) return !this.#closed
     throw new RegistrationError('the controller does not unfence the broker')
   }
@@ -172,7 +172,7 @@ export class BrokerLifecycle {
     for (let attempt = 0; !this.#closed && !(await this.#sendHeartbeat(true)); attempt++) {
       // The second heartbeat tells the controller that this broker knows the new leaders.
       if (attempt === 0) await broker.metadata.caughtUp()
-      else await sleep(broker.clock, RETRY_MS)
+      else await sleep(broker.clock, RETRY_BACKOFF_MS)
     }
     if (!this.#closed) await broker.metadata.caughtUp()
   }
@@ -183,23 +183,23 @@ export class BrokerLifecycle {
     for (;;) {
       const response = await broker.controller.send(BrokerRegistrationRequestType, this.#registration())
       if (response.errorCode === ErrorCode.NONE) return response.brokerEpoch
-      const awaited = RETRIABLE_ERRORS.get(response.errorCode)
-      const isRetriable = awaited !== undefined || response.errorCode === ErrorCode.NOT_CONTROLLER
+      const waitCondition = RETRIABLE_ERRORS.get(response.errorCode)
+      const isRetriable = waitCondition !== undefined || response.errorCode === ErrorCode.NOT_CONTROLLER
       if (!isRetriable || broker.clock.monotonic() >= deadline || this.#closed) {
         throw new RegistrationError(this.#describeError(response.errorCode))
       }
-      if (awaited !== undefined && !warned.has(response.errorCode)) {
+      if (waitCondition !== undefined && !warned.has(response.errorCode)) {
         warned.add(response.errorCode)
-        broker.logger.log('warn', `${this.#describeError(response.errorCode)}. Waiting for ${awaited}`)
+        broker.logger.log('warn', `${this.#describeError(response.errorCode)}. Waiting for ${waitCondition}`)
       }
-      await sleep(broker.clock, RETRY_MS)
+      await sleep(broker.clock, RETRY_BACKOFF_MS)
     }
   }
 
   #describeError(errorCode: number): string {
     const { broker } = this.#options
-    const why = REGISTRATION_ERROR_HINTS.get(errorCode)
-    return `the controller refuses broker ${broker.id}: ${errorInfo(errorCode).name}${why === undefined ? '' : `, ${why}`}`
+    const hint = REGISTRATION_ERROR_HINTS.get(errorCode)
+    return `the controller refuses broker ${broker.id}: ${errorInfo(errorCode).name}${hint === undefined ? '' : `, ${hint}`}`
   }
 
   #registration(): ReturnType<typeof createBrokerRegistrationRequest> {
@@ -220,11 +220,11 @@ export class BrokerLifecycle {
     })
   }
 
-  #schedule(): void {
+  #scheduleHeartbeat(): void {
     if (this.#stopping || this.#closed) return
     const { broker } = this.#options
     this.#timer = broker.clock.schedule(broker.config.number('broker.heartbeat.interval.ms'), () => {
-      this.#heartbeat = this.#sendHeartbeat(false).then(() => this.#schedule())
+      this.#heartbeat = this.#sendHeartbeat(false).then(() => this.#scheduleHeartbeat())
     })
   }
 
@@ -260,7 +260,7 @@ export class BrokerLifecycle {
         broker.logger.log('warn', 'the broker is fenced because its session has expired')
       }
       this.#fenced = response.isFenced
-      this.#contactAtMs = broker.clock.monotonic()
+      this.#lastContactMs = broker.clock.monotonic()
       return response.shouldShutDown
     } catch (error) {
       broker.logger.log('error', 'a heartbeat failed', { error })

@@ -47,10 +47,10 @@ export class BrokerPeers {
     const address = metadata.newest.cluster.broker(brokerId)?.listeners.get(config.interBrokerListenerName)
     if (address === undefined || this.#closed) throw new NetworkError(`broker ${brokerId} has no address`, 'ENOTFOUND')
     const key = `${brokerId}/${apiKey}`
-    const known = this.#channels.get(key)
+    const existing = this.#channels.get(key)
     const { host, port } = address
-    if (known?.address.host === host && known.address.port === port) return known
-    known?.close()
+    if (existing?.address.host === host && existing.address.port === port) return existing
+    existing?.close()
     const channel = new Channel({
       ...this.#options,
       address: { host, port },

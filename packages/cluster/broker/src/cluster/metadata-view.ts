@@ -36,7 +36,7 @@ export class MetadataView {
   #image: MetadataImage = MetadataImage.EMPTY
   #newest: MetadataImage = MetadataImage.EMPTY
   #generation = 0
-  #waiting: { readonly offset: number; readonly done: () => void }[] = []
+  #waiters: { readonly offset: number; readonly done: () => void }[] = []
 
   constructor(options: MetadataViewOptions) {
     this.#options = options
@@ -82,8 +82,8 @@ export class MetadataView {
     let parsed = this.#topicConfigs.get(topic)
     if (parsed === undefined) {
       const { durability } = this.#options
-      const own = this.#newest.configs.of(ConfigResourceType.TOPIC, topic)
-      const values = this.configs.topicValues(own)
+      const overrides = this.#newest.configs.of(ConfigResourceType.TOPIC, topic)
+      const values = this.configs.topicValues(overrides)
       const expirationMs = Number(this.configs.brokerValue('producer.id.expiration.ms'))
       const mirror = topicMirrorOf(topic, this.#newest.topics.topic(topic)?.id, this.configLayers().dynamicDefault)
       parsed = topicConfigOf(values, durability, expirationMs, mirror)
@@ -116,8 +116,8 @@ export class MetadataView {
     if (beginsGeneration(this.#image, image)) this.#generation++
     this.#image = image
     for (const topic of deletedTopics) this.#topicConfigs.delete(topic)
-    const reached = this.#waiting.filter(({ offset }) => offset <= this.appliedOffset)
-    this.#waiting = this.#waiting.filter(({ offset }) => offset > this.appliedOffset)
+    const reached = this.#waiters.filter(({ offset }) => offset <= this.appliedOffset)
+    this.#waiters = this.#waiters.filter(({ offset }) => offset > this.appliedOffset)
     for (const { done } of reached) done()
   }
 
@@ -141,7 +141,7 @@ export class MetadataView {
     if (this.appliedOffset >= offset) return Promise.resolve()
     return new Promise((resolve) => {
       const timer = this.#options.clock.schedule(CATCH_UP_TIMEOUT_MS, () => {
-        this.#waiting = this.#waiting.filter((other) => other !== waiting)
+        this.#waiters = this.#waiters.filter((other) => other !== waiting)
         resolve()
       })
       const waiting = {
@@ -151,14 +151,14 @@ export class MetadataView {
           resolve()
         },
       }
-      this.#waiting.push(waiting)
+      this.#waiters.push(waiting)
     })
   }
 
   /** Releases all waiters at shutdown. */
   close(): void {
-    const waiting = this.#waiting
-    this.#waiting = []
+    const waiting = this.#waiters
+    this.#waiters = []
     for (const { done } of waiting) done()
   }
 }

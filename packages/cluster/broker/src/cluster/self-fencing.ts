@@ -47,7 +47,7 @@ export class SelfFencing {
 
   /** Why this broker has fenced itself or may have stale metadata. null if it is healthy. */
   get problem(): string | null {
-    return this.#fencingReason ?? (this.#hasContact() ? null : this.#noContact)
+    return this.#fencingReason ?? (this.#hasControllerContact() ? null : this.#noContactReason)
   }
 
   /** Why a request is rejected, or null. Probes from other brokers are always served. */
@@ -61,12 +61,12 @@ export class SelfFencing {
     this.#timer?.cancel()
   }
 
-  get #noContact(): string {
+  get #noContactReason(): string {
     if (this.#options.isMetadataDiskFull()) return 'the disk of the metadata log is full'
     return `no contact to the active controller for more than ${this.#sessionTimeoutMs} ms`
   }
 
-  #hasContact(): boolean {
+  #hasControllerContact(): boolean {
     const { broker, lifecycle, isMetadataDiskFull } = this.#options
     return !isMetadataDiskFull() && broker.clock.monotonic() - lifecycle.lastContactMs <= this.#sessionTimeoutMs
   }
@@ -96,14 +96,14 @@ export class SelfFencing {
   /** Never rejects. */
   async #findFencingReason(): Promise<string | null> {
     const { broker, lifecycle, storageFault } = this.#options
-    if (this.#fencingReason === null && storageFault() === null && this.#hasContact()) return null
+    if (this.#fencingReason === null && storageFault() === null && this.#hasControllerContact()) return null
     const others = broker.metadata.newest.cluster.aliveBrokers().filter(({ id }) => id !== broker.id)
     if (others.length === 0) return null
     const fault = storageFault()
     if (fault !== null) return fault
-    if (!this.#hasContact()) {
+    if (!this.#hasControllerContact()) {
       const evidence = evidenceOfTakeover(await Promise.all(others.map(({ id }) => this.#probe(id))))
-      if (!this.#hasContact()) return evidence === null ? null : `${this.#noContact}, and ${evidence}`
+      if (!this.#hasControllerContact()) return evidence === null ? null : `${this.#noContactReason}, and ${evidence}`
     }
     if (this.#fencingReason === null || lifecycle.fenced) return this.#fencingReason
     // Clients must not see leaders from before the fencing.

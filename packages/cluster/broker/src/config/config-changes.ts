@@ -85,8 +85,8 @@ export function validateBrokerConfigs(
   name: string,
   after: ReadonlyMap<string, string>,
 ): Refusal | null {
-  const foreign = name === '' ? null : brokerIdError(broker, name)
-  if (foreign !== null) return invalidRequest(foreign)
+  const idError = name === '' ? null : brokerIdError(broker, name)
+  if (idError !== null) return invalidRequest(idError)
   try {
     validateDynamicBrokerConfigs(after, name !== '')
     const changed = name === '' ? { dynamicDefault: after } : { dynamicBroker: after }
@@ -126,10 +126,10 @@ export function changedBrokerConfigs(
     const definition = brokerConfigOf(key)
     if (definition?.type !== 'list') continue
     const items = splitList(after.get(key) ?? definition.defaultValue ?? '')
-    const named = splitList(value)
-    if (configOperation === ConfigOperation.APPEND) after.set(key, [...new Set([...items, ...named])].join(','))
+    const operands = splitList(value)
+    if (configOperation === ConfigOperation.APPEND) after.set(key, [...new Set([...items, ...operands])].join(','))
     if (configOperation === ConfigOperation.SUBTRACT) {
-      after.set(key, items.filter((item) => !named.includes(item)).join(','))
+      after.set(key, items.filter((item) => !operands.includes(item)).join(','))
     }
   }
   return after

@@ -12,9 +12,9 @@ import {
 } from '@ottla/metadata'
 
 /** The values of broker configs by name. */
-type Values = Pick<ConfigResolver, 'brokerValue'>
+type BrokerConfigValues = Pick<ConfigResolver, 'brokerValue'>
 
-const THREAD_POOLS: readonly string[] = [
+const THREAD_POOL_CONFIGS: readonly string[] = [
   'num.io.threads',
   'num.network.threads',
   'num.replica.fetchers',
@@ -26,7 +26,7 @@ const THREAD_POOLS: readonly string[] = [
   'remote.log.manager.expiration.thread.pool.size',
   'remote.log.manager.follower.thread.pool.size',
 ]
-const CLASSES: readonly string[] = ['principal.builder.class', 'ssl.engine.factory.class']
+const JAVA_CLASS_CONFIGS: readonly string[] = ['principal.builder.class', 'ssl.engine.factory.class']
 const JMX_REPORTER = 'org.apache.kafka.common.metrics.JmxReporter'
 const MIN_DEDUPE_BYTES_PER_THREAD = 1024 * 1024
 const UNLIMITED = -1
@@ -37,18 +37,22 @@ const SAME_AS_TOTAL = -2
  * Throws ConfigError if the change from `before` to `after` is not allowed. The types and ranges of single values were
  * checked before.
  */
-export function checkDynamicChange(before: Values, after: Values, logDirs: readonly string[]): void {
+export function checkDynamicChange(
+  before: BrokerConfigValues,
+  after: BrokerConfigValues,
+  logDirs: readonly string[],
+): void {
   const changed = (name: string): string | null => {
     const value = after.brokerValue(name)
     return value === before.brokerValue(name) ? null : value
   }
-  for (const name of CLASSES) {
+  for (const name of JAVA_CLASS_CONFIGS) {
     const value = changed(name)
     if (value !== null) throw ConfigError.invalid(name, value, 'this broker loads no Java classes.')
   }
   const reporters = splitList(changed('metric.reporters')).filter((name) => name !== JMX_REPORTER)
   require(reporters.length === 0, `metric.reporters can only name ${JMX_REPORTER}: this broker loads no Java classes`)
-  for (const name of THREAD_POOLS) checkPool(name, number(before, name), number(after, name))
+  for (const name of THREAD_POOL_CONFIGS) checkPool(name, number(before, name), number(after, name))
   checkCleaner(after)
   checkLogTimes(after)
   checkLocalRetention(after, 'ms')
@@ -63,7 +67,7 @@ export function checkDynamicChange(before: Values, after: Values, logDirs: reado
  * Throws ConfigError if the listeners do not match each other, or if they would change: the broker opens the listeners
  * of server.properties at startup. `after` has the configs after the change.
  */
-export function checkDynamicListeners(before: Values, after: BrokerConfigLayers): void {
+export function checkDynamicListeners(before: BrokerConfigValues, after: BrokerConfigLayers): void {
   const properties = new Map(after.staticBroker)
   let isChanged = false
   for (const name of ['listeners', 'listener.security.protocol.map']) {
@@ -79,7 +83,7 @@ export function checkDynamicListeners(before: Values, after: BrokerConfigLayers)
   )
 }
 
-function checkCleaner(after: Values): void {
+function checkCleaner(after: BrokerConfigValues): void {
   const threads = number(after, 'log.cleaner.threads')
   require(threads > 0, 'log.cleaner.threads must be at least 1')
   const perThread = Math.trunc(number(after, 'log.cleaner.dedupe.buffer.size') / threads)
@@ -87,14 +91,14 @@ function checkCleaner(after: Values): void {
     MIN_DEDUPE_BYTES_PER_THREAD, 'log.cleaner.dedupe.buffer.size must be more than 1 MiB for each of log.cleaner.threads')
 }
 
-function checkLogTimes(after: Values): void {
+function checkLogTimes(after: BrokerConfigValues): void {
   require(atLeast(after, 'log.roll.ms', 1), 'log.roll.ms must be at least 1')
   require(atLeast(after, 'log.roll.jitter.ms', 0), 'log.roll.jitter.ms must be at least 0')
   const retention = after.brokerValue('log.retention.ms')
   require(retention === null || Number(retention) !== 0, 'log.retention.ms must be at least 1, or -1 for no limit')
 }
 
-function checkConnections(after: Values): void {
+function checkConnections(after: BrokerConfigValues): void {
   for (const name of ['max.connections', 'max.connection.creation.rate']) {
     require(number(after, name) > 0, `${name} must be at least 1`)
   }
@@ -107,7 +111,7 @@ function checkConnections(after: Values): void {
   parseConnectionOverrides(overrides.join(','))
 }
 
-function checkListeners(after: Values, changed: (name: string) => string | null): void {
+function checkListeners(after: BrokerConfigValues, changed: (name: string) => string | null): void {
   const map = 'listener.security.protocol.map'
   const pair = splitList(changed(map)).find((each) => !each.includes(':'))
   require(pair === undefined, `${map} must be a comma-separated list of LISTENER:PROTOCOL; invalid entry: ${pair}`)
@@ -132,7 +136,7 @@ function checkPool(name: string, before: number, after: number): void {
 }
 
 /** Local retention must not exceed total retention (KIP-405). */
-function checkLocalRetention(after: Values, unit: 'ms' | 'bytes'): void {
+function checkLocalRetention(after: BrokerConfigValues, unit: 'ms' | 'bytes'): void {
   const totalName = `log.retention.${unit}`
   const localName = `log.local.retention.${unit}`
   const lagName = `log.remote.copy.lag.${unit}`
@@ -146,7 +150,7 @@ function checkLocalRetention(after: Values, unit: 'ms' | 'bytes'): void {
 }
 
 /** `log.retention.ms` takes precedence over `.minutes`, and `.minutes` over `.hours`. */
-function retentionMs(values: Values): number {
+function retentionMs(values: BrokerConfigValues): number {
   for (const [unit, factor] of [
     ['ms', 1],
     ['minutes', 60_000],
@@ -158,12 +162,12 @@ function retentionMs(values: Values): number {
   return UNLIMITED
 }
 
-function number(values: Values, name: string): number {
+function number(values: BrokerConfigValues, name: string): number {
   return Number(values.brokerValue(name))
 }
 
 /** Also true if the config is not set. */
-function atLeast(values: Values, name: string, min: number): boolean {
+function atLeast(values: BrokerConfigValues, name: string, min: number): boolean {
   const text = values.brokerValue(name)
   return text === null || Number(text) >= min
 }
@@ -172,6 +176,6 @@ function splitList(text: string | null): string[] {
   return (text ?? '').split(',').flatMap((item) => (item.trim() === '' ? [] : [item.trim()]))
 }
 
-function require(holds: boolean, message: string): void {
-  if (!holds) throw new ConfigError(message)
+function require(condition: boolean, message: string): void {
+  if (!condition) throw new ConfigError(message)
 }

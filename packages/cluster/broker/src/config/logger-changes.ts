@@ -5,7 +5,7 @@ import { ErrorCode } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
 import { brokerIdError, invalidRequest, type Refusal } from './config-changes.ts'
 
-interface Change {
+interface LogLevelChange {
   readonly name: string
   readonly configOperation: number
   readonly value: string | null
@@ -15,12 +15,12 @@ interface Change {
 export function changeLogLevels(
   broker: Broker,
   brokerName: string,
-  changes: readonly Change[],
+  changes: readonly LogLevelChange[],
   validateOnly: boolean,
 ): Refusal | null {
   const { levels } = broker.logger
-  const foreign = brokerIdError(broker, brokerName)
-  if (foreign !== null) return invalidRequest(foreign)
+  const idError = brokerIdError(broker, brokerName)
+  if (idError !== null) return invalidRequest(idError)
   if (levels === undefined) return invalidRequest('The log levels of this broker cannot be changed dynamically.')
   for (const change of changes) {
     const refusal = validateChange(levels, change)
@@ -30,7 +30,7 @@ export function changeLogLevels(
   return null
 }
 
-function validateChange(levels: LogLevels, { name, configOperation, value }: Change): Refusal | null {
+function validateChange(levels: LogLevels, { name, configOperation, value }: LogLevelChange): Refusal | null {
   if (configOperation !== ConfigOperation.SET && configOperation !== ConfigOperation.DELETE) {
     return invalidRequest('A log level can only be set or deleted.')
   }

@@ -21,19 +21,19 @@ export function topicMirrorOf(
   const key = MIRROR_TOPIC_PREFIX + topic
   const value = defaults.get(key)
   if (value === undefined) return null
-  const mark = parseMirrorTopicState(value)
-  if (mark === null) {
+  const state = parseMirrorTopicState(value)
+  if (state === null) {
     return { isReadOnly: true, refusal: `Topic ${topic} is read-only, because the broker config ${key} is not valid.` }
   }
-  if (mark.writableTopicId === undefined && mark.isRestore === true) {
+  if (state.writableTopicId === undefined && state.isRestore === true) {
     const refusal = `Topic ${topic} is read-only until its restore is complete. If that has stopped, run "ottla backup restore" again.`
-    return { isReadOnly: true, refusal, restoreId: mark.linkId }
+    return { isReadOnly: true, refusal, restoreId: state.linkId }
   }
-  if (mark.writableTopicId === undefined) {
-    const how = `Write to that cluster, or switch over with: ottla mirror promote ${mark.mirror}`
-    return { isReadOnly: true, refusal: `Topic ${topic} is a read-only mirror of ${mark.from}. ${how}` }
+  if (state.writableTopicId === undefined) {
+    const remedy = `Write to that cluster, or switch over with: ottla mirror promote ${state.mirror}`
+    return { isReadOnly: true, refusal: `Topic ${topic} is a read-only mirror of ${state.from}. ${remedy}` }
   }
-  if (mark.writableTopicId !== topicId) return null
+  if (state.writableTopicId !== topicId) return null
   const producerIdFloor = parseProducerIdFloor(defaults.get(PRODUCER_ID_FLOOR)) || Infinity
-  return { isReadOnly: false, stoppedAt: mark.stoppedAt ?? [], producerIdFloor }
+  return { isReadOnly: false, stoppedAt: state.stoppedAt ?? [], producerIdFloor }
 }

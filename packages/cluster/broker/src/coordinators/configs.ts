@@ -44,8 +44,8 @@ export function groupConfigOf(config: BrokerConfig, metadata: MetadataView): Gro
 function memberTimeouts(kind: 'consumer' | 'share', metadata: MetadataView): GroupConfig['share']['settings'] {
   return (groupId) => {
     const { configs, newest } = metadata
-    const own = newest.configs.of(ConfigResourceType.GROUP, groupId)
-    const value = (name: string): number => Number(configs.groupValue(own, `${kind}.${name}`))
+    const overrides = newest.configs.of(ConfigResourceType.GROUP, groupId)
+    const value = (name: string): number => Number(configs.groupValue(overrides, `${kind}.${name}`))
     return {
       sessionTimeoutMs: value('session.timeout.ms'),
       heartbeatIntervalMs: value('heartbeat.interval.ms'),
@@ -60,8 +60,8 @@ function streamsGroupConfig(config: BrokerConfig, metadata: MetadataView): Group
     maxSize: config.number('group.streams.max.size'),
     settings: (groupId) => {
       const { configs, newest } = metadata
-      const own = newest.configs.of(ConfigResourceType.GROUP, groupId)
-      const text = (name: string): string => configs.groupValue(own, `streams.${name}`) ?? ''
+      const overrides = newest.configs.of(ConfigResourceType.GROUP, groupId)
+      const text = (name: string): string => configs.groupValue(overrides, `streams.${name}`) ?? ''
       const value = (name: string): number => Number(text(name))
       return {
         sessionTimeoutMs: value('session.timeout.ms'),

@@ -48,14 +48,14 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
   readonly #partition: Partition
   readonly #codec: RecordCodec<R>
   readonly #listeners = new Set<ReplicatedLogListener>()
-  #ended: AppendError | null = null
+  #endError: AppendError | null = null
   /**
    * The number of times that the partition lost records. One loss may affect many appends, but listeners are called
    * once.
    */
-  #losses = 0
+  #lossCount = 0
   /** A log that has failed permanently keeps its unwritten records. For the shard, the log ends here. */
-  #lostFrom = Infinity
+  #firstLostOffset = Infinity
 
   constructor(partition: Partition, codec: RecordCodec<R>) {
     this.#partition = partition
@@ -66,7 +66,7 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
   }
 
   get endOffset(): number {
-    return Math.min(this.#log().endOffset, this.#lostFrom)
+    return Math.min(this.#log().endOffset, this.#firstLostOffset)
   }
 
   get committedOffset(): number {
@@ -74,7 +74,7 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
   }
 
   get ended(): AppendError | null {
-    return this.#ended
+    return this.#endError
   }
 
   append(records: readonly R[], now: number, producer?: TransactionalProducer): number {
@@ -130,15 +130,15 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
 
   /** Closes the log, because this broker is no longer the leader. Idempotent. */
   close(): void {
-    if (this.#ended !== null) return
-    this.#ended = new AppendError(ErrorCode.NOT_COORDINATOR, 'this broker no longer leads the partition')
-    for (const listener of this.#listeners) listener.ended(this.#ended)
+    if (this.#endError !== null) return
+    this.#endError = new AppendError(ErrorCode.NOT_COORDINATOR, 'this broker no longer leads the partition')
+    for (const listener of this.#listeners) listener.ended(this.#endError)
     this.#listeners.clear()
   }
 
   /** Appends, and returns the new end of the log. Throws AppendError if the partition rejects. */
   #appendWith(append: () => AppendResult | number): number {
-    if (this.#ended !== null) throw this.#ended
+    if (this.#endError !== null) throw this.#endError
     const result = append()
     if (typeof result === 'number')
       throw new AppendError(result, 'the partition does not accept appends of its coordinator')
@@ -149,12 +149,12 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
   }
 
   #whenCommitted(baseOffset: number, end: number): void {
-    const losses = this.#losses
+    const losses = this.#lossCount
     this.#partition.whenCommitted(end - 1, (code) => {
-      if (this.#ended !== null) return
+      if (this.#endError !== null) return
       if (code === ErrorCode.NONE) {
         for (const listener of this.#listeners) listener.committed(this.committedOffset)
-      } else if (losses === this.#losses) {
+      } else if (losses === this.#lossCount) {
         this.#reportLoss(baseOffset, code)
       }
     })
@@ -162,8 +162,8 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
 
   /** Reports that all records from `baseOffset` on are lost. Later appends are included and not reported again. */
   #reportLoss(baseOffset: number, code: number): void {
-    this.#losses++
-    if (this.#log().endOffset > baseOffset) this.#lostFrom = baseOffset
+    this.#lossCount++
+    if (this.#log().endOffset > baseOffset) this.#firstLostOffset = baseOffset
     const error = new AppendError(code, 'the partition lost records before they were committed')
     for (const listener of this.#listeners) listener.failed(baseOffset, error)
   }

@@ -19,7 +19,7 @@ export class DelayedFetch<R> implements DelayedOperation {
   readonly #work: FetchWork<R>
   #state: 'waiting' | 'reading files' | 'finished' = 'waiting'
   /** True if a partition changed or the timeout expired during a file read. */
-  #wokenMeanwhile = false
+  #wokenDuringRead = false
   #isExpired = false
   #parked: ParkedOperation | null = null
   #resolve: (response: R | null) => void = () => {}
@@ -33,12 +33,12 @@ export class DelayedFetch<R> implements DelayedOperation {
   run(): R | Promise<R | null> {
     const read = this.#work.read()
     if (!(read instanceof Promise)) return this.#work.isEnough(read) ? this.#work.respond(read) : this.#wait(read)
-    return read.then((late) => {
+    return read.then((fileRead) => {
       if (this.#isFinished()) {
-        late.release()
+        fileRead.release()
         return null
       }
-      return this.#work.isEnough(late) ? this.#work.respond(late) : this.#wait(late)
+      return this.#work.isEnough(fileRead) ? this.#work.respond(fileRead) : this.#wait(fileRead)
     })
   }
 
@@ -46,7 +46,7 @@ export class DelayedFetch<R> implements DelayedOperation {
     this.#isExpired ||= isExpired
     if (this.#state === 'finished') return true
     if (this.#state === 'reading files') {
-      this.#wokenMeanwhile = true
+      this.#wokenDuringRead = true
       return false
     }
     let read: FetchRead | Promise<FetchRead>
@@ -59,7 +59,7 @@ export class DelayedFetch<R> implements DelayedOperation {
     if (!(read instanceof Promise)) return this.#settle(read)
     this.#state = 'reading files'
     read.then(
-      (late) => this.#onFilesRead(late),
+      (fileRead) => this.#onFilesRead(fileRead),
       (error: unknown) => this.#fail(error),
     )
     return false
@@ -87,8 +87,8 @@ export class DelayedFetch<R> implements DelayedOperation {
   #onFilesRead(read: FetchRead): void {
     if (this.#state === 'finished') return read.release()
     this.#state = 'waiting'
-    const readAgain = this.#wokenMeanwhile
-    this.#wokenMeanwhile = false
+    const readAgain = this.#wokenDuringRead
+    this.#wokenDuringRead = false
     if (!this.#settle(read) && readAgain) this.tryComplete(false)
   }
 

@@ -7,7 +7,7 @@ import type { Partition } from '../replication/partition.ts'
 
 export const RACK_AWARE_SELECTOR = 'org.apache.kafka.common.replica.RackAwareReplicaSelector'
 
-export interface Reader {
+export interface ClientMetadata {
   readonly rack: string
   /** The listener that the consumer uses. A replica must have it, too. */
   readonly listenerName: string
@@ -17,7 +17,7 @@ export interface Reader {
 export function preferredReplica(
   partition: Partition,
   fetchOffset: number,
-  { rack, listenerName }: Reader,
+  { rack, listenerName }: ClientMetadata,
   cluster: ClusterImage,
 ): number | null {
   const { leaderRole, registration } = partition
@@ -26,8 +26,8 @@ export function preferredReplica(
   let bestEnd = fetchOffset - 1
   for (const id of registration.isr) {
     const broker = cluster.broker(id)
-    const isNear = id !== registration.leader && broker?.rack === rack && !broker.fenced
-    if (!isNear || !broker.listeners.has(listenerName)) continue
+    const isSameRackFollower = id !== registration.leader && broker?.rack === rack && !broker.fenced
+    if (!isSameRackFollower || !broker.listeners.has(listenerName)) continue
     const end = leaderRole.isr.endOffsetOf(id)
     if (end <= bestEnd) continue
     best = id

@@ -194,7 +194,10 @@ describe('reading the partitions of a fetch', () => {
     expect((await look([world], [target(0)])).urgent).toBe(false)
     expect((await look([world], [target(3)])).urgent).toBe(false)
     expect((await look([world], [target(3), target(9)])).urgent).toBe(true)
-    expect(await look([world], [target(3), target(0, { partition: -1 })])).toMatchObject({ urgent: false, absent: 1 })
+    expect(await look([world], [target(3), target(0, { partition: -1 })])).toMatchObject({
+      urgent: false,
+      unknownPartitionCount: 1,
+    })
     expect((await look([world], [target(3, { lastFetchedEpoch: EPOCH - 1 })])).urgent).toBe(true)
   })
 
@@ -348,9 +351,9 @@ it('a client whose responses are not sent gets one batch at a time, and others k
   const read = async (account = eve!): Promise<FetchRead> =>
     await readPartitions([target(0)], { ...UNCOMMITTED, memory: account }, () => world.partition)
   const batchesOf = ({ outcomes }: FetchRead): number => outcomes[0]!.records!.sizeInBytes / size
-  eve!.add(eve!.left() - 6 * size)
+  eve!.add(eve!.remainingBytes() - 6 * size)
   const unsent = [await read(), await read(), await read(), await read(alice)]
   expect(unsent.map(batchesOf)).toEqual([4, 2, 1, 4])
   for (const one of unsent) one.release()
-  expect(eve!.left()).toBe(6 * size)
+  expect(eve!.remainingBytes()).toBe(6 * size)
 })

@@ -77,7 +77,7 @@ export interface PartitionOutcome {
 }
 
 /** True if the topic or partition does not exist. Kafka checks this before it reads anything. */
-export function isAbsent(errorCode: number): boolean {
+export function isUnknownPartitionError(errorCode: number): boolean {
   return errorCode === ErrorCode.UNKNOWN_TOPIC_ID || errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
 }
 
@@ -98,7 +98,7 @@ export class FetchRead {
   /** True if an error or a diverging epoch requires an immediate response. */
   urgent = false
   /** The number of unknown partitions. They do not complete the fetch, or the client would retry in a busy loop. */
-  absent = 0
+  unknownPartitionCount = 0
   /** True if a partition waits for the object store. */
   awaitsRemoteRead = false
   readonly #memory: FetchAccount | null
@@ -114,18 +114,18 @@ export class FetchRead {
     const { records } = outcome
     if (records !== null && records.sizeInBytes > 0) {
       const { cut, sizeInBytes } = records
-      this.bytes += cut ? Math.max(sizeInBytes, Math.min(maxBytes, this.left(limits))) : sizeInBytes
+      this.bytes += cut ? Math.max(sizeInBytes, Math.min(maxBytes, this.remainingBytes(limits))) : sizeInBytes
       this.#recordBytes += sizeInBytes
     }
     this.reserve(0)
     this.outcomes.push(outcome)
     if (outcome.awaitsRemoteRead === true) this.awaitsRemoteRead = true
-    else if (isAbsent(outcome.errorCode)) this.absent++
+    else if (isUnknownPartitionError(outcome.errorCode)) this.unknownPartitionCount++
     else if (outcome.errorCode !== ErrorCode.NONE || outcome.hasNotice) this.urgent = true
   }
 
   /** The remaining byte limit. It can be negative only for the first partition. */
-  left({ maxBytes }: FetchLimits): number {
+  remainingBytes({ maxBytes }: FetchLimits): number {
     return this.outcomes.length === 0 ? maxBytes : Math.max(0, maxBytes - this.bytes)
   }
 
@@ -239,7 +239,7 @@ function readRecords(
   const limitOffset = limits.readCommitted ? Math.min(end, log.lastStableOffset) : end
   const minOneBatch = read.bytes === 0
   if (target.fetchOffset >= limitOffset) return successOutcome(partition, log, limits, null, null)
-  const maxBytes = Math.min(target.maxBytes, read.left(limits), limits.memory?.left() ?? Infinity)
+  const maxBytes = Math.min(target.maxBytes, read.remainingBytes(limits), limits.memory?.remainingBytes() ?? Infinity)
   // In Kafka, reading a negative number of bytes fails with an unexpected error. With 0, it returns the first batch.
   if (maxBytes < 0) return errorOutcome(ErrorCode.UNKNOWN_SERVER_ERROR, partition)
   if (maxBytes === 0 && !minOneBatch) return successOutcome(partition, log, limits, null, null)
@@ -247,7 +247,7 @@ function readRecords(
   return isRemote ? readRemote(partition, limits, read, params) : readLocal(partition, limits, read, params)
 }
 
-type ReadParams = Omit<RemoteFetch, 'readCommitted' | 'client' | 'isAlone'>
+type ReadParams = Omit<RemoteFetch, 'readCommitted' | 'client' | 'isOnlyPartition'>
 
 function readLocal(
   partition: Partition,
@@ -259,8 +259,8 @@ function readLocal(
   const result = log.read(params.offset, params.maxBytes, params)
   if (!(result instanceof Promise)) return toOutcome(partition, log, limits, result)
   read.reserve(params.maxBytes)
-  return result.then((late) => {
-    const outcome = toOutcome(partition, log, limits, late)
+  return result.then((fileResult) => {
+    const outcome = toOutcome(partition, log, limits, fileResult)
     if (!limits.readCommitted || !log.isTiered || params.offset >= log.localStartOffset) return outcome
     // The segment was removed during the read, and with it its aborted transactions.
     outcome.records?.release()
@@ -282,7 +282,7 @@ function readRemote(
     ...params,
     readCommitted,
     client: memory!.client,
-    isAlone: limits.hasOnePartition,
+    isOnlyPartition: limits.hasOnePartition,
   })
   if (found === null) return { ...successOutcome(partition, log, limits, null, null), awaitsRemoteRead: true }
   const { errorCode, sizeInBytes, nextOffset } = found.records
@@ -344,7 +344,7 @@ function errorOutcome(errorCode: number, partition: Partition | null): Partition
     diverging: null,
     preferredReplica: null,
     // As in Kafka, the list is empty if the partition does not exist, and null after other errors.
-    abortedTransactions: isAbsent(errorCode) ? [] : null,
+    abortedTransactions: isUnknownPartitionError(errorCode) ? [] : null,
     records: null,
   }
 }
@@ -355,8 +355,9 @@ function errorOutcome(errorCode: number, partition: Partition | null): Partition
  */
 function findDivergingEpoch(log: PartitionLog, target: FetchTarget): PartitionOutcome['diverging'] | number {
   if (target.lastFetchedEpoch < 0) return null
-  const ours = log.endOffsetForEpoch(target.lastFetchedEpoch)
-  if (ours.epoch < 0) return ErrorCode.OFFSET_OUT_OF_RANGE
-  if (ours.epoch < target.lastFetchedEpoch || ours.endOffset < target.fetchOffset) return ours
+  const localEpochEnd = log.endOffsetForEpoch(target.lastFetchedEpoch)
+  if (localEpochEnd.epoch < 0) return ErrorCode.OFFSET_OUT_OF_RANGE
+  if (localEpochEnd.epoch < target.lastFetchedEpoch || localEpochEnd.endOffset < target.fetchOffset)
+    return localEpochEnd
   return null
 }

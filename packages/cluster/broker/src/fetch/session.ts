@@ -25,8 +25,8 @@ import { Watchlist, type WatchlistEntry } from './watchlist.ts'
 export const FINAL_EPOCH = -1
 export const INITIAL_EPOCH = 0
 
-const SHARDS = 8
-const SHARD_IDS = Math.floor(0x7fffffff / SHARDS)
+const SHARD_COUNT = 8
+const IDS_PER_SHARD = Math.floor(0x7fffffff / SHARD_COUNT)
 
 /** Sessions that are unused for this many ms may be evicted. */
 const EVICTION_AFTER_MS = 120_000
@@ -293,7 +293,7 @@ export class FetchSessionCache {
  * returns before that check.
  */
 function isInShards(id: number): boolean {
-  return id > -SHARD_IDS && id < SHARDS * SHARD_IDS
+  return id > -IDS_PER_SHARD && id < SHARD_COUNT * IDS_PER_SHARD
 }
 
 /** A recently created session can be evicted only if it belongs to a consumer and a follower needs the slot. */

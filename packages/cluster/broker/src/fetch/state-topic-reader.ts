@@ -26,19 +26,19 @@ import {
 import type { BrokerPeers } from '../cluster/broker-peers.ts'
 import { readStoredRecords, type StoredRecord } from './stored-records.ts'
 
-const FETCH_BY_ID = 13
+const MIN_FETCH_VERSION = 13
 /** From this version on, a new leader withholds its end offset until it knows its high watermark (KIP-207). */
 const LIST_OFFSETS_VERSION = 5
 const READ_COMMITTED = 1
 const LATEST = -1n
 const EARLIEST = -2n
-const MAX_BYTES = 1 << 20
+const PARTITION_MAX_BYTES = 1 << 20
 /** Parsing a record takes about this many times as long as decompressing it. */
 const APPLY_COST = 16
-const RETRY_MS = 50
-const MAX_RETRY_MS = 200
+const RETRY_BACKOFF_MS = 50
+const MAX_RETRY_BACKOFF_MS = 200
 /** The number of consecutive failures that causes one warning. */
-const WARN_AFTER = 50
+const WARN_AFTER_FAILURES = 50
 
 interface ReaderContext {
   readonly clock: Clock
@@ -73,7 +73,7 @@ export class StateTopicReader {
   readonly #options: ReaderOptions
   readonly #positions = new Map<number, Position>()
   /** The leaders with a fetch in flight (null), or with a retry timer. */
-  readonly #busy = new Map<number, Timer | null>()
+  readonly #busyLeaders = new Map<number, Timer | null>()
   #failures = 0
   #isClosed = false
 
@@ -103,9 +103,14 @@ export class StateTopicReader {
   /** Fetches from every idle leader. Call it to start, and for each metadata image. */
   update(): void {
     if (this.#isClosed) return
-    for (const [leader, led] of Map.groupBy(this.#topic()?.partitions ?? [], ([, partition]) => partition.leader)) {
-      if (leader < 0 || this.#busy.has(leader)) continue
-      const positions = led.map(([index]) => this.#positions.get(index) ?? { index, next: 0, initialEnd: null })
+    for (const [leader, ledPartitions] of Map.groupBy(
+      this.#topic()?.partitions ?? [],
+      ([, partition]) => partition.leader,
+    )) {
+      if (leader < 0 || this.#busyLeaders.has(leader)) continue
+      const positions = ledPartitions.map(
+        ([index]) => this.#positions.get(index) ?? { index, next: 0, initialEnd: null },
+      )
       for (const position of positions) this.#positions.set(position.index, position)
       void this.#poll(leader, positions)
     }
@@ -114,7 +119,7 @@ export class StateTopicReader {
   /** No callback runs afterwards. Callbacks may call this method. */
   close(): void {
     this.#isClosed = true
-    for (const timer of this.#busy.values()) timer?.cancel()
+    for (const timer of this.#busyLeaders.values()) timer?.cancel()
   }
 
   #topic(): TopicImage | undefined {
@@ -123,10 +128,10 @@ export class StateTopicReader {
 
   async #poll(leader: number, positions: readonly Position[]): Promise<void> {
     const pollAgain = (): void => {
-      this.#busy.delete(leader)
+      this.#busyLeaders.delete(leader)
       this.update()
     }
-    this.#busy.set(leader, null)
+    this.#busyLeaders.set(leader, null)
     try {
       const unknown = positions.filter(({ initialEnd }) => initialEnd === null).map(({ index }) => index)
       for (const [index, offset] of await this.#listOffsets(leader, unknown, LATEST)) {
@@ -139,10 +144,10 @@ export class StateTopicReader {
     } catch (error) {
       if (this.#isClosed) return
       const { clock, logger } = this.#context
-      const delayMs = backoffMs(this.#failures++, RETRY_MS, MAX_RETRY_MS)
-      const level = this.#failures === WARN_AFTER ? 'warn' : 'debug'
+      const delayMs = backoffMs(this.#failures++, RETRY_BACKOFF_MS, MAX_RETRY_BACKOFF_MS)
+      const level = this.#failures === WARN_AFTER_FAILURES ? 'warn' : 'debug'
       logger.log(level, 'a state topic cannot be read; retrying', { topic: this.#options.topic.name, leader, error })
-      this.#busy.set(leader, clock.schedule(delayMs, pollAgain))
+      this.#busyLeaders.set(leader, clock.schedule(delayMs, pollAgain))
     }
   }
 
@@ -161,16 +166,16 @@ export class StateTopicReader {
 
   async #fetch(leader: number, positions: readonly Position[]): Promise<void> {
     const partitions = positions.map(({ index, next }) =>
-      createFetchRequestFetchPartition({ partition: index, fetchOffset: next, partitionMaxBytes: MAX_BYTES }),
+      createFetchRequestFetchPartition({ partition: index, fetchOffset: next, partitionMaxBytes: PARTITION_MAX_BYTES }),
     )
     const request = createFetchRequest({
       isolationLevel: READ_COMMITTED,
-      maxWaitMs: positions.every(({ index }) => this.isLoaded(index)) ? this.#options.maxWaitMs : MAX_RETRY_MS,
+      maxWaitMs: positions.every(({ index }) => this.isLoaded(index)) ? this.#options.maxWaitMs : MAX_RETRY_BACKOFF_MS,
       minBytes: 1,
-      maxBytes: 8 * MAX_BYTES,
+      maxBytes: 8 * PARTITION_MAX_BYTES,
       topics: [createFetchRequestFetchTopic({ topicId: this.#options.topic.id, partitions })],
     })
-    const response = await this.#context.peers.request(leader, FetchRequestType, request, FETCH_BY_ID)
+    const response = await this.#context.peers.request(leader, FetchRequestType, request, MIN_FETCH_VERSION)
     let problem = response.errorCode === ErrorCode.NONE ? null : errorInfo(response.errorCode).name
     for (const data of response.responses[0]?.partitions ?? []) {
       const position = this.#positions.get(data.partitionIndex)!

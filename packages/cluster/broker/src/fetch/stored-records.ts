@@ -70,8 +70,8 @@ export async function readStoredRecords(
       const legacy = readLegacyRecords(bytes, at)
       error = legacy.error
       budget.spend(READ_LIMITS.bytes)
-      const left = legacy.records?.find((record) => record.offset >= first && !add(record))
-      if (left !== undefined) return { records, next: left.offset, error }
+      const firstUnread = legacy.records?.find((record) => record.offset >= first && !add(record))
+      if (firstUnread !== undefined) return { records, next: firstUnread.offset, error }
     } else if (!aborted.isAborted(bytes, at) && !isControlBatch(bytes, at)) {
       cursor.open(bytes, at)
       let isFull = false

@@ -44,8 +44,8 @@ import {
   type FetchLimits,
   type FetchRead,
   type FetchTarget,
-  isAbsent,
   isCaughtUp,
+  isUnknownPartitionError,
   type PartitionOutcome,
   readPartitions,
 } from '../fetch/read.ts'
@@ -101,9 +101,9 @@ function fetch(request: FetchRequest, call: Call): HandlerResult<FetchResponse> 
   if (!isIsolationLevel(request.isolationLevel) && operation.hasExistingPartition()) {
     return errorResponse(request, call.apiVersion, ErrorCode.UNKNOWN_SERVER_ERROR)
   }
-  const wait = new DelayedFetch(operation)
-  const response = wait.run()
-  return response instanceof Promise ? whileConnected(connection, response, () => wait.cancel()) : response
+  const delayedFetch = new DelayedFetch(operation)
+  const response = delayedFetch.run()
+  return response instanceof Promise ? whileConnected(connection, response, () => delayedFetch.cancel()) : response
 }
 
 /** Everything that can change the outcome for an idle partition, although the partition itself has not changed. */
@@ -190,15 +190,15 @@ function resolveForFollower(
 function targetsOf(request: FetchRequest, { broker, apiVersion }: Call): FetchTarget[] {
   const { topics } = broker.metadata.image
   const targets: FetchTarget[] = []
-  const places = new TopicPartitionMap<number>()
+  const targetIndexes = new TopicPartitionMap<number>()
   for (const { topic, topicId, partitions } of request.topics) {
     const byId = apiVersion >= TOPIC_IDS_SINCE
     const name = byId ? (topics.topicById(topicId)?.name ?? null) : topic
     const key = byId ? topicId : topic
     for (const partition of partitions) {
-      const place = places.get(key, partition.partition) ?? targets.length
-      places.set(key, partition.partition, place)
-      targets[place] = {
+      const targetIndex = targetIndexes.get(key, partition.partition) ?? targets.length
+      targetIndexes.set(key, partition.partition, targetIndex)
+      targets[targetIndex] = {
         topicId: byId ? topicId : ZERO_UUID,
         topic: name,
         partition: partition.partition,
@@ -226,7 +226,7 @@ class FetchOperation implements FetchWork<FetchResponse> {
   #maxWaitMs: number
   #isFirstRead = true
   /** The number of targets that did not exist at the first read. */
-  #absentAtFirst: number | null = null
+  #initialUnknownCount: number | null = null
 
   constructor(request: FetchRequest, call: Call, context: FetchContext) {
     this.#request = request
@@ -258,7 +258,7 @@ class FetchOperation implements FetchWork<FetchResponse> {
   hasExistingPartition(): boolean {
     return this.#beginRead().some((target) => {
       const found = this.#resolve(target)
-      return typeof found !== 'number' || !isAbsent(found)
+      return typeof found !== 'number' || !isUnknownPartitionError(found)
     })
   }
 
@@ -271,7 +271,9 @@ class FetchOperation implements FetchWork<FetchResponse> {
       this.#context.watch(index, this.#replicaId < 0 ? found : found.log!)
       return found
     })
-    return read instanceof Promise ? read.then((late) => this.#endRead(targets, late)) : this.#endRead(targets, read)
+    return read instanceof Promise
+      ? read.then((fileRead) => this.#endRead(targets, fileRead))
+      : this.#endRead(targets, read)
   }
 
   #beginRead(): readonly FetchTarget[] {
@@ -319,8 +321,9 @@ class FetchOperation implements FetchWork<FetchResponse> {
     }
     if (this.#request.maxWaitMs <= 0) return true
     // A partition that never existed does not end the wait, but one that was deleted meanwhile does.
-    this.#absentAtFirst ??= read.absent
-    if (read.absent >= this.#context.size || read.absent > this.#absentAtFirst) return true
+    this.#initialUnknownCount ??= read.unknownPartitionCount
+    if (read.unknownPartitionCount >= this.#context.size || read.unknownPartitionCount > this.#initialUnknownCount)
+      return true
     return read.bytes >= Math.min(this.#request.minBytes, this.#limits.maxBytes)
   }
 
@@ -386,11 +389,11 @@ class FetchOperation implements FetchWork<FetchResponse> {
   #recordMetrics(topic: string, outcome: PartitionOutcome): void {
     const { topicMetrics, metadata } = this.#call.broker
     // Only existing topics get metrics, so that arbitrary names cannot exhaust memory.
-    const known = metadata.image.topics.topic(topic) !== undefined
+    const topicExists = metadata.image.topics.topic(topic) !== undefined
     const mark = (
       name: 'TotalFetchRequestsPerSec' | 'FailedFetchRequestsPerSec' | 'BytesOutPerSec',
       count: number,
-    ): void => (known ? topicMetrics.mark(topic, name, count) : topicMetrics.all[name].mark(count))
+    ): void => (topicExists ? topicMetrics.mark(topic, name, count) : topicMetrics.all[name].mark(count))
     mark('TotalFetchRequestsPerSec', 1)
     if (outcome.errorCode !== ErrorCode.NONE) mark('FailedFetchRequestsPerSec', 1)
     if (outcome.records !== null) mark('BytesOutPerSec', outcome.records.sizeInBytes)

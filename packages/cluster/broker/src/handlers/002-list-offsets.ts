@@ -44,7 +44,7 @@ const EARLIEST_LOCAL = -4n
 const LATEST_TIERED = -5n
 const EARLIEST_PENDING_UPLOAD = -6n
 
-const FIRST_VERSION: ReadonlyMap<bigint, number> = new Map([
+const MIN_VERSION_BY_TIMESTAMP: ReadonlyMap<bigint, number> = new Map([
   [LATEST, 1],
   [EARLIEST, 1],
   [MAX_TIMESTAMP, 7],
@@ -55,10 +55,10 @@ const FIRST_VERSION: ReadonlyMap<bigint, number> = new Map([
 
 const LEADER_EPOCH_SINCE = 4
 const OFFSET_NOT_AVAILABLE_SINCE = 5
-const CONSUMER = -1
+const CONSUMER_REPLICA_ID = -1
 const READ_UNCOMMITTED = 0
 const READ_COMMITTED = 1
-const MAX_TIME = 2n ** 63n - 1n
+const MAX_INT64 = 2n ** 63n - 1n
 /** Limits the concurrent timestamp searches of one request, because they read files. */
 const CONCURRENT_SEARCHES = 8
 
@@ -76,9 +76,9 @@ function listOffsets(request: ListOffsetsRequest, call: Call): HandlerResult<Lis
   if (isolationLevel !== READ_UNCOMMITTED && isolationLevel !== READ_COMMITTED) return errorResponse(request)
   const topics: ListOffsetsResponseListOffsetsTopicResponse[] = []
   const searches: (() => Promise<void>)[] = []
-  const wantedTopics = byTopic(request)
-  const allowed = call.authorize('DESCRIBE', 'TOPIC', [...wantedTopics.keys()])
-  for (const [name, requested] of wantedTopics) {
+  const requestedTopics = byTopic(request)
+  const allowed = call.authorize('DESCRIBE', 'TOPIC', [...requestedTopics.keys()])
+  for (const [name, requested] of requestedTopics) {
     const topic = createListOffsetsResponseListOffsetsTopicResponse({ name })
     topics.push(topic)
     for (const [partitionIndex, partitionRequest] of requested) {
@@ -142,7 +142,7 @@ function lookUp(
   }
   if (requested === null) return refuse(ErrorCode.INVALID_REQUEST)
   const { timestamp, currentLeaderEpoch } = requested
-  if (timestamp < 0n && apiVersion < (FIRST_VERSION.get(timestamp) ?? Infinity)) {
+  if (timestamp < 0n && apiVersion < (MIN_VERSION_BY_TIMESTAMP.get(timestamp) ?? Infinity)) {
     return refuse(ErrorCode.UNSUPPORTED_VERSION)
   }
   const partition = broker.replicas.findByName(topic, requested.partitionIndex)
@@ -155,19 +155,19 @@ function lookUp(
     if (start >= 0) setResult(partitionResponse, -1, start, log.epochForOffset(start), apiVersion)
     return null
   }
-  const unavailable = isHighWatermarkStale(partition, request)
+  const unavailableError = isHighWatermarkStale(partition, request)
     ? apiVersion >= OFFSET_NOT_AVAILABLE_SINCE
       ? ErrorCode.OFFSET_NOT_AVAILABLE
       : ErrorCode.LEADER_NOT_AVAILABLE
     : ErrorCode.NONE
   if (timestamp !== LATEST) {
     const searchInto = (into: PartitionResponse): Promise<void> =>
-      search(partition, requested, into, request, apiVersion, unavailable)
+      search(partition, requested, into, request, apiVersion, unavailableError)
     return log.isTiered
       ? withTimeout(searchInto, partitionResponse, request, call)
       : () => searchInto(partitionResponse)
   }
-  if (unavailable !== ErrorCode.NONE) return refuse(unavailable)
+  if (unavailableError !== ErrorCode.NONE) return refuse(unavailableError)
   setResult(partitionResponse, -1, visibleEndOffset(log, request), partition.leaderEpoch, apiVersion)
   return null
 }
@@ -189,18 +189,18 @@ function withTimeout(
   { timeoutMs }: ListOffsetsRequest,
   { broker, clock }: Call,
 ): () => Promise<void> {
-  const limitMs = Number(broker.metadata.configs.brokerValue('remote.list.offsets.request.timeout.ms'))
-  const deadline = clock.monotonic() + (timeoutMs > 0 ? timeoutMs : limitMs)
+  const defaultTimeoutMs = Number(broker.metadata.configs.brokerValue('remote.list.offsets.request.timeout.ms'))
+  const deadline = clock.monotonic() + (timeoutMs > 0 ? timeoutMs : defaultTimeoutMs)
   return async () => {
-    const late = { ...partitionResponse }
+    const searchResult = { ...partitionResponse }
     partitionResponse.errorCode = ErrorCode.REQUEST_TIMED_OUT
     if (clock.monotonic() >= deadline) return
     let isDone = false
-    const searching = searchInto(late).finally(() => (isDone = true))
+    const searching = searchInto(searchResult).finally(() => (isDone = true))
     await settledWithin(clock, deadline - clock.monotonic(), searching)
     if (!isDone) return
     await searching
-    Object.assign(partitionResponse, late)
+    Object.assign(partitionResponse, searchResult)
   }
 }
 
@@ -210,7 +210,7 @@ async function search(
   partitionResponse: PartitionResponse,
   request: ListOffsetsRequest,
   apiVersion: number,
-  unavailable: number,
+  unavailableError: number,
 ): Promise<void> {
   const log = partition.log!
   const end = visibleEndOffset(log, request)
@@ -227,7 +227,7 @@ async function search(
   if (partitionResponse.errorCode !== ErrorCode.NONE) return
   if (hit !== null && hit.offset < end)
     setResult(partitionResponse, hit.timestamp, hit.offset, hit.leaderEpoch, apiVersion)
-  else partitionResponse.errorCode = unavailable
+  else partitionResponse.errorCode = unavailableError
 }
 
 function setResult(
@@ -238,17 +238,17 @@ function setResult(
   apiVersion: number,
 ): void {
   // A double cannot hold the largest int64 and becomes 2^63, which does not fit into the field.
-  partitionResponse.timestamp = timestamp >= 2 ** 63 ? MAX_TIME : BigInt(timestamp)
+  partitionResponse.timestamp = timestamp >= 2 ** 63 ? MAX_INT64 : BigInt(timestamp)
   partitionResponse.offset = offset
   if (apiVersion >= LEADER_EPOCH_SINCE) partitionResponse.leaderEpoch = leaderEpoch
 }
 
 /** Consumers see what they may fetch. Replicas and debugging tools see everything that is written to the file. */
 function visibleEndOffset(log: PartitionLog, { replicaId, isolationLevel }: ListOffsetsRequest): number {
-  if (replicaId !== CONSUMER) return log.writtenOffset
+  if (replicaId !== CONSUMER_REPLICA_ID) return log.writtenOffset
   return isolationLevel === READ_COMMITTED ? log.lastStableOffset : log.highWatermark
 }
 
 function isHighWatermarkStale(partition: Partition, { replicaId }: ListOffsetsRequest): boolean {
-  return replicaId === CONSUMER && partition.highWatermark < partition.epochStartOffset
+  return replicaId === CONSUMER_REPLICA_ID && partition.highWatermark < partition.epochStartOffset
 }

@@ -41,7 +41,7 @@ import { hasListener, missingTopicError, offlineReplicas } from '../cluster/topi
 import { INTERNAL_TOPICS } from '../coordinators/internal-topics.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 
-const REPORTS_LISTENER_NOT_FOUND = 6
+const LISTENER_NOT_FOUND_SINCE = 6
 const CLUSTER_OPERATIONS_SINCE = 8
 const CLUSTER_OPERATIONS_UNTIL = 10
 const TOPIC_IDS_SINCE = 12
@@ -225,7 +225,7 @@ function describePartition(
     offlineReplicas: offlineReplicas(cluster, partition, listenerName),
   })
   if (!hasListener(cluster, leader, listenerName)) {
-    const lacksListener = cluster.broker(leader) !== undefined && apiVersion >= REPORTS_LISTENER_NOT_FOUND
+    const lacksListener = cluster.broker(leader) !== undefined && apiVersion >= LISTENER_NOT_FOUND_SINCE
     result.errorCode = lacksListener ? ErrorCode.LISTENER_NOT_FOUND : ErrorCode.LEADER_NOT_AVAILABLE
     result.leaderId = NO_LEADER
   } else if (replicaNodes.length < partition.replicas.length || isrNodes.length < partition.isr.length) {

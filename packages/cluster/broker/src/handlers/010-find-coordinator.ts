@@ -55,12 +55,12 @@ async function findCoordinator(request: FindCoordinatorRequest, call: Call): Pro
     return createFindCoordinatorResponse({ coordinators })
   }
   const { nodeId, host, port, errorCode, errorMessage } = find(request.keyType, request.key, call)
-  const message = errorMessage === '' ? textOf(errorCode) : errorMessage
+  const message = errorMessage === '' ? errorText(errorCode) : errorMessage
   return createFindCoordinatorResponse({ nodeId, host, port, errorCode, errorMessage: message })
 }
 
 /** The internal topic and the coordinator for a key type. undefined for an unknown type. */
-function kindOf(keyType: number, { broker }: Call) {
+function coordinatorForKeyType(keyType: number, { broker }: Call) {
   const { groups, transactions, shares } = broker.coordinators
   return [
     { topic: GROUP_TOPIC, coordinator: groups },
@@ -71,7 +71,7 @@ function kindOf(keyType: number, { broker }: Call) {
 
 /** Waits until the coordinators are ready. If all keys are rejected, it neither waits nor creates the topic. */
 async function coordinatorsReady(keyType: number, keys: readonly string[], call: Call): Promise<void> {
-  const kind = kindOf(keyType, call)
+  const kind = coordinatorForKeyType(keyType, call)
   const accepted = keys.filter((key) => keyError(keyType, key, call) === ErrorCode.NONE)
   if (kind === undefined || accepted.length === 0) return
   const { topic, coordinator } = kind
@@ -81,8 +81,8 @@ async function coordinatorsReady(keyType: number, keys: readonly string[], call:
 }
 
 function find(keyType: number, key: string, call: Call): FindCoordinatorResponseCoordinator {
-  const kind = kindOf(keyType, call)
-  if (kind === undefined) return errorResult(key, ErrorCode.INVALID_REQUEST, textOf(ErrorCode.INVALID_REQUEST))
+  const kind = coordinatorForKeyType(keyType, call)
+  if (kind === undefined) return errorResult(key, ErrorCode.INVALID_REQUEST, errorText(ErrorCode.INVALID_REQUEST))
   const refusal = keyError(keyType, key, call)
   if (refusal !== ErrorCode.NONE) return errorResult(key, refusal)
   return leaderOf(kind.topic, kind.coordinator.partitionFor(key), key, call)
@@ -122,6 +122,6 @@ function errorResult(key: string, errorCode: number, errorMessage = ''): FindCoo
   return createFindCoordinatorResponseCoordinator({ key, nodeId: -1, host: '', port: -1, errorCode, errorMessage })
 }
 
-function textOf(errorCode: number): string {
+function errorText(errorCode: number): string {
   return errorCode === ErrorCode.NONE ? 'NONE' : errorInfo(errorCode).text
 }

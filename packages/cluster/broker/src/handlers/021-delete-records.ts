@@ -37,9 +37,9 @@ async function deleteRecords(request: DeleteRecordsRequest, call: Call): Promise
   for (const { name, partitions } of request.topics) {
     // Kafka leaves a topic without partitions out of the response.
     if (partitions.length === 0) continue
-    let known = offsets.get(name)
-    if (known === undefined) offsets.set(name, (known = new Map<number, number>()))
-    for (const { partitionIndex, offset } of partitions) known.set(partitionIndex, offset)
+    let topicOffsets = offsets.get(name)
+    if (topicOffsets === undefined) offsets.set(name, (topicOffsets = new Map<number, number>()))
+    for (const { partitionIndex, offset } of partitions) topicOffsets.set(partitionIndex, offset)
   }
   const allowed = call.authorize('DELETE', 'TOPIC', [...offsets.keys()])
   const topics = [...offsets].map(async ([name, partitions]) => {
@@ -78,9 +78,9 @@ async function deleteTo(
   if (forbidsDeletion && partition.restoreId === null) return toResult(ErrorCode.POLICY_VIOLATION)
   const outcome = await partition.deleteRecordsTo(offset)
   if (outcome !== ErrorCode.NONE) return toResult(outcome)
-  const required = offset < 0 ? log.logStartOffset : offset
-  const followed = await awaitLowWatermark(broker, partition, required, timeoutMs)
-  return toResult(followed, partition.leaderRole?.lowWatermark ?? -1)
+  const requiredOffset = offset < 0 ? log.logStartOffset : offset
+  const replicationError = await awaitLowWatermark(broker, partition, requiredOffset, timeoutMs)
+  return toResult(replicationError, partition.leaderRole?.lowWatermark ?? -1)
 }
 
 /** Resolves to NONE once the low watermark reaches `offset`, or to an error code. */

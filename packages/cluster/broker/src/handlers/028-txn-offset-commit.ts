@@ -60,8 +60,8 @@ async function txnOffsetCommit(request: TxnOffsetCommitRequest, call: Call): Pro
     .map((topic) => errorResult(topic, ErrorCode.TOPIC_AUTHORIZATION_FAILED))
   const rest = { ...request, topics: request.topics.filter((topic) => !isDenied(topic)) }
   if (rest.topics.length === 0) return createTxnOffsetCommitResponse({ topics: denied })
-  const joined = await verifyTransaction(request, call)
-  const error = joined()
+  const verificationError = await verifyTransaction(request, call)
+  const error = verificationError()
   const response =
     error === ErrorCode.NONE
       ? await broker.coordinators.groups.txnOffsetCommit(rest, groupContext(call))
@@ -80,13 +80,13 @@ async function verifyTransaction(request: TxnOffsetCommitRequest, { broker, apiV
   if (typeof partition === 'number' || partition.log === null) return () => ErrorCode.NOT_COORDINATOR
   if (partition.log.hasOpenTransaction(producerId, producerEpoch)) return () => ErrorCode.NONE
   const producer = { producerId, producerEpoch }
-  const adds = apiVersion >= IMPLICIT_ADD_SINCE
-  const isStillOpen = partition.verificationGuards.begin(producer, adds)
+  const addsPartitions = apiVersion >= IMPLICIT_ADD_SINCE
+  const isStillOpen = partition.verificationGuards.begin(producer, addsPartitions)
   const errorOf = await broker.addPartitionsToTxnManager.join({
     transactionalId,
     producer,
     partitions: new Map([[GROUP_TOPIC, [index]]]),
-    adds,
+    addsPartitions,
   })
   const error = errorOf(GROUP_TOPIC, index)
   return () => txnOffsetCommitError(isStillOpen() ? error : error || ErrorCode.INVALID_TXN_STATE, apiVersion)

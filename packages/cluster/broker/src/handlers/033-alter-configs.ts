@@ -33,10 +33,10 @@ export const alterConfigsHandler: AnyHandler = handler<AlterConfigsRequest, Alte
 
 async function alterConfigs(request: AlterConfigsRequest, call: Call): Promise<AlterConfigsResponse> {
   const { broker } = call
-  const deniedOf = authorizeConfigResources(call, 'ALTER_CONFIGS', request.resources)
+  const authorizationError = authorizeConfigResources(call, 'ALTER_CONFIGS', request.resources)
   const results = await changeResources(
     request.resources,
-    (resource) => authorizationRefusal(deniedOf(resource)) ?? validateResource(broker, resource),
+    (resource) => authorizationRefusal(authorizationError(resource)) ?? validateResource(broker, resource),
     async (resources) =>
       (await broker.controller.forward(AlterConfigsRequestType, { ...request, resources }, call)).responses,
   )

@@ -47,10 +47,10 @@ async function incrementalAlterConfigs(
   call: Call,
 ): Promise<IncrementalAlterConfigsResponse> {
   const { broker } = call
-  const deniedOf = authorizeConfigResources(call, 'ALTER_CONFIGS', request.resources)
+  const authorizationError = authorizeConfigResources(call, 'ALTER_CONFIGS', request.resources)
   const results = await changeResources(
     request.resources,
-    (resource) => authorizationRefusal(deniedOf(resource)) ?? validateResource(broker, resource),
+    (resource) => authorizationRefusal(authorizationError(resource)) ?? validateResource(broker, resource),
     async (resources) => {
       const isLogger = ({ resourceType }: Resource) => resourceType === ConfigResourceType.BROKER_LOGGER
       const changed = resources.filter(isLogger).map(({ resourceType, resourceName, configs }) => {

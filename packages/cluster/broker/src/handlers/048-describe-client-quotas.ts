@@ -23,9 +23,9 @@ import {
 } from '@ottla/protocol'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 
-const EXACT = 0
-const DEFAULT = 1
-const ANY = 2
+const MATCH_EXACT = 0
+const MATCH_DEFAULT = 1
+const MATCH_ANY = 2
 
 export const describeClientQuotasHandler: AnyHandler = handler<
   DescribeClientQuotasRequest,
@@ -81,10 +81,10 @@ function componentError({
   if (!['user', 'client-id', 'ip'].includes(entityType)) {
     return [ErrorCode.UNSUPPORTED_VERSION, `Unsupported entity type ${entityType}`]
   }
-  if (matchType === EXACT) {
+  if (matchType === MATCH_EXACT) {
     return match === null ? [ErrorCode.INVALID_REQUEST, 'An exact-match filter requires a name.'] : null
   }
-  if (matchType !== DEFAULT && matchType !== ANY) {
+  if (matchType !== MATCH_DEFAULT && matchType !== MATCH_ANY) {
     return [ErrorCode.INVALID_REQUEST, `Unknown match type ${matchType}`]
   }
   return match === null ? null : [ErrorCode.INVALID_REQUEST, 'Only an exact-match filter can have a name.']
@@ -95,5 +95,5 @@ function matches(
   { entityType, matchType, match }: DescribeClientQuotasRequestComponentData,
 ): boolean {
   const name = entity.get(entityType)
-  return name !== undefined && (matchType === ANY || name === match)
+  return name !== undefined && (matchType === MATCH_ANY || name === match)
 }

@@ -21,8 +21,8 @@ import { addressOf } from '../cluster/leader-endpoint.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 import { randomLiveBrokerId } from './003-metadata.ts'
 
-const BROKERS = 1
-const CONTROLLERS = 2
+const BROKER_ENDPOINT = 1
+const CONTROLLER_ENDPOINT = 2
 
 export const describeClusterHandler: AnyHandler = handler<DescribeClusterRequest, DescribeClusterResponse>({
   request: DescribeClusterRequestType,
@@ -32,13 +32,13 @@ export const describeClusterHandler: AnyHandler = handler<DescribeClusterRequest
 
 function describeCluster(request: DescribeClusterRequest, call: Call): DescribeClusterResponse {
   const { endpointType, includeFencedBrokers, includeClusterAuthorizedOperations } = request
-  if (endpointType === CONTROLLERS) {
+  if (endpointType === CONTROLLER_ENDPOINT) {
     return createDescribeClusterResponse({
       errorCode: ErrorCode.MISMATCHED_ENDPOINT_TYPE,
       errorMessage: 'The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER',
     })
   }
-  if (endpointType !== BROKERS) {
+  if (endpointType !== BROKER_ENDPOINT) {
     return createDescribeClusterResponse({
       errorCode: ErrorCode.UNSUPPORTED_ENDPOINT_TYPE,
       errorMessage: `Unsupported endpoint type ${endpointType}`,
@@ -56,7 +56,7 @@ function describeCluster(request: DescribeClusterRequest, call: Call): DescribeC
     })
   })
   return createDescribeClusterResponse({
-    endpointType: BROKERS,
+    endpointType: BROKER_ENDPOINT,
     clusterId: broker.clusterId,
     controllerId: randomLiveBrokerId(call),
     brokers,

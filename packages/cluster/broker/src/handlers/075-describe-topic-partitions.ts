@@ -47,8 +47,8 @@ function describeTopicPartitions(request: DescribeTopicPartitionsRequest, call: 
   const { cursor } = request
   const all = request.topics.length === 0
   const requested = all ? topics.names() : [...new Set(request.topics.map(({ name }) => name))].sort()
-  const isStray = cursor !== null && !all && !requested.includes(cursor.topicName)
-  if (isStray || (cursor !== null && cursor.partitionIndex < 0))
+  const isCursorTopicMissing = cursor !== null && !all && !requested.includes(cursor.topicName)
+  if (isCursorTopicMissing || (cursor !== null && cursor.partitionIndex < 0))
     return errorResponse(request, ErrorCode.INVALID_REQUEST)
   const fromCursor = cursor === null ? requested : requested.filter((name) => name >= cursor.topicName)
   if (cursor === null && fromCursor.includes('')) return errorResponse(request, ErrorCode.UNKNOWN_SERVER_ERROR)

@@ -71,8 +71,8 @@ function sessionFor(request: ShareFetchRequest, call: Call): ShareSession | numb
   if (errorCode !== ErrorCode.NONE) return errorCode
   const { groupId, memberId, shareSessionEpoch: epoch, topics } = request
   const { maxBytes, minBytes, maxRecords, maxWaitMs } = request
-  const asksForRecords = maxBytes !== 0 || minBytes !== 0 || maxRecords !== 0 || maxWaitMs !== 0
-  if (request.isRenewAck && asksForRecords) return ErrorCode.INVALID_REQUEST
+  const requestsRecords = maxBytes !== 0 || minBytes !== 0 || maxRecords !== 0 || maxWaitMs !== 0
+  if (request.isRenewAck && requestsRecords) return ErrorCode.INVALID_REQUEST
   const acknowledges = topics.some(({ partitions }) =>
     partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0),
   )
@@ -101,8 +101,8 @@ async function acquireRecords(
   find: FindPartition,
   call: Call,
 ): Promise<readonly ShareFetchResult[] | null> {
-  const wait = new DelayedFetch(new ShareFetchOperation(request, call, session, find))
-  return await whileConnected(call.connection, Promise.resolve(wait.run()), () => wait.cancel())
+  const delayedFetch = new DelayedFetch(new ShareFetchOperation(request, call, session, find))
+  return await whileConnected(call.connection, Promise.resolve(delayedFetch.run()), () => delayedFetch.cancel())
 }
 
 /** The response contains only partitions with records, errors or acknowledgements. */
@@ -148,7 +148,7 @@ function buildResponse(
   // The records are already acquired, so they are sent even above the quota. The next fetch is throttled.
   const chunks = records.flatMap((one) => one.records)
   const bytes = chunks.reduce((sum, { length }) => sum + length, 0)
-  response.throttleTimeMs = call.broker.clientQuotas.sent(call, bytes)
+  response.throttleTimeMs = call.broker.clientQuotas.recordFetch(call, bytes)
   response.nodeEndpoints = leaders.nodes.map(createShareFetchResponseNodeEndpoint)
   return response
 }

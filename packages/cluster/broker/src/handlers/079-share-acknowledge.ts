@@ -52,13 +52,13 @@ async function shareAcknowledge(request: ShareAcknowledgeRequest, call: Call): P
       createShareAcknowledgeResponseShareAcknowledgeTopicResponse({
         topicId,
         partitions: acknowledged
-          .filter((one) => one.topicId === topicId)
-          .map((one) =>
+          .filter((result) => result.topicId === topicId)
+          .map((result) =>
             createShareAcknowledgeResponsePartitionData({
-              partitionIndex: one.partition,
-              errorCode: one.errorCode,
-              errorMessage: one.errorCode === ErrorCode.NONE ? null : errorInfo(one.errorCode).text,
-              currentLeader: createShareAcknowledgeResponseLeaderIdAndEpoch(leaders.of(one, one.errorCode)),
+              partitionIndex: result.partition,
+              errorCode: result.errorCode,
+              errorMessage: result.errorCode === ErrorCode.NONE ? null : errorInfo(result.errorCode).text,
+              currentLeader: createShareAcknowledgeResponseLeaderIdAndEpoch(leaders.of(result, result.errorCode)),
             }),
           ),
       }),

@@ -43,8 +43,8 @@ export const streamsGroupDescribeHandler: AnyHandler = handler<
         ]),
     })
     for (const group of groups) {
-      const isAsked = request.includeTopologyDescription && group.errorCode === ErrorCode.NONE
-      if (isAsked) group.topologyDescriptionStatus = NO_DESCRIPTION
+      const isRequested = request.includeTopologyDescription && group.errorCode === ErrorCode.NONE
+      if (isRequested) group.topologyDescriptionStatus = NO_DESCRIPTION
     }
     return createStreamsGroupDescribeResponse({ groups })
   },

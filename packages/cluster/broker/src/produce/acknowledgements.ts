@@ -11,15 +11,15 @@ interface PendingAppend {
 }
 
 export class Acknowledgements {
-  readonly #waiting: PendingAppend[] = []
+  readonly #pending: PendingAppend[] = []
 
   get isEmpty(): boolean {
-    return this.#waiting.length === 0
+    return this.#pending.length === 0
   }
 
   /** Adds a partition. If it fails while waiting, `response` gets the error. */
   add(response: ProduceResponsePartitionProduceResponse, partition: Partition, lastOffset: number): void {
-    this.#waiting.push({ partition, lastOffset, response, isSettled: false })
+    this.#pending.push({ partition, lastOffset, response, isSettled: false })
   }
 
   /**
@@ -27,10 +27,10 @@ export class Acknowledgements {
    */
   whenStored(): Promise<void> {
     return new Promise((resolve) => {
-      let open = this.#waiting.length
-      for (const { partition, lastOffset } of this.#waiting) {
+      let remaining = this.#pending.length
+      for (const { partition, lastOffset } of this.#pending) {
         partition.whenAcknowledged(lastOffset, ACKS_NONE, () => {
-          if (--open === 0) resolve()
+          if (--remaining === 0) resolve()
         })
       }
     })
@@ -40,22 +40,22 @@ export class Acknowledgements {
   whenComplete(acks: number, timeoutMs: number, clock: Clock): Promise<void> {
     return new Promise((resolve) => {
       let timer: Timer | null = null
-      let open = this.#waiting.length
+      let remaining = this.#pending.length
       const settle = (appended: PendingAppend, errorCode: number): void => {
         // This partition already got its result or a timeout.
         if (appended.isSettled) return
         appended.isSettled = true
         appended.response.errorCode = errorCode
-        if (--open > 0) return
+        if (--remaining > 0) return
         timer?.cancel()
         resolve()
       }
-      for (const appended of this.#waiting) {
+      for (const appended of this.#pending) {
         appended.partition.whenAcknowledged(appended.lastOffset, acks, (errorCode) => settle(appended, errorCode))
       }
-      if (open === 0) return
+      if (remaining === 0) return
       timer = clock.schedule(Math.max(timeoutMs, 0), () => {
-        for (const appended of this.#waiting) settle(appended, ErrorCode.REQUEST_TIMED_OUT)
+        for (const appended of this.#pending) settle(appended, ErrorCode.REQUEST_TIMED_OUT)
       })
     })
   }

@@ -33,7 +33,7 @@ import { type ProduceWork, TOPIC_IDS_SINCE, type TransactionVerification } from 
 /** First version whose response has the new leader of a partition (KIP-951). */
 const CURRENT_LEADER_SINCE = 10
 /** The errors for which Kafka returns -1 instead of the actual log start offset. */
-const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
+const ERRORS_WITHOUT_LOG_START: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.MESSAGE_TOO_LARGE,
@@ -42,27 +42,27 @@ const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
   ErrorCode.KAFKA_STORAGE_ERROR,
 ])
 /** Kafka's admin tools have this client id. Only they may write internal topics. */
-const ADMIN_CLIENT = '__admin_client'
+const ADMIN_CLIENT_ID = '__admin_client'
 
 export function append(work: ProduceWork): HandlerResult<ProduceResponse> {
   const { request, call } = work
-  const results = new Appends(work)
-  results.appendAll()
+  const appender = new BatchAppender(work)
+  appender.appendAll()
   call.frame.allowNext()
-  const { acknowledgements } = results
+  const { acknowledgements } = appender
   if (request.acks !== ACKS_NONE) {
-    if (acknowledgements.isEmpty) return results.response()
-    return acknowledgements.whenComplete(request.acks, request.timeoutMs, call.clock).then(() => results.response())
+    if (acknowledgements.isEmpty) return appender.response()
+    return acknowledgements.whenComplete(request.acks, request.timeoutMs, call.clock).then(() => appender.response())
   }
-  if (results.failure !== null) {
-    call.refuse(`with acks=0, ${results.failure}`)
+  if (appender.failure !== null) {
+    call.refuse(`with acks=0, ${appender.failure}`)
     return null
   }
   return acknowledgements.isEmpty ? null : acknowledgements.whenStored().then(() => null)
 }
 
 /** Appends the batches of a request and collects the results. */
-class Appends {
+class BatchAppender {
   readonly acknowledgements: Acknowledgements = new Acknowledgements()
   /** Describes the first partition that failed. */
   failure: string | null = null
@@ -86,9 +86,11 @@ class Appends {
       const { name, topicId, partitionData } = topic
       const response = createProduceResponseTopicProduceResponse({ name, topicId })
       this.#topics.push(response)
-      const known = this.#work.knownTopic(topic)
+      const topicOrError = this.#work.resolveTopic(topic)
       const appendTo = (data: ProduceRequestPartitionProduceData): ProduceResponsePartitionProduceResponse =>
-        typeof known === 'number' ? errorResult(data.index, known) : this.#appendOne(known, data, summaries?.get(data))
+        typeof topicOrError === 'number'
+          ? errorResult(data.index, topicOrError)
+          : this.#appendOne(topicOrError, data, summaries?.get(data))
       for (const { reported, unreported } of mergeRepeatedPartitions(partitionData, call.apiVersion)) {
         if (unreported !== null && problem === null) appendTo(unreported)
         const result =
@@ -128,7 +130,7 @@ class Appends {
     if (invalid !== ErrorCode.NONE) return errorResult(index, invalid)
     const { topicMetrics } = broker
     topicMetrics.mark(topic.name, 'TotalProduceRequestsPerSec', 1)
-    if (INTERNAL_TOPICS.has(topic.name) && clientId !== ADMIN_CLIENT) {
+    if (INTERNAL_TOPICS.has(topic.name) && clientId !== ADMIN_CLIENT_ID) {
       return errorResult(index, ErrorCode.INVALID_TOPIC_EXCEPTION)
     }
     const refusal = this.#work.refusals?.get(records!)
@@ -159,7 +161,7 @@ class Appends {
     }
     if (typeof result === 'number') {
       const response = errorResult(index, errorCode)
-      if (!WITHOUT_LOG_START.has(errorCode)) response.logStartOffset = partition.log?.logStartOffset ?? -1
+      if (!ERRORS_WITHOUT_LOG_START.has(errorCode)) response.logStartOffset = partition.log?.logStartOffset ?? -1
       return errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER ? this.#notLeaderResult(response, topic.id) : response
     }
     const response = toPartitionResponse(index, result)
@@ -232,7 +234,7 @@ function toPartitionResponse(index: number, result: AppendResult): ProduceRespon
     errorMessage: recordErrors.length > 0 ? errorMessage : null,
     baseOffset: result.baseOffset,
     logAppendTimeMs: result.logAppendTimeMs,
-    logStartOffset: WITHOUT_LOG_START.has(errorCode) ? -1 : result.logStartOffset,
+    logStartOffset: ERRORS_WITHOUT_LOG_START.has(errorCode) ? -1 : result.logStartOffset,
     recordErrors: recordErrorsOf(recordErrors),
     currentLeader: createProduceResponseLeaderIdAndEpoch(),
     unknownTags: null,

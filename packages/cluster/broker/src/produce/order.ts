@@ -57,7 +57,7 @@ function batchesToStore(work: ProduceWork): Map<PartitionLog, ProduceRequestPart
 
 /** The destination log, or null if the batch is rejected regardless of its records. */
 function logOf(work: ProduceWork, topic: ProduceRequestTopicProduceData, index: number): PartitionLog | null {
-  const known = work.knownTopic(topic)
+  const known = work.resolveTopic(topic)
   if (work.problem !== null || typeof known === 'number') return null
   return work.call.broker.replicas.get(known.id, index)?.log ?? null
 }

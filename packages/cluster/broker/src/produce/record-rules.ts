@@ -15,7 +15,7 @@ export const checkRecordRules: Stage = (work) => {
 function batchesOf(work: ProduceWork): WrittenBatch[] {
   const mayConfigure = (topic: string): boolean => work.call.authorize('ALTER_CONFIGS', 'TOPIC', [topic]).has(topic)
   return work.request.topicData.flatMap((data) => {
-    const known = work.knownTopic(data)
+    const known = work.resolveTopic(data)
     if (typeof known === 'number') return []
     return data.partitionData.flatMap(({ records }) =>
       records === null ? [] : { topic: known.name, records, principal: work.call.principal, mayConfigure },

@@ -20,24 +20,24 @@ const STAGES: readonly Stage[] = [
 function openLogs(work: ProduceWork): ReturnType<Stage> {
   const { waiting } = work.call.broker.replicas
   if (waiting.isEmpty) return null
-  const topics = work.request.topicData.map((topic) => work.knownTopic(topic))
+  const topics = work.request.topicData.map((topic) => work.resolveTopic(topic))
   const ids = topics.flatMap((topic) => (typeof topic === 'number' ? [] : topic.id))
   return (next) => waiting.openTopics(ids).then(next)
 }
 
 export function produce(request: ProduceRequest, call: Call): HandlerResult<ProduceResponse> {
-  const order = request.unknownTags?.find(({ tag }) => tag === RESTORE_TAG)
-  if (order !== undefined) return restore(request, order.data, call)
-  return continueAt(0, new ProduceWork(request, call))
+  const restoreTag = request.unknownTags?.find(({ tag }) => tag === RESTORE_TAG)
+  if (restoreTag !== undefined) return restore(request, restoreTag.data, call)
+  return runStagesFrom(0, new ProduceWork(request, call))
 }
 
-function continueAt(first: number, work: ProduceWork): HandlerResult<ProduceResponse> {
+function runStagesFrom(first: number, work: ProduceWork): HandlerResult<ProduceResponse> {
   for (let at = first; at < STAGES.length; at++) {
     const wait = STAGES[at]!(work)
     if (wait === null) continue
     copyRecords(work)
     const next = at + 1
-    return wait(() => continueAt(next, work))
+    return wait(() => runStagesFrom(next, work))
   }
   return append(work)
 }

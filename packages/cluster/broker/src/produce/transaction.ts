@@ -30,7 +30,7 @@ export const verifyTransaction: Stage = (work) => {
   const { request, call } = work
   const { transactionalId } = request
   if (work.problem !== null || transactionalId === null) return null
-  const firstBatches = request.topicData.flatMap((topic) => findFirstBatches(topic, work.knownTopic(topic), call))
+  const firstBatches = request.topicData.flatMap((topic) => findFirstBatches(topic, work.resolveTopic(topic), call))
   const first = firstBatches[0]
   if (first === undefined) return null
   return (next) =>
@@ -78,16 +78,16 @@ async function verifyWithCoordinator(
 ): Promise<TransactionVerification> {
   if (!requiresVerification(call)) return () => () => ErrorCode.NONE
   const { broker, apiVersion } = call
-  const adds = apiVersion >= IMPLICIT_ADD_SINCE
+  const addsPartitions = apiVersion >= IMPLICIT_ADD_SINCE
   const isSameProducer = firstBatches.every(({ producer: { producerId } }) => producerId === producer.producerId)
   if (!isSameProducer) return () => () => ErrorCode.INVALID_PRODUCER_ID_MAPPING
   const partitions = new Map<string, number[]>()
   const verificationGuards = firstBatches.map((firstBatch) => {
     const { topic, partition } = firstBatch
     partitions.set(topic, [...(partitions.get(topic) ?? []), partition.index])
-    return { firstBatch, isStillOpen: partition.verificationGuards.begin(producer, adds) }
+    return { firstBatch, isStillOpen: partition.verificationGuards.begin(producer, addsPartitions) }
   })
-  const result = await broker.addPartitionsToTxnManager.join({ transactionalId, producer, partitions, adds })
+  const result = await broker.addPartitionsToTxnManager.join({ transactionalId, producer, partitions, addsPartitions })
   return () => {
     const errors = new Map<string, number>()
     for (const { firstBatch, isStillOpen } of verificationGuards) {
@@ -96,7 +96,7 @@ async function verifyWithCoordinator(
       const hasEnded = !isStillOpen()
       const error = result(topic, index)
       const code = error === ErrorCode.NONE && hasEnded ? ErrorCode.INVALID_TXN_STATE : error
-      errors.set(`${index}:${topic}`, checkSequenceOrder(firstBatch, adds, produceError(code, apiVersion)))
+      errors.set(`${index}:${topic}`, checkSequenceOrder(firstBatch, addsPartitions, produceError(code, apiVersion)))
     }
     return (topic, index) => errors.get(`${index}:${topic}`)
   }
@@ -114,8 +114,8 @@ function checkSequenceOrder(
   if (partition.log?.knowsProducer(producer.producerId) !== false) return error
   if (error === ErrorCode.NONE) {
     // A transaction with its own epoch always starts at sequence 0.
-    const isEarly = hasOwnEpoch ? sequence !== 0 : partition.verificationGuards.overtakes(producer, sequence)
-    return isEarly ? ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER : error
+    const isOutOfOrder = hasOwnEpoch ? sequence !== 0 : partition.verificationGuards.overtakes(producer, sequence)
+    return isOutOfOrder ? ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER : error
   }
   if (error === ErrorCode.NOT_ENOUGH_REPLICAS) partition.verificationGuards.postpone(producer, sequence)
   return error

@@ -54,7 +54,7 @@ export class ProduceWork {
   }
 
   /** The topic, or the error for all its partitions. */
-  knownTopic(topic: ProduceRequestTopicProduceData): TopicImage | number {
+  resolveTopic(topic: ProduceRequestTopicProduceData): TopicImage | number {
     const known = this.#topicOf(topic)
     if (known === undefined && this.call.apiVersion >= TOPIC_IDS_SINCE) return ErrorCode.UNKNOWN_TOPIC_ID
     if (!this.#allowed.has(known?.name ?? topic.name)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED

@@ -14,12 +14,12 @@ import { ACKS_ALL } from '../replication/partition.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 
 const MAX_ATTEMPTS = 5
-const RETRY_MS = 1000
+const RETRY_BACKOFF_MS = 1000
 const PRODUCE_TIMEOUT_MS = 30_000
 /** The oldest version of Produce with batches of magic 2. */
 const PRODUCE_VERSION = 3
 
-const RETRIABLE: ReadonlySet<number> = new Set([
+const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.LEADER_NOT_AVAILABLE,
   ErrorCode.NETWORK_EXCEPTION,
@@ -36,24 +36,29 @@ export interface TopicWriter {
 }
 
 /**
- * Writes a batch to a partition of the topic, on this broker or on another one. `hint` chooses the partition. Resolves
- * when all in-sync replicas have the batch. Throws an error with the reason if that fails several times.
+ * Writes a batch to a partition of the topic, on this broker or on another one. `partitionHint` chooses the partition.
+ * Resolves when all in-sync replicas have the batch. Throws an error with the reason if that fails several times.
  */
-export async function writeToTopic(options: TopicWriter, topic: string, hint: number, batch: Buffer): Promise<void> {
+export async function writeToTopic(
+  options: TopicWriter,
+  topic: string,
+  partitionHint: number,
+  batch: Buffer,
+): Promise<void> {
   for (let attempt = 1; ; attempt++) {
-    const errorCode = await attemptOnce(options, topic, hint, batch)
+    const errorCode = await attemptOnce(options, topic, partitionHint, batch)
     if (errorCode === ErrorCode.NONE) return
-    if (!RETRIABLE.has(errorCode) || attempt === MAX_ATTEMPTS) throw new Error(errorInfo(errorCode).text)
-    await sleep(options.clock, backoffMs(attempt - 1, RETRY_MS, Infinity))
+    if (!RETRIABLE_ERRORS.has(errorCode) || attempt === MAX_ATTEMPTS) throw new Error(errorInfo(errorCode).text)
+    await sleep(options.clock, backoffMs(attempt - 1, RETRY_BACKOFF_MS, Infinity))
   }
 }
 
 /** Resolves to NONE or an error code. */
-async function attemptOnce(options: TopicWriter, name: string, hint: number, batch: Buffer): Promise<number> {
+async function attemptOnce(options: TopicWriter, name: string, partitionHint: number, batch: Buffer): Promise<number> {
   const { id, metadata, replicas, peers, logger } = options
   const topic = metadata.image.topics.topic(name)
   if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-  const index = hint % topic.partitions.size
+  const index = partitionHint % topic.partitions.size
   const leader = topic.partitions.get(index)!.leader
   if (leader < 0) return ErrorCode.LEADER_NOT_AVAILABLE
   if (leader === id) {

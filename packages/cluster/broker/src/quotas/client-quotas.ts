@@ -38,11 +38,11 @@ export class ClientQuotas {
 
   /** Records a completed request and returns the throttle time in ms. */
   recordRequest(client: QuotaClient, { apiKey, request, bytes, busyMs }: RequestCost): number {
-    const forBytes = apiKey === ApiKey.Produce ? this.#produce.count(client, bytes) : 0
-    if (isFromBroker(apiKey, request)) return forBytes
+    const byteThrottleMs = apiKey === ApiKey.Produce ? this.#produce.record(client, bytes) : 0
+    if (isFromBroker(apiKey, request)) return byteThrottleMs
     // 100 % is the whole process. A request is throttled for at most one window, so that heartbeats stay on time.
-    const forTime = this.#request.count(client, busyMs / 10)
-    return Math.max(forBytes, Math.min(forTime, this.#request.windowMs))
+    const requestThrottleMs = this.#request.record(client, busyMs / 10)
+    return Math.max(byteThrottleMs, Math.min(requestThrottleMs, this.#request.windowMs))
   }
 
   /** The size limit of one fetch response. A larger response would always exceed the quota. */
@@ -51,14 +51,14 @@ export class ClientQuotas {
   }
 
   /** Records bytes sent to a consumer and returns the throttle time in ms. */
-  sent(client: QuotaClient, bytes: number): number {
-    return this.#fetch.count(client, bytes)
+  recordFetch(client: QuotaClient, bytes: number): number {
+    return this.#fetch.record(client, bytes)
   }
 
-  /** Like `sent`, but does not record the bytes if the consumer is throttled, because they are withheld. */
+  /** Like `recordFetch`, but does not record the bytes if the consumer is throttled, because they are withheld. */
   recordFetchUnlessThrottled(client: QuotaClient, bytes: number): number {
-    const delayMs = this.sent(client, bytes)
-    if (delayMs > 0) this.sent(client, -bytes)
+    const delayMs = this.recordFetch(client, bytes)
+    if (delayMs > 0) this.recordFetch(client, -bytes)
     return delayMs
   }
 }
@@ -85,7 +85,7 @@ class RateQuota {
   readonly windowMs: number
   readonly #key: QuotaKey
   readonly #options: Options
-  readonly #windows: number
+  readonly #windowCount: number
   readonly #rates = new Map<string, WindowedRate>()
   /** The resolved limits, valid while `#image` is current. */
   readonly #limits = new LruCache<string, ClientLimit | null>({ maxSize: EVICTION_THRESHOLD })
@@ -94,28 +94,28 @@ class RateQuota {
   constructor(key: QuotaKey, options: Options) {
     this.#key = key
     this.#options = options
-    this.#windows = options.config.number('quota.window.num')
+    this.#windowCount = options.config.number('quota.window.num')
     this.windowMs = options.config.number('quota.window.size.seconds') * 1000
   }
 
   /** Returns the time in ms until the client is within its quota again. */
-  count(client: QuotaClient, amount: number): number {
-    const found = this.#limitOf(client)
-    if (found === null || amount === 0) return 0
+  record(client: QuotaClient, amount: number): number {
+    const quota = this.#limitOf(client)
+    if (quota === null || amount === 0) return 0
     const nowMs = this.#options.clock.monotonic()
-    let rate = this.#rates.get(found.sharedBy)
+    let rate = this.#rates.get(quota.sharedBy)
     if (rate === undefined) {
       if (this.#rates.size >= EVICTION_THRESHOLD) this.#evictIdle(nowMs)
-      rate = new WindowedRate(this.#windows, this.windowMs)
-      this.#rates.set(found.sharedBy, rate)
+      rate = new WindowedRate(this.#windowCount, this.windowMs)
+      this.#rates.set(quota.sharedBy, rate)
     }
     rate.add(amount, nowMs)
-    return rate.delayMs(found.limit, nowMs)
+    return rate.delayMs(quota.limit, nowMs)
   }
 
   maxPerWindow(client: QuotaClient): number {
-    const found = this.#limitOf(client)
-    return found === null ? Infinity : (found.limit * (this.#windows - 1) * this.windowMs) / 1000
+    const quota = this.#limitOf(client)
+    return quota === null ? Infinity : (quota.limit * (this.#windowCount - 1) * this.windowMs) / 1000
   }
 
   #limitOf(client: QuotaClient): ClientLimit | null {
@@ -124,12 +124,12 @@ class RateQuota {
     if (image !== this.#image) this.#limits.clear()
     this.#image = image
     const id = `${client.principal}\n${client.clientId}`
-    let found = this.#limits.get(id)
-    if (found === undefined) {
-      found = limitOfClient(image.entities, this.#key, userOf(client.principal), client.clientId)
-      this.#limits.set(id, found)
+    let quota = this.#limits.get(id)
+    if (quota === undefined) {
+      quota = limitOfClient(image.entities, this.#key, userOf(client.principal), client.clientId)
+      this.#limits.set(id, quota)
     }
-    return found
+    return quota
   }
 
   #evictIdle(nowMs: number): void {

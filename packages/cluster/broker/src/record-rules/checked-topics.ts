@@ -11,7 +11,7 @@ export class CheckedTopics {
   readonly #path: string
   readonly #logger: Logger
   #names: ReadonlySet<string> | null = null
-  #stored: string | null = null
+  #storedJson: string | null = null
   readonly #mutex = new Mutex()
 
   private constructor(disk: Disk, path: string, logger: Logger) {
@@ -23,9 +23,9 @@ export class CheckedTopics {
   /** Throws DiskError. */
   static async open(disk: Disk, dir: string, logger: Logger): Promise<CheckedTopics> {
     const topics = new CheckedTopics(disk, `${dir}/${FILE}`, logger)
-    topics.#stored = (await readWhole(disk, topics.#path))?.toString() ?? null
+    topics.#storedJson = (await readWhole(disk, topics.#path))?.toString() ?? null
     try {
-      if (topics.#stored !== null) topics.#names = new Set(JSON.parse(topics.#stored) as string[])
+      if (topics.#storedJson !== null) topics.#names = new Set(JSON.parse(topics.#storedJson) as string[])
     } catch {
       logger.log('warn', 'damaged checkpoint ignored', { dir, name: FILE })
     }
@@ -33,26 +33,28 @@ export class CheckedTopics {
   }
 
   /** Also true if this broker has never read the rules. */
-  mayHave(topic: string): boolean {
+  mayHaveRules(topic: string): boolean {
     return this.#names?.has(topic) ?? true
   }
 
   /** Call this if the schema topic does not exist. Most clusters never have one, so no file is created. */
   clear(): void {
-    if (this.#stored !== null) this.set([])
+    if (this.#storedJson !== null) this.set([])
     this.#names = new Set()
   }
 
   set(names: readonly string[]): void {
     this.#names = new Set(names)
     const text = JSON.stringify(names.toSorted())
-    if (text === this.#stored) return
-    this.#stored = text
+    if (text === this.#storedJson) return
+    this.#storedJson = text
     void this.#mutex
-      .runExclusive(() => (text === this.#stored ? replaceWhole(this.#disk, this.#path, Buffer.from(text)) : undefined))
+      .runExclusive(() =>
+        text === this.#storedJson ? replaceWhole(this.#disk, this.#path, Buffer.from(text)) : undefined,
+      )
       .catch((error: unknown) => {
         // The next `set` retries.
-        this.#stored = ''
+        this.#storedJson = ''
         this.#logger.log('warn', 'the list of validated topics cannot be written', { path: this.#path, error })
       })
   }

@@ -22,10 +22,10 @@ import type { BatchCheck, RecordRules, RecordRulesSource } from './rules.ts'
 
 /** How long writes wait for the rules at startup. */
 const INITIAL_LOAD_TIMEOUT_MS = 5_000
-const CATCH_UP_MS = 5_000
+const CATCH_UP_TIMEOUT_MS = 5_000
 /** The long-poll timeout for the schema topic. */
 const MAX_WAIT_MS = 5_000
-const RETRY_MS = 1_000
+const RETRY_BACKOFF_MS = 1_000
 
 export interface WrittenBatch {
   readonly topic: string
@@ -61,7 +61,7 @@ export class RecordChecks {
   readonly #options: RecordChecksOptions
   readonly #source: RecordRulesSource | null
   readonly #budget: LoopBudget
-  readonly #checked: CheckedTopics | null
+  readonly #checkedTopics: CheckedTopics | null
   readonly #fairQueue = new FairQueue()
   /** null if no topic has a rule. */
   #rules: RecordRules | null = null
@@ -74,10 +74,10 @@ export class RecordChecks {
   /** null once writes no longer wait for the rules. */
   #initialLoad: Promise<void> | null = null
   #initialLoadDone: () => void = () => {}
-  #progress: (() => void)[] = []
+  #progressWaiters: (() => void)[] = []
 
   constructor(options: RecordChecksOptions, source: RecordRulesSource | null, checked: CheckedTopics | null) {
-    this.#checked = checked
+    this.#checkedTopics = checked
     this.#options = options
     this.#source = source
     this.#budget = LoopBudget.of(options.clock)
@@ -90,7 +90,7 @@ export class RecordChecks {
     if (topic === undefined) {
       this.#reader?.close()
       this.#reader = null
-      this.#checked?.clear()
+      this.#checkedTopics?.clear()
       this.#activate(null)
       this.#wake()
     } else if (topic.id !== this.#topicId) {
@@ -119,8 +119,8 @@ export class RecordChecks {
     if (this.#isClosed) return new Map(batches.map(({ records }) => [records, RULES_UNAVAILABLE]))
     const rules = this.#rules
     const position = this.#reader?.position(0)
-    const wasKnown = this.#isLoaded
-    const refused = await this.#refusals(batches)
+    const wasLoaded = this.#isLoaded
+    const refused = await this.#checkBatches(batches)
     if (refused.size === 0 || !this.#isLoaded) return refused
     const { clock, logger } = this.#options
     let isCurrent = false
@@ -130,10 +130,10 @@ export class RecordChecks {
       },
       (error: unknown) => logger.log('debug', 'the newest schemas cannot be read', { error }),
     )
-    await settledWithin(clock, CATCH_UP_MS, catchUp)
+    await settledWithin(clock, CATCH_UP_TIMEOUT_MS, catchUp)
     if (!isCurrent) return new Map([...refused.keys()].map((records) => [records, RULES_UNAVAILABLE]))
-    const isUnchanged = wasKnown && this.#rules === rules && this.#reader?.position(0) === position
-    return isUnchanged ? refused : await this.#refusals(batches)
+    const isUnchanged = wasLoaded && this.#rules === rules && this.#reader?.position(0) === position
+    return isUnchanged ? refused : await this.#checkBatches(batches)
   }
 
   close(): void {
@@ -147,7 +147,7 @@ export class RecordChecks {
    * Checks one batch at a time for all connections, so that few decompressed batches wait in memory. Batches that need
    * the worker thread have their own queue.
    */
-  async #refusals(batches: readonly WrittenBatch[]): Promise<Refusals> {
+  async #checkBatches(batches: readonly WrittenBatch[]): Promise<Refusals> {
     const refusals = new Map<Buffer, Refusal>()
     for (const batch of batches) {
       if (this.#mustWait(batch)) refusals.set(batch.records, RULES_UNAVAILABLE)
@@ -175,7 +175,7 @@ export class RecordChecks {
   }
 
   #mustWait({ topic }: WrittenBatch): boolean {
-    return !this.#isLoaded && topic !== this.#source?.topic && this.#checked?.mayHave(topic) !== false
+    return !this.#isLoaded && topic !== this.#source?.topic && this.#checkedTopics?.mayHaveRules(topic) !== false
   }
 
   /** A rule can block all producers of a topic, so changing one requires more than WRITE on the schema topic. */
@@ -183,10 +183,10 @@ export class RecordChecks {
     if (topic !== this.#source?.topic) return this.#rules?.checkOf(topic) ?? null
     const { configuredBy } = this.#source
     const mayHaveUnreadRules = this.#mayHaveUnreadRules()
-    const known = new Map<string, boolean>()
+    const hasRuleCache = new Map<string, boolean>()
     const hasRule = (name: string): boolean => {
-      if (!known.has(name)) known.set(name, mayHaveUnreadRules || this.#rules?.hasRule(name) === true)
-      return known.get(name)!
+      if (!hasRuleCache.has(name)) hasRuleCache.set(name, mayHaveUnreadRules || this.#rules?.hasRule(name) === true)
+      return hasRuleCache.get(name)!
     }
     const check: BatchCheck['check'] = ({ key, value }) => {
       const configured = key === null ? null : configuredBy(key, value, hasRule)
@@ -217,13 +217,13 @@ export class RecordChecks {
     const end = await reader.lastStableOffset(0)
     const isReplaced = (): boolean => this.#isClosed || this.#reader !== reader
     while (!isReplaced() && reader.position(0) < end) {
-      await new Promise<void>((resolve) => this.#progress.push(resolve))
+      await new Promise<void>((resolve) => this.#progressWaiters.push(resolve))
     }
     if (isReplaced()) throw new Error('the reader of the schema topic was closed')
   }
 
   #wake(): void {
-    for (const resolve of this.#progress.splice(0)) resolve()
+    for (const resolve of this.#progressWaiters.splice(0)) resolve()
   }
 
   /** Delays all records until the rules are known, or for `INITIAL_LOAD_TIMEOUT_MS`. */
@@ -254,7 +254,7 @@ export class RecordChecks {
     }
     const onProgress = (): void => {
       if ([...topic.partitions.keys()].every((index) => reader.isLoaded(index))) {
-        this.#checked?.set(rules?.checkedTopics() ?? [])
+        this.#checkedTopics?.set(rules?.checkedTopics() ?? [])
         this.#activate(rules)
       }
       this.#wake()
@@ -272,7 +272,7 @@ export class RecordChecks {
     scanner.close()
     const rules = await this.#source!.open().catch(async (error: unknown) => {
       this.#options.logger.log('error', 'the record rules cannot be loaded; retrying', { error })
-      await sleep(this.#options.clock, RETRY_MS)
+      await sleep(this.#options.clock, RETRY_BACKOFF_MS)
       return null
     })
     if (this.#reader === scanner && !this.#isClosed) this.#replay(topic, rules)

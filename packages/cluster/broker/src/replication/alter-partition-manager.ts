@@ -25,7 +25,7 @@ export interface AlterPartitionManagerOptions {
   readonly logger: Logger
 }
 
-const RETRY_MS = 50
+const RETRY_BACKOFF_MS = 50
 
 /** After these errors the ISR is unchanged and a retry may never succeed, so the leader drops the proposal. */
 const REJECTION_ERRORS: ReadonlySet<number> = new Set([ErrorCode.INELIGIBLE_REPLICA, ErrorCode.OPERATION_NOT_ATTEMPTED])
@@ -45,7 +45,7 @@ const STALE_METADATA_ERRORS: ReadonlySet<number> = new Set([
 
 export class AlterPartitionManager {
   readonly #options: AlterPartitionManagerOptions
-  #waiting = new Set<Partition>()
+  #unsent = new Set<Partition>()
   #isSending = false
   #timer: Timer | null = null
   #closed = false
@@ -56,7 +56,7 @@ export class AlterPartitionManager {
 
   /** Call this when the leader of the partition has a new proposal. */
   add(partition: Partition): void {
-    this.#waiting.add(partition)
+    this.#unsent.add(partition)
     // All partitions that are added in the same turn of the event loop share a request.
     if (!this.#isSending && this.#timer === null) this.#schedule(0)
   }
@@ -64,7 +64,7 @@ export class AlterPartitionManager {
   close(): void {
     this.#closed = true
     this.#timer?.cancel()
-    this.#waiting.clear()
+    this.#unsent.clear()
   }
 
   #schedule(delayMs: number): void {
@@ -77,25 +77,25 @@ export class AlterPartitionManager {
 
   async #send(): Promise<void> {
     const { controller, logger, brokerEpoch } = this.#options
-    const partitions = [...this.#waiting].filter(({ leaderRole }) => leaderRole?.isr.proposed != null)
-    this.#waiting = new Set()
+    const partitions = [...this.#unsent].filter(({ leaderRole }) => leaderRole?.isr.proposed != null)
+    this.#unsent = new Set()
     if (partitions.length === 0) return
     // A partition may get a new role or a new proposal before the response arrives. The response is only about the
     // proposals that were sent.
     const sent = new Map(partitions.map((partition) => [partition, partition.leaderRole!.isr.proposed]))
     this.#isSending = true
-    let again: readonly Partition[] = partitions
+    let toRetry: readonly Partition[] = partitions
     try {
       if (brokerEpoch() >= 0) {
         const response = await controller.send(AlterPartitionRequestType, this.#request(partitions))
-        again = this.#handleResponse(response, sent)
+        toRetry = this.#handleResponse(response, sent)
       }
     } catch (error) {
       logger.log('warn', 'a new ISR could not be sent to the controller; trying again', { error })
     }
     this.#isSending = false
-    for (const partition of again) this.#waiting.add(partition)
-    if (this.#waiting.size > 0) this.#schedule(again.length > 0 ? RETRY_MS : 0)
+    for (const partition of toRetry) this.#unsent.add(partition)
+    if (this.#unsent.size > 0) this.#schedule(toRetry.length > 0 ? RETRY_BACKOFF_MS : 0)
   }
 
   /** Returns the partitions whose proposals must be retried. */

@@ -13,9 +13,9 @@ export function createReplicationContext(
     now: () => clock.monotonic(),
     lagTimeMaxMs: config.number('replica.lag.time.max.ms'),
     isEligible: (id, epoch) => {
-      const known = metadata.newest.cluster.broker(id)
-      if (known === undefined || known.fenced || known.inControlledShutdown) return false
-      return epoch === -1 || epoch === known.epoch
+      const registration = metadata.newest.cluster.broker(id)
+      if (registration === undefined || registration.fenced || registration.inControlledShutdown) return false
+      return epoch === -1 || epoch === registration.epoch
     },
   }
 }

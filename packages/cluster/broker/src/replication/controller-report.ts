@@ -4,7 +4,7 @@ import type { LocalPartition } from '@ottla/metadata'
 import { ErrorCode, errorInfo } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
 
-const RETRY_MS = 1000
+const RETRY_BACKOFF_MS = 1000
 
 export type Reporter = Pick<Broker, 'clock' | 'logger' | 'brokerEpoch' | 'whenIdle'>
 
@@ -57,7 +57,7 @@ export class ControllerReport {
   async #retry(partitions: readonly LocalPartition[]): Promise<void> {
     if (this.#closed) return
     await new Promise<void>((wake) => {
-      const timer = this.#options.broker.clock.schedule(RETRY_MS, () => {
+      const timer = this.#options.broker.clock.schedule(RETRY_BACKOFF_MS, () => {
         this.#retries.delete(timer)
         wake()
       })

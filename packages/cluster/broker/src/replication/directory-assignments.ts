@@ -28,7 +28,7 @@ import { healthOf, type LocalReplica } from './replica-health.ts'
 import { ReplicaRepairs } from './replica-repairs.ts'
 
 /** 3.7-IV2: partition records contain directories. */
-const DIRECTORY_ASSIGNMENTS = 17
+const MIN_METADATA_VERSION = 17
 
 type Dependencies = Reporter & Pick<Broker, 'id' | 'controller' | 'metadata' | 'replicas' | 'metrics' | 'betweenImages'>
 
@@ -38,7 +38,7 @@ export class DirectoryAssignments implements MetadataPublisher {
   readonly #idOf: (dir: LogDir) => Uuid
   readonly #report: ControllerReport
   readonly #repairs: ReplicaRepairs
-  readonly #missing: Set<string>
+  readonly #missingAtStartup: Set<string>
   /** False until the broker has read its own registration. Until then, the metadata may be stale. */
   #isRegistered = false
 
@@ -46,7 +46,7 @@ export class DirectoryAssignments implements MetadataPublisher {
   constructor(broker: Dependencies, idOf: (dir: LogDir) => Uuid, missing: readonly string[] = []) {
     this.#broker = broker
     this.#idOf = idOf
-    this.#missing = new Set(missing)
+    this.#missingAtStartup = new Set(missing)
     this.#repairs = new ReplicaRepairs(broker)
     this.#report = new ControllerReport({
       broker,
@@ -68,7 +68,7 @@ export class DirectoryAssignments implements MetadataPublisher {
     const waiting = new Set(
       [...replicas.all()].filter((replica) => this.#isIncompleteButElectable(replica)).map(nameOf),
     )
-    for (const name of this.#missing) if (!waiting.has(name)) this.#missing.delete(name)
+    for (const name of this.#missingAtStartup) if (!waiting.has(name)) this.#missingAtStartup.delete(name)
   }
 
   onMetadataUpdate(delta: MetadataDelta): void {
@@ -89,7 +89,7 @@ export class DirectoryAssignments implements MetadataPublisher {
 
   #send(partitions: readonly LocalPartition[]): Promise<AssignReplicasToDirsResponse> | null {
     const { metadata, replicas, controller } = this.#broker
-    if ((metadata.image.features.metadataVersion ?? 0) < DIRECTORY_ASSIGNMENTS) return null
+    if ((metadata.image.features.metadataVersion ?? 0) < MIN_METADATA_VERSION) return null
     const byDirectory = new Map<Uuid, Partition[]>()
     for (const local of partitions) {
       const replica = replicas.get(local.topicId, local.partition)
@@ -108,16 +108,17 @@ export class DirectoryAssignments implements MetadataPublisher {
     const { topic, index, registration, log } = replica
     const dir = replicas.logs.dirOf(topic, index)
     if (log === null || dir === null || !dir.online) return null
-    const known = directoryOf(registration, id)
+    const registeredDirectory = directoryOf(registration, id)
     const isIncompleteButElectable = this.#isIncompleteButElectable(replica)
-    if (known === DIRECTORY_INCOMPLETE && !isIncompleteButElectable) this.#missing.delete(nameOf(replica))
+    if (registeredDirectory === DIRECTORY_INCOMPLETE && !isIncompleteButElectable)
+      this.#missingAtStartup.delete(nameOf(replica))
     const health = healthOf(this.#describeReplica(replica, log))
     this.#repairs.onHealth(replica, health, () => this.changed({ topic, partition: index }))
     const target = { online: this.#idOf(dir), lost: DIRECTORY_LOST, incomplete: DIRECTORY_INCOMPLETE }[health]
     // The leader may have re-added the replica to the ISR before it saw the report in the metadata.
     const isBackInIsr = health === 'lost' && registration.leader !== LEADER_NONE && registration.isr.includes(id)
-    const isLostAgain = isIncompleteButElectable && this.#missing.has(nameOf(replica))
-    return target !== known || isBackInIsr || isLostAgain ? target : null
+    const isLostAgain = isIncompleteButElectable && this.#missingAtStartup.has(nameOf(replica))
+    return target !== registeredDirectory || isBackInIsr || isLostAgain ? target : null
   }
 
   /** True if the metadata lists the replica as incomplete, yet electable once it is online. */
@@ -138,7 +139,7 @@ export class DirectoryAssignments implements MetadataPublisher {
       isElrEnabled: metadata.image.features.isElrEnabled,
       condition: conditionOf(log),
       isNew: log.endOffset === 0,
-      wasMissing: this.#missing.size > 0 && this.#missing.has(nameOf(replica)),
+      wasMissing: this.#missingAtStartup.size > 0 && this.#missingAtStartup.has(nameOf(replica)),
     }
   }
 

@@ -17,18 +17,18 @@ export interface SavedRecords {
 
 export class FollowerRole {
   readonly #log: PartitionLog
-  readonly #moved: () => void
+  readonly #onOffsetsChanged: () => void
   #ended = false
   /** After an unclean election, this replica may have committed records above its own high watermark. */
   #distrustsLeader = false
   #truncating: Promise<void> = Promise.resolve()
   /** One callback per caller of `stored`. Each resolves once the records are stored or the role has ended. */
-  readonly #waiting = new Set<() => void>()
+  readonly #flushWaiters = new Set<() => void>()
 
-  /** `moved` is called when the high watermark has moved, and after a truncation. */
-  constructor(log: PartitionLog, moved: () => void) {
+  /** `onOffsetsChanged` is called when the high watermark has moved, and after a truncation. */
+  constructor(log: PartitionLog, onOffsetsChanged: () => void) {
     this.#log = log
-    this.#moved = moved
+    this.#onOffsetsChanged = onOffsetsChanged
   }
 
   sawUncleanElection(): void {
@@ -52,7 +52,7 @@ export class FollowerRole {
     this.#distrustsLeader = false
     const before = this.#log.highWatermark
     this.#log.updateHighWatermark(leaderHighWatermark)
-    if (this.#log.highWatermark !== before) this.#moved()
+    if (this.#log.highWatermark !== before) this.#onOffsetsChanged()
     return ErrorCode.NONE
   }
 
@@ -68,11 +68,11 @@ export class FollowerRole {
       const check = (): void => {
         if (!isDone()) return
         unsubscribe()
-        this.#waiting.delete(check)
+        this.#flushWaiters.delete(check)
         resolve()
       }
       const unsubscribe = log.onFlushed(check)
-      this.#waiting.add(check)
+      this.#flushWaiters.add(check)
     })
   }
 
@@ -81,8 +81,8 @@ export class FollowerRole {
    * follower's, with its end offset. If older records diverge too, the next response reports that.
    */
   truncate(diverging: { readonly epoch: number; readonly endOffset: number }): Promise<SavedRecords | null> {
-    const ours = this.#log.endOffsetForEpoch(diverging.epoch)
-    return this.truncateTo(Math.min(ours.endOffset, diverging.endOffset))
+    const localEpochEnd = this.#log.endOffsetForEpoch(diverging.epoch)
+    return this.truncateTo(Math.min(localEpochEnd.endOffset, diverging.endOffset))
   }
 
   /**
@@ -133,7 +133,7 @@ export class FollowerRole {
     this.#ended = true
     // The log may be deleted before it has stored the last records. The fetcher of many partitions must not wait for
     // them.
-    for (const check of this.#waiting) check()
+    for (const check of this.#flushWaiters) check()
     return this.#truncating
   }
 
@@ -143,6 +143,6 @@ export class FollowerRole {
     // `end` waits for the truncation, but ignores its error. The caller of this function gets the error.
     this.#truncating = truncating.catch(() => {})
     await truncating
-    this.#moved()
+    this.#onOffsetsChanged()
   }
 }

@@ -27,7 +27,7 @@ interface FollowerState {
   /** The epoch of the follower's broker. -1 if it is unknown. */
   brokerEpoch: number
   /** The last time at which the follower had all records of the leader. */
-  caughtUpMs: number
+  lastCaughtUpMs: number
   lastFetchMs: number
   /** The end of the leader's log at the follower's last fetch. */
   leaderEndAtFetch: number
@@ -71,8 +71,8 @@ export class InSyncReplicas {
     this.#followers.set(brokerId, follower)
     // Under constant writes no follower reaches the log end. Reaching the end as of its previous fetch suffices.
     follower.keepsUp = endOffset >= Math.min(leaderEnd, follower.leaderEndAtFetch)
-    if (endOffset >= leaderEnd) follower.caughtUpMs = now
-    else if (follower.keepsUp) follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.lastFetchMs)
+    if (endOffset >= leaderEnd) follower.lastCaughtUpMs = now
+    else if (follower.keepsUp) follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, follower.lastFetchMs)
     follower.endOffset = endOffset
     follower.brokerEpoch = brokerEpoch
     follower.lastFetchMs = now
@@ -85,13 +85,13 @@ export class InSyncReplicas {
    */
   caughtUpAt(brokerId: number, timeMs: number): void {
     const follower = this.#followers.get(brokerId)
-    if (follower !== undefined) follower.caughtUpMs = Math.max(follower.caughtUpMs, timeMs)
+    if (follower !== undefined) follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, timeMs)
   }
 
   /** For a test that has advanced the clock by `ms`, while this follower could not fetch. */
   skipTime(brokerId: number, ms: number): void {
     const follower = this.#followers.get(brokerId)
-    if (follower !== undefined) follower.caughtUpMs -= ms
+    if (follower !== undefined) follower.lastCaughtUpMs -= ms
   }
 
   /** The offset to which the high watermark may advance: the minimum end offset over the maximal ISR. */
@@ -139,9 +139,11 @@ export class InSyncReplicas {
   maybeShrinkIsr(leaderEnd: number): boolean {
     const { isr } = this.#registration
     if (this.#proposed !== null || isr.length < 2) return false
-    const left = isr.filter((id) => id === this.#brokerId || this.#isCaughtUp(this.#followers.get(id), leaderEnd))
-    if (left.length === isr.length) return false
-    this.#propose(left)
+    const caughtUpReplicas = isr.filter(
+      (id) => id === this.#brokerId || this.#isCaughtUp(this.#followers.get(id), leaderEnd),
+    )
+    if (caughtUpReplicas.length === isr.length) return false
+    this.#propose(caughtUpReplicas)
     return true
   }
 
@@ -182,15 +184,17 @@ export class InSyncReplicas {
 
   #isCaughtUp(follower: FollowerState | undefined, leaderEnd: number): boolean {
     if (follower === undefined) return false
-    return follower.endOffset >= leaderEnd || this.#context.now() - follower.caughtUpMs <= this.#context.lagTimeMaxMs
+    return (
+      follower.endOffset >= leaderEnd || this.#context.now() - follower.lastCaughtUpMs <= this.#context.lagTimeMaxMs
+    )
   }
 }
 
-function unknownFollower(caughtUpMs: number): FollowerState {
+function unknownFollower(lastCaughtUpMs: number): FollowerState {
   return {
     endOffset: -1,
     brokerEpoch: -1,
-    caughtUpMs,
+    lastCaughtUpMs,
     lastFetchMs: -Infinity,
     leaderEndAtFetch: Infinity,
     keepsUp: false,

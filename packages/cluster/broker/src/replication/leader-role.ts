@@ -42,7 +42,7 @@ export class LeaderRole {
   /** The highest offset that a request waits for. */
   #awaitedEnd = 0
   /** Each follower's log start offset, from its last fetch. */
-  readonly #followerStarts = new Map<number, number>()
+  readonly #followerLogStarts = new Map<number, number>()
   readonly #unsubscribe: readonly (() => void)[]
   #ended = false
 
@@ -114,13 +114,13 @@ export class LeaderRole {
    * epochs below its start and cannot compare them. The follower deletes them when it gets the response to this fetch.
    */
   #hasDeletedRecords(brokerId: number): boolean {
-    const start = this.#followerStarts.get(brokerId) ?? -1
+    const start = this.#followerLogStarts.get(brokerId) ?? -1
     return start >= 0 && start < this.#log.logStartOffset
   }
 
   updateFollowerLogStart(brokerId: number, logStartOffset: number): void {
-    if (this.#followerStarts.get(brokerId) === logStartOffset) return
-    this.#followerStarts.set(brokerId, logStartOffset)
+    if (this.#followerLogStarts.get(brokerId) === logStartOffset) return
+    this.#followerLogStarts.set(brokerId, logStartOffset)
     this.#options.moved()
   }
 
@@ -128,7 +128,7 @@ export class LeaderRole {
   get lowWatermark(): number {
     const { brokerId, rules } = this.#options
     const others = this.#registration.replicas.filter((id) => id !== brokerId && rules.isEligible(id, -1))
-    return Math.min(this.#log.logStartOffset, ...others.map((id) => this.#followerStarts.get(id) ?? -1))
+    return Math.min(this.#log.logStartOffset, ...others.map((id) => this.#followerLogStarts.get(id) ?? -1))
   }
 
   /** Proposes removing lagging followers from the ISR. */
@@ -190,7 +190,7 @@ export class LeaderRole {
   end(errorCode: number): void {
     this.#ended = true
     for (const unsubscribe of this.#unsubscribe) unsubscribe()
-    this.#fail(0, errorCode)
+    this.#failWaiters(0, errorCode)
   }
 
   #wait(queue: DeferredQueue, reached: number, lastOffset: number, done: (errorCode: number) => void): void {
@@ -211,7 +211,7 @@ export class LeaderRole {
   }
 
   #beginEpoch(): void {
-    this.#followerStarts.clear()
+    this.#followerLogStarts.clear()
     const { leaderEpoch } = this.#registration
     this.#epochStartOffset = this.#log.endOffset
     if (this.#log.latestEpoch < leaderEpoch) this.#log.assignLeaderEpoch(leaderEpoch)
@@ -222,7 +222,7 @@ export class LeaderRole {
     if (this.#ended) return
     const log = this.#log
     if (!isServing(log)) {
-      this.#fail(0, ErrorCode.KAFKA_STORAGE_ERROR)
+      this.#failWaiters(0, ErrorCode.KAFKA_STORAGE_ERROR)
       this.#options.moved()
       return
     }
@@ -230,7 +230,7 @@ export class LeaderRole {
     // A full disk or a truncation removed records that a request waits for.
     if (log.endOffset < this.#awaitedEnd) {
       this.#awaitedEnd = log.endOffset
-      this.#fail(log.endOffset, ErrorCode.KAFKA_STORAGE_ERROR)
+      this.#failWaiters(log.endOffset, ErrorCode.KAFKA_STORAGE_ERROR)
     }
     const before = log.highWatermark
     if (this.#hasEnoughReplicas()) {
@@ -240,7 +240,7 @@ export class LeaderRole {
     if (log.highWatermark !== before) this.#options.moved()
   }
 
-  #fail(fromOffset: number, errorCode: number): void {
+  #failWaiters(fromOffset: number, errorCode: number): void {
     const error = new WaitAbortedError(errorCode)
     this.#awaitingFlush.failFrom(fromOffset, error)
     this.#awaitingCommit.failFrom(fromOffset, error)

@@ -131,7 +131,7 @@ export class Partition {
   becomeLeader(registration: PartitionRegistration): void {
     const { log } = this
     assert(registration.leader === this.#options.brokerId, 'the registration names this broker as the leader')
-    this.#register(registration)
+    this.#updateRegistration(registration)
     void this.#follower?.end()
     this.#follower = null
     if (this.#leader !== null) {
@@ -148,7 +148,7 @@ export class Partition {
   }
 
   becomeFollower(registration: PartitionRegistration): void {
-    this.#register(registration)
+    this.#updateRegistration(registration)
     this.#resign(ErrorCode.NOT_LEADER_OR_FOLLOWER)
     if (this.log !== null) this.#follower ??= new FollowerRole(this.log, () => this.#options.listener.moved(this))
     if (registration.leaderRecoveryState === LEADER_RECOVERING) this.#follower?.sawUncleanElection()
@@ -257,7 +257,7 @@ export class Partition {
     })
   }
 
-  #register(next: PartitionRegistration): void {
+  #updateRegistration(next: PartitionRegistration): void {
     const { leader, leaderEpoch, partitionEpoch } = this.#registration
     assert(next.partitionEpoch >= partitionEpoch, 'the partition epoch never decreases')
     assert(next.leaderEpoch >= leaderEpoch, 'the leader epoch never decreases')

@@ -48,12 +48,12 @@ export class RecoveredPartitions implements MetadataPublisher {
   /** Omits partitions that have a new leader epoch, because that change starts its own report. */
   #send(partitions: readonly LocalPartition[]): Promise<AlterPartitionResponse> | null {
     const { replicas, controller } = this.#broker
-    const sound = partitions.filter(({ topicId, partition, registration }) => {
+    const stillLed = partitions.filter(({ topicId, partition, registration }) => {
       const local = replicas.get(topicId, partition)
       return local?.leaderEpoch === registration.leaderEpoch && local.checkLeader(-1) === ErrorCode.NONE
     })
-    if (sound.length === 0) return null
-    return controller.send(AlterPartitionRequestType, this.#request(sound))
+    if (stillLed.length === 0) return null
+    return controller.send(AlterPartitionRequestType, this.#request(stillLed))
   }
 
   #request(partitions: readonly LocalPartition[]): ReturnType<typeof createAlterPartitionRequest> {

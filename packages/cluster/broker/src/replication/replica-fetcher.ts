@@ -86,7 +86,7 @@ export class ReplicaFetcher {
   readonly #session: FollowerFetchSession<RequestedPartition>
   readonly #followed = new Map<Partition, FollowedPartition>()
   /** The partitions whose entry in the session may be out of date. The next request examines only these. */
-  readonly #stale = new Set<Partition>()
+  readonly #stalePartitions = new Set<Partition>()
   #metadataGeneration = -1
   #brokerEpoch = -1
   #failures = 0
@@ -119,16 +119,16 @@ export class ReplicaFetcher {
   /** Starts fetching a partition. Call it again when the partition has a new leader epoch. */
   add(partition: Partition): void {
     this.#followed.get(partition)?.unsubscribe?.()
-    const unsubscribe = partition.log?.onFlushed(() => this.#stale.add(partition))
+    const unsubscribe = partition.log?.onFlushed(() => this.#stalePartitions.add(partition))
     this.#followed.set(partition, { partition, unsubscribe, failures: 0, notBeforeMs: 0 })
-    this.#stale.add(partition)
+    this.#stalePartitions.add(partition)
     this.#running ??= this.#run()
   }
 
   remove(partition: Partition): void {
     this.#followed.get(partition)?.unsubscribe?.()
     this.#followed.delete(partition)
-    this.#stale.add(partition)
+    this.#stalePartitions.add(partition)
   }
 
   /** Stops fetching. Resolves when this object no longer changes any log. */
@@ -158,17 +158,17 @@ export class ReplicaFetcher {
     if (metadata.generation !== this.#metadataGeneration || brokerEpoch() !== this.#brokerEpoch) {
       this.#brokerEpoch = brokerEpoch()
       this.#metadataGeneration = metadata.generation
-      for (const partition of this.#followed.keys()) this.#stale.add(partition)
+      for (const partition of this.#followed.keys()) this.#stalePartitions.add(partition)
     }
     const now = clock.monotonic()
-    for (const partition of this.#stale) {
+    for (const partition of this.#stalePartitions) {
       const followed = this.#followed.get(partition)
       const position = followed === undefined ? null : this.#fetchPosition(followed, now)
       if (position === null) this.#removeFromSession(partition)
       else this.#session.set(position)
       // No event signals the end of a backoff, or that an out-of-sync replica exceeds its quota.
       const isSteady = position !== null && partition.registration.isr.includes(brokerId)
-      if (isSteady || followed === undefined) this.#stale.delete(partition)
+      if (isSteady || followed === undefined) this.#stalePartitions.delete(partition)
     }
   }
 
@@ -226,7 +226,7 @@ export class ReplicaFetcher {
       for (const data of partitions) {
         const requested = this.#session.get(topicId, data.partitionIndex)
         if (requested === undefined) continue
-        this.#stale.add(requested.followed.partition)
+        this.#stalePartitions.add(requested.followed.partition)
         storing.push(this.#handlePartitionResponse(requested, data))
       }
     }
@@ -254,7 +254,7 @@ export class ReplicaFetcher {
     const { partition } = followed
     // The partition may have a new leader by now. Then do not append the records of its previous leader.
     if (role.ended || partition.leaderEpoch !== requested.currentLeaderEpoch || !this.#followed.has(partition)) return
-    if (data.errorCode === ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE) return void this.#startFromStore(requested)
+    if (data.errorCode === ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE) return void this.#startFromRemoteLog(requested)
     try {
       const code = await this.#processPartitionData(requested, data)
       if (code === ErrorCode.NONE) followed.failures = 0
@@ -277,8 +277,8 @@ export class ReplicaFetcher {
     const bytes = records === null ? EMPTY_BYTES : toSingleBuffer(records)
     this.#options.quota.copied(requested.followed.partition, this.#options.brokerId, bytes.length)
     if (role.needsFullTruncation(bytes, logStartOffset)) await role.startAt(batchBaseOffset(bytes, 0))
-    const appended = role.append(bytes, currentLeaderEpoch, highWatermark)
-    if (appended !== ErrorCode.NONE) return appended
+    const appendError = role.append(bytes, currentLeaderEpoch, highWatermark)
+    if (appendError !== ErrorCode.NONE) return appendError
     await role.stored()
     await role.followLogStart(logStartOffset)
     return ErrorCode.NONE
@@ -310,7 +310,7 @@ export class ReplicaFetcher {
    * The next records are only in the object store, so this replica begins after them. The other partitions of this
    * fetcher do not wait for the store. Never rejects.
    */
-  async #startFromStore(requested: RequestedPartition): Promise<void> {
+  async #startFromRemoteLog(requested: RequestedPartition): Promise<void> {
     const { followed, role, currentLeaderEpoch, fetchOffset } = requested
     const { partition } = followed
     const { brokerId, metadata, logger } = this.#options

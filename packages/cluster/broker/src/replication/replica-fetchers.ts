@@ -57,8 +57,8 @@ export class ReplicaFetchers {
     const endpoint = leader?.listeners.get(config.interBrokerListenerName)
     if (endpoint === undefined) return null
     const { host, port } = endpoint
-    const number = (hashOf(topicId) + index) % config.number('num.replica.fetchers')
-    const key = `${registration.leader}/${host}:${port}/${number}`
+    const fetcherId = (hashOf(topicId) + index) % config.number('num.replica.fetchers')
+    const key = `${registration.leader}/${host}:${port}/${fetcherId}`
     let fetcher = this.#fetchers.get(key)
     if (fetcher === undefined) this.#fetchers.set(key, (fetcher = new ReplicaFetcher(this.#options, { host, port })))
     return fetcher

@@ -98,7 +98,7 @@ export class ReplicaManager {
   async rebuildFromLeader(old: Partition): Promise<string | null> {
     const { topic, topicId, index, registration, log } = old
     if (this.#closing !== null || log === null) return null
-    await this.#end(old, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    await this.#closePartition(old, ErrorCode.NOT_LEADER_OR_FOLLOWER)
     try {
       const quarantinePath = await this.logs.setAside(log)
       await this.logs.create(topic, index, topicId)
@@ -117,7 +117,7 @@ export class ReplicaManager {
   async truncateAsLeader(partition: Partition, truncate: (log: PartitionLog) => Promise<void>): Promise<void> {
     const { topic, topicId, index, registration, log, isLeader } = partition
     if (this.#closing !== null || log === null || !isLeader) return
-    await this.#end(partition, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    await this.#closePartition(partition, ErrorCode.NOT_LEADER_OR_FOLLOWER)
     try {
       await truncate(log)
     } finally {
@@ -132,7 +132,7 @@ export class ReplicaManager {
   close(): void {
     this.#lagCheck?.cancel()
     this.waiting.clear()
-    const ended = [...this.all()].map((partition) => this.#end(partition, ErrorCode.NOT_LEADER_OR_FOLLOWER))
+    const ended = [...this.all()].map((partition) => this.#closePartition(partition, ErrorCode.NOT_LEADER_OR_FOLLOWER))
     this.#closing = Promise.all([this.#options.fetchers.close(), ...ended])
   }
 
@@ -151,10 +151,11 @@ export class ReplicaManager {
     const { topic, topicId, partition, registration } = local
     if (!this.logs.isUnopened(topic, partition)) return false
     const { log, mirror } = this.#options.metadata.topicConfig(topic)
-    const waits = !log.remoteStorage && mirror === null && mayOpenLater(topic, registration, this.#options.brokerId)
-    if (!waits) this.waiting.take(topicId, partition)
+    const isDeferred =
+      !log.remoteStorage && mirror === null && mayOpenLater(topic, registration, this.#options.brokerId)
+    if (!isDeferred) this.waiting.take(topicId, partition)
     else if (this.#closing === null) this.waiting.set(local)
-    return waits
+    return isDeferred
   }
 
   async #open(local: LocalPartition): Promise<void> {
@@ -184,7 +185,7 @@ export class ReplicaManager {
   }
 
   /** Fails waiting requests immediately. Resolves once any running truncation has finished. */
-  #end(partition: Partition, errorCode: number): Promise<void> {
+  #closePartition(partition: Partition, errorCode: number): Promise<void> {
     if (partition.isLeader) this.#options.listener.resigned(partition)
     this.#options.fetchers.forget(partition)
     const ended = partition.followerRole?.end() ?? Promise.resolve()
@@ -205,8 +206,8 @@ export class ReplicaManager {
   }
 
   async #getOrCreatePartition({ topic, topicId, partition: index, registration }: LocalPartition): Promise<Partition> {
-    const known = this.get(topicId, index)
-    if (known !== undefined) return known
+    const existing = this.get(topicId, index)
+    if (existing !== undefined) return existing
     const { brokerId, listener, metadata, rules } = this.#options
     const log = await this.#openLog(topic, topicId, index, directoryOf(registration, brokerId))
     const minInsyncReplicas = (): number => metadata.topicConfig(topic).minInsyncReplicas
@@ -299,7 +300,7 @@ export class ReplicaManager {
       this.#options.metrics.remove({ topic })
     }
     // After a reassignment, the records of waiting requests may be in the log of the next leader.
-    await this.#end(partition, this.#missingReplicaError(topicId, index))
+    await this.#closePartition(partition, this.#missingReplicaError(topicId, index))
     return partition.log !== null
   }
 

@@ -34,23 +34,23 @@ export class ReplicaRepairs {
     )
   }
 
-  /** Call this whenever a replica's health is evaluated. `replaced` runs once the replica has a new log. */
-  onHealth(replica: Partition, health: ReplicaHealth, replaced: () => void): void {
+  /** Call this whenever a replica's health is evaluated. `onReplaced` runs once the replica has a new log. */
+  onHealth(replica: Partition, health: ReplicaHealth, onReplaced: () => void): void {
     this.#logHealthChange(replica, health)
-    if (health === 'online' || !this.#isDue(replica)) return
+    if (health === 'online' || !this.#isReadyForRepair(replica)) return
     const { replicas, logger } = this.#broker
     this.#broker.betweenImages(async () => {
-      if (replicas.get(replica.topicId, replica.index) !== replica || !this.#isDue(replica)) return
+      if (replicas.get(replica.topicId, replica.index) !== replica || !this.#isReadyForRepair(replica)) return
       const quarantinePath = await replicas.rebuildFromLeader(replica)
       if (quarantinePath === null) return
       this.#started.mark(1)
       const message = 'a damaged replica is copied again from its leader. Remove the kept files when it is back in sync'
       logger.log('warn', message, { partition: `${replica.topic}-${replica.index}`, kept: quarantinePath })
-      replaced()
+      onReplaced()
     })
   }
 
-  #isDue({ log, registration }: Partition): boolean {
+  #isReadyForRepair({ log, registration }: Partition): boolean {
     const { id } = this.#broker
     if (log === null || log.damage === null || registration.leader === LEADER_NONE) return false
     return isReportedOffline(registration, id) && !registration.isr.includes(id)

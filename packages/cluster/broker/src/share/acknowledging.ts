@@ -44,9 +44,9 @@ export function acknowledgeAll(
     const found = find(partition)
     if (typeof found === 'number') return found
     if (!areValid(batches, mayRenew)) return ErrorCode.INVALID_REQUEST
-    const shared = shares.partitions.find(groupId, found)
-    if (shared === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-    const errorCode = await shared.acknowledge(
+    const sharePartition = shares.partitions.find(groupId, found)
+    if (sharePartition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    const errorCode = await sharePartition.acknowledge(
       memberId,
       batches.map(({ firstOffset, lastOffset, acknowledgeTypes }) => ({
         first: firstOffset,

@@ -39,19 +39,19 @@ export function acquire(
   const plan = new DeliveryPlan(request, limits, limits.maxRecordLocks - (records.end - records.start))
   let offset = Math.max(records.start, Math.min(fetchOffset, firstRead))
   while (offset <= lastRead) {
-    const known = offset < records.end ? records.at(offset) : null
-    if (known !== null && known.state !== RecordState.AVAILABLE) {
-      offset = known.last + 1
+    const inFlight = offset < records.end ? records.at(offset) : null
+    if (inFlight !== null && inFlight.state !== RecordState.AVAILABLE) {
+      offset = inFlight.last + 1
       continue
     }
-    const limit = Math.min(known?.last ?? lastRead, lastRead)
+    const limit = Math.min(inFlight?.last ?? lastRead, lastRead)
     const nextHidden = hidden.find(({ first, last }) => first <= last && last >= offset)
     const isSkipped = nextHidden !== undefined && nextHidden.first <= offset
     const end = isSkipped
       ? Math.min(limit, nextHidden.last)
-      : plan.next(known, offset, Math.min(limit, (nextHidden?.first ?? Infinity) - 1))
+      : plan.next(inFlight, offset, Math.min(limit, (nextHidden?.first ?? Infinity) - 1))
     if (end === null) break
-    if (known === null) records.extend(end, RecordState.AVAILABLE, 0)
+    if (inFlight === null) records.extend(end, RecordState.AVAILABLE, 0)
     const range = records.isolate(offset, end)
     if (isSkipped) {
       range.state = RecordState.ARCHIVED

@@ -25,7 +25,7 @@ import type { StateBatch } from './share-partition-state.ts'
 import type { ShareSettings } from './share-settings.ts'
 
 const CREATE_TIMEOUT_MS = 30_000
-const ENABLED = 'errors.deadletterqueue.group.enable'
+const DLQ_ENABLE_CONFIG = 'errors.deadletterqueue.group.enable'
 /** Not part of KIP-1191. It distinguishes a copy that lacks its payload from the copy of a tombstone. */
 const OMITTED_HEADER = '__dlq.errors.payload.omitted'
 
@@ -49,7 +49,7 @@ export class DeadLetterQueue {
   ): Promise<void> {
     const topic = settings.deadLetterTopic
     try {
-      const problem = await this.#prepare(topic)
+      const problem = await this.#ensureTopic(topic)
       if (problem !== null) throw new Error(problem)
       for (const batch of batches) await this.#copy(groupId, source, batch, settings)
     } catch (error) {
@@ -65,20 +65,22 @@ export class DeadLetterQueue {
   /**
    * Creates the topic if it is missing and the config allows that. Resolves to the reason if the topic cannot be used.
    */
-  async #prepare(topic: string): Promise<string | null> {
+  async #ensureTopic(topic: string): Promise<string | null> {
     const { metadata, controller } = this.#options
     const brokerValue = (name: string): string | null => metadata.configs.brokerValue(name)
     const prefix = brokerValue('errors.deadletterqueue.topic.name.prefix') ?? ''
     if (topic.startsWith('__')) return `${topic} is the name of an internal topic`
     if (!topic.startsWith(prefix)) return `the name of the topic ${topic} must begin with ${prefix}`
     if (metadata.image.topics.topic(topic) !== undefined) {
-      const own = metadata.newest.configs.of(ConfigResourceType.TOPIC, topic)
-      return metadata.configs.topicValue(own, ENABLED) === 'true' ? null : `set ${ENABLED}=true for the topic ${topic}`
+      const overrides = metadata.newest.configs.of(ConfigResourceType.TOPIC, topic)
+      return metadata.configs.topicValue(overrides, DLQ_ENABLE_CONFIG) === 'true'
+        ? null
+        : `set ${DLQ_ENABLE_CONFIG}=true for the topic ${topic}`
     }
     const autoCreate = 'errors.deadletterqueue.auto.create.topics.enable'
     if (brokerValue(autoCreate) !== 'true') return `create the topic ${topic}, or set ${autoCreate}=true`
-    const configs = Object.entries({ [ENABLED]: 'true', 'message.timestamp.type': 'CreateTime' }).map(([name, value]) =>
-      createCreateTopicsRequestCreatableTopicConfig({ name, value }),
+    const configs = Object.entries({ [DLQ_ENABLE_CONFIG]: 'true', 'message.timestamp.type': 'CreateTime' }).map(
+      ([name, value]) => createCreateTopicsRequestCreatableTopicConfig({ name, value }),
     )
     const newTopic = createCreateTopicsRequestCreatableTopic({
       name: topic,

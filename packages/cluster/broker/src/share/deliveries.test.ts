@@ -11,14 +11,14 @@ it('counts unfinished records by their deliveries', async () => {
   await append(node, 'orders', batch(['a', 'b', 'c', 'd']))
   await new Member(node, 'a').fetch()
   const { partitions } = node.broker.shares
-  const shared = partitions.find('workers', partitionOf(node, 'orders'))!
-  void shared.acknowledge('a', [{ first: 1, last: 2, types: [RELEASE, ACCEPT] }])
+  const sharePartition = partitions.find('workers', partitionOf(node, 'orders'))!
+  void sharePartition.acknowledge('a', [{ first: 1, last: 2, types: [RELEASE, ACCEPT] }])
   await node.settle()
   expect(partitions.deliveries()).toEqual([
     { group: 'workers', topic: 'orders', partition: 0, deliveries: [{ deliveryCount: 1, acquired: 2, waiting: 1 }] },
   ])
   await new Member(node, 'b').fetch()
-  expect(shared.deliveries).toEqual([
+  expect(sharePartition.deliveries).toEqual([
     { deliveryCount: 1, acquired: 2, waiting: 0 },
     { deliveryCount: 2, acquired: 1, waiting: 0 },
   ])

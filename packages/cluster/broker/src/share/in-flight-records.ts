@@ -26,7 +26,7 @@ export interface InFlightRange {
   /** When the acquisition lock expires. */
   lockedUntil: number
   /** The size of the group in which these records were first delivered. */
-  deliveredWith: number
+  firstDeliverySize: number
   pending: PendingTransition | null
 }
 
@@ -68,7 +68,7 @@ export class InFlightRecords {
       deliveryCount,
       memberId: '',
       lockedUntil: 0,
-      deliveredWith: last - this.#end + 1,
+      firstDeliverySize: last - this.#end + 1,
       pending: null,
     })
     this.#end = last + 1

@@ -3,8 +3,8 @@ import type { PartitionLog } from '@ottla/log'
 import { copyBatches } from '../fetch/copy-batches.ts'
 import { readStoredRecords } from '../fetch/stored-records.ts'
 
-const MAX_BYTES = 1 << 20
-const DELETED = 'the record was deleted'
+const MAX_READ_BYTES = 1 << 20
+const DELETED_REASON = 'the record was deleted'
 
 export interface Original {
   readonly key: Buffer | null
@@ -27,16 +27,16 @@ export async function readOriginals(
   budget: LoopBudget,
 ): Promise<Originals> {
   if (first < log.logStartOffset) {
-    return { records: new Map(), end: Math.min(last, log.logStartOffset - 1), missingReason: DELETED }
+    return { records: new Map(), end: Math.min(last, log.logStartOffset - 1), missingReason: DELETED_REASON }
   }
-  const bytes = await copyBatches(log, first, MAX_BYTES)
+  const bytes = await copyBatches(log, first, MAX_READ_BYTES)
   // The extent of the damage is unknown, and later batches may be intact. The in-flight limit bounds the attempts.
   if (bytes === null) return { records: new Map(), end: first, missingReason: 'the log cannot be read' }
-  if (bytes.length === 0) return { records: new Map(), end: last, missingReason: DELETED }
+  if (bytes.length === 0) return { records: new Map(), end: last, missingReason: DELETED_REASON }
   const { records, next, error } = await readStoredRecords(bytes, first, last, budget)
   return {
     records: new Map(records.map((record) => [record.offset, record])),
     end: Math.min(last, next - 1),
-    missingReason: error ?? DELETED,
+    missingReason: error ?? DELETED_REASON,
   }
 }

@@ -44,7 +44,7 @@ function isHidden(chunk: Buffer, at: number, aborted: readonly AbortedTransactio
   if (isControlBatch(chunk, at)) return true
   const offset = batchBaseOffset(chunk, at)
   const producerId = batchProducerId(chunk, at)
-  return aborted.some((one) => one.producerId === producerId && one.firstOffset <= offset && offset <= one.lastOffset)
+  return aborted.some((txn) => txn.producerId === producerId && txn.firstOffset <= offset && offset <= txn.lastOffset)
 }
 
 /** The bytes of all batches that have records between the two offsets. */

@@ -2,7 +2,13 @@
 import { ErrorCode, type ShareFetchRequest } from '@ottla/protocol'
 import type { FetchWork } from '../fetch/delayed-fetch.ts'
 import type { DelayedOperation, ParkedOperation } from '../fetch/purgatory.ts'
-import { type FetchLimits, type FetchRead, type FetchTarget, isAbsent, readPartitions } from '../fetch/read.ts'
+import {
+  type FetchLimits,
+  type FetchRead,
+  type FetchTarget,
+  isUnknownPartitionError,
+  readPartitions,
+} from '../fetch/read.ts'
 import type { Call } from '../handler.ts'
 import type { FindPartition } from './member-request.ts'
 import { batchesOf, bytesBetween } from './read-batches.ts'
@@ -11,7 +17,7 @@ import type { StateBatch } from './share-partition-state.ts'
 import type { SessionPartition, ShareSession, ShareSessionEntry } from './share-sessions.ts'
 
 /** `ShareAcquireMode` 1 enforces `maxRecords` exactly. Mode 0 acquires whole batches. */
-const RECORD_LIMIT = 1
+const RECORD_LIMIT_MODE = 1
 export const MAX_WAIT_MS = 300_000
 
 /** The records that a member acquired from one partition. */
@@ -23,7 +29,7 @@ export interface ShareFetchResult extends SessionPartition {
 
 interface ShareFetchTarget extends FetchTarget {
   readonly entry: ShareSessionEntry
-  readonly shared: SharePartition
+  readonly sharePartition: SharePartition
 }
 
 export class ShareFetchOperation implements FetchWork<readonly ShareFetchResult[]> {
@@ -57,16 +63,16 @@ export class ShareFetchOperation implements FetchWork<readonly ShareFetchResult[
   }
 
   read(): FetchRead | Promise<FetchRead> {
-    this.#prepare()
+    this.#selectTargets()
     const targets = this.#targets
-    return readPartitions(targets, this.#limits, (target) => (target as ShareFetchTarget).shared.partition)
+    return readPartitions(targets, this.#limits, (target) => (target as ShareFetchTarget).sharePartition.partition)
   }
 
   isEnough(read: FetchRead): boolean {
     const { maxWaitMs, maxRecords } = this.#request
     if (read.urgent || maxWaitMs <= 0 || maxRecords <= 0) return true
-    const isAlone = this.#failed.length >= this.#watchlist.size
-    if (isAlone || this.#failed.some(({ errorCode }) => !isAbsent(errorCode))) return true
+    const haveAllFailed = this.#failed.length >= this.#watchlist.size
+    if (haveAllFailed || this.#failed.some(({ errorCode }) => !isUnknownPartitionError(errorCode))) return true
     if (read.bytes < Math.min(this.#request.minBytes, this.#limits.maxBytes)) return false
     if (this.#acquire(read).some(({ acquired }) => acquired.length > 0)) return true
     // None of these records is deliverable. More may follow, so read again as soon as the fetch is parked.
@@ -86,34 +92,34 @@ export class ShareFetchOperation implements FetchWork<readonly ShareFetchResult[
   }
 
   /** Finds the partitions that have records for the member. The others are idle until they change. */
-  #prepare(): void {
+  #selectTargets(): void {
     const { partitions } = this.#call.broker.shares
     const failed: ShareFetchResult[] = []
-    const ready: Pick<ShareFetchTarget, 'entry' | 'shared' | 'fetchOffset'>[] = []
+    const ready: Pick<ShareFetchTarget, 'entry' | 'sharePartition' | 'fetchOffset'>[] = []
     for (const entry of this.#watchlist.beginRead()) {
       const found = this.#find(entry.value)
-      const shared = typeof found === 'number' ? null : partitions.open(this.#request.groupId!, found)
-      const errorCode = typeof found === 'number' ? found : shared!.errorCode
-      if (shared === null || errorCode !== ErrorCode.NONE) {
+      const sharePartition = typeof found === 'number' ? null : partitions.open(this.#request.groupId!, found)
+      const errorCode = typeof found === 'number' ? found : sharePartition!.errorCode
+      if (sharePartition === null || errorCode !== ErrorCode.NONE) {
         failed.push({ ...entry.value, errorCode, records: [], acquired: [] })
-        if (shared !== null) partitions.forget(shared)
+        if (sharePartition !== null) partitions.forget(sharePartition)
         continue
       }
-      this.#watchlist.watch(entry, shared)
-      const fetchOffset = shared.nextFetchOffset()
-      const { lastStableOffset, highWatermark } = shared.partition.log!
+      this.#watchlist.watch(entry, sharePartition)
+      const fetchOffset = sharePartition.nextFetchOffset()
+      const { lastStableOffset, highWatermark } = sharePartition.partition.log!
       const endOffset = this.#limits.readCommitted ? lastStableOffset : highWatermark
       if (fetchOffset === null || fetchOffset >= endOffset) this.#watchlist.markIdle(entry)
-      else ready.push({ entry, shared, fetchOffset })
+      else ready.push({ entry, sharePartition, fetchOffset })
     }
     const maxBytes = Math.max(1, Math.floor(this.#limits.maxBytes / Math.max(1, ready.length)))
     this.#failed = failed
-    this.#targets = ready.map(({ entry, shared, fetchOffset }) => ({
+    this.#targets = ready.map(({ entry, sharePartition, fetchOffset }) => ({
       entry,
-      shared,
-      topicId: shared.partition.topicId,
-      topic: shared.partition.topic,
-      partition: shared.partition.index,
+      sharePartition,
+      topicId: sharePartition.partition.topicId,
+      topic: sharePartition.partition.topic,
+      partition: sharePartition.partition.index,
       currentLeaderEpoch: -1,
       fetchOffset,
       lastFetchedEpoch: -1,
@@ -126,25 +132,25 @@ export class ShareFetchOperation implements FetchWork<readonly ShareFetchResult[
   #acquire(read: FetchRead): readonly ShareFetchResult[] {
     if (this.#acquired?.read === read) return this.#acquired.results
     const { memberId, maxRecords, batchSize, shareAcquireMode } = this.#request
-    let left = maxRecords
+    let remainingRecords = maxRecords
     const results = read.outcomes.map((outcome, index): ShareFetchResult => {
-      const { entry, shared, fetchOffset, topicId, partition } = this.#targets[index]!
+      const { entry, sharePartition, fetchOffset, topicId, partition } = this.#targets[index]!
       const { errorCode, records, abortedTransactions } = outcome
       const result = { topicId, partition, errorCode, records: [], acquired: [] }
-      if (records === null || left <= 0) return result
+      if (records === null || remainingRecords <= 0) return result
       const batches = batchesOf(records.chunks, abortedTransactions ?? [])
-      const isExact = shareAcquireMode === RECORD_LIMIT
-      const acquired = shared.acquire({
+      const isExact = shareAcquireMode === RECORD_LIMIT_MODE
+      const acquired = sharePartition.acquire({
         memberId: memberId!,
         fetchOffset,
         batches,
-        maxRecords: left,
+        maxRecords: remainingRecords,
         batchSize,
         isExact,
       })
       if (acquired.length === 0) return result
       this.#watchlist.moveToEnd(entry)
-      for (const { first, last } of acquired) left -= last - first + 1
+      for (const { first, last } of acquired) remainingRecords -= last - first + 1
       return { ...result, records: bytesBetween(batches, acquired[0]!.first, acquired.at(-1)!.last), acquired }
     })
     this.#acquired = { read, results }

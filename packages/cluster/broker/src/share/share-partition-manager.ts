@@ -39,31 +39,31 @@ export class SharePartitionManager {
       metadata: options.metadata,
       persister: new ShareStateSender(options),
       deadLetters: new DeadLetterQueue(options),
-      moved: (shared) => this.purgatory.wake(shared),
+      onChanged: (sharePartition) => this.purgatory.wake(sharePartition),
     })
   }
 
   /** Wakes the delayed share fetches of all groups that read the partition. */
   wake(partition: Partition): void {
-    for (const shared of this.partitions.groupsOf(partition)) this.purgatory.wake(shared)
+    for (const sharePartition of this.partitions.groupsOf(partition)) this.purgatory.wake(sharePartition)
   }
 
   /** Begins a session, which ends with the connection. Returns an error code if there are too many sessions. */
   begin(groupId: string, memberId: string, connection: ConnectionContext): ShareSession | number {
     const session = this.sessions.begin(groupId, memberId)
     if (typeof session === 'number') return session
-    const known = this.#byConnection.get(connection)
-    if (known !== undefined) {
-      for (const old of known) if (!this.sessions.has(old)) known.delete(old)
-      known.add(session)
+    const existing = this.#byConnection.get(connection)
+    if (existing !== undefined) {
+      for (const old of existing) if (!this.sessions.has(old)) existing.delete(old)
+      existing.add(session)
       return session
     }
     const sessions = new Set([session])
     this.#byConnection.set(connection, sessions)
-    const before = connection.onClosed
+    const previousOnClosed = connection.onClosed
     connection.onClosed = () => {
-      before?.()
-      for (const one of sessions) void this.end(one)
+      previousOnClosed?.()
+      for (const openSession of sessions) void this.end(openSession)
     }
     return session
   }

@@ -138,7 +138,7 @@ export class SharePartitionState {
   /** Releases expired locks, with immediate effect. The result must be persisted, but not settled. */
   expire(now: number): readonly StateBatch[] {
     const expired = this.#records.ranges.filter((range) => isLocked(range) && range.lockedUntil <= now)
-    for (const range of expired) moveTo(range, this.#afterRelease(range))
+    for (const range of expired) moveTo(range, this.#stateAfterRelease(range))
     const batches = expired.map(batchOf)
     this.#advanceStartOffset()
     return batches
@@ -185,7 +185,7 @@ export class SharePartitionState {
       } else {
         this.#beginTransition(
           acknowledged,
-          type === AcknowledgeType.REJECT ? this.#undeliverableState() : STATE_AFTER.get(type)!,
+          type === AcknowledgeType.REJECT ? this.#undeliverableState() : STATE_BY_ACKNOWLEDGE_TYPE.get(type)!,
           change,
         )
       }
@@ -195,13 +195,13 @@ export class SharePartitionState {
   }
 
   #beginTransition(range: InFlightRange, targetState: RecordState, change: MutableChange): void {
-    const state = targetState === RecordState.AVAILABLE ? this.#afterRelease(range) : targetState
+    const state = targetState === RecordState.AVAILABLE ? this.#stateAfterRelease(range) : targetState
     range.pending = { change, state }
     change.batches.push({ ...batchOf(range), state })
   }
 
   /** A record that has reached the delivery limit is not redelivered. */
-  #afterRelease({ deliveryCount }: InFlightRange): RecordState {
+  #stateAfterRelease({ deliveryCount }: InFlightRange): RecordState {
     return deliveryCount >= this.#limits().maxDeliveryCount ? this.#undeliverableState() : RecordState.AVAILABLE
   }
 
@@ -219,7 +219,7 @@ interface MutableChange {
   readonly batches: StateBatch[]
 }
 
-const STATE_AFTER: ReadonlyMap<number, RecordState> = new Map([
+const STATE_BY_ACKNOWLEDGE_TYPE: ReadonlyMap<number, RecordState> = new Map([
   [AcknowledgeType.GAP, RecordState.ARCHIVED],
   [AcknowledgeType.ACCEPT, RecordState.ACKNOWLEDGED],
   [AcknowledgeType.RELEASE, RecordState.AVAILABLE],

@@ -21,7 +21,7 @@ export interface SharePartitionOptions {
   readonly clock: Clock
   readonly logger: Logger
   /** Called when more records may be available, and on close. */
-  readonly moved: (partition: SharePartition) => void
+  readonly onChanged: (partition: SharePartition) => void
 }
 
 /** These errors invalidate the in-memory state. The next fetch reloads it. */
@@ -89,7 +89,7 @@ export class SharePartition {
   acquire(request: AcquireRequest): StateBatch[] {
     if (this.#state === null) return []
     const acquired = this.#state.acquire(request, this.#nowMs())
-    this.#schedule()
+    this.#scheduleLockExpiry()
     return acquired
   }
 
@@ -97,12 +97,12 @@ export class SharePartition {
   async acknowledge(memberId: string, acknowledgements: readonly Acknowledgement[]): Promise<number> {
     if (this.#state === null) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     const change = this.#state.acknowledge(memberId, acknowledgements, this.#nowMs())
-    return typeof change === 'number' ? change : await this.#finish(this.#state, change)
+    return typeof change === 'number' ? change : await this.#persistAndSettle(this.#state, change)
   }
 
   /** Releases the records of a member that has left. Resolves once others can acquire them. */
   async release(memberId: string): Promise<void> {
-    if (this.#state !== null) await this.#finish(this.#state, this.#state.release(memberId))
+    if (this.#state !== null) await this.#persistAndSettle(this.#state, this.#state.release(memberId))
   }
 
   /** Call this when the broker loses leadership, or the group no longer reads the partition. */
@@ -111,7 +111,7 @@ export class SharePartition {
     this.#errorCode = errorCode
     this.#state = null
     this.#timer?.cancel()
-    this.#options.moved(this)
+    this.#options.onChanged(this)
   }
 
   /** For a test that has advanced the clock by `ms`. Locks end that much earlier. */
@@ -125,7 +125,7 @@ export class SharePartition {
   }
 
   async #load(): Promise<void> {
-    const { partition, settings, clock, moved } = this.#options
+    const { partition, settings, clock, onChanged } = this.#options
     const stored = await this.#store.read()
     if (typeof stored === 'number') return this.end(stored)
     const isNew = stored.startOffset < 0
@@ -138,15 +138,15 @@ export class SharePartition {
     // Persist the start offset, or the next leader would choose another one and the group would skip records.
     if (isNew) void this.#writes.add([])
     this.#archiveDeadLetters()
-    moved(this)
+    onChanged(this)
   }
 
-  async #finish(state: SharePartitionState, change: Change): Promise<number> {
+  async #persistAndSettle(state: SharePartitionState, change: Change): Promise<number> {
     const errorCode = change.batches.length === 0 ? ErrorCode.NONE : await this.#writes.add(change.batches)
     state.settle(change, errorCode === ErrorCode.NONE)
     this.#archiveDeadLetters()
-    this.#schedule()
-    this.#options.moved(this)
+    this.#scheduleLockExpiry()
+    this.#options.onChanged(this)
     return errorCode
   }
 
@@ -155,11 +155,11 @@ export class SharePartition {
     const state = this.#state
     const change = state?.archiveDeadLetters() ?? NO_CHANGE
     if (state === null || change.batches.length === 0) return
-    const { groupId, partition, deadLetters, settings, moved } = this.#options
+    const { groupId, partition, deadLetters, settings, onChanged } = this.#options
     void deadLetters.add(groupId, partition, change.batches, settings()).then(async () => {
       await this.#writes.add(change.batches)
       state.settle(change, true)
-      moved(this)
+      onChanged(this)
     })
   }
 
@@ -172,7 +172,7 @@ export class SharePartition {
     return changes.map(() => errorCode)
   }
 
-  #schedule(): void {
+  #scheduleLockExpiry(): void {
     this.#timer?.cancel()
     this.#timer = null
     const next = this.#state?.nextExpiry ?? null
@@ -182,12 +182,12 @@ export class SharePartition {
   }
 
   #expire(): void {
-    const { moved } = this.#options
+    const { onChanged } = this.#options
     const expired = this.#state!.expire(this.#nowMs())
     // If this is not stored, a later leader counts one delivery less. That is harmless.
     if (expired.length > 0) void this.#writes.add(expired)
     this.#archiveDeadLetters()
-    this.#schedule()
-    moved(this)
+    this.#scheduleLockExpiry()
+    onChanged(this)
   }
 }

@@ -17,7 +17,7 @@ export interface SharePartitionsOptions {
   readonly persister: ShareStatePersister
   readonly deadLetters: DeadLetterQueue
   /** Called when members may get more records from a partition. */
-  readonly moved: (partition: SharePartition) => void
+  readonly onChanged: (partition: SharePartition) => void
 }
 
 export class SharePartitions {
@@ -44,7 +44,8 @@ export class SharePartitions {
   }
 
   skipTime(ms: number): void {
-    for (const groups of this.#byPartition.values()) for (const shared of groups.values()) shared.skipTime(ms)
+    for (const groups of this.#byPartition.values())
+      for (const sharePartition of groups.values()) sharePartition.skipTime(ms)
   }
 
   /** The in-flight records of all groups, in the partitions that this broker leads. */
@@ -56,8 +57,8 @@ export class SharePartitions {
 
   /** Starts reading the stored state if the group is new here. This broker must be the leader of the partition. */
   open(groupId: string, partition: Partition): SharePartition {
-    const known = this.find(groupId, partition)
-    if (known !== undefined) return known
+    const existing = this.find(groupId, partition)
+    if (existing !== undefined) return existing
     let groups = this.#byPartition.get(partition)
     if (groups === undefined) this.#byPartition.set(partition, (groups = new Map<string, SharePartition>()))
     const settings = (): ShareSettings => this.#settings.of(groupId)
@@ -70,26 +71,26 @@ export class SharePartitions {
   }
 
   /** Evicts the state, which the group's next fetch reloads. */
-  forget(shared: SharePartition): void {
-    const groups = this.#byPartition.get(shared.partition)
-    if (groups?.get(shared.groupId) !== shared) return
-    groups.delete(shared.groupId)
-    if (groups.size === 0) this.#byPartition.delete(shared.partition)
-    this.#options.metrics.remove(tagsOf(shared))
-    shared.end(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+  forget(sharePartition: SharePartition): void {
+    const groups = this.#byPartition.get(sharePartition.partition)
+    if (groups?.get(sharePartition.groupId) !== sharePartition) return
+    groups.delete(sharePartition.groupId)
+    if (groups.size === 0) this.#byPartition.delete(sharePartition.partition)
+    this.#options.metrics.remove(tagsOf(sharePartition))
+    sharePartition.end(ErrorCode.NOT_LEADER_OR_FOLLOWER)
   }
 
   /** Evicts a group without connected members, because an administrator may now reset its offsets. */
   evictGroup(groupId: string): void {
     for (const groups of this.#byPartition.values()) {
-      const shared = groups.get(groupId)
-      if (shared !== undefined) this.forget(shared)
+      const sharePartition = groups.get(groupId)
+      if (sharePartition !== undefined) this.forget(sharePartition)
     }
   }
 
   /** Call this when the broker loses leadership, or a new leader epoch begins. */
   resigned(partition: Partition): void {
-    for (const shared of this.groupsOf(partition)) this.forget(shared)
+    for (const sharePartition of this.groupsOf(partition)) this.forget(sharePartition)
   }
 
   /** Call this when the broker stops. */

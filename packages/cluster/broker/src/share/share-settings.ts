@@ -4,7 +4,7 @@ import type { MetadataView } from '../cluster/metadata-view.ts'
 import type { ShareLimits } from './share-partition-state.ts'
 
 /** The first `share.version` level that supports dead letter queues. */
-const DEAD_LETTERS = 2
+const DLQ_SHARE_VERSION = 2
 
 export interface ShareSettings extends ShareLimits {
   /** `latest`, `earliest` or `by_duration:...` */
@@ -38,9 +38,9 @@ export class ShareSettingsCache {
   }
 
   #read(groupId: string, { configs, features }: MetadataImage): ShareSettings {
-    const own = configs.of(ConfigResourceType.GROUP, groupId)
-    const text = (name: string): string => this.#metadata.configs.groupValue(own, name)!
-    const hasDeadLetters = (features.finalized.get('share.version') ?? 0) >= DEAD_LETTERS
+    const overrides = configs.of(ConfigResourceType.GROUP, groupId)
+    const text = (name: string): string => this.#metadata.configs.groupValue(overrides, name)!
+    const hasDeadLetters = (features.finalized.get('share.version') ?? 0) >= DLQ_SHARE_VERSION
     const deadLetterTopic = hasDeadLetters ? text('errors.deadletterqueue.topic.name') : ''
     return {
       lockDurationMs: Number(text('share.record.lock.duration.ms')),

@@ -25,10 +25,10 @@ import {
 } from './share-state-apis.ts'
 import type { ShareStatePersister } from './share-state-persister.ts'
 
-const RETRY_MS = 100
-const TIMEOUT_MS = 10_000
+const RETRY_BACKOFF_MS = 100
+const RETRY_TIMEOUT_MS = 10_000
 
-const RETRIABLE: ReadonlySet<number> = new Set([
+const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_COORDINATOR,
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
@@ -72,12 +72,12 @@ export class ShareStateSender implements ShareStatePersister {
     request: Q,
   ): Promise<S> {
     const { clock } = this.#options
-    const deadline = clock.monotonic() + TIMEOUT_MS
+    const deadline = clock.monotonic() + RETRY_TIMEOUT_MS
     for (;;) {
       const response = await this.#attempt(api, request)
       const errorCode = response.results[0]!.partitions[0]!.errorCode
-      if (!RETRIABLE.has(errorCode) || clock.monotonic() >= deadline) return response
-      await sleep(clock, RETRY_MS)
+      if (!RETRIABLE_ERRORS.has(errorCode) || clock.monotonic() >= deadline) return response
+      await sleep(clock, RETRY_BACKOFF_MS)
     }
   }
 

@@ -13,20 +13,20 @@ export interface QueuedEvent {
 }
 
 export class AuditQueue {
-  readonly #waiting: QueuedEvent[] = []
-  readonly #bytes = new Map<string, number>()
+  readonly #events: QueuedEvent[] = []
+  readonly #bytesBySender = new Map<string, number>()
   /** For each sender over its limit, the event that reports the dropped events. */
   readonly #dropped = new Map<string, AuditEvent>()
-  #allBytes = 0
+  #totalBytes = 0
 
   get isEmpty(): boolean {
-    return this.#waiting.length === 0
+    return this.#events.length === 0
   }
 
   add(event: AuditEvent): void {
     const sender = senderOf(event)
-    const limit = this.#allBytes < QUEUE_BYTES ? SENDER_QUOTA_BYTES : REDUCED_QUOTA_BYTES
-    if ((this.#bytes.get(sender) ?? 0) < limit) return this.#push(sender, event)
+    const limit = this.#totalBytes < QUEUE_BYTES ? SENDER_QUOTA_BYTES : REDUCED_QUOTA_BYTES
+    if ((this.#bytesBySender.get(sender) ?? 0) < limit) return this.#push(sender, event)
     const principal = sender === event.principal ? sender : ''
     const count = (this.#dropped.get(sender)?.count ?? 0) + event.count
     const rest = { api: '', resource: null, errors: [], details: { from: 'the audit topic' } }
@@ -36,9 +36,9 @@ export class AuditQueue {
   /** Dequeues the oldest events until their size reaches `maxBytes`. */
   take(maxBytes: number): QueuedEvent[] {
     let [count, bytes] = [0, 0]
-    while (count < this.#waiting.length && bytes < maxBytes) bytes += this.#waiting[count++]!.value.length
-    const taken = this.#waiting.splice(0, count)
-    for (const { sender, value } of taken) this.#count(sender, -value.length)
+    while (count < this.#events.length && bytes < maxBytes) bytes += this.#events[count++]!.value.length
+    const taken = this.#events.splice(0, count)
+    for (const { sender, value } of taken) this.#addBytes(sender, -value.length)
     for (const [sender, event] of this.#dropped) this.#push(sender, event)
     this.#dropped.clear()
     return taken
@@ -46,14 +46,14 @@ export class AuditQueue {
 
   #push(sender: string, event: AuditEvent): void {
     const value = Buffer.from(JSON.stringify(event))
-    this.#waiting.push({ time: event.time, sender, value })
-    this.#count(sender, value.length)
+    this.#events.push({ time: event.time, sender, value })
+    this.#addBytes(sender, value.length)
   }
 
-  #count(sender: string, bytes: number): void {
-    const own = (this.#bytes.get(sender) ?? 0) + bytes
-    if (own === 0) this.#bytes.delete(sender)
-    else this.#bytes.set(sender, own)
-    this.#allBytes += bytes
+  #addBytes(sender: string, bytes: number): void {
+    const senderBytes = (this.#bytesBySender.get(sender) ?? 0) + bytes
+    if (senderBytes === 0) this.#bytesBySender.delete(sender)
+    else this.#bytesBySender.set(sender, senderBytes)
+    this.#totalBytes += bytes
   }
 }

@@ -17,7 +17,7 @@ export interface TelemetryClient {
   readonly properties: ClientProperties
 }
 
-interface Instance {
+interface ClientInstance {
   subscription: Subscription
   subscribedAtMs: number
   pushedAtMs: number
@@ -29,7 +29,7 @@ interface Instance {
   timer: Timer | null
 }
 
-interface Report {
+interface TelemetryPush {
   readonly subscriptionId: number
   readonly terminating: boolean
   readonly compressionType: number
@@ -46,8 +46,8 @@ const HIGHEST_CODEC = 4
 
 export class ClientTelemetry {
   readonly #options: Options
-  readonly #instances = new Map<Uuid, Instance>()
-  #series = 0
+  readonly #instances = new Map<Uuid, ClientInstance>()
+  #seriesCount = 0
 
   constructor(options: Options) {
     this.#options = options
@@ -59,7 +59,7 @@ export class ClientTelemetry {
 
   /** Returns the client's subscription, or an error code if it is requested too often. */
   subscribe(client: TelemetryClient): Subscription | number {
-    const instance = this.#instance(client)
+    const instance = this.#getOrCreateInstance(client)
     const nowMs = this.#options.clock.monotonic()
     const idleMs = nowMs - Math.max(instance.subscribedAtMs, instance.pushedAtMs)
     if (idleMs < instance.subscription.intervalMs && !instance.mayResubscribe)
@@ -72,9 +72,9 @@ export class ClientTelemetry {
   }
 
   /** Stores pushed metrics. Returns an error code. */
-  push(client: TelemetryClient, report: Report): number {
+  push(client: TelemetryClient, report: TelemetryPush): number {
     if (client.instanceId === ZERO_UUID) return ErrorCode.INVALID_REQUEST
-    const instance = this.#instance(client)
+    const instance = this.#getOrCreateInstance(client)
     if (instance.isTerminating) return ErrorCode.INVALID_REQUEST
     const nowMs = this.#options.clock.monotonic()
     const isEarly =
@@ -94,7 +94,11 @@ export class ClientTelemetry {
     this.#instances.clear()
   }
 
-  #ingest(client: TelemetryClient, instance: Instance, { subscriptionId, compressionType, metrics }: Report): number {
+  #ingest(
+    client: TelemetryClient,
+    instance: ClientInstance,
+    { subscriptionId, compressionType, metrics }: TelemetryPush,
+  ): number {
     const subscription = this.#subscriptionOf(client)
     if (subscriptionId !== subscription.id) return ErrorCode.UNKNOWN_SUBSCRIPTION_ID
     if (compressionType < 0 || compressionType > HIGHEST_CODEC) return ErrorCode.UNSUPPORTED_COMPRESSION_TYPE
@@ -116,7 +120,7 @@ export class ClientTelemetry {
     }
   }
 
-  #exportMetric({ instanceId, properties }: TelemetryClient, instance: Instance, metric: ClientMetric): void {
+  #exportMetric({ instanceId, properties }: TelemetryClient, instance: ClientInstance, metric: ClientMetric): void {
     const { value, isDelta } = metric
     const name = exportedName(metric.name)
     const labels = Object.fromEntries(Object.entries(metric.labels).map(([label, text]) => [safeName(label), text]))
@@ -128,18 +132,18 @@ export class ClientTelemetry {
     if (key.length + clientId.length > MAX_KEY_LENGTH) return
     let series = instance.series.get(key)
     if (series === undefined) {
-      if (this.#series >= MAX_SERIES) return
-      this.#series++
+      if (this.#seriesCount >= MAX_SERIES) return
+      this.#seriesCount++
       series = { value: 0 }
       instance.series.set(key, series)
       const tags = { ...labels, client_id: clientId, client_instance_id: instanceId }
-      const shown = series
-      this.#options.metrics.gauge({ group: '', type: '', name, tags }, () => shown.value)
+      const exported = series
+      this.#options.metrics.gauge({ group: '', type: '', name, tags }, () => exported.value)
     }
     series.value = isDelta ? series.value + value : value
   }
 
-  #instance(client: TelemetryClient): Instance {
+  #getOrCreateInstance(client: TelemetryClient): ClientInstance {
     let instance = this.#instances.get(client.instanceId)
     if (instance !== undefined) return instance
     if (this.#instances.size >= MAX_INSTANCES) this.#evict(this.#instances.keys().next().value!)
@@ -162,7 +166,7 @@ export class ClientTelemetry {
     return subscriptionOf(instanceId, properties, newest, configs)
   }
 
-  #expireLater(id: Uuid, instance: Instance): void {
+  #expireLater(id: Uuid, instance: ClientInstance): void {
     instance.timer?.cancel()
     instance.timer = this.#options.clock.schedule(3 * instance.subscription.intervalMs, () => this.#evict(id))
   }
@@ -172,7 +176,7 @@ export class ClientTelemetry {
     timer?.cancel()
     this.#instances.delete(id)
     if (series.size === 0) return
-    this.#series -= series.size
+    this.#seriesCount -= series.size
     this.#options.metrics.remove({ client_instance_id: id })
   }
 }

@@ -10,12 +10,12 @@ import type { MetadataView } from '../cluster/metadata-view.ts'
 import { copyBatches } from '../fetch/copy-batches.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 
-const REFRESH_MS = 5000
+const REFRESH_INTERVAL_MS = 5000
 /** Polling stops after this long without a scrape. Prometheus scrapes at least once a minute. */
 const IDLE_TIMEOUT_MS = 90_000
 /** OffsetFetch supports several groups from v8, and topic names up to v9. */
-const FIRST_VERSION = 8
-const BY_NAME = { ...OffsetFetchRequestType, maxVersion: 9 }
+const MIN_OFFSET_FETCH_VERSION = 8
+const OFFSET_FETCH_BY_NAME = { ...OffsetFetchRequestType, maxVersion: 9 }
 
 interface CommittedOffset {
   readonly groupId: string
@@ -36,7 +36,7 @@ export interface ConsumerLagOptions {
 export class ConsumerLag {
   readonly #options: ConsumerLagOptions
   #samples: readonly MetricSample[] = []
-  #readAt = 0
+  #lastScrapeMs = 0
   #timer: Timer | null = null
   #closed = false
 
@@ -52,7 +52,7 @@ export class ConsumerLag {
 
   #read(): readonly MetricSample[] {
     const { clock } = this.#options
-    this.#readAt = clock.monotonic()
+    this.#lastScrapeMs = clock.monotonic()
     this.#timer ??= clock.schedule(0, () => void this.#refresh())
     return this.#samples
   }
@@ -66,8 +66,8 @@ export class ConsumerLag {
       this.#samples = []
       logger.log('debug', 'the lag of consumer groups is unknown for now', { error })
     }
-    const isRead = clock.monotonic() - this.#readAt < IDLE_TIMEOUT_MS
-    this.#timer = isRead && !this.#closed ? clock.schedule(REFRESH_MS, () => void this.#refresh()) : null
+    const isScraped = clock.monotonic() - this.#lastScrapeMs < IDLE_TIMEOUT_MS
+    this.#timer = isScraped && !this.#closed ? clock.schedule(REFRESH_INTERVAL_MS, () => void this.#refresh()) : null
   }
 
   async #measure(): Promise<MetricSample[]> {
@@ -102,7 +102,12 @@ export class ConsumerLag {
       .filter(({ protocolType }) => protocolType !== 'share' && protocolType !== 'connect')
       .map(({ groupId }) => ({ groupId, memberId: null, memberEpoch: -1, topics: null, unknownTags: null }))
     if (groups.length === 0) return []
-    const response = await peers.request(brokerId, BY_NAME, OffsetFetchRequestType.create({ groups }), FIRST_VERSION)
+    const response = await peers.request(
+      brokerId,
+      OFFSET_FETCH_BY_NAME,
+      OffsetFetchRequestType.create({ groups }),
+      MIN_OFFSET_FETCH_VERSION,
+    )
     return response.groups.flatMap(({ groupId, topics }) =>
       topics.flatMap(({ name: topic, partitions }) =>
         partitions

@@ -15,10 +15,10 @@ export interface ClientMetric {
 /** The bytes are not a valid message. */
 export class TelemetryError extends Error {}
 
-const DELTA = 1
+const DELTA_TEMPORALITY = 1
 const VARINT = 0
 const FIXED64 = 1
-const BYTES = 2
+const LENGTH_DELIMITED = 2
 const FIXED32 = 5
 
 interface Field {
@@ -31,27 +31,32 @@ interface Field {
 }
 
 export function readClientMetrics(data: Buffer): ClientMetric[] {
-  const found: ClientMetric[] = []
+  const metrics: ClientMetric[] = []
   for (const resourceMetrics of messages(data, 1)) {
-    const shared = messages(resourceMetrics, 1).flatMap((resource) => attributesOf(resource, 1))
+    const resourceAttributes = messages(resourceMetrics, 1).flatMap((resource) => attributesOf(resource, 1))
     for (const scope of messages(resourceMetrics, 2)) {
-      for (const metric of messages(scope, 2)) addMetric(metric, shared, found)
+      for (const metric of messages(scope, 2)) addMetric(metric, resourceAttributes, metrics)
     }
   }
-  return found
+  return metrics
 }
 
-function addMetric(metric: Buffer, shared: readonly Attribute[], found: ClientMetric[]): void {
+function addMetric(metric: Buffer, resourceAttributes: readonly Attribute[], metrics: ClientMetric[]): void {
   const name = messages(metric, 1)[0]?.toString() ?? ''
   const gauges = messages(metric, 5)
   const sums = messages(metric, 7)
   for (const data of [...gauges, ...sums]) {
     const temporality = parseFields(data).find(({ number, type }) => number === 2 && type === VARINT)?.value
-    const isDelta = sums.includes(data) && temporality === DELTA
+    const isDelta = sums.includes(data) && temporality === DELTA_TEMPORALITY
     for (const point of messages(data, 1)) {
       const value = numberOf(point)
       if (value === null) continue
-      found.push({ name, value, isDelta, labels: Object.fromEntries([...shared, ...attributesOf(point, 7)]) })
+      metrics.push({
+        name,
+        value,
+        isDelta,
+        labels: Object.fromEntries([...resourceAttributes, ...attributesOf(point, 7)]),
+      })
     }
   }
 }
@@ -72,7 +77,8 @@ function attributesOf(message: Buffer, number: number): Attribute[] {
     const [name] = messages(pair, 1)
     const [any] = messages(pair, 2)
     const value = any === undefined ? undefined : parseFields(any)[0]
-    const text = value === undefined ? '' : value.type === BYTES ? value.bytes.toString() : String(value.value)
+    const text =
+      value === undefined ? '' : value.type === LENGTH_DELIMITED ? value.bytes.toString() : String(value.value)
     return [name?.toString() ?? '', text]
   })
 }
@@ -80,7 +86,7 @@ function attributesOf(message: Buffer, number: number): Attribute[] {
 /** The payloads of all length-delimited fields with this number. */
 function messages(message: Buffer, fieldNumber: number): Buffer[] {
   return parseFields(message).flatMap(({ number, type, bytes }) =>
-    number === fieldNumber && type === BYTES ? bytes : [],
+    number === fieldNumber && type === LENGTH_DELIMITED ? bytes : [],
   )
 }
 
@@ -108,7 +114,7 @@ function parseFields(message: Buffer): Field[] {
     const number = Math.floor(tag / 8)
     if (type === VARINT) fields.push({ number, type, bytes: EMPTY, value: varint() })
     else if (type === FIXED64) fields.push({ number, type, bytes: take(8), value: 0 })
-    else if (type === BYTES) fields.push({ number, type, bytes: take(varint()), value: 0 })
+    else if (type === LENGTH_DELIMITED) fields.push({ number, type, bytes: take(varint()), value: 0 })
     else if (type === FIXED32) fields.push({ number, type, bytes: take(4), value: 0 })
     else throw new TelemetryError(`unknown type ${type}`)
   }

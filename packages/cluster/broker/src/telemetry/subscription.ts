@@ -16,7 +16,7 @@ export interface Subscription {
 }
 
 const DEFAULT_INTERVAL_MS = 300_000
-const ALL = '*'
+const ALL_METRICS = '*'
 /** Longer values are not matched, to bound the time spent. */
 const MAX_MATCHED_LENGTH = 500
 
@@ -36,14 +36,14 @@ export function subscriptionOf(
     for (const metric of requested) metrics.add(metric)
     intervalMs = Math.min(intervalMs, Number(values.get('interval.ms')))
   }
-  const names = metrics.has(ALL) ? [ALL] : [...metrics].sort()
+  const names = metrics.has(ALL_METRICS) ? [ALL_METRICS] : [...metrics].sort()
   const id = crc32c(Buffer.from(`${instanceId} ${intervalMs} ${names.join()}`)) | 0
   return { id, metrics: names, intervalMs }
 }
 
 /** True if the client should send this metric. */
 export function isSubscribed({ metrics }: Subscription, name: string): boolean {
-  return metrics.some((prefix) => prefix === ALL || name.startsWith(prefix))
+  return metrics.some((prefix) => prefix === ALL_METRICS || name.startsWith(prefix))
 }
 
 function matches(pattern: string, client: ClientProperties): boolean {

@@ -4,7 +4,7 @@
  */
 import type { Meter, Metrics } from '@ottla/base'
 
-const NAMES = [
+const METER_NAMES = [
   'MessagesInPerSec',
   'BytesInPerSec',
   'BytesOutPerSec',
@@ -15,7 +15,7 @@ const NAMES = [
   'FailedFetchRequestsPerSec',
 ] as const
 
-export type TopicMeters = Readonly<Record<(typeof NAMES)[number], Meter>>
+export type TopicMeters = Readonly<Record<(typeof METER_NAMES)[number], Meter>>
 
 export class TopicMetrics {
   readonly all: TopicMeters
@@ -33,7 +33,7 @@ export class TopicMetrics {
     return meters
   }
 
-  mark(topic: string, name: (typeof NAMES)[number], count: number): void {
+  mark(topic: string, name: (typeof METER_NAMES)[number], count: number): void {
     this.all[name].mark(count)
     this.of(topic)[name].mark(count)
   }
@@ -51,5 +51,5 @@ function metersOf(metrics: Metrics, topic: string | null): TopicMeters {
       name,
       ...(topic === null ? {} : { tags: { topic } }),
     })
-  return Object.fromEntries(NAMES.map((name) => [name, meter(name)])) as unknown as TopicMeters
+  return Object.fromEntries(METER_NAMES.map((name) => [name, meter(name)])) as unknown as TopicMeters
 }

@@ -2,7 +2,8 @@
  * A partition accepts a transaction's first record only if the coordinator has added it to the transaction (KIP-890).
  * Otherwise it would get no marker, and the hanging transaction would block read_committed consumers.
  *
- * For newer clients the leader adds the partition (`adds`). Older clients add it themselves, and the leader verifies.
+ * For newer clients the leader adds the partition (`addsPartitions`). Older clients add it themselves, and the leader
+ * verifies.
  */
 
 import { type Clock, sleep } from '@ottla/base'
@@ -27,7 +28,7 @@ export interface VerificationRequest {
   readonly transactionalId: string
   readonly producer: ProducerIdentity
   readonly partitions: TopicPartitions
-  readonly adds: boolean
+  readonly addsPartitions: boolean
 }
 
 /** The result for each partition: NONE or an error code. */
@@ -39,7 +40,7 @@ type TransactionResult = AddPartitionsToTxnResponseAddPartitionsToTxnResult
 /** Brokers use AddPartitionsToTxn from this version on. */
 const INTER_BROKER_SINCE = 4
 /** The transaction version of clients that let the leader add their partitions. */
-const WITH_IMPLICIT_PARTITIONS = 2
+const TRANSACTION_VERSION_2 = 2
 
 export interface AddPartitionsToTxnManagerOptions {
   readonly id: number
@@ -85,11 +86,11 @@ export class AddPartitionsToTxnManager {
     transactionalId,
     producer,
     partitions,
-    adds,
+    addsPartitions,
   }: VerificationRequest): Promise<VerificationResult> {
     const { transactions } = this.#options
-    if (adds) {
-      const error = await transactions.addPartitions(transactionalId, producer, partitions, WITH_IMPLICIT_PARTITIONS)
+    if (addsPartitions) {
+      const error = await transactions.addPartitions(transactionalId, producer, partitions, TRANSACTION_VERSION_2)
       return () => error
     }
     const result = await transactions.verifyPartitions(transactionalId, producer, partitions)
@@ -98,11 +99,11 @@ export class AddPartitionsToTxnManager {
   }
 
   async #verifyRemotely(coordinator: number, request: VerificationRequest): Promise<VerificationResult> {
-    const { transactionalId, producer, partitions, adds } = request
+    const { transactionalId, producer, partitions, addsPartitions } = request
     const transaction = createAddPartitionsToTxnRequestAddPartitionsToTxnTransaction({
       transactionalId,
       ...producer,
-      verifyOnly: !adds,
+      verifyOnly: !addsPartitions,
       topics: Array.from(partitions, ([name, indexes]) =>
         createAddPartitionsToTxnRequestAddPartitionsToTxnTopic({ name, partitions: [...indexes] }),
       ),
@@ -117,18 +118,18 @@ export class AddPartitionsToTxnManager {
         ErrorCode.NONE
     } catch (error) {
       // Brokers before Kafka 3.6 cannot verify. Their clients always add partitions themselves.
-      if (error instanceof UnsupportedRequestError && !adds) return () => ErrorCode.NONE
+      if (error instanceof UnsupportedRequestError && !addsPartitions) return () => ErrorCode.NONE
       return () => ErrorCode.NETWORK_EXCEPTION
     }
   }
 
   #batcherFor(coordinator: number): RequestBatcher<TransactionRequest, TransactionResult | null> {
-    let batched = this.#byCoordinator.get(coordinator)
-    if (batched === undefined) {
-      batched = new RequestBatcher(async (transactions) => await this.#send(coordinator, transactions))
-      this.#byCoordinator.set(coordinator, batched)
+    let batcher = this.#byCoordinator.get(coordinator)
+    if (batcher === undefined) {
+      batcher = new RequestBatcher(async (transactions) => await this.#send(coordinator, transactions))
+      this.#byCoordinator.set(coordinator, batcher)
     }
-    return batched
+    return batcher
   }
 
   /** A request may contain each transactional id once. Duplicates resolve to null, and the caller must retry. */

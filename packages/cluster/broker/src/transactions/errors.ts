@@ -2,15 +2,17 @@
 import { ErrorCode } from '@ottla/protocol'
 
 /** Old clients do not know PRODUCER_FENCED (KIP-588). */
-export function fencedError(errorCode: number, isKnown: boolean): number {
-  return errorCode === ErrorCode.PRODUCER_FENCED && !isKnown ? ErrorCode.INVALID_PRODUCER_EPOCH : errorCode
+export function fencedError(errorCode: number, supportsProducerFenced: boolean): number {
+  return errorCode === ErrorCode.PRODUCER_FENCED && !supportsProducerFenced
+    ? ErrorCode.INVALID_PRODUCER_EPOCH
+    : errorCode
 }
 
-const PRODUCE_WITH_ABORTABLE = 11
+const PRODUCE_ABORTABLE_SINCE = 11
 /**
  * First version of Produce whose clients expect CONCURRENT_TRANSACTIONS, because they do not add partitions themselves.
  */
-const PRODUCE_WITH_CONCURRENT = 12
+const PRODUCE_CONCURRENT_SINCE = 12
 
 /** Maps errors that are fatal to old producers to NOT_ENOUGH_REPLICAS, which they retry without a metadata refresh. */
 export function produceError(errorCode: number, apiVersion: number): number {
@@ -18,9 +20,9 @@ export function produceError(errorCode: number, apiVersion: number): number {
     case ErrorCode.PRODUCER_FENCED:
       return ErrorCode.INVALID_PRODUCER_EPOCH
     case ErrorCode.TRANSACTION_ABORTABLE:
-      return apiVersion >= PRODUCE_WITH_ABORTABLE ? errorCode : ErrorCode.INVALID_TXN_STATE
+      return apiVersion >= PRODUCE_ABORTABLE_SINCE ? errorCode : ErrorCode.INVALID_TXN_STATE
     case ErrorCode.CONCURRENT_TRANSACTIONS:
-      return apiVersion >= PRODUCE_WITH_CONCURRENT ? errorCode : ErrorCode.NOT_ENOUGH_REPLICAS
+      return apiVersion >= PRODUCE_CONCURRENT_SINCE ? errorCode : ErrorCode.NOT_ENOUGH_REPLICAS
     case ErrorCode.NETWORK_EXCEPTION:
     case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:
     case ErrorCode.COORDINATOR_NOT_AVAILABLE:
@@ -31,7 +33,7 @@ export function produceError(errorCode: number, apiVersion: number): number {
   }
 }
 
-const COMMIT_WITH_ABORTABLE = 4
+const OFFSET_COMMIT_ABORTABLE_SINCE = 4
 
 /**
  * For TxnOffsetCommit. COORDINATOR_LOAD_IN_PROGRESS makes a producer repeat the commit without looking for another
@@ -42,7 +44,7 @@ export function txnOffsetCommitError(errorCode: number, apiVersion: number): num
     case ErrorCode.PRODUCER_FENCED:
       return ErrorCode.INVALID_PRODUCER_EPOCH
     case ErrorCode.TRANSACTION_ABORTABLE:
-      return apiVersion >= COMMIT_WITH_ABORTABLE ? errorCode : ErrorCode.INVALID_TXN_STATE
+      return apiVersion >= OFFSET_COMMIT_ABORTABLE_SINCE ? errorCode : ErrorCode.INVALID_TXN_STATE
     case ErrorCode.CONCURRENT_TRANSACTIONS:
     case ErrorCode.NETWORK_EXCEPTION:
     case ErrorCode.COORDINATOR_NOT_AVAILABLE:

@@ -98,36 +98,36 @@ export class MarkerSender {
   }
 
   readonly write: WriteMarkers = async (end, partitions) => {
-    const { leaders, left } = await this.#leadersOf(partitions)
+    const { leaders, toRetry } = await this.#leadersOf(partitions)
     await Promise.all(
       Array.from(leaders, async ([leader, topics]) => {
-        for (const [topic, index] of await this.#sendToLeader(leader, end, topics)) add(left, topic, index)
+        for (const [topic, index] of await this.#sendToLeader(leader, end, topics)) add(toRetry, topic, index)
       }),
     )
-    return left
+    return toRetry
   }
 
-  /** `left` holds the leaderless partitions. Partitions of deleted topics need no marker. */
+  /** `toRetry` holds the leaderless partitions. Partitions of deleted topics need no marker. */
   async #leadersOf(
     partitions: TopicPartitions,
-  ): Promise<{ leaders: Map<number, Map<string, number[]>>; left: Map<string, number[]> }> {
+  ): Promise<{ leaders: Map<number, Map<string, number[]>>; toRetry: Map<string, number[]> }> {
     const { metadata } = this.#options
     // This broker may not know a new topic yet.
     const isMissing = [...partitions.keys()].some((topic) => metadata.image.topics.topic(topic) === undefined)
     if (isMissing) await metadata.caughtUp()
     const leaders = new Map<number, Map<string, number[]>>()
-    const left = new Map<string, number[]>()
+    const toRetry = new Map<string, number[]>()
     for (const [topic, indexes] of partitions) {
-      const known = metadata.image.topics.topic(topic)
+      const topicImage = metadata.image.topics.topic(topic)
       for (const index of indexes) {
-        const leader = known?.partitions.get(index)?.leader
+        const leader = topicImage?.partitions.get(index)?.leader
         if (leader === undefined) continue
-        let topics = leader < 0 ? left : leaders.get(leader)
+        let topics = leader < 0 ? toRetry : leaders.get(leader)
         if (topics === undefined) leaders.set(leader, (topics = new Map<string, number[]>()))
         add(topics, topic, index)
       }
     }
-    return { leaders, left }
+    return { leaders, toRetry }
   }
 
   /** Resolves to the partitions that must be retried. */
@@ -177,17 +177,17 @@ export class MarkerSender {
   }
 
   #batcherFor(leader: number): RequestBatcher<Marker, MarkerResult> {
-    let batched = this.#byLeader.get(leader)
-    if (batched === undefined) {
-      batched = new RequestBatcher(async (markers) => {
+    let batcher = this.#byLeader.get(leader)
+    if (batcher === undefined) {
+      batcher = new RequestBatcher(async (markers) => {
         const request = createWriteTxnMarkersRequest({ markers: [...markers] })
         const { markers: results } = await this.#options.peers.request(leader, WriteTxnMarkersRequestType, request, 1)
         // Kafka's brokers may respond in another order.
         return markers.map(({ producerId }) => results.find((result) => result.producerId === producerId)!)
       })
-      this.#byLeader.set(leader, batched)
+      this.#byLeader.set(leader, batcher)
     }
-    return batched
+    return batcher
   }
 }
 

@@ -9,9 +9,9 @@ export class ProducerIds {
   readonly #floor: () => number
   /** The floor when the current block was requested. */
   #floorOfBlock = 0
-  #next = 0
-  #end = 0
-  #fetching: Promise<number> | null = null
+  #nextId = 0
+  #blockEnd = 0
+  #allocating: Promise<number> | null = null
 
   constructor(
     controller: ActiveController,
@@ -26,14 +26,14 @@ export class ProducerIds {
   /** A new id, or an error code for the client. */
   async next(): Promise<{ readonly producerId: number } | { readonly errorCode: number }> {
     // The ids below a new floor may be in mirrored batches.
-    while (this.#next >= this.#end || this.#floorOfBlock < this.#floor()) {
-      const errorCode = await (this.#fetching ??= this.#fetch())
+    while (this.#nextId >= this.#blockEnd || this.#floorOfBlock < this.#floor()) {
+      const errorCode = await (this.#allocating ??= this.#allocateBlock())
       if (errorCode !== ErrorCode.NONE) return { errorCode }
     }
-    return { producerId: this.#next++ }
+    return { producerId: this.#nextId++ }
   }
 
-  async #fetch(): Promise<number> {
+  async #allocateBlock(): Promise<number> {
     const floor = this.#floor()
     try {
       const response = await this.#controller.send(
@@ -42,11 +42,11 @@ export class ProducerIds {
       )
       if (response.errorCode !== ErrorCode.NONE) return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
       this.#floorOfBlock = floor
-      this.#next = response.producerIdStart
-      this.#end = response.producerIdStart + response.producerIdLen
+      this.#nextId = response.producerIdStart
+      this.#blockEnd = response.producerIdStart + response.producerIdLen
       return ErrorCode.NONE
     } finally {
-      this.#fetching = null
+      this.#allocating = null
     }
   }
 }

@@ -16,7 +16,7 @@ interface Guard {
 const MAX_POSTPONED = 1000
 
 export class VerificationGuards {
-  readonly #waiting = new Set<Guard>()
+  readonly #activeGuards = new Set<Guard>()
   /** By producer id: the earliest batch that the producer has to send again. */
   readonly #postponed = new LruCache<number, { readonly producerEpoch: number; readonly sequence: number }>({
     maxSize: MAX_POSTPONED,
@@ -41,9 +41,9 @@ export class VerificationGuards {
    */
   begin(producer: ProducerIdentity, hasOwnEpoch: boolean): () => boolean {
     const guard = { producer, hasOwnEpoch, ended: false }
-    this.#waiting.add(guard)
+    this.#activeGuards.add(guard)
     return () => {
-      this.#waiting.delete(guard)
+      this.#activeGuards.delete(guard)
       return !guard.ended
     }
   }
@@ -55,7 +55,7 @@ export class VerificationGuards {
    */
   ended({ producerId, producerEpoch }: ProducerIdentity): void {
     this.#postponed.delete(producerId)
-    for (const guard of this.#waiting) {
+    for (const guard of this.#activeGuards) {
       const isPrevious = guard.hasOwnEpoch && guard.producer.producerEpoch >= producerEpoch
       if (guard.producer.producerId === producerId && !isPrevious) guard.ended = true
     }

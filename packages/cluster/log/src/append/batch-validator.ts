@@ -43,7 +43,7 @@ const CRC_AT = 17
 /** Attribute bits that Kafka knows; it drops the others whenever it rewrites the field. */
 const KNOWN_ATTRIBUTES = 0x7f
 
-const CODEC_OF: Readonly<Record<Exclude<LogConfig['compressionType'], 'producer'>, CompressionCodec>> = {
+const CODEC_BY_NAME: Readonly<Record<Exclude<LogConfig['compressionType'], 'producer'>, CompressionCodec>> = {
   uncompressed: CompressionCodec.NONE,
   gzip: CompressionCodec.GZIP,
   snappy: CompressionCodec.SNAPPY,
@@ -81,20 +81,20 @@ export class BatchValidator {
     this.rebuilt = false
     if (!this.#checkFrame(records, fromClient, config, partitionName)) return false
     if (fromClient && !this.#checkHeader(records)) return false
-    const read = summary ?? summarizeRecords(records, summaryRules(config, partitionName, fromClient, nowMs))
-    if (read.fault !== null) {
-      this.recordErrors = read.fault.recordErrors
-      return this.#fail(read.fault.errorCode, read.fault.errorMessage)
+    const recordSummary = summary ?? summarizeRecords(records, summaryRules(config, partitionName, fromClient, nowMs))
+    if (recordSummary.fault !== null) {
+      this.recordErrors = recordSummary.fault.recordErrors
+      return this.#fail(recordSummary.fault.errorCode, recordSummary.fault.errorMessage)
     }
-    this.maxTimestamp = read.maxTimestamp
+    this.maxTimestamp = recordSummary.maxTimestamp
     const compression = compressionOf(config)
     if (needsRecompression(records, compression)) {
-      this.#replace(records, read.recompressed, compression!, config, nowMs)
+      this.#useRecompressed(records, recordSummary.recompressed, compression!, config, nowMs)
       return this.size <= config.maxMessageBytes || this.#tooLarge(this.size, config, partitionName)
     }
     // If a compressed batch is stored unchanged, its offsets must be consecutive. Kafka tries to rewrite such a batch,
     // but has not read its keys and values at this point, and fails.
-    if (batchCodec(records, 0) !== CompressionCodec.NONE && !read.isConsecutive) {
+    if (batchCodec(records, 0) !== CompressionCodec.NONE && !recordSummary.isConsecutive) {
       return this.#fail(
         ErrorCode.UNKNOWN_SERVER_ERROR,
         `Offsets of a compressed batch are not consecutive in ${partitionName}`,
@@ -186,7 +186,7 @@ export class BatchValidator {
   }
 
   /** Reuses the recompressed batch from the summary, unless the topic's codec has changed since. */
-  #replace(
+  #useRecompressed(
     records: Buffer,
     recompressed: Uint8Array | null,
     compression: Compression,
@@ -235,7 +235,7 @@ function compressionOf(config: LogConfig): Compression | null {
       : type === 'lz4'
         ? config.compressionLz4Level
         : config.compressionZstdLevel
-  return { codec: CODEC_OF[type], level }
+  return { codec: CODEC_BY_NAME[type], level }
 }
 
 /**

@@ -70,9 +70,9 @@ export class LogAppender {
     setBaseOffset(bytes, 0, baseOffset)
     if (hasProducerId(bytes, 0) && !isControlBatch(bytes, 0)) {
       const summary = summarize(bytes, 0)
-      const known = fromClient ? log.producers.findDuplicate(summary) : null
-      if (known !== null) {
-        return this.#accepted(known.lastOffset - known.offsetDelta, known.lastOffset, known.timestamp, true)
+      const original = fromClient ? log.producers.findDuplicate(summary) : null
+      if (original !== null) {
+        return this.#accepted(original.lastOffset - original.offsetDelta, original.lastOffset, original.timestamp, true)
       }
       const problem = log.producers.check(summary, options.origin, where)
       if (problem !== null) return this.#refusedBy(problem)
@@ -89,7 +89,7 @@ export class LogAppender {
   #appendAsIs(records: Buffer, options: AppendOptions): AppendResult {
     const log = this.#log
     const baseOffset = records.length >= 8 ? batchBaseOffset(records, 0) : -1
-    let expected = log.endOffset
+    let minNextOffset = log.endOffset
     let end = 0
     while (end < records.length) {
       const size = nextBatch(records, end)
@@ -99,11 +99,11 @@ export class LogAppender {
         return this.#refused(ErrorCode.CORRUPT_MESSAGE, `Batch at position ${end} of the records is corrupt`)
       }
       const lastOffset = lastOffsetOf(records, end)
-      if (batchBaseOffset(records, end) < expected || lastOffset < batchBaseOffset(records, end)) {
-        const message = `Base offset ${batchBaseOffset(records, end)} is below the end ${expected} of ${log.where}`
+      if (batchBaseOffset(records, end) < minNextOffset || lastOffset < batchBaseOffset(records, end)) {
+        const message = `Base offset ${batchBaseOffset(records, end)} is below the end ${minNextOffset} of ${log.where}`
         return this.#refused(ErrorCode.OFFSET_OUT_OF_RANGE, message)
       }
-      expected = lastOffset + 1
+      minNextOffset = lastOffset + 1
       end += size
     }
     if (end === 0) return this.#refused(ErrorCode.INVALID_RECORD, 'The records contain no complete batch')
@@ -126,7 +126,7 @@ export class LogAppender {
       at += size
     }
     this.#writer.schedule()
-    return this.#accepted(baseOffset, expected - 1, -1)
+    return this.#accepted(baseOffset, minNextOffset - 1, -1)
   }
 
   /** See PartitionLog. */
@@ -161,8 +161,8 @@ export class LogAppender {
     previous.addLastTimeEntry()
     previous.sealed = true
     // A copied batch may follow a gap. The gap belongs to the new segment, or it would look like lost records.
-    const isNear = log.endOffset - previous.nextOffset <= MAX_LEADING_GAP
-    const segment = new Segment(isNear ? previous.nextOffset : log.endOffset, log.world.clock.now())
+    const isGapSmall = log.endOffset - previous.nextOffset <= MAX_LEADING_GAP
+    const segment = new Segment(isGapSmall ? previous.nextOffset : log.endOffset, log.world.clock.now())
     segment.pendingSnapshot = encodeProducerSnapshot(log.producers.snapshot())
     log.segments.push(segment)
     log.active = segment
@@ -204,8 +204,8 @@ export class LogAppender {
       return true
     const rollMs = config.cleanupCompact ? Math.min(config.segmentMs, config.maxCompactionLagMs) : config.segmentMs
     const first = segment.firstTimestamp ?? -1
-    const waited = first >= 0 ? maxTimestamp - first : this.#log.world.clock.now() - segment.createdMs
-    return waited > rollMs - this.#rollJitterMs
+    const ageMs = first >= 0 ? maxTimestamp - first : this.#log.world.clock.now() - segment.createdMs
+    return ageMs > rollMs - this.#rollJitterMs
   }
 
   #accepted(baseOffset: number, lastOffset: number, logAppendTimeMs: number, duplicate = false): AppendResult {

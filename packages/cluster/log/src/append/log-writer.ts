@@ -18,8 +18,8 @@ import { DEFAULT_CONCURRENT_FLUSHES, FLUSH_TIME_METRIC } from '../types.ts'
 import { JournaledSegment, type SegmentWriter } from '../wal/journaled-segment.ts'
 
 /** Pause between flushes with durability `interval`, if neither `flush.ms` nor `flush.messages` is set. */
-const DEFAULT_FLUSH_MS = 1000
-const SPACE_CHECK_MS = 1000
+const DEFAULT_FLUSH_INTERVAL_MS = 1000
+const SPACE_CHECK_INTERVAL_MS = 1000
 
 type Job = () => Promise<void>
 
@@ -29,8 +29,8 @@ export class LogWriter implements SegmentWriter {
   readonly #flushPermits: Semaphore
   readonly #flushTimes: Histogram
   readonly #pump: Pump
-  readonly #onTurn: () => void
-  #turnDue = false
+  readonly #runScheduledWrite: () => void
+  #isWriteScheduled = false
   readonly #jobs: Job[] = []
   readonly #backgroundJobs: Job[] = []
   /** True during a direct write or an exclusive job. */
@@ -48,8 +48,8 @@ export class LogWriter implements SegmentWriter {
     this.#flushPermits = log.options.shared?.flushPermits ?? new Semaphore(DEFAULT_CONCURRENT_FLUSHES)
     this.#flushTimes = log.world.metrics.histogram(FLUSH_TIME_METRIC)
     this.#pump = new Pump(() => this.#step())
-    this.#onTurn = () => {
-      this.#turnDue = false
+    this.#runScheduledWrite = () => {
+      this.#isWriteScheduled = false
       this.#pipeline?.pump()
       this.#pump.pump()
     }
@@ -57,9 +57,9 @@ export class LogWriter implements SegmentWriter {
 
   /** Schedules a write. All appends in the same turn of the event loop are written together. */
   schedule(): void {
-    if (this.#turnDue || this.#joinGroupCommit()) return
-    this.#turnDue = true
-    this.#log.world.clock.defer(this.#onTurn)
+    if (this.#isWriteScheduled || this.#joinGroupCommit()) return
+    this.#isWriteScheduled = true
+    this.#log.world.clock.defer(this.#runScheduledWrite)
   }
 
   mayJournal(): boolean {
@@ -232,7 +232,7 @@ export class LogWriter implements SegmentWriter {
     const flushed = await this.#flushIfDue(segment, nextOffset, sealed)
     if (log.flushedOffset > before) log.notify()
     if (sealed && segment.writtenSize === segment.size) {
-      await this.#finish(segment)
+      await this.#finishSegment(segment)
       return true
     }
     return wrote || flushed
@@ -339,7 +339,7 @@ export class LogWriter implements SegmentWriter {
     const { journaled, world } = this.#log
     const { clock } = world
     if (!this.#holdsPermit) await this.#acquirePermit()
-    const begin = clock.monotonic()
+    const startMs = clock.monotonic()
     const { fileSize } = segment
     try {
       await segment.file!.sync()
@@ -350,7 +350,7 @@ export class LogWriter implements SegmentWriter {
       throw error
     } finally {
       this.#releasePermit()
-      this.#flushTimes.record(clock.monotonic() - begin)
+      this.#flushTimes.record(clock.monotonic() - startMs)
     }
   }
 
@@ -370,7 +370,7 @@ export class LogWriter implements SegmentWriter {
     const { flushMs, flushMessages } = log.config
     // If only flush.messages is set, there is no flush by time.
     if (flushMs >= UNSET && flushMessages < UNSET) return
-    const delayMs = flushMs < UNSET ? flushMs : DEFAULT_FLUSH_MS
+    const delayMs = flushMs < UNSET ? flushMs : DEFAULT_FLUSH_INTERVAL_MS
     log.flushTimer = log.world.clock.schedule(delayMs, () => {
       log.flushTimer = null
       log.flushTo = log.endOffset
@@ -381,7 +381,7 @@ export class LogWriter implements SegmentWriter {
   /**
    * Writes the indexes of a sealed segment whose records are flushed. The next segment gets its files only afterwards.
    */
-  async #finish(segment: Segment): Promise<void> {
+  async #finishSegment(segment: Segment): Promise<void> {
     const { disk, dir, reader, journaled } = this.#log
     await journaled?.detach()
     await finishSegmentFiles(disk, dir, segment)
@@ -406,9 +406,9 @@ export class LogWriter implements SegmentWriter {
     log.world.logger.log('error', 'the disk is full, appends are refused', { log: log.where, dir: log.dir, remedy })
     try {
       await this.#truncator.truncateTo(log.writtenOffset)
-    } catch (second) {
+    } catch (truncateError) {
       // The end of the file may now contain anything.
-      this.failDirectory(second as Error)
+      this.failDirectory(truncateError as Error)
       return
     }
     this.rejectFlushes(error)
@@ -420,7 +420,7 @@ export class LogWriter implements SegmentWriter {
   /** Polls the disk, and brings the log back online once there is space. */
   pollForSpace(): void {
     const log = this.#log
-    log.spaceTimer = log.world.clock.schedule(SPACE_CHECK_MS, () => {
+    log.spaceTimer = log.world.clock.schedule(SPACE_CHECK_INTERVAL_MS, () => {
       log.spaceTimer = null
       this.#resumeIfSpaceAvailable().catch((error: Error) => this.failDirectory(error))
     })
@@ -430,9 +430,9 @@ export class LogWriter implements SegmentWriter {
     const log = this.#log
     // The directory of the log may not exist, if there was no space to create it.
     const spaceGuard = log.options.spaceGuard ?? new DiskSpaceGuard(log.disk, parentOf(log.dir))
-    const hasRoom = await spaceGuard.hasSpaceToResume(this.#bytesNeeded)
+    const hasSpace = await spaceGuard.hasSpaceToResume(this.#bytesNeeded)
     if (log.state !== 'full') return
-    if (!hasRoom || !(await this.#tryCreateFiles())) {
+    if (!hasSpace || !(await this.#tryCreateFiles())) {
       if (log.state === 'full') this.pollForSpace()
       return
     }

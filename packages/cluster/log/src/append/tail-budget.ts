@@ -8,7 +8,7 @@ export class TailBudget {
   readonly limitBytes: number
   readonly pool: BufferPool
   /** The tails that hold at least one chunk. */
-  readonly users: Set<object> = new Set()
+  readonly activeTails: Set<object> = new Set()
   #usedBytes = 0
   /** Written chunks, in the order in which they were written. */
   readonly #evictable = new Set<Evictable>()
@@ -25,7 +25,7 @@ export class TailBudget {
   }
 
   get fairShareBytes(): number {
-    return this.limitBytes / Math.max(1, this.users.size)
+    return this.limitBytes / Math.max(1, this.activeTails.size)
   }
 
   charge(bytes: number): void {
@@ -38,13 +38,13 @@ export class TailBudget {
   }
 
   /** Marks a written chunk as evictable. Idempotent. */
-  offer(chunk: Evictable): void {
+  markEvictable(chunk: Evictable): void {
     this.#evictable.add(chunk)
     if (this.#usedBytes > this.limitBytes) this.#evict()
   }
 
   /** Call this when the chunk gains unwritten bytes or is freed. */
-  withdraw(chunk: Evictable): void {
+  unmarkEvictable(chunk: Evictable): void {
     this.#evictable.delete(chunk)
   }
 

@@ -29,7 +29,7 @@ export class TailChunk implements Evictable {
   nextOffset: number
   readonly #tail: Tail
   /** The position of each batch in the chunk. */
-  readonly #starts: number[] = []
+  readonly #batchPositions: number[] = []
 
   constructor(tail: Tail, segment: Segment, baseOffset: number, bytes: Buffer, retainer: Retainer) {
     this.#tail = tail
@@ -51,7 +51,7 @@ export class TailChunk implements Evictable {
 
   /** Registers a batch whose bytes were already copied to the end of the chunk. */
   addBatch(size: number, nextOffset: number): void {
-    this.#starts.push(this.length)
+    this.#batchPositions.push(this.length)
     this.length += size
     this.nextOffset = nextOffset
   }
@@ -60,12 +60,12 @@ export class TailChunk implements Evictable {
   truncateTo(offset: number): void {
     this.length = this.find(offset)
     this.nextOffset = offset
-    this.#starts.length = this.#starts.lastIndexOf(this.length)
+    this.#batchPositions.length = this.#batchPositions.lastIndexOf(this.length)
   }
 
   /** The position in the chunk of the batch that contains `offset`. The chunk must contain it. */
   find(offset: number): number {
-    const starts = this.#starts
+    const starts = this.#batchPositions
     let high = starts.length - 1
     // Fast path: a caught-up reader needs the last batch.
     let low = batchBaseOffset(this.bytes, starts[high]!) <= offset ? high : 0
@@ -97,7 +97,7 @@ export class TailChunk implements Evictable {
 export class Tail {
   readonly #budget: TailBudget
   chunks: TailChunk[] = []
-  #open = false
+  #isLastChunkAppendable = false
   #nextChunkBytes = FIRST_CHUNK_BYTES
 
   constructor(budget: TailBudget) {
@@ -122,21 +122,21 @@ export class Tail {
       retainer.retain()
       const chunk = new TailChunk(this, segment, baseOffset, batch, retainer)
       chunk.addBatch(size, nextOffset)
-      this.#open = false
+      this.#isLastChunkAppendable = false
       this.#push(chunk)
       return
     }
-    let chunk = this.#open ? this.chunks[this.chunks.length - 1] : undefined
+    let chunk = this.#isLastChunkAppendable ? this.chunks[this.chunks.length - 1] : undefined
     if (chunk === undefined || chunk.segment !== segment || chunk.length + size > chunk.bytes.length) {
       if (chunk !== undefined) this.#nextChunkBytes = Math.min(MAX_CHUNK_BYTES, 2 * this.#nextChunkBytes)
       // The last chunk of every active log is pinned, so chunks must shrink as more logs share the budget.
       const chunkBytes = Math.min(this.#nextChunkBytes, this.#budget.fairShareBytes / 8)
       const buffer = this.#budget.pool.take(Math.max(size, chunkBytes))
       chunk = new TailChunk(this, segment, baseOffset, buffer.bytes, buffer)
-      this.#open = true
+      this.#isLastChunkAppendable = true
       this.#push(chunk)
     } else {
-      this.#budget.withdraw(chunk)
+      this.#budget.unmarkEvictable(chunk)
     }
     chunk.bytes.set(size === batch.length ? batch : batch.subarray(0, size), chunk.length)
     chunk.addBatch(size, nextOffset)
@@ -204,9 +204,9 @@ export class Tail {
 
   /** The segment file has grown from position `from` to `to`, so the chunks that end there may be freed. */
   markWritten(segment: Segment, from: number, to: number): void {
-    // `offer` may free chunks and change the list, so the loop uses a copy.
+    // `markEvictable` may free chunks and change the list, so the loop uses a copy.
     for (const chunk of this.chunks.slice(this.#indexAt(segment, from))) {
-      if (chunk.segment === segment && chunk.position + chunk.length <= to) this.#budget.offer(chunk)
+      if (chunk.segment === segment && chunk.position + chunk.length <= to) this.#budget.markEvictable(chunk)
     }
   }
 
@@ -225,13 +225,13 @@ export class Tail {
   dropFirst(chunk: TailChunk): void {
     const at = this.chunks.indexOf(chunk)
     // Older chunks are written too, and the tail must not have a gap.
-    for (const gone of this.chunks.splice(0, at + 1)) this.#release(gone)
-    if (this.chunks.length === 0) this.#open = false
+    for (const dropped of this.chunks.splice(0, at + 1)) this.#release(dropped)
+    if (this.chunks.length === 0) this.#isLastChunkAppendable = false
   }
 
   /** Removes all batches at and above `offset`, which must be the first offset of a batch or the end. */
   truncateTo(offset: number): void {
-    this.#open = false
+    this.#isLastChunkAppendable = false
     while (this.chunks.length > 0) {
       const last = this.chunks.at(-1)!
       if (last.nextOffset <= offset) return
@@ -246,19 +246,19 @@ export class Tail {
 
   clear(): void {
     for (const chunk of this.chunks.splice(0)) this.#release(chunk)
-    this.#open = false
+    this.#isLastChunkAppendable = false
   }
 
   #push(chunk: TailChunk): void {
     this.chunks.push(chunk)
-    this.#budget.users.add(this)
+    this.#budget.activeTails.add(this)
     this.#budget.charge(chunk.chargedBytes)
   }
 
   #release(chunk: TailChunk): void {
-    this.#budget.withdraw(chunk)
+    this.#budget.unmarkEvictable(chunk)
     this.#budget.refund(chunk.chargedBytes)
-    if (this.chunks.length === 0) this.#budget.users.delete(this)
+    if (this.chunks.length === 0) this.#budget.activeTails.delete(this)
     chunk.retainer.release()
   }
 }

@@ -32,7 +32,7 @@ export interface BatchFilterOptions {
 }
 
 /** `keep`: the batch stays as it is. `drop`: nothing remains. A buffer: the new bytes of the batch. */
-export type Filtered = 'keep' | 'drop' | Buffer
+export type FilterResult = 'keep' | 'drop' | Buffer
 
 const REWRITE_COST = 2
 const cursor = new RecordCursor()
@@ -55,34 +55,35 @@ export class BatchFilter {
   }
 
   /** If `retainHeader` is set, at least the header of the batch is retained. */
-  filter(buffer: Buffer, at: number, retainHeader: boolean): Filtered {
-    const isKept = retainHeader || this.#isLastOfProducer(buffer, at)
-    if (isControlBatch(buffer, at)) return this.#filterMarker(buffer, at, isKept)
-    if (this.#options.transactions.isAborted(buffer, at)) return headerOnly(buffer, at, isKept)
+  filter(buffer: Buffer, at: number, retainHeader: boolean): FilterResult {
+    const mustKeepHeader = retainHeader || this.#isLastOfProducer(buffer, at)
+    if (isControlBatch(buffer, at)) return this.#filterMarker(buffer, at, mustKeepHeader)
+    if (this.#options.transactions.isAborted(buffer, at)) return headerOnly(buffer, at, mustKeepHeader)
     const horizonMs = batchDeleteHorizonMs(buffer, at)
-    this.#select(buffer, at, horizonMs === NO_TIMESTAMP || this.#options.nowMs < horizonMs)
+    this.#selectRetainedRecords(buffer, at, horizonMs === NO_TIMESTAMP || this.#options.nowMs < horizonMs)
     const retained = this.#retained
-    if (retained.count === 0) return headerOnly(buffer, at, isKept)
+    if (retained.count === 0) return headerOnly(buffer, at, mustKeepHeader)
     if (retained.hasTombstone && horizonMs === NO_TIMESTAMP) return this.#withHorizon(buffer, at)
     return retained.count === cursor.recordCount ? 'keep' : withRecords(buffer, at, cursor.bytes, retained)
   }
 
   /** A marker stays as long as its transaction has records, and then until its delete horizon. */
-  #filterMarker(buffer: Buffer, at: number, isKept: boolean): Filtered {
+  #filterMarker(buffer: Buffer, at: number, mustKeepHeader: boolean): FilterResult {
     const { isNeeded, aborted } = this.#options.transactions.end(buffer, at)
     if (aborted !== null) this.#aborted.push(aborted)
     if (isNeeded) return 'keep'
     const horizonMs = batchDeleteHorizonMs(buffer, at)
-    if (horizonMs !== NO_TIMESTAMP) return this.#options.nowMs < horizonMs ? 'keep' : headerOnly(buffer, at, isKept)
-    this.#select(buffer, at, true)
-    return this.#retained.count === 0 ? headerOnly(buffer, at, isKept) : this.#withHorizon(buffer, at)
+    if (horizonMs !== NO_TIMESTAMP)
+      return this.#options.nowMs < horizonMs ? 'keep' : headerOnly(buffer, at, mustKeepHeader)
+    this.#selectRetainedRecords(buffer, at, true)
+    return this.#retained.count === 0 ? headerOnly(buffer, at, mustKeepHeader) : this.#withHorizon(buffer, at)
   }
 
   #withHorizon(buffer: Buffer, at: number): Buffer {
     return withHorizon(buffer, at, this.#retained, this.#options.nowMs + this.#options.deleteRetentionMs)
   }
 
-  #select(buffer: Buffer, at: number, keepsTombstones: boolean): void {
+  #selectRetainedRecords(buffer: Buffer, at: number, keepsTombstones: boolean): void {
     const { offsets } = this.#options
     const { latestOffset } = offsets
     const retained = this.#retained
@@ -121,7 +122,7 @@ export class BatchFilter {
   }
 }
 
-function headerOnly(buffer: Buffer, at: number, isKept: boolean): Filtered {
-  if (!isKept) return 'drop'
+function headerOnly(buffer: Buffer, at: number, mustKeepHeader: boolean): FilterResult {
+  if (!mustKeepHeader) return 'drop'
   return batchRecordCount(buffer, at) === 0 ? 'keep' : withoutRecords(buffer, at)
 }

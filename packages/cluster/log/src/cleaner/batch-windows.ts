@@ -51,10 +51,10 @@ export class BatchWindows {
   }
 
   async #fill(): Promise<void> {
-    const wanted = Math.min(this.buffer.length - this.#filled, this.#segment.size - this.#position)
-    if (wanted === 0) return
-    const read = await this.#file.read(this.buffer.subarray(this.#filled, this.#filled + wanted), this.#position)
-    if (read < wanted) throw this.#damaged(this.#position + read, 'the file ends too early')
+    const bytesToRead = Math.min(this.buffer.length - this.#filled, this.#segment.size - this.#position)
+    if (bytesToRead === 0) return
+    const read = await this.#file.read(this.buffer.subarray(this.#filled, this.#filled + bytesToRead), this.#position)
+    if (read < bytesToRead) throw this.#corruptionError(this.#position + read, 'the file ends too early')
     this.#filled += read
     this.#position += read
   }
@@ -73,10 +73,12 @@ export class BatchWindows {
         )
       }
       const size = batchSizeInBytes(buffer, at)
-      if (magic !== 2 || size < BATCH_HEADER_SIZE) throw this.#damaged(this.#positionOf(at), 'no batch begins there')
+      if (magic !== 2 || size < BATCH_HEADER_SIZE)
+        throw this.#corruptionError(this.#positionOf(at), 'no batch begins there')
       if (at + size > this.#filled) break
-      if (!isCrcValid(buffer, at, size)) throw this.#damaged(this.#positionOf(at), 'the checksum is wrong')
-      if (batchBaseOffset(buffer, at) <= this.#lastOffset) throw this.#damaged(this.#positionOf(at), 'offsets go back')
+      if (!isCrcValid(buffer, at, size)) throw this.#corruptionError(this.#positionOf(at), 'the checksum is wrong')
+      if (batchBaseOffset(buffer, at) <= this.#lastOffset)
+        throw this.#corruptionError(this.#positionOf(at), 'offsets go back')
       this.#lastOffset = batchLastOffset(buffer, at)
       at += size
     }
@@ -86,7 +88,8 @@ export class BatchWindows {
   /** The first batch is larger than the buffer, or the file ends within it. */
   #growBuffer(): void {
     const size = this.#filled < BATCH_HEADER_SIZE ? Infinity : batchSizeInBytes(this.buffer, 0)
-    if (this.#positionOf(size) > this.#segment.size) throw this.#damaged(this.#positionOf(0), 'the batch is incomplete')
+    if (this.#positionOf(size) > this.#segment.size)
+      throw this.#corruptionError(this.#positionOf(0), 'the batch is incomplete')
     const larger = Buffer.allocUnsafeSlow(size)
     this.buffer.copy(larger, 0, 0, this.#filled)
     this.buffer = larger
@@ -100,7 +103,7 @@ export class BatchWindows {
     return this.#position - this.#filled + at
   }
 
-  #damaged(position: number, problem: string): UncleanableError {
+  #corruptionError(position: number, problem: string): UncleanableError {
     return new UncleanableError(`${this.#fileName} is damaged at position ${position}: ${problem}`)
   }
 }

@@ -27,8 +27,8 @@ export async function findCleanable(log: LogCore): Promise<Cleanable | null> {
 
 /** The checkpoint may be wrong: retention removes records, and Apache Kafka may have truncated the log. */
 export function firstDirtyOffsetOf({ cleanedOffset, logStartOffset, endOffset }: LogCore): number {
-  const isSound = cleanedOffset !== null && cleanedOffset >= logStartOffset && cleanedOffset <= endOffset
-  return isSound ? cleanedOffset : logStartOffset
+  const isValid = cleanedOffset !== null && cleanedOffset >= logStartOffset && cleanedOffset <= endOffset
+  return isValid ? cleanedOffset : logStartOffset
 }
 
 /**

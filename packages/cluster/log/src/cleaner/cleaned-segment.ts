@@ -8,7 +8,7 @@ import { finishSegmentFiles } from '../segment/segment-files.ts'
 import type { AbortedTransaction } from '../types.ts'
 
 /** The files of a segment without the producer snapshot, which compaction does not change. `.log` comes last. */
-export const CLEANED_NAMES: readonly string[] = [INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX, LOG_SUFFIX]
+export const REWRITTEN_SUFFIXES: readonly string[] = [INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX, LOG_SUFFIX]
 
 interface ByteRange {
   readonly source: Buffer
@@ -66,8 +66,8 @@ export class CleanedSegment {
     if (bytes === 0) return 0
     this.#endRange()
     const { spaceGuard } = this.#log.options
-    const taken = spaceGuard?.take(bytes)
-    if (taken) await taken
+    const reserving = spaceGuard?.take(bytes)
+    if (reserving) await reserving
     try {
       await this.#file.write(this.#chunks, segment.writtenSize)
     } finally {
@@ -100,6 +100,6 @@ export class CleanedSegment {
     const { disk, dir, readable } = this.#log
     await this.#file.close()
     if (!readable) return
-    for (const name of CLEANED_NAMES) await disk.remove(this.segment.path(dir, name) + CLEANED_SUFFIX)
+    for (const name of REWRITTEN_SUFFIXES) await disk.remove(this.segment.path(dir, name) + CLEANED_SUFFIX)
   }
 }

@@ -17,11 +17,11 @@ const cursor = new RecordCursor()
 export class CleanedTransactions {
   /** Sorted by first offset. */
   readonly #aborted: readonly AbortedTransaction[]
-  #next = 0
+  #nextAbortedIndex = 0
   /** Aborted transactions that have begun and not ended, by producer. */
-  readonly #open = new Map<number, { readonly txn: AbortedTransaction; hasBatches: boolean }>()
+  readonly #ongoingAborted = new Map<number, { readonly txn: AbortedTransaction; hasBatches: boolean }>()
   /** Producers with batches of a transaction that was not aborted. */
-  readonly #committing = new Set<number>()
+  readonly #ongoingCommitted = new Set<number>()
 
   constructor(aborted: readonly AbortedTransaction[]) {
     this.#aborted = aborted
@@ -32,8 +32,8 @@ export class CleanedTransactions {
     this.#advanceTo(batchLastOffset(buffer, at))
     if (!isTransactional(buffer, at)) return false
     const producerId = batchProducerId(buffer, at)
-    const open = this.#open.get(producerId)
-    if (open === undefined) this.#committing.add(producerId)
+    const open = this.#ongoingAborted.get(producerId)
+    if (open === undefined) this.#ongoingCommitted.add(producerId)
     else open.hasBatches = true
     return open !== undefined
   }
@@ -47,18 +47,18 @@ export class CleanedTransactions {
     if (!cursor.open(buffer, at) || !cursor.next()) return { isNeeded: false, aborted: null }
     const type = readControlRecordType(cursor.key)
     const producerId = batchProducerId(buffer, at)
-    if (type === ControlRecordType.COMMIT) return { isNeeded: this.#committing.delete(producerId), aborted: null }
+    if (type === ControlRecordType.COMMIT) return { isNeeded: this.#ongoingCommitted.delete(producerId), aborted: null }
     if (type !== ControlRecordType.ABORT) return { isNeeded: true, aborted: null }
-    const open = this.#open.get(producerId)
-    this.#open.delete(producerId)
+    const open = this.#ongoingAborted.get(producerId)
+    this.#ongoingAborted.delete(producerId)
     return open?.hasBatches === true ? { isNeeded: true, aborted: open.txn } : { isNeeded: false, aborted: null }
   }
 
   #advanceTo(offset: number): void {
-    for (; this.#next < this.#aborted.length; this.#next++) {
-      const txn = this.#aborted[this.#next]!
+    for (; this.#nextAbortedIndex < this.#aborted.length; this.#nextAbortedIndex++) {
+      const txn = this.#aborted[this.#nextAbortedIndex]!
       if (txn.firstOffset > offset) return
-      this.#open.set(txn.producerId, { txn, hasBatches: false })
+      this.#ongoingAborted.set(txn.producerId, { txn, hasBatches: false })
     }
   }
 }

@@ -42,8 +42,8 @@ export class CleanerMetrics {
     this.#delaySeconds = Math.floor(Math.max(0, ...cleanables.map(({ overdueMs }) => overdueMs)) / 1000)
   }
 
-  cleaned({ bytesRead, bytesWritten, mapUtilization }: CompactionResult, tookMs: number): void {
-    this.#cleanSeconds = Math.floor(tookMs / 1000)
+  recordCompaction({ bytesRead, bytesWritten, mapUtilization }: CompactionResult, elapsedMs: number): void {
+    this.#cleanSeconds = Math.floor(elapsedMs / 1000)
     this.#recopyPercent = bytesRead === 0 ? 0 : Math.floor((100 * bytesWritten) / bytesRead)
     this.#bufferPercent = Math.floor(100 * mapUtilization)
   }

@@ -69,11 +69,11 @@ export class Compaction {
   async run(cleanable: Cleanable): Promise<CompactionResult | null> {
     const log = this.#log
     const { firstDirtyOffset, dirty } = cleanable
-    const before = log.segments.slice(0, log.segments.indexOf(dirty.at(-1)!) + 1)
+    const sourceSegments = log.segments.slice(0, log.segments.indexOf(dirty.at(-1)!) + 1)
     try {
-      const offsets = await this.#readKeys(firstDirtyOffset, dirty)
+      const offsets = await this.#buildOffsetMap(firstDirtyOffset, dirty)
       const end = offsets.latestOffset + 1
-      const segments = before.filter(({ baseOffset }) => baseOffset < end)
+      const segments = sourceSegments.filter(({ baseOffset }) => baseOffset < end)
       const filter = new BatchFilter({
         offsets,
         budget: this.#budget,
@@ -89,13 +89,13 @@ export class Compaction {
     } catch (error) {
       // A read fails if retention or the partition's deletion has removed the file.
       const isChanged =
-        this.#isAborted() || before.some((segment) => !segment.replaced && !log.segments.includes(segment))
+        this.#isAborted() || sourceSegments.some((segment) => !segment.replaced && !log.segments.includes(segment))
       if (error instanceof CompactionAbortedError || isChanged) return null
       throw error
     }
   }
 
-  async #readKeys(firstDirtyOffset: number, dirty: readonly Segment[]): Promise<OffsetMap> {
+  async #buildOffsetMap(firstDirtyOffset: number, dirty: readonly Segment[]): Promise<OffsetMap> {
     const { dedupeBytes, loadFactor } = this.#options
     const end = dirty.at(-1)!.nextOffset
     const begin = Math.max(firstDirtyOffset, dirty[0]!.baseOffset)

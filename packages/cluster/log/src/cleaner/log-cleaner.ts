@@ -97,20 +97,20 @@ export class LogCleaner {
     /** Logs whose compaction was aborted or ran out of disk space. The next run retries them. */
     const postponed = new Set<PartitionLog>()
     while (!this.#isStopped && this.#options.settings().enabled) {
-      const dirtiest = await this.#dirtiest(postponed)
+      const dirtiest = await this.#findDirtiest(postponed)
       if (dirtiest === null) return
       const isDone = await this.#clean(dirtiest)
       if (!isDone) postponed.add(dirtiest.current.log)
     }
   }
 
-  async #dirtiest(postponed: ReadonlySet<PartitionLog>): Promise<Candidate | null> {
+  async #findDirtiest(postponed: ReadonlySet<PartitionLog>): Promise<Candidate | null> {
     const candidates: Candidate[] = []
     for (const current of this.#options.logs.values()) {
       const { log } = current
       if (!log.config.cleanupCompact || postponed.has(log) || this.#uncleanable.has(log)) continue
       // The log handles its disk error itself.
-      const cleanable = await log.cleanable().catch(onlyDiskErrors)
+      const cleanable = await log.cleanable().catch(ignoreDiskError)
       if (cleanable !== null) candidates.push({ ...cleanable, current })
     }
     this.#metrics.recordScan(candidates)
@@ -127,12 +127,12 @@ export class LogCleaner {
   async #clean(candidate: Candidate): Promise<boolean> {
     const { world, settings, saveOffsets } = this.#options
     const { log, dir } = candidate.current
-    const begin = world.clock.monotonic()
+    const startMs = world.clock.monotonic()
     try {
       const options = { ...settings(), throttler: this.#throttler, isAborted: () => this.#isStopped }
       const result = await log.compact(candidate, options)
       if (result === null) return false
-      this.#metrics.cleaned(result, world.clock.monotonic() - begin)
+      this.#metrics.recordCompaction(result, world.clock.monotonic() - startMs)
       await saveOffsets(dir)
       return true
     } catch (error) {
@@ -142,13 +142,13 @@ export class LogCleaner {
         world.logger.log('error', 'this partition cannot be compacted; the next attempt is after a restart', fields)
       } else if (isNoSpace(error)) {
         world.logger.log('warn', 'the disk has no space to compact this partition; trying again later', fields)
-      } else onlyDiskErrors(error as Error)
+      } else ignoreDiskError(error as Error)
       return false
     }
   }
 }
 
-function onlyDiskErrors(error: Error): null {
+function ignoreDiskError(error: Error): null {
   if (!(error instanceof DiskError)) throw error
   return null
 }

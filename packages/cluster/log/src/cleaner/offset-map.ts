@@ -14,11 +14,11 @@ const PREFERRED_LOAD_FACTOR = 0.7
 
 export class OffsetMap {
   readonly #words: Uint32Array
-  readonly #slots: number
+  readonly #slotCount: number
   readonly #maxKeys: number
   readonly #baseOffset: number
   readonly #hash = new KeyHash()
-  #keys = 0
+  #keyCount = 0
   /** All records up to this offset are in the map. */
   latestOffset: number
 
@@ -27,22 +27,22 @@ export class OffsetMap {
    * memory. `baseOffset` is the first offset that will be added.
    */
   constructor(baseOffset: number, maxRecords: number, maxBytes: number, loadFactor: number) {
-    const mostSlots = Math.max(2, Math.floor(maxBytes / BYTES_PER_SLOT))
-    this.#slots = Math.min(mostSlots, Math.ceil(maxRecords / PREFERRED_LOAD_FACTOR) + 1)
+    const maxSlots = Math.max(2, Math.floor(maxBytes / BYTES_PER_SLOT))
+    this.#slotCount = Math.min(maxSlots, Math.ceil(maxRecords / PREFERRED_LOAD_FACTOR) + 1)
     // One slot stays free, because a search ends there.
-    this.#maxKeys = Math.min(this.#slots - 1, Math.max(1, Math.floor(mostSlots * loadFactor)))
-    this.#words = new Uint32Array(this.#slots * WORDS_PER_SLOT)
+    this.#maxKeys = Math.min(this.#slotCount - 1, Math.max(1, Math.floor(maxSlots * loadFactor)))
+    this.#words = new Uint32Array(this.#slotCount * WORDS_PER_SLOT)
     this.#baseOffset = baseOffset
     this.latestOffset = baseOffset - 1
   }
 
   get size(): number {
-    return this.#keys
+    return this.#keyCount
   }
 
   /** The fraction of the key capacity in use, from 0 to 1. */
   get utilization(): number {
-    return this.#keys / this.#maxKeys
+    return this.#keyCount / this.#maxKeys
   }
 
   /** Stores `offset` as the key's latest offset. Returns false if the map is full. */
@@ -52,8 +52,8 @@ export class OffsetMap {
     const at = this.#find(bytes, start, length)
     const words = this.#words
     if (words[at + 3] === 0) {
-      if (this.#keys >= this.#maxKeys) return false
-      this.#keys++
+      if (this.#keyCount >= this.#maxKeys) return false
+      this.#keyCount++
       words[at] = this.#hash.a
       words[at + 1] = this.#hash.b
       words[at + 2] = this.#hash.c
@@ -76,7 +76,7 @@ export class OffsetMap {
     const [a, b, c] = [hash.a >>> 0, hash.b >>> 0, hash.c >>> 0]
     const words = this.#words
     const end = words.length
-    let at = Math.floor(((hash.d >>> 0) / 0x100000000) * this.#slots) * WORDS_PER_SLOT
+    let at = Math.floor(((hash.d >>> 0) / 0x100000000) * this.#slotCount) * WORDS_PER_SLOT
     while (words[at + 3] !== 0 && (words[at] !== a || words[at + 1] !== b || words[at + 2] !== c)) {
       at += WORDS_PER_SLOT
       if (at === end) at = 0

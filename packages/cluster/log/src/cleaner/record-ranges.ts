@@ -39,11 +39,11 @@ export class RecordRanges {
   }
 
   /** Concatenates the retained ranges of `bytes`. */
-  joined(bytes: Buffer): Buffer {
+  concat(bytes: Buffer): Buffer {
     const bounds = this.#bounds
     if (bounds.length === 2) return bytes.subarray(bounds[0], bounds[1])
-    const joined = Buffer.allocUnsafe(this.size)
-    for (let i = 0, at = 0; i < bounds.length; i += 2) at += bytes.copy(joined, at, bounds[i], bounds[i + 1])
-    return joined
+    const concat = Buffer.allocUnsafe(this.size)
+    for (let i = 0, at = 0; i < bounds.length; i += 2) at += bytes.copy(concat, at, bounds[i], bounds[i + 1])
+    return concat
   }
 }

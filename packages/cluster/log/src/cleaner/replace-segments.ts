@@ -11,7 +11,7 @@ import type { LogWriter } from '../append/log-writer.ts'
 import type { LogCore } from '../log-core.ts'
 import { CLEANED_SUFFIX, SNAPSHOT_SUFFIX, SWAP_SUFFIX } from '../segment/format.ts'
 import type { Segment } from '../segment/segment.ts'
-import { CLEANED_NAMES } from './cleaned-segment.ts'
+import { REWRITTEN_SUFFIXES } from './cleaned-segment.ts'
 
 /** Resolves to false, without replacing anything, if the log changed in the meantime. */
 export async function replaceSegments(
@@ -52,7 +52,7 @@ export async function replaceSegments(
 async function replaceFiles(log: LogCore, old: readonly Segment[], cleaned: Segment): Promise<void> {
   const { disk, dir, reader } = log
   const names: string[] = []
-  for (const suffix of CLEANED_NAMES) {
+  for (const suffix of REWRITTEN_SUFFIXES) {
     const path = cleaned.path(dir, suffix)
     if ((await disk.stat(path + CLEANED_SUFFIX)) !== null) names.push(path)
   }
@@ -61,7 +61,7 @@ async function replaceFiles(log: LogCore, old: readonly Segment[], cleaned: Segm
   for (const segment of old) segment.replaced = true
   for (const segment of old) {
     await reader.forget(segment)
-    for (const suffix of CLEANED_NAMES) await disk.remove(segment.path(dir, suffix))
+    for (const suffix of REWRITTEN_SUFFIXES) await disk.remove(segment.path(dir, suffix))
     if (segment.baseOffset !== cleaned.baseOffset) await disk.remove(segment.path(dir, SNAPSHOT_SUFFIX))
   }
   await disk.syncDir(dir)

@@ -41,7 +41,7 @@ export function withoutRecords(buffer: Buffer, at: number): Buffer {
 
 /** Rebuilds the batch from the retained ranges `records` of the decompressed `bytes`. */
 export function withRecords(buffer: Buffer, at: number, bytes: Buffer, records: RecordRanges): Buffer {
-  return assemble(compressed(buffer, at, records.joined(bytes)), {
+  return assemble(compressLikeBatch(buffer, at, records.concat(bytes)), {
     ...headerOf(buffer, at),
     maxTimestamp: records.maxTimestamp ?? batchMaxTimestampExact(buffer, at),
     recordCount: records.count,
@@ -67,7 +67,7 @@ export function withHorizon(buffer: Buffer, at: number, records: RecordRanges, h
     end = writeVarlong(bytes, end, delta)
     end += cursor.bytes.copy(bytes, end, afterTimestamp, recordEnd)
   }
-  return assemble(compressed(buffer, at, bytes.subarray(0, end)), {
+  return assemble(compressLikeBatch(buffer, at, bytes.subarray(0, end)), {
     ...headerOf(buffer, at),
     attributes: batchAttributes(buffer, at) | DELETE_HORIZON_FLAG,
     baseTimestamp: horizonMs,
@@ -76,7 +76,7 @@ export function withHorizon(buffer: Buffer, at: number, records: RecordRanges, h
   })
 }
 
-function compressed(buffer: Buffer, at: number, records: Buffer): Buffer {
+function compressLikeBatch(buffer: Buffer, at: number, records: Buffer): Buffer {
   const codec = batchCodec(buffer, at)
   return codec === CompressionCodec.NONE ? records : compress(codec, records)
 }

@@ -13,7 +13,7 @@ export class FlushMarkers {
   readonly #onFailure: (dir: LogDir, error: Error) => void
   #epoch = -1
   /** Once set, no marker is written again in this broker epoch, because unflushed records may remain. */
-  #isBroken = false
+  #isDisabled = false
   readonly #mutex = new Mutex()
 
   constructor(dirs: readonly LogDir[], onFailure: (dir: LogDir, error: Error) => void) {
@@ -29,7 +29,7 @@ export class FlushMarkers {
 
   /** Writes the markers for a broker epoch, unless a log acknowledges without flushing. Idempotent. Never rejects. */
   promise(brokerEpoch: number): Promise<void> {
-    if (this.#isBroken || this.#epoch === brokerEpoch) return drained(this.#mutex)
+    if (this.#isDisabled || this.#epoch === brokerEpoch) return drained(this.#mutex)
     this.#epoch = brokerEpoch
     return this.#inEachDir((dir) => dir.writeFlushMarker(brokerEpoch))
   }
@@ -41,9 +41,9 @@ export class FlushMarkers {
   admit(config: LogConfig): Promise<void> | null {
     if (durabilityOf(config) === 'fsync') return null
     // A marker from an earlier epoch remains valid.
-    const isPromised = !this.#isBroken && this.#epoch >= 0
-    this.#isBroken = true
-    return isPromised ? this.distrust() : drained(this.#mutex)
+    const hasMarkers = !this.#isDisabled && this.#epoch >= 0
+    this.#isDisabled = true
+    return hasMarkers ? this.distrust() : drained(this.#mutex)
   }
 
   /** Invalidates the markers, because acknowledged records may be missing. Never rejects. */

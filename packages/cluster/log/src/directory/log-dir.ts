@@ -38,7 +38,7 @@ export class LogDir {
   /** Running writes. A second write of the same file waits for the first. */
   readonly #writing = new Map<CheckpointName, Promise<void>>()
   /** Empty checkpoints, which are not rewritten while they stay empty. */
-  readonly #empty = new Set<CheckpointName>()
+  readonly #emptyCheckpoints = new Set<CheckpointName>()
 
   private constructor(
     options: LogDirOptions,
@@ -54,8 +54,8 @@ export class LogDir {
   }
 
   /**
-   * Locks the directory, reads its identity, and removes the marker of the clean shutdown, so that the next startup notices a
-   * crash. Throws DiskError ELOCKED if another process uses the directory, and Error if it is not formatted.
+   * Locks the directory, reads its identity, and removes the marker of the clean shutdown, so that the next startup
+   * notices a crash. Throws DiskError ELOCKED if another process uses the directory, and Error if it is not formatted.
    */
   static async open(options: LogDirOptions): Promise<LogDir> {
     const { disk } = options.world
@@ -65,7 +65,7 @@ export class LogDir {
       const meta = await readMetaProperties(disk, path)
       if (meta === null) throw new Error(`${path} has no meta.properties: it is not formatted`)
       const marker = await readMarker(disk, `${path}/${CLEAN_SHUTDOWN_FILE}`)
-      const flushed = await readMarker(disk, `${path}/${FLUSH_MARKER_FILE}`)
+      const flushMarker = await readMarker(disk, `${path}/${FLUSH_MARKER_FILE}`)
       const isCaseInsensitive =
         disk.isAlwaysCaseSensitive !== true &&
         (await disk.stat(`${path}/${META_PROPERTIES_FILE.toUpperCase()}`)) !== null
@@ -74,8 +74,8 @@ export class LogDir {
         await disk.syncDir(path)
       }
       const dir = new LogDir(options, lock, meta, marker)
-      dir.#intactEpoch = (marker ?? flushed)?.brokerEpoch ?? -1
-      dir.#hasFlushMarker = flushed !== null
+      dir.#intactEpoch = (marker ?? flushMarker)?.brokerEpoch ?? -1
+      dir.#hasFlushMarker = flushMarker !== null
       dir.#isCaseInsensitive = isCaseInsensitive
       return dir
     } catch (error) {
@@ -119,7 +119,7 @@ export class LogDir {
   async readCheckpoint(name: CheckpointName): Promise<Map<string, number>> {
     const bytes = await readWhole(this.#world.disk, `${this.path}/${name}`)
     const entries = bytes === null ? [] : parseOffsetCheckpoint(bytes.toString('utf8'))
-    if (bytes !== null && entries?.length === 0) this.#empty.add(name)
+    if (bytes !== null && entries?.length === 0) this.#emptyCheckpoints.add(name)
     if (entries === null) this.#world.logger.log('warn', 'damaged checkpoint ignored', { dir: this.path, name })
     return new Map((entries ?? []).map(({ topic, partition, offset }) => [`${topic}-${partition}`, offset]))
   }
@@ -129,17 +129,17 @@ export class LogDir {
    * waiting.
    */
   async writeCheckpoint(name: CheckpointName, entries: () => readonly CheckpointEntry[]): Promise<void> {
-    const before = this.#writing.get(name) ?? Promise.resolve()
-    const mine = before.catch(() => {}).then(() => this.#replace(name, entries()))
-    this.#writing.set(name, mine)
-    await mine
+    const previousWrite = this.#writing.get(name) ?? Promise.resolve()
+    const write = previousWrite.catch(() => {}).then(() => this.#replace(name, entries()))
+    this.#writing.set(name, write)
+    await write
   }
 
   async #replace(name: CheckpointName, entries: readonly CheckpointEntry[]): Promise<void> {
-    if (entries.length === 0 && this.#empty.has(name)) return
-    this.#empty.delete(name)
+    if (entries.length === 0 && this.#emptyCheckpoints.has(name)) return
+    this.#emptyCheckpoints.delete(name)
     await replaceWhole(this.#world.disk, `${this.path}/${name}`, Buffer.from(formatOffsetCheckpoint(entries)))
-    if (entries.length === 0) this.#empty.add(name)
+    if (entries.length === 0) this.#emptyCheckpoints.add(name)
   }
 
   async writeCleanShutdown(brokerEpoch: number): Promise<void> {

@@ -1,6 +1,7 @@
 /**
  * `meta.properties` contains the ids of the cluster, the node and the directory, as written by `kafka-storage format`.
- * `.kafka_cleanshutdown` is the marker of a clean shutdown. `.ottla_flushed` has the same format: see `FLUSH_MARKER_FILE`.
+ * `.kafka_cleanshutdown` is the marker of a clean shutdown. `.ottla_flushed` has the same format: see
+ * `FLUSH_MARKER_FILE`.
  */
 import { type Disk, parseProperties, parseUuid, readWhole, replaceWhole, type Uuid } from '@ottla/base'
 

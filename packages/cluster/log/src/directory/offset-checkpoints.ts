@@ -5,7 +5,7 @@ import type { CheckpointEntry } from '../types.ts'
 import type { CheckpointName, LogDir } from './log-dir.ts'
 import { isNoSpace } from './no-space.ts'
 
-const ALL: readonly CheckpointName[] = [
+const ALL_CHECKPOINTS: readonly CheckpointName[] = [
   'recovery-point-offset-checkpoint',
   'log-start-offset-checkpoint',
   'replication-offset-checkpoint',
@@ -53,14 +53,14 @@ export class OffsetCheckpoints {
   /** Call this and wait for it before a log is created in `dir`. Throws DiskError. */
   async prepareNew(dir: LogDir): Promise<void> {
     if (!this.#outdated.has(dir)) return
-    for (const name of ALL) await this.write(dir, name)
+    for (const name of ALL_CHECKPOINTS) await this.write(dir, name)
     this.#outdated.delete(dir)
   }
 
   /** Returns false if there is not enough space for all checkpoints. Throws DiskError for other errors. */
   async writeAll(dir: LogDir): Promise<boolean> {
     try {
-      for (const name of ALL) await this.write(dir, name)
+      for (const name of ALL_CHECKPOINTS) await this.write(dir, name)
       return true
     } catch (error) {
       if (error instanceof DiskError && isNoSpace(error)) return false
@@ -74,8 +74,8 @@ export class OffsetCheckpoints {
       const offset = current.dir === dir ? offsetOf(current, name) : undefined
       if (offset !== undefined) entries.push({ topic: current.log.topic, partition: current.log.partition, offset })
     }
-    for (const { topic, partition, dir: home, offsets } of this.#logs.unopened.values()) {
-      const offset = home === dir ? offsets[name] : undefined
+    for (const { topic, partition, dir: logDir, offsets } of this.#logs.unopened.values()) {
+      const offset = logDir === dir ? offsets[name] : undefined
       if (offset !== undefined) entries.push({ topic, partition, offset })
     }
     return entries

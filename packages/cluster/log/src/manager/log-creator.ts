@@ -6,9 +6,9 @@ import { type Disk, Semaphore } from '@ottla/base'
 import type { LogDir } from '../directory/log-dir.ts'
 
 /** The file system combines concurrent flushes. A node has 16 file I/O threads, and some must remain for other logs. */
-const CONCURRENT = 12
+const MAX_CONCURRENT_CREATES = 12
 
-interface Burst {
+interface CreationBatch {
   /** The number of partitions whose files do not exist yet. */
   unfinished: number
   readonly flushed: Promise<void>
@@ -17,8 +17,8 @@ interface Burst {
 
 export class LogCreator {
   readonly #disk: Disk
-  readonly #permits = new Semaphore(CONCURRENT)
-  readonly #bursts = new Map<LogDir, Burst>()
+  readonly #permits = new Semaphore(MAX_CONCURRENT_CREATES)
+  readonly #batches = new Map<LogDir, CreationBatch>()
 
   constructor(disk: Disk) {
     this.#disk = disk
@@ -29,34 +29,34 @@ export class LogCreator {
    * `make`.
    */
   async make<T>(dir: LogDir, make: () => Promise<T>): Promise<T> {
-    const burst = this.#burstIn(dir)
-    burst.unfinished++
-    let made: T
+    const batch = this.#batchFor(dir)
+    batch.unfinished++
+    let created: T
     try {
-      made = await this.#permits.runExclusive(() => make())
+      created = await this.#permits.runExclusive(() => make())
     } finally {
-      burst.unfinished--
-      if (burst.unfinished === 0) {
-        this.#bursts.delete(dir)
-        burst.flush()
+      batch.unfinished--
+      if (batch.unfinished === 0) {
+        this.#batches.delete(dir)
+        batch.flush()
       }
     }
-    await burst.flushed
-    return made
+    await batch.flushed
+    return created
   }
 
-  #burstIn(dir: LogDir): Burst {
-    let burst = this.#bursts.get(dir)
-    if (burst === undefined) {
+  #batchFor(dir: LogDir): CreationBatch {
+    let batch = this.#batches.get(dir)
+    if (batch === undefined) {
       let flush = (): void => {}
       const flushed = new Promise<void>((resolve, reject) => {
         flush = () => void this.#disk.syncDir(dir.path).then(resolve, reject)
       })
       // If creating every partition failed, no caller awaits this promise.
       flushed.catch(() => {})
-      burst = { unfinished: 0, flushed, flush }
-      this.#bursts.set(dir, burst)
+      batch = { unfinished: 0, flushed, flush }
+      this.#batches.set(dir, batch)
     }
-    return burst
+    return batch
   }
 }

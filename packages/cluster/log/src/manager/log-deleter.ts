@@ -32,15 +32,18 @@ export class LogDeleter {
    * checkpoints are written once. If some fail, the others are still processed before DiskError is thrown.
    */
   async closeAndRename(partitions: readonly PartitionName[], suffix: string, onRenamed: OnRenamed): Promise<void> {
-    const homes = new Map<LogDir, PartitionLog[]>()
+    const logsByDir = new Map<LogDir, PartitionLog[]>()
     for (const partition of partitions) {
       const current = this.#options.logs.remove(partition)
       if (current === undefined) continue
-      const logs = homes.get(current.dir)
-      if (logs === undefined) homes.set(current.dir, [current.log])
+      const logs = logsByDir.get(current.dir)
+      if (logs === undefined) logsByDir.set(current.dir, [current.log])
       else logs.push(current.log)
     }
-    const work = Array.from(homes, async ([dir, logs]) => await this.#closeAndRenameIn(dir, logs, suffix, onRenamed))
+    const work = Array.from(
+      logsByDir,
+      async ([dir, logs]) => await this.#closeAndRenameIn(dir, logs, suffix, onRenamed),
+    )
     for (const result of await Promise.allSettled(work)) if (result.status === 'rejected') throw result.reason
   }
 

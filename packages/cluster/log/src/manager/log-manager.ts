@@ -87,13 +87,13 @@ export class LogManager {
   /** Directories that `place` has chosen for partitions that this broker will get. */
   readonly #preferredDirs = new Map<string, LogDir>()
   /** Moves that the last process did not finish. */
-  readonly #interrupted: { readonly name: string; readonly dir: LogDir; readonly path: string }[] = []
+  readonly #interruptedMoves: { readonly name: string; readonly dir: LogDir; readonly path: string }[] = []
   readonly #cleaner: LogCleaner
   readonly #scrubber: Scrubber
   readonly #spaceGuards: ReadonlyMap<LogDir, DiskSpaceGuard>
   readonly #wals: ReadonlyMap<LogDir, WriteAheadLog>
   #isRetentionRunning = false
-  #knowsConfigs = false
+  #areConfigsLoaded = false
 
   private constructor(options: LogManagerOptions) {
     const { world } = options
@@ -161,7 +161,7 @@ export class LogManager {
         manager.#dirFailed(dir, error)
       }
     }
-    for (const { name } of manager.#interrupted) {
+    for (const { name } of manager.#interruptedMoves) {
       await manager.#openLater(name).catch((error: Error) => {
         if (!(error instanceof DiskError)) throw error
       })
@@ -181,12 +181,12 @@ export class LogManager {
   async openLater(topic: string, partition: number): Promise<void> {
     await this.#openLater(`${topic}-${partition}`)
     const log = this.get(topic, partition)
-    if (this.#knowsConfigs) log?.reportAnomalies(log.config)
+    if (this.#areConfigsLoaded) log?.reportAnomalies(log.config)
   }
 
   /** Call it once, when `configFor` knows the current configs. See `PartitionLog.reportAnomalies`. */
   reportAnomalies(): void {
-    this.#knowsConfigs = true
+    this.#areConfigsLoaded = true
     for (const log of this.logs()) log.reportAnomalies(this.#options.configFor(log.topic))
   }
 
@@ -223,8 +223,8 @@ export class LogManager {
    * Throws DiskError, also for a name collision (see `caseCollisionOf`).
    */
   async create(topic: string, partition: number, topicId: Uuid): Promise<PartitionLog> {
-    const known = this.get(topic, partition)
-    if (known !== null) return known
+    const existing = this.get(topic, partition)
+    if (existing !== null) return existing
     const name = `${topic}-${partition}`
     const collision = this.caseCollisionOf(topic, partition)
     if (collision !== null) throw new CaseCollisionError(name, collision)
@@ -236,7 +236,7 @@ export class LogManager {
       const options = { ...this.#openOptions(dir, { topic, partition }), topicId, cleanShutdown: true }
       const admitted = this.flushMarkers.admit(options.config)
       if (admitted !== null) await admitted
-      const log = await this.#creator.make(dir, () => this.#make(dir, options))
+      const log = await this.#creator.make(dir, () => this.#createLog(dir, options))
       this.#logs.add({ log, dir, loaded: {} })
       return log
     } catch (error) {
@@ -279,9 +279,9 @@ export class LogManager {
    * broker was down. As in Apache Kafka, the directories are renamed to `-stray` and never removed. Call this at
    * startup, before the logs are used. If some fail, the others are still processed before DiskError is thrown.
    */
-  async renameStrayLogs(isOurs: (log: PartitionLog) => boolean): Promise<void> {
+  async renameStrayLogs(isAssigned: (log: PartitionLog) => boolean): Promise<void> {
     const { logger } = this.#options.world
-    const strays = [...this.logs()].filter((log) => !isOurs(log))
+    const strays = [...this.logs()].filter((log) => !isAssigned(log))
     await this.#deleter.closeAndRename(strays, STRAY_DIR_SUFFIX, (_dir, path) =>
       logger.log('warn', 'this log is not in the metadata; its directory is renamed and kept', { dir: path }),
     )
@@ -291,9 +291,9 @@ export class LogManager {
   async setAside(log: PartitionLog): Promise<string> {
     const moving = this.#mover.cancel([log])
     if (moving !== null) await moving
-    let kept = log.dir
-    await this.#deleter.closeAndRename([log], STRAY_DIR_SUFFIX, (_dir, path) => (kept = path))
-    return kept
+    let strayPath = log.dir
+    await this.#deleter.closeAndRename([log], STRAY_DIR_SUFFIX, (_dir, path) => (strayPath = path))
+    return strayPath
   }
 
   /** Applies new settings to the logs of a topic. */
@@ -309,7 +309,7 @@ export class LogManager {
   start(): void {
     const options = this.#options
     const scheduler = this.#scheduler
-    for (const { name, dir, path } of this.#interrupted.splice(0)) {
+    for (const { name, dir, path } of this.#interruptedMoves.splice(0)) {
       const current = this.#logs.get(name)
       if (current === undefined) continue
       this.#deleter.removeLater(dir, path, 0)
@@ -317,10 +317,10 @@ export class LogManager {
     }
     this.#cleaner.start(scheduler)
     this.#scrubber.start(scheduler)
-    scheduler.every(options.retentionCheckIntervalMs ?? DEFAULT_RETENTION_CHECK_MS, () => this.#retention())
+    scheduler.every(options.retentionCheckIntervalMs ?? DEFAULT_RETENTION_CHECK_MS, () => this.#runRetention())
     scheduler.every(READ_BUFFER_EXPIRY_MS, async () => this.limits.readBuffers?.clear())
     scheduler.every(FULL_DISK_CHECK_MS, async () => {
-      for (const { state } of this.logs()) if (state === 'full') return await this.#retention()
+      for (const { state } of this.logs()) if (state === 'full') return await this.#runRetention()
     })
     const checkpoints = [
       ['recovery-point-offset-checkpoint', options.recoveryPointCheckpointIntervalMs ?? DEFAULT_CHECKPOINT_MS],
@@ -340,7 +340,7 @@ export class LogManager {
   /** Runs retention and compaction immediately, for a test that has advanced the clock. */
   async skipTime(): Promise<void> {
     for (const log of this.logs()) if (log.config.cleanupCompact) await log.rollIfDue()
-    await this.#retention()
+    await this.#runRetention()
     await this.#cleaner.runNow()
   }
 
@@ -357,7 +357,7 @@ export class LogManager {
         await this.#close(dir, logs, brokerEpoch)
       } catch (error) {
         if (!(error instanceof DiskError)) throw error
-        if (isNoSpace(error)) this.#warnOfLongStart(dir)
+        if (isNoSpace(error)) this.#warnOfSlowStartup(dir)
         else this.#dirFailed(dir, error)
       }
       for (const log of logs) await log.abandon()
@@ -379,11 +379,11 @@ export class LogManager {
     }
     const closed = await Promise.all(closing)
     const isWritten = await this.#checkpoints.writeAll(dir)
-    if (!isWritten) this.#warnOfLongStart(dir)
+    if (!isWritten) this.#warnOfSlowStartup(dir)
     else if (closed.every((isClean) => isClean)) await dir.writeCleanShutdown(brokerEpoch)
   }
 
-  #warnOfLongStart(dir: LogDir): void {
+  #warnOfSlowStartup(dir: LogDir): void {
     const message = 'the disk is full: the next start has to read the logs of this directory, and may take longer'
     this.#options.world.logger.log('warn', message, { dir: dir.path })
   }
@@ -391,7 +391,7 @@ export class LogManager {
   async #load(dir: LogDir): Promise<void> {
     await recoverWal(this.#options.world, dir)
     const { partitions, deleted, future } = await scanDir(this.#options.world.disk, dir)
-    for (const found of future) this.#interrupted.push({ ...found, dir })
+    for (const found of future) this.#interruptedMoves.push({ ...found, dir })
     for (const { name } of partitions) {
       const other = (this.#logs.get(name) ?? this.#logs.unopened.get(name))?.dir
       if (other === undefined) continue
@@ -455,7 +455,7 @@ export class LogManager {
     this.#logs.add({ log, dir, loaded: offsets })
   }
 
-  async #make(dir: LogDir, options: OpenLogOptions): Promise<PartitionLog> {
+  async #createLog(dir: LogDir, options: OpenLogOptions): Promise<PartitionLog> {
     const prepare = async (): Promise<void> => {
       await this.#checkpoints.prepareNew(dir)
       await options.world.disk.makeDir(options.dir)
@@ -507,18 +507,18 @@ export class LogManager {
   #emptiestDir(): LogDir {
     const { isCordoned } = this.#options
     const online = this.dirs.filter((dir) => dir.online)
-    const open = online.filter((dir) => isCordoned?.(dir) !== true)
+    const uncordoned = online.filter((dir) => isCordoned?.(dir) !== true)
     let best: LogDir | null = null
     // Normally the controller assigns no replica to a broker whose directories are all cordoned. This happens only if
     // the cordon is newer than the replica.
-    for (const dir of open.length > 0 ? open : online) {
+    for (const dir of uncordoned.length > 0 ? uncordoned : online) {
       if (best === null || this.#logs.countIn(dir) < this.#logs.countIn(best)) best = dir
     }
     if (best === null) throw new DiskError('create', this.dirs.map((dir) => dir.path).join(','), 'EIO')
     return best
   }
 
-  async #retention(): Promise<void> {
+  async #runRetention(): Promise<void> {
     if (this.#isRetentionRunning) return
     this.#isRetentionRunning = true
     try {
@@ -539,7 +539,7 @@ export class LogManager {
     if (!dir.fail(error)) return
     this.#options.world.logger.log('error', 'log directory is offline', { dir: dir.path, problem: error.message })
     void this.#wals.get(dir)!.stop()
-    for (const { log, dir: home } of this.#logs.values()) if (home === dir) log.fail(error)
+    for (const { log, dir: logDir } of this.#logs.values()) if (logDir === dir) log.fail(error)
     this.#options.onDirFailure?.(dir, error)
   }
 }

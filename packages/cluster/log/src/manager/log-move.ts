@@ -39,10 +39,10 @@ export class LogMove {
   readonly #log: LogCore
   readonly #writer: LogWriter
   readonly #options: LogMoveOptions
-  readonly #sizes = new Map<Segment, number>()
+  readonly #copiedSizes = new Map<Segment, number>()
   /** Names of copied files that will not change any more. */
-  readonly #complete = new Set<string>()
-  #changes: number
+  readonly #completedFiles = new Set<string>()
+  #seenFileChanges: number
   #isCancelled = false
   #finishing: Promise<void> | null = null
 
@@ -50,20 +50,20 @@ export class LogMove {
     this.#log = log
     this.#writer = writer
     this.#options = options
-    this.#changes = log.fileChanges
+    this.#seenFileChanges = log.fileChanges
   }
 
   /** The size of the copy so far. */
   get copiedBytes(): number {
     let sum = 0
-    for (const size of this.#sizes.values()) sum += size
+    for (const size of this.#copiedSizes.values()) sum += size
     return sum
   }
 
   /** The copy has all records below this offset. */
   get copiedOffset(): number {
     const { segments, endOffset } = this.#log
-    const behind = segments.find((segment) => (this.#sizes.get(segment) ?? 0) < segment.size)
+    const behind = segments.find((segment) => (this.#copiedSizes.get(segment) ?? 0) < segment.size)
     return behind?.baseOffset ?? endOffset
   }
 
@@ -106,8 +106,8 @@ export class LogMove {
 
   async #copySegments(isThrottled: boolean): Promise<void> {
     const log = this.#log
-    const gone = [...this.#sizes.keys()].filter((segment) => !log.segments.includes(segment))
-    for (const segment of gone) this.#forget(segment)
+    const removed = [...this.#copiedSizes.keys()].filter((segment) => !log.segments.includes(segment))
+    for (const segment of removed) this.#forget(segment)
     for (const segment of log.segments.slice()) {
       if (!this.#isActive) return
       try {
@@ -121,18 +121,18 @@ export class LogMove {
   }
 
   #forget(segment: Segment): void {
-    this.#sizes.delete(segment)
-    for (const suffix of SEGMENT_SUFFIXES) this.#complete.delete(segmentFileName(segment.baseOffset, suffix))
+    this.#copiedSizes.delete(segment)
+    for (const suffix of SEGMENT_SUFFIXES) this.#completedFiles.delete(segmentFileName(segment.baseOffset, suffix))
   }
 
   async #copySegment(segment: Segment, isThrottled: boolean): Promise<void> {
     const { disk, dir } = this.#log
-    this.#startAgainAfterTruncation()
-    if (this.#complete.has(segmentFileName(segment.baseOffset, LOG_SUFFIX))) return
+    this.#restartIfTruncated()
+    if (this.#completedFiles.has(segmentFileName(segment.baseOffset, LOG_SUFFIX))) return
     const path = segment.path(dir, LOG_SUFFIX)
     // The active segment may have no file yet.
     if ((await disk.stat(path)) === null) return
-    const isNew = !this.#sizes.has(segment)
+    const isNew = !this.#copiedSizes.has(segment)
     const source = await disk.open(path, 'read')
     try {
       const target = await disk.open(segment.path(this.#options.futureDir, LOG_SUFFIX), isNew ? 'replace' : 'write')
@@ -145,33 +145,33 @@ export class LogMove {
     } finally {
       await source.close()
     }
-    if (!segment.finished || this.#sizes.get(segment) !== segment.size) return
+    if (!segment.finished || this.#copiedSizes.get(segment) !== segment.size) return
     for (const suffix of SEGMENT_SUFFIXES)
       if (suffix !== LOG_SUFFIX) await this.#copyFile(segmentFileName(segment.baseOffset, suffix))
-    if (this.#startAgainAfterTruncation()) return
-    for (const suffix of SEGMENT_SUFFIXES) this.#complete.add(segmentFileName(segment.baseOffset, suffix))
+    if (this.#restartIfTruncated()) return
+    for (const suffix of SEGMENT_SUFFIXES) this.#completedFiles.add(segmentFileName(segment.baseOffset, suffix))
   }
 
   /** Returns false if the log was truncated meanwhile. Then the copy may contain removed records. */
   async #copyBytes(segment: Segment, source: DiskFile, target: DiskFile, isThrottled: boolean): Promise<boolean> {
     const buffer = Buffer.allocUnsafe(CHUNK_BYTES)
-    for (let at = this.#sizes.get(segment) ?? 0; ; ) {
-      const wanted = Math.min(CHUNK_BYTES, segment.fileSize - at)
-      const read = wanted <= 0 ? 0 : await source.read(buffer.subarray(0, wanted), at)
+    for (let at = this.#copiedSizes.get(segment) ?? 0; ; ) {
+      const bytesToRead = Math.min(CHUNK_BYTES, segment.fileSize - at)
+      const read = bytesToRead <= 0 ? 0 : await source.read(buffer.subarray(0, bytesToRead), at)
       if (read > 0) await target.write([buffer.subarray(0, read)], at)
-      if (this.#startAgainAfterTruncation()) return false
+      if (this.#restartIfTruncated()) return false
       at += read
-      this.#sizes.set(segment, at)
+      this.#copiedSizes.set(segment, at)
       if (read === 0 || (isThrottled && !this.#isActive)) return true
       if (isThrottled) await this.#options.copied(read)
     }
   }
 
-  #startAgainAfterTruncation(): boolean {
-    if (this.#changes === this.#log.fileChanges) return false
-    this.#changes = this.#log.fileChanges
-    this.#sizes.clear()
-    this.#complete.clear()
+  #restartIfTruncated(): boolean {
+    if (this.#seenFileChanges === this.#log.fileChanges) return false
+    this.#seenFileChanges = this.#log.fileChanges
+    this.#copiedSizes.clear()
+    this.#completedFiles.clear()
     return true
   }
 
@@ -192,7 +192,7 @@ export class LogMove {
         .filter((name) => !name.endsWith(DELETED_SUFFIX) && !name.endsWith(CLEANED_SUFFIX)),
     )
     const copied = new Set(segments.map(({ baseOffset }) => segmentFileName(baseOffset, LOG_SUFFIX)))
-    for (const name of names) if (!copied.has(name) && !this.#complete.has(name)) await this.#copyFile(name)
+    for (const name of names) if (!copied.has(name) && !this.#completedFiles.has(name)) await this.#copyFile(name)
     for (const { name } of await disk.list(futureDir)) if (!names.has(name)) await disk.remove(`${futureDir}/${name}`)
     await disk.syncDir(futureDir)
   }

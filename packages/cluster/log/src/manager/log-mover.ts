@@ -34,7 +34,7 @@ export interface MovingLog extends PartitionName {
   readonly lag: number
 }
 
-interface Moving {
+interface PendingMove {
   readonly current: CurrentLog
   readonly dir: LogDir
   readonly move: LogMove
@@ -42,9 +42,9 @@ interface Moving {
 
 export class LogMover {
   readonly #options: LogMoverOptions
-  readonly #moving = new Map<string, Moving>()
+  readonly #moving = new Map<string, PendingMove>()
   readonly #mutex = new Mutex()
-  #running: Moving | null = null
+  #running: PendingMove | null = null
   #isStopped = false
 
   constructor(options: LogMoverOptions) {
@@ -110,7 +110,7 @@ export class LogMover {
     await drained(this.#mutex)
   }
 
-  async #run({ current, dir, move }: Moving, futureDir: string): Promise<void> {
+  async #run({ current, dir, move }: PendingMove, futureDir: string): Promise<void> {
     const { world, onFailure, onMoved } = this.#options
     const { log } = current
     const fields = { log: `${log.topic}-${log.partition}`, from: current.dir.path, to: dir.path }

@@ -55,7 +55,7 @@ export interface ProducerRejection {
 export class ProducerState {
   readonly #producers = new Map<number, Producer>()
   /** Open transactions: first offset -> producer id. Offsets only increase, so the first key is the oldest. */
-  #open = new Map<number, number>()
+  #ongoingTransactions = new Map<number, number>()
   /** Transactions that have ended, but whose marker is not below the high watermark yet. By first offset. */
   #unreplicated: CompletedTransaction[] = []
 
@@ -68,7 +68,7 @@ export class ProducerState {
    * there is none.
    */
   get firstUnstableOffset(): number {
-    let first = this.#open.size === 0 ? -1 : this.#open.keys().next().value!
+    let first = this.#ongoingTransactions.size === 0 ? -1 : this.#ongoingTransactions.keys().next().value!
     for (const { firstOffset } of this.#unreplicated) {
       if (first < 0 || firstOffset < first) first = firstOffset
     }
@@ -93,24 +93,24 @@ export class ProducerState {
   }
 
   /** The reason why the batch must not be appended. null if it may be appended. Changes nothing. */
-  check(batch: BatchSummary, origin: AppendOrigin, where: string): ProducerRejection | null {
+  check(batch: BatchSummary, origin: AppendOrigin, partitionName: string): ProducerRejection | null {
     const producer = this.#producers.get(batch.producerId)
     if (producer === undefined || origin === 'raft') return null
     const { producerId, producerEpoch, firstOffset } = batch
     if (producerEpoch < producer.epoch) {
       return {
         errorCode: ErrorCode.INVALID_PRODUCER_EPOCH,
-        message: `Epoch of producer ${producerId} at offset ${firstOffset} in ${where} is ${producerEpoch}, which is smaller than the last seen epoch ${producer.epoch}`,
+        message: `Epoch of producer ${producerId} at offset ${firstOffset} in ${partitionName} is ${producerEpoch}, which is smaller than the last seen epoch ${producer.epoch}`,
       }
     }
     if (origin === 'client') {
-      const problem = checkSequence(producer, batch, where)
+      const problem = checkSequence(producer, batch, partitionName)
       if (problem !== null) return problem
     }
     if (producer.currentTxnFirstOffset >= 0 && !batch.isTransactional) {
       return {
         errorCode: ErrorCode.INVALID_TXN_STATE,
-        message: `Expected transactional write from producer ${producerId} at offset ${firstOffset} in partition ${where}`,
+        message: `Expected transactional write from producer ${producerId} at offset ${firstOffset} in partition ${partitionName}`,
       }
     }
     return null
@@ -118,7 +118,7 @@ export class ProducerState {
 
   /** Records a batch that was checked or is already in the log. */
   update(batch: BatchSummary): void {
-    const producer = this.#producer(batch.producerId)
+    const producer = this.#getOrCreateProducer(batch.producerId)
     producer.raiseEpoch(batch.producerEpoch)
     producer.batches.add({
       lastSequence: batch.lastSequence,
@@ -129,7 +129,7 @@ export class ProducerState {
     producer.lastTimestamp = batch.timestamp
     if (batch.isTransactional && producer.currentTxnFirstOffset < 0) {
       producer.currentTxnFirstOffset = batch.firstOffset
-      this.#open.set(batch.firstOffset, batch.producerId)
+      this.#ongoingTransactions.set(batch.firstOffset, batch.producerId)
     }
   }
 
@@ -139,7 +139,7 @@ export class ProducerState {
     producerEpoch: number,
     coordinatorEpoch: number,
     transactionVersion: number,
-    where: string,
+    partitionName: string,
   ): ProducerRejection | null {
     const producer = this.#producers.get(producerId)
     if (producer === undefined) return null
@@ -149,13 +149,13 @@ export class ProducerState {
     if (producerEpoch < producer.epoch || isLate) {
       return {
         errorCode: ErrorCode.INVALID_PRODUCER_EPOCH,
-        message: `Epoch of producer ${producerId} in ${where} is ${producerEpoch}, which is not newer than the last seen epoch ${producer.epoch}`,
+        message: `Epoch of producer ${producerId} in ${partitionName} is ${producerEpoch}, which is not newer than the last seen epoch ${producer.epoch}`,
       }
     }
     if (producer.coordinatorEpoch > coordinatorEpoch) {
       return {
         errorCode: ErrorCode.TRANSACTION_COORDINATOR_FENCED,
-        message: `Invalid coordinator epoch for producerId ${producerId} in partition ${where}: ${coordinatorEpoch} (zombie), ${producer.coordinatorEpoch} (current)`,
+        message: `Invalid coordinator epoch for producerId ${producerId} in partition ${partitionName}: ${coordinatorEpoch} (zombie), ${producer.coordinatorEpoch} (current)`,
       }
     }
     return null
@@ -170,14 +170,14 @@ export class ProducerState {
     timestamp: number,
     aborted: boolean,
   ): CompletedTransaction | null {
-    const producer = this.#producer(producerId)
+    const producer = this.#getOrCreateProducer(producerId)
     producer.raiseEpoch(producerEpoch)
     producer.coordinatorEpoch = coordinatorEpoch
     producer.lastTimestamp = timestamp
     const firstOffset = producer.currentTxnFirstOffset
     if (firstOffset < 0) return null
     producer.currentTxnFirstOffset = -1
-    this.#open.delete(firstOffset)
+    this.#ongoingTransactions.delete(firstOffset)
     const completed = { producerId, firstOffset, lastOffset: offset, aborted }
     this.#unreplicated.push(completed)
     return completed
@@ -185,7 +185,7 @@ export class ProducerState {
 
   /** The last stable offset directly after a transaction ended. The transaction index contains it. */
   stableOffsetAfter(completed: CompletedTransaction): number {
-    for (const offset of this.#open.keys()) return offset
+    for (const offset of this.#ongoingTransactions.keys()) return offset
     return completed.lastOffset + 1
   }
 
@@ -226,7 +226,7 @@ export class ProducerState {
 
   clear(): void {
     this.#producers.clear()
-    this.#open.clear()
+    this.#ongoingTransactions.clear()
     this.#unreplicated = []
   }
 
@@ -236,7 +236,7 @@ export class ProducerState {
     const open: [number, number][] = []
     for (const entry of entries) {
       if (entry.currentTxnFirstOffset < 0 && now - entry.timestamp >= expirationMs) continue
-      const producer = this.#producer(entry.producerId)
+      const producer = this.#getOrCreateProducer(entry.producerId)
       producer.epoch = entry.epoch
       producer.coordinatorEpoch = entry.coordinatorEpoch
       producer.lastTimestamp = entry.timestamp
@@ -244,7 +244,7 @@ export class ProducerState {
       if (entry.lastOffset >= 0) producer.batches.add(entry)
       if (entry.currentTxnFirstOffset >= 0) open.push([entry.currentTxnFirstOffset, entry.producerId])
     }
-    this.#open = new Map(open.sort((a, b) => a[0] - b[0]))
+    this.#ongoingTransactions = new Map(open.sort((a, b) => a[0] - b[0]))
   }
 
   /** The last batch of each producer. Kafka's snapshot contains no more than that. */
@@ -264,7 +264,7 @@ export class ProducerState {
     })
   }
 
-  #producer(producerId: number): Producer {
+  #getOrCreateProducer(producerId: number): Producer {
     assert(producerId >= 0, 'only batches with a producer id are remembered')
     let producer = this.#producers.get(producerId)
     if (producer === undefined) {
@@ -275,16 +275,16 @@ export class ProducerState {
   }
 }
 
-function checkSequence(known: Producer, next: BatchSummary, partition: string): ProducerRejection | null {
+function checkSequence(current: Producer, next: BatchSummary, partition: string): ProducerRejection | null {
   const { producerId, firstSequence, firstOffset } = next
-  if (next.producerEpoch !== known.epoch) {
-    if (firstSequence === 0 || known.epoch === NO_PRODUCER_EPOCH) return null
+  if (next.producerEpoch !== current.epoch) {
+    if (firstSequence === 0 || current.epoch === NO_PRODUCER_EPOCH) return null
     return {
       errorCode: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
-      message: `Invalid sequence number for new epoch of producer ${producerId} at offset ${firstOffset} in partition ${partition}: ${next.producerEpoch} (request epoch), ${firstSequence} (seq. number), ${known.epoch} (current producer epoch)`,
+      message: `Invalid sequence number for new epoch of producer ${producerId} at offset ${firstOffset} in partition ${partition}: ${next.producerEpoch} (request epoch), ${firstSequence} (seq. number), ${current.epoch} (current producer epoch)`,
     }
   }
-  const last = known.lastSequence
+  const last = current.lastSequence
   if (firstSequence === last + 1 || (firstSequence === 0 && last === MAX_SEQUENCE)) return null
   return {
     errorCode: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,

@@ -12,7 +12,7 @@ export const MAX_SEQUENCE = 0x7fffffff
 /** Kafka's clients have at most this many batches in flight to a partition. */
 const BATCHES_TO_RETAIN = 5
 /** The fields of `ProducerBatch`, in the order of their declaration. */
-const FIELDS = 4
+const FIELDS_PER_BATCH = 4
 
 /**
  * The last five batches of one producer in one partition. They are stored as a flat array of numbers: an object per
@@ -22,19 +22,19 @@ export class RecentBatches {
   readonly #fields: number[] = []
 
   get last(): ProducerBatch | null {
-    return this.#fields.length === 0 ? null : this.#batchAt(this.#fields.length - FIELDS)
+    return this.#fields.length === 0 ? null : this.#batchAt(this.#fields.length - FIELDS_PER_BATCH)
   }
 
   get lastSequence(): number {
-    return this.#fields.at(-FIELDS) ?? NO_SEQUENCE
+    return this.#fields.at(-FIELDS_PER_BATCH) ?? NO_SEQUENCE
   }
 
   add({ lastSequence, lastOffset, offsetDelta, timestamp }: ProducerBatch): void {
     const fields = this.#fields
     let at = fields.length
-    if (at === BATCHES_TO_RETAIN * FIELDS) {
-      at -= FIELDS
-      for (let i = 0; i < at; i++) fields[i] = fields[i + FIELDS]!
+    if (at === BATCHES_TO_RETAIN * FIELDS_PER_BATCH) {
+      at -= FIELDS_PER_BATCH
+      for (let i = 0; i < at; i++) fields[i] = fields[i + FIELDS_PER_BATCH]!
     }
     fields[at] = lastSequence
     fields[at + 1] = lastOffset
@@ -43,7 +43,7 @@ export class RecentBatches {
   }
 
   find(firstSequence: number, lastSequence: number): ProducerBatch | null {
-    for (let at = 0; at < this.#fields.length; at += FIELDS) {
+    for (let at = 0; at < this.#fields.length; at += FIELDS_PER_BATCH) {
       if (this.#fields[at] !== lastSequence) continue
       const batch = this.#batchAt(at)
       if (firstSequenceOf(batch) === firstSequence) return batch
@@ -52,7 +52,7 @@ export class RecentBatches {
   }
 
   removeBelow(offset: number): void {
-    while (this.#fields.length > 0 && this.#batchAt(0).lastOffset < offset) this.#fields.splice(0, FIELDS)
+    while (this.#fields.length > 0 && this.#batchAt(0).lastOffset < offset) this.#fields.splice(0, FIELDS_PER_BATCH)
   }
 
   clear(): void {
@@ -60,7 +60,7 @@ export class RecentBatches {
   }
 
   #batchAt(at: number): ProducerBatch {
-    const [lastSequence, lastOffset, offsetDelta, timestamp] = this.#fields.slice(at, at + FIELDS)
+    const [lastSequence, lastOffset, offsetDelta, timestamp] = this.#fields.slice(at, at + FIELDS_PER_BATCH)
     return { lastSequence: lastSequence!, lastOffset: lastOffset!, offsetDelta: offsetDelta!, timestamp: timestamp! }
   }
 }

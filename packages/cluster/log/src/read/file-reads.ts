@@ -3,7 +3,7 @@ import { DiskError } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import type { LogWriter } from '../append/log-writer.ts'
 import type { LogCore } from '../log-core.ts'
-import { found, nothingAt } from '../results.ts'
+import { emptyReadResult, found } from '../results.ts'
 import { validBatches } from '../segment/scan.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { ReadResult } from '../types.ts'
@@ -28,13 +28,13 @@ export class FileReads {
     this.#hasOtherReplica = hasOtherReplica
   }
 
-  async read(wanted: FileRead): Promise<ReadResult> {
+  async read(request: FileRead): Promise<ReadResult> {
     const log = this.#log
-    const { offset, maxBytes, limitOffset, minOneBatch } = wanted
+    const { offset, maxBytes, limitOffset, minOneBatch } = request
     while (log.replacing !== null) await log.replacing
     const { dir, segments, fileChanges, truncating } = log
     // A read during a truncation may get old and new bytes. That is not damage.
-    const isSettled = (): boolean => !truncating && log.fileChanges === fileChanges
+    const areFilesStable = (): boolean => !truncating && log.fileChanges === fileChanges
     for (let at = log.segmentOf(offset); at < segments.length; at++) {
       const segment = segments[at]!
       // A compaction may have removed all batches of the segment, or the last ones.
@@ -44,45 +44,45 @@ export class FileReads {
         batches = await log.reader.read(segment, offset, maxBytes, limitOffset, minOneBatch)
       } catch (error) {
         // During the read, a compaction replaced the file, or the log moved to another directory.
-        if (segment.replaced || log.dir !== dir) return await this.read(wanted)
+        if (segment.replaced || log.dir !== dir) return await this.read(request)
         // Retention removed the file during the read. If the records are in the object store, the client reads again.
         if (!log.segments.includes(segment)) {
           const isRemote = log.isTiered && offset >= log.logStartOffset
-          return nothingAt(offset, isRemote ? ErrorCode.KAFKA_STORAGE_ERROR : ErrorCode.OFFSET_OUT_OF_RANGE)
+          return emptyReadResult(offset, isRemote ? ErrorCode.KAFKA_STORAGE_ERROR : ErrorCode.OFFSET_OUT_OF_RANGE)
         }
-        return nothingAt(offset, await this.#errorCodeOf(error as Error, isSettled()))
+        return emptyReadResult(offset, await this.#errorCodeOf(error as Error, areFilesStable()))
       }
       if (segment.replaced) {
         // An empty result has already returned its buffer.
-        if (batches !== null && batches.bytes.length > 0) batches.hold.drop()
-        return await this.read(wanted)
+        if (batches !== null && batches.bytes.length > 0) batches.lease.drop()
+        return await this.read(request)
       }
-      if (batches !== null) return this.#checked(batches, segment, offset, isSettled())
+      if (batches !== null) return this.#validate(batches, segment, offset, areFilesStable())
     }
-    return nothingAt(offset, ErrorCode.NONE)
+    return emptyReadResult(offset, ErrorCode.NONE)
   }
 
-  #checked(batches: FoundBatches, segment: Segment, offset: number, isSettled: boolean): ReadResult {
-    const { bytes, baseOffset, nextOffset, cut, hold } = batches
-    if (bytes.length === 0) return nothingAt(offset, ErrorCode.NONE)
+  #validate(batches: FoundBatches, segment: Segment, offset: number, areFilesStable: boolean): ReadResult {
+    const { bytes, baseOffset, nextOffset, cut, lease } = batches
+    if (bytes.length === 0) return emptyReadResult(offset, ErrorCode.NONE)
     const { end, fault, lastOffset } = validBatches(bytes, segment)
-    if (fault !== null && isSettled) {
-      this.#log.foundDamage(
+    if (fault !== null && areFilesStable) {
+      this.#log.reportDamage(
         `segment ${segment.baseOffset}, from offset ${end > 0 ? lastOffset + 1 : offset} (${fault})`,
       )
     }
-    if (fault === null || (isSettled && !this.#hasOtherReplica())) {
-      return found([bytes], bytes.length, baseOffset, nextOffset, cut, [hold])
+    if (fault === null || (areFilesStable && !this.#hasOtherReplica())) {
+      return found([bytes], bytes.length, baseOffset, nextOffset, cut, [lease])
     }
-    if (end > 0) return found([bytes.subarray(0, end)], end, baseOffset, lastOffset + 1, true, [hold])
-    hold.drop()
-    return nothingAt(offset, ErrorCode.KAFKA_STORAGE_ERROR)
+    if (end > 0) return found([bytes.subarray(0, end)], end, baseOffset, lastOffset + 1, true, [lease])
+    lease.drop()
+    return emptyReadResult(offset, ErrorCode.KAFKA_STORAGE_ERROR)
   }
 
-  async #errorCodeOf(error: Error, isSettled: boolean): Promise<number> {
+  async #errorCodeOf(error: Error, areFilesStable: boolean): Promise<number> {
     if (error instanceof DamagedBatchError) {
-      if (isSettled) this.#log.foundDamage(error.message)
-      return isSettled && !this.#hasOtherReplica() ? ErrorCode.CORRUPT_MESSAGE : ErrorCode.KAFKA_STORAGE_ERROR
+      if (areFilesStable) this.#log.reportDamage(error.message)
+      return areFilesStable && !this.#hasOtherReplica() ? ErrorCode.CORRUPT_MESSAGE : ErrorCode.KAFKA_STORAGE_ERROR
     }
     // EBADF means that a truncation closed the file during the read. The client reads again. All other errors are disk
     // errors.

@@ -16,14 +16,14 @@ import type { Tail } from '../append/tail.ts'
 import type { ProducerState } from '../producer/producer-state.ts'
 import { applyBatch } from '../producer/replay.ts'
 import { LOG_SUFFIX } from '../segment/format.ts'
-import { type ReadableFile, scanBatches, scanOf } from '../segment/scan.ts'
+import { type ReadableFile, scanBatches, scanOptionsFrom } from '../segment/scan.ts'
 import type { Segment } from '../segment/segment.ts'
 import {
   type Indexes,
   isBatchOfEntry,
-  latestOf,
   type MaxTimestamp,
   SegmentIndexes,
+  scanMaxTimestamp,
 } from '../segment/segment-indexes.ts'
 import type { TimeIndex } from '../segment/time-index.ts'
 import { ReadLease } from './read-buffers.ts'
@@ -38,7 +38,7 @@ export interface FoundBatches {
   /** True if the next batch is below the offset limit but exceeds the byte limit. */
   readonly cut: boolean
   /** Retain this for as long as you use `bytes`. */
-  readonly hold: ReadLease
+  readonly lease: ReadLease
 }
 
 /** A batch has a wrong header. After a clean shutdown the segments are not checked, so a read can find this. */
@@ -84,7 +84,7 @@ function withDeferredBytes(file: DiskFile, segment: Segment, tail: Tail): Readab
 export class LogReader {
   readonly #disk: Disk
   readonly #dir: () => string
-  readonly #open = new Map<Segment, Promise<DiskFile>>()
+  readonly #openFiles = new Map<Segment, Promise<DiskFile>>()
   readonly #indexes: SegmentIndexes
   readonly #indexIntervalBytes: () => number
   readonly #buffers: BufferPool
@@ -116,29 +116,29 @@ export class LogReader {
     let { offsets } = await this.#indexes.load(segment, file)
     let slot = offsets.slotOf(offset)
     let position = offsets.positionAt(slot)
-    let unchecked = offsets.fromFile && slot >= 0
+    let isEntryUnverified = offsets.fromFile && slot >= 0
     /** The size of the skipped batch that ends at `position`, or 0. */
-    let passed = 0
-    const nothing = async (): Promise<null> => {
-      if (passed > 0) await verifyBatch(file, position - passed, passed)
+    let skippedSize = 0
+    const endOfSegment = async (): Promise<null> => {
+      if (skippedSize > 0) await verifyBatch(file, position - skippedSize, skippedSize)
       return null
     }
     for (;;) {
       // The index does not contain every batch, so the read may begin up to one index interval too early.
-      const wanted = Math.max(maxBytes + this.#indexIntervalBytes(), BATCH_HEADER_SIZE)
-      const length = Math.min(wanted, size - position)
-      if (length < HEADER_SIZE_UP_TO_MAGIC && !unchecked) return await nothing()
+      const readSize = Math.max(maxBytes + this.#indexIntervalBytes(), BATCH_HEADER_SIZE)
+      const length = Math.min(readSize, size - position)
+      if (length < HEADER_SIZE_UP_TO_MAGIC && !isEntryUnverified) return await endOfSegment()
       const memory = this.#buffers.take(length)
       const buffer = memory.bytes.subarray(0, await file.read(memory.bytes.subarray(0, length), position))
-      if (unchecked && !isBatchOfEntry(buffer, offsets, slot, size - position)) {
+      if (isEntryUnverified && !isBatchOfEntry(buffer, offsets, slot, size - position)) {
         memory.release()
         ;({ offsets } = await this.#indexes.repair(segment, file))
         slot = offsets.slotOf(offset)
         position = offsets.positionAt(slot)
-        unchecked = false
+        isEntryUnverified = false
         continue
       }
-      unchecked = false
+      isEntryUnverified = false
       let at = 0
       let remainingBytes = size - position
       while (
@@ -146,9 +146,9 @@ export class LogReader {
         isSizePlausible(buffer, at, remainingBytes) &&
         lastOffsetOf(buffer, at) < offset
       ) {
-        passed = batchSizeInBytes(buffer, at)
-        at += passed
-        remainingBytes -= passed
+        skippedSize = batchSizeInBytes(buffer, at)
+        at += skippedSize
+        remainingBytes -= skippedSize
       }
       position += at
       if (isHeaderComplete(buffer, at)) {
@@ -158,24 +158,24 @@ export class LogReader {
         }
         const baseOffset = batchBaseOffset(buffer, at)
         try {
-          if (passed > 0 && baseOffset > offset) await verifyBatch(file, position - passed, passed)
+          if (skippedSize > 0 && baseOffset > offset) await verifyBatch(file, position - skippedSize, skippedSize)
           const isAcrossLimit = baseOffset < limitOffset && lastOffsetOf(buffer, at) >= limitOffset
           if (isAcrossLimit) await verifyBatch(file, position, batchSizeInBytes(buffer, at))
         } catch (error) {
           memory.release()
           throw error
         }
-        const hold = new ReadLease(memory)
-        const cut = await this.#cut(file, buffer, hold, at, position, offset, maxBytes, limitOffset, minOneBatch)
+        const lease = new ReadLease(memory)
+        const cut = await this.#slice(file, buffer, lease, at, position, offset, maxBytes, limitOffset, minOneBatch)
         return { ...cut, cut: cut.nextOffset < limitOffset && position + cut.bytes.length < size }
       }
       memory.release()
-      if (position >= size || at === 0) return await nothing()
+      if (position >= size || at === 0) return await endOfSegment()
     }
   }
 
   /** A position at or before the batch that contains `offset`. */
-  async #startOf(segment: Segment, file: ReadableFile, offset: number): Promise<number> {
+  async #scanStartPosition(segment: Segment, file: ReadableFile, offset: number): Promise<number> {
     const { offsets } = await this.#indexes.load(segment, file)
     const slot = offsets.slotOf(offset)
     const position = offsets.positionAt(slot)
@@ -197,17 +197,17 @@ export class LogReader {
         throw error
       },
     )
-    const isSound = found !== null && maxTimestampOf(found.bytes, 0) === times.timestampAt(slot)
-    found?.hold.drop()
-    if (isSound) return times.offsetAt(slot)
+    const isConsistent = found !== null && maxTimestampOf(found.bytes, 0) === times.timestampAt(slot)
+    found?.lease.drop()
+    if (isConsistent) return times.offsetAt(slot)
     const repaired = (await this.#indexes.repair(segment, await this.fileOf(segment))).times
     return repaired.offsetAt(repaired.slotBelow(timestamp))
   }
 
-  async #cut(
+  async #slice(
     file: ReadableFile,
     buffer: Buffer,
-    hold: ReadLease,
+    lease: ReadLease,
     at: number,
     position: number,
     offset: number,
@@ -218,11 +218,11 @@ export class LogReader {
     const firstSize = batchSizeInBytes(buffer, at)
     const baseOffset = batchBaseOffset(buffer, at)
     if (lastOffsetOf(buffer, at) >= limitOffset || (firstSize > maxBytes && !minOneBatch)) {
-      hold.drop()
-      return { bytes: EMPTY, baseOffset: offset, nextOffset: offset, hold }
+      lease.drop()
+      return { bytes: EMPTY, baseOffset: offset, nextOffset: offset, lease }
     }
     if (firstSize > buffer.length - at) {
-      hold.drop()
+      lease.drop()
       const memory = this.#buffers.take(firstSize)
       const whole = memory.bytes.subarray(0, firstSize)
       if ((await file.read(whole, position)) < firstSize) {
@@ -233,7 +233,7 @@ export class LogReader {
         bytes: whole,
         baseOffset,
         nextOffset: lastOffsetOf(whole, 0) + 1,
-        hold: new ReadLease(memory),
+        lease: new ReadLease(memory),
       }
     }
     const limit = Math.min(buffer.length, at + Math.max(maxBytes, firstSize))
@@ -246,7 +246,7 @@ export class LogReader {
       nextOffset = lastOffset + 1
       end = next
     }
-    return { bytes: buffer.subarray(at, end), baseOffset, nextOffset, hold }
+    return { bytes: buffer.subarray(at, end), baseOffset, nextOffset, lease }
   }
 
   /** The largest timestamp of the segment. It is read once and kept. */
@@ -254,19 +254,19 @@ export class LogReader {
     if (segment.maxTimestamp !== null) return segment.maxTimestamp
     const file = await this.fileOf(segment)
     let { times } = await this.#indexes.load(segment, file)
-    let latest = await this.#latestOf(segment, file, times)
-    if (!latest.isSound && times.fromFile) {
+    let latest = await this.#scanMaxTimestamp(segment, file, times)
+    if (!latest.isConsistent && times.fromFile) {
       ;({ times } = await this.#indexes.repair(segment, file))
-      latest = await this.#latestOf(segment, file, times)
+      latest = await this.#scanMaxTimestamp(segment, file, times)
     }
     segment.maxTimestamp = latest.timestamp
     segment.maxTimestampOffset = latest.offset
     return latest.timestamp
   }
 
-  async #latestOf(segment: Segment, file: ReadableFile, times: TimeIndex): Promise<MaxTimestamp> {
-    const from = times.entries === 0 ? 0 : await this.#startOf(segment, file, times.lastOffset)
-    return await latestOf(file, times, scanOf(segment, from))
+  async #scanMaxTimestamp(segment: Segment, file: ReadableFile, times: TimeIndex): Promise<MaxTimestamp> {
+    const from = times.entries === 0 ? 0 : await this.#scanStartPosition(segment, file, times.lastOffset)
+    return await scanMaxTimestamp(file, times, scanOptionsFrom(segment, from))
   }
 
   /** The time of the last write to the file. Records without a timestamp use it. */
@@ -285,10 +285,13 @@ export class LogReader {
   }
 
   /** The position and the first offset of the batch that contains `offset`, or the end of the written data. */
-  async cutOf(segment: Segment, offset: number): Promise<{ readonly position: number; readonly offset: number }> {
+  async truncationPointOf(
+    segment: Segment,
+    offset: number,
+  ): Promise<{ readonly position: number; readonly offset: number }> {
     const file = await this.fileOf(segment)
     let found = { position: segment.writtenSize, offset }
-    const scan = scanOf(segment, await this.#startOf(segment, file, offset))
+    const scan = scanOptionsFrom(segment, await this.#scanStartPosition(segment, file, offset))
     await scanBatches(file, scan, (buffer, at, position) => {
       if (lastOffsetOf(buffer, at) < offset || position >= found.position) return
       found = { position, offset: Math.min(offset, batchBaseOffset(buffer, at)) }
@@ -299,7 +302,7 @@ export class LogReader {
   /** Updates the producer state with the written batches from `fromOffset` on. */
   async replay(segment: Segment, fromOffset: number, producers: ProducerState): Promise<void> {
     const file = await this.fileOf(segment)
-    await scanBatches(file, scanOf(segment, 0), (buffer, at) => {
+    await scanBatches(file, scanOptionsFrom(segment, 0), (buffer, at) => {
       if (batchBaseOffset(buffer, at) >= fromOffset) applyBatch(producers, buffer, at)
     })
   }
@@ -314,28 +317,28 @@ export class LogReader {
 
   /** Takes over the open file of a segment that the writer has finished. */
   adopt(segment: Segment, file: DiskFile): void {
-    this.#open.set(segment, Promise.resolve(file))
+    this.#openFiles.set(segment, Promise.resolve(file))
   }
 
   async forget(segment: Segment): Promise<void> {
-    const file = this.#open.get(segment)
-    this.#open.delete(segment)
+    const file = this.#openFiles.get(segment)
+    this.#openFiles.delete(segment)
     this.#indexes.forget(segment)
     if (file !== undefined) await (await file).close()
   }
 
   async close(): Promise<void> {
-    for (const segment of this.#open.keys()) await this.forget(segment)
+    for (const segment of this.#openFiles.keys()) await this.forget(segment)
   }
 
   /** The content of the segment up to `writtenSize`, including the bytes that are not in its file yet. */
   async fileOf(segment: Segment): Promise<ReadableFile> {
     if (segment.file !== null) return withDeferredBytes(segment.file, segment, this.#tail)
-    let file = this.#open.get(segment)
+    let file = this.#openFiles.get(segment)
     if (file === undefined) {
       file = this.#disk.open(segment.path(this.#dir(), LOG_SUFFIX), 'read')
-      this.#open.set(segment, file)
-      file.catch(() => this.#open.delete(segment))
+      this.#openFiles.set(segment, file)
+      file.catch(() => this.#openFiles.delete(segment))
     }
     return await file
   }

@@ -4,40 +4,40 @@ import { Throttler } from '../cleaner/throttler.ts'
 import type { LogCore } from '../log-core.ts'
 import type { Scheduler } from '../manager/scheduler.ts'
 import { LOG_SUFFIX } from '../segment/format.ts'
-import { scanBatches, scanOf } from '../segment/scan.ts'
+import { scanBatches, scanOptionsFrom } from '../segment/scan.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { LogWorld } from '../types.ts'
 
-const PAUSE_MS = 30_000
+const PASS_INTERVAL_MS = 30_000
 /** A read counts as at least this many bytes, so that many small logs do not keep the disk busy. */
 const MIN_READ_BYTES: number = 64 * 1024
 
 /** Called before each read, with its size in bytes. Resolves to false if the scrub must end. */
-type Pause = (bytes: number) => Promise<boolean>
+type ReadThrottle = (bytes: number) => Promise<boolean>
 
 export class Scrubber {
   readonly #world: LogWorld
-  readonly #logs: () => Iterable<{ scrub(throttle: Pause): Promise<void> }>
+  readonly #logs: () => Iterable<{ scrub(throttle: ReadThrottle): Promise<void> }>
   readonly #bytesPerSecond: number
-  readonly #read: Meter
+  readonly #bytesRead: Meter
   readonly #passes: Meter
   #running: Promise<void> = Promise.resolve()
   #stopped = false
 
   constructor(
     world: LogWorld,
-    logs: () => Iterable<{ scrub(throttle: Pause): Promise<void> }>,
+    logs: () => Iterable<{ scrub(throttle: ReadThrottle): Promise<void> }>,
     bytesPerSecond: number,
   ) {
     this.#world = world
     this.#logs = logs
     this.#bytesPerSecond = bytesPerSecond
-    this.#read = world.metrics.meter({ group: 'ottla', type: 'Scrub', name: 'Bytes' })
+    this.#bytesRead = world.metrics.meter({ group: 'ottla', type: 'Scrub', name: 'Bytes' })
     this.#passes = world.metrics.meter({ group: 'ottla', type: 'Scrub', name: 'Passes' })
   }
 
   start(scheduler: Scheduler): void {
-    if (this.#bytesPerSecond > 0) scheduler.every(PAUSE_MS, () => (this.#running = this.#pass()))
+    if (this.#bytesPerSecond > 0) scheduler.every(PASS_INTERVAL_MS, () => (this.#running = this.#pass()))
   }
 
   /** Resolves once the current pass has closed its files. */
@@ -49,9 +49,9 @@ export class Scrubber {
   async #pass(): Promise<void> {
     const { clock, random } = this.#world
     const throttler = new Throttler(clock, () => this.#bytesPerSecond)
-    const throttle: Pause = async (bytes) => {
+    const throttle: ReadThrottle = async (bytes) => {
       await throttler.throttle(Math.max(bytes, MIN_READ_BYTES), () => this.#stopped)
-      this.#read.mark(bytes)
+      this.#bytesRead.mark(bytes)
       return !this.#stopped
     }
     const logs = [...this.#logs()]
@@ -63,7 +63,7 @@ export class Scrubber {
 }
 
 /** Checks the checksum and the offsets of every written batch, until the first damage. Throws DiskError. */
-export async function scrub(log: LogCore, throttle: Pause): Promise<void> {
+export async function scrub(log: LogCore, throttle: ReadThrottle): Promise<void> {
   for (const segment of log.segments.slice()) {
     while (log.replacing !== null) await log.replacing
     const { fileChanges } = log
@@ -74,12 +74,12 @@ export async function scrub(log: LogCore, throttle: Pause): Promise<void> {
       !segment.replaced &&
       log.segments.includes(segment)
     if (log.damage !== null || segment.fileSize === 0 || !isCurrent()) continue
-    let goesOn = true
-    const mayRead = async (bytes: number): Promise<boolean> => (goesOn = (await throttle(bytes)) && isCurrent())
+    let shouldContinue = true
+    const mayRead = async (bytes: number): Promise<boolean> => (shouldContinue = (await throttle(bytes)) && isCurrent())
     try {
-      const problem = await problemOf(log, segment, mayRead)
-      if (!goesOn) return
-      if (problem !== null && isCurrent()) log.foundDamage(problem)
+      const problem = await findCorruption(log, segment, mayRead)
+      if (!shouldContinue) return
+      if (problem !== null && isCurrent()) log.reportDamage(problem)
     } catch (error) {
       await whenReplaced(log)
       if (isCurrent()) throw error
@@ -92,8 +92,8 @@ async function whenReplaced(log: LogCore): Promise<void> {
 }
 
 /** Opens the file itself, because the log's reader would keep it open and load its indexes. */
-async function problemOf(log: LogCore, segment: Segment, mayRead: Pause): Promise<string | null> {
-  const options = { ...scanOf(segment, 0), size: segment.fileSize, verifyCrc: true }
+async function findCorruption(log: LogCore, segment: Segment, mayRead: ReadThrottle): Promise<string | null> {
+  const options = { ...scanOptionsFrom(segment, 0), size: segment.fileSize, verifyCrc: true }
   const file = await log.disk.open(segment.path(log.dir, LOG_SUFFIX), 'read')
   try {
     const read: DiskFile['read'] = async (target, position) =>

@@ -34,7 +34,7 @@ export interface TimeSearchView {
   read(offset: number, maxBytes: number, limitOffset: number): ReadResult | Promise<ReadResult>
 }
 
-type Batches = Pick<TimeSearchView, 'budget' | 'logStartOffset' | 'read'>
+type BatchSource = Pick<TimeSearchView, 'budget' | 'logStartOffset' | 'read'>
 
 /**
  * The first record with a timestamp of at least `timestamp`, or null. Like Kafka, this searches only the first segment
@@ -58,7 +58,7 @@ export async function findRemoteByTimestamp(
   timestamp: number,
 ): Promise<TimestampOffset | null> {
   const { budget, logStartOffset } = local
-  const log: Batches = { budget, logStartOffset, read: (offset, maxBytes) => remote.read(offset, maxBytes) }
+  const log: BatchSource = { budget, logStartOffset, read: (offset, maxBytes) => remote.read(offset, maxBytes) }
   let range = await remote.rangeOfTime(timestamp, logStartOffset)
   for (; range !== null; range = await remote.rangeOfTime(timestamp, range.to)) {
     const found = await findBetween(log, timestamp, range.from, range.to)
@@ -67,11 +67,10 @@ export async function findRemoteByTimestamp(
   return null
 }
 
-function findBetween(log: Batches, timestamp: number, from: number, to: number): Promise<TimestampOffset | null> {
-  const isWanted = (record: FoundRecord): boolean =>
-    record.timestamp >= timestamp && record.offset >= log.logStartOffset
+function findBetween(log: BatchSource, timestamp: number, from: number, to: number): Promise<TimestampOffset | null> {
+  const matches = (record: FoundRecord): boolean => record.timestamp >= timestamp && record.offset >= log.logStartOffset
   return search(log, from, to, (chunk, batch) =>
-    maxTimestampOf(chunk, batch) < timestamp ? undefined : (firstRecord(log, chunk, batch, isWanted) ?? undefined),
+    maxTimestampOf(chunk, batch) < timestamp ? undefined : (firstRecord(log, chunk, batch, matches) ?? undefined),
   )
 }
 
@@ -81,16 +80,16 @@ function findBetween(log: Batches, timestamp: number, from: number, to: number):
  */
 export async function findMaxTimestamp(log: TimeSearchView): Promise<TimestampOffset | null> {
   let latest = Number.NEGATIVE_INFINITY
-  let holder = 0
+  let latestIndex = 0
   for (const [at, segment] of log.segments.entries()) {
     const timestamp = await log.reader.maxTimestamp(segment)
     if (timestamp <= latest) continue
     latest = timestamp
-    holder = at
+    latestIndex = at
   }
-  const segment = log.segments[holder]!
+  const segment = log.segments[latestIndex]!
   const from = Math.max(segment.maxTimestampOffset, segment.baseOffset)
-  return await search(log, from, log.segments[holder + 1]?.baseOffset ?? log.endOffset, (chunk, batch) => {
+  return await search(log, from, log.segments[latestIndex + 1]?.baseOffset ?? log.endOffset, (chunk, batch) => {
     if (maxTimestampOf(chunk, batch) !== latest) return undefined
     return batchMagic(chunk, batch) === 0
       ? null
@@ -100,7 +99,7 @@ export async function findMaxTimestamp(log: TimeSearchView): Promise<TimestampOf
 
 /** Visits the batches in order until `visit` returns something other than undefined. */
 async function search(
-  log: Batches,
+  log: BatchSource,
   from: number,
   to: number,
   visit: (chunk: Buffer, batch: number) => TimestampOffset | null | undefined,
@@ -134,18 +133,18 @@ interface FoundRecord {
 }
 
 function firstRecord(
-  log: Batches,
+  log: BatchSource,
   chunk: Buffer,
   at: number,
-  isWanted: (record: FoundRecord) => boolean,
+  matches: (record: FoundRecord) => boolean,
 ): TimestampOffset | null {
   let found: FoundRecord | undefined
   if (batchMagic(chunk, at) < 2) {
-    found = readLegacyRecords(chunk, at).records?.find(isWanted)
+    found = readLegacyRecords(chunk, at).records?.find(matches)
     if (messageCodec(chunk, at) !== CompressionCodec.NONE) log.budget.spend(READ_LIMITS.bytes)
   } else {
     cursor.open(chunk, at)
-    while (found === undefined && cursor.next()) if (isWanted(cursor)) found = cursor
+    while (found === undefined && cursor.next()) if (matches(cursor)) found = cursor
     log.budget.spend(cursor.work)
     // The record is in a batch that exceeds the limits. A consumer that starts at its first offset misses nothing.
     if (cursor.tooLarge || cursor.hasTooManyHeaders) {

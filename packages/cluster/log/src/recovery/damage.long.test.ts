@@ -42,7 +42,9 @@ async function damage(files: Files, ending: RegExp, stepOf: (path: string) => nu
 
 describe.each(['clean', 'unclean'])('after a %s stop', (stop) => {
   const files = (): Files => (stop === 'clean' ? clean : uncleanly(clean))
-  /** After a clean shutdown the files are trusted, so test all bits. After an unclean shutdown many files are rebuilt. */
+  /**
+   * After a clean shutdown the files are trusted, so test all bits. After an unclean shutdown many files are rebuilt.
+   */
   const step = stop === 'clean' ? 1 : 5
 
   it('damaged indexes change no response', { timeout: GUARD_MS }, async () => {

@@ -5,20 +5,20 @@ import { type EpochEntry, parseEpochCheckpoint } from '../directory/checkpoint-f
 import { isNoSpace } from '../directory/no-space.ts'
 import { LeaderEpochs } from '../leader-epochs.ts'
 import { LEADER_EPOCH_FILE, LOG_SUFFIX } from '../segment/format.ts'
-import { scanBatches, scanOf } from '../segment/scan.ts'
+import { scanBatches, scanOptionsFrom } from '../segment/scan.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { PartitionFiles } from './partition-files.ts'
 
 export class EpochRecovery {
   epochs: LeaderEpochs
   /** True if the checkpoint was readable. Otherwise recovery must read every batch. */
-  readonly isKnown: boolean
+  readonly isCheckpointReadable: boolean
   readonly #logStartOffset: number
-  #isWrong = false
+  #hasMismatch = false
 
   private constructor(epochs: LeaderEpochs | null, logStartOffset: number) {
     this.epochs = epochs ?? new LeaderEpochs([])
-    this.isKnown = epochs !== null
+    this.isCheckpointReadable = epochs !== null
     this.#logStartOffset = logStartOffset
   }
 
@@ -39,19 +39,19 @@ export class EpochRecovery {
     if (batchMagic(buffer, at) < 2) return
     const [epoch, offset] = [batchLeaderEpoch(buffer, at), batchBaseOffset(buffer, at)]
     this.epochs.assign(epoch, offset)
-    if (offset >= this.#logStartOffset && this.epochs.epochForOffset(offset) !== epoch) this.#isWrong = true
+    if (offset >= this.#logStartOffset && this.epochs.epochForOffset(offset) !== epoch) this.#hasMismatch = true
   }
 
   /** False if the checkpoint could be read, and has another epoch for this batch. */
   agreesWith(buffer: Buffer, at: number): boolean {
     const offset = batchBaseOffset(buffer, at)
-    if (!this.isKnown || batchMagic(buffer, at) < 2 || offset < this.#logStartOffset) return true
+    if (!this.isCheckpointReadable || batchMagic(buffer, at) < 2 || offset < this.#logStartOffset) return true
     return this.epochs.epochForOffset(offset) === batchLeaderEpoch(buffer, at)
   }
 
   /** Rebuilds the epochs from all batches if a batch contradicted the checkpoint. Returns true if it did. */
   async repair({ disk, dir }: PartitionFiles, segments: readonly Segment[], isTiered: boolean): Promise<boolean> {
-    if (!this.#isWrong) return false
+    if (!this.#hasMismatch) return false
     // No batch can correct the epochs of records that are only in an object store.
     const first = segments[0]?.baseOffset ?? 0
     const isRemote = ({ startOffset }: EpochEntry): boolean => isTiered && startOffset < first
@@ -59,7 +59,7 @@ export class EpochRecovery {
     for (const segment of segments) {
       const file = await disk.open(segment.path(dir, LOG_SUFFIX), 'read')
       try {
-        await scanBatches(file, scanOf(segment, 0), (buffer, at) => {
+        await scanBatches(file, scanOptionsFrom(segment, 0), (buffer, at) => {
           if (batchMagic(buffer, at) === 2)
             this.epochs.assign(batchLeaderEpoch(buffer, at), batchBaseOffset(buffer, at))
         })

@@ -13,7 +13,7 @@ import {
   TIME_INDEX_ENTRY_SIZE,
   TIME_INDEX_SUFFIX,
 } from '../segment/format.ts'
-import { scanBatches, scanOf } from '../segment/scan.ts'
+import { scanBatches, scanOptionsFrom } from '../segment/scan.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { OpenLogOptions } from '../types.ts'
 import type { PartitionFiles } from './partition-files.ts'
@@ -57,7 +57,7 @@ export async function findGap(
   { logStartOffset = 0, cleanedOffset = 0 }: OpenLogOptions,
 ): Promise<Anomaly | null> {
   const indexed = files.offsetsOf(TIME_INDEX_SUFFIX)
-  let doubtful: Anomaly | null = null
+  let suspectedGap: Anomaly | null = null
   for (const segment of segments.slice(0, -1)) {
     const { baseOffset, nextOffset } = segment
     const end = nextOffset <= logStartOffset ? null : await endOf(files, segment)
@@ -68,9 +68,9 @@ export async function findGap(
       if (isProven) return { problem, mayBeCompaction: false, witness: segment }
     }
     if (baseOffset >= cleanedOffset && nextOffset - end <= MAX_LEADING_GAP)
-      doubtful ??= { problem, mayBeCompaction: true }
+      suspectedGap ??= { problem, mayBeCompaction: true }
   }
-  return doubtful
+  return suspectedGap
 }
 
 /** The offset after the last batch. null if a batch is invalid, which recovery or the scrubber will report. */
@@ -80,7 +80,7 @@ async function endOf(files: PartitionFiles, segment: Segment): Promise<number | 
   const file = await files.disk.open(segment.path(files.dir, LOG_SUFFIX), 'read')
   try {
     for (const from of position > 0 && position < segment.size ? [position, 0] : [0]) {
-      const { fault, lastOffset } = await scanBatches(file, scanOf(segment, from), () => {})
+      const { fault, lastOffset } = await scanBatches(file, scanOptionsFrom(segment, from), () => {})
       if (fault === null) return lastOffset + 1
     }
     return null

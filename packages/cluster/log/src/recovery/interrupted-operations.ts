@@ -14,7 +14,7 @@ import {
   TIME_INDEX_SUFFIX,
   TXN_INDEX_SUFFIX,
 } from '../segment/format.ts'
-import { scanBatches, scanOf } from '../segment/scan.ts'
+import { scanBatches, scanOptionsFrom } from '../segment/scan.ts'
 import { Segment } from '../segment/segment.ts'
 import type { PartitionFiles } from './partition-files.ts'
 
@@ -54,7 +54,7 @@ async function removeCovered(files: PartitionFiles, swap: string, base: number):
   const file = await files.disk.open(files.path(swap), 'read')
   let end = base
   try {
-    const whole = { ...scanOf(new Segment(base, 0), 0), size: file.openedSize }
+    const whole = { ...scanOptionsFrom(new Segment(base, 0), 0), size: file.openedSize }
     await scanBatches(file, whole, (buffer, at) => {
       end = lastOffsetOf(buffer, at) + 1
     })

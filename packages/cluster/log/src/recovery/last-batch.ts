@@ -20,11 +20,11 @@ export class LastBatch {
   }
 
   observe(buffer: Buffer, at: number): void {
-    const isCurrent = batchMagic(buffer, at) === 2
+    const isMagicV2 = batchMagic(buffer, at) === 2
     this.#previousEnd = this.#endOffset
-    this.#baseOffset = isCurrent ? batchBaseOffset(buffer, at) : -1
+    this.#baseOffset = isMagicV2 ? batchBaseOffset(buffer, at) : -1
     this.#endOffset = lastOffsetOf(buffer, at) + 1
-    this.#epoch = isCurrent ? batchLeaderEpoch(buffer, at) : -1
+    this.#epoch = isMagicV2 ? batchLeaderEpoch(buffer, at) : -1
   }
 
   /** Call it after the active segment was scanned. `highWatermark` is from the checkpoint. */

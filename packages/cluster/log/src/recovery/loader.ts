@@ -11,7 +11,7 @@ import {
   segmentFileName,
   TIME_INDEX_SUFFIX,
 } from '../segment/format.ts'
-import { scanBatches, scanOf } from '../segment/scan.ts'
+import { scanBatches, scanOptionsFrom } from '../segment/scan.ts'
 import { Segment } from '../segment/segment.ts'
 import type { OpenLogOptions } from '../types.ts'
 import { EpochRecovery } from './epoch-recovery.ts'
@@ -62,8 +62,8 @@ export async function loadLog(options: OpenLogOptions): Promise<LoadedLog> {
   }
   if (gap?.witness === undefined) await removeOrphanedIndexes(files)
   const producers = new ProducerRecovery(files)
-  const badEnd = await readSegments(options, files, found, gap?.witness, epochs, producers)
-  const anomalies = [lostStart, gap, badEnd].filter((anomaly) => anomaly !== null)
+  const lastBatchAnomaly = await readSegments(options, files, found, gap?.witness, epochs, producers)
+  const anomalies = [lostStart, gap, lastBatchAnomaly].filter((anomaly) => anomaly !== null)
   if (await epochs.repair(files, found.segments, isTiered)) {
     logger.log('warn', 'leader-epoch-checkpoint was wrong and is rebuilt from the batches', { dir: files.dir })
   }
@@ -117,8 +117,8 @@ async function loadTopicId(files: PartitionFiles, expected: Uuid | null): Promis
   const path = files.path(PARTITION_METADATA_FILE)
   const bytes = await files.read(PARTITION_METADATA_FILE)
   if (bytes !== null) {
-    const known = parsePartitionMetadata(bytes.toString('utf8'))
-    if (known !== null) return known
+    const storedId = parsePartitionMetadata(bytes.toString('utf8'))
+    if (storedId !== null) return storedId
     if (expected === null) throw new CorruptLogError(`${path} is damaged`)
   }
   if (expected !== null) await files.add(PARTITION_METADATA_FILE, Buffer.from(formatPartitionMetadata(expected)))
@@ -159,7 +159,7 @@ async function readSegments(
       const isActive = segment === active
       const scan = { files, logger, segment, isActive, recoveryPoint, previousEpoch, indexIntervalBytes, observe }
       previousEpoch = await recoverSegment({ ...scan, beforePossibleLoss })
-    } else if (segment.nextOffset > producers.replayFrom || !epochs.isKnown) {
+    } else if (segment.nextOffset > producers.replayFrom || !epochs.isCheckpointReadable) {
       await replaySegment(files, segment, observe)
     }
   }
@@ -196,7 +196,7 @@ async function replaySegment(
 ): Promise<void> {
   const file = await files.disk.open(segment.path(files.dir, LOG_SUFFIX), 'read')
   try {
-    const end = await scanBatches(file, scanOf(segment, 0), observe)
+    const end = await scanBatches(file, scanOptionsFrom(segment, 0), observe)
     if (end.fault !== null) await files.setAside(segment.baseOffset, end.end, end.fault)
   } finally {
     await file.close()

@@ -6,7 +6,14 @@ import type { DiskFile, Logger } from '@ottla/base'
 import { batchSizeInBytes, lastOffsetOf, maxTimestampOf } from '@ottla/protocol'
 import { isNoSpace } from '../directory/no-space.ts'
 import { INDEX_SUFFIX, LOG_SUFFIX, segmentFileName, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX } from '../segment/format.ts'
-import { type BatchFault, classifyFault, isSurelyTorn, readRest, scanBatches, scanOf } from '../segment/scan.ts'
+import {
+  type BatchFault,
+  classifyFault,
+  isSurelyTorn,
+  readRest,
+  scanBatches,
+  scanOptionsFrom,
+} from '../segment/scan.ts'
 import { Segment } from '../segment/segment.ts'
 import { finishSegmentFiles } from '../segment/segment-files.ts'
 import type { AbortedTransaction } from '../types.ts'
@@ -33,7 +40,7 @@ export async function recoverSegment(scan: SegmentScan): Promise<number> {
   const file = await files.disk.open(segment.path(files.dir, LOG_SUFFIX), 'write')
   try {
     const rebuilt = new Segment(segment.baseOffset, segment.createdMs)
-    const whole = { ...scanOf(segment, 0), verifyCrc: true, previousEpoch }
+    const whole = { ...scanOptionsFrom(segment, 0), verifyCrc: true, previousEpoch }
     const end = await scanBatches(file, whole, (buffer, at) => {
       const aborted = scan.observe(buffer, at)
       if (aborted !== null) rebuilt.aborted.push(aborted)
@@ -42,13 +49,18 @@ export async function recoverSegment(scan: SegmentScan): Promise<number> {
     })
     if (end.fault !== null) {
       const mayBeTorn = isActive && rebuilt.nextOffset >= recoveryPoint
-      await cutTail(scan, file, { position: end.end, fault: end.fault, nextOffset: rebuilt.nextOffset, mayBeTorn })
+      await truncateTornTail(scan, file, {
+        position: end.end,
+        fault: end.fault,
+        nextOffset: rebuilt.nextOffset,
+        mayBeTorn,
+      })
     } else if (!isActive && rebuilt.nextOffset > segment.nextOffset) {
       await files.setAside(segment.baseOffset, end.end, 'offset')
     }
     // After a kill, some bytes may exist only in the page cache.
     await file.sync()
-    takeOver(segment, rebuilt, isActive)
+    copyRebuiltState(segment, rebuilt, isActive)
     if (isActive) await leaveOpen(files, segment, file)
     else await finish(files, segment, file)
     return end.lastEpoch
@@ -66,7 +78,7 @@ interface BadTail {
   readonly mayBeTorn: boolean
 }
 
-async function cutTail(scan: SegmentScan, file: DiskFile, tail: BadTail): Promise<void> {
+async function truncateTornTail(scan: SegmentScan, file: DiskFile, tail: BadTail): Promise<void> {
   const { files, logger, segment } = scan
   const { position, fault, nextOffset, mayBeTorn } = tail
   const rest = await readRest(file, position, segment.size)
@@ -86,7 +98,7 @@ async function cutTail(scan: SegmentScan, file: DiskFile, tail: BadTail): Promis
 }
 
 /** Copies the result of the scan into `segment`, because the list of segments refers to that object. */
-function takeOver(segment: Segment, rebuilt: Segment, isActive: boolean): void {
+function copyRebuiltState(segment: Segment, rebuilt: Segment, isActive: boolean): void {
   if (isActive) segment.nextOffset = rebuilt.nextOffset
   segment.size = rebuilt.size
   segment.writtenSize = rebuilt.size

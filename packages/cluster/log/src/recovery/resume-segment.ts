@@ -1,13 +1,13 @@
 /**
- * Opens the active segment after a clean shutdown. Its index files are valid, and only the batches after their last entries
- * are read.
+ * Opens the active segment after a clean shutdown. Its index files are valid, and only the batches after their last
+ * entries are read.
  */
 
 import { INDEX_SUFFIX, LOG_SUFFIX, segmentFileName, TIME_INDEX_SUFFIX } from '../segment/format.ts'
 import { OffsetIndex } from '../segment/offset-index.ts'
-import { scanBatches, scanOf } from '../segment/scan.ts'
+import { scanBatches, scanOptionsFrom } from '../segment/scan.ts'
 import type { Segment } from '../segment/segment.ts'
-import { latestOf } from '../segment/segment-indexes.ts'
+import { scanMaxTimestamp } from '../segment/segment-indexes.ts'
 import { TimeIndex } from '../segment/time-index.ts'
 import type { EpochRecovery } from './epoch-recovery.ts'
 import type { PartitionFiles } from './partition-files.ts'
@@ -34,29 +34,34 @@ export async function resumeSegment(
   active.timeIndex = timeIndex
   active.firstTimestamp = active.size === 0 ? -1 : null
   const timesFrom = timeIndex.entries === 0 ? 0 : Math.min(from, offsetIndex.lookup(timeIndex.lastOffset))
-  const tail = { ...scanOf(active, from), verifyCrc: true }
-  let areEpochsRight = true
-  const seeEpoch = (buffer: Buffer, at: number): void => {
-    areEpochsRight &&= epochs.agreesWith(buffer, at)
+  const tail = { ...scanOptionsFrom(active, from), verifyCrc: true }
+  let epochsMatch = true
+  const checkEpoch = (buffer: Buffer, at: number): void => {
+    epochsMatch &&= epochs.agreesWith(buffer, at)
   }
   // Nearly always both indexes end with the same batch, so one read is enough.
-  const isOne = timesFrom === from
-  const latest = await latestOf(file, timeIndex, isOne ? tail : scanOf(active, timesFrom), isOne ? seeEpoch : undefined)
+  const isSingleScan = timesFrom === from
+  const latest = await scanMaxTimestamp(
+    file,
+    timeIndex,
+    isSingleScan ? tail : scanOptionsFrom(active, timesFrom),
+    isSingleScan ? checkEpoch : undefined,
+  )
   active.maxTimestamp = latest.timestamp
   active.maxTimestampOffset = latest.offset
-  const end = isOne ? latest.end : await scanBatches(file, tail, seeEpoch)
+  const end = isSingleScan ? latest.end : await scanBatches(file, tail, checkEpoch)
   active.nextOffset = Math.max(active.baseOffset, end.lastOffset + 1)
   active.resumeIndexAt(from)
-  const isSound =
+  const isConsistent =
     end.fault === null &&
-    latest.isSound &&
-    areEpochsRight &&
+    latest.isConsistent &&
+    epochsMatch &&
     (recoveryPoint === 0 || active.nextOffset <= recoveryPoint) &&
     offsetIndex.lastOffset < active.nextOffset &&
     timeIndex.lastOffset < Math.max(active.baseOffset + 1, active.nextOffset)
-  if (!isSound) {
+  if (!isConsistent) {
     active.file = null
     await file.close()
   }
-  return isSound
+  return isConsistent
 }

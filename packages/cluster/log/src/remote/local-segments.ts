@@ -6,7 +6,7 @@ import type { LogCore } from '../log-core.ts'
 import { encodeProducerSnapshot } from '../producer/producer-snapshot.ts'
 import { ProducerState } from '../producer/producer-state.ts'
 import { LOG_SUFFIX } from '../segment/format.ts'
-import { scanBatches, scanOf } from '../segment/scan.ts'
+import { scanBatches, scanOptionsFrom } from '../segment/scan.ts'
 import { Segment } from '../segment/segment.ts'
 import { readSnapshot } from '../segment/segment-files.ts'
 import { encodeAborted } from '../segment/transaction-index.ts'
@@ -71,13 +71,17 @@ async function withFiles(
   const file = await log.disk.open(path, 'read')
   try {
     const rebuilt = new Segment(segment.baseOffset, 0)
-    const { fault, end } = await scanBatches(file, { ...scanOf(segment, 0), verifyCrc: true }, (buffer, at) => {
-      const [size, lastOffset] = [batchSizeInBytes(buffer, at), lastOffsetOf(buffer, at)]
-      rebuilt.addBatch(size, lastOffset, maxTimestampOf(buffer, at), log.config.indexIntervalBytes)
-    })
+    const { fault, end } = await scanBatches(
+      file,
+      { ...scanOptionsFrom(segment, 0), verifyCrc: true },
+      (buffer, at) => {
+        const [size, lastOffset] = [batchSizeInBytes(buffer, at), lastOffsetOf(buffer, at)]
+        rebuilt.addBatch(size, lastOffset, maxTimestampOf(buffer, at), log.config.indexIntervalBytes)
+      },
+    )
     if (fault !== null || rebuilt.nextOffset > nextOffset) {
       const problem = `segment ${segment.baseOffset}, at position ${end} (${fault ?? 'offset'})`
-      if (isUnchanged()) log.foundDamage(problem)
+      if (isUnchanged()) log.reportDamage(problem)
       throw new Error(`the local log is damaged: ${problem}`)
     }
     rebuilt.addLastTimeEntry()

@@ -8,7 +8,7 @@ export interface RemoteLog {
   /** The first offset at or after `from` that has not been uploaded. Returns `from` until the metadata has loaded. */
   uploadedEnd(from: number): number
   /** Reads from the cache without waiting. On a miss, starts the download and returns null. */
-  tryRead(wanted: RemoteFetch): RemoteRecords | null
+  tryRead(request: RemoteFetch): RemoteRecords | null
   /**
    * At least one batch. If there is none between `offset` and the local start, `nextOffset` is the local start. Rejects
    * with RemoteLogError.
@@ -34,7 +34,7 @@ export interface RemoteFetch {
   /** Download capacity is shared fairly between clients. */
   readonly client: string
   /** True if the request has no other partition. */
-  readonly isAlone: boolean
+  readonly isOnlyPartition: boolean
 }
 
 export interface RemoteRecords {

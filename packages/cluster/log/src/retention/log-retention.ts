@@ -39,14 +39,14 @@ export class LogRetention {
     if (target < 0 || target > log.highWatermark) return ErrorCode.OFFSET_OUT_OF_RANGE
     if (target > log.logStartOffset) this.#uncheckpointedStart = target
     if (this.#uncheckpointedStart === null) return ErrorCode.NONE
-    this.#moveStart(target)
+    this.#advanceLogStart(target)
     try {
-      const isKept = log.options.persistLogStart == null || (await this.#checkpointLogStart())
-      if (isKept && log.state !== 'full') return ErrorCode.NONE
+      const isCheckpointed = log.options.persistLogStart == null || (await this.#checkpointLogStart())
+      if (isCheckpointed && log.state !== 'full') return ErrorCode.NONE
       // DeleteRecords may be used to free space. Remove the segments now, so that there is space to write the new log
       // start.
       await this.#dropBelowStart()
-      return isKept || (await this.#checkpointLogStart()) ? ErrorCode.NONE : ErrorCode.KAFKA_STORAGE_ERROR
+      return isCheckpointed || (await this.#checkpointLogStart()) ? ErrorCode.NONE : ErrorCode.KAFKA_STORAGE_ERROR
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       return ErrorCode.KAFKA_STORAGE_ERROR
@@ -105,14 +105,14 @@ export class LogRetention {
    */
   setTiered(isTiered: boolean): void {
     const log = this.#log
-    if (log.isTiered && !isTiered) this.#moveStart(log.localStartOffset)
+    if (log.isTiered && !isTiered) this.#advanceLogStart(log.localStartOffset)
     log.isTiered = isTiered
   }
 
   /** See PartitionLog. */
   async deleteSegmentsBelow(offset: number): Promise<number> {
     const log = this.#log
-    this.#moveStart(Math.min(offset, log.highWatermark))
+    this.#advanceLogStart(Math.min(offset, log.highWatermark))
     let count = 0
     while (count + 1 < log.segments.length && log.segments[count + 1]!.baseOffset <= log.logStartOffset) count++
     await log.options.persistLogStart?.(log)
@@ -130,7 +130,7 @@ export class LogRetention {
     this.#writer.schedule()
   }
 
-  #moveStart(offset: number): void {
+  #advanceLogStart(offset: number): void {
     const log = this.#log
     if (offset <= log.logStartOffset) return
     log.logStartOffset = offset
@@ -154,37 +154,37 @@ export class LogRetention {
     await this.#writer.exclusively(async () => {
       if (dropped.some(({ replaced }) => replaced) || log.isTiered !== isTiered) return
       // The writer still has to finish the other segments, and cannot do that on a full disk.
-      const gone = dropped.filter(
+      const removable = dropped.filter(
         (segment) => log.segments.includes(segment) && (segment.finished || log.state === 'full'),
       )
-      if (gone.length === 0) return
+      if (removable.length === 0) return
       // Create the files of the segment with the log's end first. Otherwise a crash could leave no segment at all, and
       // the log would begin at offset 0 again.
-      const first = log.segments.find((segment) => !gone.includes(segment))
+      const first = log.segments.find((segment) => !removable.includes(segment))
       // A truncation has prevented the new segment. The next run of retention removes the old ones.
       if (first === undefined) return
       if (!first.finished && first.file === null) await log.createFiles(first)
       // New segments may have been added while the files were created.
-      log.segments = log.segments.filter((segment) => !gone.includes(segment))
-      if (!log.isTiered) this.#moveStart(log.segments[0]!.baseOffset)
-      const begin = log.segments[0]!.baseOffset
+      log.segments = log.segments.filter((segment) => !removable.includes(segment))
+      if (!log.isTiered) this.#advanceLogStart(log.segments[0]!.baseOffset)
+      const firstBaseOffset = log.segments[0]!.baseOffset
       // After a power cut, some removed segments may be back and others not. The log start in the checkpoint hides
       // them.
-      const isKept = await this.#checkpointLogStart()
+      const isCheckpointed = await this.#checkpointLogStart()
       try {
         await this.#checkpointEpochs()
-        for (const segment of gone) {
+        for (const segment of removable) {
           if (deleteDelayMs === 0) await log.removeFiles(segment)
           else await this.#removeLater(segment, deleteDelayMs)
-          if (!isKept) await log.disk.syncDir(log.dir)
+          if (!isCheckpointed) await log.disk.syncDir(log.dir)
         }
-        if (isKept) await log.disk.syncDir(log.dir)
+        if (isCheckpointed) await log.disk.syncDir(log.dir)
       } catch (error) {
         // Even after ENOSPC: the log has forgotten the remaining files, so its next deletion would leave a gap.
         this.#writer.failDirectory(error as Error)
         throw error
       }
-      log.firstOffsetOnDisk = begin
+      log.firstOffsetOnDisk = firstBaseOffset
     })
     return count
   }
@@ -192,11 +192,11 @@ export class LogRetention {
   /** Writes the checkpoint of log starts. Returns false if this log has none or the disk is full. */
   async #checkpointLogStart(): Promise<boolean> {
     const { options } = this.#log
-    const unkept = this.#uncheckpointedStart
+    const pendingStart = this.#uncheckpointedStart
     if (options.persistLogStart == null) return false
     try {
       await options.persistLogStart(this.#log)
-      if (this.#uncheckpointedStart === unkept) this.#uncheckpointedStart = null
+      if (this.#uncheckpointedStart === pendingStart) this.#uncheckpointedStart = null
       return true
     } catch (error) {
       if (!isNoSpace(error)) throw error
@@ -219,7 +219,7 @@ export class LogRetention {
 
   /** Renames the files to `.deleted` now and removes them after the delay. */
   async #removeLater(segment: Segment, delayMs: number): Promise<void> {
-    const { disk, dir, world, reader, removals } = this.#log
+    const { disk, dir, world, reader, removalTimers } = this.#log
     if (segment.file !== null) reader.adopt(segment, segment.file)
     segment.file = null
     const paths = segmentPaths(dir, segment)
@@ -228,7 +228,7 @@ export class LogRetention {
     }
     await this.#log.discardWalEntries(segment)
     const timer = world.clock.schedule(delayMs, () => {
-      removals.delete(timer)
+      removalTimers.delete(timer)
       void this.#writer
         .exclusively(async () => {
           await reader.forget(segment)
@@ -236,6 +236,6 @@ export class LogRetention {
         })
         .catch(noop)
     })
-    removals.add(timer)
+    removalTimers.add(timer)
   }
 }

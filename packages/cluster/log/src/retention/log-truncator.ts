@@ -34,7 +34,7 @@ export class LogTruncator {
     // The last segment may have no file yet. Then the segment before it gets the next records.
     if (at > 0 && log.segments[at]!.file === null && !log.segments[at]!.finished) at--
     const segment = log.segments[at]!
-    const { position, offset } = await this.#cutOf(segment, from)
+    const { position, offset } = await this.#truncationPointOf(segment, from)
     // The batch began below the start of the log, so no record is left. A tiered log must get its history again.
     if (offset < log.localStartOffset) return await this.startAt(log.logStartOffset)
     await this.#lowerCheckpoints(offset)
@@ -51,11 +51,11 @@ export class LogTruncator {
     log.highWatermark = Math.min(log.highWatermark, offset)
     log.setEnd(offset)
     log.epochs.truncateFromEnd(offset)
-    await this.#cutFiles(segment, position, dropped).catch(this.#failHalfway)
+    await this.#truncateFiles(segment, position, dropped).catch(this.#failHalfway)
     await this.#reloadProducers()
     await log.reader.firstTimestamp(segment)
     await log.reader.maxTimestamp(segment)
-    this.#end()
+    this.#finishTruncation()
     if (log.state === 'online' && log.epochs.dirty) await log.writeEpochs()
     log.notify()
   }
@@ -67,7 +67,7 @@ export class LogTruncator {
     log.fileChanges++
     await this.#lowerCheckpoints(Math.min(offset, log.segments[0]!.baseOffset), 0)
     await this.#replaceSegments(offset, history).catch(this.#failHalfway)
-    this.#end()
+    this.#finishTruncation()
     await log.writeEpochs()
     log.notify()
   }
@@ -106,7 +106,7 @@ export class LogTruncator {
   }
 
   /** Finishing a truncation counts as a change too, because a move may have copied removed records since it began. */
-  #end(): void {
+  #finishTruncation(): void {
     this.#log.truncating = false
     this.#log.fileChanges++
   }
@@ -150,11 +150,11 @@ export class LogTruncator {
     await log.options.persistCleanedOffset?.()
   }
 
-  async #cutFiles(segment: Segment, position: number, dropped: Segment[]): Promise<void> {
+  async #truncateFiles(segment: Segment, position: number, dropped: Segment[]): Promise<void> {
     const log = this.#log
     const { disk, dir } = log
     // Remove the newest file first, so that a crash leaves no gap.
-    for (const gone of dropped.reverse()) await log.removeFiles(gone)
+    for (const droppedSegment of dropped.reverse()) await log.removeFiles(droppedSegment)
     if (dropped.length > 0) await disk.syncDir(dir)
     if (segment.file === null) segment.file = await disk.open(segment.path(dir, LOG_SUFFIX), 'create')
     await segment.file.truncate(position - segment.deferredBytes)
@@ -167,17 +167,20 @@ export class LogTruncator {
   }
 
   /** Where the segment ends without the batch that contains `offset`, and without all later batches. */
-  async #cutOf(segment: Segment, offset: number): Promise<{ readonly position: number; readonly offset: number }> {
+  async #truncationPointOf(
+    segment: Segment,
+    offset: number,
+  ): Promise<{ readonly position: number; readonly offset: number }> {
     const { tail, writtenOffset, reader } = this.#log
     if (offset >= segment.nextOffset) return { position: segment.size, offset }
     if (offset === writtenOffset) return { position: segment.writtenSize, offset }
     const chunk = tail.chunkOf(offset)
     if (chunk >= 0 && tail.chunks[chunk]!.segment === segment) {
-      const holder = tail.chunks[chunk]!
-      const at = holder.find(offset)
-      return { position: holder.position + at, offset: Math.min(offset, batchBaseOffset(holder.bytes, at)) }
+      const tailChunk = tail.chunks[chunk]!
+      const at = tailChunk.find(offset)
+      return { position: tailChunk.position + at, offset: Math.min(offset, batchBaseOffset(tailChunk.bytes, at)) }
     }
-    return await reader.cutOf(segment, offset)
+    return await reader.truncationPointOf(segment, offset)
   }
 
   /**

@@ -51,7 +51,7 @@ export interface ScanOptions {
 type SegmentExtent = Pick<Segment, 'baseOffset' | 'writtenSize'>
 
 /** Scans from a position to the end of the written data, without checking checksums and epochs. */
-export function scanOf({ baseOffset, writtenSize }: SegmentExtent, from: number): ScanOptions {
+export function scanOptionsFrom({ baseOffset, writtenSize }: SegmentExtent, from: number): ScanOptions {
   const checks = { verifyCrc: false, segmentBase: baseOffset, previousLastOffset: baseOffset - 1, previousEpoch: -1 }
   return { from, size: writtenSize, ...checks }
 }
@@ -86,8 +86,8 @@ export async function scanBatches(
       ? 'short'
       : faultAt(window, at, window.length, options, lastOffset, lastEpoch)
     if ((fault === 'short' || fault === 'cut') && (windowStart + window.length < size || window.length === 0)) {
-      const wanted = fault === 'cut' ? batchSizeInBytes(window, at) : 0
-      const length = Math.min(size - position, Math.max(WINDOW_BYTES, wanted))
+      const batchSize = fault === 'cut' ? batchSizeInBytes(window, at) : 0
+      const length = Math.min(size - position, Math.max(WINDOW_BYTES, batchSize))
       window = Buffer.allocUnsafe(length)
       const read = await file.read(window, position)
       window = window.subarray(0, read)
@@ -185,7 +185,7 @@ export function isSurelyTorn(fault: BatchFault, rest: Buffer, position: number):
 
 /** The first batches of `bytes` that are valid. `bytes` has only complete batches of `segment`. */
 export function validBatches(bytes: Buffer, segment: SegmentExtent): Omit<ScanEnd, 'lastEpoch'> {
-  const options = { ...scanOf(segment, 0), verifyCrc: true }
+  const options = { ...scanOptionsFrom(segment, 0), verifyCrc: true }
   let lastOffset = options.previousLastOffset
   for (let at = 0; at < bytes.length; at += batchSizeInBytes(bytes, at)) {
     const fault = faultAt(bytes, at, bytes.length, options, lastOffset, -1)
@@ -210,11 +210,11 @@ function hasLostSector(rest: Buffer, position: number): boolean {
   const size = Math.min(rest.length, Math.max(claimed, BATCH_HEADER_SIZE))
   for (let from = 0; from < size; ) {
     const to = Math.min(size, from + SECTOR_BYTES - ((position + from) % SECTOR_BYTES))
-    const enough = from === 0 ? MIN_LOST_HEAD_BYTES : MIN_LOST_END_BYTES
-    if (to - from >= enough && isZero(rest, from, to)) return true
+    const minZeroBytes = from === 0 ? MIN_LOST_HEAD_BYTES : MIN_LOST_END_BYTES
+    if (to - from >= minZeroBytes && isZero(rest, from, to)) return true
     // A shorter part at the end of the batch counts if the rest of its sector is zero too.
     const sectorEnd = Math.min(rest.length, from + SECTOR_BYTES - ((position + from) % SECTOR_BYTES))
-    if (from > 0 && to === size && sectorEnd - from >= enough && isZero(rest, from, sectorEnd)) return true
+    if (from > 0 && to === size && sectorEnd - from >= minZeroBytes && isZero(rest, from, sectorEnd)) return true
     from = to
   }
   return false

@@ -15,7 +15,7 @@ import {
 } from '@ottla/protocol'
 import { INDEX_SUFFIX, TIME_INDEX_SUFFIX } from './format.ts'
 import { OffsetIndex } from './offset-index.ts'
-import { type ReadableFile, type ScanEnd, type ScanOptions, scanBatches, scanOf } from './scan.ts'
+import { type ReadableFile, type ScanEnd, type ScanOptions, scanBatches, scanOptionsFrom } from './scan.ts'
 import { Segment } from './segment.ts'
 import { TimeIndex } from './time-index.ts'
 
@@ -42,8 +42,8 @@ export class SegmentIndexes {
   async load(segment: Segment, file: ReadableFile): Promise<Indexes> {
     const { offsetIndex, timeIndex, baseOffset, size, nextOffset } = segment
     if (offsetIndex !== null && timeIndex !== null) return { offsets: offsetIndex, times: timeIndex }
-    const known = this.#loaded.get(segment)
-    if (known !== undefined) return known
+    const cached = this.#loaded.get(segment)
+    if (cached !== undefined) return cached
     const offsetBytes = await readWhole(this.#disk, segment.path(this.#dir(), INDEX_SUFFIX))
     const timeBytes = await readWhole(this.#disk, segment.path(this.#dir(), TIME_INDEX_SUFFIX))
     const offsets = offsetBytes && OffsetIndex.parse(offsetBytes, baseOffset, size, nextOffset)
@@ -60,7 +60,7 @@ export class SegmentIndexes {
    */
   async repair(segment: Segment, file: ReadableFile): Promise<Indexes> {
     const rebuilt = new Segment(segment.baseOffset, 0)
-    await scanBatches(file, scanOf(segment, 0), (buffer, at) => {
+    await scanBatches(file, scanOptionsFrom(segment, 0), (buffer, at) => {
       const [size, lastOffset] = [batchSizeInBytes(buffer, at), lastOffsetOf(buffer, at)]
       rebuilt.addBatch(size, lastOffset, maxTimestampOf(buffer, at), this.#intervalBytes())
     })
@@ -103,7 +103,7 @@ export interface MaxTimestamp {
   /** The last offset of the first batch with this timestamp. -1 if there is none. */
   readonly offset: number
   /** True if the batch of the last index entry has the timestamp of the entry, and only complete batches follow. */
-  readonly isSound: boolean
+  readonly isConsistent: boolean
   readonly end: ScanEnd
 }
 
@@ -111,7 +111,7 @@ export interface MaxTimestamp {
  * The largest timestamp according to the last entry of `times` and the batches after it. `scan` must begin at or before
  * the entry's batch. `visit` is called for each batch.
  */
-export async function latestOf(
+export async function scanMaxTimestamp(
   file: ReadableFile,
   times: TimeIndex,
   scan: ScanOptions,
@@ -121,18 +121,18 @@ export async function latestOf(
   const indexed = isEmpty ? -1 : times.lastOffset
   let timestamp = times.lastTimestamp
   let offset = indexed
-  let passed = isEmpty
-  let isSound = isEmpty
+  let hasReachedEntry = isEmpty
+  let isConsistent = isEmpty
   const end = await scanBatches(file, scan, (buffer, at) => {
     visit?.(buffer, at)
     const [latest, lastOffset] = [maxTimestampOf(buffer, at), lastOffsetOf(buffer, at)]
-    if (!passed && lastOffset >= indexed) {
-      passed = true
-      isSound = latest === times.lastTimestamp
+    if (!hasReachedEntry && lastOffset >= indexed) {
+      hasReachedEntry = true
+      isConsistent = latest === times.lastTimestamp
     }
     if (latest <= timestamp) return
     timestamp = latest
     offset = lastOffset
   })
-  return { timestamp, offset, isSound: isSound && end.fault === null, end }
+  return { timestamp, offset, isConsistent: isConsistent && end.fault === null, end }
 }

@@ -9,7 +9,7 @@ import { type Disk, forEachConcurrently, readExisting } from '@ottla/base'
 import type { LogDir } from '../directory/log-dir.ts'
 import { isNoSpace } from '../directory/no-space.ts'
 import { CORRUPT_SUFFIX, LOG_SUFFIX, offsetOfFileName, parsePartitionDir, segmentFileName } from '../segment/format.ts'
-import { type ScanEnd, scanBatches, scanOf } from '../segment/scan.ts'
+import { type ScanEnd, scanBatches, scanOptionsFrom } from '../segment/scan.ts'
 import type { LogWorld } from '../types.ts'
 import { decodeWalFile, parseMarkerFileName, WAL_DIR, WAL_SUFFIX, type WalEntry, type WalFault } from './format.ts'
 
@@ -107,7 +107,7 @@ class WalRecovery {
       await disk.remove(`${dir}/${markerName}`)
       await disk.syncDir(dir)
     })
-    for (const name of this.#damagedFiles) await disk.rename(`${this.#walDir}/${name}`, this.#keptPath(name))
+    for (const name of this.#damagedFiles) await disk.rename(`${this.#walDir}/${name}`, this.#quarantinePath(name))
     await disk.removeDir(this.#walDir)
     await disk.syncDir(path)
     const fields = { dir: path, partitions: this.#partitions.size, bytes: this.#replayedBytes }
@@ -141,7 +141,7 @@ class WalRecovery {
     if (damage.length > 0 || (nextLsn !== null && baseLsn + end !== nextLsn)) {
       this.#damagedFiles.push(name)
       await this.#report(
-        `${path} is damaged at position ${damage[0]?.at ?? end}; it is kept as ${this.#keptPath(name)}`,
+        `${path} is damaged at position ${damage[0]?.at ?? end}; it is kept as ${this.#quarantinePath(name)}`,
       )
     }
     for (const entry of [...entries, ...faults.filter(wasFlushed).flatMap((fault) => fault.entry ?? [])]) {
@@ -180,7 +180,7 @@ class WalRecovery {
   async #verify(segment: MarkedSegment): Promise<void> {
     if (segment.path === null) return
     const file = await this.#world.disk.open(segment.path, 'read')
-    const scan = scanOf({ baseOffset: segment.baseOffset, writtenSize: segment.expectedSize }, 0)
+    const scan = scanOptionsFrom({ baseOffset: segment.baseOffset, writtenSize: segment.expectedSize }, 0)
     let result: ScanEnd
     try {
       result = await scanBatches(file, { ...scan, verifyCrc: true }, () => {})
@@ -207,7 +207,7 @@ class WalRecovery {
     await this.#dir.distrust()
   }
 
-  #keptPath(name: string): string {
+  #quarantinePath(name: string): string {
     return `${this.#dir.path}/${name}${CORRUPT_SUFFIX}`
   }
 }

@@ -21,7 +21,7 @@ import type { MirroredPartition } from './mirrored-partition.ts'
 import { PartitionCopy } from './partition-copy.ts'
 
 /** Large, because a high-latency link carries only one response per round trip. */
-const MAX_BYTES = 32 << 20
+const RESPONSE_MAX_BYTES = 32 << 20
 const PARTITION_MAX_BYTES = 16 << 20
 const MAX_WAIT_MS = 500
 /** Used while a partition waits for its followers, so that a long poll does not delay its next fetch. */
@@ -43,7 +43,7 @@ export class Fetchers {
   readonly #source: Source
   readonly #copies = new Map<MirroredPartition, PartitionCopy>()
   /** The source brokers that have a running fetch loop. */
-  readonly #running = new Set<number>()
+  readonly #activeSourceBrokers = new Set<number>()
   readonly #dispatch: Loop
   #refreshAfterMs = 0
   readonly #bandwidth = new TokenBucket({ perSecond: Infinity, burst: 0 })
@@ -58,9 +58,9 @@ export class Fetchers {
 
   /** Replaces the set of partitions to fetch. */
   assign(partitions: readonly MirroredPartition[]): void {
-    const wanted = new Set(partitions)
-    for (const known of this.#copies.keys()) if (!wanted.has(known)) this.#copies.delete(known)
-    for (const one of wanted) if (!this.#copies.has(one)) this.#copies.set(one, new PartitionCopy(one, this.#clock))
+    const assigned = new Set(partitions)
+    for (const current of this.#copies.keys()) if (!assigned.has(current)) this.#copies.delete(current)
+    for (const one of assigned) if (!this.#copies.has(one)) this.#copies.set(one, new PartitionCopy(one, this.#clock))
     this.#dispatch.wake()
   }
 
@@ -79,11 +79,11 @@ export class Fetchers {
     if (ready.length === 0) return DISPATCH_INTERVAL_MS
     try {
       const source = await this.#source.client()
-      await this.#refresh(source.engine, ready)
+      await this.#refreshMetadata(source.engine, ready)
       for (const copy of ready) {
         const found = leaderOf(source.engine, copy.mirrored)
         if (found instanceof Error) copy.failed(found)
-        else if (!this.#running.has(found.leader)) void this.#fetchFrom(source, found.leader)
+        else if (!this.#activeSourceBrokers.has(found.leader)) void this.#fetchFrom(source, found.leader)
       }
     } catch (error) {
       for (const copy of ready) if (!copy.isFetching) copy.failed(error as Error)
@@ -92,7 +92,7 @@ export class Fetchers {
   }
 
   /** Refreshes the source's metadata if a partition has an error or the client is new. */
-  async #refresh(engine: Engine, ready: readonly PartitionCopy[]): Promise<void> {
+  async #refreshMetadata(engine: Engine, ready: readonly PartitionCopy[]): Promise<void> {
     const isUnknown = ({ mirrored }: PartitionCopy): boolean => engine.metadata.topic(mirrored.partition.topic) === null
     const isBlocked = [...this.#copies.values()].some(
       ({ mirrored }) => mirrored.isCopying && mirrored.blockedReason !== null,
@@ -105,7 +105,7 @@ export class Fetchers {
 
   /** Never rejects. */
   async #fetchFrom(source: Kafka, brokerId: number): Promise<void> {
-    this.#running.add(brokerId)
+    this.#activeSourceBrokers.add(brokerId)
     for (let stored: Promise<unknown> = Promise.resolve(); !source.engine.closed; ) {
       const waitMs = this.#throttledUntilMs - this.#clock.monotonic()
       if (waitMs > 0) await sleep(this.#clock, Math.min(waitMs, MAX_WAIT_MS))
@@ -118,7 +118,7 @@ export class Fetchers {
       for (const { copy } of targets) copy.isFetching = false
       stored = Promise.all(targets.map(({ copy }) => copy.stored))
     }
-    this.#running.delete(brokerId)
+    this.#activeSourceBrokers.delete(brokerId)
   }
 
   /** `isComplete` is false if a partition of this source broker was omitted only temporarily. */
@@ -147,7 +147,7 @@ export class Fetchers {
   ): Promise<void> {
     const hasIds = targets.every(({ copy }) => copy.mirrored.topicState.sourceTopicId !== ZERO_UUID)
     const options = { lane: 'mirror', ...(hasIds ? {} : { maxVersion: LAST_VERSION_WITH_TOPIC_NAMES }) }
-    const request = requestFor(targets, maxWaitMs, Math.ceil(Math.min(MAX_BYTES, this.bytesPerSecond / 2)))
+    const request = requestFor(targets, maxWaitMs, Math.ceil(Math.min(RESPONSE_MAX_BYTES, this.bytesPerSecond / 2)))
     try {
       const response = await source.engine.attempt(FetchRequestType, request, broker(id), options)
       this.#source.responded()
@@ -170,7 +170,7 @@ export class Fetchers {
       byName.set(`${isById ? topicState.sourceTopicId : partition.topic}/${partition.index}`, one)
     }
     let bytes = 0
-    const taken = responses.flatMap(({ topic, topicId, partitions }) =>
+    const handled = responses.flatMap(({ topic, topicId, partitions }) =>
       partitions.map(async (data) => {
         const name = `${isById ? topicId : topic}/${data.partitionIndex}`
         const one = byName.get(name)
@@ -183,7 +183,7 @@ export class Fetchers {
           .catch((error: Error) => copy.failed(error))
       }),
     )
-    await Promise.all(taken)
+    await Promise.all(handled)
     this.#throttle(bytes, throttleTimeMs)
   }
 

@@ -34,13 +34,13 @@ export class MirroredPartition {
   #catchUpTarget: { readonly end: number; readonly atMs: number } | null = null
   #isTruncating = false
 
-  /** `before` is the last report of an earlier leader. */
+  /** `previousReport` is the last report of an earlier leader. */
   constructor(
     world: PartitionWorld,
     partition: Partition,
     topicState: MirrorTopicState,
     order: DesiredMirrorState,
-    before?: PartitionReport,
+    previousReport?: PartitionReport,
   ) {
     this.#world = world
     this.partition = partition
@@ -48,11 +48,11 @@ export class MirroredPartition {
     this.leaderEpoch = partition.leaderEpoch
     this.topicState = topicState
     this.order = order
-    this.gap = before?.gap ?? null
-    this.#failure = before?.state === 'failed' ? before.reason : null
-    this.#sourceEnd = before?.sourceEnd ?? null
-    this.#lastContactMs = before?.lastContactMs ?? null
-    this.#caughtUpMs = before?.caughtUpMs ?? null
+    this.gap = previousReport?.gap ?? null
+    this.#failure = previousReport?.state === 'failed' ? previousReport.reason : null
+    this.#sourceEnd = previousReport?.sourceEnd ?? null
+    this.#lastContactMs = previousReport?.lastContactMs ?? null
+    this.#caughtUpMs = previousReport?.caughtUpMs ?? null
   }
 
   get name(): string {
@@ -160,7 +160,7 @@ export class MirroredPartition {
     const { truncateTo, stoppedAt } = this.topicState
     if (this.order === 'stopping' || stoppedAt !== undefined) {
       // A follower that has not truncated yet would mistake its old records for new ones of the same epoch.
-      const reason = (truncateTo === undefined ? null : this.#untruncatedReplicas()) ?? this.#uncommitted()
+      const reason = (truncateTo === undefined ? null : this.#untruncatedReason()) ?? this.#uncommittedReason()
       if (reason !== null) return ['stopping', reason]
       return [stoppedAt !== undefined && this.#openTransactions().length === 0 ? 'aborted' : 'stopped', null]
     }
@@ -168,17 +168,17 @@ export class MirroredPartition {
     if (this.order === 'paused') return ['paused', null]
     if (truncateTo !== undefined) {
       if (this.log.endOffset > (truncateTo[this.partition.index] ?? Infinity)) return ['truncating', null]
-      const reason = this.#untruncatedReplicas()
+      const reason = this.#untruncatedReason()
       return [reason === null ? 'truncated' : 'truncating', reason]
     }
     return [this.blockedReason === null ? 'mirroring' : 'waiting', this.blockedReason]
   }
 
-  #uncommitted(): string | null {
+  #uncommittedReason(): string | null {
     return this.log.highWatermark < this.log.endOffset ? 'too few replicas have the last records' : null
   }
 
-  #untruncatedReplicas(): string | null {
+  #untruncatedReason(): string | null {
     const { registration, leaderRole } = this.partition
     const untruncated = registration.replicas.filter((id) => {
       const end = leaderRole?.isr.endOffsetOf(id) ?? -1

@@ -14,7 +14,7 @@ import {
 import { DivergenceError, type MirroredPartition } from './mirrored-partition.ts'
 
 /** With this many uncommitted appends, the partition waits for its followers. */
-const MAX_UNCOMMITTED = 3
+const MAX_UNCOMMITTED_APPENDS = 3
 const FIRST_BACKOFF_MS = 50
 const MAX_BACKOFF_MS = 2000
 const ACKS_LEADER = 1
@@ -27,10 +27,10 @@ export class PartitionCopy {
   stored: Promise<unknown> = Promise.resolve()
   readonly #clock: Clock
   /** The source's leader epoch in which its log was last verified to continue the local one. */
-  #comparedInEpoch: number | null = null
+  #verifiedSourceEpoch: number | null = null
   /** The source's log start offset, if it has deleted the records that the mirror needs next. */
   #sourceStart: number | null = null
-  #uncommitted = 0
+  #uncommittedAppends = 0
   #failures = 0
   #notBeforeMs = 0
 
@@ -41,13 +41,13 @@ export class PartitionCopy {
 
   get isReady(): boolean {
     const isDue = this.#failures === 0 || this.#clock.monotonic() >= this.#notBeforeMs
-    return isDue && !this.isFetching && this.#uncommitted < MAX_UNCOMMITTED && this.mirrored.isCopying
+    return isDue && !this.isFetching && this.#uncommittedAppends < MAX_UNCOMMITTED_APPENDS && this.mirrored.isCopying
   }
 
   fetchOffset(sourceEpoch: number): number {
     const { endOffset, logStartOffset } = this.mirrored.log
     if (this.#sourceStart !== null) return this.#sourceStart
-    return this.#comparedInEpoch === sourceEpoch || endOffset === logStartOffset ? endOffset : endOffset - 1
+    return this.#verifiedSourceEpoch === sourceEpoch || endOffset === logStartOffset ? endOffset : endOffset - 1
   }
 
   /** Handles the response to a fetch from `offset`. Throws a DivergenceError or a retriable error. */
@@ -59,16 +59,16 @@ export class PartitionCopy {
   ): Promise<void> {
     const { mirrored } = this
     const { topic, index: partition } = mirrored.partition
-    if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return await this.#findStart(offset, source)
+    if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return await this.#handleOutOfRange(offset, source)
     if (data.errorCode !== ErrorCode.NONE)
       throw brokerError(data.errorCode, null, { request: 'Fetch', topic, partition })
     const records = wholeBatches(toSingleBuffer(data.records ?? []))
     if (this.#sourceStart !== null)
       await this.#startAt(Math.min(offset, records.length > 0 ? batchBaseOffset(records, 0) : offset))
-    else if (offset < mirrored.log.endOffset) await this.#compare(records, data.highWatermark)
+    else if (offset < mirrored.log.endOffset) await this.#checkForDivergence(records, data.highWatermark)
     if (!mirrored.isCopying) return
     this.#append(records)
-    this.#comparedInEpoch = sourceEpoch
+    this.#verifiedSourceEpoch = sourceEpoch
     this.#sourceStart = null
     this.#failures = 0
     mirrored.recordSourceEnd(data.highWatermark)
@@ -77,14 +77,14 @@ export class PartitionCopy {
   }
 
   failed(error: Error): void {
-    this.#comparedInEpoch = null
+    this.#verifiedSourceEpoch = null
     this.#sourceStart = null
     this.#notBeforeMs =
       this.#clock.monotonic() + backoffMs(Math.min(this.#failures++, 10), FIRST_BACKOFF_MS, MAX_BACKOFF_MS)
     this.mirrored.failed(error)
   }
 
-  async #findStart(offset: number, source: Kafka): Promise<void> {
+  async #handleOutOfRange(offset: number, source: Kafka): Promise<void> {
     const { partition, log } = this.mirrored
     const [found] = await source.admin().offsets.list({ topic: partition.topic, partition: partition.index }, 'start')
     if (found!.offset > offset) this.#sourceStart = found!.offset
@@ -103,7 +103,7 @@ export class PartitionCopy {
     await this.mirrored.truncate((log) => log.truncateFullyAndStartAt(offset))
   }
 
-  async #compare(records: Buffer, sourceEnd: number): Promise<void> {
+  async #checkForDivergence(records: Buffer, sourceEnd: number): Promise<void> {
     const { log } = this.mirrored
     const end = log.endOffset
     if (records.length === 0) throw new Error(`the source ends at offset ${sourceEnd}, and the mirror at ${end}`)
@@ -127,8 +127,8 @@ export class PartitionCopy {
     const result = partition.leaderRole!.appendMirrored(records.subarray(at))
     if (typeof result === 'number') throw new Error(`the mirror cannot append: ${errorInfo(result).text}`)
     if (result.errorCode !== ErrorCode.NONE) throw new Error(`the mirror cannot append: ${result.errorMessage}`)
-    this.#uncommitted++
-    partition.whenCommitted(result.lastOffset, () => this.#uncommitted--)
+    this.#uncommittedAppends++
+    partition.whenCommitted(result.lastOffset, () => this.#uncommittedAppends--)
     this.stored = new Promise((resolve) => partition.whenAcknowledged(result.lastOffset, ACKS_LEADER, resolve))
   }
 }

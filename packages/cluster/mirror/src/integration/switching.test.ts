@@ -77,7 +77,7 @@ describe('a failover', () => {
     expect(await two.read(two.b, 'orders')).toEqual(['0:a', '1:b', '4:c'])
   })
 
-  it('does not mistake a local producer\'s batch for a duplicate of a mirrored one', async () => {
+  it("does not mistake a local producer's batch for a duplicate of a mirrored one", async () => {
     const two = await TwoClusters.start()
     await two.run(two.b.admin().topics.create('local'))
     const older = two.b.producer()

@@ -14,16 +14,16 @@ export async function syncAcls(
     group: groups,
   }
   const applies = ({ resource, pattern, name }: Acl): boolean =>
-    (names[resource] ?? []).some((one) =>
-      pattern === 'prefixed' ? one.startsWith(name) : name === one || name === '*',
+    (names[resource] ?? []).some((mirroredName) =>
+      pattern === 'prefixed' ? mirroredName.startsWith(name) : name === mirroredName || name === '*',
     )
-  const all = await source.acls.list({}, pass.call)
+  const sourceAcls = await source.acls.list({}, pass.call)
   const existing = new Set((await pass.local.acls.list({}, pass.call)).map(keyOf))
-  const missing = all.filter((acl) => applies(acl) && !existing.has(keyOf(acl)))
-  const kept = new Set(all.map(keyOf))
-  for (const key of copied) if (!kept.has(key)) await pass.local.acls.delete(JSON.parse(key) as Acl, pass.call)
+  const missing = sourceAcls.filter((acl) => applies(acl) && !existing.has(keyOf(acl)))
+  const sourceKeys = new Set(sourceAcls.map(keyOf))
+  for (const key of copied) if (!sourceKeys.has(key)) await pass.local.acls.delete(JSON.parse(key) as Acl, pass.call)
   if (missing.length > 0) await pass.local.acls.create(missing, pass.call)
-  return [...new Set([...copied.filter((key) => kept.has(key)), ...missing.map(keyOf)])]
+  return [...new Set([...copied.filter((key) => sourceKeys.has(key)), ...missing.map(keyOf)])]
 }
 
 function keyOf({ resource, name, pattern, principal, host, operation, permission }: Acl): string {

@@ -12,8 +12,8 @@ import { chunksOf, nameOf, type SyncPass } from './sync-pass.ts'
 
 const GROUP_BATCH_SIZE = 50
 /** Unchanged offsets are committed again after this time in ms, so that they do not expire. */
-const RENEW_MS = 600_000
-const HAS_MEMBERS: ReadonlySet<string> = new Set([
+const RECOMMIT_INTERVAL_MS = 600_000
+const ACTIVE_GROUP_ERRORS: ReadonlySet<string> = new Set([
   'UNKNOWN_MEMBER_ID',
   'REBALANCE_IN_PROGRESS',
   'STALE_MEMBER_EPOCH',
@@ -21,7 +21,7 @@ const HAS_MEMBERS: ReadonlySet<string> = new Set([
 ])
 
 /** The start and end offset of each healthy mirrored partition. */
-type Ranges = ReadonlyMap<string, { readonly start: number; readonly end: number }>
+type OffsetRanges = ReadonlyMap<string, { readonly start: number; readonly end: number }>
 
 export class GroupSync {
   /** The source groups that match the link's pattern. */
@@ -42,63 +42,70 @@ export class GroupSync {
     const names = new Set(this.names)
     this.#written = new Map([...this.#written].filter(([groupId]) => names.has(groupId)))
     const prefix = groupReportKey(pass.link.id, '')
-    const gone = this.#status.reports
+    const obsoleteKeys = this.#status.reports
       .keys()
       .filter((key) => key.startsWith(prefix) && !names.has(key.slice(prefix.length)))
-    await Promise.all(gone.map((key) => this.#status.write(key, null)))
+    await Promise.all(obsoleteKeys.map((key) => this.#status.write(key, null)))
     const ranges = groups.length === 0 ? new Map() : await rangesOf(pass, healthy)
-    for (const some of chunksOf(groups, GROUP_BATCH_SIZE)) {
+    for (const batch of chunksOf(groups, GROUP_BATCH_SIZE)) {
       await Promise.all(
-        some.map((group) => pass.attempt(`group ${group.groupId}`, () => this.#copy(pass, source, group, ranges))),
+        batch.map((group) => pass.attempt(`group ${group.groupId}`, () => this.#copy(pass, source, group, ranges))),
       )
     }
   }
 
-  async #copy(pass: SyncPass, source: Kafka, { groupId, type }: ListedGroup, ranges: Ranges): Promise<void> {
-    const isShared = type.toLowerCase() === 'share'
+  async #copy(pass: SyncPass, source: Kafka, { groupId, type }: ListedGroup, ranges: OffsetRanges): Promise<void> {
+    const isShareGroup = type.toLowerCase() === 'share'
     const committedIn = (kafka: Kafka): Promise<CommittedOffset[]> =>
-      isShared ? kafka.admin().groups.committed(groupId, pass.call) : committedOffsets(kafka.engine, groupId, pass.call)
-    const committed = (await committedIn(source)).filter((one) => ranges.has(nameOf(one)))
-    const offsets = committed.map((one) => {
-      const { start, end } = ranges.get(nameOf(one))!
-      return { ...one, offset: Math.max(start, Math.min(one.offset, end)) }
+      isShareGroup
+        ? kafka.admin().groups.committed(groupId, pass.call)
+        : committedOffsets(kafka.engine, groupId, pass.call)
+    const committed = (await committedIn(source)).filter((entry) => ranges.has(nameOf(entry)))
+    const offsets = committed.map((entry) => {
+      const { start, end } = ranges.get(nameOf(entry))!
+      return { ...entry, offset: Math.max(start, Math.min(entry.offset, end)) }
     })
     const { local, broker } = pass.world
     const next = { offsets: JSON.stringify([committed, offsets]), atMs: broker.clock.monotonic() }
     const last = this.#written.get(groupId)
-    if (offsets.length === 0 || (last?.offsets === next.offsets && next.atMs < last.atMs + RENEW_MS)) return
-    const before = this.#status.reports.ofGroup(pass.link.id, groupId)
-    const now = byName(committed)
-    const isSame = (name: string): boolean => before[name] === now[name]
-    const own = Object.keys(now).some(isSame) ? byName(await committedIn(local)) : {}
-    const due = offsets.filter((one) => !isSame(nameOf(one)) || one.offset >= (own[nameOf(one)] ?? 0))
+    if (offsets.length === 0 || (last?.offsets === next.offsets && next.atMs < last.atMs + RECOMMIT_INTERVAL_MS)) return
+    const lastCopied = this.#status.reports.ofGroup(pass.link.id, groupId)
+    const sourceOffsets = byName(committed)
+    const isSame = (name: string): boolean => lastCopied[name] === sourceOffsets[name]
+    const localOffsets = Object.keys(sourceOffsets).some(isSame) ? byName(await committedIn(local)) : {}
+    const toCommit = offsets.filter(
+      (entry) => !isSame(nameOf(entry)) || entry.offset >= (localOffsets[nameOf(entry)] ?? 0),
+    )
     try {
-      if (due.length > 0) await (isShared ? setShareOffsets : commitOffsets)(local.engine, groupId, due, pass.call)
+      if (toCommit.length > 0)
+        await (isShareGroup ? setShareOffsets : commitOffsets)(local.engine, groupId, toCommit, pass.call)
       this.#written.set(groupId, next)
     } catch (error) {
-      if (!(error instanceof KafkaError) || !HAS_MEMBERS.has(error.code)) throw error
+      if (!(error instanceof KafkaError) || !ACTIVE_GROUP_ERRORS.has(error.code)) throw error
       pass.warnings.push(`group ${groupId} has members in this cluster, so its offsets are not copied`)
     }
-    if (Object.keys(now).every(isSame)) return
-    await this.#status.write(groupReportKey(pass.link.id, groupId), { ...before, ...now }).catch((error: unknown) => {
-      this.#written.delete(groupId)
-      throw error
-    })
+    if (Object.keys(sourceOffsets).every(isSame)) return
+    await this.#status
+      .write(groupReportKey(pass.link.id, groupId), { ...lastCopied, ...sourceOffsets })
+      .catch((error: unknown) => {
+        this.#written.delete(groupId)
+        throw error
+      })
   }
 }
 
 function byName(offsets: readonly CommittedOffset[]): Record<string, number> {
-  return Object.fromEntries(offsets.map((one) => [nameOf(one), one.offset]))
+  return Object.fromEntries(offsets.map((entry) => [nameOf(entry), entry.offset]))
 }
 
-async function rangesOf(pass: SyncPass, healthy: ReadonlySet<string>): Promise<Ranges> {
-  const partitions = pass.partitions().filter((one) => healthy.has(nameOf(one)))
+async function rangesOf(pass: SyncPass, healthy: ReadonlySet<string>): Promise<OffsetRanges> {
+  const partitions = pass.partitions().filter((entry) => healthy.has(nameOf(entry)))
   if (partitions.length === 0) return new Map()
   const list = (position: 'start' | 'end') => partial(pass.local.offsets.list(partitions, position, pass.call))
   const [starts, ends] = await Promise.all([list('start'), list('end')])
   for (const [name, error] of [...starts.failed, ...ends.failed].slice(0, 1))
     pass.problems.push(`${name}: ${error.message}`)
-  const startOf = new Map(starts.succeeded.map((one) => [nameOf(one), one.offset]))
-  const known = ends.succeeded.filter((one) => startOf.has(nameOf(one)))
-  return new Map(known.map((one) => [nameOf(one), { start: startOf.get(nameOf(one))!, end: one.offset }]))
+  const startOf = new Map(starts.succeeded.map((entry) => [nameOf(entry), entry.offset]))
+  const known = ends.succeeded.filter((entry) => startOf.has(nameOf(entry)))
+  return new Map(known.map((entry) => [nameOf(entry), { start: startOf.get(nameOf(entry))!, end: entry.offset }]))
 }

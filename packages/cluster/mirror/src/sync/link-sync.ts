@@ -14,7 +14,7 @@ import { GroupSync } from './groups.ts'
 import { Promotion } from './promotion.ts'
 import { advanceSwitchover, type Reports, reportsOf } from './switchover.ts'
 import { ALL_BROKERS, SyncPass } from './sync-pass.ts'
-import { forgetDeleted, syncTopics } from './topics.ts'
+import { removeDeletedTopicStates, syncTopics } from './topics.ts'
 
 /** The pause between two passes, by desired state. */
 const PAUSE_MS = { mirroring: 2000, paused: 2000, promoting: 500, stopping: 50 } as const
@@ -26,20 +26,20 @@ export class LinkSync {
   readonly #status: StatusTopic
   readonly #source: Source
   readonly #name: string
-  readonly #first: MirrorLink
+  readonly #initialLink: MirrorLink
   readonly #abort = new AbortController()
   readonly #loop: Loop
   readonly #groups: GroupSync
   readonly #promotion = new Promotion()
   #acls: readonly string[] | null = null
-  #reported = ''
+  #lastReportJson = ''
 
   constructor(world: MirrorWorld, status: StatusTopic, source: Source, name: string, link: MirrorLink) {
     this.#world = world
     this.#status = status
     this.#source = source
     this.#name = name
-    this.#first = link
+    this.#initialLink = link
     this.#groups = new GroupSync(status)
     this.#loop = new Loop(world.broker.clock, () => this.#step())
   }
@@ -51,7 +51,7 @@ export class LinkSync {
 
   async #step(): Promise<number> {
     const { broker, logger } = this.#world
-    const { id, order } = this.#first
+    const { id, order } = this.#initialLink
     try {
       await broker.metadata.caughtUp()
       const link = configsOf(this.#world).links.get(this.#name)
@@ -72,7 +72,7 @@ export class LinkSync {
   async #run(pass: SyncPass, reports: Reports): Promise<string | null> {
     const { order, from } = pass.link
     if (order === 'paused') return null
-    if (order === 'stopping') await forgetDeleted(pass)
+    if (order === 'stopping') await removeDeletedTopicStates(pass)
     let waitingFor = await advanceSwitchover(pass, reports)
     if (order === 'stopping') return waitingFor
     await pass.attempt(`the source ${from}`, async () => {
@@ -93,9 +93,9 @@ export class LinkSync {
   async #syncGroupsAndAcls(pass: SyncPass, source: Kafka, reports: Reports): Promise<void> {
     const healthy = pass
       .topics()
-      .flatMap((one) =>
-        reportsOf(one, reports).flatMap((report, index) =>
-          report?.state === 'mirroring' ? `${one.topic.name}-${index}` : [],
+      .flatMap((mirrorTopic) =>
+        reportsOf(mirrorTopic, reports).flatMap((report, index) =>
+          report?.state === 'mirroring' ? `${mirrorTopic.topic.name}-${index}` : [],
         ),
       )
     await pass.attempt('groups', () => this.#groups.run(pass, source, new Set(healthy)))
@@ -106,7 +106,7 @@ export class LinkSync {
   }
 
   #copiedAcls(): readonly string[] {
-    return this.#acls ?? this.#status.reports.ofLink(this.#first.id)?.acls ?? []
+    return this.#acls ?? this.#status.reports.ofLink(this.#initialLink.id)?.acls ?? []
   }
 
   async #stop({ link, local, call }: SyncPass): Promise<void> {
@@ -116,7 +116,7 @@ export class LinkSync {
 
   async #report({ problems, warnings, call }: SyncPass, waitingFor: string | null): Promise<void> {
     call.signal.throwIfAborted()
-    const { id } = this.#first
+    const { id } = this.#initialLink
     const before = this.#status.reports.ofLink(id)
     const content = {
       lastContactMs: this.#source.lastContactMs ?? before?.lastContactMs ?? null,
@@ -126,13 +126,13 @@ export class LinkSync {
       acls: this.#copiedAcls(),
     }
     const json = JSON.stringify(content)
-    if (json === this.#reported) return
+    if (json === this.#lastReportJson) return
     for (const problem of content.problems) {
       if (before?.problems.includes(problem) !== true)
         this.#world.logger.log('warn', 'a mirror has a problem', { mirror: this.#name, problem })
     }
     const report: LinkReport = { atMs: this.#world.broker.clock.now(), ...content }
     await this.#status.write(linkReportKey(id), report)
-    this.#reported = json
+    this.#lastReportJson = json
   }
 }

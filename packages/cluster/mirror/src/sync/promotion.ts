@@ -4,18 +4,19 @@ import { type Reports, reportsOf } from './switchover.ts'
 import { nameOf, type SyncPass } from './sync-pass.ts'
 
 /** How long the source must have received no writes. */
-const QUIET_MS = 3000
+const QUIET_PERIOD_MS = 3000
 
 export class Promotion {
-  #ends: ReadonlyMap<string, number> = new Map()
+  #sourceEndOffsets: ReadonlyMap<string, number> = new Map()
   #lastWrite: { readonly name: string; readonly atMs: number } | null = null
 
   /** Resolves to what the promotion waits for. null if the source is quiet and the mirror has all its records. */
   async blockedReason(pass: SyncPass, source: Admin, reports: Reports): Promise<string | null> {
-    for (const one of pass.topics()) {
-      const all = reportsOf(one, reports)
-      const late = all.findIndex((report) => report?.state !== 'mirroring')
-      if (late >= 0) return `partition ${one.topic.name}-${late}: ${all[late]?.reason ?? 'it is not mirrored yet'}`
+    for (const entry of pass.topics()) {
+      const topicReports = reportsOf(entry, reports)
+      const laggingIndex = topicReports.findIndex((report) => report?.state !== 'mirroring')
+      if (laggingIndex >= 0)
+        return `partition ${entry.topic.name}-${laggingIndex}: ${topicReports[laggingIndex]?.reason ?? 'it is not mirrored yet'}`
     }
     const partitions = pass.partitions()
     if (partitions.length === 0) return null
@@ -25,13 +26,14 @@ export class Promotion {
     ])
     const ends = await source.offsets.list(partitions, 'end', pass.call)
     const nowMs = pass.world.broker.clock.monotonic()
-    const written = ends.find((one) => this.#ends.get(nameOf(one)) !== one.offset)
-    if (written !== undefined) this.#lastWrite = { name: this.#ends.size === 0 ? '' : nameOf(written), atMs: nowMs }
-    this.#ends = new Map(ends.map((one) => [nameOf(one), one.offset]))
+    const written = ends.find((entry) => this.#sourceEndOffsets.get(nameOf(entry)) !== entry.offset)
+    if (written !== undefined)
+      this.#lastWrite = { name: this.#sourceEndOffsets.size === 0 ? '' : nameOf(written), atMs: nowMs }
+    this.#sourceEndOffsets = new Map(ends.map((entry) => [nameOf(entry), entry.offset]))
     const { name, atMs } = this.#lastWrite!
-    if (nowMs < atMs + QUIET_MS) {
+    if (nowMs < atMs + QUIET_PERIOD_MS) {
       return name === ''
-        ? `${QUIET_MS / 1000} s without a write in the source`
+        ? `${QUIET_PERIOD_MS / 1000} s without a write in the source`
         : `the source still gets writes, for example in ${name}. Stop its producers`
     }
     const open = ends.find(({ offset }, at) => stable[at]!.offset !== offset)

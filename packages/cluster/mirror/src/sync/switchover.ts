@@ -19,16 +19,17 @@ export type Reports = ReadonlyMap<string, PartitionReport>
 export async function advanceSwitchover(pass: SyncPass, reports: Reports): Promise<string | null> {
   const changes: [string, MirrorTopicState][] = []
   let waitingFor: string | null = null
-  for (const one of pass.topics()) {
-    const { topicState, topic } = one
+  for (const mirrorTopic of pass.topics()) {
+    const { topicState, topic } = mirrorTopic
     const isStopping = pass.link.order === 'stopping' || topicState.stoppedAt !== undefined
     if (!isStopping && topicState.truncateTo === undefined) continue
-    const wanted = topicState.stoppedAt !== undefined ? 'aborted' : isStopping ? 'stopped' : 'truncated'
-    const all = reportsOf(one, reports)
-    const late = all.findIndex((report) => report?.state !== wanted)
-    if (late < 0) changes.push([topic.name, nextTopicState(one, all as PartitionReport[], wanted)])
+    const requiredState = topicState.stoppedAt !== undefined ? 'aborted' : isStopping ? 'stopped' : 'truncated'
+    const topicReports = reportsOf(mirrorTopic, reports)
+    const laggingIndex = topicReports.findIndex((report) => report?.state !== requiredState)
+    if (laggingIndex < 0)
+      changes.push([topic.name, nextTopicState(mirrorTopic, topicReports as PartitionReport[], requiredState)])
     else
-      waitingFor ??= `partition ${topic.name}-${late}: ${all[late]?.reason ?? `its leader has not reported "${wanted}" yet`}`
+      waitingFor ??= `partition ${topic.name}-${laggingIndex}: ${topicReports[laggingIndex]?.reason ?? `its leader has not reported "${requiredState}" yet`}`
   }
   await pass.writeTopicStates(changes)
   return waitingFor
@@ -42,11 +43,11 @@ export function reportsOf({ topic }: MirrorTopic, reports: Reports): (PartitionR
 function nextTopicState(
   { topicState, topic }: MirrorTopic,
   reports: readonly PartitionReport[],
-  done: string,
+  completedStep: string,
 ): MirrorTopicState {
   const { truncateTo: _, ...rest } = topicState
-  if (done === 'truncated') return rest
-  if (done === 'aborted') return { ...rest, writableTopicId: topic.id }
+  if (completedStep === 'truncated') return rest
+  if (completedStep === 'aborted') return { ...rest, writableTopicId: topic.id }
   const abortedTransactions = reports.reduce((sum, { openTransactions }) => sum + openTransactions, 0)
   return { ...rest, stoppedAt: reports.map(({ end }) => end), abortedTransactions }
 }

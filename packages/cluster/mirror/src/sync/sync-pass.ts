@@ -58,8 +58,8 @@ export class SyncPass {
   async writeTopicStates(
     changes: readonly (readonly [topic: string, topicState: MirrorTopicState | null])[],
   ): Promise<void> {
-    for (const some of chunksOf(changes, STATES_PER_REQUEST)) {
-      const keyed = some.map(([topic, topicState]) => [MIRROR_TOPIC_PREFIX + topic, topicState] as const)
+    for (const batch of chunksOf(changes, STATES_PER_REQUEST)) {
+      const keyed = batch.map(([topic, topicState]) => [MIRROR_TOPIC_PREFIX + topic, topicState] as const)
       const set = Object.fromEntries(
         keyed.flatMap(([key, topicState]) => (topicState === null ? [] : [[key, JSON.stringify(topicState)]])),
       )
@@ -70,12 +70,12 @@ export class SyncPass {
   }
 
   /** Runs a step and records its error, so that one topic or group does not block the others. */
-  async attempt(what: string, step: () => Promise<unknown>): Promise<void> {
+  async attempt(subject: string, step: () => Promise<unknown>): Promise<void> {
     try {
       await step()
     } catch (error) {
       this.call.signal.throwIfAborted()
-      this.problems.push(`${what}: ${(error as Error).message}`)
+      this.problems.push(`${subject}: ${(error as Error).message}`)
     }
   }
 }

@@ -9,7 +9,7 @@ const LOCAL_CONFIGS =
 /** Copied even if they are defaults. With other defaults, the target would delete records that the source keeps. */
 const ALWAYS_COPIED: ReadonlySet<string> = new Set(['cleanup.policy', 'retention.ms', 'retention.bytes'])
 /** If the configs cannot be read, the mirror deletes only what the source has deleted. */
-export const KEEP_ALL: ReadonlyMap<string, string> = new Map([
+export const UNLIMITED_RETENTION_CONFIGS: ReadonlyMap<string, string> = new Map([
   ['cleanup.policy', 'delete'],
   ['retention.ms', '-1'],
   ['retention.bytes', '-1'],
@@ -33,10 +33,10 @@ export async function sourceConfigs(
       `the configs of ${failed.size} topics cannot be read (${[...failed.values()][0]!.code}). ${remedy}`,
     )
   }
-  return new Map(succeeded.map(({ name, entries }) => [name, copied(pass, name, entries)]))
+  return new Map(succeeded.map(({ name, entries }) => [name, selectCopiedConfigs(pass, name, entries)]))
 }
 
-function copied(pass: SyncPass, topic: string, entries: readonly ConfigEntry[]): Map<string, string> {
+function selectCopiedConfigs(pass: SyncPass, topic: string, entries: readonly ConfigEntry[]): Map<string, string> {
   const configs = new Map<string, string>()
   for (const { name, value, source } of entries) {
     if (value === null || !isCopied(name) || (source === 'default' && !ALWAYS_COPIED.has(name))) continue

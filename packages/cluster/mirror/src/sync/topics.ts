@@ -15,7 +15,7 @@ import {
 } from '@ottla/protocol'
 import { configsOf } from '../world.ts'
 import { chunksOf, type SyncPass } from './sync-pass.ts'
-import { isCopied, KEEP_ALL, sourceConfigs } from './topic-configs.ts'
+import { isCopied, sourceConfigs, UNLIMITED_RETENTION_CONFIGS } from './topic-configs.ts'
 
 const TOPIC_BATCH_SIZE = 50
 
@@ -34,8 +34,8 @@ export async function syncTopics(pass: SyncPass, source: Kafka): Promise<void> {
     source.admin(),
     listed.map(({ name }) => name),
   )
-  await forgetDeleted(pass)
-  await create(
+  await removeDeletedTopicStates(pass)
+  await createMirrorTopics(
     pass,
     clusterId,
     listed.filter(({ name }) => !mirrored.has(name)),
@@ -79,43 +79,43 @@ function selectTopics(
 }
 
 /** Removes the mirror state of locally deleted topics. If the source still has such a topic, it is copied again. */
-export async function forgetDeleted(pass: SyncPass): Promise<void> {
+export async function removeDeletedTopicStates(pass: SyncPass): Promise<void> {
   const { topics } = pass.world.broker.metadata.image
-  const isGone = ([name, { linkId, writableTopicId }]: [string, MirrorTopicState]): boolean =>
+  const isDeleted = ([name, { linkId, writableTopicId }]: [string, MirrorTopicState]): boolean =>
     writableTopicId === undefined
       ? linkId === pass.link.id && topics.topic(name) === undefined
       : topics.topicById(writableTopicId) === undefined
-  await pass.writeTopicStates([...configsOf(pass.world).marks].filter(isGone).map(([name]) => [name, null]))
+  await pass.writeTopicStates([...configsOf(pass.world).marks].filter(isDeleted).map(([name]) => [name, null]))
 }
 
 /** The mirror state is written first, so that the topic is read-only from its creation. */
-async function create(
+async function createMirrorTopics(
   pass: SyncPass,
   sourceClusterId: string,
-  wanted: readonly TopicInfo[],
+  desired: readonly TopicInfo[],
   configs: ReadonlyMap<string, ReadonlyMap<string, string>>,
 ): Promise<void> {
   const { metadata } = pass.world.broker
-  const free: TopicInfo[] = []
-  for (const info of wanted) {
+  const adoptable: TopicInfo[] = []
+  for (const info of desired) {
     await pass.attempt(`topic ${info.name} is not mirrored`, async () => {
       await checkAdoptable(pass, info)
-      free.push(info)
+      adoptable.push(info)
     })
   }
   const { id: linkId, from } = pass.link
   await pass.writeTopicStates(
-    free.map(({ name, id }) => [name, { mirror: pass.name, linkId, from, sourceClusterId, sourceTopicId: id }]),
+    adoptable.map(({ name, id }) => [name, { mirror: pass.name, linkId, from, sourceClusterId, sourceTopicId: id }]),
   )
   const brokers = metadata.image.cluster.brokers.size
-  const ownFactor = Number(metadata.configs.brokerValue('default.replication.factor'))
-  const missing = free.filter(({ name }) => metadata.image.topics.topic(name) === undefined)
-  for (const some of chunksOf(missing, TOPIC_BATCH_SIZE)) {
-    const topics = some.map(({ name, partitions }) => ({
+  const defaultFactor = Number(metadata.configs.brokerValue('default.replication.factor'))
+  const missing = adoptable.filter(({ name }) => metadata.image.topics.topic(name) === undefined)
+  for (const batch of chunksOf(missing, TOPIC_BATCH_SIZE)) {
+    const topics = batch.map(({ name, partitions }) => ({
       name,
       partitions: partitions.length,
-      replicationFactor: Math.max(ownFactor, Math.min(partitions[0]?.replicas.length ?? 1, brokers)),
-      configs: Object.fromEntries(configs.get(name) ?? KEEP_ALL),
+      replicationFactor: Math.max(defaultFactor, Math.min(partitions[0]?.replicas.length ?? 1, brokers)),
+      configs: Object.fromEntries(configs.get(name) ?? UNLIMITED_RETENTION_CONFIGS),
     }))
     const { failed } = await partial(pass.local.topics.create(topics, pass.call))
     for (const [name, error] of failed) pass.problems.push(`topic ${name} cannot be created: ${error.message}`)
@@ -155,14 +155,14 @@ async function addPartitions(pass: SyncPass, { name, partitions }: TopicInfo): P
 async function changeConfigs(
   pass: SyncPass,
   name: string,
-  wanted: ReadonlyMap<string, string> | undefined,
+  desired: ReadonlyMap<string, string> | undefined,
 ): Promise<void> {
   const current = pass.world.broker.metadata.image.configs.of(ConfigResourceType.TOPIC, name)
   // If the source's configs are unreadable, keep the topic's current ones.
-  const set = [...(wanted ?? KEEP_ALL)].filter(([key, value]) =>
-    wanted ? current.get(key) !== value : !current.has(key),
+  const set = [...(desired ?? UNLIMITED_RETENTION_CONFIGS)].filter(([key, value]) =>
+    desired ? current.get(key) !== value : !current.has(key),
   )
-  const reset = [...current.keys()].filter((key) => isCopied(key) && wanted?.has(key) === false)
+  const reset = [...current.keys()].filter((key) => isCopied(key) && desired?.has(key) === false)
   if (set.length + reset.length === 0) return
   await pass.local.configs.change({ type: 'topic', name }, { set: Object.fromEntries(set), reset }, pass.call)
 }

@@ -29,7 +29,7 @@ export class MetadataTopic {
   readonly #peers: BrokerPeers
   readonly #logger: Logger
   readonly #settings: TieringSettings['metadataTopic']
-  readonly #waiting = new Set<() => void>()
+  readonly #waiters = new Set<() => void>()
   #reader: StateTopicReader | null = null
   #topicId: Uuid | null = null
   #isClosed = false
@@ -117,9 +117,9 @@ export class MetadataTopic {
     for (const segment of segments) builder.append(clock.now(), null, recordOf(segment, state, id, clock.now()))
     const writer = { id, clock, metadata, replicas, peers: this.#peers, logger: this.#logger }
     await writeToTopic(writer, METADATA_TOPIC, this.#partitionOf(partition), builder.build())
-    const known = this.segments.of(partition)
-    const unknown = state === SegmentState.COPY_STARTED ? -1 : SegmentState.DELETE_FINISHED
-    await this.until(() => segments.every((segment) => (known.get(segment.id)?.state ?? unknown) >= state))
+    const replayed = this.segments.of(partition)
+    const stateIfAbsent = state === SegmentState.COPY_STARTED ? -1 : SegmentState.DELETE_FINISHED
+    await this.until(() => segments.every((segment) => (replayed.get(segment.id)?.state ?? stateIfAbsent) >= state))
   }
 
   /** Resolves when the replayed state satisfies `test`. Rejects after a minute. */
@@ -128,10 +128,10 @@ export class MetadataTopic {
     const check = (): void => {
       if (this.#isClosed || test()) resolve()
     }
-    this.#waiting.add(check)
+    this.#waiters.add(check)
     check()
     await settledWithin(this.#broker.clock, WRITE_TIMEOUT_MS, promise)
-    this.#waiting.delete(check)
+    this.#waiters.delete(check)
     if (!test()) throw new Error(`this broker cannot read the newest records of ${METADATA_TOPIC}`)
   }
 
@@ -143,7 +143,7 @@ export class MetadataTopic {
   }
 
   #wake(): void {
-    for (const check of this.#waiting) check()
+    for (const check of this.#waiters) check()
   }
 
   #partitionOf(partition: PartitionId): number {

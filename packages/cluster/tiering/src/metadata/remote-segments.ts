@@ -39,7 +39,7 @@ export class PartitionSegments {
   readonly #sorted: RemoteSegment[] = []
   readonly #byId = new Map<Uuid, RemoteSegment>()
   /** The largest offset range of any segment so far, which bounds searches. */
-  #longest = 0
+  #maxOffsetRange = 0
 
   constructor(partition: PartitionId) {
     this.partition = partition
@@ -55,7 +55,7 @@ export class PartitionSegments {
 
   /** The complete segments that end after `offset`, by start offset. */
   *finishedAfter(offset: number): Generator<RemoteSegment> {
-    for (let at = this.#firstAfter(offset - this.#longest); at < this.#sorted.length; at++) {
+    for (let at = this.#firstAfter(offset - this.#maxOffsetRange); at < this.#sorted.length; at++) {
       const segment = this.#sorted[at]!
       if (segment.state === SegmentState.COPY_FINISHED && segment.nextOffset > offset) yield segment
     }
@@ -66,7 +66,7 @@ export class PartitionSegments {
     if (this.#byId.has(segment.id)) return
     this.#byId.set(segment.id, segment)
     this.#sorted.splice(this.#firstAfter(segment.startOffset), 0, segment)
-    this.#longest = Math.max(this.#longest, segment.nextOffset - segment.startOffset)
+    this.#maxOffsetRange = Math.max(this.#maxOffsetRange, segment.nextOffset - segment.startOffset)
   }
 
   update(id: Uuid, state: number, customMetadata: Buffer | null): void {

@@ -10,7 +10,7 @@ const MIN_RESERVED_BYTES = 3 * CHUNK_BYTES
 /** If other partitions are queued, a time slice ends with the first records served after this time. */
 const TIME_SLICE_MS = 1000
 /** A partition leaves the queue if the client has fetched only others for this long. */
-const IDLE_MS = 1000
+const IDLE_TIMEOUT_MS = 1000
 /** A gap between a client's fetches counts as at most this long, so a slow client keeps its queue entries. */
 const MAX_GAP_MS = 500
 const QUEUE_EXPIRY_MS = 10_000
@@ -33,13 +33,13 @@ export interface Admission {
   /** True if other partitions of the client wait. */
   readonly isContended: boolean
   /** Reports how many bytes of the cache the read has needed so far. */
-  readonly needs: (bytes: number) => void
+  readonly reserve: (bytes: number) => void
   /** Reports that the read has a result. `isLast` means that the reader needs no further downloads. */
-  served(isLast: boolean): void
+  onServed(isLast: boolean): void
 }
 
 /** For a fetch of one partition. If it waited, it would hold up the later requests of its connection. */
-export const UNRESTRICTED: Admission = { isContended: false, needs: () => {}, served: () => {} }
+export const UNRESTRICTED: Admission = { isContended: false, reserve: () => {}, onServed: () => {} }
 
 export class AdmissionControl {
   readonly #clock: Clock
@@ -61,9 +61,9 @@ export class AdmissionControl {
     entries.set(partition, entry)
     const admitted: QueueEntry[] = []
     let freeBytes = this.#limitBytes / this.#queues.size
-    for (const [key, one] of entries) {
-      if (timeMs - one.lastFetchMs >= IDLE_MS) entries.delete(key)
-      else if ((freeBytes -= one.bytes) >= 0 || admitted.length === 0) admitted.push(one)
+    for (const [key, queued] of entries) {
+      if (timeMs - queued.lastFetchMs >= IDLE_TIMEOUT_MS) entries.delete(key)
+      else if ((freeBytes -= queued.bytes) >= 0 || admitted.length === 0) admitted.push(queued)
       else break
     }
     if (!admitted.includes(entry)) return null
@@ -71,8 +71,8 @@ export class AdmissionControl {
     const isContended = entries.size > admitted.length
     return {
       isContended,
-      needs: (bytes) => void (entry.bytes = Math.max(entry.bytes, bytes)),
-      served: (isLast) => {
+      reserve: (bytes) => void (entry.bytes = Math.max(entry.bytes, bytes)),
+      onServed: (isLast) => {
         if (isLast || (isContended && nowMs - sinceMs >= TIME_SLICE_MS)) entries.delete(partition)
       },
     }

@@ -15,14 +15,14 @@ export interface Download<T = unknown> {
 
 export type Steps<R> = Generator<Download, R, unknown>
 
-export function* need<T>(download: Download<T>): Steps<T> {
+export function* awaitDownload<T>(download: Download<T>): Steps<T> {
   return (yield download) as T
 }
 
 /** A failed download is not repeated for this time in ms. */
-const RETRY_MS = 500
+const RETRY_BACKOFF_MS = 500
 /** The memory overhead of an entry. */
-const ENTRY_BYTES = 1024
+const ENTRY_OVERHEAD_BYTES = 1024
 /** One client's maximum fraction of the running and queued downloads. */
 const CLIENT_SHARE = 1 / 4
 /** The maximum fraction of the cache for prefetched entries that are still unread. */
@@ -33,7 +33,7 @@ interface Entry {
   readonly result: { readonly value: unknown } | { readonly error: Error; readonly atMs: number }
 }
 
-interface Pending {
+interface PendingDownload {
   readonly download: Download
   readonly client: string
   readonly wake: Set<() => void>
@@ -48,11 +48,11 @@ export class DownloadCache {
   readonly #broker: CacheBroker
   readonly #quota: StoreQuota
   readonly #entries = new Map<string, Entry>()
-  readonly #pending = new Map<string, Pending>()
-  readonly #queue: Pending[] = []
+  readonly #pending = new Map<string, PendingDownload>()
+  readonly #queue: PendingDownload[] = []
   readonly #prefetched = new Map<string, number>()
   /** Readers whose download did not fit in the queue. */
-  readonly #refused = new Set<() => void>()
+  readonly #overflowWaiters = new Set<() => void>()
   #bytes = 0
   #isThrottled = false
 
@@ -66,14 +66,14 @@ export class DownloadCache {
 
   /**
    * Runs the steps if all their downloads are cached. Otherwise returns null, and calls `wake` when a retry may
-   * succeed. Rethrows a download's error until a retry succeeds. `needs` receives the size of the working set.
+   * succeed. Rethrows a download's error until a retry succeeds. `reserve` receives the size of the working set.
    */
-  attempt<R>(steps: Steps<R>, client: string, wake: () => void, needs: (bytes: number) => void): R | null {
+  attempt<R>(steps: Steps<R>, client: string, wake: () => void, reserve: (bytes: number) => void): R | null {
     const keys = new Set<string>()
     let bytes = 0
     for (let step = steps.next(); ; ) {
       if (step.done === true) return step.value
-      if (!keys.has(step.value.key)) needs((bytes += step.value.bytes + ENTRY_BYTES))
+      if (!keys.has(step.value.key)) reserve((bytes += step.value.bytes + ENTRY_OVERHEAD_BYTES))
       keys.add(step.value.key)
       // The last download would keep evicting the first.
       if (bytes > this.limitBytes) {
@@ -81,7 +81,7 @@ export class DownloadCache {
           `one read needs more than ${this.limitBytes} bytes. Set ottla.remote.cache.bytes to at least four times the largest batch`,
         )
       }
-      const found = this.#use(step.value, client, wake)
+      const found = this.#getOrDownload(step.value, client, wake)
       if (found === null) return null
       step = steps.next(found.value)
     }
@@ -93,7 +93,7 @@ export class DownloadCache {
       const { promise, resolve } = Promise.withResolvers<void>()
       // Discard a stale error.
       if (this.#isRetryDue(step.value.key)) this.#remove(step.value.key)
-      const found = this.#use(step.value, 'broker', resolve)
+      const found = this.#getOrDownload(step.value, 'broker', resolve)
       if (found === null) await promise
       else step = steps.next(found.value)
     }
@@ -112,19 +112,19 @@ export class DownloadCache {
       }
       if (result !== undefined || this.#pending.has(key) || this.#queue.length > 0) return
       const aheadBytes = [...this.#prefetched.values()].reduce((sum, one) => sum + one, bytes)
-      if (aheadBytes <= this.limitBytes * PREFETCH_SHARE && this.#begin(step.value, client) !== null)
+      if (aheadBytes <= this.limitBytes * PREFETCH_SHARE && this.#enqueue(step.value, client) !== null)
         this.#prefetched.set(key, bytes)
       return
     }
   }
 
-  #use(download: Download, client: string, wake: () => void): { readonly value: unknown } | null {
+  #getOrDownload(download: Download, client: string, wake: () => void): { readonly value: unknown } | null {
     const { key } = download
     const entry = this.#entries.get(key)
     this.#prefetched.delete(key)
     if (entry === undefined || this.#isRetryDue(key)) {
-      const pending = this.#pending.get(key) ?? this.#begin(download, client)
-      ;(pending?.wake ?? this.#refused).add(wake)
+      const pending = this.#pending.get(key) ?? this.#enqueue(download, client)
+      ;(pending?.wake ?? this.#overflowWaiters).add(wake)
     }
     if (entry === undefined) return null
     this.#entries.delete(key)
@@ -135,14 +135,14 @@ export class DownloadCache {
 
   #isRetryDue(key: string): boolean {
     const result = this.#entries.get(key)?.result
-    return result !== undefined && 'error' in result && this.#broker.clock.monotonic() >= result.atMs + RETRY_MS
+    return result !== undefined && 'error' in result && this.#broker.clock.monotonic() >= result.atMs + RETRY_BACKOFF_MS
   }
 
   /** Queues a download. Returns null if the queue, or the client's share of it, is full. */
-  #begin(download: Download, client: string): Pending | null {
+  #enqueue(download: Download, client: string): PendingDownload | null {
     const limit = this.#broker.config.number('remote.log.reader.max.pending.tasks')
-    const own = [...this.#pending.values()].filter((one) => one.client === client).length
-    if (this.#queue.length >= limit || own >= Math.max(1, limit * CLIENT_SHARE)) return null
+    const clientPending = [...this.#pending.values()].filter((one) => one.client === client).length
+    if (this.#queue.length >= limit || clientPending >= Math.max(1, limit * CLIENT_SHARE)) return null
     const pending = { download, client, wake: new Set<() => void>() }
     this.#pending.set(download.key, pending)
     this.#queue.push(pending)
@@ -157,7 +157,7 @@ export class DownloadCache {
       if (delayMs === 0) void this.#run(this.#queue.shift()!)
       else {
         this.#isThrottled = true
-        this.#broker.clock.schedule(Math.min(Math.ceil(delayMs), RETRY_MS), () => {
+        this.#broker.clock.schedule(Math.min(Math.ceil(delayMs), RETRY_BACKOFF_MS), () => {
           this.#isThrottled = false
           this.#pump()
         })
@@ -165,14 +165,17 @@ export class DownloadCache {
     }
   }
 
-  async #run({ download, wake }: Pending): Promise<void> {
+  async #run({ download, wake }: PendingDownload): Promise<void> {
     const { key } = download
     this.#quota.add(download.bytes)
     const entry = await download.load().then(
-      (value): Entry => ({ bytes: download.bytes + ENTRY_BYTES, result: { value } }),
-      (error: Error): Entry => ({ bytes: ENTRY_BYTES, result: { error, atMs: this.#broker.clock.monotonic() } }),
+      (value): Entry => ({ bytes: download.bytes + ENTRY_OVERHEAD_BYTES, result: { value } }),
+      (error: Error): Entry => ({
+        bytes: ENTRY_OVERHEAD_BYTES,
+        result: { error, atMs: this.#broker.clock.monotonic() },
+      }),
     )
-    const wasPrefetched = this.#prefetched.get(key)
+    const prefetchedBytes = this.#prefetched.get(key)
     this.#pending.delete(key)
     this.#remove(key)
     for (const oldest of this.#entries.keys()) {
@@ -180,13 +183,13 @@ export class DownloadCache {
       this.#remove(oldest)
     }
     // No reader requested a failed prefetch, so its error is not cached.
-    if (wasPrefetched === undefined || 'value' in entry.result) {
+    if (prefetchedBytes === undefined || 'value' in entry.result) {
       this.#entries.set(key, entry)
       this.#bytes += entry.bytes
-      if (wasPrefetched !== undefined) this.#prefetched.set(key, wasPrefetched)
+      if (prefetchedBytes !== undefined) this.#prefetched.set(key, prefetchedBytes)
     }
-    const readers = [...wake, ...this.#refused]
-    this.#refused.clear()
+    const readers = [...wake, ...this.#overflowWaiters]
+    this.#overflowWaiters.clear()
     this.#pump()
     for (const reader of readers) reader()
   }

@@ -95,7 +95,7 @@ it('reports exactly the aborted transactions of a read, wherever their markers a
       minOneBatch: true,
       readCommitted,
       client: 'c',
-      isAlone: false,
+      isOnlyPartition: false,
     }
     for (let downloads = 0; downloads < 20 && remote.tryRead(request) === null; downloads++) await clock.runFor(100)
     return remote.tryRead(request)?.aborted.map(({ producerId }) => producerId)

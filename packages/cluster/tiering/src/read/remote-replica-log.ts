@@ -3,7 +3,7 @@ import { type Logger, ObjectStoreError } from '@ottla/base'
 import type { Partition } from '@ottla/broker'
 import {
   type AbortedTransaction,
-  nothingAt,
+  emptyReadResult,
   type PartitionLog,
   type ReadResult,
   type RemoteFetch,
@@ -38,7 +38,7 @@ export class RemoteReplicaLog implements RemoteLog {
   readonly #partition: Partition
   readonly #log: PartitionLog
   readonly #segments: PartitionSegments
-  #quietUntilMs = 0
+  #nextLogAtMs = 0
 
   constructor(
     context: RemoteLogContext,
@@ -64,16 +64,16 @@ export class RemoteReplicaLog implements RemoteLog {
   }
 
   tryRead(request: RemoteFetch): RemoteRecords | null {
-    const admission = request.isAlone ? UNRESTRICTED : this.#admissionControl.take(request.client, this)
+    const admission = request.isOnlyPartition ? UNRESTRICTED : this.#admissionControl.take(request.client, this)
     if (admission === null) return null
     try {
       const steps = this.#fetch(request, admission.isContended ? null : request.client)
-      const found = this.#cache.attempt(steps, request.client, this.#wake, admission.needs)
-      if (found !== null) admission.served(found.records.nextOffset >= this.#log.localStartOffset)
+      const found = this.#cache.attempt(steps, request.client, this.#wake, admission.reserve)
+      if (found !== null) admission.onServed(found.records.nextOffset >= this.#log.localStartOffset)
       return found
     } catch (error) {
-      admission.served(true)
-      return { records: nothingAt(request.offset, this.#failure(error).errorCode), aborted: [] }
+      admission.onServed(true)
+      return { records: emptyReadResult(request.offset, this.#reportFailure(error).errorCode), aborted: [] }
     }
   }
 
@@ -115,8 +115,8 @@ export class RemoteReplicaLog implements RemoteLog {
     shares.wake(this.#partition)
   };
 
-  *#fetch(request: RemoteFetch, aheadFor: string | null): Steps<RemoteRecords> {
-    const records = yield* this.#records(request, aheadFor)
+  *#fetch(request: RemoteFetch, prefetchClient: string | null): Steps<RemoteRecords> {
+    const records = yield* this.#records(request, prefetchClient)
     const needsAborts = request.readCommitted && records.chunks.some(hasTransaction)
     return { records, aborted: needsAborts ? yield* this.#aborted(records, request.offset) : [] }
   }
@@ -131,16 +131,16 @@ export class RemoteReplicaLog implements RemoteLog {
       if (records.sizeInBytes > 0 || records.nextOffset < span.to) return records
       offset = span.to
     }
-    return nothingAt(offset, ErrorCode.NONE)
+    return emptyReadResult(offset, ErrorCode.NONE)
   }
 
   #readAhead({ segment, to }: Span, position: number, client: string): void {
     const next = to < this.#log.localStartOffset ? spanFrom(this.#log, this.#segments, to)?.segment : undefined
     for (let at = position; at <= position + CHUNKS_AHEAD * CHUNK_BYTES; at += CHUNK_BYTES) {
-      const [holder, within] = at < segment.size ? [segment, at] : [next, at - segment.size]
-      if (holder === undefined || within >= holder.size) return
-      if (holder === next) this.#cache.readAhead(this.#reader(holder).offsetIndex(), client)
-      this.#cache.readAhead(this.#reader(holder).chunk(within), client)
+      const [target, targetPosition] = at < segment.size ? [segment, at] : [next, at - segment.size]
+      if (target === undefined || targetPosition >= target.size) return
+      if (target === next) this.#cache.readAhead(this.#reader(target).offsetIndex(), client)
+      this.#cache.readAhead(this.#reader(target).chunk(targetPosition), client)
     }
   }
 
@@ -191,12 +191,12 @@ export class RemoteReplicaLog implements RemoteLog {
     try {
       return await this.#cache.complete(steps)
     } catch (error) {
-      throw this.#failure(error)
+      throw this.#reportFailure(error)
     }
   }
 
   /** Clients retry KAFKA_STORAGE_ERROR, and report CORRUPT_MESSAGE to the application. */
-  #failure(error: unknown): RemoteLogError {
+  #reportFailure(error: unknown): RemoteLogError {
     const { broker, logger, metrics } = this.#context
     const isLost =
       error instanceof BadObjectError ||
@@ -207,8 +207,8 @@ export class RemoteReplicaLog implements RemoteLog {
     if (failure.errorCode === ErrorCode.REPLICA_NOT_AVAILABLE) return failure
     const { topic, index } = this.#partition
     metrics.mark(topic, 'RemoteFetchErrorsPerSec')
-    if (broker.clock.monotonic() >= this.#quietUntilMs) {
-      this.#quietUntilMs = broker.clock.monotonic() + LOG_INTERVAL_MS
+    if (broker.clock.monotonic() >= this.#nextLogAtMs) {
+      this.#nextLogAtMs = broker.clock.monotonic() + LOG_INTERVAL_MS
       const fields = { partition: `${topic}-${index}`, problem: failure.message }
       logger.log(isLost ? 'error' : 'warn', 'records cannot be read from the object store', fields)
     }

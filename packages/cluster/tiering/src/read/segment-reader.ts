@@ -3,9 +3,9 @@ import {
   type AbortedTransaction,
   decodeAborted,
   decodeProducerSnapshot,
+  emptyReadResult,
   found,
   isBatchOfEntry,
-  nothingAt,
   OffsetIndex,
   parseEpochCheckpoint,
   type ReadResult,
@@ -26,7 +26,7 @@ import {
 import type { TieringContext } from '../context.ts'
 import type { RemoteSegment } from '../metadata/remote-segments.ts'
 import { BadObjectError, type IndexName, type Manifest } from '../store/layout.ts'
-import { type Download, need, type Steps } from './download-cache.ts'
+import { awaitDownload, type Download, type Steps } from './download-cache.ts'
 
 /** The size of one object store request. Also the maximum size of a read, unless a single batch is larger. */
 export const CHUNK_BYTES: number = 2 * 1024 * 1024
@@ -60,39 +60,39 @@ export class SegmentReader {
 
   *read({ offset, maxBytes, limitOffset, minOneBatch }: ReadRequest): Steps<SegmentRead> {
     const { size } = this.#segment
-    const room = Math.min(maxBytes, CHUNK_BYTES)
+    const limitBytes = Math.min(maxBytes, CHUNK_BYTES)
     const index = yield* this.offsetIndex()
     const slot = index.slotOf(offset)
     let position = index.positionAt(slot)
-    let expected: number | null = slot < 0 ? this.#segment.startOffset : null
+    let expectedOffset: number | null = slot < 0 ? this.#segment.startOffset : null
     while (position < size) {
-      const bytes = yield* this.#batchesAt(position, room + INDEX_SLACK_BYTES)
-      if (expected === null && !isBatchOfEntry(bytes, index, slot, size - position))
-        throw this.#damaged(position, 'index')
+      const bytes = yield* this.#batchesAt(position, limitBytes + INDEX_SLACK_BYTES)
+      if (expectedOffset === null && !isBatchOfEntry(bytes, index, slot, size - position))
+        throw this.#corruptionError(position, 'index')
       let [from, to] = [0, 0]
-      expected ??= batchBaseOffset(bytes, 0)
+      expectedOffset ??= batchBaseOffset(bytes, 0)
       for (; to < bytes.length; to += batchSizeInBytes(bytes, to)) {
         const [next, end] = [lastOffsetOf(bytes, to) + 1, to + batchSizeInBytes(bytes, to)]
-        if (batchBaseOffset(bytes, to) !== expected && batchMagic(bytes, to) === 2) {
-          yield* this.#checkGap(position + to, position + end, batchBaseOffset(bytes, to) > expected, next)
+        if (batchBaseOffset(bytes, to) !== expectedOffset && batchMagic(bytes, to) === 2) {
+          yield* this.#checkGap(position + to, position + end, batchBaseOffset(bytes, to) > expectedOffset, next)
         }
-        if (next > limitOffset || (next > offset && end - from > room && (to > from || !minOneBatch))) break
+        if (next > limitOffset || (next > offset && end - from > limitBytes && (to > from || !minOneBatch))) break
         if (next <= offset) from = end
-        expected = next
+        expectedOffset = next
       }
       position += to
       if (to > from) {
         const records = bytes.subarray(from, to)
-        return { records: found([records], to - from, batchBaseOffset(records, 0), expected, true), position }
+        return { records: found([records], to - from, batchBaseOffset(records, 0), expectedOffset, true), position }
       }
       if (to < bytes.length) {
         return {
-          records: nothingAt(batchBaseOffset(bytes, to) >= limitOffset ? limitOffset : offset, ErrorCode.NONE),
+          records: emptyReadResult(batchBaseOffset(bytes, to) >= limitOffset ? limitOffset : offset, ErrorCode.NONE),
           position,
         }
       }
     }
-    return { records: nothingAt(limitOffset, ErrorCode.NONE), position }
+    return { records: emptyReadResult(limitOffset, ErrorCode.NONE), position }
   }
 
   /** The chunk that has this position. */
@@ -100,7 +100,9 @@ export class SegmentReader {
     const segment = this.#segment
     const start = position - (position % CHUNK_BYTES)
     const range = { position: start, length: Math.min(CHUNK_BYTES, segment.size - start) }
-    return yield* need(this.#download(String(start), range.length, () => this.#context.store.records(segment, range)))
+    return yield* awaitDownload(
+      this.#download(String(start), range.length, () => this.#context.store.records(segment, range)),
+    )
   }
 
   offsetIndex(): Steps<OffsetIndex> {
@@ -128,18 +130,18 @@ export class SegmentReader {
   /** One or more complete and valid batches. They are about `length` bytes. */
   *#batchesAt(position: number, length: number): Steps<Buffer> {
     const { size, startOffset } = this.#segment
-    let bytes = yield* this.#bytes(position, length)
+    let bytes = yield* this.#readBytes(position, length)
     const first = isHeaderComplete(bytes, 0) ? batchSizeInBytes(bytes, 0) : 0
     if (first === 0 || first < minBatchSize(batchMagic(bytes, 0)) || first > size - position)
-      throw this.#damaged(position, 'length')
+      throw this.#corruptionError(position, 'length')
     if (first > this.#context.settings.cacheBytes / 2) {
       throw new BadObjectError(
         `a batch has ${first} bytes. Set ottla.remote.cache.bytes to at least four times as many`,
       )
     }
-    if (first > bytes.length) bytes = yield* this.#bytes(position, first)
+    if (first > bytes.length) bytes = yield* this.#readBytes(position, first)
     const { end, fault } = validBatches(bytes, { baseOffset: startOffset, writtenSize: size })
-    if (end === 0) throw this.#damaged(position, fault!)
+    if (end === 0) throw this.#corruptionError(position, fault!)
     return bytes.subarray(0, end)
   }
 
@@ -149,13 +151,13 @@ export class SegmentReader {
    */
   *#checkGap(position: number, end: number, isLater: boolean, nextOffset: number): Steps<void> {
     const segment = this.#segment
-    const header = end < segment.size ? yield* this.#bytes(end, BATCH_HEADER_SIZE) : null
+    const header = end < segment.size ? yield* this.#readBytes(end, BATCH_HEADER_SIZE) : null
     const following = header !== null && isHeaderComplete(header, 0) ? batchBaseOffset(header, 0) : segment.nextOffset
-    if (!isLater || nextOffset > following) throw this.#damaged(position, 'offset')
+    if (!isLater || nextOffset > following) throw this.#corruptionError(position, 'offset')
   }
 
   /** Fewer bytes only at the end of the segment. */
-  *#bytes(position: number, length: number): Steps<Buffer> {
+  *#readBytes(position: number, length: number): Steps<Buffer> {
     const end = Math.min(position + length, this.#segment.size)
     const parts: Buffer[] = []
     for (let at = position; at < end; at += parts.at(-1)!.length) {
@@ -168,8 +170,8 @@ export class SegmentReader {
   *#index<T>(name: IndexName, parse: (bytes: Buffer) => T | null): Steps<T> {
     const { store } = this.#context
     const segment = this.#segment
-    const manifest = yield* need<Manifest>(this.#download('manifest', 0, () => store.manifest(segment)))
-    return yield* need(
+    const manifest = yield* awaitDownload<Manifest>(this.#download('manifest', 0, () => store.manifest(segment)))
+    return yield* awaitDownload(
       this.#download(name, manifest[name]?.length ?? 0, async () => {
         const parsed = parse(await store.index(segment, manifest, name))
         if (parsed === null) throw new BadObjectError(`the index ${name} of segment ${segment.startOffset} is damaged`)
@@ -193,7 +195,7 @@ export class SegmentReader {
     }
   }
 
-  #damaged(position: number, fault: string): BadObjectError {
+  #corruptionError(position: number, fault: string): BadObjectError {
     const { startOffset, id } = this.#segment
     return new BadObjectError(
       `the segment ${startOffset} with the id ${id} is damaged at position ${position} (${fault})`,

@@ -113,13 +113,18 @@ export function parseManifest(bytes: Buffer, segment: RemoteSegment): Manifest {
   if (json.chunkIndex?.originalFileSize !== segment.size)
     throw new BadObjectError('the manifest has another size than the segment')
   const rangeOf = (name: IndexName): ByteRange | null => {
-    const place = json.segmentIndexes?.[name]
-    if (place == null && name === 'transaction') return null
-    const isSound = (value: number): boolean => Number.isInteger(value) && value >= 0
-    if (place == null || !isSound(place.position) || !isSound(place.size) || place.size > MAX_INDEX_BYTES) {
+    const entry = json.segmentIndexes?.[name]
+    if (entry == null && name === 'transaction') return null
+    const isNonNegativeInteger = (value: number): boolean => Number.isInteger(value) && value >= 0
+    if (
+      entry == null ||
+      !isNonNegativeInteger(entry.position) ||
+      !isNonNegativeInteger(entry.size) ||
+      entry.size > MAX_INDEX_BYTES
+    ) {
       throw new BadObjectError(`the manifest has no valid place for the index ${name}`)
     }
-    return { position: place.position, length: place.size }
+    return { position: entry.position, length: entry.size }
   }
   return Object.fromEntries(INDEX_NAMES.map((name) => [name, rangeOf(name)])) as Manifest
 }

@@ -13,7 +13,7 @@ const GRACE_PERIOD_MS = 60_000
 
 export class DeletedTopics {
   readonly #context: TieringContext
-  readonly #led = new WeakSet<PartitionSegments>()
+  readonly #ledPartitions = new WeakSet<PartitionSegments>()
   readonly #unknownSinceMs = new WeakMap<PartitionSegments, number>()
 
   constructor(context: TieringContext) {
@@ -22,8 +22,8 @@ export class DeletedTopics {
 
   /** Call it while the partition exists. */
   setLeader(segments: PartitionSegments, isLeader: boolean): void {
-    if (isLeader) this.#led.add(segments)
-    else this.#led.delete(segments)
+    if (isLeader) this.#ledPartitions.add(segments)
+    else this.#ledPartitions.delete(segments)
   }
 
   /** True if the topic is deleted, and this broker should delete the segments. */
@@ -39,7 +39,7 @@ export class DeletedTopics {
     const nowMs = broker.clock.monotonic()
     if (!this.#unknownSinceMs.has(segments)) this.#unknownSinceMs.set(segments, nowMs)
     return (
-      this.#led.has(segments) ||
+      this.#ledPartitions.has(segments) ||
       (topic.isLeaderFor(partition) && nowMs >= this.#unknownSinceMs.get(segments)! + GRACE_PERIOD_MS)
     )
   }

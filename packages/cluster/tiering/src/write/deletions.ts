@@ -13,8 +13,8 @@ const BATCH_SIZE = 100
 export function obsoleteSegments({ broker, topic }: TieringContext, partition: Partition): RemoteSegment[] {
   const log = partition.log!
   const segments = topic.segments.of(partition)
-  const own = broker.metadata.image.configs.of(ConfigResourceType.TOPIC, partition.topic)
-  const isSwitchedOff = !log.isTiered && isFlagSet(own, 'remote.log.delete.on.disable')
+  const overrides = broker.metadata.image.configs.of(ConfigResourceType.TOPIC, partition.topic)
+  const isSwitchedOff = !log.isTiered && isFlagSet(overrides, 'remote.log.delete.on.disable')
   return segments.all.filter(({ state, startOffset, nextOffset }) => {
     if (isSwitchedOff || state === SegmentState.DELETE_STARTED || nextOffset <= log.logStartOffset) return true
     if (state !== SegmentState.COPY_STARTED) return false
@@ -40,8 +40,8 @@ export async function deleteSegments(
     const group = choose().slice(0, BATCH_SIZE)
     if (group.length === 0) return
     const name = broker.metadata.image.topics.topicById(group[0]!.partition.topicId)?.name ?? null
-    const fresh = group.filter(({ state }) => state < SegmentState.DELETE_STARTED)
-    if (fresh.length > 0) await topic.write(fresh, SegmentState.DELETE_STARTED)
+    const notStarted = group.filter(({ state }) => state < SegmentState.DELETE_STARTED)
+    if (notStarted.length > 0) await topic.write(notStarted, SegmentState.DELETE_STARTED)
     const deleted: RemoteSegment[] = []
     try {
       for (const segment of group) {

@@ -7,19 +7,19 @@ const LOG_INTERVAL_MS = 60_000
 export class JobQueue {
   readonly #clock: Clock
   readonly #logger: Logger
-  readonly #failure: string
+  readonly #failureMessage: string
   readonly #concurrency: () => number
-  readonly #known = new Map<string, Promise<void>>()
+  readonly #jobsByKey = new Map<string, Promise<void>>()
   readonly #waiting: (() => void)[] = []
   #running = 0
-  #quietUntilMs = 0
+  #nextLogAtMs = 0
   #isClosed = false
 
-  /** `failure` is the message for a job that rejects. */
-  constructor(clock: Clock, logger: Logger, failure: string, concurrency: () => number) {
+  /** `failureMessage` is the message for a job that rejects. */
+  constructor(clock: Clock, logger: Logger, failureMessage: string, concurrency: () => number) {
     this.#clock = clock
     this.#logger = logger
-    this.#failure = failure
+    this.#failureMessage = failureMessage
     this.#concurrency = concurrency
   }
 
@@ -28,12 +28,12 @@ export class JobQueue {
    * backlog does not starve the others.
    */
   add(key: string, job: () => Promise<boolean | void>): void {
-    if (!this.#known.has(key)) this.#known.set(key, this.#run(key, job))
+    if (!this.#jobsByKey.has(key)) this.#jobsByKey.set(key, this.#run(key, job))
   }
 
   /** Resolves when the jobs that exist now have ended. */
   async whenIdle(): Promise<void> {
-    await Promise.all(this.#known.values())
+    await Promise.all(this.#jobsByKey.values())
   }
 
   close(): void {
@@ -46,20 +46,20 @@ export class JobQueue {
         this.#waiting.push(resolve)
         this.#admit()
       })
-      hasMore = !this.#isClosed && (await job().catch((error: Error) => this.#failed(key, error))) === true
+      hasMore = !this.#isClosed && (await job().catch((error: Error) => this.#logFailure(key, error))) === true
       this.#running--
       this.#admit()
     }
-    this.#known.delete(key)
+    this.#jobsByKey.delete(key)
   }
 
   #admit(): void {
     for (; this.#waiting.length > 0 && this.#running < this.#concurrency(); this.#running++) this.#waiting.shift()!()
   }
 
-  #failed(key: string, error: Error): void {
-    if (this.#isClosed || this.#clock.monotonic() < this.#quietUntilMs) return
-    this.#quietUntilMs = this.#clock.monotonic() + LOG_INTERVAL_MS
-    this.#logger.log('error', this.#failure, { of: key, problem: error.message })
+  #logFailure(key: string, error: Error): void {
+    if (this.#isClosed || this.#clock.monotonic() < this.#nextLogAtMs) return
+    this.#nextLogAtMs = this.#clock.monotonic() + LOG_INTERVAL_MS
+    this.#logger.log('error', this.#failureMessage, { of: key, problem: error.message })
   }
 }

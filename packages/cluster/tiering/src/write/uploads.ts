@@ -10,7 +10,7 @@ import type { StoreQuota } from '../quota.ts'
 const QUOTA_CHECK_MS = 1000
 
 /** The finished local segments that have not been uploaded yet. */
-export function notUploaded({ log }: Partition): LocalSegment[] {
+export function segmentsToUpload({ log }: Partition): LocalSegment[] {
   const end = log!.remote?.uploadedEnd(log!.localStartOffset) ?? log!.localStartOffset
   return log!.localSegments().filter(({ isFinished, nextOffset }) => isFinished && nextOffset > end)
 }
@@ -35,7 +35,7 @@ export class Uploads {
   async next(): Promise<boolean> {
     const { metrics } = this.#context
     const { topic } = this.#partition
-    const local = this.#isAllowed() ? notUploaded(this.#partition)[0] : undefined
+    const local = this.#isAllowed() ? segmentsToUpload(this.#partition)[0] : undefined
     if (local === undefined || !(await this.#isDue(local))) return false
     metrics.mark(topic, 'RemoteCopyRequestsPerSec')
     try {
@@ -53,8 +53,8 @@ export class Uploads {
 
   #isAllowed(): boolean {
     const { isLeader, leaderEpoch, log, topic } = this.#partition
-    const isOn = log!.isTiered && !this.#context.broker.metadata.topicConfig(topic).remote.copyDisabled
-    return isOn && isLeader && leaderEpoch === this.leaderEpoch
+    const isCopyEnabled = log!.isTiered && !this.#context.broker.metadata.topicConfig(topic).remote.copyDisabled
+    return isCopyEnabled && isLeader && leaderEpoch === this.leaderEpoch
   }
 
   /** A segment waits for its open transactions, and for the topic's configured copy lag (KIP-1241). */
@@ -88,21 +88,21 @@ export class Uploads {
     const { store, topic } = this.#context
     const { damage } = this.#partition.log!
     if (damage !== null) throw new Error(`the local log is damaged: ${damage}`)
-    const known = topic.segments.of(this.#partition)
-    const before = this.#unfinished
+    const remoteSegments = topic.segments.of(this.#partition)
+    const previous = this.#unfinished
     const isRetry =
-      before?.startOffset === local.baseOffset && known.get(before.id)?.state === SegmentState.COPY_STARTED
-    const segment = isRetry ? before : this.#describe(local, files)
+      previous?.startOffset === local.baseOffset && remoteSegments.get(previous.id)?.state === SegmentState.COPY_STARTED
+    const segment = isRetry ? previous : this.#describe(local, files)
     this.#unfinished = segment
     if (!isRetry) await topic.write([segment], SegmentState.COPY_STARTED)
     const read: SegmentFiles['log']['read'] = async (range) => {
-      await this.#withinQuota(range.length)
+      await this.#throttle(range.length)
       return await files.log.read(range)
     }
     await store.put(segment, { ...files, log: { size: local.size, read } })
-    if (known.get(segment.id)?.state !== SegmentState.COPY_STARTED) {
+    if (remoteSegments.get(segment.id)?.state !== SegmentState.COPY_STARTED) {
       // The segment may have been deleted before these objects were written.
-      if (known.get(segment.id)?.state !== SegmentState.COPY_FINISHED) await store.delete(segment)
+      if (remoteSegments.get(segment.id)?.state !== SegmentState.COPY_FINISHED) await store.delete(segment)
       return
     }
     if (!files.isUnchanged() || !this.#isAllowed()) throw new Error('the log has changed during the upload')
@@ -111,7 +111,7 @@ export class Uploads {
     await topic.write([segment], SegmentState.COPY_FINISHED)
   }
 
-  async #withinQuota(bytes: number): Promise<void> {
+  async #throttle(bytes: number): Promise<void> {
     for (let waitMs = this.#quota.delayMs; waitMs > 0; waitMs = this.#quota.delayMs) {
       if (!this.#isAllowed()) throw new Error('the upload is not needed any more')
       await sleep(this.#context.broker.clock, Math.min(Math.ceil(waitMs), QUOTA_CHECK_MS))
