@@ -27,5 +27,5 @@ export function withSourceLocation<T>(query: string, work: () => T): T {
   }
 }
 
-/** A record does not have the form that its source declares. As in ksqlDB, a query skips it, and reports that. */
+/** A record does not match its source's declaration. As in ksqlDB, queries skip and report such records. */
 export class BadRecord extends SqlError {}

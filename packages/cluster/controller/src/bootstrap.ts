@@ -53,8 +53,7 @@ function emptyLogRecords(options: ControllerOptions): MetadataRecord[] {
   }
   const level = levels.get(METADATA_VERSION) ?? 0
   const records = [...options.bootstrapRecords]
-  // Eligible leader replicas depend on min.insync.replicas. All brokers must have the same value, so the cluster gets
-  // one.
+  // ELR requires the same min.insync.replicas on all brokers, so set a cluster-wide value.
   if ((levels.get('eligible.leader.replicas.version') ?? 0) >= 1) {
     const value = options.staticConfigs.get('min.insync.replicas') ?? '1'
     const fields = { resourceType: ConfigResourceType.BROKER, resourceName: '', name: 'min.insync.replicas', value }

@@ -17,7 +17,7 @@ import { OperationError } from '@ottla/state-machine'
 import type { Controller } from './controller.ts'
 
 export interface BrokerFailureDetectorOptions {
-  /** The id of this node. If this node is also a broker, the broker runs as long as this controller. */
+  /** A broker with this id shares the controller's process, so it is not monitored. */
   readonly nodeId: number
   readonly network: Network
   readonly clock: Clock
@@ -58,7 +58,7 @@ export class BrokerFailureDetector implements MetadataPublisher {
     this.#options = options
   }
 
-  /** Call this for each request that a node sends for itself. */
+  /** Call this for each request that a node sends on its own behalf. */
   heardFrom(nodeId: number, connection: ConnectionContext): void {
     const open = this.#connections.get(nodeId) ?? new Map<ConnectionContext, number>()
     const isNew = connection.onClosed === null
@@ -94,7 +94,7 @@ export class BrokerFailureDetector implements MetadataPublisher {
     this.#closed = true
   }
 
-  /** Connects once to each listener. */
+  /** Probes each listener, with backoff, until it has accepted a connection. */
   async #probeListeners(watched: WatchedBroker): Promise<void> {
     const { clock } = this.#options
     for (let retries = 0; ; retries++) {

@@ -66,8 +66,8 @@ export class BrokerControl {
   }
 
   /**
-   * Call this when the controller becomes active. Every registered broker may be alive and gets a session, also the
-   * fenced ones: perhaps the last controller fenced them early.
+   * Call this when the controller becomes active. Fenced brokers also get a session, because the previous controller
+   * may have fenced them before their sessions expired.
    */
   activate(): void {
     this.#sessions.clear()
@@ -288,7 +288,7 @@ export class BrokerControl {
     const alive = session !== undefined && (!existing.fenced || session.seen) && !existing.inControlledShutdown
     // In a combined node, the broker runs in the same process as this controller. If it has sent nothing since this
     // controller started, the registration belongs to an earlier process that no longer runs. If other brokers are
-    // silent too, it waits with them: see `expire`.
+    // silent too, its session must expire together with theirs: see `expire`.
     const isOwn = this.#options.isCombined && existing.id === this.#options.nodeId
     const ownPast =
       isOwn && session?.seen !== true && this.#brokersWithoutContact().every(({ id }) => id === existing.id)

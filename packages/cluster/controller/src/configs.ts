@@ -44,7 +44,7 @@ export interface ConfigChange {
   readonly value: string | null
 }
 
-/** The maximum number of characters of a value, because it must fit into a record. */
+/** The maximum config value length that fits into a ConfigRecord. */
 const MAX_VALUE_LENGTH = 32_767
 
 const MIN_ISR = 'min.insync.replicas'
@@ -211,7 +211,7 @@ export class ConfigControl {
     if (type === ConfigResourceType.GROUP) this.#checkGroupLimits(configs)
   }
 
-  /** The values of a group must be within the limits in the configs of brokers. */
+  /** Group configs must lie within the brokers' `group.*.min.*` and `group.*.max.*` limits. */
   #checkGroupLimits(configs: ReadonlyMap<string, string>): void {
     const refuse = (message: string): never => {
       throw new ControllerError(ErrorCode.INVALID_CONFIG, message)

@@ -2,7 +2,6 @@ import type { MetadataRecord } from '@ottla/protocol'
 import type { Decision } from '@ottla/state-machine'
 import type { ControllerShard } from './shard.ts'
 
-/** The part of the runtime that the controller uses. */
 export interface ControllerRuntime {
   /**
    * Runs the operation and appends its records. Resolves to its reply when they are committed. Rejects with

@@ -34,7 +34,7 @@ describe('a broker whose process has ended', () => {
     expect(partitionOf(host)).toMatchObject({ leader: 1, isr: [1], leaderRecoveryState: 1 })
   })
 
-  it('causes none under the next active controller either', async () => {
+  it('causes no early unclean election after a controller failover either', async () => {
     const first = await partitionOn([2, 1], UNCLEAN)
     await reportIsr(first, [2])
     fenceDead(first, 2)
@@ -55,7 +55,7 @@ describe('a broker whose process has ended', () => {
     expect(partitionOf(host)).toMatchObject({ leader: 2, isr: [2] })
   })
 
-  it('is left to its session if half of the brokers are fenced in this way', async () => {
+  it('is not fenced before its session expires if half of the brokers were already fenced early', async () => {
     const host = await partitionOn([1], { brokers: 4 })
     for (const id of [2, 3, 4]) fenceDead(host, id)
     expect([1, 2, 3, 4].filter((id) => host.shard.state.isActive(id))).toEqual([1, 4])

@@ -43,7 +43,7 @@ interface ControllerResult<T> {
 
 /** Kafka's limit on the records of one sweep for expired tokens. */
 const MAX_RECORDS = 1000
-/** Every user may create tokens. All nodes keep them in memory, and one batch removes those of a deleted user. */
+/** The limit per requester. All nodes keep tokens in memory, and a deleted user's tokens must fit into one batch. */
 const MAX_TOKENS = 10_000
 const MAX_RENEWERS_LENGTH = 2000
 const FIRST_VERSION = metadataVersionNamed('3.6-IV2')!.level
@@ -195,7 +195,7 @@ function isExpired({ maxTimestamp, expirationTimestamp }: DelegationToken, now: 
   return Math.min(maxTimestamp, expirationTimestamp) < now
 }
 
-/** Super users have no more rights than others here. */
+/** Super users are not exempt from this check. */
 function checkRenewer({ owner, renewers }: DelegationToken, principal: string): void {
   if (principal === owner || renewers.includes(principal)) return
   throw new ControllerError(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH, 'only the owner and the renewers may do this')

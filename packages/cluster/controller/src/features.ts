@@ -96,10 +96,7 @@ export class FeatureControl {
     return null
   }
 
-  /**
-   * With eligible leader replicas, all brokers must use the same min.insync.replicas. This removes the values of single
-   * brokers.
-   */
+  /** ELR requires the same min.insync.replicas on all brokers. Sets a cluster default and removes broker overrides. */
   #commonMinIsr(metadataVersion: number): MetadataRecord[] {
     const record = (resourceName: string, value: string | null): MetadataRecord => {
       const fields = { resourceType: ConfigResourceType.BROKER, resourceName, name: MIN_ISR, value }

@@ -15,7 +15,6 @@ import { type Decision, OperationError } from '@ottla/state-machine'
 import type { Controller } from './controller.ts'
 import type { ControllerShard } from './shard.ts'
 
-/** The part of the quorum that handlers use. */
 export type ControllerQuorum = Pick<KRaftQuorum, 'leader' | 'handle' | 'describe' | 'upgradeKRaftVersion'>
 
 /** The services that a node with the role `controller` offers to its handlers. */
@@ -77,7 +76,7 @@ export function controllerOperation<Q, S extends object>(
   return controllerHandler({ request, response, handle })
 }
 
-/** A handler that uses only the part of a call that is in `ControllerCall`. */
+/** Defines a handler that needs only a `ControllerCall`, so it can also serve requests without a connection. */
 export function controllerHandler<Q, S extends object>(
   entry: Omit<Handler<Q, S>, 'handle'> & { handle(request: Q, call: ControllerCall): S | Promise<S> },
 ): AnyHandler<ControllerServices> {

@@ -11,7 +11,7 @@ export interface ControllerTermsOptions {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
-  /** The controller of this term has failed. End the term: the next one will load a new shard. */
+  /** Called when the controller fails. The callback must end the term, so that the next term loads a new shard. */
   readonly onFailure: (term: ReplicatedLog<MetadataRecord>, error: Error) => void
 }
 

@@ -23,7 +23,7 @@ export function checkReplicas(state: ControllerState, replicas: readonly number[
   })
 }
 
-/** No directory of the broker takes new replicas (KIP-1066). */
+/** True if all of the broker's log directories are cordoned, so it accepts no new replicas (KIP-1066). */
 export function isCordoned({ cordonedDirectories, directories }: BrokerRegistration): boolean {
   const cordoned = cordonedDirectories ?? []
   return cordoned.length > 0 && directories.every((id) => cordoned.includes(id))

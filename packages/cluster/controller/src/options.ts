@@ -21,7 +21,7 @@ export interface ControllerOptions {
   readonly mutationBurstSeconds: number
   /** If false, ACLs have no effect and cannot be created. */
   readonly hasAuthorizer?: boolean
-  /** Missing in the simulator. Then users cannot get SCRAM credentials. */
+  /** Absent in the simulator, where SCRAM credentials cannot be created. */
   readonly cryptography?: Cryptography | undefined
   /** null if the cluster has no delegation tokens. */
   readonly delegationTokens?: DelegationTokenSettings | null

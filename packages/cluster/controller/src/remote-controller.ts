@@ -30,7 +30,6 @@ export interface RemoteControllerOptions {
 /** The backoff after all controllers have been tried. */
 const RETRY_MS = 50
 
-/** The connection to the controller that gets the requests now. */
 interface ControllerConnection {
   readonly nodeId: number
   readonly channel: Channel

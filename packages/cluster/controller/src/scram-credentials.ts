@@ -71,7 +71,7 @@ export function alterScramCredentials(
   }
 }
 
-/** The principals of the users whose last credential a request removes. `state` is the one before it. */
+/** The principals whose last credential the request removes. `state` must not reflect the request yet. */
 export function deletedUsers(
   state: ControllerState,
   { deletions }: AlterUserScramCredentialsRequest,

@@ -84,7 +84,6 @@ const PRODUCER_ID_BLOCK_SIZE = 1000
 
 type ControllerResult<T> = Decision<MetadataRecord, T>
 
-/** The part of the runtime that the shard uses. */
 export interface ControllerHost {
   readonly timers: ShardTimers<MetadataRecord>
   /** The offset of the first record of the current operation. */

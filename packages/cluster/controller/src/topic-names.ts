@@ -23,7 +23,7 @@ export function validateTopicName(name: string): void {
   }
 }
 
-/** The name in metrics, in which `.` becomes `_`. The metrics of two topics with the same name here would be mixed. */
+/** The topic name as it appears in metrics, with `.` replaced by `_`. It must be unique across topics. */
 export function collisionName(name: string): string {
   return name.replaceAll('.', '_')
 }

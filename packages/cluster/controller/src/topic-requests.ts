@@ -321,7 +321,6 @@ export function catchControllerError<T>(run: () => T, refused: (errorCode: numbe
   }
 }
 
-/** The names that occur more than once. */
 export function findDuplicates(names: readonly string[]): Set<string> {
   const seen = new Set<string>()
   return new Set(names.filter((name) => seen.size === seen.add(name).size))

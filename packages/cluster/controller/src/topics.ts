@@ -114,7 +114,7 @@ export class TopicControl {
     return placements.map((placement, at) => this.#partitionRecord(topic.id, count + at, placement))
   }
 
-  /** Apache Kafka allows both changes. Its brokers then cannot find the remote segments. */
+  /** Rejects deleting or expanding the topic. Apache Kafka allows both, and then loses track of remote segments. */
   #protectRemoteMetadataTopic(): void {
     for (const name of this.#state.topicIds.keys()) {
       if (!isFlagSet(this.#state.configs(ConfigResourceType.TOPIC, name), 'remote.storage.enable')) continue

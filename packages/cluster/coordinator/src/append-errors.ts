@@ -24,7 +24,7 @@ export function coordinatorError(appendError: number): number {
 }
 
 /**
- * The same for OffsetFetch, which only reads. Consumers before 3.9 do not expect COORDINATOR_NOT_AVAILABLE here and
+ * Maps errors for OffsetFetch, which only reads. Consumers before 3.9 do not expect COORDINATOR_NOT_AVAILABLE here and
  * would not retry.
  */
 export function coordinatorFetchError(appendError: number): number {

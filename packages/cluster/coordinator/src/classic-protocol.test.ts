@@ -236,7 +236,7 @@ describe('joining', () => {
     }
   })
 
-  it('twenty members that start at once need at most two generations, and none gets UNKNOWN_MEMBER_ID', () => {
+  it('twenty members that start concurrently need at most two generations, and none gets UNKNOWN_MEMBER_ID', () => {
     const groups = new Groups()
     const ids = Array.from({ length: 20 }, () => groups.join('g', { version: 9 })[0]!.memberId)
     const replies = ids.map((id, i) => {
@@ -326,7 +326,7 @@ describe('sessions', () => {
 })
 
 describe('assignments', () => {
-  it('nobody gets the assignment before it is committed', () => {
+  it('no member receives the assignment before it is committed', () => {
     const groups = new Groups()
     const a = groups.join('g')
     const b = groups.join('g')

@@ -23,6 +23,6 @@ export interface Coordinator<R> {
   onResignation(partition: number): void
   /** Called with each new metadata image. Must not block: the next image is applied after it. */
   onMetadataUpdate(delta: MetadataDelta, image: MetadataImage): void
-  /** The broker stops. */
+  /** Called when the broker shuts down. */
   close(): void
 }

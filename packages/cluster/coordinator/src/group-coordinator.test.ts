@@ -310,7 +310,7 @@ describe('requests that are refused before they reach a group', () => {
     )
   })
 
-  it('except that offsets can be committed and fetched with an empty group id', async () => {
+  it('do not include offset commits and fetches with an empty group id', async () => {
     const broker = new Broker()
     await broker.elect()
     const commit = await broker.run(broker.commit({ groupId: '', topics: [topic('t', [0])] }, 8))
@@ -454,7 +454,7 @@ describe('versions', () => {
     expect((await broker.committed('g', 10)).groups[0]!.topics).toEqual([])
   })
 
-  it('OffsetFetch can ask for several groups at once, also in different shards', async () => {
+  it('OffsetFetch accepts multiple groups, even from different shards', async () => {
     const broker = new Broker()
     await broker.elect()
     const names = ['a', 'b', 'c', 'd', 'e']
@@ -566,7 +566,7 @@ describe('administration', () => {
     expect(none).toMatchObject({ errorCode: ErrorCode.NONE, groups: [] })
   })
 
-  it('offsets of deleted topics are deleted at once, also very many', async () => {
+  it('offsets of deleted topics are deleted immediately, even in large numbers', async () => {
     const broker = new Broker()
     await broker.elect()
     broker.topics.set('wide', { id: 'AAAAAAAAAAAAAAAAAAAAEQ', partitions: 2_500 })

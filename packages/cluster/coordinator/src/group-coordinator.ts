@@ -94,9 +94,7 @@ export interface GroupCoordinatorOptions {
 const FIRST_SYNC_VERSION_WITH_PROTOCOL = 5
 /** Since this version LeaveGroup has several members, with a result for each (KIP-345). */
 const FIRST_LEAVE_VERSION_WITH_MEMBERS = 3
-/** Since this version the protocol in a JoinGroup response may be null. */
 const FIRST_JOIN_VERSION_WITH_NULL_PROTOCOL = 7
-/** Since this version TxnOffsetCommit has topic ids. */
 const FIRST_TXN_COMMIT_VERSION_WITH_TOPIC_IDS = 6
 /** Versions of OffsetCommit with topic names and with topic ids. */
 const FIRST_COMMIT_VERSION = OffsetCommitRequestType.minVersion
@@ -149,7 +147,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
     await this.#hosts.fastForward((key) => skippedMsOf(key, ms, disconnected, this.#config))
   }
 
-  /** Resolves when the group's partition is loaded or cannot be loaded; at once if another broker leads it. */
+  /** Resolves when the group's partition is loaded or cannot be loaded; immediately if another broker leads it. */
   async whenLoaded(groupId: string): Promise<void> {
     await this.#hosts.whenLoaded(this.partitionFor(groupId))
   }
@@ -182,10 +180,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
     await Promise.all(this.#hosts.partitions().map((partition) => this.#forgetTopics(partition, topics)))
   }
 
-  /**
-   * The shard finds all offsets to delete at once. Offsets that are committed later may belong to a new topic with the
-   * same name and must be kept.
-   */
+  /** Collects all tombstones in one step, because offsets committed later may belong to a recreated topic. */
   async #forgetTopics(partition: number, topics: ReadonlySet<string>): Promise<void> {
     const loading = this.#hosts.whenLoaded(partition)
     if (loading !== null) await loading
@@ -272,7 +267,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
     return createLeaveGroupResponse(isOld ? { errorCode: members[0]?.errorCode ?? ErrorCode.NONE } : { members })
   }
 
-  /** A heartbeat of a consumer group (KIP-848). The member also joins and leaves with it. */
+  /** Handles ConsumerGroupHeartbeat (KIP-848), which members also use to join and leave. */
   async consumerGroupHeartbeat(call: ConsumerHeartbeat): Promise<ConsumerGroupHeartbeatResponse> {
     const { groupId } = call.request
     const result = await this.#hosts.write(this.partitionFor(groupId), (shard, now) =>
@@ -442,7 +437,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
     return 'error' in result ? result.error : result.reply
   }
 
-  /** For requests that the group may delay. The response comes later from the group, or from a failed write. */
+  /** Runs a request whose response the group may delay. A failed write completes it with an error. */
   #delayed<T>(
     groupId: string,
     operation: (shard: GroupShard, now: number, reply: (response: T) => void) => Outcome,

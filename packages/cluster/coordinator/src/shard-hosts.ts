@@ -100,10 +100,7 @@ export class ShardHosts<R, S extends Shard<R>> {
     return host?.runtime.state === 'loading' ? host.loading : null
   }
 
-  /**
-   * Runs the operation at once if the shard is on this broker. An error that does not come from the log is a bug, and
-   * is thrown.
-   */
+  /** Runs the operation synchronously if the shard is local. Append errors become error codes. Others are rethrown. */
   write<T>(partition: number, operation: (shard: S, now: number) => Decision<R, T>): Promise<Result<T>> {
     return this.#run(partition, (runtime) => runtime.write(operation))
   }

@@ -83,7 +83,7 @@ export class ShareCoordinator implements Coordinator<ShareRecord> {
 
   /**
    * Resolves when the partition of the key is loaded, or cannot be loaded. If another broker leads the partition,
-   * resolves at once.
+   * resolves immediately.
    */
   async whenLoaded(key: string): Promise<void> {
     await this.#hosts.whenLoaded(this.partitionFor(key))

@@ -43,7 +43,7 @@ export interface ShareSummary {
   readonly deliveryCompleteCount: number
 }
 
-/** The share coordinator, as a group coordinator needs it. No method rejects. */
+/** The group coordinator's client for the share coordinator. No method rejects. */
 export interface ShareStateStore {
   /** A start offset of -1 means that the group's configs decide. */
   initialize(key: SharePartitionKey, stateEpoch: number, startOffset: number): Promise<Outcome>
@@ -65,14 +65,14 @@ const UNKNOWN = -1
 
 export class ShareGroups {
   readonly #options: ShareGroupsOptions
-  /** The groups whose partitions are being initialized. The value is the number of calls that do it. */
+  /** By group id: the number of partition initializations in flight. */
   readonly #initializing = new Map<string, number>()
 
   constructor(options: ShareGroupsOptions) {
     this.#options = options
   }
 
-  /** A heartbeat of a member. The member also joins and leaves with it. */
+  /** Handles ShareGroupHeartbeat, which members also use to join and leave. */
   async heartbeat(call: ShareHeartbeat): Promise<ShareGroupHeartbeatResponse> {
     const { groupId } = call.request
     const result = await this.#write(groupId, (shard, now) => shard.shares.heartbeat(call, now))
@@ -179,7 +179,7 @@ export class ShareGroups {
     })
   }
 
-  /** The group forgets its start offsets of these topics. It must have no members. */
+  /** Deletes the group's start offsets for these topics. The group must be empty. */
   async deleteOffsets({ groupId, topics }: DeleteShareGroupOffsetsRequest): Promise<DeleteShareGroupOffsetsResponse> {
     if (groupId === '') return createDeleteShareGroupOffsetsResponse(failure(ErrorCode.INVALID_GROUP_ID))
     const ids = new Set(topics.flatMap(({ topicName }) => this.#options.topics.idOf(topicName) ?? []))
@@ -242,10 +242,7 @@ export class ShareGroups {
     return 'error' in ended ? failure(ended.error) : outcomes
   }
 
-  /**
-   * Gives the state of partitions to the share coordinator. Without offsets, the group's configs decide where it begins
-   * to read.
-   */
+  /** Initializes partitions in the share coordinator. Without an offset, the group's reset config applies. */
   async #initialize(
     groupId: string,
     partitions: readonly PartitionKey[],

@@ -78,7 +78,7 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
 
   /**
    * Resolves when the partition of the id is loaded, or cannot be loaded. If another broker leads the partition,
-   * resolves at once.
+   * resolves immediately.
    */
   async whenLoaded(transactionalId: string): Promise<void> {
     await this.#hosts.whenLoaded(this.partitionFor(transactionalId))
@@ -98,7 +98,7 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
     this.#hosts.resign(partition)
   }
 
-  /** Partitions of deleted topics get no markers. `writeMarkers` leaves them out. */
+  /** Nothing to do: `writeMarkers` already skips the partitions of deleted topics. */
   onMetadataUpdate(): void {}
 
   close(): void {
@@ -191,7 +191,7 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
         })),
       ),
     )
-    // Another broker leads the partition now, and lists its transactions.
+    // Ignore NOT_COORDINATOR: the partition's new leader lists its transactions.
     const failed = results.find((result) => 'error' in result && result.error !== ErrorCode.NOT_COORDINATOR)
     if (failed !== undefined && 'error' in failed) return createListTransactionsResponse({ errorCode: failed.error })
     return createListTransactionsResponse({
@@ -233,8 +233,8 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
   }
 
   /**
-   * While the last transaction of the id is being completed, the response is CONCURRENT_TRANSACTIONS, and the client
-   * tries again after a pause. This usually takes a few milliseconds, so it is faster to wait here.
+   * Retries once after CONCURRENT_TRANSACTIONS. The previous transaction usually completes within milliseconds, so
+   * waiting here is faster than the client's retry backoff.
    */
   async #afterLastTransaction<T>(
     transactionalId: string,

@@ -13,14 +13,14 @@ import {
 /** The lowest metadata.version that a log may have: 3.3-IV3, the first release of KRaft for production. */
 export const MINIMUM_METADATA_VERSION = 7
 
-/** The row of a metadata.version. Throws for unknown versions, because their records are unknown. */
+/** Looks up a metadata.version by level. Throws if the level is unknown. */
 export function requireMetadataVersion(level: number): MetadataVersion {
   const row = metadataVersions.find((version) => version.level === level)
   if (row === undefined) throw new Error(`metadata.version ${level} is not known`)
   return row
 }
 
-/** The record with the record version for this metadata.version. */
+/** Wraps a record with the record version that this metadata.version requires. */
 export function versionedRecord<N extends MetadataRecordName>(
   type: N,
   record: MetadataRecords[N],

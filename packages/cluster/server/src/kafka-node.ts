@@ -62,7 +62,7 @@ export class KafkaNode {
   readonly clusterId: string
   /** True if the directories were formatted during this startup. */
   readonly formatted: boolean
-  /** The users with passwords. null if this node has none. */
+  /** Authenticates HTTP users. null if this node has no SASL credentials to check. */
   readonly users: NodeUsers | null
   readonly #context: NodeContext
   readonly #components: NodeComponents

@@ -41,7 +41,7 @@ export interface NodeWorld {
   /** Absent if this world has no TLS and no SASL. */
   readonly security?: NodeSecurity
   readonly logger: Logger
-  /** Absent if the node reads the records of compressed batches in its event loop. */
+  /** Reads compressed batches on worker threads. If absent, they are read on the event loop. */
   readonly summarizer?: RecordSummarizer
   /** The store for `remote.log.storage.system.enable=true`, if the configs name none. */
   readonly objectStore?: (() => ObjectStore | Promise<ObjectStore>) | undefined
@@ -79,6 +79,6 @@ export interface KafkaNodeOptions {
   readonly onFatal?: (error: Error) => void
   /** For tests that inject faults. The result handles the connections of a listener in place of `handler`. */
   readonly intercept?: Intercept | undefined
-  /** For simulators. */
+  /** Lets the simulator observe the quorum. */
   readonly quorumWatcher?: QuorumWatcher
 }

@@ -7,18 +7,18 @@ export interface PersistentQuery {
   readonly id: string
   /** The text of its `create ... as select` or `insert into ... select`. */
   readonly statement: string
-  /** True if its statement has created the sink. */
+  /** True for `create ... as select`, false for `insert into`. */
   readonly ownsSink: boolean
   /** The `from` and join sources at creation time. Undeclared topics have their sampled columns. */
   readonly sources: readonly Source[]
   readonly sink: Source
-  /** The group of its Streams application: `sql-TOPIC-CHECKSUM`. Its internal topics begin with it. */
+  /** The Streams application id, `sql-TOPIC-CHECKSUM`: the group id and the prefix of the internal topics. */
   readonly applicationId: string
-  /** Where it began to read its first source. */
+  /** The initial position in the first source. */
   readonly start: Start
   /** True if its author was allowed to copy classified fields. */
   readonly unmask: boolean
-  /** The settings at its start. Missing: the defaults. */
+  /** The settings in effect when the query was created. Undefined selects the default. */
   readonly commitIntervalMs?: number | undefined
   readonly cacheBytes?: number | undefined
 }

@@ -26,9 +26,9 @@ import { isTyped, keyColumns, type Source, valueColumns } from './source.ts'
 export type Change = Extract<Statement, { readonly type: 'create' | 'insert select' | 'drop' | 'terminate' }>
 
 /**
- * Checks a statement, and prepares the cluster for it: it creates the topic, registers the schemas, and commits where a
- * query begins. Resolves to null if there is nothing to do, as after `if not exists`. Rejects with SqlError, KafkaError
- * or SchemaError. `check` gets the command before anything changes, and may reject.
+ * Checks a statement, and prepares the cluster for it: it creates the topic, registers the schemas, and commits the
+ * query's start offsets. Resolves to null if there is nothing to do, as after `if not exists`. Rejects with SqlError,
+ * KafkaError or SchemaError. `check` gets the command before anything changes, and may reject.
  */
 export async function commandOf(
   statement: Change,
@@ -43,7 +43,7 @@ export async function commandOf(
   await check?.(command)
   if (command.type === 'create')
     await prepare(command.source, command.query, (statement as Create).properties, environment)
-  // The account that runs the query must not register a schema that its author may not.
+  // Register the schemas as the author, because the account that runs the query may have more permissions.
   if (command.type === 'insert') await writerFor(command.query.sink, environment.registry)
   if ('query' in command && command.query !== null) await commitStart(command.query, environment)
   return command

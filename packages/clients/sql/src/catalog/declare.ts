@@ -94,7 +94,7 @@ export function sinkOf(create: Create, statement: string, plan: QueryPlan, first
   )
 }
 
-/** As in ksqlDB, a persistent query selects the columns of its key. */
+/** As in ksqlDB, a persistent query must select all its key columns. */
 export function checkKey({ keyNames, keyTexts, kind }: QueryPlan): void {
   const missing = keyTexts.filter((_, at) => keyNames[at] === null)
   if (missing.length > 0)

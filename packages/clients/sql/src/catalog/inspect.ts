@@ -34,7 +34,7 @@ export type InspectionResult =
       readonly readers: readonly PersistentQuery[]
       readonly writers: readonly PersistentQuery[]
     }
-  /** `query` is null for a `select`. `topology` is the description of Kafka Streams. */
+  /** `query` is null for a `select`. `topology` is the Kafka Streams topology description. */
   | {
       readonly type: 'plan'
       readonly query: PersistentQuery | null

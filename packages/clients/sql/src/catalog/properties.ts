@@ -32,7 +32,7 @@ export function integerProperty(properties: Properties, name: string, min: numbe
   throw new SqlError(`${name} must be an integer of at least ${min}`)
 }
 
-/** The format with its settings. Without properties, it is that of `inherited`. */
+/** Parses the key or value format and its settings, defaulting to `inherited`. */
 export function parseEncoding(properties: Properties, part: 'KEY' | 'VALUE', inherited: Encoding | null): Encoding {
   const given = (properties[`${part}_FORMAT`] ?? properties['FORMAT'])?.toUpperCase()
   const format = given === undefined ? inherited?.format : FORMATS.find((one) => one === given)
@@ -52,7 +52,7 @@ export function parseEncoding(properties: Properties, part: 'KEY' | 'VALUE', inh
   return { format, ...(delimiter !== undefined && { delimiter }), ...(schemaName !== undefined && { schemaName }) }
 }
 
-/** Checks that the format can store the columns. As in ksqlDB, a single key column is stored as it is. */
+/** Checks that the format can store the columns. As in ksqlDB, a single key column is stored unwrapped. */
 export function resolveEncoding(
   encoding: Encoding,
   part: 'KEY' | 'VALUE',

@@ -10,7 +10,7 @@ export interface Encoding {
   readonly format: Format
   /** For `DELIMITED`. Default: a comma. */
   readonly delimiter?: string
-  /** True if a single column is stored as it is, and not as the field of an object. */
+  /** True if a single column is serialized as a bare value rather than as a field of an object. */
   readonly isUnwrapped?: boolean
   /** The full name of the Avro record or the Protobuf message. */
   readonly schemaName?: string
@@ -25,12 +25,12 @@ export interface Source {
   readonly columns: readonly Column[]
   readonly key: Encoding
   readonly value: Encoding
-  /** For keys with a window. Sessions have no size. */
+  /** Set if the keys are windowed. `sizeMs` is unused for sessions. */
   readonly window: { readonly type: 'tumbling' | 'hopping' | 'session'; readonly sizeMs: number } | null
   /** The event time column, or null for the record timestamp. */
   readonly timestamp: { readonly column: string; readonly pattern: string | null } | null
   readonly isReadOnly: boolean
-  /** The text that has declared it. Empty for an undeclared topic. */
+  /** The `create` statement. Empty for an undeclared topic. */
   readonly statement: string
 }
 

@@ -1,6 +1,6 @@
 /** SQL server responses. They follow ksqlDB's REST API, except for extensions marked "Ottla". */
 
-/** Ottla: a server of another cluster rejects a request with this header, with the code 40900. */
+/** Ottla: the expected cluster id. On a mismatch, the server rejects the request with code 40900. */
 export const CLUSTER_HEADER = 'ottla-cluster-id'
 /** Ottla: with this type in `Accept`, `/query-stream` sends a `QueryEvent` in each line. */
 export const EVENTS_TYPE = 'application/vnd.ottla.sql.events.v1'
@@ -21,7 +21,7 @@ export interface QueryInfo {
   /** The state on the responding server. */
   readonly state: 'RUNNING' | 'ERROR'
   readonly statusCount: Readonly<Record<string, number>>
-  /** Ottla: the group of the query, which has its lag. */
+  /** Ottla: the query's consumer group id, for looking up its lag. */
   readonly applicationId: string
   /** Ottla: the names and the topics of its sources. */
   readonly sources: readonly string[]
@@ -108,7 +108,7 @@ export type EntityBody =
 export type Entity = EntityBody & {
   readonly statementText: string
   readonly warnings: readonly { readonly message: string }[]
-  /** Ottla: the result of `show`, `describe` or `explain` as a table for people. */
+  /** Ottla: the result of `show`, `describe` or `explain` as a human-readable table. */
   readonly rows?: readonly Row[]
 }
 
@@ -129,7 +129,7 @@ export type QueryEvent =
   | { readonly type: 'rows'; readonly rows: readonly Row[] }
   /** A snapshot of a changing table's first 1,000 rows, which replaces the previous snapshot. */
   | { readonly type: 'table'; readonly rows: readonly Row[]; readonly total: number }
-  /** The records that existed at the start are processed. */
+  /** All records that existed when the query started have been processed. */
   | { readonly type: 'caught up'; readonly topic: string; readonly records: number; readonly existing: number }
-  /** A skipped record, a failed expression, or a hint at masks. */
+  /** Reports a skipped record, a failed expression or masked fields. */
   | { readonly type: 'note'; readonly message: string }

@@ -19,11 +19,11 @@ export class SqlServerError extends Error {
 }
 
 export interface SqlClientOptions {
-  /** It may contain a name and a password: `https://name:password@host:8088`. */
+  /** May include credentials: `https://name:password@host:8088`. */
   readonly url: string
-  /** The header `Authorization`, if the URL has no login. */
+  /** The `Authorization` header, used if the URL has no credentials. */
   readonly authorization?: string | undefined
-  /** A server of another cluster then rejects each request, with the code 40900. */
+  /** The expected cluster id. On a mismatch, requests fail with code 40900. */
   readonly clusterId?: string | undefined
 }
 

@@ -1,4 +1,4 @@
-/** The formats `KAFKA`, which is that of Java's serializers, and `DELIMITED`. */
+/** The `KAFKA` format (Kafka's Java serializers for primitives) and the `DELIMITED` format. */
 import { Decimal } from '@ottla/base'
 import { BadRecord } from '../errors.ts'
 import { simplify } from '../functions/numbers.ts'

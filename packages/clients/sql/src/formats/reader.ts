@@ -101,7 +101,7 @@ async function readColumns(
     Object.fromEntries(columns.map(({ name, type }, at) => [name, coerce(values[at]!, type, name)]))
   const masks = (): JsonObject => all(columns.map(() => MASKED))
   if (format === 'KAFKA' || format === 'DELIMITED') {
-    // These formats have no names, so a tag hides all columns.
+    // These formats have no field names, so any tag masks all columns.
     if (await reader.isMasked(source.topic, bytes, headers, part)) return masks()
     return all(
       format === 'KAFKA' ? [fromKafka(bytes, columns[0]!.type)] : fromDelimited(bytes.toString(), columns, delimiter),

@@ -1,4 +1,4 @@
-/** Between SQL's types and the type mapping of `@ottla/schema`. */
+/** Converts between SQL types and the data types of `@ottla/schema`. */
 import { type Framed, isAvro, isProtobuf, type JsonSchema } from '@ottla/schema'
 import { LogicalType, type Schema } from '@ottla/schema/connect-schema'
 import * as mapping from '@ottla/schema/type-mapping'

@@ -1,4 +1,4 @@
-/** The formats with a schema registry. */
+/** Serialization for the formats that use the schema registry. */
 import {
   bytesToSend,
   encodeValue,
@@ -106,7 +106,7 @@ function canWriteWith({ known, type }: LatestSchema, required: SqlType): boolean
   return coversColumns(type, required, true) || coversColumns(inlineTypeOf(known.schema as JsonSchema), required, true)
 }
 
-/** JSON has few types, so a property of each kind also holds these columns. Every row is still validated. */
+/** Additional column types that each JSON Schema type can store. Every row is still validated. */
 const JSON_HOLDS: Partial<Record<SqlType['kind'], readonly SqlType['kind'][]>> = {
   BIGINT: ['INTEGER', 'DATE', 'TIME', 'TIMESTAMP'],
   DOUBLE: ['INTEGER', 'BIGINT', 'DECIMAL'],

@@ -37,7 +37,7 @@ export function avroValue(value: Value, given: Avro): unknown {
   )
 }
 
-/** A date is its number of days, other times are ms, and bytes are base64. Fields get the names that `type` has. */
+/** Encodes dates as epoch days, other times as ms and bytes as base64. Field names are spelled as in `type`. */
 export function jsonValue(value: Value, type: SqlType = ANY): Value {
   if (value instanceof Time) return value.kind === 'date' ? value.ms / DAY_MS : value.ms
   if (Buffer.isBuffer(value)) return value.toString('base64')

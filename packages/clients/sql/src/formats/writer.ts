@@ -17,7 +17,7 @@ export interface EncodedRecord {
   readonly value: Buffer | null
 }
 
-/** `id` is the key of the result inside its query. Rejects with SqlError or SchemaError. */
+/** `id` is the result's record key within the topology. Rejects with SqlError or SchemaError. */
 export type Writer = (result: Omit<Result, 'order'>, id?: string | null) => Promise<EncodedRecord>
 
 /** Registers the schemas that the source needs. Rejects with SchemaError. */

@@ -11,7 +11,7 @@ import { divide, isExact, isNumber, negative, simplify } from './numbers.ts'
 /** Combines the values of a group. Its state is a value, so that it can be stored. */
 export interface Aggregate {
   readonly type: SqlType
-  /** Without it, `add` and `remove` are not called for null. */
+  /** If true, `add` and `remove` also receive nulls. */
   readonly takesNull?: boolean
   readonly initial: () => Value
   /** May change `state`. */
@@ -34,7 +34,7 @@ function requireNumber(value: Value): Numeric {
   throw new SqlError(`${describeValue(value)} cannot be added up. Write for example sum(total::number)`)
 }
 
-/** Doubles are added sequentially, so that the sum is that of ksqlDB. */
+/** DOUBLE sums omit error compensation, to match ksqlDB's results. */
 function sumAggregate({ kind }: SqlType): Omit<Aggregate, 'type' | 'result'> {
   const plus = (state: Value, other: Sum): Sum => {
     const sum = mergeSums(state as Sum, other)

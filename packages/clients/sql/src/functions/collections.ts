@@ -21,7 +21,7 @@ export const collectionFunctions: Functions = {
     (types) => ({ kind: 'MAP', key: types[0] ?? STRING, item: commonArgType(types.filter((_, at) => at % 2 === 1)) }),
     (...all) => Object.fromEntries(all.flatMap((key, at) => (at % 2 === 0 ? [[asText(key), all[at + 1]!]] : []))),
   ),
-  /** The first item is 1, and the last one is -1. */
+  /** Indexes start at 1. Negative indexes count from the end. */
   '[]': define(
     ['any', 'any'],
     ([type]) => itemOf(type),

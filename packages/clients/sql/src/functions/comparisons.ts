@@ -7,7 +7,7 @@ import { Time, timeOf } from './time.ts'
 
 const takesNull = true
 
-/** Logic, and functions for null. */
+/** Logical, comparison and null-handling functions. */
 export const otherFunctions: Functions = {
   not: define(['boolean'], BOOLEAN, (value) => !value),
   'is null': define(['any'], BOOLEAN, (value) => value === null, { takesNull }),
@@ -24,7 +24,7 @@ function isSame(one: Value, other: Value): boolean {
   return one === null || other === null ? one === other : order(one, other) === 0
 }
 
-/** The largest value for the sign 1, and the smallest for -1. Nulls do not count. */
+/** The maximum if `sign` is 1, the minimum if it is -1. Ignores nulls. */
 export function extreme(values: readonly Value[], sign: 1 | -1): Value {
   return values.reduce<Value>(
     (best, value) => (value !== null && (best === null || sign * order(value, best) > 0) ? value : best),
@@ -32,13 +32,13 @@ export function extreme(values: readonly Value[], sign: 1 | -1): Value {
   )
 }
 
-/** Less than 0 if `left` comes first. JSON has no type for times, so two strings with times are compared as times. */
+/** Negative if `left` sorts first. JSON has no temporal types, so two date strings are compared as times. */
 export function order(left: Value, right: Value): number {
   if (isNumber(left) && isNumber(right)) return compareNumbers(left, right)
   const isTime = left instanceof Time || right instanceof Time
   const times = isTime || (looksLikeDate(left) && looksLikeDate(right)) ? compareTimes(left, right) : null
   if (times !== null) return times
-  // Some binary keys of a topic look like strings.
+  // Binary keys that happen to be valid text are read as strings.
   if (Buffer.isBuffer(left) && isBytes(right)) return left.compare(Buffer.from(right))
   if (Buffer.isBuffer(right) && isBytes(left)) return Buffer.from(left).compare(right)
   if (isTime || typeof left !== typeof right || isNumber(left) || isNumber(right)) {

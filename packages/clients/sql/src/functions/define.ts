@@ -26,7 +26,7 @@ type Arg<P> = P extends `${infer K extends Kind}?` ? Kinds[K] | undefined : P ex
 /** The type of the result, or how it follows from the types of the arguments. */
 type Returns = SqlType | ((types: readonly SqlType[]) => SqlType)
 
-/** A function of SQL. If an argument is null, the result is null, and `run` is not called. */
+/** A scalar function. Unless `takesNull` is set, a null argument yields null without calling `run`. */
 export interface SqlFunction {
   readonly params: readonly Param[]
   readonly returns: Returns

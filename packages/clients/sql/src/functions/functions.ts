@@ -39,7 +39,7 @@ export function functionNamed(name: string): SqlFunction | undefined {
   return functions.get(ALIASES.get(name) ?? name)
 }
 
-/** Without operators. */
+/** The names that `show functions` lists, which exclude operators. */
 export const functionNames: readonly string[] = [...functions.keys(), ...ALIASES.keys()]
   .concat('now', 'transform', 'filter', 'reduce')
   .filter((name) => /^\w+$/.test(name) && !['in', 'like', 'ilike', 'not', 'negative', 'array', 'map'].includes(name))

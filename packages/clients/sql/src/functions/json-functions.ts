@@ -1,4 +1,4 @@
-/** Functions for strings with JSON. */
+/** Functions that operate on JSON strings. */
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { isObject } from '../plan/row.ts'

@@ -5,7 +5,9 @@ import type { Value } from '../language/syntax.ts'
 import { simplify } from './numbers.ts'
 import { Time } from './time.ts'
 
-/** JSON with all digits. Times, NaN and Infinity are strings, and bytes are `{"base64":"AP8="}`. */
+/**
+ * Serializes to JSON without losing precision. Times, NaN and Infinity are strings, and bytes are `{"base64":"AP8="}`.
+ */
 export function jsonText(value: unknown): string {
   return JSON.stringify(mapLeaves(value, toJsonSafe))
 }
@@ -25,7 +27,6 @@ function toJsonSafe(value: unknown): unknown {
   return Buffer.isBuffer(value) ? { base64: value.toString('base64') } : value
 }
 
-/** Transforms every leaf value. */
 function mapLeaves(value: unknown, change: (value: unknown) => unknown): unknown {
   if (Array.isArray(value)) return value.map((one) => mapLeaves(one, change))
   const isObject = typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
@@ -63,7 +64,7 @@ export function decodeTyped(value: unknown): unknown {
   return type === 'bytes' ? Buffer.from(text, 'base64') : new Time(type as TimeKind, BigInt(text))
 }
 
-/** For the state and the internal topics of a query. Each value keeps its type. */
+/** A type-preserving serde for a query's state stores and internal topics. */
 export const typedJson: Serde<unknown> = {
   serialize: (value) => JSON.stringify(mapLeaves(value, encodeTyped)),
   deserialize: (bytes) => {
@@ -72,7 +73,7 @@ export const typedJson: Serde<unknown> = {
   },
 }
 
-/** Equal values give the same string, also decimals with different scales. It is JSON. */
+/** A JSON string for equality tests. Decimals that differ only in scale yield the same string. */
 export function identityOf(value: Value): string {
   return JSON.stringify(mapLeaves(value, (one) => toJsonSafe(one instanceof Decimal ? simplify(one) : one)))
 }

@@ -14,7 +14,7 @@ const MAX_ITEMS = 1000
 type Items = readonly Value[]
 type Counts = readonly (readonly [key: string, count: number])[]
 
-/** `keep` gets the older values first. */
+/** `keep` receives all values, oldest first, and returns those to retain. */
 function listAggregate(keep: (all: Items) => Items): Omit<Aggregate, 'type'> {
   return {
     initial: () => [],
@@ -29,7 +29,7 @@ function countOf(value: Value | undefined): number {
   throw new SqlError(`the number of values must be from 1 to ${MAX_ITEMS}`)
 }
 
-/** `(value)`, `(value, count)`, and both with `false` at the end, which keeps nulls. */
+/** Accepts `(value)` or `(value, count)`. A trailing `false` argument retains nulls. */
 const byOffset =
   (isLatest: boolean): AggregateFactory =>
   (type, options) => {

@@ -67,7 +67,7 @@ export function compareNumbers(left: Numeric, right: Numeric): number {
   return isPlain ? 0 : Decimal.of(left).compare(Decimal.of(right))
 }
 
-/** A decimal keeps its type, and gets `digits` digits after the point. */
+/** Rounds to `digits` fractional digits. A Decimal stays a Decimal if `digits` is positive. */
 export function roundTo(number: Numeric, digits: number, rounding: Rounding): Numeric {
   if (typeof number === 'number' && (!Number.isFinite(number) || (Number.isInteger(number) && digits >= 0)))
     return number

@@ -23,7 +23,7 @@ export const stringFunctions: Functions = {
     checkLength(text.length + (split(text, old).length + 1) * by.length)
     return text.replaceAll(old, () => by)
   }),
-  /** The first character is 1, and the last one is -1. */
+  /** Positions start at 1. Negative positions count from the end. */
   substring: define(['text', 'number', 'number?'], STRING, (text, from, count) => {
     const all = Array.from(text)
     const start = Math.max(0, Number(from) < 0 ? all.length + Number(from) : Number(from) - 1)

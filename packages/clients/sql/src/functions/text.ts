@@ -13,7 +13,7 @@ export function stringOrBytes(bytes: Buffer): string | Buffer {
   return isUtf8 && !bytes.includes(0) ? text : Buffer.from(bytes)
 }
 
-/** The key for a value inside a query. Strings and bytes are their own keys, so that a query can join them. */
+/** Encodes a value as a topology key. A string and its UTF-8 bytes yield the same key, so they can be joined. */
 export function keyText(value: Value): string {
   if (typeof value === 'string') return value.includes('\0') ? keyText(Buffer.from(value)) : value
   if (Buffer.isBuffer(value)) return encodeTyped(stringOrBytes(value)) as string

@@ -1,4 +1,4 @@
-/** Date patterns and time zones with the values and errors of SQL. */
+/** Adapts date patterns and time zones to SQL values and SqlError. */
 import { LruCache } from '@ottla/base'
 import { DatePattern, TimeZone } from '@ottla/base/dates'
 import { SqlError } from '../errors.ts'

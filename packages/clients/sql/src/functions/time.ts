@@ -52,7 +52,7 @@ export class Time {
       .padStart(6, '0')
       .replace(/(?:000)+$/, '')
     if (this.kind === 'timestamp') return `${day}T${clock}${rest}Z`
-    // PostgreSQL has 24:00:00, and MySQL's times go from -838 to 838 hours.
+    // Hours can exceed 23: PostgreSQL allows 24:00:00, and MySQL's TIME ranges from -838 to 838 hours.
     return String(Math.floor(this.ms / 3_600_000)).padStart(2, '0') + clock!.slice(2) + rest
   }
 

@@ -50,7 +50,7 @@ function resolveSelectItem(expression: Expression, items: Select['items'], isGro
   const { type, text } = expression
   if (type === 'value' && typeof expression.value === 'number') {
     const item = items[expression.value - 1]
-    // In ksqlDB, `select 1, count(*) ... group by 1` has one group. Here too, because the column is that number.
+    // In ksqlDB, `select 1, count(*) ... group by 1` groups by a constant. Position 1 resolves to that constant.
     if (item === undefined || isStar(item)) throw new SqlError(`the query has no column number ${text}`, expression.at)
     return item.expression
   }

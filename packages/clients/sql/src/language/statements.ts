@@ -44,9 +44,9 @@ export function parse(text: string): Statement {
 }
 
 /**
- * Parses statements with `;` between them. Throws SqlError with the place in the script.
- * `define` and `undefine` are not in the result. They change `values`, which has the variables by their names in upper
- * case. The `text` of a statement has the values in place of the variables.
+ * Parses semicolon-separated statements and substitutes variables in their `text`. `define` and `undefine` update
+ * `values`, which is keyed by upper-case name, and are omitted from the result. Throws SqlError with the location in
+ * the script.
  */
 export function parseScript(script: string, values: Map<string, string> = new Map()): Statement[] {
   const variables = new Variables(values)
@@ -93,7 +93,7 @@ function parseBody(cursor: Cursor): StatementBody {
     return { type: 'drop', kind, ifExists, name: sourceName(cursor), deletesTopic: cursor.accept('delete', 'topic') }
   }
   if (cursor.accept('describe')) {
-    // A description always has all details.
+    // `extended` is accepted but has no effect, because descriptions are always complete.
     cursor.accept('extended')
     const name = sourceName(cursor)
     cursor.accept('extended')

@@ -37,7 +37,7 @@ interface SourceLocation {
 
 export interface ColumnExpression extends SourceLocation {
   readonly type: 'column'
-  /** The names between the dots. The first one may be that of a source. */
+  /** The dot-separated names. The first may be a source alias. */
   readonly path: readonly [string, ...string[]]
   readonly isQuoted: boolean
 }
@@ -101,7 +101,7 @@ export interface WindowClause {
   readonly sizeMs: number
   readonly advanceMs: number
   readonly graceMs: number
-  /** How long pull queries find a window. */
+  /** How long a window remains available to pull queries. */
   readonly retentionMs: number | null
 }
 
@@ -150,7 +150,7 @@ export type SourceKind = 'stream' | 'table'
 export interface ColumnDefinition {
   readonly name: string
   readonly type: SqlType
-  /** `header` has all headers, or the last one with the key `header`. */
+  /** A header column holds all headers or, if `header` is set, the last value of that header. */
   readonly role: 'key' | 'value' | 'header'
   readonly header?: string
 }
@@ -167,7 +167,7 @@ export interface Create {
   readonly isReadOnly: boolean
   readonly columns: readonly ColumnDefinition[]
   readonly properties: Properties
-  /** The persistent query that fills it. */
+  /** The query of `create ... as select`. */
   readonly select: Select | null
 }
 

@@ -6,7 +6,7 @@ export interface Token {
   /** Without quotes. */
   readonly text: string
   readonly at: number
-  /** The position after it. */
+  /** The exclusive end offset. */
   readonly end: number
 }
 

@@ -9,7 +9,7 @@ const MAX_REPLACED = 1024 * 1024
 /** Outside of quotes, a value is a name, a number or a string, so it cannot add clauses or statements. */
 const PLAIN = /^(?:[\p{L}_][\p{L}\p{N}_]*|-?\d+(?:\.\d+)?|'[^']*'|`[^`]+`)$/u
 
-/** The variables of one script. As in ksqlDB, their names can have any case. */
+/** The variables of one script. As in ksqlDB, names are case-insensitive. */
 export class Variables {
   readonly #values: Map<string, string>
   #replaced = 0
@@ -33,7 +33,7 @@ export class Variables {
     return true
   }
 
-  /** Replaces each variable. Inside quotes, one that is not defined stays as it is. Throws SqlError. */
+  /** Substitutes variables. Undefined variables inside quotes are left unchanged. Throws SqlError. */
   substitute(statement: string): string {
     if (!statement.includes('${')) return statement
     return tokenize(statement)

@@ -52,7 +52,7 @@ export function compileCall<Input>(
   }
 }
 
-/** Throws SqlError if a declared type is not of this kind. `functionName` is what needs it. */
+/** Throws SqlError if a declared type is not of this kind. `functionName` appears in the message. */
 export function checkKind(
   kind: Kind,
   { type, isSampled }: CompiledExpression<never>,

@@ -29,7 +29,7 @@ export interface Context {
 export interface KeyPart extends CompiledExpression<Rows> {
   /** Equivalent expressions. The first that the query selects becomes the key column. */
   readonly identities: readonly string[]
-  /** Its name in `*`, and its text in messages. */
+  /** The column name in the expansion of `*` and in error messages. */
   readonly name: string
 }
 

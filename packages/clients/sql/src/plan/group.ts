@@ -14,7 +14,7 @@ export interface State {
   /** The values of `group by`. */
   readonly values: readonly Value[]
   readonly states: readonly Value[]
-  /** True if the group has passed `having` at some time. Otherwise there is no row to delete. */
+  /** True if the group has ever passed `having`. Otherwise it needs no tombstone. */
   readonly wasShown?: boolean
 }
 

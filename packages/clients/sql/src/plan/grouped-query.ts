@@ -53,7 +53,7 @@ export function planAggregation(
     })
     return withRowBudget(context, () => (passesHaving(group) === true ? project() : tombstone), tombstone, steps)
   }
-  // The state does not know its window.
+  // A `having` clause that uses window bounds cannot be evaluated on the state alone, which lacks them.
   const alwaysCounts = having === null || /window/i.test(having.text)
   const change =
     (how: 'add' | 'remove') =>

@@ -34,7 +34,7 @@ export function keysOf(at: number, scope: Scope): KeyPart[] {
   return names.map((name) => ({ ...scope.columnOf(at, name), name, identities: [columnIdentity(at, name)] }))
 }
 
-/** The first source. `by` is what identifies the row of a table: the bytes of its key, or their values. */
+/** Reads the `from` source. `by` selects whether table rows are keyed by raw key bytes or decoded key values. */
 export function firstRelation({ scope, read }: Context, by: 'bytes' | 'values'): Relation {
   if (scope.sources[0]!.kind === 'stream') return { stream: read(0).mapValues((row): Rows => [row], { name: 'rows' }) }
   const key = (row: Row): string => (row.id === null || by === 'bytes' ? row.id! : keyOf(row.key))

@@ -40,7 +40,7 @@ export function compileLambdaCall<Input>(
       throw misuse
     return bindLambda(expression, types, resolver, compile, all.isSampled)
   }
-  /** `use` gets the arguments for each item. */
+  /** `use` receives the lambda arguments of each item. */
   const over = (type: SqlType, use: (input: Input, items: Value[][]) => Value): CompiledExpression<Input> => ({
     type,
     isSampled: all.isSampled,

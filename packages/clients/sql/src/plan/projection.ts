@@ -38,7 +38,7 @@ export interface Projection<Input> {
   readonly columns: readonly Column[]
   /** For each part of the key: the name of its column, or null if the query does not select it. */
   readonly keyNames: readonly (string | null)[]
-  /** A time becomes a string. */
+  /** Builds a result row, with temporal values as strings. */
   readonly row: (input: Input, key: readonly Value[]) => JsonObject
 }
 

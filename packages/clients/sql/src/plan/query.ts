@@ -32,7 +32,7 @@ export interface QueryPlan extends Output {
   readonly select: Select
   readonly kind: SourceKind
   readonly window: Source['window']
-  /** The text of each part of the key. */
+  /** The name of each key component, for error messages. */
   readonly keyTexts: readonly string[]
 }
 
@@ -46,7 +46,7 @@ export interface PlanOptions {
   readonly onProblem: (message: string) => void
   /** Receives the cost of each evaluation. Throwing anything but SqlError aborts the query. */
   readonly onSteps?: ((steps: number) => void) | undefined
-  /** `ends`: the caller can sort the rows. `persistent`: each table has a store. */
+  /** A query that `ends` may use `order by` on a stream. A `persistent` query materializes its table. */
   readonly lifetime: 'ends' | 'continuous' | 'persistent'
 }
 

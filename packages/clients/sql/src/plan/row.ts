@@ -34,7 +34,7 @@ export function isObject(value: Value | undefined): value is JsonObject {
 
 /** A result row or a tombstone. */
 export interface Result {
-  /** All columns, also those of the key. null deletes the key. */
+  /** All columns, including the key columns. null for a tombstone. */
   readonly row: JsonObject | null
   /** The values of `order by`. */
   readonly order: readonly Value[]

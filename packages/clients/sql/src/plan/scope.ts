@@ -43,7 +43,7 @@ export class Scope {
   /** True if the query is over a declared source. Then its names are upper case, and its types are checked. */
   readonly isTyped: boolean
 
-  /** `sources` has the source of `from`, and that of each join. */
+  /** `sources` lists the `from` source, followed by the joined sources. */
   constructor({ from, joins }: Pick<Select, 'from' | 'joins'>, sources: readonly Source[]) {
     this.isTyped = isTyped(sources[0]!)
     this.sources = [from, ...joins.map(({ source }) => source)].map(({ alias, isTable }, at) => ({
@@ -89,7 +89,7 @@ export class Scope {
     return columnIdentity(at, [name, ...inner].join('.'))
   }
 
-  /** The name of a column in a result. As in ksqlDB, it begins with its source if several sources have it. */
+  /** The result name of a column. As in ksqlDB, an ambiguous name is prefixed with its source alias. */
   nameOf(column: ColumnExpression): string {
     const { at, name, inner } = this.#find(column)
     if (!this.isTyped) return column.path.at(-1)!

@@ -8,20 +8,20 @@ import { boundsOf, historyOf } from './history.ts'
 /** A statement's execution context. It runs with the permissions of the `kafka` and `registry` clients. */
 export interface Environment {
   readonly kafka: Kafka
-  /** The account that runs persistent queries. Only it needs their groups. Default: `kafka`. */
+  /** The client that runs persistent queries and needs access to their consumer groups. Default: `kafka`. */
   readonly runner?: Kafka
   /** For `insert into ... values`. Default: a new one for each statement. */
   readonly producer?: Producer
   /** Contacted only for formats and records with a schema. */
   readonly registry: RegistryClient
-  /** Where a query begins to read a stream, unless it says so itself. Default: `beginning`. */
+  /** The start position for streams if the query specifies none. Default: `beginning`. */
   readonly start?: Start | undefined
   /** Shows and copies classified fields, if the user has the permission. */
   readonly unmask?: boolean
   /** For new persistent queries: the time between commits, and the size of the record cache. */
   readonly commitIntervalMs?: number | undefined
   readonly cacheBytes?: number | undefined
-  /** Called for each key or value that gets a mask. */
+  /** Called for each masked key or value. */
   readonly onMask?: ((topic: string, mask: Mask) => void) | undefined
   /** Gets each skipped record and each failed expression, as ksqlDB's processing log does. */
   readonly onProblem: (message: string) => void

@@ -2,7 +2,7 @@ import type { Kafka, PartitionOffset } from '@ottla/client'
 import type { PartitionRange } from '@ottla/client/internal'
 import type { Start } from '../language/syntax.ts'
 
-/** The existing records of a topic. */
+/** The log start offset and last stable offset of each partition of a topic. */
 export interface Bounds {
   readonly starts: readonly PartitionOffset[]
   readonly ends: readonly PartitionOffset[]
@@ -12,7 +12,7 @@ export async function boundsOf(kafka: Kafka, topic: string): Promise<Bounds> {
   const { offsets } = kafka.admin()
   const [starts, ends] = await Promise.all([
     offsets.list([topic], 'start'),
-    // The records of an open transaction come later.
+    // Records of open transactions do not count as existing yet.
     offsets.list([topic], 'end', { isolation: 'committed' }),
   ])
   return { starts, ends }

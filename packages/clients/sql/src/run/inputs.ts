@@ -32,7 +32,7 @@ export async function resolveInputs(
   const inputs: Inputs = { sources: [], bounds: [], reader: await readerFor(known.map(({ topic }) => topic)) }
   for (const [at, source] of known.entries()) {
     const bounds = await boundsOf(kafka, source.topic)
-    // The sample of a declared source shows early that it has classified fields.
+    // For a declared source, this only checks early for classified fields.
     const columns = await sampleColumns(kafka, source, bounds, inputs.reader)
     const kind = names[at]!.isTable ? 'table' : source.kind
     inputs.sources.push({ ...source, kind, columns: source.columns.length > 0 ? source.columns : columns })
@@ -70,7 +70,7 @@ async function sampleColumns(
   return columnsOf(values, [...schemas])
 }
 
-/** `schemas` has the types of the schemas that have written the values. */
+/** Infers columns from sampled values. `schemas` holds the types of their writer schemas. */
 export function columnsOf(values: readonly Value[], schemas: readonly SqlType[] = []): Column[] {
   const type = refineType(inferType(values.filter(isObject)), schemas)
   if (type.kind === 'STRUCT') return type.fields.map((field) => ({ ...field, role: 'value' }))

@@ -50,8 +50,8 @@ export async function insertValues(
 }
 
 /**
- * Resolves to a function that makes the record of a row of JSON. `target` and the fields are names as in a statement.
- * Both reject with SqlError or SchemaError.
+ * Creates an encoder from JSON rows to records of `target`. Names follow SQL's quoting rules. This function and the
+ * encoder reject with SqlError or SchemaError.
  */
 export async function rowEncoder(
   target: string,

@@ -44,7 +44,7 @@ export class LocalTopology {
     this.#runner = new TopologyRunner(topology, { onStateChange, now: () => 0 })
   }
 
-  /** `at` is the number of the source. */
+  /** Feeds a row to the source at index `at`. */
   async process(at: number, row: Row): Promise<void> {
     const key = row.id === null ? null : Buffer.from(row.id)
     await this.#runner.process(`source-${at}`, {

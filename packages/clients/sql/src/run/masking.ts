@@ -21,8 +21,8 @@ export async function queryReader(
 }
 
 /**
- * For a persistent query. It must write neither masks as values, nor classified fields without the permission. Its
- * results and its state have no rules, so they must not get the plain values of encrypted fields.
+ * The reader for a persistent query. Fails on classified fields unless unmasking is allowed, because masks must not be
+ * written as data. Encrypted fields stay encrypted, because no encryption rules protect the query's results and state.
  */
 export async function copyReader(
   select: Select | null,

@@ -15,8 +15,8 @@ import { type QueryTopology, topologyOf } from './topology.ts'
 export type StreamsOptions = Omit<KafkaStreamsOptions, 'kafka' | 'applicationId' | 'waitingTopics'>
 
 /**
- * A persistent query in this process, exactly once. Its progress and state are in the cluster, so it continues where it
- * stopped, also on another machine. All processes that run it share the work.
+ * Runs a persistent query with exactly-once semantics. Offsets and state are stored in the cluster, so the query can
+ * resume on any machine. All processes that run it share its partitions.
  */
 export class RunningQuery {
   readonly query: PersistentQuery
@@ -47,7 +47,7 @@ export class RunningQuery {
     const waitingTopics = (): readonly string[] => this.#waiting
     this.streams = new KafkaStreams(topology, {
       processingGuarantee: 'exactly_once_v2',
-      // `emit changes` has a row for each change.
+      // Disable the cache, so that every update is emitted.
       statestoreCacheMaxBytes: 0,
       ...options,
       ...(commitIntervalMs !== undefined && { commitIntervalMs }),
@@ -85,14 +85,14 @@ export class RunningQuery {
     return !until.aborted
   }
 
-  /** True if the result is a table whose rows `rows` can find. */
+  /** True if the result is a materialized table that `rows` can query. */
   get hasStore(): boolean {
     return this.#topology.stored !== null
   }
 
   /**
-   * The row of a key, or its windows, from the store of whichever process has it. `key` has the key columns.
-   * The rows have no time and no offset. Rejects with StreamsError if no process has the partition now.
+   * Looks up the row or windows of a key on the instance that hosts its partition. The rows carry no timestamp or
+   * offset. Rejects with StreamsError if the partition is currently unassigned.
    */
   async rows(key: readonly Value[]): Promise<Row[]> {
     const [{ stored }, id] = [this.#topology, keyOf(key)]

@@ -25,7 +25,7 @@ const SMALL_FETCHES = { fetchMaxBytes: 1024 * 1024, bufferBytes: 2 * 1024 * 1024
 
 class TooManyRows extends Error {}
 
-/** For the current record. */
+/** The steps spent on the current record. */
 interface Work {
   steps: number
 }
@@ -34,7 +34,7 @@ export interface Progress {
   readonly topic: string
   /** The number of records that the query has read. */
   readonly records: number
-  /** The number of records that the topic had at the start, also older ones. */
+  /** The topic's record count when the query started, including records before the start position. */
   readonly existing: number
   /** The number of rows emitted. */
   readonly rows: number
@@ -49,7 +49,7 @@ export interface View {
 }
 
 export interface OpenOptions {
-  /** Ends after the records that exist now, also with `emit changes`. */
+  /** Stops after the existing records, even with `emit changes`. */
   readonly exit?: boolean
   /** With `emit changes`, emits every table update as ksqlDB does, not only the latest per key. */
   readonly allChanges?: boolean
@@ -61,8 +61,8 @@ export interface OpenOptions {
 }
 
 /**
- * A `select` whose names are checked. It runs inside this process, with its state in memory. It needs only the
- * permission to read, and leaves no topics or groups behind.
+ * A planned, transient `select`. It runs inside this process, with its state in memory. It needs only the permission to
+ * read, and leaves no topics or groups behind.
  */
 export class Query {
   readonly select: Select
@@ -177,7 +177,7 @@ export class Query {
   #historyOf(at: number): Promise<PartitionRange[]> {
     const { kafka, start = 'beginning' } = this.#environment
     const { sources, bounds } = this.#inputs
-    // A pull query reads all records, whatever the setting is.
+    // A pull query ignores `auto.offset.reset`.
     const usual = this.select.emit === null ? 'beginning' : startOf(sources[at]!, 0, start)
     return historyOf(kafka, bounds[at]!, this.select.start ?? usual)
   }

@@ -30,7 +30,7 @@ interface ReaderOptions {
   readonly keepsCiphertext?: boolean
   /** null shows classified fields. */
   readonly masks: Pick<Masks, 'of'> | null
-  /** Called for each key or value that gets a mask. */
+  /** Called for each masked key or value. */
   readonly onMask?: ((topic: string, mask: Mask) => void) | undefined
 }
 
@@ -57,7 +57,7 @@ export class RecordReader {
     this.#readsKeys = select !== null && mentionsColumn(select, ['_KEY'])
   }
 
-  /** With `part` key, it reads the key of a declared source, which has the forms of a value. */
+  /** Decodes a value or, if `part` is 'key', the key of a declared source. */
   async value(topic: string, bytes: Buffer, headers: RecordHeaders, part: KeyOrValue = 'value'): Promise<Value> {
     const named = detectSchema(bytes, headers[headerName(part)])
     const source = { topic, part, headers }
@@ -67,7 +67,7 @@ export class RecordReader {
     return mask === null ? plainValue(bytes) : maskedPlain(bytes, mask)
   }
 
-  /** True if a tag applies to bytes that are read without their schema, or with null, to the topic. */
+  /** True if a tag masks these bytes. If `bytes` is null, checks the tags of the topic. */
   async isMasked(topic: string, bytes: Buffer | null, headers: RecordHeaders, part: KeyOrValue): Promise<boolean> {
     const source = { topic, part, headers }
     const named = bytes && detectSchema(bytes, headers[headerName(part)])
@@ -75,7 +75,7 @@ export class RecordReader {
     return (await this.#maskOf(source, hasSchema ? named : null)) !== null
   }
 
-  /** The reason of a dead letter can quote its record, so a tag masks it too. */
+  /** Masks the dead-letter error headers of tagged records, because they can quote the record. */
   async shownHeaders({ topic, key, value, headers }: Stored): Promise<RecordHeaders> {
     const all = Object.entries(headers)
     const quotes = ([name, values]: (typeof all)[number]): boolean =>

@@ -12,7 +12,7 @@ export class ResultTable {
   readonly #results = new Map<string, Result>()
   readonly #isMeasured: boolean
   #appended = 0
-  /** An estimate of its memory, if it is measured. */
+  /** The estimated memory use. Stays 0 unless `isMeasured` is set. */
   bytes = 0
 
   constructor(select: Select, isMeasured = false) {

@@ -12,7 +12,7 @@ export type Outcome =
   /** `command` is null if the catalog has not changed. */
   | { readonly type: 'done'; readonly command: Command | null }
   | { readonly type: 'inspection'; readonly inspection: InspectionResult }
-  /** The caller runs it. */
+  /** The caller must run the query. */
   | { readonly type: 'query'; readonly query: Query }
 
 /** Runs statements sequentially. Its catalog is in memory, and its persistent queries run in this process. */
@@ -106,7 +106,7 @@ export class Session {
     return command
   }
 
-  /** The catalog of an earlier session is gone, but the groups of its queries have the name of their topic. */
+  /** Drops a sink created by an earlier session. Its queries are found by their group ids, which contain the topic. */
   async #dropEarlier({ name, ifExists, deletesTopic }: Drop): Promise<null> {
     const { kafka } = this.#environment
     for (const topic of new Set([name.text, declaredName(name)])) {

@@ -19,7 +19,6 @@ import { TimeSlice } from './time-slice.ts'
 
 export interface QueryTopology extends Pick<QueryPlan, 'stored'> {
   readonly topology: Topology
-  /** True if the store has windows. */
   readonly hasWindows: boolean
   /** The table-side topics of joins, whose existing records must be loaded first. */
   readonly lookups: readonly string[]
@@ -32,8 +31,8 @@ const keyBytes: Serde<string> = {
 }
 
 /**
- * The same query always gives the same topology. A table has its rows in the store `results`. The permission to unmask
- * is that which the query was created with.
+ * Builds a query's topology deterministically. Tables are materialized in the `results` store. Unmasking was authorized
+ * when the query was created.
  */
 export async function topologyOf(query: PersistentQuery, environment: Environment): Promise<QueryTopology> {
   const { statement, sources, sink, unmask } = query
@@ -63,7 +62,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
     planQuery(select, { sources, read, now, onProblem, lifetime: 'persistent' }),
   )
   const window = windowSize(sink)
-  // All windows of a key have the partition of the key.
+  // Partition by the key without its window, so that all windows of a key stay together.
   const partitioner = (key: Buffer, _value: unknown, count: number): number =>
     partitionOfKey(key.subarray(0, -window), count)
   results
@@ -88,7 +87,7 @@ function encoding(
   const renames = !ownsSink && isTyped(sink)
   return (context) =>
     async ({ key: id, value: given, timestamp, headers }) => {
-      // The names of a query over an undeclared topic can have another case.
+      // Column names from an undeclared topic may differ in case from those of the sink.
       const entries = renames && given.row ? Object.entries(given.row) : null
       const result =
         entries === null
@@ -98,7 +97,7 @@ function encoding(
               row: Object.fromEntries(entries.map(([name, value]) => [findByName(columns, name)?.name ?? name, value])),
             }
       writer ??= await writerFor(sink, environment.registry)
-      // The result has other schemas than the record that it comes from.
+      // The schema id headers of the input record do not apply to the result.
       const outdated = [headerName('value'), ...(result.id === undefined || isTyped(sink) ? [headerName('key')] : [])]
       const others = Object.fromEntries(Object.entries(headers).filter(([name]) => !outdated.includes(name)))
       try {

@@ -24,7 +24,7 @@ export function coerce(value: Value, type: SqlType, path: string): Value {
   throw new BadRecord(`${path} is ${describeValue(value)}, which is not a valid ${typeText(type)}`)
 }
 
-/** The fields of an object, whatever the case of their names is. Missing ones are null. */
+/** Coerces an object's fields, matching names case-insensitively. Missing fields become null. */
 export function coerceFields(value: JsonObject, fields: readonly Field[], path = ''): JsonObject {
   let upper: ReadonlyMap<string, Value> | undefined
   const find = (name: string): Value => {
@@ -76,7 +76,7 @@ export function isNotFinite(value: Value): boolean {
   return value === 'NaN' || value === 'Infinity' || value === '-Infinity'
 }
 
-/** A time gives its ms. null if the value does not have the form of a number. */
+/** Converts a number, a numeric string or a time (as ms). Returns null for other values. */
 export function numberOf(value: Value): Numeric | null {
   if (isNumber(value)) return value
   if (value instanceof Time) return simplify(new Decimal(value.nanos, 6))

@@ -56,7 +56,7 @@ export function typeText(type: SqlType): string {
     : type.kind
 }
 
-/** The digits of an exact type. null if they are not known. */
+/** The precision and scale of an exact numeric type, or null if unknown. */
 export function digitsOf(type: SqlType): readonly [precision: number, scale: number] | null {
   if (isInteger(type)) return [type.kind === 'INTEGER' ? 10 : 19, 0]
   return type.kind === 'DECIMAL' && type.precision !== undefined ? [type.precision, type.scale ?? 0] : null

@@ -73,7 +73,7 @@ async function updateFeatures(request: UpdateFeaturesRequest, call: ControllerCa
   }
 }
 
-/** The quorum checks the other voters. */
+/** Validates against this controller only. The quorum checks the other voters. */
 function validateKRaftUpgrade(
   { level, upgradeType }: { readonly level: number; readonly upgradeType: number },
   nodeId: number,

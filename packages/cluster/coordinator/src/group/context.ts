@@ -20,7 +20,6 @@ export interface TopicResolver {
   newestIdOf(topicName: string): string | null
   /** null for an unknown name. */
   partitionCountOf(topicName: string): number | null
-  /** The names of all topics. */
   names(): Iterable<string>
 }
 

@@ -33,7 +33,7 @@ export class GroupState {
   /** By producer id. Not visible until the marker of the transaction. */
   readonly #pending: TimelineMap<number, PendingOffsets> = new TimelineMap(this.timeline)
 
-  /** null if the group does not exist. If two groups had the same id, the one with the later protocol counts. */
+  /** null if the group does not exist. If the id exists under several types, a newer protocol takes precedence. */
   typeOf(groupId: string): GroupType | null {
     if (this.share.has(groupId)) return 'share'
     if (this.streams.has(groupId)) return 'streams'

@@ -24,7 +24,7 @@ export interface Group {
   readonly protocolType: string
   /** False for share groups, which do not commit offsets. */
   readonly hasOffsets: boolean
-  /** True if the group has no members, and nobody is joining. Then it is deleted with its last offset. */
+  /** True if the group has no current or pending members. Such a group is deleted when its last offset expires. */
   readonly isUnused: boolean
   /** Checks if this member may commit offsets. */
   checkCommit(request: OffsetCommitRequest, apiVersion: number): number

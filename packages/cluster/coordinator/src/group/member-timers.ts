@@ -1,8 +1,8 @@
 /**
- * The timers that remove a member from a consumer group, a streams group or a share group.
+ * Timers that remove members from consumer, streams and share groups.
  *
- * Nobody cancels the session timer of a member that is removed. If the log loses the records of the removal, the member
- * is back, and its session must still end. A timer does nothing if its member is gone.
+ * Removing a member does not cancel its session timer: if the removal is rolled back, the session must still expire. A
+ * timer does nothing if its member no longer exists.
  */
 import type { Logger } from '@ottla/base'
 import type { ShardTimers } from '@ottla/state-machine'
@@ -34,7 +34,7 @@ export interface Expiry<G> {
   readonly memberId: string
   readonly timeoutMs: number
   readonly reason: string
-  /** When the time is up, this returns false if the member may stay, because the reason no longer holds. */
+  /** Checked when the timer fires. Returning false keeps the member. */
   readonly isDue?: (group: G) => boolean
 }
 

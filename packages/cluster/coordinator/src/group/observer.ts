@@ -1,4 +1,4 @@
-/** Gets events of groups, for metrics. It is called during decisions, so it must be fast and must not throw. */
+/** Receives group events for metrics. Runs inside shard operations, so it must be fast and must not throw. */
 export interface GroupObserver {
   /** A generation has its assignment, and the record is committed. */
   rebalanceCompleted(groupId: string, generation: number, memberCount: number): void

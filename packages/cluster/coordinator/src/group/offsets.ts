@@ -70,7 +70,7 @@ export function commitOffsets(
   return { records, topics }
 }
 
-/** Adds like Kafka, with 64 bits: a very large retention overflows, and the offset expires at once. */
+/** Adds with int64 wraparound, like Kafka: a huge retention overflows, and the offset expires immediately. */
 function wrappedSum(now: number, retentionMs: number): number {
   const sum = now + retentionMs
   return sum < 2 ** 63 ? sum : sum - 2 ** 64
@@ -80,10 +80,7 @@ type FetchGroup = OffsetFetchRequest['groups'][number]
 type FetchedTopics = OffsetFetchResponse['groups'][number]['topics']
 type FetchedPartition = FetchedTopics[number]['partitions'][number]
 
-/**
- * If `topics` is null, returns all offsets of the group. `known` is false if the group does not exist. Then there are
- * no offsets.
- */
+/** Returns all offsets of the group if `topics` is null. */
 export function fetchOffsets(
   state: GroupState,
   resolver: TopicResolver,

@@ -246,7 +246,7 @@ export class GroupShard implements Shard<GroupRecord> {
     return { records: outcome.records, reply: results }
   }
 
-  /** The only request of members of consumer groups (KIP-848). */
+  /** Handles ConsumerGroupHeartbeat (KIP-848). */
   consumerHeartbeat(call: ConsumerHeartbeat, now: number): Reply<ConsumerGroupHeartbeatResponse> {
     const { request } = call
     try {
@@ -267,10 +267,7 @@ export class GroupShard implements Shard<GroupRecord> {
     }
   }
 
-  /**
-   * If a member joins, this creates the group, or turns a classic group into a consumer group. `before` has the records
-   * for that.
-   */
+  /** Finds the group, or for a joining member creates or upgrades it. The `before` records must be written first. */
   #consumerGroupFor(
     groupId: string,
     isJoining: boolean,
@@ -303,7 +300,7 @@ export class GroupShard implements Shard<GroupRecord> {
     })
   }
 
-  /** The only request of members of streams groups (KIP-1071). */
+  /** Handles StreamsGroupHeartbeat (KIP-1071). */
   streamsHeartbeat(call: StreamsHeartbeat, now: number): Reply<StreamsReply> {
     const { request } = call
     try {
@@ -325,8 +322,8 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   /**
-   * If a member joins, this creates the group, or replaces an empty classic group. `before` has the records for that.
-   * The offsets stay.
+   * Finds the group, or for a joining member creates it. `before` deletes an empty classic group with the same id, but
+   * not its offsets.
    */
   #streamsGroupFor(
     groupId: string,
@@ -539,7 +536,7 @@ export class GroupShard implements Shard<GroupRecord> {
     return records
   }
 
-  /** A consumer group becomes a classic group. When its record is replayed, all members must join again. */
+  /** Schedules the rebalance that follows a downgrade, to run after the classic group's record is replayed. */
   #rebalanceSoon(groupId: string): void {
     this.#scope.timers.schedule(`classic-again/${groupId}`, 0, (now) => {
       const group = this.classicGroup(groupId)

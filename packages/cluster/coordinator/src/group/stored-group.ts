@@ -1,7 +1,4 @@
-/**
- * What the records of consumer groups, streams groups and share groups have in common. Only `replay` changes a stored
- * group.
- */
+/** The persisted state common to consumer, streams and share groups. Only `replay` changes it. */
 import { type Timeline, TimelineMap, TimelineValue } from '@ottla/base'
 
 /** The epoch of a new group that has no record yet. The first record of the group has the next epoch. */

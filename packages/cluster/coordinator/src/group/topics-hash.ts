@@ -2,9 +2,8 @@ import { crc32, crc32c } from '@ottla/base'
 import type { TopicResolver } from './context.ts'
 
 /**
- * Returns a number that changes when one of the topics is created or deleted, or gets more partitions. Apache Kafka
- * computes another number. So when a group moves between Ottla and Apache Kafka, its partitions are assigned once more.
- * They stay where they are.
+ * A hash that changes when a topic is created, deleted or expanded. Apache Kafka's hash differs, so a group that
+ * migrates recomputes its assignment once, without moving any partitions.
  */
 export function topicsHash(names: Iterable<string>, topics: TopicResolver): bigint {
   const known = [...new Set(names)].sort().flatMap((name) => {

@@ -23,7 +23,7 @@ export interface ShareStateShardOptions {
   readonly config: ShareStateConfig
   readonly timers: ShardTimers<ShareRecord>
   readonly partitionExists: (topicId: Uuid, partition: number) => boolean
-  /** The records before this offset are not needed any more. */
+  /** Deletes the log records before this offset. */
   readonly prune: (offset: number) => void
 }
 
@@ -38,7 +38,7 @@ type Decided<T> = Decision<ShareRecord, T>
 const SUCCESS: Outcome = { errorCode: ErrorCode.NONE, errorMessage: null }
 const COLD_TIMER = 'cold-snapshots'
 const PRUNE_TIMER = 'prune'
-/** The maximum number of records in one write that no client waits for. The rest follows in the next write. */
+/** The record limit for one background write. Remaining records go into the next write. */
 const MAX_RECORDS_PER_WRITE = 500
 const UNKNOWN = -1
 
@@ -89,7 +89,7 @@ export class ShareStateShard implements Shard<ShareRecord> {
     this.#options.timers.cancel(PRUNE_TIMER)
   }
 
-  /** A share group begins with this partition, or an administrator sets its start offset. All earlier state is lost. */
+  /** Resets the partition's state, when a group first subscribes or an administrator sets the start offset. */
   initialize(
     key: SharePartitionKey,
     { stateEpoch, startOffset }: { readonly stateEpoch: number; readonly startOffset: number },
@@ -110,7 +110,7 @@ export class ShareStateShard implements Shard<ShareRecord> {
     return { records: [record], reply: SUCCESS }
   }
 
-  /** Also tells the coordinator about a new leader. From then on, the coordinator refuses earlier leaders. */
+  /** Reads the state and records a newer leader epoch, which fences earlier leaders. */
   read(key: SharePartitionKey, leaderEpoch: number, now: number): Decided<Outcome | ShareSnapshotValue> {
     const known = this.#partitions.get(shareCoordinatorKey(key))
     const refusal = refusalOf(key) ?? staleLeader(known, leaderEpoch) ?? this.#missing(key)
@@ -130,7 +130,7 @@ export class ShareStateShard implements Shard<ShareRecord> {
       staleState(known, change.stateEpoch) ??
       this.#missing(key)
     if (refusal !== null) return { records: [], reply: refusal }
-    // Only a read announces a new leader.
+    // Only reads update the leader epoch.
     const { startOffset, deliveryCompleteCount, stateBatches } = change
     const { leaderEpoch } = known!.value
     const record = this.#record(known!, { leaderEpoch, startOffset, deliveryCompleteCount, stateBatches }, now)

@@ -51,10 +51,7 @@ export interface ShareChange {
   readonly stateBatches: readonly StateBatch[]
 }
 
-/**
- * A write can arrive late, after a newer one. So the start offset never goes back here. Only a new snapshot can set it
- * back.
- */
+/** Writes can arrive out of order, so the start offset never decreases here. Only a new snapshot can lower it. */
 export function applyChange(before: ShareSnapshotValue, change: ShareChange): ShareSnapshotValue {
   const startOffset = Math.max(before.startOffset, change.startOffset)
   const isLate = change.startOffset !== -1 && change.startOffset < before.startOffset

@@ -15,7 +15,7 @@ import {
 import { assignmentFor, partitionsOf, readSubscription } from '../group/consumer/embedded-protocol.ts'
 import type { ShardWorld } from './shard-world.ts'
 
-/** A client of the group `g` with the classic protocol. If it leads, it gives all partitions to members in turn. */
+/** A classic protocol client of the group `g`, which assigns the partitions when it is the leader. */
 export class ClassicMember {
   readonly #world: ShardWorld
   readonly #topics: readonly string[]

@@ -99,5 +99,4 @@ export class MarkerDelivery {
   }
 }
 
-/** A warning is logged after this many retries. */
 const RETRIES_BEFORE_WARNING = 8

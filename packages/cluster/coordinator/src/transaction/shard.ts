@@ -25,14 +25,10 @@ export interface TransactionShardOptions {
   readonly timers: ShardTimers<TransactionStateRecord>
   /** The finalized level of `transaction.version`. */
   readonly transactionVersion: () => number
-  /**
-   * The decision is stored. The partitions must get its markers now. Also called for each such transaction after
-   * loading.
-   */
+  /** Called when PrepareCommit or PrepareAbort is committed or loaded, so that the markers can be written. */
   readonly onPrepared: (transactionalId: string, transaction: Transaction) => void
 }
 
-/** The producer as a request names it. */
 export interface ProducerIdentity {
   readonly producerId: number
   readonly producerEpoch: number
@@ -180,7 +176,7 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
     return this.#prepared(id, next, success(reply))
   }
 
-  /** All partitions have the markers. Does nothing if the transaction is complete already. */
+  /** Call this once all markers are written. Does nothing if the transaction is already complete. */
   complete(id: string, prepared: ProducerIdentity, now: number): Decided<void> {
     const known = this.transactions.get(id)
     const { producerId, producerEpoch } = prepared
@@ -286,8 +282,7 @@ function endedBefore(known: Transaction, { producerId, producerEpoch }: Producer
 }
 
 function checkEnd(known: Transaction, producer: ProducerIdentity, hasNewEpoch: boolean): number {
-  // With version 2, the epoch of a prepared transaction belongs to the next one. The producer may abort that one at
-  // once, and must wait.
+  // With version 2, the bumped epoch belongs to the next transaction, whose abort must wait for this one to complete.
   if (hasNewEpoch) return checkWriter(known, producer)
   if (known.producerId !== producer.producerId) return ErrorCode.INVALID_PRODUCER_ID_MAPPING
   return known.producerEpoch === producer.producerEpoch ? ErrorCode.NONE : ErrorCode.PRODUCER_FENCED

@@ -38,10 +38,7 @@ export interface Transaction {
   readonly startMs: number
   /** In ms since 1970. */
   readonly lastUpdateMs: number
-  /**
-   * `transaction.version` as the client of this transaction knows it. With 2, each transaction has its own epoch
-   * (KIP-890).
-   */
+  /** The client's transaction version. With version 2, every transaction bumps the epoch (KIP-890). */
   readonly clientVersion: number
 }
 

@@ -10,7 +10,7 @@ import { EPOCH_PER_TRANSACTION, type Transaction } from './transaction.ts'
 const NO_PRODUCER_ID = -1
 const NO_EPOCH = -1
 
-/** A transactional id that nobody has used before. */
+/** The initial state of a new transactional id. */
 export function newTransaction(producerId: number, timeoutMs: number, now: number): Transaction {
   return {
     status: 'Empty',
@@ -27,7 +27,7 @@ export function newTransaction(producerId: number, timeoutMs: number, now: numbe
   }
 }
 
-/** A producer starts, or starts again, with this producer id and epoch. */
+/** The state after InitProducerId. */
 export function initProducer(
   before: Transaction,
   producer: Pick<Transaction, 'producerId' | 'producerEpoch' | 'lastProducerEpoch'>,
@@ -63,7 +63,7 @@ export function withPartitions(
   }
 }
 
-/** The producer has ended its transaction. `nextProducerId` is -1 unless the epochs are exhausted. */
+/** The state after EndTxn. `nextProducerId` is -1 unless the epochs are exhausted. */
 export function prepareEnd(
   before: Transaction,
   committed: boolean,
@@ -94,7 +94,7 @@ export function prepareFence(before: Transaction, serverVersion: number, now: nu
   }
 }
 
-/** All partitions have their markers. */
+/** The state after all markers are written. */
 export function completeTransaction(before: Transaction, now: number): Transaction {
   const { producerId, nextProducerId } = before
   return {

@@ -34,10 +34,7 @@ export class BrokerConfig {
   readonly isController: boolean
   /** All listeners of the node, including the controller's. */
   readonly listeners: readonly ListenerConfig[]
-  /**
-   * The addresses for clients and other brokers. If `advertised.listeners` is not set, these are the listeners, also
-   * without a host.
-   */
+  /** The addresses for clients and other brokers. Defaults to `listeners`, even those without a host. */
   readonly advertisedListeners: readonly ListenerConfig[]
   /** In upper case; the first one is what brokers use to reach controllers. */
   readonly controllerListenerNames: readonly string[]
@@ -49,8 +46,8 @@ export class BrokerConfig {
   readonly logDirs: readonly string[]
   readonly metadataLogDir: string
   /**
-   * `properties`, where `broker.id` and `node.id` are both present if one of them is, and where `ottla.remote.storage`
-   * has switched tiered storage on. DescribeConfigs shows these as static configs.
+   * The static configs for DescribeConfigs: `properties` plus derived values. `broker.id` and `node.id` default to each
+   * other, and `ottla.remote.storage` sets `remote.log.storage.system.enable`.
    */
   readonly describedProperties: ReadonlyMap<string, string>
   readonly #values = new Map<string, ConfigValue>()

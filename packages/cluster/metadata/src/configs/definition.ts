@@ -42,7 +42,7 @@ export type ConfigValidator = (name: string, value: ConfigValue) => void
 export class ConfigError extends Error {
   override name = 'ConfigError'
 
-  /** The form of all messages about a single value. */
+  /** Creates Kafka's standard error for an invalid value. */
   static invalid(name: string, value: ConfigValue, reason: string): ConfigError {
     return new ConfigError(invalidValueMessage(name, formatValue(value), reason))
   }

@@ -10,7 +10,7 @@ const SAME_AS_TOTAL = -2
 
 type Configs = ReadonlyMap<string, string>
 
-/** True if the topic's own configs have this boolean, and it is true. */
+/** True if the topic explicitly sets this boolean config to true. */
 export function isFlagSet(configs: Configs, name: string): boolean {
   return configs.get(name)?.trim().toLowerCase() === 'true'
 }

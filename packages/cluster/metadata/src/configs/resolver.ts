@@ -150,9 +150,7 @@ export class ConfigResolver {
     return [...this.#layers().dynamicDefault.keys()].sort().map((name) => this.#describeBrokerConfig(name, true))
   }
 
-  /**
-   * The value of one broker config as a string, also from its synonyms. null if nothing is set and the default is null.
-   */
+  /** The effective value of a broker config as a string. null if nothing is set and the default is null. */
   brokerValue(name: string): string | null {
     const { dynamicBroker, dynamicDefault, staticBroker } = this.#layers()
     for (const layer of [dynamicBroker, dynamicDefault, staticBroker]) {

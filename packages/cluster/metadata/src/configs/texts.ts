@@ -380,7 +380,6 @@ transactional.id.expiration.ms: The time in milliseconds after which an unused t
 unclean.leader.election.enable: Whether a replica that lacks records may become the leader if no other one is left, which loses these records.
 `
 
-/** Texts by the name of the config. */
 export const configTexts: ReadonlyMap<string, string> = new Map(
   LINES.trim()
     .split('\n')

@@ -1,6 +1,6 @@
 /**
- * Checks which configs a resource may have, and with which values. Kafka's controller checks all configs of a resource
- * at every change, including old ones. A broker also checks its own.
+ * Validates config names and values. Like Kafka's controller, it revalidates all of a resource's configs on every
+ * change. Brokers also validate their own dynamic configs.
  */
 import { Pattern } from '@ottla/base/pattern'
 import { type ConfigDefinition, ConfigError } from './definition.ts'

@@ -7,7 +7,7 @@ export function parseConfigText(name: string, type: ConfigType, given: string): 
   if (typeof value === 'bigint') return { value: Number(value), text: String(value) }
   if (typeof value === 'number') return { value, text: javaDouble(value) }
   if (typeof value !== 'object') return { value, text: String(value) }
-  // A repeated entry wins once (KIP-1161), so that old configs stay valid.
+  // Duplicates are dropped rather than rejected (KIP-1161), so that old configs stay valid.
   const items = [...new Set(value)]
   return { value: items, text: items.join(',') }
 }

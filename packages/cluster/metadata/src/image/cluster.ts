@@ -87,7 +87,6 @@ const DIRECTORIES_SINCE = 17
 /** 4.3-IV0: registrations have cordoned directories. */
 const CORDONED_DIRECTORIES_SINCE = 30
 
-/** Converts a record to a registration. */
 export function brokerRegistrationOf(record: RegisterBrokerRecord): BrokerRegistration {
   return {
     id: record.brokerId,

@@ -74,7 +74,7 @@ export const DIRECTORY_LOST: Uuid = 'AAAAAAAAAAAAAAAAAAAAAg'
  */
 export const DIRECTORY_INCOMPLETE: Uuid = 'ottla-incomplete-copyA'
 
-/** The directory that the metadata has for the replica of a broker. */
+/** The log directory assigned to a broker's replica. */
 export function directoryOf({ replicas, directories }: PartitionRegistration, brokerId: number): Uuid {
   return directories[replicas.indexOf(brokerId)] ?? DIRECTORY_MIGRATING
 }
@@ -178,7 +178,6 @@ export function writeTopics(image: TopicsImage, writer: ImageWriter): void {
   }
 }
 
-/** The changes of one topic. */
 export class TopicDelta {
   /** The topic before the changes. A new topic has no partitions here. */
   readonly image: TopicImage
@@ -300,7 +299,6 @@ export class TopicsDelta {
     return this.changedTopics.has(id) || this.deletedTopicIds.has(id)
   }
 
-  /** Finds the changes that matter for one broker. */
   localChanges(brokerId: number): LocalChanges {
     const deletes: { topic: string; topicId: Uuid; partition: number }[] = []
     const leaders: LocalPartition[] = []

@@ -36,7 +36,7 @@ it.for([1, 2, 3, 4, 5, 6])('two empty static voters do not erase the metadata of
   expect(cluster.disk(whole).paths().join()).not.toContain('-stray')
 })
 
-it.for([true, false])('a corrupt metadata log heals, and does not vote before (static: %s)', async (isStatic) => {
+it.for([true, false])('a node with a corrupt metadata log recovers, and does not vote until then (static: %s)', async (isStatic) => {
   const cluster = await startCluster(7, isStatic)
   for (const id of IDS) cluster.kill(id)
   cluster

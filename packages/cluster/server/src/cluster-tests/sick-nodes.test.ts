@@ -84,7 +84,7 @@ describe('a disk that hangs', () => {
     expect(values).toEqual(['before', 'during'])
   })
 
-  it('is not a slow disk, and not a process that was suspended', async () => {
+  it('is not confused with a slow disk or a suspended process', async () => {
     const cluster = await start(new Map([[1, 'broker,controller']]))
     const kafka = await createOrders(cluster, [1])
     cluster.disk(1).faults.add({ operation: 'sync', delayMs: 15_000, times: Infinity })

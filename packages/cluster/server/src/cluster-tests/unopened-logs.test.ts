@@ -137,7 +137,7 @@ it('a transaction from before the stop ends in a log that is not open yet', asyn
   await cluster.until(() => cluster.node(1).broker.replicas.logs.get(LAST, 0)?.lastStableOffset === 5)
 })
 
-it('a log gets the config that has changed while it waited', async () => {
+it('a deferred log opens with the config changes made in the meantime', async () => {
   const cluster = await filled([1])
   await cluster.stop(1)
   await startSlowly(cluster, 1)

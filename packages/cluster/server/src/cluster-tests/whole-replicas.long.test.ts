@@ -211,7 +211,7 @@ describe('after a crash of all nodes', () => {
     expect(await read(cluster)).toEqual(VALUES)
   })
 
-  it('if all disks are lost, the partition begins again', async () => {
+  it('if all disks are lost, the partition restarts empty', async () => {
     const { cluster } = await start({}, SEPARATE)
     for (const id of IDS) cluster.kill(id)
     for (const id of IDS) await cluster.replaceDisk(id)

@@ -7,12 +7,12 @@ import type { BrokerConfig, MetadataImage } from '@ottla/metadata'
 
 interface InternalTopic {
   readonly topic: string
-  /** Clients that need the topic. */
+  /** The client features that need the topic, as named in the advice. */
   readonly users: string
   readonly replicationFactor: string
   /** The setting for the minimum number of in-sync replicas. null if the topic has no such setting. */
   readonly minInsyncReplicas: string | null
-  /** The feature that needs the topic. null if the topic is always needed. */
+  /** The feature flag that enables the topic. null if the topic is always needed. */
   readonly feature: string | null
 }
 

@@ -21,15 +21,15 @@ export interface NodeSettings {
   readonly allowPlaintextPasswords: boolean
   /** `ottla.ignore.stored.security.configs`: start despite dynamic security configs that cannot be applied. */
   readonly ignoresStoredSecurityConfigs: boolean
-  /** `ottla.audit.first.access`: the first read and write of each user to each topic is an event. */
+  /** `ottla.audit.first.access`: audit each user's first read and first write of each topic. */
   readonly auditsFirstAccess: boolean
   /** `ottla.audit.interval.ms`: the interval for aggregated read and write events. 0 disables them. */
   readonly auditIntervalMs: number
-  /** `ottla.disk.timeout.ms`: a disk hangs if one call takes longer. */
+  /** `ottla.disk.timeout.ms`: the disk is considered hung if a single call takes longer. */
   readonly diskTimeoutMs: number
   /** `ottla.scrub.bytes.per.second`: how fast the logs are read in the background to find damage. 0 means never. */
   readonly scrubBytesPerSecond: number
-  /** `ottla.console.search.bytes.per.second`: for all searches of the console together. `Infinity` is no limit. */
+  /** `ottla.console.search.bytes.per.second`: the combined read rate of console searches, or `Infinity`. */
   readonly searchBytesPerSecond: number
   /** `ottla.http.trusted.proxies`: the proxies whose `X-Forwarded-For` header is trusted. */
   readonly trustedProxies: readonly IpNetwork[]

@@ -11,7 +11,7 @@ export interface NodeContext {
   readonly options: KafkaNodeOptions
   readonly closers: Closers
   readonly failure: NodeFailure
-  /** All calls of `options.world.disk` go through it. */
+  /** The same object as `options.world.disk`, typed to expose hang detection. */
   readonly disk: WatchedDisk
   /** Network and authentication for connections to other nodes. `toBrokers` is null on a controller-only node. */
   readonly toBrokers: PeerAccess | null

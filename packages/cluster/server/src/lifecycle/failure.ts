@@ -18,7 +18,6 @@ export class NodeFailure {
     this.#failed.catch(() => {})
   }
 
-  /** null if there was no such error. */
   get error(): Error | null {
     return this.#error
   }

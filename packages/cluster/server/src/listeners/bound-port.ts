@@ -4,7 +4,7 @@
  */
 import { type Address, type Listener, type Network, NetworkError, type Transport } from '@ottla/base'
 
-/** The maximum number of waiting connections. Further ones are closed. */
+/** Connections beyond this limit are closed instead of queued. */
 const MAX_WAITING = 1000
 
 export class BoundPort {

@@ -18,9 +18,9 @@ export interface OtherConnections {
 }
 
 /**
- * Returns the connection limits of a listener. They are read from the configs each time, because clients may change
- * them. `max.connections` and the limits of addresses are for all listeners together. A listener that is only for
- * brokers has no total limit, so that clients cannot keep brokers out.
+ * Returns a listener's connection limits, which are dynamic and therefore read on every call. `max.connections` and the
+ * per-IP limits span all listeners. A dedicated inter-broker listener is exempt from `max.connections`, so that clients
+ * cannot lock out brokers.
  */
 export function connectionQuota(
   configs: Pick<ConfigResolver, 'brokerValue'>,

@@ -65,7 +65,7 @@ export interface ServeOptions {
 export class NodeListeners {
   /** The actual addresses, by the name of the listener. */
   readonly addresses: ReadonlyMap<string, Address>
-  /** The audit log of each kind of listener that is served and has one. */
+  /** The audit logs of the serving listeners, by listener kind. */
   readonly audits: Map<ListenerKind, AuditLog> = new Map()
   #auditTopic: AuditTopic | null = null
   readonly #bound: readonly BoundListener[]
@@ -238,7 +238,6 @@ function createAuditLog(
   })
 }
 
-/** Each kind of listener has its own handlers. */
 function createDispatcher(
   listenerKind: ListenerKind,
   { config, image, node, events, broker, controller, world, metrics, refusal = () => null }: ServeOptions,

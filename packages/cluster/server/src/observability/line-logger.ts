@@ -1,7 +1,7 @@
 /** Writes one line for each event. Values are escaped and abridged, so no client can forge a line or make it huge. */
 import { abridged, abridgedString, type Clock, type Logger, type LogLevel, LogLevels } from '@ottla/base'
 
-/** For the message and for each value. */
+/** The character limit for the message and for each field value. */
 const MAX_LENGTH = 8000
 
 /** `level` is the default level of all loggers. */

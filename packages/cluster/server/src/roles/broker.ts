@@ -55,9 +55,9 @@ export class NodeBroker {
   }
 
   /**
-   * Opens the logs that cannot wait. The metadata must be loaded, because logs of unknown partitions are treated as
-   * stray. `closeDirectories` replaces the function that closes the storage, because the logs still write to it at the
-   * end. Throws DiskError.
+   * Opens the logs that cannot be deferred. The metadata must be loaded, because logs of unknown partitions are treated
+   * as stray. `closeDirectories` replaces the function that closes the storage, because the logs still write to it at
+   * the end. Throws DiskError.
    */
   static async open(
     context: NodeContext,

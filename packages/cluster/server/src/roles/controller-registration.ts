@@ -21,7 +21,7 @@ import { controllerEndpoints } from '../storage/storage.ts'
 import type { NodeMetadata } from './metadata.ts'
 import type { NodeCluster } from './node-cluster.ts'
 
-/** The metadata version 3.7-IV0. */
+/** 3.7-IV0: the first metadata.version with controller registrations. */
 const REGISTRATIONS_SINCE = 15
 
 const RETRY_MS = 1000

@@ -65,7 +65,7 @@ export class OnDemand<T extends Component> implements MetadataPublisher {
     )
   }
 
-  /** null if it is not needed. */
+  /** Starts the component if necessary and updates it. null if it is not needed or already closed. */
   async current(): Promise<T | null> {
     if (this.#component === null && !this.#isNeeded(this.#broker.metadata.newest)) return null
     const part = await (this.#component ??= this.#begin())

@@ -2,7 +2,7 @@ import { StandardAuthorizer } from '@ottla/controller'
 import { type Authorizer, allowEverything } from '@ottla/dispatch'
 import { type BrokerConfig, ConfigError, type MetadataImage } from '@ottla/metadata'
 
-/** The rules of `authorizer.class.name` for users without an ACL. */
+/** The authorizer settings that grant access without an ACL. */
 export interface AuthorizerSettings {
   readonly superUsers: ReadonlySet<string>
   /** `allow.everyone.if.no.acl.found` */

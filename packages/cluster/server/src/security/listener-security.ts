@@ -59,7 +59,7 @@ export function requiresAuthentication(config: BrokerConfig, { name }: ListenerC
   return protocol === 'SSL' && config.ofListener(name, 'ssl.client.auth') === 'required'
 }
 
-/** True if this node distinguishes its clients' permissions. A controller-only node's clients are other nodes. */
+/** True if there is an authorizer or a secured client listener. A controller-only node's clients are other nodes. */
 export function knowsItsClients({
   listeners,
   controllerListenerNames,

@@ -12,13 +12,12 @@ import { signedTokens } from './signed-tokens.ts'
 const HANDSHAKE_LOG_INTERVAL_MS = 10_000
 
 export interface RealSecurity extends NodeSecurity {
-  /** The network from this node to its own listener. It need not check the certificate, because this process has it. */
+  /** Connects to this node's own listener without verifying the certificate, which this process itself serves. */
   readonly ownNetwork: (listener: string) => Network
   /** Reports certificates that expire, in the log and as a metric. Returns a function that stops it. */
   readonly watchCertificates: (metrics: Metrics) => () => void
 }
 
-/** Returns TLS and cryptography for a node with this configuration. */
 export function nodeSecurity(config: BrokerConfig, clock: Clock, logger: Logger): RealSecurity {
   const used: ListenerCertificates[] = []
   const contextOf = memoize((listener) => {
@@ -48,7 +47,6 @@ export function nodeSecurity(config: BrokerConfig, clock: Clock, logger: Logger)
   }
 }
 
-/** Calls `make` only once for each listener. */
 function memoize<T>(make: (listener: string) => T): (listener: string) => T {
   const made = new Map<string, T>()
   return (listener) => {

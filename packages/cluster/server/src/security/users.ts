@@ -45,7 +45,7 @@ export class NodeUsers {
     this.#world = world
   }
 
-  /** True if the user has DESCRIBE permission on the cluster. Metrics and connections of clients need it. */
+  /** True if the user has DESCRIBE on the cluster, which is required to view metrics and client connections. */
   maySeeCluster({ principal }: Pick<KnownUser, 'principal'>, clientHost: string): boolean {
     return this.#isAllowed(principal, clientHost, 'DESCRIBE')
   }
@@ -59,7 +59,7 @@ export class NodeUsers {
     return this.#authorizer.authorize({ principal, clientHost }, operation, 'CLUSTER', [CLUSTER_NAME]).has(CLUSTER_NAME)
   }
 
-  /** True if the user, which `find` has returned, was deleted since. */
+  /** True if the user has been deleted since `find` returned it. */
   isDeleted(user: KnownUser): boolean {
     return this.#deletions.get(user)?.() === true
   }

@@ -4,7 +4,7 @@ import type { NodeWorld } from '../node-options.ts'
 
 /** The fraction of the descriptor limit for files. The rest is for connections. */
 const FILES_FRACTION = 0.5
-/** The minimum number of files, for any limit. */
+/** The minimum open file budget, however low the descriptor limit is. */
 const MIN_FILES = 16
 
 /** Wraps the disk so that the node can have more partitions than `ulimit -n` allows open files. */

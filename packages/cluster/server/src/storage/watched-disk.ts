@@ -2,7 +2,6 @@
 import type { Clock, Disk, DiskEntry, DiskFile, DiskLock, DiskStat, OpenMode, Timer } from '@ottla/base'
 import { LinkedList } from '@ottla/base'
 
-/** The limit is divided into this many ticks. */
 const TICKS = 20
 
 export interface DiskCall {

@@ -1,10 +1,7 @@
 import { getCiphers } from 'node:tls'
 import { ConfigError } from '@ottla/metadata'
 
-/**
- * Translates Java's names of cipher suites for TLS 1.2, for example TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, into those
- * of OpenSSL.
- */
+/** Converts Java cipher suite names, such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, to an OpenSSL cipher list. */
 export function cipherList(names: readonly string[]): string | undefined {
   if (names.length === 0) return undefined
   const known = new Set(getCiphers())

@@ -58,10 +58,7 @@ export class ClassicGroup {
   /** The protocol of the current generation. null if there is none. */
   protocolName: string | null
   leaderId: string | null
-  /**
-   * The wall clock time of the last change of the state. When the group is Empty, the retention of its offsets begins
-   * here.
-   */
+  /** The wall clock time of the last state transition. Offset retention of an Empty group counts from here. */
   stateTimestamp: number
   /** Only used in the first rebalance of an Empty group: true if a member joined since the last check of the delay. */
   newMemberAdded = false
@@ -225,10 +222,7 @@ export class ClassicGroup {
     this.#park(member, reply)
   }
 
-  /**
-   * Gives a static member its new member id. Requests that still wait under the old id come from an old process, and
-   * get the error FENCED_INSTANCE_ID.
-   */
+  /** Assigns a static member its new id. Pending requests under the old id fail with FENCED_INSTANCE_ID. */
   replaceStatic(instanceId: string, oldMemberId: string, newMemberId: string): ClassicMember {
     const old = this.#members.get(oldMemberId)
     assert(old !== undefined, 'a static member that is replaced is known')

@@ -64,8 +64,8 @@ export function join(scope: ClassicScope, group: ClassicGroup, operation: JoinOp
 }
 
 /**
- * `group.max.size` only stops new members, not existing ones. During a rebalance, the members that already wait count.
- * So if the limit was lowered, the members that rejoin last are refused.
+ * `group.max.size` rejects only new members. During a rebalance, only members that have rejoined count toward it, so
+ * after the limit is lowered, the last members to rejoin are rejected.
  */
 function canAcceptMember(scope: ClassicScope, group: ClassicGroup, memberId: string): boolean {
   const member = group.member(memberId)
@@ -225,7 +225,7 @@ function replaceStaticMember(
         response.leader = leaderBefore ?? ''
         response.members = []
       }
-      // While its join was waiting here, its session was not checked. Start it again.
+      // Restart the session, which was not enforced while the JoinGroup was pending.
       if (group.respondToJoin(member, response)) renewSession(scope, group, member)
     },
   }

@@ -11,10 +11,7 @@ export type SyncReply = (response: SyncGroupResponse) => void
 
 export const EMPTY_BYTES: Buffer = Buffer.alloc(0)
 
-/**
- * One member of a classic group. It exists only in memory. Everything that must be kept is in the group's metadata
- * record.
- */
+/** The in-memory state of a classic group member. Its durable fields are stored in the group metadata record. */
 export class ClassicMember {
   readonly memberId: string
   readonly groupInstanceId: string | null
@@ -28,11 +25,11 @@ export class ClassicMember {
   protocols: readonly MemberProtocol[]
   /** The assignment of the current generation. Empty until the leader's assignment is committed. */
   assignment: Buffer
-  /** True if the member has never been in a generation. Then it may expire while its join is waiting. */
+  /** True until the member's first generation. A new member can expire even while its JoinGroup is pending. */
   isNew = false
-  /** The waiting JoinGroup. Only `ClassicGroup` may set it, because it counts them. */
+  /** Completes the pending JoinGroup. Only `ClassicGroup` may set this, because it counts pending joins. */
   awaitingJoin: JoinReply | null = null
-  /** The waiting SyncGroup. */
+  /** Completes the pending SyncGroup. */
   awaitingSync: SyncReply | null = null
 
   constructor(init: MemberInit) {

@@ -82,7 +82,7 @@ export function resetAssignments(scope: ClassicScope, group: ClassicGroup, error
   }
 }
 
-/** Restarts the session of a member: it may be silent for `timeoutMs` from now on. */
+/** Restarts a member's session timeout. */
 export function renewSession(
   scope: ClassicScope,
   group: ClassicGroup,
@@ -92,7 +92,7 @@ export function renewSession(
   scheduleExpiry(scope, group, member.memberId, timeoutMs)
 }
 
-/** Also for member ids that are not used yet. */
+/** Schedules the session expiry of a member or a pending member id. */
 export function scheduleExpiry(scope: ClassicScope, group: ClassicGroup, memberId: string, timeoutMs: number): void {
   const { groupId } = group
   scope.timers.schedule(sessionKey(group, memberId), timeoutMs, (now) => {

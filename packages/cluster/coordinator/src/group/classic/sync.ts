@@ -18,10 +18,10 @@ export function sync(scope: ClassicScope, group: ClassicGroup, request: SyncGrou
     reply(group.syncResponseFor(member))
     return NOTHING
   }
-  // If the member's first request still waits, its client no longer waits for it.
+  // A retried SyncGroup supersedes the pending one.
   group.respondToSync(member, syncError(ErrorCode.REBALANCE_IN_PROGRESS))
   member.awaitingSync = reply
-  // The members get the first assignment. A second one in the log would replace it for the next coordinator.
+  // Store one assignment per generation. Otherwise the next coordinator would load one that members never received.
   const isFirst = group.storingGeneration !== group.generation
   return group.isLeader(member.memberId) && isFirst ? storeAssignment(scope, group, request) : NOTHING
 }
@@ -77,7 +77,7 @@ function becomeStable(
   scope.observer.rebalanceCompleted(group.groupId, group.generation, group.size)
   for (const member of group.members) {
     member.assignment = assignments.get(member.memberId) ?? EMPTY_BYTES
-    // While its request was waiting, the session was not checked. Start it again.
+    // Restart the session, which was not enforced while the SyncGroup was pending.
     if (group.respondToSync(member, group.syncResponseFor(member))) renewSession(scope, group, member)
   }
 }

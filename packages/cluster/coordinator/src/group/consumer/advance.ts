@@ -1,7 +1,7 @@
 /**
- * The common part of all requests from members of a consumer group, with either protocol. A change of members,
- * subscriptions or topics raises the epoch of the group. Then the assignor computes a new target assignment, and each
- * member moves towards it with its own requests.
+ * Request handling shared by consumer group members of both protocols. A change of members, subscriptions or topics
+ * bumps the group epoch. The assignor then computes a new target assignment, and each member reconciles toward it in
+ * its own requests.
  */
 import type { ConsumerGroupMemberMetadataValue } from '@ottla/protocol'
 import {
@@ -20,7 +20,7 @@ import type { StoredConsumerGroup } from './stored-group.ts'
 import { type Members, metadataHash, type ResolvedPatterns, topicIdsOf } from './subscriptions.ts'
 import { computeTarget } from './target.ts'
 
-/** A member before its request. */
+/** A member's stored state before the request is applied. */
 export interface FoundMember {
   readonly memberId: string
   /** null if the member is new. */
@@ -37,9 +37,9 @@ export interface MemberRequest extends FoundMember {
   /** True if `member` must be written. */
   readonly hasChanged: boolean
   readonly hasNewTopics: boolean
-  /** The partitions that the member has. null if they have not changed since its last request. */
+  /** The partitions that the member reports owning. null if unchanged since its last request. */
   readonly owned: ReadonlySet<PartitionKey> | null
-  /** null for members with the classic protocol. Then the topics of patterns stay as they are. */
+  /** null for classic protocol members, whose requests do not refresh regex subscriptions. */
   readonly describable: ConsumerHeartbeat['describable'] | null
 }
 

@@ -11,9 +11,7 @@ export interface AssignorMember {
   readonly owned: ReadonlySet<PartitionKey>
 }
 
-/**
- * `partitions` has the number of partitions of each topic. The result has each member, also those without partitions.
- */
+/** `partitions` holds the partition count of each topic. The result includes members with empty assignments. */
 export type Assignor = (
   members: readonly AssignorMember[],
   partitions: ReadonlyMap<Uuid, number>,

@@ -1,7 +1,7 @@
 /**
- * Handles members of a consumer group that still use the classic protocol. So an application can change to the other
- * protocol one process at a time. The broker assigns the partitions. When such a member must revoke partitions or can
- * get new ones, the response to its heartbeat tells it to join again. The member never waits for other members.
+ * Handles members of a consumer group that still use the classic protocol, which allows a rolling migration. The broker
+ * assigns the partitions. When such a member must revoke partitions or can get new ones, the response to its heartbeat
+ * tells it to join again. The member never waits for other members.
  */
 import {
   type ConsumerGroupMemberMetadataValue,
@@ -103,7 +103,7 @@ function find(
 ): FoundMember {
   const known = instanceId === null ? null : group.staticMember(instanceId)
   if (known !== null && isUnknown) {
-    // The static member has started again.
+    // The static member has restarted.
     const assignment = { ...(group.assignments.get(known) ?? NEW_MEMBER), epoch: 0, previousEpoch: 0 }
     return { memberId, metadata: group.members.get(known)!, assignment, replaces: known }
   }
@@ -157,7 +157,7 @@ function mustRejoin(
   return [...group.targetOf(memberId)].every((partition) => assigned.has(partition) || !group.hasOwner(partition))
 }
 
-/** LeaveGroup. An administrator can remove members with both protocols. */
+/** LeaveGroup. An administrator can remove members of either protocol. */
 export function leave(
   scope: ConsumerScope,
   groupId: string,

@@ -53,7 +53,7 @@ export class ConsumerGroup implements Group {
     return this.#stored.members.size === 0
   }
 
-  /** A member may commit with an older epoch if it has had the partition since then (KIP-1251). */
+  /** An older epoch is accepted if the member has owned the partitions since that epoch (KIP-1251). */
   checkCommit(request: OffsetCommitRequest, apiVersion: number): number {
     const { memberId, generationIdOrMemberEpoch: epoch } = request
     if (epoch < 0 && this.isUnused) return ErrorCode.NONE

@@ -69,7 +69,7 @@ export function patternTombstone(groupId: string, pattern: string): ConsumerReco
   return { type: 'ConsumerGroupRegularExpression', key: { groupId, regularExpression: pattern }, ...DELETED }
 }
 
-/** Kafka needs this order. */
+/** Apache Kafka can replay these tombstones only in this order. */
 export function memberTombstones(groupId: string, memberId: string): ConsumerRecord[] {
   const key = { groupId, memberId }
   return [

@@ -9,9 +9,8 @@ import type { StoredConsumerGroup } from './stored-group.ts'
 import type { Members } from './subscriptions.ts'
 
 /**
- * When only members with the classic protocol are left, a consumer group becomes a classic group. Returns the records
- * for this change. Returns null if other members are left, or if the configuration does not allow the change.
- * `remaining` has the members that are left.
+ * The records that convert a consumer group to a classic group. Returns null unless all `remaining` members use the
+ * classic protocol and the configuration allows the downgrade.
  */
 export function downgrade(
   scope: ConsumerScope,

@@ -44,7 +44,7 @@ export function partitionsOf(named: readonly NamedPartitions[], topics: TopicRes
   )
 }
 
-/** Writes the version that the member uses in its own `subscription`. */
+/** Encodes an assignment in the version of the member's `subscription`. */
 export function assignmentFor(partitions: Iterable<PartitionKey>, subscription: Buffer, topics: TopicResolver): Buffer {
   const assignedPartitions = byTopic(partitions).flatMap(({ topicId, partitions: numbers }) => {
     const topic = topics.nameOf(topicId)

@@ -26,7 +26,7 @@ export function scheduleSessionTimeout(
   })
 }
 
-/** Starts the rebalance timeout if the member must revoke partitions. Ends it otherwise. */
+/** Starts the rebalance timeout if the member must revoke partitions, and cancels it otherwise. */
 export function scheduleRebalanceTimeout(
   scope: ConsumerScope,
   groupId: string,
@@ -75,7 +75,7 @@ export function scheduleJoinSyncTimeout(
   })
 }
 
-/** The member has sent the SyncGroup that ends its part of a rebalance. */
+/** Call this when the member's SyncGroup completes its rebalance. */
 export function cancelJoinSyncTimeout(scope: ConsumerScope, groupId: string, memberId: string): void {
   const key = joinSyncKey(groupId, memberId)
   scope.joinSyncTimers.delete(key)

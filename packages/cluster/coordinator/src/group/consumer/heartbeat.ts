@@ -1,7 +1,6 @@
 /**
- * ConsumerGroupHeartbeat (KIP-848): the only request that a member needs. The member joins with epoch 0. Later it
- * reports a new subscription, and confirms that it revoked partitions. The response has the partitions of the member.
- * It comes at once, without waiting for other members.
+ * ConsumerGroupHeartbeat (KIP-848). A member joins with epoch 0, and later reports subscription changes and
+ * acknowledges revocations. The response carries its assignment and never waits for other members.
  */
 import {
   type ConsumerGroupHeartbeatRequest,
@@ -71,7 +70,7 @@ export function heartbeat(
   return { records, response }
 }
 
-/** True if the heartbeat has all fields. Members send it if they do not know the state of the group. */
+/** True if all fields are set. Members send a full request when joining and after an error or timeout. */
 function isComplete(request: ConsumerGroupHeartbeatRequest): boolean {
   const hasTopics = request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null
   return hasTopics && request.rebalanceTimeoutMs !== -1 && request.topicPartitions !== null
@@ -111,7 +110,7 @@ function replacement(
   instanceId: string,
 ): Omit<FoundMember, 'memberId'> {
   const assignment = group.assignments.get(known) ?? NEW_MEMBER
-  // A static member with the classic protocol sends no request when it stops for a short time.
+  // A static member using the classic protocol sends no leave request before a restart.
   if (assignment.epoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH && !isClassic(group.members.get(known))) {
     throw new GroupError(
       ErrorCode.UNRELEASED_INSTANCE_ID,

@@ -28,7 +28,7 @@ export function leave(
   if (memberEpoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH)
     return { records: removeMembers(scope, groupId, group, [memberId], now), response }
   const assignment = group.assignments.get(memberId) ?? NEW_MEMBER
-  // The member comes back with epoch 0, so it must own its partitions since epoch 0.
+  // The member will rejoin with epoch 0, so reset the assignment epochs of its partitions to 0.
   const assigned = new Map([...assignment.assigned.keys()].map((partition) => [partition, 0]))
   const away = { ...assignment, epoch: LEAVE_GROUP_STATIC_MEMBER_EPOCH, assigned, revoking: new Map<string, number>() }
   return { records: consumerRecords([assignmentRecord(groupId, memberId, away)]), response }

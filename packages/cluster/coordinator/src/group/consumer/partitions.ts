@@ -1,7 +1,4 @@
-/**
- * Sets of partitions from several topics. A partition is a string: the topic id, a slash, and the partition number. So
- * it can be a key, and sets can be compared.
- */
+/** Partitions are encoded as `topicId/partition` strings, so that they can be used in maps and sets. */
 import type { Uuid } from '@ottla/base'
 
 export type PartitionKey = string

@@ -1,12 +1,9 @@
-/**
- * Patterns for topic names that the broker resolves (KIP-848). They have the syntax of RE2, which needs linear time. So
- * a client cannot block the broker with a difficult pattern.
- */
+/** Regex subscriptions (KIP-848). RE2 matches in linear time, so a hostile pattern cannot block the broker. */
 import { Pattern } from '@ottla/base/pattern'
 import { ErrorCode } from '@ottla/protocol'
 import { GroupError } from '../group-error.ts'
 
-/** Returns a function that checks if the whole name matches. Throws GroupError for a wrong pattern. */
+/** Compiles a predicate that matches entire topic names. Throws GroupError for an invalid pattern. */
 export function compile(pattern: string): (topic: string) => boolean {
   try {
     const compiled = new Pattern(pattern)

@@ -37,9 +37,8 @@ export interface Target {
 }
 
 /**
- * Returns the next assignment, or `member` itself if nothing changes. `owned` has the partitions that the member
- * reports. It is null if they have not changed, because then the member does not report them. `isTaken` returns true if
- * any member has the partition.
+ * Returns the next assignment, or `member` itself if nothing changes. `owned` holds the partitions that the member
+ * reports, or null if unchanged. `isTaken` tests whether any member owns a partition.
  */
 export function reconcile(
   member: MemberAssignment,

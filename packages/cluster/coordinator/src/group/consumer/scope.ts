@@ -15,7 +15,7 @@ export interface ConsumerScope {
   readonly logger: Logger
   readonly observer: GroupObserver
   readonly topics: TopicCatalog
-  /** For each group, the version of the topics that its last assignment considers. */
+  /** By group id: the `TopicCatalog.version` against which the subscriptions were last checked. */
   readonly checkedTopics: Map<string, number>
   /** Timer keys of members with the classic protocol that must send JoinGroup or SyncGroup. */
   readonly joinSyncTimers: Set<string>

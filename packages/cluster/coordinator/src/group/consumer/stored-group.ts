@@ -18,13 +18,11 @@ export class StoredConsumerGroup extends StoredGroup<
   ReadonlySet<PartitionKey>,
   MemberAssignment
 > {
-  /** True if there is a record of Apache Kafka 4.0 or earlier with the partitions of the topics. */
+  /** True if the log holds a ConsumerGroupPartitionMetadata record, written by Apache Kafka 4.0 or earlier. */
   readonly #hasPartitionMetadata: TimelineValue<boolean>
   /** The topics that match each pattern. */
   readonly patterns: TimelineMap<string, ConsumerGroupRegularExpressionValue>
-  /**
-   * For each partition, the member that has it. A member that must revoke a partition has it until it confirms that.
-   */
+  /** The owner of each partition. A member owns a partition until it acknowledges the revocation. */
   readonly #owners: TimelineMap<PartitionKey, string>
 
   constructor(timeline: Timeline) {

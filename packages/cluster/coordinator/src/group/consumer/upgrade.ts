@@ -75,10 +75,7 @@ type ClassicDetails = Pick<
   | keyof Omit<GroupRequestContext, 'apiVersion'>
 >
 
-/**
- * Describes a member with the classic protocol for a record of the new one. Returns null if its subscription cannot be
- * read.
- */
+/** Converts a classic member to consumer group member metadata. Returns null if its subscription is malformed. */
 export function classicMemberMetadata(member: ClassicDetails): ConsumerGroupMemberMetadataValue | null {
   const { groupInstanceId, protocols, rebalanceTimeoutMs, sessionTimeoutMs, clientId, clientHost } = member
   // All protocols of a consumer have the same topics.

@@ -14,7 +14,7 @@ export interface ShareAssignorMember {
   readonly owned: ReadonlySet<PartitionKey>
 }
 
-/** The result has each member, also those without partitions. */
+/** The result includes members with empty assignments. */
 export function assignShares(
   members: readonly ShareAssignorMember[],
   partitions: readonly PartitionKey[],

@@ -114,7 +114,7 @@ export function heartbeat(
       ? Math.min(settings.heartbeatIntervalMs, WAITING_INTERVAL_MS)
       : settings.heartbeatIntervalMs,
   })
-  // A member sends its topics if it does not know the state of the group.
+  // Only a full request includes the subscription.
   const isFullRequest = request.memberEpoch === 0 || request.subscribedTopicNames !== null
   if (isFullRequest || !isSameSet(assigned.partitions, assignment.partitions)) {
     response.assignment = { topicPartitions: byTopic(assignment.partitions), unknownTags: null }

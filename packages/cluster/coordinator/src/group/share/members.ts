@@ -31,7 +31,7 @@ export function removeMember(
   return shareRecords([
     ...memberTombstones(groupId, memberId),
     epochRecord(groupId, epoch, topicsHash(names, scope.topics)),
-    // A group without members needs no assignment. The next member gets its partitions at once.
+    // An empty group's assignment is trivially current. Timestamp 0 exempts the next member from the interval.
     ...(others.length === 0 ? [targetEpochRecord(groupId, epoch, 0)] : []),
   ])
 }

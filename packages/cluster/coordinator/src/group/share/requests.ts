@@ -43,7 +43,7 @@ export class ShareGroupRequests {
     this.#typeOf = typeOf
   }
 
-  /** The only request of members to the group coordinator. */
+  /** Handles ShareGroupHeartbeat (KIP-932). */
   heartbeat(call: ShareHeartbeat, now: number): Reply<ShareReply> {
     const { groupId, memberId, memberEpoch } = call.request
     const only = (response: ShareReply['response']): ShareReply => ({ response, uninitialized: [], groupEpoch: 0 })
@@ -69,15 +69,12 @@ export class ShareGroupRequests {
     return [...(this.#scope.findShareGroup(groupId)?.state.initialized ?? [])]
   }
 
-  /** The share coordinator has the state of these partitions. */
+  /** Records that the share coordinator has initialized these partitions. */
   initialized(groupId: string, partitions: readonly PartitionKey[]): Reply<void> {
     return this.#change(groupId, (state) => initialized(state, partitions))
   }
 
-  /**
-   * An administrator sets start offsets, which creates the group if necessary. The reply has the epoch for the share
-   * coordinator.
-   */
+  /** Begins AlterShareGroupOffsets, creating the group if necessary. Replies with the state epoch to use. */
   alterOffsets(groupId: string, partitions: readonly PartitionKey[]): Reply<{ stateEpoch: number } | Refused> {
     return catchGroupError(() => {
       const group = this.#findEmpty(groupId, true)
@@ -105,7 +102,7 @@ export class ShareGroupRequests {
     })
   }
 
-  /** The share coordinator has deleted the state of these topics. */
+  /** Records that the share coordinator has deleted the state of these topics. */
   stateDeleted(groupId: string, topicIds: ReadonlySet<Uuid>): Reply<void> {
     return this.#change(groupId, (state) => deleted(state, topicIds))
   }

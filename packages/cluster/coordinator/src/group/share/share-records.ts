@@ -28,10 +28,10 @@ export interface ShareAssignment {
 
 /** The partitions for which the share coordinator has the state of the group. */
 export interface StatePartitions {
-  /** The share coordinator may or may not know them. */
+  /** Initialization was requested but is not confirmed yet. */
   readonly initializing: ReadonlySet<PartitionKey>
   readonly initialized: ReadonlySet<PartitionKey>
-  /** Topics whose state may not be deleted completely. */
+  /** Topics whose state deletion was requested but is not confirmed yet. */
   readonly deleting: ReadonlySet<Uuid>
 }
 
@@ -83,7 +83,7 @@ export function stateRecord(groupId: string, state: StatePartitions, topics: Top
   return { type: 'ShareGroupStatePartitionMetadata', key: { groupId }, ...VERSION, value }
 }
 
-/** Kafka needs this order. */
+/** Apache Kafka can replay these tombstones only in this order. */
 export function memberTombstones(groupId: string, memberId: string): ShareGroupRecord[] {
   const key = { groupId, memberId }
   return [
@@ -93,7 +93,7 @@ export function memberTombstones(groupId: string, memberId: string): ShareGroupR
   ]
 }
 
-/** For a group without members. Kafka cannot read the tombstone of the epoch before the others. */
+/** Deletes an empty group. Apache Kafka requires the group metadata tombstone to come last. */
 export function groupTombstones(groupId: string): ShareGroupRecord[] {
   const key = { groupId }
   return [

@@ -59,7 +59,7 @@ export function partitionsWithState(
   topics: TopicResolver,
 ): PartitionKey[] {
   const noted = [...state.initializing, ...state.initialized]
-  // The group does not know any more which partitions are left of a topic that is being deleted.
+  // Pending deletions record only the topic, so include all its partitions.
   const rest = [...state.deleting].flatMap((topicId) => {
     const name = topics.nameOf(topicId)
     const count = name === null ? 0 : (topics.partitionCountOf(name) ?? 0)

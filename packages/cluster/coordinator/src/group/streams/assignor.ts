@@ -11,7 +11,7 @@ export interface AssignorMember {
   readonly processId: string
   /** Its previous target assignment. */
   readonly previous: Tasks
-  /** How much of a task's state the member has on its disk, also from before its last start. */
+  /** The offsets of the member's local task state, including state left from before a restart. */
   readonly offsets: ReadonlyMap<TaskKey, number>
 }
 
@@ -125,7 +125,7 @@ function countOf({ tasks }: Assignee): number {
   return tasks.active.size + tasks.standby.size
 }
 
-/** A process with more members may have more tasks. */
+/** Compares the tasks per member of each process first, then the members' own task counts. */
 function leastLoaded(assignees: readonly Assignee[]): Assignee | null {
   const loadOf = ({ owner }: Assignee): number => owner.tasks.size / owner.assignees.length
   return assignees.reduce<Assignee | null>((best, assignee) => {

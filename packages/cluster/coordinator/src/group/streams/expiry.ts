@@ -21,7 +21,7 @@ export function scheduleSessionTimeout(scope: StreamsScope, groupId: string, mem
   expireAfter(scope, { key, groupId, memberId, timeoutMs: sessionTimeoutMs, reason: SESSION_EXPIRED })
 }
 
-/** Starts the rebalance timeout if the member must revoke tasks. Ends it otherwise. */
+/** Starts the rebalance timeout if the member must revoke tasks, and cancels it otherwise. */
 export function scheduleRebalanceTimeout(
   scope: StreamsScope,
   groupId: string,
@@ -71,7 +71,7 @@ export function leave(
   if (memberEpoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH)
     return { records: removeMember(scope, groupId, group, memberId), response }
   const assignment = group.assignments.get(memberId) ?? NEW_MEMBER
-  // The member comes back with epoch 0, so it must have its tasks since epoch 0.
+  // The member will rejoin with epoch 0, so reset the assignment epochs of its tasks to 0.
   const assigned = perKind((kind) => new Map([...assignment.assigned[kind].keys()].map((task) => [task, 0])))
   const away = { ...assignment, epoch: LEAVE_GROUP_STATIC_MEMBER_EPOCH, assigned, revoking: NO_TASK_EPOCHS }
   return { records: streamsRecords([assignmentRecord(groupId, memberId, away)]), response }
@@ -94,7 +94,7 @@ function removeMember(
   memberId: string,
 ): GroupRecord[] {
   scope.timers.cancel(rebalanceKey(groupId, memberId))
-  // The request to stop the application ends with its last member.
+  // A shutdown request is cleared when the last member leaves.
   const softState = softStateOf(scope, groupId)
   softState.taskOffsets.delete(memberId)
   const isLast = group.members.size === 1
@@ -105,7 +105,7 @@ function removeMember(
   return streamsRecords([
     ...memberTombstones(groupId, memberId),
     epochRecord(groupId, metadata, next),
-    // A group without members needs no assignment. The next member gets its tasks at once.
+    // An empty group's assignment is trivially current. Timestamp 0 exempts the next member from the interval.
     ...(isLast ? [targetEpochRecord(groupId, next.epoch, 0)] : []),
   ])
 }

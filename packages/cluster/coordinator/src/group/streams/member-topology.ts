@@ -12,10 +12,7 @@ import type { StoredStreamsGroup } from './stored-group.ts'
 import { partitionOf, subtopologyOf, TASK_KINDS, type Tasks } from './tasks.ts'
 import { type ConfiguredTopology, configure } from './topology.ts'
 
-/**
- * Returns the group's own topology object, if the request does not change it. Throws GroupError if the application has
- * another one.
- */
+/** Returns the stored topology, or the request's for a new group. Throws GroupError if the request changes it. */
 export function topologyOf(
   group: StoredStreamsGroup,
   { topology }: StreamsGroupHeartbeatRequest,

@@ -17,7 +17,7 @@ import { TASK_KINDS, type Tasks, taskSet } from './tasks.ts'
 /** The epoch of a static member that has left temporarily. */
 export const LEAVE_GROUP_STATIC_MEMBER_EPOCH = -2
 
-/** A member before its heartbeat. */
+/** A member's stored state before the heartbeat is applied. */
 export interface FoundMember {
   /** null if the member is new. */
   readonly metadata: StreamsGroupMemberMetadataValue | null

@@ -33,7 +33,7 @@ export function sourcesOf({ sourceTopics, repartitionSourceTopics }: Subtopology
   return [...sourceTopics, ...repartitionSourceTopics.map(({ name }) => name)]
 }
 
-/** A repartition topic without a count of its own gets the count of the largest topic that is written into it. */
+/** A repartition topic without a fixed partition count inherits the largest count of its upstream topics. */
 function repartitionCounts(subtopologies: readonly Subtopology[], existing: CountOf): Map<string, number> {
   const sources = subtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics)
   const counts = new Map(sources.flatMap(({ name, partitions }) => (partitions === 0 ? [] : [[name, partitions]])))
@@ -77,10 +77,7 @@ function copartitioned({ copartitionGroups, sourceTopics, repartitionSourceTopic
   ])
 }
 
-/**
- * Topics that are read together must have the same number of partitions. Repartition topics without a count of their
- * own follow the others.
- */
+/** Enforces co-partitioning. Repartition topics without a fixed partition count adopt that of the other topics. */
 function alignCounts(
   topics: readonly string[],
   subtopologies: readonly Subtopology[],

@@ -47,9 +47,8 @@ export interface Target {
 }
 
 /**
- * Returns the next assignment, or `member` itself if nothing changes. `owned` has the tasks that the member reports. It
- * is null if they have not changed, because then the member does not report them. `isTaken` returns true if another
- * member prevents the member from getting the task.
+ * Returns the next assignment, or `member` itself if nothing changes. `owned` holds the tasks that the member reports,
+ * or null if unchanged. `isTaken` tests whether another member must release a task first.
  */
 export function reconcile(
   member: MemberAssignment,

@@ -19,7 +19,7 @@ import type { ConfiguredTopology } from './topology.ts'
 /** The shorter heartbeat interval of a member that awaits topics or tasks, so that the application starts sooner. */
 const WAITING_INTERVAL_MS = 500
 
-/** The member after its heartbeat, and what was found out about its application. */
+/** The member state and topology that result from a heartbeat. */
 export interface HandledHeartbeat {
   readonly found: FoundMember
   readonly member: StreamsGroupMemberMetadataValue
@@ -72,7 +72,7 @@ function waitingMs({ assignment, configured, target }: HandledHeartbeat): number
   return target.delay === null ? Number.POSITIVE_INFINITY : Math.max(target.delay.ms, WAITING_INTERVAL_MS)
 }
 
-/** A new group remembers no epoch, like in Kafka. So its members get the endpoints again with the next heartbeat. */
+/** As in Kafka, a new group does not store the epoch, so the next heartbeat returns the endpoints again. */
 function nextEndpointEpoch(
   scope: StreamsScope,
   group: StoredStreamsGroup,

@@ -26,7 +26,7 @@ export interface StreamsSoftState {
   endpointEpoch: number
   /** The member that asked to stop the whole application. */
   shutdownBy: string | null
-  /** By member id: how much of a task's state a member has on its disk. */
+  /** By member id: the reported offsets of its local task state. */
   readonly taskOffsets: Map<string, ReadonlyMap<TaskKey, number>>
   configured: {
     readonly topology: StreamsGroupTopologyValue

@@ -55,7 +55,7 @@ export class StreamsGroup implements Group {
     return this.#stored.members.size === 0
   }
 
-  /** A member may commit with an older epoch if it has had the task since then. */
+  /** An older epoch is accepted if the member has owned the tasks since that epoch. */
   checkCommit(request: OffsetCommitRequest, apiVersion: number): number {
     const { memberId, generationIdOrMemberEpoch: epoch } = request
     if (epoch < 0 && this.isUnused) return ErrorCode.NONE

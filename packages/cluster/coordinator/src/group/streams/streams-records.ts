@@ -21,12 +21,12 @@ const DELETED = { version: 0, value: null }
 export interface GroupEpoch {
   readonly epoch: number
   readonly metadataHash: bigint
-  /** The epoch of the topology, if all its topics are there. -1 otherwise. */
+  /** The topology epoch if all required topics exist, and -1 otherwise. */
   readonly validatedTopologyEpoch: number
   readonly assignmentConfigs: ReadonlyMap<string, string>
 }
 
-/** `before` may have fields of Apache Kafka that Ottla does not use. They stay. */
+/** Preserves the fields of `before` that only Apache Kafka uses. */
 export function epochRecord(
   groupId: string,
   before: StreamsGroupMetadataValue | null,
@@ -81,7 +81,7 @@ export function assignmentRecord(groupId: string, memberId: string, member: Memb
   return { type: 'StreamsGroupCurrentMemberAssignment', key: { groupId, memberId }, ...VERSION, value }
 }
 
-/** Kafka needs this order. */
+/** Apache Kafka can replay these tombstones only in this order. */
 export function memberTombstones(groupId: string, memberId: string): StreamsRecord[] {
   const key = { groupId, memberId }
   return [

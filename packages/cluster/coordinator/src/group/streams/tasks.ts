@@ -1,7 +1,4 @@
-/**
- * Sets of tasks. A task reads one partition number of all topics of a subtopology. It is a string: the subtopology id,
- * a slash, and the partition number. So it can be a key, and sets can be compared.
- */
+/** Tasks are encoded as `subtopologyId/partition` strings, so that they can be used in maps and sets. */
 
 export type TaskKey = string
 
@@ -80,7 +77,6 @@ export function bySubtopology(
     }))
 }
 
-/** Calls `make` for each kind of tasks. */
 export function perKind<T>(make: (kind: TaskKind) => T): Record<TaskKind, T> {
   return { active: make('active'), standby: make('standby'), warmup: make('warmup') }
 }

@@ -24,7 +24,7 @@ export interface ConfiguredSubtopology {
   readonly isStateful: boolean
 }
 
-/** Throws GroupError if the topology cannot work with any topics. */
+/** Throws GroupError if the topology is invalid regardless of which topics exist. */
 export function configure({ subtopologies }: StreamsGroupTopologyValue, topics: TopicCatalog): ConfiguredTopology {
   const changelogs = subtopologies.flatMap(({ stateChangelogTopics }) => stateChangelogTopics)
   const internal = new Map(

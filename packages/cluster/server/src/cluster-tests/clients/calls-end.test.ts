@@ -98,7 +98,7 @@ const PROGRAMS: Readonly<Record<string, Program>> = {
   },
 }
 
-it.each(Object.keys(PROGRAMS))('%s can be closed at any moment, and is silent then', async (name) => {
+it.each(Object.keys(PROGRAMS))('%s can be closed at any moment, and stays inactive afterwards', async (name) => {
   const scene = await Scene.start()
   const { clock, cluster } = scene
   await scene.create('t', ['a', 'b'])

@@ -80,7 +80,7 @@ it.each(GROUPS)('%s: topics and partitions that appear later are read from their
   expect(seen.toSorted()).toEqual(['new partition', 'new topic'])
 })
 
-it('kafkajs: `fromBeginning` counts for each topic, and a skip is a warning', async () => {
+it('kafkajs: `fromBeginning` applies per topic, and skipping records logs a warning', async () => {
   const scene = await Scene.start()
   const admin = scene.outside.admin()
   for (const topic of ['all-1', 'all-2', 'tail']) {

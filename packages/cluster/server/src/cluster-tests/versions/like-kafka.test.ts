@@ -19,7 +19,7 @@ it.each([
   expect(response).toMatchObject({ errorCode: ErrorCode.INVALID_REQUEST, errorMessage: "GroupId can't be empty." })
 })
 
-it('a member without a pattern has the empty one', async () => {
+it('a member without a regex subscription reports an empty regex', async () => {
   const scene = await Scene.start()
   await scene.create('t')
   const consumer = scene.client().consumer({ groupId: 'g', topics: ['t'] })
