@@ -58,7 +58,7 @@ export function rejectsNewMembers({ broker }: KafkaNode): void {
 
 export function forgetsNoOffsets({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
-  groups.forgetTopics = async () => {}
+  groups.onTopicsDeleted = async () => {}
 }
 
 export function dropsTopicIdsOfOffsets(): () => void {

@@ -32,7 +32,7 @@ const CHECK_INTERVAL_MS = 150
 /** A broker is dead if its listeners refuse connections this many times in a row. */
 const REQUIRED_REFUSALS = 2
 /** A connection that is idle for this long may be half-open, and is ignored. Heartbeats come every two seconds. */
-const IDLE_CONNECTION_MS = 9000
+const CONNECTION_IDLE_TIMEOUT_MS = 9000
 /** The exponential backoff for the initial probe of a listener. */
 const INITIAL_PROBE_BACKOFF_MS = 1000
 const MAX_PROBE_BACKOFF_MS = 5 * 60_000
@@ -42,8 +42,8 @@ interface WatchedBroker {
   readonly id: number
   readonly epoch: number
   /** The listeners that have accepted a connection since the broker registered. */
-  readonly reached: Set<string>
-  isChecked: boolean
+  readonly reachableListeners: Set<string>
+  isCheckRunning: boolean
 }
 
 export class BrokerFailureDetector implements MetadataPublisher {
@@ -78,7 +78,7 @@ export class BrokerFailureDetector implements MetadataPublisher {
     for (const id of this.#watched.keys()) if (!cluster.brokers.has(id)) this.#watched.delete(id)
     for (const { id, epoch } of cluster.aliveBrokers()) {
       if (id === this.#options.nodeId || this.#watched.get(id)?.epoch === epoch) continue
-      const watched: WatchedBroker = { id, epoch, reached: new Set(), isChecked: false }
+      const watched: WatchedBroker = { id, epoch, reachableListeners: new Set(), isCheckRunning: false }
       this.#watched.set(id, watched)
       void this.#probeListeners(watched)
     }
@@ -100,11 +100,11 @@ export class BrokerFailureDetector implements MetadataPublisher {
     for (let retries = 0; ; retries++) {
       const broker = this.#aliveBroker(watched)
       if (broker === null) return
-      const missing = [...broker.listeners.values()].filter(({ name }) => !watched.reached.has(name))
+      const missing = [...broker.listeners.values()].filter(({ name }) => !watched.reachableListeners.has(name))
       if (missing.length === 0) return
       await Promise.all(
         missing.map(async (listener) => {
-          if ((await this.#connect(listener)) === 'accepted') watched.reached.add(listener.name)
+          if ((await this.#connect(listener)) === 'accepted') watched.reachableListeners.add(listener.name)
         }),
       )
       await sleep(clock, backoffMs(retries, INITIAL_PROBE_BACKOFF_MS, MAX_PROBE_BACKOFF_MS))
@@ -113,19 +113,19 @@ export class BrokerFailureDetector implements MetadataPublisher {
 
   #check(id: number): void {
     const watched = this.#watched.get(id)
-    if (watched === undefined || watched.isChecked || !this.#isMissing(watched)) return
-    watched.isChecked = true
+    if (watched === undefined || watched.isCheckRunning || !this.#isMissing(watched)) return
+    watched.isCheckRunning = true
     void this.#fenceIfDead(watched).finally(() => {
-      watched.isChecked = false
+      watched.isCheckRunning = false
     })
   }
 
   /** Ends when the broker is fenced or has connected again. */
   async #fenceIfDead(watched: WatchedBroker): Promise<void> {
     const { clock, logger, activeController } = this.#options
-    const { id, epoch, reached } = watched
+    const { id, epoch, reachableListeners } = watched
     let refusals = 0
-    while (reached.size > 0 && this.#isMissing(watched)) {
+    while (reachableListeners.size > 0 && this.#isMissing(watched)) {
       if (refusals >= REQUIRED_REFUSALS) {
         logger.log('warn', 'a broker is dead: it has no connection left and its listeners refuse new ones', { id })
         try {
@@ -145,7 +145,7 @@ export class BrokerFailureDetector implements MetadataPublisher {
   async #refusesAll(watched: WatchedBroker): Promise<boolean> {
     const broker = this.#aliveBroker(watched)
     if (broker === null) return false
-    const listeners = [...broker.listeners.values()].filter(({ name }) => watched.reached.has(name))
+    const listeners = [...broker.listeners.values()].filter(({ name }) => watched.reachableListeners.has(name))
     let refused = 0
     const attempts = listeners.map(async (listener) => {
       if ((await this.#connect(listener)) === 'refused') refused++
@@ -172,8 +172,8 @@ export class BrokerFailureDetector implements MetadataPublisher {
   }
 
   #isConnected(id: number): boolean {
-    const since = this.#options.clock.monotonic() - IDLE_CONNECTION_MS
-    return [...(this.#connections.get(id)?.values() ?? [])].some((heardAt) => heardAt > since)
+    const since = this.#options.clock.monotonic() - CONNECTION_IDLE_TIMEOUT_MS
+    return [...(this.#connections.get(id)?.values() ?? [])].some((lastRequestMs) => lastRequestMs > since)
   }
 
   /** null if the broker is fenced or gone, or has registered again. */

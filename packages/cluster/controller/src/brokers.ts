@@ -28,7 +28,7 @@ const DIRECTORIES_SINCE = 17
 /** 4.3-IV0: brokers may have cordoned directories. */
 const CORDONED_DIRECTORIES_SINCE = 30
 /** 4.4-IV2: controllers can be unregistered (KIP-1312). */
-const UNREGISTERED_CONTROLLERS = 33
+const UNREGISTER_CONTROLLER_SINCE = 33
 /** Directory ids below this number have a special meaning. */
 const RESERVED_DIRECTORIES = 100n
 
@@ -36,7 +36,7 @@ const RESERVED_DIRECTORIES = 100n
 interface Session {
   readonly epoch: number
   /** True if the broker has registered or sent a heartbeat since this controller became active. */
-  seen: boolean
+  hasContact: boolean
   /** The broker has read the metadata up to this offset, according to its last heartbeat. */
   metadataOffset: number
   /**
@@ -71,10 +71,10 @@ export class BrokerControl {
    */
   activate(): void {
     this.#sessions.clear()
-    this.#partitions.awaited.clear()
+    this.#partitions.fencedEarly.clear()
     for (const { id, epoch, fenced } of this.#state.brokers.values()) {
       this.#startSession(id, epoch)
-      if (fenced) this.#partitions.awaited.add(id)
+      if (fenced) this.#partitions.fencedEarly.add(id)
     }
   }
 
@@ -85,10 +85,10 @@ export class BrokerControl {
   ): { readonly records: MetadataRecord[]; readonly brokerEpoch: number } {
     const existing = this.#state.brokers.get(request.brokerId)
     this.#checkRegistration(request, existing)
-    const again = existing?.incarnationId === request.incarnationId
+    const isSameIncarnation = existing?.incarnationId === request.incarnationId
     const records: MetadataRecord[] = []
-    if (existing !== undefined && !again) records.push(...this.#changesOfRestart(request, existing))
-    const brokerEpoch = again ? existing.epoch : nextOffset
+    if (existing !== undefined && !isSameIncarnation) records.push(...this.#changesOfRestart(request, existing))
+    const brokerEpoch = isSameIncarnation ? existing.epoch : nextOffset
     const record = createRegisterBrokerRecord({
       brokerId: request.brokerId,
       incarnationId: request.incarnationId,
@@ -107,12 +107,12 @@ export class BrokerControl {
         unknownTags: null,
       })),
       rack: request.rack,
-      fenced: again ? existing.fenced : true,
-      inControlledShutdown: again && existing.inControlledShutdown,
+      fenced: isSameIncarnation ? existing.fenced : true,
+      inControlledShutdown: isSameIncarnation && existing.inControlledShutdown,
       logDirs: this.#state.metadataVersion >= DIRECTORIES_SINCE ? [...request.logDirs] : [],
     })
     records.push(versionedRecord('RegisterBrokerRecord', record, this.#state.metadataVersion))
-    this.#startSession(request.brokerId, brokerEpoch).seen = true
+    this.#startSession(request.brokerId, brokerEpoch).hasContact = true
     return { records, brokerEpoch }
   }
 
@@ -120,18 +120,18 @@ export class BrokerControl {
   heartbeat(request: BrokerHeartbeatRequest, nextOffset: number): HeartbeatDecision {
     const broker = this.#checkEpoch(request.brokerId, request.brokerEpoch)
     const session = this.#sessions.get(broker.id) ?? this.#startSession(broker.id, broker.epoch)
-    session.seen = true
+    session.hasContact = true
     session.metadataOffset = request.currentMetadataOffset
-    const registeredAt = this.#state.registrationOffsets.get(broker.id) ?? 0
-    const isCaughtUp = request.currentMetadataOffset >= registeredAt
+    const registrationOffset = this.#state.registrationOffsets.get(broker.id) ?? 0
+    const isCaughtUp = request.currentMetadataOffset >= registrationOffset
     const next = this.#nextState(broker, session, request, isCaughtUp)
-    if (next === 'unfenced') this.#partitions.awaited.delete(broker.id)
+    if (next === 'unfenced') this.#partitions.fencedEarly.delete(broker.id)
     const records = this.#transitionRecords(broker, next)
     if (next === 'controlled shutdown') {
       if (session.shutdownOffset < 0) session.shutdownOffset = nextOffset + records.length - 1
     } else session.shutdownOffset = -1
     // The broker has stopped. If it starts again, it need not wait for the end of a session.
-    if (next === 'shutdown') session.seen = false
+    if (next === 'shutdown') session.hasContact = false
     records.push(...this.#directoryChanges(broker, request))
     return {
       records,
@@ -144,18 +144,20 @@ export class BrokerControl {
   /** Call this when the session of a broker has expired. Returns the records that fence it, if it is not fenced. */
   expire(brokerId: number, epoch: number): MetadataRecord[] {
     // Partitions that waited for this broker may now hold an unclean election, if their topic allows it.
-    const late = this.#partitions.awaited.delete(brokerId) ? this.#partitions.changesWithoutLeader({}) : []
+    const deferredElections = this.#partitions.fencedEarly.delete(brokerId)
+      ? this.#partitions.changesWithoutLeader({})
+      : []
     const broker = this.#state.brokers.get(brokerId)
-    if (broker === undefined || broker.epoch !== epoch) return late
-    const wasSeen = this.#sessions.get(brokerId)?.seen === true
+    if (broker === undefined || broker.epoch !== epoch) return deferredElections
+    const hadContact = this.#sessions.get(brokerId)?.hasContact === true
     this.#endSession(brokerId)
-    if (broker.fenced) return late
+    if (broker.fenced) return deferredElections
     // After a cluster-wide crash, all sessions expire together. Removing the brokers from the ISRs in one step keeps
     // all of them eligible leaders. One by one, only the last would stay eligible, and it may never return.
-    const expired = wasSeen ? [broker] : this.#brokersWithoutContact()
+    const expired = hadContact ? [broker] : this.#brokersWithoutContact()
     return [
       ...this.#partitions.changesWithBrokers({ remove: expired.map(({ id }) => id) }),
-      ...expired.map((one) => this.#change(one, { fenced: 1 })),
+      ...expired.map((one) => this.#registrationChange(one, { fenced: 1 })),
     ]
   }
 
@@ -166,10 +168,10 @@ export class BrokerControl {
   fenceDead(brokerId: number, epoch: number): MetadataRecord[] {
     const broker = this.#state.brokers.get(brokerId)
     if (broker === undefined || broker.epoch !== epoch || broker.fenced) return []
-    const { awaited } = this.#partitions
+    const { fencedEarly } = this.#partitions
     const unfenced = [...this.#state.brokers.values()].filter(({ fenced }) => !fenced).length
-    if (2 * (awaited.size + 1) > awaited.size + unfenced) return []
-    awaited.add(brokerId)
+    if (2 * (fencedEarly.size + 1) > fencedEarly.size + unfenced) return []
+    fencedEarly.add(brokerId)
     this.#endSession(brokerId)
     return this.#transitionRecords(broker, 'fenced')
   }
@@ -212,7 +214,7 @@ export class BrokerControl {
 
   /** Throws ControllerError. */
   unregisterController(controllerId: number): MetadataRecord[] {
-    if (this.#state.metadataVersion < UNREGISTERED_CONTROLLERS) {
+    if (this.#state.metadataVersion < UNREGISTER_CONTROLLER_SINCE) {
       throw new ControllerError(
         ErrorCode.UNSUPPORTED_VERSION,
         'Controllers can be unregistered from metadata.version 4.4-IV2 on.',
@@ -250,7 +252,7 @@ export class BrokerControl {
   /** The brokers that are not fenced, and have sent nothing since this controller became active. */
   #brokersWithoutContact(): BrokerRegistration[] {
     return [...this.#state.brokers.values()].filter(
-      ({ id, fenced }) => !fenced && this.#sessions.get(id)?.seen !== true,
+      ({ id, fenced }) => !fenced && this.#sessions.get(id)?.hasContact !== true,
     )
   }
 
@@ -258,12 +260,12 @@ export class BrokerControl {
   #endSession(brokerId: number): void {
     const session = this.#sessions.get(brokerId)
     if (session === undefined) return
-    session.seen = false
+    session.hasContact = false
     session.shutdownOffset = -1
   }
 
   #startSession(brokerId: number, epoch: number): Session {
-    const session = { epoch, seen: false, metadataOffset: -1, shutdownOffset: -1 }
+    const session = { epoch, hasContact: false, metadataOffset: -1, shutdownOffset: -1 }
     this.#sessions.set(brokerId, session)
     return session
   }
@@ -285,14 +287,14 @@ export class BrokerControl {
 
   #checkDuplicate(existing: BrokerRegistration): void {
     const session = this.#sessions.get(existing.id)
-    const alive = session !== undefined && (!existing.fenced || session.seen) && !existing.inControlledShutdown
+    const alive = session !== undefined && (!existing.fenced || session.hasContact) && !existing.inControlledShutdown
     // In a combined node, the broker runs in the same process as this controller. If it has sent nothing since this
     // controller started, the registration belongs to an earlier process that no longer runs. If other brokers are
     // silent too, its session must expire together with theirs: see `expire`.
-    const isOwn = this.#options.isCombined && existing.id === this.#options.nodeId
-    const ownPast =
-      isOwn && session?.seen !== true && this.#brokersWithoutContact().every(({ id }) => id === existing.id)
-    if (alive && !ownPast) {
+    const isColocated = this.#options.isCombined && existing.id === this.#options.nodeId
+    const isOwnPreviousProcess =
+      isColocated && session?.hasContact !== true && this.#brokersWithoutContact().every(({ id }) => id === existing.id)
+    if (alive && !isOwnPreviousProcess) {
       throw new ControllerError(
         ErrorCode.DUPLICATE_BROKER_REGISTRATION,
         `Another broker is registered with that broker id. If the broker was recently restarted this should self-resolve once the heartbeat manager expires the broker's session.`,
@@ -374,21 +376,24 @@ export class BrokerControl {
     switch (next) {
       case 'unfenced':
         if (!broker.fenced) return []
-        return [this.#change(broker, { fenced: -1 }), ...this.#partitions.changesWithoutLeader({ add: id })]
+        return [this.#registrationChange(broker, { fenced: -1 }), ...this.#partitions.changesWithoutLeader({ add: id })]
       case 'controlled shutdown':
         if (broker.inControlledShutdown) return []
         return [
-          this.#change(broker, { inControlledShutdown: 1 }),
+          this.#registrationChange(broker, { inControlledShutdown: 1 }),
           ...this.#partitions.changesWithBrokers({ remove: [id] }),
         ]
       case 'fenced':
       case 'shutdown':
         if (broker.fenced) return []
-        return [...this.#partitions.changesWithBrokers({ remove: [id] }), this.#change(broker, { fenced: 1 })]
+        return [
+          ...this.#partitions.changesWithBrokers({ remove: [id] }),
+          this.#registrationChange(broker, { fenced: 1 }),
+        ]
     }
   }
 
-  #change(broker: BrokerRegistration, change: object): MetadataRecord {
+  #registrationChange(broker: BrokerRegistration, change: object): MetadataRecord {
     const record = createBrokerRegistrationChangeRecord({ brokerId: broker.id, brokerEpoch: broker.epoch, ...change })
     return versionedRecord('BrokerRegistrationChangeRecord', record, this.#state.metadataVersion)
   }
@@ -399,7 +404,7 @@ export class BrokerControl {
     if (cordonedLogDirs !== null && this.#state.metadataVersion >= CORDONED_DIRECTORIES_SINCE) {
       const known = broker.cordonedDirectories
       if (known === null || !sameSet(known, cordonedLogDirs)) {
-        records.push(this.#change(broker, { cordonedLogDirs: [...cordonedLogDirs] }))
+        records.push(this.#registrationChange(broker, { cordonedLogDirs: [...cordonedLogDirs] }))
       }
     }
     const lost = broker.directories.filter((id) => request.offlineLogDirs.includes(id))
@@ -407,7 +412,7 @@ export class BrokerControl {
       const logDirs = broker.directories.filter((id) => !lost.includes(id))
       records.push(...this.#partitions.changesInDirectories(broker.id, lost))
       // An empty list would mean no change. A broker without directories stops by itself.
-      if (logDirs.length > 0) records.push(this.#change(broker, { logDirs }))
+      if (logDirs.length > 0) records.push(this.#registrationChange(broker, { logDirs }))
     }
     return records
   }

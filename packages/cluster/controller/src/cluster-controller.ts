@@ -33,7 +33,7 @@ export class ClusterController implements ActiveController {
   }
 
   send<Q extends object, S extends object>(type: RequestType<Q, S>, request: Q): Promise<S> {
-    return this.#ask((controller) => controller.send(type, request))
+    return this.#sendToActive((controller) => controller.send(type, request))
   }
 
   forward<Q extends object, S extends object>(
@@ -41,7 +41,7 @@ export class ClusterController implements ActiveController {
     request: Q,
     client: ForwardedClient,
   ): Promise<S> {
-    return this.#ask((controller) => controller.forward(type, request, client))
+    return this.#sendToActive((controller) => controller.forward(type, request, client))
   }
 
   /** Waiting requests get the error NOT_CONTROLLER. Idempotent. */
@@ -50,15 +50,15 @@ export class ClusterController implements ActiveController {
     this.#options.remote.close()
   }
 
-  async #ask<S extends object>(request: (controller: ActiveController) => Promise<S>): Promise<S> {
+  async #sendToActive<S extends object>(request: (controller: ActiveController) => Promise<S>): Promise<S> {
     const { services, remote, clock, changed, timeoutMs } = this.#options
     const deadline = clock.monotonic() + timeoutMs
     for (;;) {
       const { leaderId } = services.quorum.leader
-      const isLate = this.#closed || clock.monotonic() >= deadline
-      if (services.activeController() !== null || isLate) {
+      const isLastAttempt = this.#closed || clock.monotonic() >= deadline
+      if (services.activeController() !== null || isLastAttempt) {
         const response = await request(this.#local)
-        if (isLate || !isNotController(response)) return response
+        if (isLastAttempt || !isNotController(response)) return response
       } else if (leaderId >= 0 && leaderId !== services.nodeId) {
         try {
           return await request(remote)
@@ -67,10 +67,10 @@ export class ClusterController implements ActiveController {
           if (!(error instanceof ControllerError) || error.errorCode !== ErrorCode.REQUEST_TIMED_OUT) throw error
         }
       }
-      if (!this.#closed) await changed(Math.max(0, Math.min(RETRY_MS, deadline - clock.monotonic())))
+      if (!this.#closed) await changed(Math.max(0, Math.min(RETRY_INTERVAL_MS, deadline - clock.monotonic())))
     }
   }
 }
 
 /** The maximum interval between checks for an active controller. */
-const RETRY_MS = 1000
+const RETRY_INTERVAL_MS = 1000

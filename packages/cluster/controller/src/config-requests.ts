@@ -105,7 +105,7 @@ function eachResource<R extends { readonly resourceType: number; readonly resour
   const keyOf = (resource: R) => `${resource.resourceType}:${resource.resourceName}`
   const duplicates = findDuplicates(resources.map(keyOf))
   const unique = new Map(resources.map((resource) => [keyOf(resource), resource]))
-  const refusalOf = authorizeConfigResources(access, 'ALTER_CONFIGS', resources)
+  const authorizationError = authorizeConfigResources(access, 'ALTER_CONFIGS', resources)
   const results = [...unique].map(([key, resource]): ResourceResult => {
     const { resourceType, resourceName } = resource
     const result = (errorCode: number, errorMessage: string | null) => ({
@@ -115,7 +115,7 @@ function eachResource<R extends { readonly resourceType: number; readonly resour
       errorMessage,
     })
     if (duplicates.has(key)) return result(ErrorCode.INVALID_REQUEST, 'Each resource must appear at most once.')
-    const denied = refusalOf(resource)
+    const denied = authorizationError(resource)
     if (denied !== ErrorCode.NONE) return result(denied, errorInfo(denied).text)
     return catchControllerError(() => {
       records.push(...change(resource))

@@ -71,22 +71,25 @@ export class ConfigControl {
    * rejected.
    */
   incrementalAlter(type: number, name: string, changes: readonly ConfigChange[]): MetadataRecord[] {
-    const after = changes.map((change): [string, string | null] => [change.name, this.#applyChange(type, name, change)])
-    return this.#checkedRecords(type, name, after)
+    const newValues = changes.map((change): [string, string | null] => [
+      change.name,
+      this.#applyChange(type, name, change),
+    ])
+    return this.#validateAndBuildRecords(type, name, newValues)
   }
 
   /** Returns the records that replace all configs of a resource by these (AlterConfigs). Throws ControllerError. */
   replace(type: number, name: string, configs: ReadonlyMap<string, string>): MetadataRecord[] {
-    const after: [string, string | null][] = [...configs]
+    const newValues: [string, string | null][] = [...configs]
     for (const key of this.#state.configs(type, name).keys()) {
       // Replacing all configs must not accidentally make mirror topics writable.
-      if (!configs.has(key) && !key.startsWith(MIRROR_CONFIG_PREFIX)) after.push([key, null])
+      if (!configs.has(key) && !key.startsWith(MIRROR_CONFIG_PREFIX)) newValues.push([key, null])
     }
-    return this.#checkedRecords(type, name, after)
+    return this.#validateAndBuildRecords(type, name, newValues)
   }
 
   /** Returns the records for the configs of a new topic. Throws ControllerError. */
-  ofNewTopic(name: string, configs: ReadonlyMap<string, string>): MetadataRecord[] {
+  newTopicRecords(name: string, configs: ReadonlyMap<string, string>): MetadataRecord[] {
     for (const value of configs.values()) checkLength(value)
     this.#validate(ConfigResourceType.TOPIC, name, configs)
     return [...configs].map(([key, value]) => this.#record(ConfigResourceType.TOPIC, name, key, value))
@@ -117,18 +120,22 @@ export class ConfigControl {
       )
     }
     const items = splitList(current ?? definition.defaultValue ?? '')
-    const named = (change.value ?? '').split(',')
+    const operands = (change.value ?? '').split(',')
     const changed = append
-      ? [...items, ...named.filter((item) => !items.includes(item))]
-      : items.filter((item) => !named.includes(item))
+      ? [...items, ...operands.filter((item) => !items.includes(item))]
+      : items.filter((item) => !operands.includes(item))
     return [...new Set(changed)].join(',')
   }
 
-  #checkedRecords(type: number, name: string, after: readonly [string, string | null][]): MetadataRecord[] {
+  #validateAndBuildRecords(
+    type: number,
+    name: string,
+    newValues: readonly [string, string | null][],
+  ): MetadataRecord[] {
     const current = this.#state.configs(type, name)
     // Write a record for a broker even if the value is the same. It makes the broker read files such as keystores
     // again.
-    const changed = after.filter(
+    const changed = newValues.filter(
       ([key, value]) => type === ConfigResourceType.BROKER || (current.get(key) ?? null) !== value,
     )
     checkDynamic(type, name, changed)
@@ -149,9 +156,9 @@ export class ConfigControl {
   }
 
   /** With eligible leader replicas (ELR), all brokers must use the same min.insync.replicas. */
-  #checkMinIsr(type: number, name: string, after: readonly [string, string | null][]): void {
+  #checkMinIsr(type: number, name: string, newValues: readonly [string, string | null][]): void {
     if (type !== ConfigResourceType.BROKER || !this.#state.isElrEnabled) return
-    const change = after.find(([key]) => key === MIN_ISR)
+    const change = newValues.find(([key]) => key === MIN_ISR)
     if (change === undefined) return
     if (name !== '') {
       throw new ControllerError(
@@ -219,9 +226,9 @@ export class ConfigControl {
     for (const [name, text] of configs) {
       const [kind, ...rest] = name.split('.')
       // The limit of `streams.num.standby.replicas` is `group.streams.max.standby.replicas`.
-      const what = rest.join('.').replace(/^num\./, '')
-      const min = this.#brokerLimit(`group.${kind}.min.${what}`)
-      const max = this.#brokerLimit(`group.${kind}.max.${what}`)
+      const suffix = rest.join('.').replace(/^num\./, '')
+      const min = this.#brokerLimit(`group.${kind}.min.${suffix}`)
+      const max = this.#brokerLimit(`group.${kind}.max.${suffix}`)
       const value = Number(text)
       if ((min === null || value >= min) && (max === null || value <= max)) continue
       if (max === null) refuse(`${name} must be greater than or equal to ${min}`)
@@ -252,11 +259,11 @@ export class ConfigControl {
 
 function checkDynamic(type: number, name: string, changed: readonly [string, string | null][]): void {
   if (type !== ConfigResourceType.BROKER) return
-  const isOfMirror = (key: string, value: string): boolean => name === '' && isMirrorConfig(key, value)
-  const keys = changed.filter(([key, value]) => value !== null && !isOfMirror(key, value)).map(([key]) => key)
+  const isMirrorKey = (key: string, value: string): boolean => name === '' && isMirrorConfig(key, value)
+  const keys = changed.filter(([key, value]) => value !== null && !isMirrorKey(key, value)).map(([key]) => key)
   // Other brokers trust a broker's `ottla.*` configs, so only its properties file may set them.
-  const fixed = keys.filter((key) => key.startsWith('ottla.'))
-  if (fixed.length > 0) throw invalidRequest(`Cannot update these configs dynamically: [${fixed.join(', ')}]`)
+  const staticOnly = keys.filter((key) => key.startsWith('ottla.'))
+  if (staticOnly.length > 0) throw invalidRequest(`Cannot update these configs dynamically: [${staticOnly.join(', ')}]`)
   // Resolving a reference here would let a client read the files and the environment of a broker.
   const unresolved = changed.find(([key, value]) => /(^|\.)(ssl|sasl)\./.test(key) && hasPlaceholder(value ?? ''))
   if (unresolved !== undefined) {

@@ -32,7 +32,7 @@ export interface DelegationTokenSettings {
   readonly hmacOf: (tokenId: string) => Buffer
   readonly maxLifetimeMs: number
   /** A token expires after this time unless it is renewed. */
-  readonly renewMs: number
+  readonly expiryTimeMs: number
   readonly checkIntervalMs: number
 }
 
@@ -44,9 +44,9 @@ interface ControllerResult<T> {
 /** Kafka's limit on the records of one sweep for expired tokens. */
 const MAX_RECORDS = 1000
 /** The limit per requester. All nodes keep tokens in memory, and a deleted user's tokens must fit into one batch. */
-const MAX_TOKENS = 10_000
+const MAX_TOKENS_PER_REQUESTER = 10_000
 const MAX_RENEWERS_LENGTH = 2000
-const FIRST_VERSION = metadataVersionNamed('3.6-IV2')!.level
+const DELEGATION_TOKENS_SINCE = metadataVersionNamed('3.6-IV2')!.level
 
 export class DelegationTokenControl {
   readonly #state: ControllerState
@@ -65,7 +65,7 @@ export class DelegationTokenControl {
     owner: string,
     now: number,
   ): ControllerResult<CreateDelegationTokenResponse> {
-    const { hmacOf, maxLifetimeMs, renewMs } = this.#requireSettings()
+    const { hmacOf, maxLifetimeMs, expiryTimeMs } = this.#requireSettings()
     if (request.renewers.some(({ principalType }) => principalType !== 'User')) {
       throw new ControllerError(ErrorCode.INVALID_PRINCIPAL_TYPE, 'a renewer is not a user')
     }
@@ -74,9 +74,9 @@ export class DelegationTokenControl {
       const message = `the renewers have more than ${MAX_RENEWERS_LENGTH} characters`
       throw new ControllerError(ErrorCode.POLICY_VIOLATION, message)
     }
-    const own = [...this.#state.delegationTokens.values()].filter((one) => one.requester === requester)
-    if (own.length >= MAX_TOKENS) {
-      const message = `${requester} has requested ${MAX_TOKENS} tokens: expire some of them first`
+    const requesterTokens = [...this.#state.delegationTokens.values()].filter((one) => one.requester === requester)
+    if (requesterTokens.length >= MAX_TOKENS_PER_REQUESTER) {
+      const message = `${requester} has requested ${MAX_TOKENS_PER_REQUESTER} tokens: expire some of them first`
       throw new ControllerError(ErrorCode.POLICY_VIOLATION, message)
     }
     const maxTimestamp = now + clampPeriod(maxLifetimeMs, request.maxLifetimeMs)
@@ -87,7 +87,7 @@ export class DelegationTokenControl {
       renewers,
       issueTimestamp: now,
       maxTimestamp,
-      expirationTimestamp: Math.min(maxTimestamp, now + renewMs),
+      expirationTimestamp: Math.min(maxTimestamp, now + expiryTimeMs),
     }
     const [ownerType, ownerName] = splitPrincipal(owner)
     const [requesterType, requesterName] = splitPrincipal(requester)
@@ -110,11 +110,11 @@ export class DelegationTokenControl {
     principal: string,
     now: number,
   ): ControllerResult<RenewDelegationTokenResponse> {
-    const { renewMs } = this.#requireSettings()
+    const { expiryTimeMs } = this.#requireSettings()
     const token = this.#find(request.hmac)
     if (isExpired(token, now)) throw new ControllerError(ErrorCode.DELEGATION_TOKEN_EXPIRED, 'the token has expired')
     checkRenewer(token, principal)
-    const expirationTimestamp = Math.min(token.maxTimestamp, now + clampPeriod(renewMs, request.renewPeriodMs))
+    const expirationTimestamp = Math.min(token.maxTimestamp, now + clampPeriod(expiryTimeMs, request.renewPeriodMs))
     return {
       records: [this.#recordOf({ ...token, expirationTimestamp })],
       response: createRenewDelegationTokenResponse({ expiryTimestampMs: expirationTimestamp }),
@@ -146,12 +146,12 @@ export class DelegationTokenControl {
 
   /** Removes expired tokens. */
   sweep(now: number): MetadataRecord[] {
-    const ended = [...this.#state.delegationTokens.values()].filter((token) => isExpired(token, now))
-    return ended.slice(0, MAX_RECORDS).map((token) => this.#removal(token))
+    const expired = [...this.#state.delegationTokens.values()].filter((token) => isExpired(token, now))
+    return expired.slice(0, MAX_RECORDS).map((token) => this.#removal(token))
   }
 
   /** Removes the tokens that these principals own or have requested, because they know the secrets of both. */
-  removeOf(principals: ReadonlySet<string>): MetadataRecord[] {
+  removeForPrincipals(principals: ReadonlySet<string>): MetadataRecord[] {
     return [...this.#state.delegationTokens.values()]
       .filter(({ owner, requester }) => principals.has(owner) || principals.has(requester))
       .map((token) => this.#removal(token))
@@ -161,7 +161,7 @@ export class DelegationTokenControl {
     if (this.#settings === null) {
       throw new ControllerError(ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED, 'delegation.token.secret.key is not set')
     }
-    if (this.#state.metadataVersion < FIRST_VERSION) {
+    if (this.#state.metadataVersion < DELEGATION_TOKENS_SINCE) {
       throw new ControllerError(ErrorCode.UNSUPPORTED_VERSION, 'metadata.version is too old for delegation tokens')
     }
     return this.#settings

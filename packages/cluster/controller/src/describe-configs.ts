@@ -45,7 +45,7 @@ export interface ConfiguredNode {
   readonly logLevels?: LogLevels | undefined
 }
 
-interface Refusal {
+interface ApiError {
   readonly errorCode: number
   readonly errorMessage: string
 }
@@ -62,12 +62,12 @@ export async function describeConfigs(
   const documentationOf = request.includeDocumentation ? await loadConfigDocumentation() : () => null
   // One resource of an unknown type makes the whole request invalid.
   const hasUnknownType = resources.some(({ resourceType }) => !RESOURCE_TYPES.has(resourceType))
-  const deniedOf = authorizeConfigResources(access, 'DESCRIBE_CONFIGS', resources)
+  const authorizationError = authorizeConfigResources(access, 'DESCRIBE_CONFIGS', resources)
   const results = resources.map((resource) => {
     const { resourceType, resourceName } = resource
     const found = hasUnknownType
       ? invalidRequest(errorInfo(ErrorCode.INVALID_REQUEST).text)
-      : (denial(deniedOf(resource)) ?? entriesOf(resource, node))
+      : (denial(authorizationError(resource)) ?? entriesOf(resource, node))
     if ('errorCode' in found) {
       return createDescribeConfigsResponseDescribeConfigsResult({ ...found, resourceType, resourceName })
     }
@@ -77,7 +77,7 @@ export async function describeConfigs(
   return createDescribeConfigsResponse({ results })
 }
 
-type LookupResult = { readonly entries: readonly ConfigEntry[] } | Refusal
+type LookupResult = { readonly entries: readonly ConfigEntry[] } | ApiError
 
 function entriesOf(resource: DescribeConfigsRequestDescribeConfigsResource, node: ConfiguredNode): LookupResult {
   const found = allEntriesOf(resource, node)
@@ -90,19 +90,19 @@ function entriesOf(resource: DescribeConfigsRequestDescribeConfigsResource, node
 function allEntriesOf(resource: DescribeConfigsRequestDescribeConfigsResource, node: ConfiguredNode): LookupResult {
   const { resourceType, resourceName: name } = resource
   const { configs, image } = node
-  const own = image.configs.of(resourceType, name)
+  const overrides = image.configs.of(resourceType, name)
   switch (resourceType) {
     case ConfigResourceType.TOPIC:
-      return missingTopic(name, node) ?? { entries: configs.describeTopic(own) }
+      return missingTopic(name, node) ?? { entries: configs.describeTopic(overrides) }
     case ConfigResourceType.BROKER:
       if (name === '') return { entries: configs.describeDefaultBroker() }
       return validateBrokerName(name, node) ?? { entries: configs.describeBroker() }
     case ConfigResourceType.CLIENT_METRICS:
       if (name === '') return invalidRequest('Client metrics subscription name must not be empty')
-      return { entries: configs.describeClientMetrics(own) }
+      return { entries: configs.describeClientMetrics(overrides) }
     case ConfigResourceType.GROUP:
       if (name === '') return invalidRequest('Group name must not be empty')
-      return { entries: configs.describeGroup(own) }
+      return { entries: configs.describeGroup(overrides) }
     default:
       return validateLoggerName(name, node) ?? loggers(node)
   }
@@ -120,7 +120,7 @@ function loggers({ logLevels }: ConfiguredNode): LookupResult {
   return { entries: logLevels.names().map((name) => ({ name, value: logLevels.levelOf(name), ...common })) }
 }
 
-function missingTopic(name: string, node: ConfiguredNode): Refusal | null {
+function missingTopic(name: string, node: ConfiguredNode): ApiError | null {
   try {
     validateTopicName(name)
   } catch (error) {
@@ -131,20 +131,20 @@ function missingTopic(name: string, node: ConfiguredNode): Refusal | null {
   return { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, errorMessage: '' }
 }
 
-function validateBrokerName(name: string, node: ConfiguredNode): Refusal | null {
+function validateBrokerName(name: string, node: ConfiguredNode): ApiError | null {
   const refusal = validateBrokerId(name)
   if (refusal !== null || Number(name) === node.nodeId) return refusal
   return invalidRequest(`Unexpected broker id, expected ${node.nodeId} or empty string, but received ${name}`)
 }
 
-function validateLoggerName(name: string, node: ConfiguredNode): Refusal | null {
+function validateLoggerName(name: string, node: ConfiguredNode): ApiError | null {
   if (name === '') return invalidRequest('Broker id must not be empty')
   const refusal = validateBrokerId(name)
   if (refusal !== null || Number(name) === node.nodeId) return refusal
   return invalidRequest(`Unexpected broker id, expected ${node.nodeId} but received ${name}`)
 }
 
-function validateBrokerId(name: string): Refusal | null {
+function validateBrokerId(name: string): ApiError | null {
   return /^[+-]?\d+$/.test(name) ? null : invalidRequest(`Broker id must be an integer, but it is: ${name}`)
 }
 
@@ -167,10 +167,10 @@ function resultOf(
   })
 }
 
-function denial(errorCode: number): Refusal | null {
+function denial(errorCode: number): ApiError | null {
   return errorCode === ErrorCode.NONE ? null : { errorCode, errorMessage: errorInfo(errorCode).text }
 }
 
-function invalidRequest(errorMessage: string): Refusal {
+function invalidRequest(errorMessage: string): ApiError {
   return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage }
 }

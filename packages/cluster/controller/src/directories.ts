@@ -55,7 +55,7 @@ export class DirectoryControl {
     const partition = topic.partitions.get(id)
     if (partition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     if (!partition.replicas.includes(brokerId)) return ErrorCode.NOT_LEADER_OR_FOLLOWER
-    const election = this.#partitions.electionOf(topic, partition)
+    const election = this.#partitions.allowedElection(topic, partition)
     const isOnline = this.#state.brokers.get(brokerId)?.directories.includes(directory) === true
     // If the directory has failed in the meantime, the replica in it is offline too.
     const record = this.#partitions.change(

@@ -53,11 +53,13 @@ export class ElectionControl {
       return { records, response: unknownElection(request) }
     }
     // If the request is for all partitions, the response omits those that need no election.
-    const all = request.topicPartitions === null
+    const isForAllPartitions = request.topicPartitions === null
     const requested = request.topicPartitions ?? [...this.#state.topics.values()].map(allPartitionsOf)
     const replicaElectionResults = requested.map(({ topic, partitions }) => {
       const results = partitions.map((partition) => this.#elect(topic, partition, electionType, records))
-      const partitionResult = results.filter(({ errorCode }) => !all || errorCode !== ErrorCode.ELECTION_NOT_NEEDED)
+      const partitionResult = results.filter(
+        ({ errorCode }) => !isForAllPartitions || errorCode !== ErrorCode.ELECTION_NOT_NEEDED,
+      )
       return createElectLeadersResponseReplicaElectionResult({ topic, partitionResult })
     })
     return { records, response: createElectLeadersResponse({ replicaElectionResults }) }
@@ -89,8 +91,10 @@ export class ElectionControl {
     if (partition === undefined) {
       return result(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `No such partition as ${name}-${partitionId}`)
     }
-    const settled = type === PREFERRED ? partition.leader === partition.replicas[0] : partition.leader !== LEADER_NONE
-    if (settled) return result(ErrorCode.ELECTION_NOT_NEEDED, 'Leader election not needed for topic partition.')
+    const isElectionUnneeded =
+      type === PREFERRED ? partition.leader === partition.replicas[0] : partition.leader !== LEADER_NONE
+    if (isElectionUnneeded)
+      return result(ErrorCode.ELECTION_NOT_NEEDED, 'Leader election not needed for topic partition.')
     const election = type === PREFERRED ? 'preferred' : 'unclean'
     const record =
       this.#partitions.change(topic, partitionId, { election }) ??
@@ -124,7 +128,7 @@ export class ElectionControl {
     const records: MetadataRecord[] = []
     const topics = request.topics.map(({ topicId, partitions }) => {
       const topic = this.#state.topics.get(topicId)
-      const results = partitions.map((wish) => this.#alter(request.brokerId, topic, wish, version, records))
+      const results = partitions.map((proposal) => this.#alter(request.brokerId, topic, proposal, version, records))
       return createAlterPartitionResponseTopicData({ topicId, partitions: results })
     })
     return { records, response: createAlterPartitionResponse({ topics }) }
@@ -133,22 +137,22 @@ export class ElectionControl {
   #alter(
     sender: number,
     topic: TopicState | undefined,
-    wish: AlterPartitionRequestPartitionData,
+    proposal: AlterPartitionRequestPartitionData,
     version: number,
     records: MetadataRecord[],
   ): AlterPartitionResponsePartitionData {
-    const { partitionIndex } = wish
+    const { partitionIndex } = proposal
     const refused = (errorCode: number) => createAlterPartitionResponsePartitionData({ partitionIndex, errorCode })
     if (topic === undefined) return refused(ErrorCode.UNKNOWN_TOPIC_ID)
     const partition = topic.partitions.get(partitionIndex)
     if (partition === undefined) return refused(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-    const isr = version >= 3 ? wish.newIsrWithEpochs.map(({ brokerId }) => brokerId) : wish.newIsr
-    const error = this.#validateIsrChange(sender, partition, wish, isr, version)
+    const isr = version >= 3 ? proposal.newIsrWithEpochs.map(({ brokerId }) => brokerId) : proposal.newIsr
+    const error = this.#validateIsrChange(sender, partition, proposal, isr, version)
     if (error !== ErrorCode.NONE) return refused(error)
     const record = this.#partitions.change(topic, partitionIndex, {
-      election: this.#partitions.electionOf(topic, partition),
+      election: this.#partitions.allowedElection(topic, partition),
       targetIsr: isr,
-      targetLeaderRecoveryState: wish.leaderRecoveryState,
+      targetLeaderRecoveryState: proposal.leaderRecoveryState,
     })
     if (record !== null) records.push(record)
     const after = record?.type === 'PartitionChangeRecord' ? changedPartition(partition, record.record) : partition
@@ -168,22 +172,22 @@ export class ElectionControl {
   #validateIsrChange(
     sender: number,
     partition: PartitionRegistration,
-    wish: AlterPartitionRequestPartitionData,
+    proposal: AlterPartitionRequestPartitionData,
     isr: readonly number[],
     version: number,
   ): number {
-    if (wish.leaderEpoch > partition.leaderEpoch || wish.partitionEpoch > partition.partitionEpoch) {
+    if (proposal.leaderEpoch > partition.leaderEpoch || proposal.partitionEpoch > partition.partitionEpoch) {
       return ErrorCode.NOT_CONTROLLER
     }
-    if (wish.leaderEpoch < partition.leaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH
+    if (proposal.leaderEpoch < partition.leaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH
     if (sender !== partition.leader) return ErrorCode.INVALID_REQUEST
-    if (wish.partitionEpoch < partition.partitionEpoch) return ErrorCode.INVALID_UPDATE_VERSION
+    if (proposal.partitionEpoch < partition.partitionEpoch) return ErrorCode.INVALID_UPDATE_VERSION
     const isSubset = new Set(isr).size === isr.length && isr.every((broker) => partition.replicas.includes(broker))
     if (!isSubset || !isr.includes(partition.leader)) return ErrorCode.INVALID_REQUEST
-    if (wish.leaderRecoveryState === LEADER_RECOVERING) {
+    if (proposal.leaderRecoveryState === LEADER_RECOVERING) {
       if (isr.length > 1 || partition.leaderRecoveryState === LEADER_RECOVERED) return ErrorCode.INVALID_REQUEST
     }
-    const epochs = new Map(wish.newIsrWithEpochs.map(({ brokerId, brokerEpoch }) => [brokerId, brokerEpoch]))
+    const epochs = new Map(proposal.newIsrWithEpochs.map(({ brokerId, brokerEpoch }) => [brokerId, brokerEpoch]))
     for (const broker of isr) {
       if (!this.#state.isActive(broker)) return ErrorCode.INELIGIBLE_REPLICA
       const epoch = version >= 3 ? (epochs.get(broker) ?? -1) : -1

@@ -50,7 +50,7 @@ export class FeatureControl {
         createFeatureLevelRecord({ name, featureLevel }),
         metadataVersion,
       )
-      return name === ELR && featureLevel > 0 ? [...this.#commonMinIsr(metadataVersion), record] : [record]
+      return name === ELR && featureLevel > 0 ? [...this.#clusterMinIsrRecords(metadataVersion), record] : [record]
     })
   }
 
@@ -97,7 +97,7 @@ export class FeatureControl {
   }
 
   /** ELR requires the same min.insync.replicas on all brokers. Sets a cluster default and removes broker overrides. */
-  #commonMinIsr(metadataVersion: number): MetadataRecord[] {
+  #clusterMinIsrRecords(metadataVersion: number): MetadataRecord[] {
     const record = (resourceName: string, value: string | null): MetadataRecord => {
       const fields = { resourceType: ConfigResourceType.BROKER, resourceName, name: MIN_ISR, value }
       return versionedRecord('ConfigRecord', createConfigRecord(fields), metadataVersion)

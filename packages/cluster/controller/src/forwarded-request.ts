@@ -6,13 +6,15 @@ import type { ControllerCall, ControllerServices } from './handler.ts'
  * Runs the handler of a request that a broker has forwarded for a client. `access` has the permissions of the client.
  */
 export async function runForwarded(
-  any: AnyHandler<ControllerServices>,
+  untypedHandler: AnyHandler<ControllerServices>,
   request: object,
   client: ForwardedClient,
   access: Access,
   services: ControllerServices,
 ): Promise<object> {
-  const handler = any as unknown as { handle(request: object, call: ControllerCall): object | Promise<object> }
+  const handler = untypedHandler as unknown as {
+    handle(request: object, call: ControllerCall): object | Promise<object>
+  }
   const { principal, clientHost, clientId, apiVersion } = client
   const { nodeId, clusterId, configs, authorizer, hasAuthorizer, activeController, quorum, image, heardFrom } = services
   return await handler.handle(request, {

@@ -63,7 +63,7 @@ export function controllerOptionsOf(
         : {
             hmacOf: tokenHmac,
             maxLifetimeMs: config.number('delegation.token.max.lifetime.ms'),
-            renewMs: config.number('delegation.token.expiry.time.ms'),
+            expiryTimeMs: config.number('delegation.token.expiry.time.ms'),
             checkIntervalMs: config.number('delegation.token.expiry.check.interval.ms'),
           },
     sessionTimeoutMs: config.number('broker.session.timeout.ms'),

@@ -66,7 +66,11 @@ export function nextPartitionChange(request: PartitionChangeRequest): PartitionC
   bumpEpochForRemovedReplicas(partition, target, change)
   updateElr(request, target, change)
   const emptyIsrAllowed = request.elrEnabled
-  if (change.isr === undefined && (target.isr.length > 0 || emptyIsrAllowed) && !same(target.isr, partition.isr)) {
+  if (
+    change.isr === undefined &&
+    (target.isr.length > 0 || emptyIsrAllowed) &&
+    !arraysEqual(target.isr, partition.isr)
+  ) {
     change.isr = [...target.isr]
   }
   bumpEpochForShrink(request, change)
@@ -105,8 +109,8 @@ function completedTargets(request: PartitionChangeRequest): Targets {
   const isr = without(target.isr, target.removing)
   const replicas = without(target.replicas, target.removing)
   if (isr.length === 0 || !target.adding.every((broker) => isr.includes(broker))) return target
-  const isSmaller = target.adding.length < target.removing.length
-  if (isSmaller && !replicas.every((broker) => isr.includes(broker))) return target
+  const lowersReplicationFactor = target.adding.length < target.removing.length
+  if (lowersReplicationFactor && !replicas.every((broker) => isr.includes(broker))) return target
   return { ...target, isr, replicas, removing: [], adding: [] }
 }
 
@@ -186,7 +190,7 @@ function bumpEpochForShrink(request: PartitionChangeRequest, change: PartitionCh
 function updateElr(request: PartitionChangeRequest, target: Targets, change: PartitionChange): void {
   const unclean = change.isr !== undefined
   if (unclean || !request.elrEnabled) target.elr = []
-  if (!same(target.elr, request.partition.elr)) change.eligibleLeaderReplicas = [...target.elr]
+  if (!arraysEqual(target.elr, request.partition.elr)) change.eligibleLeaderReplicas = [...target.elr]
 }
 
 /** While a partition is leaderless, `lastKnownElr` holds its last leader. */
@@ -227,14 +231,14 @@ function setAssignment(request: PartitionChangeRequest, target: Targets, change:
       const at = partition.replicas.indexOf(broker)
       return (at < 0 ? undefined : partition.directories[at]) ?? request.defaultDirectory(broker)
     })
-    if (!same(directories, partition.directories)) change.directories = directories
+    if (!arraysEqual(directories, partition.directories)) change.directories = directories
   }
-  if (!same(target.replicas, partition.replicas)) change.replicas = [...target.replicas]
-  if (!same(target.removing, partition.removingReplicas)) change.removingReplicas = [...target.removing]
-  if (!same(target.adding, partition.addingReplicas)) change.addingReplicas = [...target.adding]
+  if (!arraysEqual(target.replicas, partition.replicas)) change.replicas = [...target.replicas]
+  if (!arraysEqual(target.removing, partition.removingReplicas)) change.removingReplicas = [...target.removing]
+  if (!arraysEqual(target.adding, partition.addingReplicas)) change.addingReplicas = [...target.adding]
 }
 
-function same<T>(a: readonly T[], b: readonly T[]): boolean {
+function arraysEqual<T>(a: readonly T[], b: readonly T[]): boolean {
   return a.length === b.length && a.every((value, at) => value === b[at])
 }
 

@@ -40,7 +40,7 @@ export class PartitionControl {
    * Brokers that are fenced although their sessions have not expired. They may come back with all records, so their
    * partitions have no unclean election meanwhile.
    */
-  readonly awaited: Set<number> = new Set()
+  readonly fencedEarly: Set<number> = new Set()
   readonly #state: ControllerState
   readonly #configs: ConfigControl
 
@@ -50,7 +50,7 @@ export class PartitionControl {
   }
 
   hasLeaderships(brokerId: number): boolean {
-    for (const { partition } of this.#all()) if (partition.leader === brokerId) return true
+    for (const { partition } of this.#allPartitions()) if (partition.leader === brokerId) return true
     return false
   }
 
@@ -88,11 +88,11 @@ export class PartitionControl {
   change(
     topic: TopicState,
     id: number,
-    wish: Partial<Omit<PartitionChangeRequest, 'partition'>> & { readonly election: Election },
+    request: Partial<Omit<PartitionChangeRequest, 'partition'>> & { readonly election: Election },
     brokers: BrokerChange = {},
   ): MetadataRecord | null {
     const partition = topic.partitions.get(id)!
-    const directory = (broker: number): Uuid => wish.targetDirectories?.get(broker) ?? directoryOf(partition, broker)
+    const directory = (broker: number): Uuid => request.targetDirectories?.get(broker) ?? directoryOf(partition, broker)
     const isOnline = (broker: number): boolean => isOnlineDirectory(directory(broker), this.#dirsOf(broker, brokers))
     const change = nextPartitionChange({
       partition,
@@ -103,7 +103,7 @@ export class PartitionControl {
       minIsr: this.minIsr(topic),
       elrEnabled: this.#state.isElrEnabled,
       defaultDirectory: (broker) => this.defaultDirectory(broker),
-      ...wish,
+      ...request,
     })
     if (change === null) return null
     const record = createPartitionChangeRecord({ topicId: topic.id, partitionId: id, ...change })
@@ -117,8 +117,8 @@ export class PartitionControl {
 
   /** Returns the effective min.insync.replicas, which is at most the number of replicas. */
   minIsr(topic: TopicState): number {
-    const own = this.#state.configs(ConfigResourceType.TOPIC, topic.name)
-    const configured = Number(this.#configs.resolver.topicValue(own, 'min.insync.replicas'))
+    const overrides = this.#state.configs(ConfigResourceType.TOPIC, topic.name)
+    const configured = Number(this.#configs.resolver.topicValue(overrides, 'min.insync.replicas'))
     return Math.min(configured, topic.partitions.get(0)?.replicas.length ?? configured)
   }
 
@@ -130,23 +130,23 @@ export class PartitionControl {
   }
 
   /** The kind of election that the topic allows now. */
-  electionOf(topic: TopicState, { isr, elr, lastKnownElr }: PartitionRegistration): Election {
-    if ([...isr, ...elr, ...lastKnownElr].some((broker) => this.awaited.has(broker))) return 'online'
-    const own = this.#state.configs(ConfigResourceType.TOPIC, topic.name)
-    const isUnclean = this.#configs.resolver.topicValue(own, 'unclean.leader.election.enable') === 'true'
+  allowedElection(topic: TopicState, { isr, elr, lastKnownElr }: PartitionRegistration): Election {
+    if ([...isr, ...elr, ...lastKnownElr].some((broker) => this.fencedEarly.has(broker))) return 'online'
+    const overrides = this.#state.configs(ConfigResourceType.TOPIC, topic.name)
+    const isUnclean = this.#configs.resolver.topicValue(overrides, 'unclean.leader.election.enable') === 'true'
     return isUnclean ? 'unclean' : 'online'
   }
 
   #changes(affected: (partition: PartitionEntry) => boolean, brokers: BrokerChange): MetadataRecord[] {
     const records: MetadataRecord[] = []
-    for (const candidate of this.#all()) {
+    for (const candidate of this.#allPartitions()) {
       if (!affected(candidate)) continue
       const { topic, id, partition } = candidate
       const record = this.change(
         topic,
         id,
         {
-          election: this.electionOf(topic, partition),
+          election: this.allowedElection(topic, partition),
           targetIsr: partition.isr.filter((broker) => !isLeaving(broker, brokers)),
           uncleanShutdownReplicas: brokers.unclean === undefined ? [] : [brokers.unclean],
         },
@@ -157,7 +157,7 @@ export class PartitionControl {
     return records
   }
 
-  *#all(): IterableIterator<PartitionEntry> {
+  *#allPartitions(): IterableIterator<PartitionEntry> {
     for (const topic of this.#state.topics.values()) {
       for (const [id, partition] of topic.partitions) yield { topic, id, partition }
     }

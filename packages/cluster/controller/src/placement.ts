@@ -84,13 +84,14 @@ interface Rack {
 class Racks {
   readonly #racks: readonly Rack[]
   #offset: number
-  #placed = 0
+  #placedPartitions = 0
 
   constructor(brokers: readonly UsableBroker[], random: Random) {
     const names = [...new Set(brokers.map((broker) => broker.rack))].sort(byName)
     this.#racks = names.map((name) => {
-      const here = brokers.filter((broker) => broker.rack === name)
-      const ids = (fenced: boolean) => here.filter((broker) => broker.fenced === fenced).map((broker) => broker.id)
+      const rackBrokers = brokers.filter((broker) => broker.rack === name)
+      const ids = (fenced: boolean) =>
+        rackBrokers.filter((broker) => broker.fenced === fenced).map((broker) => broker.id)
       return { unfenced: new Stripe(ids(false), random), fenced: new Stripe(ids(true), random) }
     })
     this.#offset = random.below(this.#racks.length)
@@ -98,7 +99,7 @@ class Racks {
 
   place(replicationFactor: number): number[] {
     const count = this.#racks.length
-    const index = this.#placed++
+    const index = this.#placedPartitions++
     for (const rack of this.#racks) {
       rack.unfenced.startPartition(index, count)
       rack.fenced.startPartition(index, count)

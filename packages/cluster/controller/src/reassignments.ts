@@ -87,7 +87,7 @@ export class ReassignmentControl {
     name: string,
     id: number,
     replicas: readonly number[] | null,
-    allowsOtherFactor: boolean,
+    allowsFactorChange: boolean,
   ): MetadataRecord | null {
     const topic = this.#state.topic(name)
     if (topic === undefined) {
@@ -98,7 +98,7 @@ export class ReassignmentControl {
       throw new ControllerError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `Unable to find partition ${name}:${id}.`)
     }
     if (replicas === null) return this.#cancel(topic, id, partition)
-    if (!allowsOtherFactor) checkFactor(partition, replicas)
+    if (!allowsFactorChange) checkFactor(partition, replicas)
     return this.#reassign(topic, id, partition, replicas)
   }
 
@@ -116,7 +116,7 @@ export class ReassignmentControl {
     const removing = without(present, target).sort((a, b) => a - b)
     const targetReplicas = [...target, ...removing]
     return this.#partitions.change(topic, id, {
-      election: this.#partitions.electionOf(topic, partition),
+      election: this.#partitions.allowedElection(topic, partition),
       targetIsr: partition.isr.filter((broker) => targetReplicas.includes(broker)),
       targetReplicas,
       targetRemoving: removing,
@@ -129,7 +129,7 @@ export class ReassignmentControl {
     if (!isReassigning(partition)) {
       throw new ControllerError(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS, 'No partition reassignment is in progress.')
     }
-    const election = this.#partitions.electionOf(topic, partition)
+    const election = this.#partitions.allowedElection(topic, partition)
     const targetReplicas = without(partition.replicas, partition.addingReplicas)
     const targetIsr = without(partition.isr, partition.addingReplicas)
     if (targetIsr.length === 0) {

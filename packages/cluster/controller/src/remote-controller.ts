@@ -28,7 +28,7 @@ export interface RemoteControllerOptions {
 }
 
 /** The backoff after all controllers have been tried. */
-const RETRY_MS = 50
+const RETRY_BACKOFF_MS = 50
 
 interface ControllerConnection {
   readonly nodeId: number
@@ -37,7 +37,7 @@ interface ControllerConnection {
 
 export class RemoteController implements ActiveController {
   readonly #options: RemoteControllerOptions
-  #link: ControllerConnection | null = null
+  #connection: ControllerConnection | null = null
   /** Controllers that failed or are not active. Cleared after a successful request. */
   readonly #tried = new Set<number>()
   #closed = false
@@ -86,7 +86,7 @@ export class RemoteController implements ActiveController {
    */
   leaderChanged(): void {
     this.#tried.clear()
-    if (this.#link !== null && this.#link.nodeId !== this.#options.leader()) this.#disconnect()
+    if (this.#connection !== null && this.#connection.nodeId !== this.#options.leader()) this.#disconnect()
   }
 
   /** Rejects all waiting requests. Idempotent. */
@@ -100,13 +100,14 @@ export class RemoteController implements ActiveController {
     const { clock, logger, timeoutMs, requestTimeoutMs } = this.#options
     const deadline = clock.monotonic() + timeoutMs
     for (;;) {
-      const left = deadline - clock.monotonic()
-      if (this.#closed || left <= 0) {
+      const remainingMs = deadline - clock.monotonic()
+      if (this.#closed || remainingMs <= 0) {
         throw new ControllerError(ErrorCode.REQUEST_TIMED_OUT, `no active controller has answered ${name}`)
       }
-      const link = this.#link ?? this.#connectToNext()
+      const connection = this.#connection ?? this.#connectToNext()
       try {
-        const result = link === null ? null : await attempt(link.channel, Math.min(left, requestTimeoutMs))
+        const result =
+          connection === null ? null : await attempt(connection.channel, Math.min(remainingMs, requestTimeoutMs))
         if (result !== null) {
           this.#tried.clear()
           return result
@@ -116,29 +117,29 @@ export class RemoteController implements ActiveController {
           throw new ControllerError(ErrorCode.UNSUPPORTED_VERSION, error.message)
         }
         if (!(error instanceof NetworkError)) throw error
-        logger.log('debug', 'a controller cannot be reached', { controller: link?.nodeId, error: error.message })
+        logger.log('debug', 'a controller cannot be reached', { controller: connection?.nodeId, error: error.message })
       }
       // Another request may have closed this connection already.
-      if (this.#link === link) this.#disconnect()
-      if (this.#next() !== null) continue
+      if (this.#connection === connection) this.#disconnect()
+      if (this.#nextCandidate() !== null) continue
       this.#tried.clear()
-      await sleep(clock, Math.min(RETRY_MS, Math.max(0, deadline - clock.monotonic())))
+      await sleep(clock, Math.min(RETRY_BACKOFF_MS, Math.max(0, deadline - clock.monotonic())))
     }
   }
 
   /** Returns null if no controller is known. */
   #connectToNext(): ControllerConnection | null {
-    const nodeId = this.#next()
+    const nodeId = this.#nextCandidate()
     if (nodeId === null) return null
     this.#tried.add(nodeId)
-    const { controllers, network, authenticate, clock, random, nodeId: own } = this.#options
+    const { controllers, network, authenticate, clock, random, nodeId: localId } = this.#options
     const address = controllers().get(nodeId)!
-    const identity = { clientId: String(own), softwareName: 'ottla', softwareVersion: '0' }
-    this.#link = {
+    const identity = { clientId: String(localId), softwareName: 'ottla', softwareVersion: '0' }
+    this.#connection = {
       nodeId,
       channel: new Channel({ network, authenticate, clock, random, address, ...identity, isWrongNode: () => true }),
     }
-    return this.#link
+    return this.#connection
   }
 
   /**
@@ -146,15 +147,15 @@ export class RemoteController implements ActiveController {
    * leader rejects requests until it has loaded its log. A request that went to the old leader meanwhile could wait
    * there until the session of this broker expires.
    */
-  #next(): number | null {
+  #nextCandidate(): number | null {
     const { controllers, leader } = this.#options
-    const known = leader()
-    const candidates = known !== null && controllers().has(known) ? [known] : [...controllers().keys()]
+    const leaderId = leader()
+    const candidates = leaderId !== null && controllers().has(leaderId) ? [leaderId] : [...controllers().keys()]
     return candidates.find((id) => !this.#tried.has(id)) ?? null
   }
 
   #disconnect(): void {
-    this.#link?.channel.close()
-    this.#link = null
+    this.#connection?.channel.close()
+    this.#connection = null
   }
 }

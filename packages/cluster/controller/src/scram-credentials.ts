@@ -25,7 +25,7 @@ const HASHES = new Map([
 const MIN_ITERATIONS = 4096
 const MAX_ITERATIONS = 16_384
 
-interface Refusal {
+interface ApiError {
   readonly errorCode: number
   readonly errorMessage: string
 }
@@ -35,8 +35,8 @@ export function alterScramCredentials(
   cryptography: Cryptography | undefined,
   { deletions, upsertions }: AlterUserScramCredentialsRequest,
 ): { readonly records: MetadataRecord[]; readonly response: AlterUserScramCredentialsResponse } {
-  const changes = new Map<string, MetadataRecord | Refusal>()
-  const put = (user: string, change: () => MetadataRecord | Refusal): void => {
+  const changes = new Map<string, MetadataRecord | ApiError>()
+  const put = (user: string, change: () => MetadataRecord | ApiError): void => {
     changes.set(user, changes.has(user) ? DUPLICATE_USER : change())
   }
   for (const { name, mechanism } of deletions) {
@@ -86,16 +86,16 @@ export function deletedUsers(
   return new Set(last.map(({ name }) => `User:${name}`))
 }
 
-const DUPLICATE_USER: Refusal = {
+const DUPLICATE_USER: ApiError = {
   errorCode: ErrorCode.DUPLICATE_RESOURCE,
   errorMessage: 'A user credential cannot be altered twice in the same request',
 }
-const UNKNOWN_CREDENTIAL: Refusal = {
+const UNKNOWN_CREDENTIAL: ApiError = {
   errorCode: ErrorCode.RESOURCE_NOT_FOUND,
   errorMessage: 'Attempt to delete a user credential that does not exist',
 }
 
-function validateCredential(user: string, mechanism: number): Refusal | null {
+function validateCredential(user: string, mechanism: number): ApiError | null {
   if (user === '') {
     return { errorCode: ErrorCode.UNACCEPTABLE_CREDENTIAL, errorMessage: 'Username must not be empty' }
   }
@@ -103,7 +103,7 @@ function validateCredential(user: string, mechanism: number): Refusal | null {
   return { errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, errorMessage: 'Unknown SCRAM mechanism' }
 }
 
-function validateIterations(iterations: number): Refusal | null {
+function validateIterations(iterations: number): ApiError | null {
   const errorCode = ErrorCode.UNACCEPTABLE_CREDENTIAL
   if (iterations < MIN_ITERATIONS) return { errorCode, errorMessage: 'Too few iterations' }
   return iterations > MAX_ITERATIONS ? { errorCode, errorMessage: 'Too many iterations' } : null

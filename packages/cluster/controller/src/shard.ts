@@ -208,7 +208,7 @@ export class ControllerShard implements Shard<MetadataRecord> {
     request: AlterUserScramCredentialsRequest,
   ): ControllerResult<AlterUserScramCredentialsResponse> {
     const { records, response } = alterScramCredentials(this.state, this.#options.cryptography, request)
-    const tokens = this.#tokens.removeOf(deletedUsers(this.state, request, response))
+    const tokens = this.#tokens.removeForPrincipals(deletedUsers(this.state, request, response))
     return { records: [...records, ...tokens], reply: response }
   }
 

@@ -110,7 +110,7 @@ export class ControllerState {
     else if (entry.type === 'AbortTransactionRecord') this.#transaction.value = null
     else if (entry.type === 'EndTransactionRecord') {
       this.#transaction.value = null
-      for (const { offset: at, entry: held } of transaction ?? []) this.#apply(at, held)
+      for (const { offset: at, entry: buffered } of transaction ?? []) this.#apply(at, buffered)
     } else if (transaction === null) this.#apply(offset, entry)
     else this.#transaction.value = [...transaction, { offset, entry }]
   }
@@ -195,9 +195,9 @@ export class ControllerState {
     this.topicIds.delete(name)
     this.#configs.delete(configResourceKey(2, name))
     const collision = collisionName(name)
-    const left = (this.collisions.get(collision) ?? []).filter((other) => other !== name)
-    if (left.length === 0) this.collisions.delete(collision)
-    else this.collisions.set(collision, left)
+    const remaining = (this.collisions.get(collision) ?? []).filter((other) => other !== name)
+    if (remaining.length === 0) this.collisions.delete(collision)
+    else this.collisions.set(collision, remaining)
   }
 
   #clearElr(topicName: string): void {

@@ -36,13 +36,13 @@ import type { TopicControl } from './topics.ts'
 /**
  * From version 6 on, DeleteTopics accepts topic ids. From version 3 on, it has a special error if deletion is disabled.
  */
-const DELETE_BY_ID = 6
-const DELETION_DISABLED_ERROR = 3
+const DELETE_BY_ID_SINCE = 6
+const DELETION_DISABLED_ERROR_SINCE = 3
 
 /** From these versions on, clients over their quota get THROTTLING_QUOTA_EXCEEDED. */
-const CREATE_OVER_QUOTA = 6
-const DELETE_OVER_QUOTA = 5
-const ADD_OVER_QUOTA = 3
+const CREATE_QUOTA_ERROR_SINCE = 6
+const DELETE_QUOTA_ERROR_SINCE = 5
+const PARTITIONS_QUOTA_ERROR_SINCE = 3
 
 /** The topic of the metadata log. Clients cannot create it. */
 const METADATA_TOPIC = '__cluster_metadata'
@@ -53,7 +53,7 @@ const UNAUTHORIZED = 'Authorization failed.'
 const UNKNOWN_NAME = 'This server does not host this topic-partition.'
 const UNKNOWN_ID = 'This server does not host this topic ID.'
 const TOO_MANY_PARTITIONS = 'Excessively large number of partitions per request.'
-const TOO_MANY_MORE_PARTITIONS = 'Excessively large number of additional partitions per request.'
+const TOO_MANY_ADDED_PARTITIONS = 'Excessively large number of additional partitions per request.'
 
 export class TopicRequests {
   readonly #state: ControllerState
@@ -76,7 +76,7 @@ export class TopicRequests {
     const records: MetadataRecord[] = []
     const duplicates = findDuplicates(request.topics.map(({ name }) => name))
     const candidates = request.topics.filter(({ name }) => !duplicates.has(name) && name !== METADATA_TOPIC)
-    if (this.#partitionsOf(candidates) > MAX_PARTITIONS_PER_REQUEST) {
+    if (this.#countPartitions(candidates) > MAX_PARTITIONS_PER_REQUEST) {
       const topics = request.topics.map(({ name }) =>
         refusedTopic(name, ErrorCode.POLICY_VIOLATION, TOO_MANY_PARTITIONS),
       )
@@ -85,7 +85,7 @@ export class TopicRequests {
     const names = candidates.map(({ name }) => name)
     const creatable = isAllowedOnCluster(context, 'CREATE') ? null : context.authorize('CREATE', 'TOPIC', names)
     const describable = context.authorize('DESCRIBE_CONFIGS', 'TOPIC', names)
-    const allowance = this.#quota.of(context, context.apiVersion >= CREATE_OVER_QUOTA, nowMs)
+    const allowance = this.#quota.of(context, context.apiVersion >= CREATE_QUOTA_ERROR_SINCE, nowMs)
     const mayCreate = ({ name }: CreateTopicsRequestCreatableTopic) => creatable === null || creatable.has(name)
     const takenNames = this.#options.hasCaseInsensitiveDisk
       ? new CaseInsensitiveNames([METADATA_TOPIC, ...this.#state.topicIds.keys()])
@@ -105,7 +105,7 @@ export class TopicRequests {
     return { records: request.validateOnly ? [] : records, response }
   }
 
-  #partitionsOf(topics: readonly CreateTopicsRequestCreatableTopic[]): number {
+  #countPartitions(topics: readonly CreateTopicsRequestCreatableTopic[]): number {
     let count = 0
     for (const { assignments, numPartitions } of topics) {
       if (assignments.length > 0) count += assignments.length
@@ -114,7 +114,7 @@ export class TopicRequests {
     return count
   }
 
-  #additionalPartitionsOf(topics: readonly CreatePartitionsRequestCreatePartitionsTopic[]): number {
+  #countAdditionalPartitions(topics: readonly CreatePartitionsRequestCreatePartitionsTopic[]): number {
     let count = 0
     for (const { name, count: requested } of topics) {
       const topic = this.#state.topic(name)
@@ -133,23 +133,23 @@ export class TopicRequests {
     const { name } = topic
     return catchControllerError(
       () => {
-        const made = this.#topics.create(topic)
+        const created = this.#topics.create(topic)
         takenNames?.checkAvailable(name)
-        allowance.take(made.partitions)
+        allowance.take(created.partitions)
         takenNames?.add(name)
-        records.push(...made.records)
+        records.push(...created.records)
         const result = createCreateTopicsResponseCreatableTopicResult({
           name,
-          topicId: made.topicId,
+          topicId: created.topicId,
           errorMessage: null,
         })
         if (!describable.has(name)) {
           result.topicConfigErrorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED
           return result
         }
-        result.numPartitions = made.partitions
-        result.replicationFactor = made.replicationFactor
-        result.configs = made.configs.map((entry) =>
+        result.numPartitions = created.partitions
+        result.replicationFactor = created.replicationFactor
+        result.configs = created.configs.map((entry) =>
           createCreateTopicsResponseCreatableTopicConfigs({
             name: entry.name,
             value: entry.value,
@@ -171,7 +171,9 @@ export class TopicRequests {
   ): { records: MetadataRecord[]; response: DeleteTopicsResponse } {
     if (!this.#options.deleteTopicEnable) {
       const code =
-        context.apiVersion < DELETION_DISABLED_ERROR ? ErrorCode.INVALID_REQUEST : ErrorCode.TOPIC_DELETION_DISABLED
+        context.apiVersion < DELETION_DISABLED_ERROR_SINCE
+          ? ErrorCode.INVALID_REQUEST
+          : ErrorCode.TOPIC_DELETION_DISABLED
       return { records: [], response: refuseAll(request, context, code, 'Topic deletion is disabled.') }
     }
     const records: MetadataRecord[] = []
@@ -180,9 +182,9 @@ export class TopicRequests {
     const accepted = new Map<string, string | null>()
     const denied = ErrorCode.TOPIC_AUTHORIZATION_FAILED
     const names = [...targets.names, ...targets.ids.flatMap((id) => this.#state.topics.get(id)?.name ?? [])]
-    const mayAll = isAllowedOnCluster(context, 'DELETE')
-    const describable = mayAll ? new Set(names) : context.authorize('DESCRIBE', 'TOPIC', names)
-    const deletable = mayAll ? new Set(names) : context.authorize('DELETE', 'TOPIC', names)
+    const mayDeleteAll = isAllowedOnCluster(context, 'DELETE')
+    const describable = mayDeleteAll ? new Set(names) : context.authorize('DESCRIBE', 'TOPIC', names)
+    const deletable = mayDeleteAll ? new Set(names) : context.authorize('DELETE', 'TOPIC', names)
     for (const id of targets.ids) {
       const { name } = this.#state.topics.get(id) ?? {}
       if (name === undefined) responses.push(deletionResult(null, id, ErrorCode.UNKNOWN_TOPIC_ID, UNKNOWN_ID))
@@ -205,7 +207,7 @@ export class TopicRequests {
         responses.push(deletionResult(name, id, ErrorCode.INVALID_REQUEST, message))
       } else accepted.set(id, name)
     }
-    const allowance = this.#quota.of(context, context.apiVersion >= DELETE_OVER_QUOTA, nowMs)
+    const allowance = this.#quota.of(context, context.apiVersion >= DELETE_QUOTA_ERROR_SINCE, nowMs)
     for (const [id, name] of accepted) {
       const result = catchControllerError(
         () => {
@@ -237,13 +239,13 @@ export class TopicRequests {
     const alterable = context.authorize('ALTER', 'TOPIC', names)
     // Unauthorized topics are excluded, because the sum would reveal their partition counts.
     const allowed = candidates.filter(({ name }) => alterable.has(name))
-    if (this.#additionalPartitionsOf(allowed) > MAX_PARTITIONS_PER_REQUEST) {
+    if (this.#countAdditionalPartitions(allowed) > MAX_PARTITIONS_PER_REQUEST) {
       const results = request.topics.map(({ name }) =>
-        resultOf(name, ErrorCode.POLICY_VIOLATION, TOO_MANY_MORE_PARTITIONS),
+        resultOf(name, ErrorCode.POLICY_VIOLATION, TOO_MANY_ADDED_PARTITIONS),
       )
       return { records, response: createCreatePartitionsResponse({ results }) }
     }
-    const allowance = this.#quota.of(context, context.apiVersion >= ADD_OVER_QUOTA, nowMs)
+    const allowance = this.#quota.of(context, context.apiVersion >= PARTITIONS_QUOTA_ERROR_SINCE, nowMs)
     const results = candidates.map((topic) => {
       const { name } = topic
       if (!alterable.has(name)) return resultOf(name, ErrorCode.TOPIC_AUTHORIZATION_FAILED, null)
@@ -288,15 +290,15 @@ function classifyTargets(targets: readonly DeleteTopicsRequestDeleteTopicState[]
       refused.push(deletionResult(name, topicId, ErrorCode.INVALID_REQUEST, message))
     }
   }
-  const twiceNames = findDuplicates(names)
+  const duplicateNames = findDuplicates(names)
   const duplicateIds = findDuplicates(ids)
-  for (const name of twiceNames) {
+  for (const name of duplicateNames) {
     refused.push(deletionResult(name, ZERO_UUID, ErrorCode.INVALID_REQUEST, 'Duplicate topic name.'))
   }
   for (const id of duplicateIds)
     refused.push(deletionResult(null, id, ErrorCode.INVALID_REQUEST, 'Duplicate topic id.'))
   return {
-    names: names.filter((name) => !twiceNames.has(name)),
+    names: names.filter((name) => !duplicateNames.has(name)),
     ids: ids.filter((id) => !duplicateIds.has(id)),
     duplicateIds: [...duplicateIds],
     refused,
@@ -327,7 +329,7 @@ export function findDuplicates(names: readonly string[]): Set<string> {
 }
 
 function targetsOf(request: DeleteTopicsRequest, context: RequestContext): DeleteTopicsRequestDeleteTopicState[] {
-  if (context.apiVersion >= DELETE_BY_ID) return request.topics
+  if (context.apiVersion >= DELETE_BY_ID_SINCE) return request.topics
   return request.topicNames.map((name) => ({ name, topicId: ZERO_UUID, unknownTags: null }))
 }
 

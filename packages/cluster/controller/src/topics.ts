@@ -64,7 +64,7 @@ export class TopicControl {
     this.#checkName(name)
     const configs = this.#configsOf(topic)
     // Kafka checks configs before partitions. If both are wrong, the error is about the configs.
-    const configRecords = this.#configs.ofNewTopic(name, configs)
+    const configRecords = this.#configs.newTopicRecords(name, configs)
     const placements = topic.assignments.length > 0 ? this.#manualPlacements(topic) : this.#automaticPlacements(topic)
     const replicationFactor = placements[0]!.replicas.length
     const topicId = this.#newTopicId()

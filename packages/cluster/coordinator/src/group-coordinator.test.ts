@@ -573,7 +573,7 @@ describe('administration', () => {
     const partitions = Array.from({ length: 2_500 }, (_, i) => i)
     await broker.run(broker.commit({ topics: [topic('wide', partitions), topic('t', [0])] }, 9))
     broker.topics.delete('wide')
-    await broker.run(broker.coordinator.forgetTopics(new Set(['wide'])))
+    await broker.run(broker.coordinator.onTopicsDeleted(new Set(['wide'])))
     expect((await broker.committed('g')).groups[0]!.topics.map((each) => each.name)).toEqual(['t'])
   })
 })

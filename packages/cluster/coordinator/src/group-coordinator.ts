@@ -166,9 +166,9 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
     this.#topics.version++
     if (topics.deletedTopicIds.size === 0) return
     const names = new Set([...topics.deletedTopicIds].flatMap((id) => topics.image.topicById(id)?.name ?? []))
-    this.shares.forgetTopics(topics.deletedTopicIds)
+    this.shares.onTopicsDeleted(topics.deletedTopicIds)
     // Do not wait for this: a log that cannot commit now must not delay the next image.
-    this.forgetTopics(names).catch((error: unknown) => {
+    this.onTopicsDeleted(names).catch((error: unknown) => {
       this.#logger.log('error', 'offsets of deleted topics could not be deleted; they stay until they expire', {
         error,
       })
@@ -176,20 +176,20 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
   }
 
   /** Deletes all committed offsets of these topics. Resolves when every shard has committed the deletion or failed. */
-  async forgetTopics(topics: ReadonlySet<string>): Promise<void> {
-    await Promise.all(this.#hosts.partitions().map((partition) => this.#forgetTopics(partition, topics)))
+  async onTopicsDeleted(topics: ReadonlySet<string>): Promise<void> {
+    await Promise.all(this.#hosts.partitions().map((partition) => this.#deleteTopicState(partition, topics)))
   }
 
   /** Collects all tombstones in one step, because offsets committed later may belong to a recreated topic. */
-  async #forgetTopics(partition: number, topics: ReadonlySet<string>): Promise<void> {
+  async #deleteTopicState(partition: number, topics: ReadonlySet<string>): Promise<void> {
     const loading = this.#hosts.whenLoaded(partition)
     if (loading !== null) await loading
-    const decided: { units: readonly GroupRecord[][] } = { units: [] }
+    const decided: { batches: readonly GroupRecord[][] } = { batches: [] }
     const first = this.#hosts.write(partition, (shard) => {
-      decided.units = shard.topicsDeleted(topics)
-      return { records: decided.units[0] ?? [], reply: undefined }
+      decided.batches = shard.topicsDeleted(topics)
+      return { records: decided.batches[0] ?? [], reply: undefined }
     })
-    const others = decided.units
+    const others = decided.batches
       .slice(1)
       .map((records) => this.#hosts.write(partition, () => ({ records, reply: undefined })))
     const written: readonly Result<void>[] = await Promise.all([first, ...others])
@@ -220,7 +220,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
     if (sessionTimeoutMs < minSessionTimeoutMs || sessionTimeoutMs > maxSessionTimeoutMs) {
       return joinError(ErrorCode.INVALID_SESSION_TIMEOUT, memberId)
     }
-    return this.#delayed<JoinGroupResponse>(
+    return this.#runDelayed<JoinGroupResponse>(
       groupId,
       (shard, now, reply) => shard.join(request, context, now, reply),
       (error) => joinError(error, ''),
@@ -235,7 +235,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
       return syncError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
     }
     if (request.groupId === '') return syncError(ErrorCode.INVALID_GROUP_ID)
-    return this.#delayed<SyncGroupResponse>(
+    return this.#runDelayed<SyncGroupResponse>(
       request.groupId,
       (shard, _now, reply) => shard.sync(request, reply),
       syncError,
@@ -256,15 +256,17 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
   }
 
   async leaveGroup(request: LeaveGroupRequest, context: GroupRequestContext): Promise<LeaveGroupResponse> {
-    const isOld = context.apiVersion < FIRST_LEAVE_VERSION_WITH_MEMBERS
+    const isSingleMember = context.apiVersion < FIRST_LEAVE_VERSION_WITH_MEMBERS
     if (request.groupId === '') return createLeaveGroupResponse({ errorCode: ErrorCode.INVALID_GROUP_ID })
-    const leaving = isOld ? [{ memberId: request.memberId, groupInstanceId: null }] : request.members
+    const leaving = isSingleMember ? [{ memberId: request.memberId, groupInstanceId: null }] : request.members
     const result = await this.#hosts.write(this.partitionFor(request.groupId), (shard, now) =>
       shard.leave(request.groupId, leaving, now),
     )
     if ('error' in result) return createLeaveGroupResponse({ errorCode: result.error })
     const members = result.reply
-    return createLeaveGroupResponse(isOld ? { errorCode: members[0]?.errorCode ?? ErrorCode.NONE } : { members })
+    return createLeaveGroupResponse(
+      isSingleMember ? { errorCode: members[0]?.errorCode ?? ErrorCode.NONE } : { members },
+    )
   }
 
   /** Handles ConsumerGroupHeartbeat (KIP-848), which members also use to join and leave. */
@@ -438,7 +440,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
   }
 
   /** Runs a request whose response the group may delay. A failed write completes it with an error. */
-  #delayed<T>(
+  #runDelayed<T>(
     groupId: string,
     operation: (shard: GroupShard, now: number, reply: (response: T) => void) => Outcome,
     onError: (errorCode: number) => T,

@@ -3,10 +3,10 @@ import type { Meter, Metrics } from '@ottla/base'
 import type { GroupObserver } from './group/observer.ts'
 import type { GroupShard } from './group/shard.ts'
 
-const SHOWN_STATES = ['PreparingRebalance', 'CompletingRebalance', 'Stable', 'Dead', 'Empty']
+const CLASSIC_STATES = ['PreparingRebalance', 'CompletingRebalance', 'Stable', 'Dead', 'Empty']
 
 /** The states of groups of the new protocols, by type. */
-const NEW_STATES: Readonly<Record<string, readonly string[]>> = {
+const STATES_BY_GROUP_TYPE: Readonly<Record<string, readonly string[]>> = {
   consumer: ['Empty', 'Assigning', 'Reconciling', 'Stable', 'Dead'],
   share: ['Empty', 'Stable', 'Dead'],
   streams: ['Empty', 'NotReady', 'Assigning', 'Reconciling', 'Stable', 'Dead'],
@@ -19,16 +19,17 @@ export function groupMetrics(
   onGroupStable: (groupId: string, generation: number, memberCount: number) => void,
 ): GroupObserver {
   const sum = (read: (shard: GroupShard) => number) => (): number => {
-    let all = 0
-    for (const shard of shards()) all += read(shard)
-    return all
+    let total = 0
+    for (const shard of shards()) total += read(shard)
+    return total
   }
   const gauge = (name: string, read: (shard: GroupShard) => number): void => {
     metrics.gauge({ group: 'kafka.coordinator.group', type: 'GroupMetadataManager', name }, sum(read))
   }
   gauge('NumGroups', (shard) => shard.state.classic.size)
   gauge('NumOffsets', (shard) => shard.state.offsets.count())
-  for (const state of SHOWN_STATES) gauge(`NumGroups${state}`, (shard) => shard.listGroups([state], ['classic']).length)
+  for (const state of CLASSIC_STATES)
+    gauge(`NumGroups${state}`, (shard) => shard.listGroups([state], ['classic']).length)
   const count = (name: string, tags: Readonly<Record<string, string>>, states: string[], type: string): void => {
     const id = { group: 'kafka.server', type: 'group-coordinator-metrics', name, tags }
     metrics.gauge(
@@ -36,8 +37,9 @@ export function groupMetrics(
       sum((shard) => shard.listGroups(states, [type]).length),
     )
   }
-  for (const protocol of ['classic', ...Object.keys(NEW_STATES)]) count('group-count', { protocol }, [], protocol)
-  for (const [type, states] of Object.entries(NEW_STATES)) {
+  for (const protocol of ['classic', ...Object.keys(STATES_BY_GROUP_TYPE)])
+    count('group-count', { protocol }, [], protocol)
+  for (const [type, states] of Object.entries(STATES_BY_GROUP_TYPE)) {
     for (const state of states) count(`${type}-group-count`, { state }, [state], type)
   }
   const meter = (name: string): Meter =>

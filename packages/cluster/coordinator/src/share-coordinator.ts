@@ -101,7 +101,7 @@ export class ShareCoordinator implements Coordinator<ShareRecord> {
   onMetadataUpdate({ topics }: MetadataDelta): void {
     if (topics === null || topics.deletedTopicIds.size === 0) return
     for (const partition of this.#hosts.partitions()) {
-      this.#forgetTopics(partition, topics.deletedTopicIds).catch((error: unknown) => {
+      this.#deleteTopicState(partition, topics.deletedTopicIds).catch((error: unknown) => {
         this.#options.logger.log('error', 'the state of share groups for deleted topics could not be deleted', {
           error,
         })
@@ -109,11 +109,11 @@ export class ShareCoordinator implements Coordinator<ShareRecord> {
     }
   }
 
-  async #forgetTopics(partition: number, topicIds: ReadonlySet<Uuid>): Promise<void> {
+  async #deleteTopicState(partition: number, topicIds: ReadonlySet<Uuid>): Promise<void> {
     await this.#hosts.whenLoaded(partition)
-    for (let left = true; left; ) {
+    for (let hasMore = true; hasMore; ) {
       const result = await this.#hosts.write(partition, (shard) => shard.topicsDeleted(topicIds))
-      left = 'reply' in result && result.reply
+      hasMore = 'reply' in result && result.reply
     }
   }
 
@@ -122,11 +122,13 @@ export class ShareCoordinator implements Coordinator<ShareRecord> {
   }
 
   async initialize(request: InitializeShareGroupStateRequest): Promise<InitializeShareGroupStateResponse> {
-    return initializeResponse(await this.#each(request, (shard, key, asked, now) => shard.initialize(key, asked, now)))
+    return initializeResponse(
+      await this.#mapPartitions(request, (shard, key, data, now) => shard.initialize(key, data, now)),
+    )
   }
 
   async read(request: ReadShareGroupStateRequest): Promise<ReadShareGroupStateResponse> {
-    const topics = await this.#each(request, (shard, key, { leaderEpoch }, now) => {
+    const topics = await this.#mapPartitions(request, (shard, key, { leaderEpoch }, now) => {
       const { records, reply } = shard.read(key, leaderEpoch, now)
       if ('errorCode' in reply) return { records, reply }
       const { stateEpoch, startOffset } = reply
@@ -137,15 +139,15 @@ export class ShareCoordinator implements Coordinator<ShareRecord> {
   }
 
   async write(request: WriteShareGroupStateRequest): Promise<WriteShareGroupStateResponse> {
-    return writeResponse(await this.#each(request, (shard, key, asked, now) => shard.write(key, asked, now)))
+    return writeResponse(await this.#mapPartitions(request, (shard, key, data, now) => shard.write(key, data, now)))
   }
 
   async delete(request: DeleteShareGroupStateRequest): Promise<DeleteShareGroupStateResponse> {
-    return deleteResponse(await this.#each(request, (shard, key) => shard.delete(key)))
+    return deleteResponse(await this.#mapPartitions(request, (shard, key) => shard.delete(key)))
   }
 
   async summary(request: ReadShareGroupStateSummaryRequest): Promise<ReadShareGroupStateSummaryResponse> {
-    const topics = await this.#each(request, (shard, key) => {
+    const topics = await this.#mapPartitions(request, (shard, key) => {
       const state = shard.summary(key) ?? NO_STATE
       if ('errorCode' in state) return { records: [], reply: state }
       const { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } = state
@@ -155,12 +157,12 @@ export class ShareCoordinator implements Coordinator<ShareRecord> {
   }
 
   /** Runs the operation for each partition. They may belong to different shards. */
-  async #each<P extends { readonly partition: number }, T extends object>(
+  async #mapPartitions<P extends { readonly partition: number }, T extends object>(
     { groupId, topics }: ShareStateRequest<P>,
     operation: (
       shard: ShareStateShard,
       key: SharePartitionKey,
-      asked: P,
+      data: P,
       now: number,
     ) => Decision<ShareRecord, T | Outcome>,
   ): Promise<Results<{ partition: number } & (T | Outcome)>[]> {
@@ -169,11 +171,11 @@ export class ShareCoordinator implements Coordinator<ShareRecord> {
       topics.map(async ({ topicId, partitions }) => ({
         topicId,
         partitions: await Promise.all(
-          partitions.map(async (asked) => {
-            const { partition } = asked
+          partitions.map(async (data) => {
+            const { partition } = data
             const key = { groupId, topicId, partition }
             const result = await this.#hosts.write(this.partitionFor(shareCoordinatorKey(key)), (shard, now) =>
-              operation(shard, key, asked, now),
+              operation(shard, key, data, now),
             )
             return { partition, ...('error' in result ? failure(result.error) : result.reply) }
           }),

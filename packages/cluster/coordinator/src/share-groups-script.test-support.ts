@@ -108,7 +108,7 @@ class Player {
         return
       case 'delete-topic': {
         const deletedTopicIds = new Set([this.#topics.idOf(word)!])
-        this.#groups.shares.forgetTopics(deletedTopicIds)
+        this.#groups.shares.onTopicsDeleted(deletedTopicIds)
         this.#shares.onMetadataUpdate({ topics: { deletedTopicIds } } as never)
         this.#topics.set(word, null)
         return

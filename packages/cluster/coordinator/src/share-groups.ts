@@ -157,10 +157,10 @@ export class ShareGroups {
       }
     }
     const partitionKeys = [...offsets.keys()]
-    const begun = await this.#write(groupId, (shard) => shard.shares.alterOffsets(groupId, partitionKeys))
-    if ('error' in begun) return createAlterShareGroupOffsetsResponse(failure(begun.error))
-    if ('errorCode' in begun.reply) return createAlterShareGroupOffsetsResponse(begun.reply)
-    const outcomes = await this.#initialize(groupId, partitionKeys, begun.reply.stateEpoch, offsets)
+    const intent = await this.#write(groupId, (shard) => shard.shares.alterOffsets(groupId, partitionKeys))
+    if ('error' in intent) return createAlterShareGroupOffsetsResponse(failure(intent.error))
+    if ('errorCode' in intent.reply) return createAlterShareGroupOffsetsResponse(intent.reply)
+    const outcomes = await this.#initialize(groupId, partitionKeys, intent.reply.stateEpoch, offsets)
     return createAlterShareGroupOffsetsResponse({
       responses: topics.map(({ topicName, partitions }) => {
         const topicId = this.#options.topics.idOf(topicName) ?? ZERO_UUID
@@ -188,18 +188,18 @@ export class ShareGroups {
     return createDeleteShareGroupOffsetsResponse({
       responses: topics.map(({ topicName }) => {
         const topicId = this.#options.topics.idOf(topicName)
-        const nothing =
+        const notFound =
           topicId === null
             ? failure(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
             : failure(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'There is no offset information to delete.')
-        const outcome = outcomes.get(topicId ?? ZERO_UUID) ?? nothing
+        const outcome = outcomes.get(topicId ?? ZERO_UUID) ?? notFound
         return createDeleteShareGroupOffsetsResponseTopic({ topicName, topicId: topicId ?? ZERO_UUID, ...outcome })
       }),
     })
   }
 
   /** The share coordinator deletes the state of deleted topics itself. */
-  forgetTopics(topicIds: ReadonlySet<Uuid>): void {
+  onTopicsDeleted(topicIds: ReadonlySet<Uuid>): void {
     const { hosts, logger } = this.#options
     for (const partition of hosts.partitions()) {
       const done = Promise.resolve(hosts.whenLoaded(partition)).then(() =>
@@ -223,12 +223,12 @@ export class ShareGroups {
 
   /** Resolves to an error for the group, or to the results by topic. */
   async #deleteState(groupId: string, topicIds: ReadonlySet<Uuid> | null): Promise<Outcome | Map<Uuid, Outcome>> {
-    const begun = await this.#write(groupId, (shard) => shard.shares.deleteState(groupId, topicIds))
-    if ('error' in begun) return failure(begun.error)
-    if ('errorCode' in begun.reply) return begun.reply
+    const intent = await this.#write(groupId, (shard) => shard.shares.deleteState(groupId, topicIds))
+    if ('error' in intent) return failure(intent.error)
+    if ('errorCode' in intent.reply) return intent.reply
     const outcomes = new Map<Uuid, Outcome>()
     await Promise.all(
-      begun.reply.partitions.map(async (key) => {
+      intent.reply.partitions.map(async (key) => {
         const outcome = await this.#options.store.delete(stateKey(groupId, key))
         const known = outcomes.get(topicOf(key))
         if (known === undefined || known.errorCode === ErrorCode.NONE) outcomes.set(topicOf(key), outcome)
@@ -267,8 +267,8 @@ export class ShareGroups {
     }
     const done = partitions.filter((key) => outcomes.get(key)!.errorCode === ErrorCode.NONE)
     if (done.length === 0) return outcomes
-    const noted = await this.#write(groupId, (shard) => shard.shares.initialized(groupId, done))
-    if ('error' in noted) for (const key of done) outcomes.set(key, failure(noted.error))
+    const confirmation = await this.#write(groupId, (shard) => shard.shares.initialized(groupId, done))
+    if ('error' in confirmation) for (const key of done) outcomes.set(key, failure(confirmation.error))
     return outcomes
   }
 

@@ -47,7 +47,7 @@ export interface TransactionCoordinatorOptions {
 }
 
 /** How long in ms a request waits for the end of the producer's last transaction. After that the client tries again. */
-const COMPLETION_WAIT_MS = 500
+const COMPLETION_TIMEOUT_MS = 500
 
 export class TransactionCoordinator implements Coordinator<TransactionStateRecord> {
   readonly codec: RecordCodec<TransactionStateRecord>
@@ -60,7 +60,7 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
     this.#options = options
     this.codec = transactionRecordCodec(transactionVersion)
     this.#markers = new MarkerDelivery(clock, logger, writeMarkers)
-    const onPrepared = (id: string, transaction: Transaction): void => this.#deliver(id, transaction)
+    const onPrepared = (id: string, transaction: Transaction): void => this.#deliverMarkers(id, transaction)
     this.#hosts = new ShardHosts({
       clock,
       logger,
@@ -135,7 +135,7 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
       this.#write(transactionalId, (shard, now) =>
         shard.addPartitions(transactionalId, producer, partitions, clientVersion, now),
       )
-    return codeOf(mayWait ? await this.#afterLastTransaction(transactionalId, add, codeOf) : await add())
+    return codeOf(mayWait ? await this.#retryIfConcurrent(transactionalId, add, codeOf) : await add())
   }
 
   /** Resolves to an error code for the whole request, or to the partitions that are not part of the transaction. */
@@ -219,7 +219,7 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
     const run = async (newId: number | null): Promise<ProducerReply> => {
       const attempt = (): Promise<Result<ProducerReply>> =>
         this.#write(transactionalId, (shard, now) => operation(shard, newId, now))
-      const result = await this.#afterLastTransaction(transactionalId, attempt, (reply) =>
+      const result = await this.#retryIfConcurrent(transactionalId, attempt, (reply) =>
         'error' in reply ? reply.error : reply.reply === NEEDS_PRODUCER_ID ? ErrorCode.NONE : reply.reply.errorCode,
       )
       return 'error' in result ? failure(result.error) : result.reply
@@ -236,7 +236,7 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
    * Retries once after CONCURRENT_TRANSACTIONS. The previous transaction usually completes within milliseconds, so
    * waiting here is faster than the client's retry backoff.
    */
-  async #afterLastTransaction<T>(
+  async #retryIfConcurrent<T>(
     transactionalId: string,
     attempt: () => Promise<T>,
     errorOf: (result: T) => number,
@@ -244,11 +244,11 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
     const first = await attempt()
     if (errorOf(first) !== ErrorCode.CONCURRENT_TRANSACTIONS) return first
     const done = this.#markers.whenDone(transactionalId)
-    if (done !== null) await settledWithin(this.#options.clock, COMPLETION_WAIT_MS, done)
+    if (done !== null) await settledWithin(this.#options.clock, COMPLETION_TIMEOUT_MS, done)
     return await attempt()
   }
 
-  #deliver(transactionalId: string, prepared: Transaction): void {
+  #deliverMarkers(transactionalId: string, prepared: Transaction): void {
     const partition = this.partitionFor(transactionalId)
     const coordinatorEpoch = this.#hosts.leaderEpochOf(partition)
     const { producerId, producerEpoch, partitions, clientVersion } = prepared

@@ -39,10 +39,10 @@ export class MetadataLoader {
   #delta: MetadataDelta | null = null
   /** The records of an open transaction. null if no transaction is open. */
   #transaction: MetadataRecord[] | null = null
-  #batches = 0
-  #bytes = 0
+  #unpublishedBatches = 0
+  #unpublishedBytes = 0
   #failure: Error | null = null
-  #last: MetadataBatch | null = null
+  #lastBatch: MetadataBatch | null = null
   #leader: { readonly id: number; readonly epoch: number } = { id: -1, epoch: 0 }
 
   constructor(logger: Logger) {
@@ -61,7 +61,7 @@ export class MetadataLoader {
 
   /** The offset of the last loaded record, including records of an open transaction. -1 before the first. */
   get lastLoadedOffset(): number {
-    return this.#last?.lastOffset ?? this.#image.provenance.lastContainedOffset
+    return this.#lastBatch?.lastOffset ?? this.#image.provenance.lastContainedOffset
   }
 
   /**
@@ -101,7 +101,7 @@ export class MetadataLoader {
       for (const record of snapshot.records) this.#replay(delta, record, snapshot.lastContainedOffset)
       delta.finishSnapshot()
       this.#delta = delta
-      this.#last = {
+      this.#lastBatch = {
         baseOffset: 0,
         lastOffset: snapshot.lastContainedOffset,
         epoch: snapshot.lastContainedEpoch,
@@ -123,9 +123,9 @@ export class MetadataLoader {
     batch.records.forEach((entry, at) => {
       this.#loadRecord(entry, batch.baseOffset + at)
     })
-    this.#batches++
-    this.#bytes += batch.sizeInBytes
-    this.#last = batch
+    this.#unpublishedBatches++
+    this.#unpublishedBytes += batch.sizeInBytes
+    this.#lastBatch = batch
   }
 
   #loadRecord(entry: MetadataRecord, offset: number): void {
@@ -165,7 +165,7 @@ export class MetadataLoader {
   }
 
   #publish(kind: LoadManifest['kind']): void {
-    const last = this.#last
+    const last = this.#lastBatch
     if (last === null || last.lastOffset === this.#image.provenance.lastContainedOffset) return
     const delta = this.#openDelta()
     const provenance: MetadataProvenance = {
@@ -174,11 +174,11 @@ export class MetadataLoader {
       lastContainedLogTimeMs: last.appendTimestamp,
       isOffsetBatchAligned: true,
     }
-    const manifest = { kind, batches: this.#batches, bytes: this.#bytes }
+    const manifest = { kind, batches: this.#unpublishedBatches, bytes: this.#unpublishedBytes }
     this.#image = delta.apply(provenance)
     this.#delta = null
-    this.#batches = 0
-    this.#bytes = 0
+    this.#unpublishedBatches = 0
+    this.#unpublishedBytes = 0
     for (const publisher of this.#publishers) publisher.onMetadataUpdate(delta, this.#image, manifest)
   }
 

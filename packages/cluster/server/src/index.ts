@@ -26,7 +26,7 @@ export {
 export { loadOptionalParts } from './roles/on-demand.ts'
 export { authorizerSettings } from './security/authorizer.ts'
 export { refuseJvmSecurityOptions } from './security/jvm-options.ts'
-export { knowsItsClients } from './security/listener-security.ts'
+export { identifiesClients } from './security/listener-security.ts'
 export { nodeSecurity, type RealSecurity } from './security/node-security.ts'
 export { securityWarnings } from './security/security-warnings.ts'
 export type { KnownUser, NodeUsers } from './security/users.ts'

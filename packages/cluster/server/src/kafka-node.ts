@@ -68,13 +68,13 @@ export class KafkaNode {
   readonly #components: NodeComponents
   #stopping: Promise<void> | null = null
 
-  private constructor(context: NodeContext, opened: NodeComponents) {
+  private constructor(context: NodeContext, components: NodeComponents) {
     this.#context = context
-    this.#components = opened
+    this.#components = components
     this.config = context.options.config
-    this.clusterId = opened.clusterId
-    this.formatted = opened.formatted
-    this.users = usersOf(context.options, opened)
+    this.clusterId = components.clusterId
+    this.formatted = components.formatted
+    this.users = usersOf(context.options, components)
   }
 
   /**
@@ -191,12 +191,12 @@ function usersOf({ config, world }: KafkaNodeOptions, { listeners, metadata }: N
   if (world.security === undefined) return null
   const image = (): MetadataImage => metadata.loader.image
   const kind = config.isBroker ? 'broker' : 'controller'
-  const logins = new Map<string | null, SaslServer>(listeners.logins(kind))
+  const saslServers = new Map<string | null, SaslServer>(listeners.saslServers(kind))
   // A controller-only node has no listener for clients, but it knows their passwords.
-  if (!config.isBroker) logins.set(null, scramUsers(config, world, image))
-  return logins.size === 0
+  if (!config.isBroker) saslServers.set(null, scramUsers(config, world, image))
+  return saslServers.size === 0
     ? null
-    : new NodeUsers(logins, authorizerOf(config, image), listeners.audits.get(kind) ?? null, world)
+    : new NodeUsers(saslServers, authorizerOf(config, image), listeners.audits.get(kind) ?? null, world)
 }
 
 async function open(context: NodeContext): Promise<NodeComponents> {
@@ -210,7 +210,7 @@ async function open(context: NodeContext): Promise<NodeComponents> {
   const formatted = options.formatIfEmpty === true && (await formatIfEmpty(options))
   const storage = await openStorage(config, logWorldOf(options))
   const { clusterId } = storage
-  const closeDirectories = closers.add('log directories', () => storage.release())
+  const replaceStorageCloser = closers.add('log directories', () => storage.release())
 
   const metadata = await NodeMetadata.open(context, storage)
   watchForHangs(context, metadata)
@@ -231,15 +231,15 @@ async function open(context: NodeContext): Promise<NodeComponents> {
   if (!config.isBroker) return { clusterId, formatted, listeners, metadata, broker: null, tiering: null }
 
   // With stale metadata, the broker would treat the logs of its newest partitions as stray.
-  await failure.unless(cluster.caughtUp())
+  await failure.race(cluster.caughtUp())
   refuseUnknownFeatures(metadata.loader.image, context)
-  const storedFor = (name: string) => metadata.loader.image.configs.of(ConfigResourceType.BROKER, name)
-  refuseIgnoredStoredConfigs(config, new Map([...storedFor(''), ...storedFor(String(config.nodeId))]))
+  const dynamicConfigsOf = (name: string) => metadata.loader.image.configs.of(ConfigResourceType.BROKER, name)
+  refuseIgnoredStoredConfigs(config, new Map([...dynamicConfigsOf(''), ...dynamicConfigsOf(String(config.nodeId))]))
   if (!nodeSettingsOf(config).ignoresStoredSecurityConfigs)
-    world.security?.checkConfigs(storedFor(String(config.nodeId)))
+    world.security?.checkConfigs(dynamicConfigsOf(String(config.nodeId)))
   const { remoteStorage } = context
   if (remoteStorage !== null) await checkStore(world, remoteStorage, hasRemoteSegments(metadata.loader.image))
-  const broker = await NodeBroker.open(context, storage, metadata, cluster, closeDirectories)
+  const broker = await NodeBroker.open(context, storage, metadata, cluster, replaceStorageCloser)
   const selfFencing = await broker.join(listeners, metadata)
   await listeners.serve('broker', {
     ...common,
@@ -257,11 +257,11 @@ async function open(context: NodeContext): Promise<NodeComponents> {
     await drained
   })
   const tiering = tieringOnDemand(context, broker.broker)
-  for (const part of [tiering, mirrorsOnDemand(context, broker.broker)]) {
-    metadata.loader.addPublisher(part)
-    closers.add(part.name, () => {
-      metadata.loader.removePublisher(part)
-      part.close()
+  for (const component of [tiering, mirrorsOnDemand(context, broker.broker)]) {
+    metadata.loader.addPublisher(component)
+    closers.add(component.name, () => {
+      metadata.loader.removePublisher(component)
+      component.close()
     })
   }
   return { clusterId, formatted, listeners, metadata, broker, tiering }

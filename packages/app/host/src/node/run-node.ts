@@ -16,10 +16,10 @@ import { BrokerConfig } from '@ottla/metadata'
 import { schemaRules } from '@ottla/registry/enforcement'
 import {
   addProcessMetrics,
+  identifiesClients,
   isLoopback,
   KafkaNode,
   type KafkaNodeOptions,
-  knowsItsClients,
   ListenError,
   type NodeClock,
   NodeNetwork,
@@ -118,7 +118,7 @@ export class RunningNode {
       childCode: options.childCode,
       metrics: options.metrics,
       node: () => node,
-      hasLogin: knowsItsClients(config),
+      hasLogin: identifiesClients(config),
       address: (started) => clientAddress(config, started),
     })
     const http = await openHttp(options, () => node, webConsole)

@@ -75,7 +75,7 @@ export class Catalog {
   with(command: Command): Catalog {
     const sources = new Map(this.sources)
     const queries = new Map(this.queries)
-    if (this.problemOf(command) === null) {
+    if (this.validate(command) === null) {
       if (command.type === 'create') sources.set(command.source.name, command.source)
       if ('query' in command && command.query !== null) queries.set(command.query.id, command.query)
       if (command.type === 'terminate') for (const id of command.ids) queries.delete(id)
@@ -88,37 +88,37 @@ export class Catalog {
   }
 
   /** Why the command cannot be applied, or null. */
-  problemOf(command: Command): string | null {
+  validate(command: Command): string | null {
     if (command.type === 'terminate') {
       const unknown = command.ids.find((id) => !this.queries.has(id))
       return unknown === undefined ? null : `there is no query ${unknown}. \`show queries\` lists all`
     }
     if (command.type === 'drop')
       return this.sources.has(command.name)
-        ? this.#usersOf(command.name, true)
+        ? this.#checkNotInUse(command.name, true)
         : `there is no stream or table ${command.name}`
     if (command.type === 'create') {
       const { name } = command.source
       const old = this.sources.get(name)
       if (old !== undefined && !command.replaces) return `there is a ${old.kind} ${name} already. Drop it first`
-      const problem = old === undefined ? null : this.#usersOf(name, false)
+      const problem = old === undefined ? null : this.#checkNotInUse(name, false)
       if (problem !== null) return problem
     }
-    return command.query && this.#problemOfQuery(command.query)
+    return command.query && this.#validateQuery(command.query)
   }
 
-  #problemOfQuery({ id, applicationId, sources, sink, ownsSink }: PersistentQuery): string | null {
-    const same = [...this.queries.values()].find((one) => one.id === id || one.applicationId === applicationId)
-    if (same !== undefined)
-      return same.id === id ? `there is a query ${id} already` : `this query runs already as ${same.id}`
+  #validateQuery({ id, applicationId, sources, sink, ownsSink }: PersistentQuery): string | null {
+    const duplicate = [...this.queries.values()].find((one) => one.id === id || one.applicationId === applicationId)
+    if (duplicate !== undefined)
+      return duplicate.id === id ? `there is a query ${id} already` : `this query runs already as ${duplicate.id}`
     const needed = [...sources.filter(({ statement }) => statement !== ''), ...(ownsSink ? [] : [sink])]
     const changed = needed.find(({ name, statement }) => this.sources.get(name)?.statement !== statement)
     return changed === undefined ? null : `${changed.name} has changed in the meantime. Send the statement again`
   }
 
-  #usersOf(name: string, endsOwner: boolean): string | null {
+  #checkNotInUse(name: string, terminatesOwner: boolean): string | null {
     const { readers, writers } = this.queriesOf(name)
-    const ids = [...readers, ...writers.filter(({ ownsSink }) => !(ownsSink && endsOwner))].map(({ id }) => id)
+    const ids = [...readers, ...writers.filter(({ ownsSink }) => !(ownsSink && terminatesOwner))].map(({ id }) => id)
     return ids.length === 0 ? null : `${ids.join(' and ')} must end first, because of ${name}: terminate ${ids[0]}`
   }
 }

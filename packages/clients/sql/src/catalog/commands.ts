@@ -19,7 +19,7 @@ import { localRows } from '../run/local-topology.ts'
 import { copyReader } from '../run/masking.ts'
 import { commonType, isNumeric, type SqlType, typeText } from '../types/type.ts'
 import type { Catalog, Command, PersistentQuery } from './catalog.ts'
-import { checkKey, declareSource, sinkOf } from './declare.ts'
+import { checkKey, declareSink, declareSource } from './declare.ts'
 import { checkProperties, integerProperty } from './properties.ts'
 import { isTyped, keyColumns, type Source, valueColumns } from './source.ts'
 
@@ -38,11 +38,11 @@ export async function commandOf(
 ): Promise<Command | null> {
   const command = await draftCommand(statement, catalog, environment)
   if (command === null) return null
-  const problem = catalog.problemOf(command)
+  const problem = catalog.validate(command)
   if (problem !== null) throw new SqlError(problem)
   await check?.(command)
   if (command.type === 'create')
-    await prepare(command.source, command.query, (statement as Create).properties, environment)
+    await ensureTopic(command.source, command.query, (statement as Create).properties, environment)
   // Register the schemas as the author, because the account that runs the query may have more permissions.
   if (command.type === 'insert') await writerFor(command.query.sink, environment.registry)
   if ('query' in command && command.query !== null) await commitStart(command.query, environment)
@@ -55,34 +55,34 @@ export async function draftCommand(
   catalog: Catalog,
   environment: Environment,
 ): Promise<Command | null> {
-  if (statement.type === 'drop') return dropOf(statement, catalog)
+  if (statement.type === 'drop') return dropCommand(statement, catalog)
   if (statement.type === 'terminate') {
     const { id } = statement
-    return { type: 'terminate', ids: id === null ? [...catalog.queries.keys()] : [queryIdOf(id, catalog)] }
+    return { type: 'terminate', ids: id === null ? [...catalog.queries.keys()] : [resolveQueryId(id, catalog)] }
   }
   if (statement.type === 'insert select')
-    return { type: 'insert', query: await insertOf(statement, catalog, environment) }
+    return { type: 'insert', query: await planInsert(statement, catalog, environment) }
   const { select, text, ifExists, kind } = statement
   if (ifExists === 'skip' && catalog.source(statement.name) !== undefined) return null
   const replaces = ifExists === 'replace'
   if (select === null)
     return { type: 'create', source: await declareSource(statement, text, environment.registry), query: null, replaces }
   const { sources, plan } = await planPersistent(text, select, catalog, environment)
-  const sink = sinkOf(statement, text, plan, sources[0]!)
+  const sink = declareSink(statement, text, plan, sources[0]!)
   const id = `${kind === 'stream' ? 'CSAS' : 'CTAS'}_${sink.name.toUpperCase()}_${catalog.version}`
   return {
     type: 'create',
     source: sink,
-    query: queryOf({ id, statement: text, ownsSink: true, sources, sink }, select, environment),
+    query: buildQuery({ id, statement: text, ownsSink: true, sources, sink }, select, environment),
     replaces,
   }
 }
 
-export function queryIdOf(id: Drop['name'], catalog: Catalog): string {
+export function resolveQueryId(id: Drop['name'], catalog: Catalog): string {
   return catalog.queries.has(id.text) ? id.text : declaredName(id)
 }
 
-function dropOf({ name, kind, ifExists, deletesTopic }: Drop, catalog: Catalog): Command | null {
+function dropCommand({ name, kind, ifExists, deletesTopic }: Drop, catalog: Catalog): Command | null {
   const source = catalog.source(name)
   if (source === undefined && ifExists) return null
   if (source !== undefined && source.kind !== kind)
@@ -110,7 +110,7 @@ async function planPersistent(
   return { sources, plan: withSourceLocation(text, () => planQuery(select, options)) }
 }
 
-async function insertOf(
+async function planInsert(
   insert: InsertSelect & Statement,
   catalog: Catalog,
   environment: Environment,
@@ -123,26 +123,28 @@ async function insertOf(
     throw new SqlError('"insert into ... select" adds the rows of a stream to a stream')
   if (isTyped(sink) && (isTyped(sources[0]!) || keyColumns(sink).length > 0)) checkKey(plan)
   const keys = plan.keyNames.flatMap((name) => plan.columns.filter((column) => column.name === name))
-  const given = [...keys, ...plan.columns.filter(({ role }) => role === 'value')]
+  const actual = [...keys, ...plan.columns.filter(({ role }) => role === 'value')]
   const expected = [...keyColumns(sink), ...valueColumns(sink).filter(({ role }) => role === 'value')]
-  const fits = (from: SqlType, to: SqlType): boolean =>
+  const isAssignable = (from: SqlType, to: SqlType): boolean =>
     typeText(commonType([to, from]) ?? from) === typeText(to) ||
     (from.kind === 'DECIMAL' && isNumeric(to) && from.precision === undefined)
-  const isSame =
-    given.length === expected.length &&
-    given.every(
+  const columnsMatch =
+    actual.length === expected.length &&
+    actual.every(
       ({ name, role, type }, at) =>
         name.toUpperCase() === expected[at]!.name.toUpperCase() &&
         role === expected[at]!.role &&
-        fits(type, expected[at]!.type),
+        isAssignable(type, expected[at]!.type),
     )
-  if (isTyped(sink) && !isSame) {
-    const listed = (all: typeof given): string =>
+  if (isTyped(sink) && !columnsMatch) {
+    const formatColumns = (all: typeof actual): string =>
       all.map(({ name, type, role }) => `${name} ${typeText(type)}${role === 'key' ? ' KEY' : ''}`).join(', ')
-    throw new SqlError(`the query has the columns ${listed(given)}, but ${sink.name} has ${listed(expected)}`)
+    throw new SqlError(
+      `the query has the columns ${formatColumns(actual)}, but ${sink.name} has ${formatColumns(expected)}`,
+    )
   }
   const id = properties['QUERY_ID']?.toUpperCase() ?? `INSERTQUERY_${catalog.version}`
-  return queryOf({ id, statement: text, ownsSink: false, sources, sink }, select, environment)
+  return buildQuery({ id, statement: text, ownsSink: false, sources, sink }, select, environment)
 }
 
 export function requireWritable(name: Pick<Drop['name'], 'text' | 'isQuoted'>, catalog: Catalog): Source {
@@ -153,7 +155,7 @@ export function requireWritable(name: Pick<Drop['name'], 'text' | 'isQuoted'>, c
   return sink
 }
 
-function queryOf(
+function buildQuery(
   parts: Omit<PersistentQuery, 'applicationId' | 'start' | 'unmask'>,
   select: Select,
   environment: Environment,
@@ -182,7 +184,7 @@ export function checksum(text: string): string {
 }
 
 /** Creates the topic of a source, or checks the existing one. */
-async function prepare(
+async function ensureTopic(
   source: Source,
   query: PersistentQuery | null,
   properties: Properties,
@@ -191,7 +193,7 @@ async function prepare(
   const [{ topics }, { groups }] = [kafka.admin(), runner.admin()]
   const { topic: name, kind, window } = source
   const all = await topics.list({ internal: true })
-  const countOf = (topic: string | undefined): number | undefined =>
+  const partitionCount = (topic: string | undefined): number | undefined =>
     all.find((one) => one.name === topic)?.partitions.length
   const expected = integerProperty(properties, 'PARTITIONS', 1)
   const replicationFactor = integerProperty(properties, 'REPLICAS', 1)
@@ -203,7 +205,7 @@ async function prepare(
     ...(retentionMs !== undefined && { 'retention.ms': `${retentionMs}` }),
   }
   if (existing === undefined) {
-    const partitions = expected ?? countOf(query?.sources[0]!.topic)
+    const partitions = expected ?? partitionCount(query?.sources[0]!.topic)
     if (partitions === undefined)
       throw new SqlError(`there is no topic "${name}". To create it, add for example partitions = 1 to "with"`)
     await writerFor(source, registry)
@@ -211,14 +213,14 @@ async function prepare(
     return
   }
   const settings =
-    retentionMs === undefined && !('CLEANUP_POLICY' in properties) ? {} : await settingsOf(name, { kafka })
-  const has = {
+    retentionMs === undefined && !('CLEANUP_POLICY' in properties) ? {} : await describeTopicConfigs(name, { kafka })
+  const currentProperties = {
     PARTITIONS: existing.partitions.length,
     REPLICAS: existing.partitions[0]!.replicas.length,
     RETENTION_MS: settings['retention.ms'],
     CLEANUP_POLICY: settings['cleanup.policy'],
   }
-  for (const [property, value] of Object.entries(has)) {
+  for (const [property, value] of Object.entries(currentProperties)) {
     if (property in properties && properties[property] !== `${value}`)
       throw new SqlError(`the topic ${name} exists, and its ${property} is ${value}. Leave out the property`)
   }
@@ -230,7 +232,7 @@ async function prepare(
   await writerFor(source, registry)
 }
 
-async function settingsOf(
+async function describeTopicConfigs(
   topic: string,
   { kafka }: Pick<Environment, 'kafka'>,
 ): Promise<Record<string, string | null | undefined>> {

@@ -16,7 +16,7 @@ import {
 } from './properties.ts'
 import { type Column, type Encoding, isTyped, keyColumns, type Source, valueColumns } from './source.ts'
 
-const HEADERS = 'ARRAY<STRUCT<`KEY` STRING, `VALUE` BYTES>>'
+const HEADERS_TYPE = 'ARRAY<STRUCT<`KEY` STRING, `VALUE` BYTES>>'
 
 /** `create stream orders (...) with (...)`. Missing columns come from the registry. */
 export async function declareSource(create: Create, statement: string, registry: RegistryClient): Promise<Source> {
@@ -27,11 +27,11 @@ export async function declareSource(create: Create, statement: string, registry:
     throw new SqlError("a declaration needs its topic: with (kafka_topic = 'orders', value_format = 'json')")
   const key = parseEncoding(properties, 'KEY', { format: 'KAFKA' })
   const value = parseEncoding(properties, 'VALUE', null)
-  const inferred = async (role: 'key' | 'value', encoding: Encoding): Promise<Column[]> => {
+  const inferColumns = async (role: 'key' | 'value', encoding: Encoding): Promise<Column[]> => {
     if (SCHEMA_TYPES[encoding.format] === undefined || create.columns.some((one) => one.role === role)) return []
     const type = (await latestSchema(registry, `${topic}-${role}`, encoding))?.type
     if (type === undefined) return []
-    const isWhole =
+    const isUnwrapped =
       role === 'key' ? encoding.format !== 'PROTOBUF' : properties['WRAP_SINGLE_VALUE']?.toLowerCase() === 'false'
     const upper = upperCaseFields(type)
     if (isInexact(upper)) {
@@ -40,11 +40,11 @@ export async function declareSource(create: Create, statement: string, registry:
         `the schema of ${topic} gives ${name} no single, finite type. List the columns in the statement`,
       )
     }
-    if (!isWhole && upper.kind === 'STRUCT') return upper.fields.map((field) => ({ ...field, role }))
-    if (isWhole) return [{ name: role === 'key' ? 'ROWKEY' : 'ROWVAL', type: upper, role }]
+    if (!isUnwrapped && upper.kind === 'STRUCT') return upper.fields.map((field) => ({ ...field, role }))
+    if (isUnwrapped) return [{ name: role === 'key' ? 'ROWKEY' : 'ROWVAL', type: upper, role }]
     throw new SqlError(`the schema of ${topic} has no fields. Add wrap_single_value = false`)
   }
-  const columns = [...(await inferred('key', key)), ...create.columns, ...(await inferred('value', value))]
+  const columns = [...(await inferColumns('key', key)), ...create.columns, ...(await inferColumns('value', value))]
   if (!columns.some(({ role }) => role === 'value')) {
     const reason =
       SCHEMA_TYPES[value.format] === undefined
@@ -54,12 +54,12 @@ export async function declareSource(create: Create, statement: string, registry:
   }
   if (kind === 'table' && keyColumns({ columns }).length === 0)
     throw new SqlError('a table needs a key, for example (id int primary key, ...)')
-  const given = { name: declaredName(create.name), kind, topic, columns, key, value, isReadOnly, statement }
-  return finalizeSource({ ...given, window: parseWindowType(properties) }, create)
+  const draft = { name: declaredName(create.name), kind, topic, columns, key, value, isReadOnly, statement }
+  return finalizeSource({ ...draft, window: parseWindowType(properties) }, create)
 }
 
 /** `create stream large as select ...`. `first` is the source of `from`. */
-export function sinkOf(create: Create, statement: string, plan: QueryPlan, first: Source): Source {
+export function declareSink(create: Create, statement: string, plan: QueryPlan, first: Source): Source {
   const { kind, properties } = create
   checkProperties(properties, 'query')
   if (kind !== plan.kind) {
@@ -79,7 +79,7 @@ export function sinkOf(create: Create, statement: string, plan: QueryPlan, first
   const value = parseEncoding(properties, 'VALUE', first.value)
   if (isTyped({ key }) && value.format === 'AUTO')
     throw new SqlError('with a KEY_FORMAT, "with" also needs a VALUE_FORMAT')
-  const given = {
+  const draft = {
     name,
     kind,
     topic: properties['KAFKA_TOPIC'] ?? name,
@@ -89,14 +89,14 @@ export function sinkOf(create: Create, statement: string, plan: QueryPlan, first
   }
   const hasNewKey = key.format === 'NONE' && keys.length > 0 && first.key.format === 'NONE'
   return finalizeSource(
-    { ...given, key: hasNewKey ? { format: 'KAFKA' } : key, value, window: isTyped({ key }) ? plan.window : null },
+    { ...draft, key: hasNewKey ? { format: 'KAFKA' } : key, value, window: isTyped({ key }) ? plan.window : null },
     create,
   )
 }
 
 /** As in ksqlDB, a persistent query must select all its key columns. */
-export function checkKey({ keyNames, keyTexts, kind }: QueryPlan): void {
-  const missing = keyTexts.filter((_, at) => keyNames[at] === null)
+export function checkKey({ keyNames, keyLabels, kind }: QueryPlan): void {
+  const missing = keyLabels.filter((_, at) => keyNames[at] === null)
   if (missing.length > 0)
     throw new SqlError(`the key of the result is ${missing.join(' and ')}, so the query must select that, too`)
   if (kind === 'table' && keyNames.length === 0)
@@ -110,7 +110,7 @@ function finalizeSource(source: Omit<Source, 'timestamp'>, { properties }: Creat
     if (columns.findIndex((one) => one.name === name) < at) throw new SqlError(`two columns are called ${name}`)
     if (isTyped(source) && isPseudoColumn(name) && !name.startsWith('_'))
       throw new SqlError(`each row has ${name} already. Give the column another name`)
-    const expected = header === undefined ? HEADERS : 'BYTES'
+    const expected = header === undefined ? HEADERS_TYPE : 'BYTES'
     if (role === 'header' && typeText(type) !== expected)
       throw new SqlError(`the column ${name} must have the type ${expected}`)
   }

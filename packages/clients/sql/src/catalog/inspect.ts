@@ -14,7 +14,7 @@ import { queryReader } from '../run/masking.ts'
 import { topologyOf } from '../run/topology.ts'
 import { typeText } from '../types/type.ts'
 import type { Catalog, PersistentQuery } from './catalog.ts'
-import { draftCommand, queryIdOf } from './commands.ts'
+import { draftCommand, resolveQueryId } from './commands.ts'
 import type { Column, Source } from './source.ts'
 
 export type InspectionResult =
@@ -102,7 +102,7 @@ async function explain(
   const query =
     'type' in subject
       ? await draftQuery(subject, catalog, environment)
-      : catalog.queries.get(queryIdOf(subject, catalog))
+      : catalog.queries.get(resolveQueryId(subject, catalog))
   if (query === undefined) {
     throw new SqlError(
       'type' in subject

@@ -10,17 +10,22 @@ import { findByName, type SqlType, typeText } from '../types/type.ts'
 import type { Column, Encoding, Source } from './source.ts'
 
 const FORMATS = ['KAFKA', 'JSON', 'JSON_SR', 'AVRO', 'PROTOBUF', 'DELIMITED', 'NONE'] as const
-const COMMON = `KAFKA_TOPIC PARTITIONS REPLICAS RETENTION_MS CLEANUP_POLICY FORMAT KEY_FORMAT VALUE_FORMAT KEY_DELIMITER
+const COMMON_PROPERTIES =
+  `KAFKA_TOPIC PARTITIONS REPLICAS RETENTION_MS CLEANUP_POLICY FORMAT KEY_FORMAT VALUE_FORMAT KEY_DELIMITER
   VALUE_DELIMITER WRAP_SINGLE_VALUE KEY_SCHEMA_FULL_NAME VALUE_SCHEMA_FULL_NAME VALUE_AVRO_SCHEMA_FULL_NAME TIMESTAMP TIMESTAMP_FORMAT`.split(
-  /\s+/,
-)
-const KNOWN = { declaration: [...COMMON, 'WINDOW_TYPE', 'WINDOW_SIZE'], query: COMMON, insert: ['QUERY_ID'] }
+    /\s+/,
+  )
+const ALLOWED_PROPERTIES = {
+  declaration: [...COMMON_PROPERTIES, 'WINDOW_TYPE', 'WINDOW_SIZE'],
+  query: COMMON_PROPERTIES,
+  insert: ['QUERY_ID'],
+}
 const DELIMITERS: Readonly<Record<string, string>> = { TAB: '\t', SPACE: ' ' }
 
 export function checkProperties(properties: Properties, use: 'declaration' | 'query' | 'insert'): void {
-  const unknown = Object.keys(properties).find((name) => !KNOWN[use].includes(name))
+  const unknown = Object.keys(properties).find((name) => !ALLOWED_PROPERTIES[use].includes(name))
   if (unknown !== undefined)
-    throw new SqlError(`the property ${unknown} is not supported here. There are ${KNOWN[use].join(', ')}`)
+    throw new SqlError(`the property ${unknown} is not supported here. There are ${ALLOWED_PROPERTIES[use].join(', ')}`)
   if ('FORMAT' in properties && ('KEY_FORMAT' in properties || 'VALUE_FORMAT' in properties))
     throw new SqlError('FORMAT is for both the key and the value, so leave out KEY_FORMAT and VALUE_FORMAT')
 }
@@ -34,16 +39,16 @@ export function integerProperty(properties: Properties, name: string, min: numbe
 
 /** Parses the key or value format and its settings, defaulting to `inherited`. */
 export function parseEncoding(properties: Properties, part: 'KEY' | 'VALUE', inherited: Encoding | null): Encoding {
-  const given = (properties[`${part}_FORMAT`] ?? properties['FORMAT'])?.toUpperCase()
-  const format = given === undefined ? inherited?.format : FORMATS.find((one) => one === given)
+  const specified = (properties[`${part}_FORMAT`] ?? properties['FORMAT'])?.toUpperCase()
+  const format = specified === undefined ? inherited?.format : FORMATS.find((one) => one === specified)
   if (format === undefined) throw new SqlError(`"with" needs ${part}_FORMAT with one of ${FORMATS.join(', ')}`)
-  const sign = properties[`${part}_DELIMITER`]
+  const delimiterText = properties[`${part}_DELIMITER`]
   const delimiter =
-    sign === undefined
+    delimiterText === undefined
       ? format === inherited?.format
         ? inherited.delimiter
         : undefined
-      : (DELIMITERS[sign.toUpperCase()] ?? sign)
+      : (DELIMITERS[delimiterText.toUpperCase()] ?? delimiterText)
   if (delimiter !== undefined && (format !== 'DELIMITED' || delimiter.length !== 1))
     throw new SqlError(`${part}_DELIMITER is one character, TAB or SPACE, and is for the format DELIMITED`)
   const schemaName = properties[`${part}_SCHEMA_FULL_NAME`] ?? properties[`${part}_AVRO_SCHEMA_FULL_NAME`]
@@ -105,9 +110,9 @@ export function parseTimestampColumn(properties: Properties, columns: readonly C
   return { column: column.name, pattern }
 }
 
-export function parseWindowType({ WINDOW_TYPE: given, WINDOW_SIZE: size }: Properties): Source['window'] {
-  if (given === undefined && size === undefined) return null
-  const type = (['tumbling', 'hopping', 'session'] as const).find((one) => one === given?.toLowerCase())
+export function parseWindowType({ WINDOW_TYPE: specified, WINDOW_SIZE: size }: Properties): Source['window'] {
+  if (specified === undefined && size === undefined) return null
+  const type = (['tumbling', 'hopping', 'session'] as const).find((one) => one === specified?.toLowerCase())
   if (type === undefined || (type === 'session') !== (size === undefined))
     throw new SqlError("WINDOW_TYPE is 'session', or 'tumbling' or 'hopping' with a WINDOW_SIZE such as '1 hour'")
   return { type, sizeMs: size === undefined ? 0 : duration(new Cursor(size), "WINDOW_SIZE = '1 hour'") }

@@ -45,43 +45,46 @@ export class SqlClient {
       throw new SqlServerError(40_000, 'the URL of a SQL server must begin with http:// or https://')
     const { username, password, origin, pathname } = parsed
     const login = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`
-    const given = username === '' ? authorization : `Basic ${Buffer.from(login).toString('base64')}`
+    const authHeader = username === '' ? authorization : `Basic ${Buffer.from(login).toString('base64')}`
     this.url = origin + pathname.replace(/\/$/, '')
-    this.#headers = { ...(given && { authorization: given }), ...(clusterId && { [CLUSTER_HEADER]: clusterId }) }
+    this.#headers = {
+      ...(authHeader && { authorization: authHeader }),
+      ...(clusterId && { [CLUSTER_HEADER]: clusterId }),
+    }
   }
 
   async info(signal?: AbortSignal): Promise<ServerInfo> {
-    return (await this.#json<{ KsqlServerInfo: ServerInfo }>('/info', null, signal)).KsqlServerInfo
+    return (await this.#requestJson<{ KsqlServerInfo: ServerInfo }>('/info', null, signal)).KsqlServerInfo
   }
 
   /** The streams and tables that the user may see, with their columns. */
   async sources(signal?: AbortSignal): Promise<Source[]> {
-    return await this.#json('/sources', null, signal)
+    return await this.#requestJson('/sources', null, signal)
   }
 
   /** Runs statements other than `select`, in their order. It stops at the first one that fails. */
   async execute(ksql: string, { properties = {}, signal }: CallOptions = {}): Promise<Entity[]> {
-    return await this.#json('/ksql', { ksql, streamsProperties: properties }, signal)
+    return await this.#requestJson('/ksql', { ksql, streamsProperties: properties }, signal)
   }
 
   /** Resolves when the persistent queries that the user may see have processed the records that exist now. */
   async caughtUp(signal?: AbortSignal): Promise<void> {
-    while (!(await this.#json<{ isCaughtUp: boolean }>('/caught-up', {}, signal)).isCaughtUp);
+    while (!(await this.#requestJson<{ isCaughtUp: boolean }>('/caught-up', {}, signal)).isCaughtUp);
   }
 
   /** Runs one `select`. Leaving the loop stops it, and so does the signal. */
   async *query(sql: string, { properties = {}, signal }: CallOptions = {}): AsyncGenerator<QueryEvent> {
     const { body } = await this.#send('/query-stream', { sql, properties }, signal, EVENTS_TYPE)
     const decoder = new TextDecoder()
-    let rest = ''
+    let partialLine = ''
     try {
       for await (const chunk of body as AsyncIterable<Uint8Array>) {
         const lines = decoder.decode(chunk, { stream: true }).split('\n')
-        lines[0] = rest + lines[0]!
-        rest = lines.pop()!
-        if (rest.length > MAX_LINE_LENGTH) throw new SqlServerError(50_000, 'a line of the response is too long')
+        lines[0] = partialLine + lines[0]!
+        partialLine = lines.pop()!
+        if (partialLine.length > MAX_LINE_LENGTH) throw new SqlServerError(50_000, 'a line of the response is too long')
         for (const line of lines) {
-          const event = parseJson(line) as QueryEvent | Failure
+          const event = parseJson(line) as QueryEvent | ErrorResponse
           if ('error_code' in event) throw new SqlServerError(event.error_code, event.message)
           yield event
         }
@@ -91,7 +94,7 @@ export class SqlClient {
     }
   }
 
-  async #json<T>(path: string, body: object | null, signal: AbortSignal | undefined): Promise<T> {
+  async #requestJson<T>(path: string, body: object | null, signal: AbortSignal | undefined): Promise<T> {
     const response = await this.#send(path, body, signal, 'application/json')
     try {
       return JSON.parse(await responseText(response)) as T
@@ -111,7 +114,7 @@ export class SqlClient {
     })
     if (response.ok) return response
     const failure = await responseText(response)
-      .then((text) => JSON.parse(text) as Partial<Failure> | null)
+      .then((text) => JSON.parse(text) as Partial<ErrorResponse> | null)
       .catch(() => null)
     const message = failure?.message ?? `${this.url} has responded with the status ${response.status}`
     throw new SqlServerError(failure?.error_code ?? response.status * 100, message)
@@ -124,7 +127,7 @@ export class SqlClient {
   }
 }
 
-interface Failure {
+interface ErrorResponse {
   readonly error_code: number
   readonly message: string
 }

@@ -7,20 +7,20 @@ import type { Value } from '../language/syntax.ts'
 import type { Field, SqlType } from '../types/type.ts'
 import { jsonValue } from './values.ts'
 
-const SIZES: Readonly<Record<string, number>> = { INTEGER: 4, BIGINT: 8, DOUBLE: 8 }
-export const KAFKA_TYPES: readonly string[] = [...Object.keys(SIZES), 'STRING', 'BYTES']
+const FIXED_SIZES: Readonly<Record<string, number>> = { INTEGER: 4, BIGINT: 8, DOUBLE: 8 }
+export const KAFKA_TYPES: readonly string[] = [...Object.keys(FIXED_SIZES), 'STRING', 'BYTES']
 
 export function fromKafka(bytes: Buffer, { kind }: SqlType): Value {
   if (kind === 'STRING') return bytes.toString()
   if (kind === 'BYTES') return Buffer.from(bytes)
-  if (bytes.length !== SIZES[kind])
-    throw new BadRecord(`${kind} in the format KAFKA has ${SIZES[kind]} bytes, and not ${bytes.length}`)
+  if (bytes.length !== FIXED_SIZES[kind])
+    throw new BadRecord(`${kind} in the format KAFKA has ${FIXED_SIZES[kind]} bytes, and not ${bytes.length}`)
   return kind === 'DOUBLE' ? bytes.readDoubleBE() : simplify(Decimal.fromBytes(bytes, 0))
 }
 
 export function toKafka(value: Value, { kind }: SqlType): Buffer {
   if (kind === 'STRING' || kind === 'BYTES') return Buffer.from(value as string)
-  const bytes = Buffer.alloc(SIZES[kind]!)
+  const bytes = Buffer.alloc(FIXED_SIZES[kind]!)
   if (kind === 'DOUBLE') bytes.writeDoubleBE(value as number)
   else if (kind === 'INTEGER') bytes.writeInt32BE(value as number)
   else bytes.writeBigInt64BE(BigInt(value as number))
@@ -33,11 +33,11 @@ export function fromDelimited(text: string, fields: readonly Field[], delimiter:
   let isQuoted = false
   const line = text.replace(/\r?\n$/, '')
   for (let at = 0; at < line.length && cells.length <= fields.length; at++) {
-    const one = line[at]!
-    if (one === '"' && isQuoted && line[at + 1] === '"') cells[cells.length - 1] += line[at++]!
-    else if (one === '"' && (isQuoted || cells.at(-1) === '')) isQuoted = !isQuoted
-    else if (one === delimiter && !isQuoted) cells.push('')
-    else cells[cells.length - 1] += one
+    const char = line[at]!
+    if (char === '"' && isQuoted && line[at + 1] === '"') cells[cells.length - 1] += line[at++]!
+    else if (char === '"' && (isQuoted || cells.at(-1) === '')) isQuoted = !isQuoted
+    else if (char === delimiter && !isQuoted) cells.push('')
+    else cells[cells.length - 1] += char
   }
   if (cells.length !== fields.length || isQuoted) throw new BadRecord(`the line does not have ${fields.length} fields`)
   return cells.map((cell, at) => {

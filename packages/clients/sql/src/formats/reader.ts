@@ -7,11 +7,11 @@ import { timeOf } from '../functions/time.ts'
 import { parseWithPattern } from '../functions/time-patterns.ts'
 import type { Value } from '../language/syntax.ts'
 import { isObject, type JsonObject, type Row, type Window } from '../plan/row.ts'
-import type { RecordReader, Stored } from '../run/records.ts'
+import type { RawRecord, RecordReader } from '../run/records.ts'
 import { coerce, coerceFields } from '../types/coerce.ts'
 import { BIGINT } from '../types/type.ts'
 import { fromDelimited, fromKafka } from './plain.ts'
-import { windowSize } from './writer.ts'
+import { windowSuffixBytes } from './writer.ts'
 
 /**
  * Resolves to null for a record that does not fit a declared source, and reports it. Rejects with SqlError for all
@@ -19,7 +19,7 @@ import { windowSize } from './writer.ts'
  */
 export async function readRow(
   source: Source,
-  record: Stored,
+  record: RawRecord,
   reader: RecordReader,
   onProblem: (message: string) => void,
 ): Promise<Row | null> {
@@ -29,7 +29,7 @@ export async function readRow(
     const plain = { id: key && key.toString('latin1'), value, time: timestamp, partition, offset }
     const row = {
       ...plain,
-      ...(reader.readsDetails && detailsOf(await reader.shownHeaders(record), record.value)),
+      ...(reader.needsHeadersOrSize && headersAndSize(await reader.maskedHeaders(record), record.value)),
       ...(isTyped(source)
         ? await readKey(source, key, headers, reader)
         : { key: [key && (await reader.key(topic, key, headers))] }),
@@ -44,23 +44,23 @@ export async function readRow(
   }
 }
 
-function detailsOf(headers: RecordHeaders, value: Buffer | null): Pick<Row, 'headers' | 'size'> {
+function headersAndSize(headers: RecordHeaders, value: Buffer | null): Pick<Row, 'headers' | 'size'> {
   const last = Object.entries(headers).map(
     ([name, values]) => [name, [values].flat().at(-1)?.toString() ?? null] as const,
   )
   return { headers: Object.fromEntries(last), size: value?.length ?? 0 }
 }
 
-async function readValue(source: Source, bytes: Buffer, record: Stored, reader: RecordReader): Promise<Value> {
+async function readValue(source: Source, bytes: Buffer, record: RawRecord, reader: RecordReader): Promise<Value> {
   const { headers } = record
   if (source.value.format === 'AUTO') return await reader.value(source.topic, bytes, headers)
   const values = await readColumns(source, 'value', valueColumns(source), bytes, headers, reader)
-  const ofHeaders = source.columns.filter(({ role }) => role === 'header')
-  if (values === null || ofHeaders.length === 0) return values
-  const shown = await reader.shownHeaders(record)
+  const headerColumns = source.columns.filter(({ role }) => role === 'header')
+  if (values === null || headerColumns.length === 0) return values
+  const visibleHeaders = await reader.maskedHeaders(record)
   return {
     ...values,
-    ...Object.fromEntries(ofHeaders.map((column) => [column.name, headerValue(column, shown)])),
+    ...Object.fromEntries(headerColumns.map((column) => [column.name, headerValue(column, visibleHeaders)])),
   }
 }
 
@@ -70,7 +70,7 @@ async function readKey(
   headers: RecordHeaders,
   reader: RecordReader,
 ): Promise<Pick<Row, 'key' | 'window'>> {
-  const [columns, size] = [keyColumns(source), windowSize(source)]
+  const [columns, size] = [keyColumns(source), windowSuffixBytes(source)]
   if (size > (bytes?.length ?? 0)) throw new BadRecord('the key has no window')
   // Otherwise, declaring a window would expose the last bytes of a masked key.
   if (size > 0 && (await reader.isMasked(source.topic, bytes, headers, 'key')))
@@ -99,16 +99,16 @@ async function readColumns(
   const { format, isUnwrapped, delimiter = ',' } = source[part]
   const all = (values: readonly Value[]): JsonObject =>
     Object.fromEntries(columns.map(({ name, type }, at) => [name, coerce(values[at]!, type, name)]))
-  const masks = (): JsonObject => all(columns.map(() => MASKED))
+  const maskedRow = (): JsonObject => all(columns.map(() => MASKED))
   if (format === 'KAFKA' || format === 'DELIMITED') {
     // These formats have no field names, so any tag masks all columns.
-    if (await reader.isMasked(source.topic, bytes, headers, part)) return masks()
+    if (await reader.isMasked(source.topic, bytes, headers, part)) return maskedRow()
     return all(
       format === 'KAFKA' ? [fromKafka(bytes, columns[0]!.type)] : fromDelimited(bytes.toString(), columns, delimiter),
     )
   }
   const value = await reader.value(source.topic, bytes, headers, part)
-  if (value === null || value === MASKED) return value && masks()
+  if (value === null || value === MASKED) return value && maskedRow()
   if (isUnwrapped === true) return all([value])
   if (!isObject(value)) throw new BadRecord(`the ${part} is not an object in the format ${format}`)
   return coerceFields(value, columns)
@@ -123,8 +123,8 @@ function headerValue({ header }: Column, headers: RecordHeaders): Value {
 
 function readTimestamp(source: Source, { key, value }: Row): number {
   const { column, pattern } = source.timestamp!
-  const inKey = isTyped(source) ? keyColumns(source).findIndex(({ name }) => name === column) : -1
-  return rowTime(inKey < 0 ? ((value as JsonObject)[column] ?? null) : key[inKey]!, column, pattern)
+  const keyIndex = isTyped(source) ? keyColumns(source).findIndex(({ name }) => name === column) : -1
+  return rowTime(keyIndex < 0 ? ((value as JsonObject)[column] ?? null) : key[keyIndex]!, column, pattern)
 }
 
 /** Converts the timestamp column to epoch ms. Throws BadRecord. */

@@ -53,7 +53,7 @@ export async function latestSchema(
   return { id: latest.id, known, type: typeOfSchema(selectRoot(known, encoding)) }
 }
 
-function ownSchema(type: SqlType, encoding: Encoding): KnownSchema {
+function generateSchema(type: SqlType, encoding: Encoding): KnownSchema {
   const schemaType = SCHEMA_TYPES[encoding.format]!
   return { schemaType, schema: formats[schemaType]!.parse(schemaText(type, encoding), []) }
 }
@@ -73,21 +73,21 @@ export async function schemaWriter(
   const { id, known } =
     latest !== null && canWriteWith(latest, type)
       ? { id: latest.id, known: await schemaForWriter(registry, subject, latest.id) }
-      : await writerVersion(registry, subject, ownSchema(type, encoding), true)
+      : await writerVersion(registry, subject, generateSchema(type, encoding), true)
   const { path, ...target } = selectRoot(known, encoding)
   const [{ schema }, names] = [known, typeOfSchema(target)]
-  const encoded = (value: Value): Buffer => {
+  const encode = (value: Value): Buffer => {
     if (isAvro(schema)) return encodeValue(target, avroValue(value, schema.type))
     if (isProtobuf(schema)) return encodeValue(target, protobufValue(value, schema.parsed, target.message!))
     const data = encodeValue(target, jsonValue(value, names))
-    const wrong = mismatch({ ...target, data })
-    if (wrong !== null) throw new TypeError(wrong)
+    const violation = mismatch({ ...target, data })
+    if (violation !== null) throw new TypeError(violation)
     return data
   }
   return async (value) => {
     let data: Buffer
     try {
-      data = encoded(value)
+      data = encode(value)
     } catch (error) {
       throw new BadRecord(
         `a row does not fit the schema of ${subject}: ${(redactError(error, known) as Error).message}`,
@@ -107,7 +107,7 @@ function canWriteWith({ known, type }: LatestSchema, required: SqlType): boolean
 }
 
 /** Additional column types that each JSON Schema type can store. Every row is still validated. */
-const JSON_HOLDS: Partial<Record<SqlType['kind'], readonly SqlType['kind'][]>> = {
+const JSON_COMPATIBLE_KINDS: Partial<Record<SqlType['kind'], readonly SqlType['kind'][]>> = {
   BIGINT: ['INTEGER', 'DATE', 'TIME', 'TIMESTAMP'],
   DOUBLE: ['INTEGER', 'BIGINT', 'DECIMAL'],
   STRING: ['BYTES'],
@@ -118,7 +118,8 @@ function coversColumns(schema: SqlType, required: SqlType, isJson: boolean): boo
   if (schema.kind === 'ANY') return true
   if (isJson && schema.kind === 'MAP' && required.kind === 'STRUCT')
     return required.fields.every(({ type }) => coversColumns(schema.item, type, isJson))
-  if (schema.kind !== required.kind) return isJson && JSON_HOLDS[schema.kind]?.includes(required.kind) === true
+  if (schema.kind !== required.kind)
+    return isJson && JSON_COMPATIBLE_KINDS[schema.kind]?.includes(required.kind) === true
   if (schema.kind !== 'STRUCT' || required.kind !== 'STRUCT')
     return coversColumns(itemOf(schema), itemOf(required), isJson)
   return required.fields.every(({ name, type }) => {

@@ -28,14 +28,14 @@ export async function writerFor(source: Source, registry: RegistryClient): Promi
   const encodeValue = await encoder(source.value, values, registry, { topic, part: 'value' })
   const keyOfResult = async (
     { key, id, window }: Omit<Result, 'order'>,
-    own?: string | null,
+    topologyKey?: string | null,
   ): Promise<Buffer | null> => {
     if (source.key.format !== 'AUTO') {
       const bytes = key.every((one) => one === null) ? null : await encodeKey(key)
       return bytes && source.window && window ? withWindow(bytes, window, source.window.type) : bytes
     }
     if (id !== undefined) return id === null ? null : Buffer.from(id, 'latin1')
-    const text = own === undefined && key.some((one) => one !== null) ? keyOf(key) : (own ?? null)
+    const text = topologyKey === undefined && key.some((one) => one !== null) ? keyOf(key) : (topologyKey ?? null)
     return text === null ? null : Buffer.from(keyData(text))
   }
   const valueOfRow = (row: JsonObject): ReturnType<Encode> =>
@@ -58,8 +58,8 @@ async function encoder(
   if (format === 'AUTO' || format === 'NONE' || columns.length === 0) return () => null
   const type = isUnwrapped ? columns[0]!.type : structOf(columns)
   const withSchema = SCHEMA_TYPES[format] === undefined ? null : await schemaWriter(registry, target, encoding, type)
-  return (given) => {
-    const values = columns.map((column, at) => coerce(given[at] ?? null, column.type, column.name))
+  return (rawValues) => {
+    const values = columns.map((column, at) => coerce(rawValues[at] ?? null, column.type, column.name))
     if (format === 'DELIMITED') return Buffer.from(toDelimited(values, delimiter))
     if (format === 'KAFKA') return values[0] === null ? null : toKafka(values[0]!, columns[0]!.type)
     const value = isUnwrapped ? values[0]! : Object.fromEntries(columns.map(({ name }, at) => [name, values[at]!]))
@@ -77,6 +77,6 @@ function withWindow(key: Buffer, { start, end }: Window, type: string): Buffer {
 }
 
 /** The number of bytes that the window of a source adds to its keys. */
-export function windowSize({ window, key }: Source): number {
+export function windowSuffixBytes({ window, key }: Source): number {
   return window === null || key.format === 'AUTO' ? 0 : window.type === 'session' ? 16 : 8
 }

@@ -59,13 +59,13 @@ function mergeMoments([count, mean, squares]: Moments, other: Moments): Moments 
   return [all, mean + (distance * other[0]) / all, squares + other[2] + (distance ** 2 * count * other[0]) / all]
 }
 
-const same = (state: Value): Value => state
+const unchanged = (state: Value): Value => state
 const pick =
   (choose: (state: Value, value: Value) => Value): AggregateFactory =>
   (type) => {
     const either = (state: Value, value: Value): Value =>
       state === null ? value : value === null ? state : choose(state, value)
-    return { type, initial: () => null, add: either, merge: either, result: same }
+    return { type, initial: () => null, add: either, merge: either, result: unchanged }
   }
 
 /** Stores every distinct value. */
@@ -78,14 +78,14 @@ const countDistinct: AggregateFactory = () => ({
   result: (state) => (state as Value[]).length,
 })
 
-const simple: Readonly<Record<string, AggregateFactory>> = {
+const singleArgAggregates: Readonly<Record<string, AggregateFactory>> = {
   count: () => ({
     type: BIGINT,
     initial: () => 0,
     add: (state) => (state as number) + 1,
     remove: (state) => (state as number) - 1,
     merge: (state, other) => (state as number) + (other as number),
-    result: same,
+    result: unchanged,
   }),
   count_distinct: countDistinct,
   'count distinct': countDistinct,
@@ -113,12 +113,12 @@ const simple: Readonly<Record<string, AggregateFactory>> = {
   }),
   min: pick((state, value) => (order(value, state) < 0 ? value : state)),
   max: pick((state, value) => (order(value, state) > 0 ? value : state)),
-  first: pick(same),
+  first: pick(unchanged),
   last: pick((_state, value) => value),
 }
 
 const aggregates: ReadonlyMap<string, readonly [AggregateFactory, options: number]> = new Map([
-  ...Object.entries(simple).map(([name, make]) => [name, [make, 0]] as const),
+  ...Object.entries(singleArgAggregates).map(([name, make]) => [name, [make, 0]] as const),
   ...Object.entries(listAggregates),
 ])
 
@@ -135,14 +135,14 @@ function mergeSums(one: Sum, other: Sum): Sum {
   if (one[1] === null && other[1] === null) return [exact, null, 0, count]
   const [left, right] = [one[1] ?? 0, other[1] ?? 0]
   const float = left + right
-  const missing = Math.abs(left) >= Math.abs(right) ? left - float + right : right - float + left
-  return [exact, float, Number.isFinite(float) ? one[2] + other[2] + missing : 0, count]
+  const roundingError = Math.abs(left) >= Math.abs(right) ? left - float + right : right - float + left
+  return [exact, float, Number.isFinite(float) ? one[2] + other[2] + roundingError : 0, count]
 }
 
 /** Always exact, even if a sum has grown beyond 15 digits. */
 function exactSum(left: Numeric, right: Numeric): Numeric {
-  const near = Number(left) + Number(right)
-  if (Number.isSafeInteger(left) && Number.isSafeInteger(right) && Number.isSafeInteger(near)) return near
+  const approximate = Number(left) + Number(right)
+  if (Number.isSafeInteger(left) && Number.isSafeInteger(right) && Number.isSafeInteger(approximate)) return approximate
   const sum = Decimal.of(left).plus(Decimal.of(right))
   return left instanceof Decimal || right instanceof Decimal ? sum : simplify(sum)
 }

@@ -2,9 +2,9 @@
 import { Decimal } from '@ottla/base'
 import { BIGINT, DOUBLE, decimal, digitsOf, INTEGER, isInteger, NUMBER, type SqlType } from '../types/type.ts'
 import type { Numeric } from './define.ts'
-import { EXACT, simplify, withSqlErrors } from './numbers.ts'
+import { EXACT_OPERATORS, simplify, withSqlErrors } from './numbers.ts'
 
-export type Operator = keyof typeof EXACT
+export type Operator = keyof typeof EXACT_OPERATORS
 type Digits = NonNullable<ReturnType<typeof digitsOf>>
 
 interface Operation {
@@ -13,7 +13,7 @@ interface Operation {
   readonly run: (left: Numeric, right: Numeric) => Numeric | null
 }
 
-const FLOAT: Readonly<Record<Operator, (left: number, right: number) => number>> = {
+const FLOAT_OPERATORS: Readonly<Record<Operator, (left: number, right: number) => number>> = {
   '+': (left, right) => left + right,
   '-': (left, right) => left - right,
   '*': (left, right) => left * right,
@@ -23,18 +23,18 @@ const FLOAT: Readonly<Record<Operator, (left: number, right: number) => number>>
 
 export function operation(operator: Operator, left: SqlType, right: SqlType): Operation {
   if (left.kind === 'DOUBLE' || right.kind === 'DOUBLE')
-    return { type: DOUBLE, run: (one, other) => FLOAT[operator](Number(one), Number(other)) }
+    return { type: DOUBLE, run: (one, other) => FLOAT_OPERATORS[operator](Number(one), Number(other)) }
   if (isInteger(left) && isInteger(right)) {
     const type = left.kind === 'BIGINT' || right.kind === 'BIGINT' ? BIGINT : INTEGER
-    return { type, run: operator === '/' ? quotient : EXACT[operator] }
+    return { type, run: operator === '/' ? quotient : EXACT_OPERATORS[operator] }
   }
   const [one, other] = [digitsOf(left), digitsOf(right)]
-  if (one === null || other === null) return { type: NUMBER, run: EXACT[operator] }
+  if (one === null || other === null) return { type: NUMBER, run: EXACT_OPERATORS[operator] }
   const [precision, scale] = resultDigits(operator, one, other)
   const run: Operation['run'] = (first, second) => {
     const [left, right] = [Decimal.of(first), Decimal.of(second)]
     if (operator === '/') return right.unscaled === 0n ? null : left.dividedBy(right, scale)
-    const exact = EXACT[operator](left, right)
+    const exact = EXACT_OPERATORS[operator](left, right)
     return exact === null ? null : withSqlErrors(() => Decimal.of(exact).withScale(scale, 'half up'))
   }
   return { type: decimal(precision, scale), run }

@@ -28,11 +28,11 @@ export const bytesFunctions: Functions = {
 function toBytes(text: string, name: string): Buffer {
   const encoding = encodingOf(name)
   const digits = encoding === 'hex' ? text.replace(/^0x/i, '') : text
-  const isWrong =
+  const isMalformed =
     encoding === 'hex'
       ? digits.length % 2 === 1 || /[^\da-f]/i.test(digits)
       : encoding === 'base64' && /[^\w+/=\s-]/.test(text)
-  if (isWrong) throw new SqlError(`${describeValue(text)} is not ${encoding}`)
+  if (isMalformed) throw new SqlError(`${describeValue(text)} is not ${encoding}`)
   return Buffer.from(digits, encoding)
 }
 

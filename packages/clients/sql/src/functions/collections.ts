@@ -6,11 +6,11 @@ import { ANY, arrayOf, BOOLEAN, INTEGER, itemOf, mapOf, STRING, structOf } from 
 import { extreme, order } from './comparisons.ts'
 import { commonArgType, define, defineVariadic, type Functions, firstArgType } from './define.ts'
 import { identityOf } from './json.ts'
-import { EXACT, isNumber } from './numbers.ts'
+import { EXACT_OPERATORS, isNumber } from './numbers.ts'
 import { joinStrings } from './strings.ts'
 import { asText } from './text.ts'
 
-const MAX_SERIES = 1_000_000
+const MAX_SERIES_LENGTH = 1_000_000
 
 export const collectionFunctions: Functions = {
   array: defineVariadic(
@@ -32,7 +32,7 @@ export const collectionFunctions: Functions = {
     },
   ),
   array_length: define(['array'], INTEGER, (items) => items.length),
-  array_contains: define(['array', 'any'], BOOLEAN, (items, item) => items !== null && has(items)(item), {
+  array_contains: define(['array', 'any'], BOOLEAN, (items, item) => items !== null && memberOf(items)(item), {
     takesNull: true,
   }),
   array_distinct: define(['array'], firstArgType, distinct),
@@ -45,9 +45,9 @@ export const collectionFunctions: Functions = {
     },
   ),
   array_union: define(['array', 'array'], commonArgType, (one, other) => distinct([...one, ...other])),
-  array_intersect: define(['array', 'array'], firstArgType, (one, other) => distinct(one).filter(has(other))),
+  array_intersect: define(['array', 'array'], firstArgType, (one, other) => distinct(one).filter(memberOf(other))),
   array_except: define(['array', 'array'], firstArgType, (one, other) => {
-    const isInOther = has(other)
+    const isInOther = memberOf(other)
     return distinct(one).filter((item) => !isInOther(item))
   }),
   array_remove: define(
@@ -82,12 +82,12 @@ export const collectionFunctions: Functions = {
     ['number', 'number', 'number?'],
     ([type]) => arrayOf(type ?? ANY),
     (from, to, given) => {
-      const distance = Number(EXACT['-'](to, from))
+      const distance = Number(EXACT_OPERATORS['-'](to, from))
       const step = given ?? (distance < 0 ? -1 : 1)
       const length = Math.floor(distance / Number(step)) + 1
-      if (!(length >= 1 && length <= MAX_SERIES))
-        throw new SqlError(`a series must reach its end within ${MAX_SERIES} steps`)
-      return Array.from({ length }, (_, at) => EXACT['+'](from, EXACT['*'](at, step)!))
+      if (!(length >= 1 && length <= MAX_SERIES_LENGTH))
+        throw new SqlError(`a series must reach its end within ${MAX_SERIES_LENGTH} steps`)
+      return Array.from({ length }, (_, at) => EXACT_OPERATORS['+'](from, EXACT_OPERATORS['*'](at, step)!))
     },
   ),
   as_map: define(
@@ -121,7 +121,7 @@ export function distinct(items: readonly Value[]): Value[] {
   return [...new Map(items.map((item) => [identityOf(item), item])).values()]
 }
 
-function has(items: readonly Value[]): (item: Value) => boolean {
+function memberOf(items: readonly Value[]): (item: Value) => boolean {
   const all = new Set(items.map(identityOf))
   return (item) => all.has(identityOf(item))
 }

@@ -8,7 +8,7 @@ import { Time, timeOf } from './time.ts'
 const takesNull = true
 
 /** Logical, comparison and null-handling functions. */
-export const otherFunctions: Functions = {
+export const comparisonFunctions: Functions = {
   not: define(['boolean'], BOOLEAN, (value) => !value),
   'is null': define(['any'], BOOLEAN, (value) => value === null, { takesNull }),
   'is distinct': define(['any', 'any'], BOOLEAN, (one, other) => !isSame(one, other), { takesNull }),
@@ -55,17 +55,17 @@ function compareComposites(left: object, right: object): number {
     Array.isArray(value)
       ? (value as Value[])
       : Object.entries(value as Record<string, Value>).sort(([one], [other]) => (one < other ? -1 : 1))
-  const [ones, others] = [itemsOf(left), itemsOf(right)]
+  const [leftItems, rightItems] = [itemsOf(left), itemsOf(right)]
   const kindOf = (value: Value): string =>
     value === null ? '~' : isNumber(value) ? 'number' : value instanceof Time ? 'string' : typeof value
   if (Array.isArray(left) !== Array.isArray(right)) return Array.isArray(left) ? -1 : 1
-  for (let at = 0; at < ones.length && at < others.length; at++) {
-    const [one, other] = [ones[at]!, others[at]!]
+  for (let at = 0; at < leftItems.length && at < rightItems.length; at++) {
+    const [one, other] = [leftItems[at]!, rightItems[at]!]
     if (kindOf(one) !== kindOf(other)) return kindOf(one) < kindOf(other) ? -1 : 1
     const found = one === other ? 0 : order(one, other)
     if (found !== 0) return found
   }
-  return ones.length - others.length
+  return leftItems.length - rightItems.length
 }
 
 function isBytes(value: Value): value is string | Buffer {

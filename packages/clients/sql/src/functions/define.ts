@@ -6,7 +6,7 @@ import type { Time } from './time.ts'
 
 export type Numeric = number | bigint | Decimal
 
-interface Kinds {
+interface ValueByKind {
   readonly number: Numeric
   readonly text: string
   readonly boolean: boolean
@@ -17,11 +17,15 @@ interface Kinds {
   readonly any: Value
 }
 
-export type Kind = keyof Kinds
+export type Kind = keyof ValueByKind
 /** A `?` suffix marks an optional parameter. */
 type Param = Kind | `${Kind}?`
 
-type Arg<P> = P extends `${infer K extends Kind}?` ? Kinds[K] | undefined : P extends Kind ? Kinds[P] : never
+type Arg<P> = P extends `${infer K extends Kind}?`
+  ? ValueByKind[K] | undefined
+  : P extends Kind
+    ? ValueByKind[P]
+    : never
 
 /** The type of the result, or how it follows from the types of the arguments. */
 type Returns = SqlType | ((types: readonly SqlType[]) => SqlType)

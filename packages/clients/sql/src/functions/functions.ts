@@ -1,6 +1,6 @@
 import { bytesFunctions } from './bytes.ts'
 import { collectionFunctions } from './collections.ts'
-import { otherFunctions } from './comparisons.ts'
+import { comparisonFunctions } from './comparisons.ts'
 import type { SqlFunction } from './define.ts'
 import { jsonFunctions } from './json-functions.ts'
 import { mathFunctions } from './math.ts'
@@ -17,7 +17,7 @@ const functions: ReadonlyMap<string, SqlFunction> = new Map(
     ...mathFunctions,
     ...timeFunctions,
     ...collectionFunctions,
-    ...otherFunctions,
+    ...comparisonFunctions,
   }),
 )
 

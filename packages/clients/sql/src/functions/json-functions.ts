@@ -7,11 +7,11 @@ import { define, type Functions } from './define.ts'
 import { identityOf, jsonText, valueOf } from './json.ts'
 import { asText } from './text.ts'
 
-const STEP = /\.([^.[\]]+)|\[(\d+)\]|\[["']([^"']*)["']\]/gy
+const PATH_SEGMENT = /\.([^.[\]]+)|\[(\d+)\]|\[["']([^"']*)["']\]/gy
 
 export const jsonFunctions: Functions = {
   extractjsonfield: define(['any', 'text'], STRING, (json, path) => {
-    const steps = [...path.slice(1).matchAll(STEP)]
+    const steps = [...path.slice(1).matchAll(PATH_SEGMENT)]
     if (`$${steps.map(([all]) => all).join('')}` !== path)
       throw new SqlError(`'${path}' is not a JSON path. Write for example '$.items[0].product'`)
     const found = steps.reduce<Value>((value, [, name, index, quoted]) => {
@@ -30,7 +30,7 @@ export const jsonFunctions: Functions = {
   json_array_contains: define(
     ['any', 'any'],
     BOOLEAN,
-    (json, wanted) => itemsOf(json)?.some((one) => identityOf(one) === identityOf(wanted)) ?? false,
+    (json, target) => itemsOf(json)?.some((one) => identityOf(one) === identityOf(target)) ?? false,
     { takesNull: true },
   ),
   json_keys: define(['any'], arrayOf(STRING), (json) => {

@@ -13,25 +13,25 @@ export function isLike(text: string, pattern: string, escapeChar?: string): bool
     return pattern.endsWith('%') ? text.startsWith(inner) : text === inner
   }
   const characters = Array.from(text)
-  const wanted = tokenizePattern(pattern, escapeChar)
-  let [at, next] = [0, 0]
+  const tokens = tokenizePattern(pattern, escapeChar)
+  let [at, tokenIndex] = [0, 0]
   let [afterPercent, percentEnd] = [-1, 0]
   while (at < characters.length) {
-    const one = wanted[next]
-    if (one === ANY_STRING) {
-      afterPercent = ++next
+    const token = tokens[tokenIndex]
+    if (token === ANY_STRING) {
+      afterPercent = ++tokenIndex
       percentEnd = at
-    } else if (one === ANY_CHARACTER || one === characters[at]) {
+    } else if (token === ANY_CHARACTER || token === characters[at]) {
       at++
-      next++
+      tokenIndex++
     } else if (afterPercent < 0) return false
     else {
       spend((at - percentEnd) / 8)
-      next = afterPercent
+      tokenIndex = afterPercent
       at = ++percentEnd
     }
   }
-  return wanted.slice(next).every((one) => one === ANY_STRING)
+  return tokens.slice(tokenIndex).every((token) => token === ANY_STRING)
 }
 
 /** Multi-character sentinels, which cannot equal any input character. */
@@ -42,10 +42,10 @@ const ANY_CHARACTER = 'any character'
 function tokenizePattern(pattern: string, escapeChar: string | undefined): string[] {
   const parts: string[] = []
   let isEscaped = false
-  for (const one of pattern) {
-    if (isEscaped) parts.push(one)
-    else if (one !== escapeChar) parts.push(one === '%' ? ANY_STRING : one === '_' ? ANY_CHARACTER : one)
-    isEscaped = !isEscaped && one === escapeChar
+  for (const token of pattern) {
+    if (isEscaped) parts.push(token)
+    else if (token !== escapeChar) parts.push(token === '%' ? ANY_STRING : token === '_' ? ANY_CHARACTER : token)
+    isEscaped = !isEscaped && token === escapeChar
   }
   return parts
 }

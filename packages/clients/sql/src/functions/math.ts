@@ -4,16 +4,16 @@ import { BIGINT, DOUBLE, decimal, INTEGER, type SqlType } from '../types/type.ts
 import { define, type Functions, firstArgType, type Numeric, type SqlFunction } from './define.ts'
 import { negative, roundTo } from './numbers.ts'
 
-const EARTH_KM = 6371
-const EARTH_MILES = 3959
+const EARTH_RADIUS_KM = 6371
+const EARTH_RADIUS_MILES = 3959
 
-const ofDouble = (run: (number: number) => number): SqlFunction =>
+const defineUnary = (run: (number: number) => number): SqlFunction =>
   define(['number'], DOUBLE, (number) => run(Number(number)))
 const radians = (degrees: Numeric): number => Number(degrees) * (Math.PI / 180)
-const UNARY = 'sqrt cbrt exp sin cos tan asin acos atan sinh cosh tanh'.split(' ') as readonly 'sqrt'[]
+const UNARY_FUNCTIONS = 'sqrt cbrt exp sin cos tan asin acos atan sinh cosh tanh'.split(' ') as readonly 'sqrt'[]
 
 export const mathFunctions: Functions = {
-  ...Object.fromEntries(UNARY.map((name) => [name, ofDouble(Math[name])])),
+  ...Object.fromEntries(UNARY_FUNCTIONS.map((name) => [name, defineUnary(Math[name])])),
   negative: define(['number'], firstArgType, negative),
   abs: define(['number'], firstArgType, (number) => (Number(number) < 0 ? negative(number) : number)),
   sign: define(['number'], INTEGER, (number) => Math.sign(Number(number))),
@@ -23,22 +23,22 @@ export const mathFunctions: Functions = {
     roundTo(number, Number(digits), 'down'),
   ),
   round: define(['number', 'number?'], roundedType(true), (number, digits = 0) => round(number, Number(digits))),
-  ln: ofDouble(Math.log),
+  ln: defineUnary(Math.log),
   log: define(['number', 'number?'], DOUBLE, (one, other) =>
     other === undefined ? Math.log(Number(one)) : Math.log(Number(other)) / Math.log(Number(one)),
   ),
   power: define(['number', 'number'], DOUBLE, (base, exponent) => Number(base) ** Number(exponent)),
   atan2: define(['number', 'number'], DOUBLE, (y, x) => Math.atan2(Number(y), Number(x))),
-  radians: ofDouble(radians),
-  degrees: ofDouble((angle) => angle * (180 / Math.PI)),
+  radians: defineUnary(radians),
+  degrees: defineUnary((angle) => angle * (180 / Math.PI)),
   pi: define([], DOUBLE, () => Math.PI),
   geo_distance: define(['number', 'number', 'number', 'number', 'text?'], DOUBLE, distance),
 }
 
-/** Rounding can add a digit. With `isWhole`, a double without a scale argument becomes an integer. */
-function roundedType(isWhole: boolean): (types: readonly SqlType[]) => SqlType {
+/** Rounding can add a digit. With `roundsToInteger`, a double without a scale argument becomes an integer. */
+function roundedType(roundsToInteger: boolean): (types: readonly SqlType[]) => SqlType {
   return ([type, digits]) => {
-    const dropsFraction = isWhole && digits === undefined
+    const dropsFraction = roundsToInteger && digits === undefined
     if (type!.kind === 'DOUBLE' && dropsFraction) return BIGINT
     if (type!.kind !== 'DECIMAL' || type!.precision === undefined) return type!
     const { precision = 0, scale = 0 } = type!
@@ -51,21 +51,25 @@ function round(number: Numeric, digits: number): Numeric {
   const away = roundTo(number, digits, 'half up')
   if (!(Number(number) < 0 && Number.isFinite(Number(number)))) return away
   const toward = roundTo(number, digits, 'down')
-  const isHalf =
+  const isTie =
     Decimal.of(away)
       .plus(Decimal.of(toward))
       .compare(Decimal.of(number).times(Decimal.of(2))) === 0
-  return isHalf ? toward : away
+  return isTie ? toward : away
 }
 
 /** The haversine formula. */
 function distance(lat1: Numeric, lon1: Numeric, lat2: Numeric, lon2: Numeric, unit = 'km'): number {
-  const radius = /^(?:km|kilomet(?:er|re)s?)$/i.test(unit) ? EARTH_KM : /^mi(?:les?)?$/i.test(unit) ? EARTH_MILES : 0
+  const radius = /^(?:km|kilomet(?:er|re)s?)$/i.test(unit)
+    ? EARTH_RADIUS_KM
+    : /^mi(?:les?)?$/i.test(unit)
+      ? EARTH_RADIUS_MILES
+      : 0
   if (radius === 0) throw new SqlError(`geo_distance does not know the unit '${unit}'. Write 'km' or 'miles'`)
   const isBeyond = (limit: number, ...all: Numeric[]): boolean => all.some((one) => Math.abs(Number(one)) > limit)
   if (isBeyond(90, lat1, lat2) || isBeyond(180, lon1, lon2))
     throw new SqlError('a latitude is between -90 and 90, and a longitude between -180 and 180')
-  const half = (from: Numeric, to: Numeric): number => Math.sin(radians(Number(to) - Number(from)) / 2) ** 2
-  const chord = half(lat1, lat2) + half(lon1, lon2) * Math.cos(radians(lat1)) * Math.cos(radians(lat2))
+  const haversine = (from: Numeric, to: Numeric): number => Math.sin(radians(Number(to) - Number(from)) / 2) ** 2
+  const chord = haversine(lat1, lat2) + haversine(lon1, lon2) * Math.cos(radians(lat1)) * Math.cos(radians(lat2))
   return radius * 2 * Math.asin(Math.sqrt(chord))
 }

@@ -12,7 +12,7 @@ const QUOTIENT_SCALE = 16
 type Operation = (left: Numeric, right: Numeric) => Numeric | null
 
 /** Operators for numbers without a declared precision. */
-export const EXACT: Readonly<Record<'+' | '-' | '*' | '/' | '%', Operation>> = {
+export const EXACT_OPERATORS: Readonly<Record<'+' | '-' | '*' | '/' | '%', Operation>> = {
   '+': plus,
   '-': (left, right) => plus(left, negative(right)),
   '*': (left, right) => compute(left, right, Number(left) * Number(right), (one, other) => one.times(other)),

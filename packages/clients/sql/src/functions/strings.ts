@@ -7,7 +7,7 @@ import { asText } from './text.ts'
 import { spend, spendSearch } from './work.ts'
 
 /** The maximum length of any function's result. */
-const MAX_LENGTH = 16 * 1024 * 1024
+const MAX_STRING_LENGTH = 16 * 1024 * 1024
 
 export const stringFunctions: Functions = {
   ucase: define(['text'], STRING, (text) => text.toUpperCase()),
@@ -56,7 +56,7 @@ export const stringFunctions: Functions = {
   mask: define(
     ['text', 'text?', 'text?', 'text?', 'text?'],
     STRING,
-    (text, ...signs) => (text === null ? null : maskText(text, signs)),
+    (text, ...maskChars) => (text === null ? null : maskText(text, maskChars)),
     { takesNull: true },
   ),
   mask_left: maskPart((length, count) => [0, Math.min(count, length)]),
@@ -66,7 +66,7 @@ export const stringFunctions: Functions = {
 }
 
 export function checkLength(length: number): void {
-  if (length > MAX_LENGTH) throw new SqlError(`the string would have more than ${MAX_LENGTH} characters`)
+  if (length > MAX_STRING_LENGTH) throw new SqlError(`the string would have more than ${MAX_STRING_LENGTH} characters`)
 }
 
 /** Omits nulls. */
@@ -96,12 +96,12 @@ function padString(side: 'padStart' | 'padEnd', text: string, given: Numeric, pa
 /** A negative start searches backwards from the end. 0 if the part does not occur. */
 function position(text: string, part: string, start: Numeric = 1, occurrence: Numeric = 1): number {
   spendSearch(text, part)
-  const isBack = Number(start) < 0
-  let at = isBack ? text.length + Number(start) + 2 - part.length : Number(start) - 2
+  const isBackward = Number(start) < 0
+  let at = isBackward ? text.length + Number(start) + 2 - part.length : Number(start) - 2
   for (let left = Number(occurrence); left > 0; left--) {
     spend(1 + part.length / 8)
-    if (isBack ? at <= 0 : at >= text.length) return 0
-    at = isBack ? text.lastIndexOf(part, at - 1) : text.indexOf(part, at + 1)
+    if (isBackward ? at <= 0 : at >= text.length) return 0
+    at = isBackward ? text.lastIndexOf(part, at - 1) : text.indexOf(part, at + 1)
     if (at < 0) return 0
   }
   return at + 1
@@ -124,11 +124,11 @@ function maskPart(range: (length: number, count: number) => readonly [number, nu
   return define(
     ['text', 'number', 'text?', 'text?', 'text?', 'text?'],
     STRING,
-    (text, count, ...signs) => {
+    (text, count, ...maskChars) => {
       if (text === null || count === null) return null
       if (Number(count) < 0) throw new SqlError('the number of characters for a mask must not be negative')
       const [from, to] = range(text.length, Number(count))
-      return text.slice(0, from) + maskText(text.slice(from, to), signs) + text.slice(to)
+      return text.slice(0, from) + maskText(text.slice(from, to), maskChars) + text.slice(to)
     },
     { takesNull: true },
   )

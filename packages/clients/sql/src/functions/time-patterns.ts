@@ -6,11 +6,12 @@ import { describeValue } from './comparisons.ts'
 import { withSqlErrors } from './numbers.ts'
 import { NANOS_PER_MS, Time } from './time.ts'
 
-const MAX_PATTERN = 100
+const MAX_PATTERN_LENGTH = 100
 const patterns = new LruCache<string, DatePattern>({ maxSize: 1000 })
 
 export function datePattern(pattern: string): DatePattern {
-  if (pattern.length > MAX_PATTERN) throw new SqlError(`the pattern of a time has at most ${MAX_PATTERN} characters`)
+  if (pattern.length > MAX_PATTERN_LENGTH)
+    throw new SqlError(`the pattern of a time has at most ${MAX_PATTERN_LENGTH} characters`)
   return patterns.getOrCompute(pattern, () => withSqlErrors(() => new DatePattern(pattern, 'DateTimeFormatter')))
 }
 

@@ -7,7 +7,7 @@ export const NANOS_PER_MS = 1_000_000n
 export const DAY_MS = 86_400_000
 const NANOS_PER_DAY = 86_400_000n * NANOS_PER_MS
 /** The range of a Date. */
-const MAX_MS = 8.64e15
+const MAX_DATE_MS = 8.64e15
 
 const modulo = (nanos: bigint, unit: bigint): bigint => ((nanos % unit) + unit) % unit
 
@@ -33,7 +33,7 @@ export class Time {
 
   /** Throws SqlError if the time is beyond the year 275760. */
   get date(): Date {
-    if (Math.abs(this.ms) > MAX_MS) throw new SqlError(`the time ${this.toString()} has no date`)
+    if (Math.abs(this.ms) > MAX_DATE_MS) throw new SqlError(`the time ${this.toString()} has no date`)
     return new Date(this.ms)
   }
 
@@ -44,7 +44,7 @@ export class Time {
 
   /** ISO 8601 with 3, 6 or 9 digits for the fraction. Databases store `infinity` as the largest integer. */
   toString(): string {
-    if (Math.abs(this.ms) > MAX_MS) return this.nanos < 0n ? '-infinity' : 'infinity'
+    if (Math.abs(this.ms) > MAX_DATE_MS) return this.nanos < 0n ? '-infinity' : 'infinity'
     if (this.kind === 'time' && this.nanos < 0n) return `-${String(new Time('time', -this.nanos))}`
     const [day, clock] = new Date(this.ms).toISOString().slice(0, -1).split('T')
     if (this.kind === 'date') return day!
@@ -61,12 +61,13 @@ export class Time {
   }
 }
 
-const CLOCK = /^([01]\d|2[0-3]):([0-5]\d)(?::([0-5]\d)(?:[.,](\d{1,9})\d*)?)?$/
-const TIMESTAMP = /^((?:\d{4}|[+-]\d{6})-\d\d)(-\d\d)?(?:[T ]([\d:.,]{5,40}) ?(?:Z|UTC|([+-])(\d\d)(?::?(\d\d))?)?)?$/i
+const TIME_PATTERN = /^([01]\d|2[0-3]):([0-5]\d)(?::([0-5]\d)(?:[.,](\d{1,9})\d*)?)?$/
+const TIMESTAMP_PATTERN =
+  /^((?:\d{4}|[+-]\d{6})-\d\d)(-\d\d)?(?:[T ]([\d:.,]{5,40}) ?(?:Z|UTC|([+-])(\d\d)(?::?(\d\d))?)?)?$/i
 
 /** Reads a date, a timestamp or a time of day in ISO 8601. Without a time zone, it is in UTC. */
 export function parseTime(text: string): Time | null {
-  const [, month, day = '-01', clock, sign, hours = '0', minutes = '0'] = TIMESTAMP.exec(text) ?? []
+  const [, month, day = '-01', clock, sign, hours = '0', minutes = '0'] = TIMESTAMP_PATTERN.exec(text) ?? []
   if (month === undefined) return timeOfDay(text)
   const midnight = new Date(month + day)
   // Date turns February 30 into a day in March.
@@ -79,7 +80,7 @@ export function parseTime(text: string): Time | null {
 }
 
 function timeOfDay(text: string): Time | null {
-  const [, hours, minutes, seconds = '0', fraction = ''] = CLOCK.exec(text) ?? []
+  const [, hours, minutes, seconds = '0', fraction = ''] = TIME_PATTERN.exec(text) ?? []
   if (hours === undefined) return null
   const whole = Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds)
   return new Time('time', BigInt(whole) * 1000n * NANOS_PER_MS + BigInt(fraction.padEnd(9, '0')))

@@ -61,24 +61,24 @@ export const timeFunctions: Functions = {
   date_part: define(['text', 'time'], NUMBER, datePart),
   date_diff: define(['text', 'time', 'time'], BIGINT, (unit, from, to) => {
     const ms = unitMs(unit)
-    if (ms === undefined) throw new SqlError(`date_diff does not know the unit '${unit}'. ${UNITS}`)
+    if (ms === undefined) throw new SqlError(`date_diff does not know the unit '${unit}'. ${UNITS_HINT}`)
     return Number((to.nanos - from.nanos) / (BigInt(ms) * NANOS_PER_MS))
   }),
 }
 
-const UNITS = "Write for example 'second', 'minute', 'hour' or 'day'"
+const UNITS_HINT = "Write for example 'second', 'minute', 'hour' or 'day'"
 
 function truncate(unit: string, date: Date): Time {
-  const down = (step: number): number => Math.floor(date.getTime() / step) * step
+  const floorTo = (step: number): number => Math.floor(date.getTime() / step) * step
   if (unit === 'year' || unit === 'month') {
     return Time.ofMs(new Date(0).setUTCFullYear(date.getUTCFullYear(), unit === 'year' ? 0 : date.getUTCMonth()))
   }
-  if (unit === 'week') return Time.ofMs(down(DAY_MS) - ((date.getUTCDay() + 6) % 7) * DAY_MS)
-  if (['day', 'hour', 'minute', 'second'].includes(unit)) return Time.ofMs(down(unitMs(unit)!))
-  throw new SqlError(`date_trunc does not know the unit '${unit}'. ${UNITS}`)
+  if (unit === 'week') return Time.ofMs(floorTo(DAY_MS) - ((date.getUTCDay() + 6) % 7) * DAY_MS)
+  if (['day', 'hour', 'minute', 'second'].includes(unit)) return Time.ofMs(floorTo(unitMs(unit)!))
+  throw new SqlError(`date_trunc does not know the unit '${unit}'. ${UNITS_HINT}`)
 }
 
-const PARTS: Readonly<Record<string, (date: Date) => number>> = {
+const DATE_PARTS: Readonly<Record<string, (date: Date) => number>> = {
   year: (date) => date.getUTCFullYear(),
   month: (date) => date.getUTCMonth() + 1,
   day: (date) => date.getUTCDate(),
@@ -92,8 +92,8 @@ const PARTS: Readonly<Record<string, (date: Date) => number>> = {
 }
 
 function datePart(unit: string, time: Time): number {
-  const read = Object.hasOwn(PARTS, unit.toLowerCase()) ? PARTS[unit.toLowerCase()] : undefined
+  const read = Object.hasOwn(DATE_PARTS, unit.toLowerCase()) ? DATE_PARTS[unit.toLowerCase()] : undefined
   if (read === undefined)
-    throw new SqlError(`date_part does not know '${unit}'. It knows ${Object.keys(PARTS).join(', ')}`)
+    throw new SqlError(`date_part does not know '${unit}'. It knows ${Object.keys(DATE_PARTS).join(', ')}`)
   return read(time.date)
 }

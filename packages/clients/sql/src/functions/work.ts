@@ -7,7 +7,7 @@ import { SqlError } from '../errors.ts'
 
 export const MAX_STEPS = 5_000_000
 const MAX_DEPTH = 500
-const SMALL = 2n ** 128n
+const SMALL_BIGINT_LIMIT = 2n ** 128n
 
 export class WorkLimitError extends SqlError {}
 
@@ -33,7 +33,8 @@ export function spend(steps: number): void {
 export function chargeFor<T>(value: T, depth = 0): T {
   if (!budget.isActive) return value
   if (typeof value === 'string' || Buffer.isBuffer(value)) spend(1 + value.length / 8)
-  else if (typeof value === 'bigint') spend(value < SMALL && value > -SMALL ? 1 : value.toString(16).length * 4)
+  else if (typeof value === 'bigint')
+    spend(value < SMALL_BIGINT_LIMIT && value > -SMALL_BIGINT_LIMIT ? 1 : value.toString(16).length * 4)
   else if (typeof value !== 'object' || value === null) spend(1)
   else if (value instanceof Decimal) chargeFor(value.unscaled)
   else {

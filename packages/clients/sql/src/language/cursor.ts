@@ -8,7 +8,7 @@ const MAX_NESTING = 100
 export class Cursor {
   readonly query: string
   readonly #tokens: readonly Token[]
-  #next = 0
+  #position = 0
   #depth = 0
 
   constructor(query: string) {
@@ -17,17 +17,17 @@ export class Cursor {
   }
 
   get next(): Token {
-    return this.#tokens[this.#next]!
+    return this.#tokens[this.#position]!
   }
 
   /** The end offset of the last consumed token. */
   get end(): number {
-    return this.#tokens[this.#next - 1]?.end ?? 0
+    return this.#tokens[this.#position - 1]?.end ?? 0
   }
 
   take(): Token {
     const token = this.next
-    if (token.type !== 'end') this.#next++
+    if (token.type !== 'end') this.#position++
     return token
   }
 
@@ -41,14 +41,14 @@ export class Cursor {
 
   /** Tests the token at the given lookahead without consuming it. */
   isAt(word: string, ahead = 0): boolean {
-    const token = this.#tokens[this.#next + ahead]
+    const token = this.#tokens[this.#position + ahead]
     return (token?.type === 'word' || token?.type === 'symbol') && token.text.toLowerCase() === word
   }
 
   /** Consumes these keywords or symbols if they all come next. */
   accept(...words: readonly string[]): boolean {
     if (!words.every((word, ahead) => this.isAt(word, ahead))) return false
-    this.#next += words.length
+    this.#position += words.length
     return true
   }
 

@@ -52,16 +52,16 @@ function comparison(cursor: Cursor): Expression {
     return call(cursor, at, operator === '!=' ? '<>' : operator, left, operation(cursor, 0))
   }
   if (cursor.accept('is')) {
-    const isNot = cursor.accept('not')
+    const isNegated = cursor.accept('not')
     if (cursor.accept('distinct', 'from'))
-      return negateIf(cursor, isNot, call(cursor, at, 'is distinct', left, operation(cursor, 0)))
+      return negateIf(cursor, isNegated, call(cursor, at, 'is distinct', left, operation(cursor, 0)))
     cursor.expect('null', 'where region is not null')
-    return negateIf(cursor, isNot, call(cursor, at, 'is null', left))
+    return negateIf(cursor, isNegated, call(cursor, at, 'is null', left))
   }
-  const isNot =
+  const isNegated =
     (['in', 'like', 'ilike', 'between'] as const).some((word) => cursor.isAt(word, 1)) && cursor.accept('not')
   const test = membership(cursor, at, left)
-  return test === null ? left : negateIf(cursor, isNot, test)
+  return test === null ? left : negateIf(cursor, isNegated, test)
 }
 
 function membership(cursor: Cursor, at: number, left: Expression): Expression | null {
@@ -99,17 +99,17 @@ function sign(cursor: Cursor): Expression {
 function suffixes(cursor: Cursor): Expression {
   const { at } = cursor.next
   const example = 'customer->address->city, items[1]->product'
-  let found = operand(cursor)
+  let node = operand(cursor)
   for (;;) {
-    if (cursor.accept('::')) found = cast(cursor, at, found)
+    if (cursor.accept('::')) node = cast(cursor, at, node)
     else if (!cursor.isAt('*', 1) && (cursor.accept('->') || cursor.accept('.'))) {
       const names = [cursor.identifier('a field', example)]
-      found = special(cursor, at, { name: '->', args: [found], names })
+      node = callNode(cursor, at, { name: '->', args: [node], names })
     } else if (cursor.accept('[')) {
       const index = expression(cursor)
       cursor.expect(']', example)
-      found = call(cursor, at, '[]', found, index)
-    } else return found
+      node = call(cursor, at, '[]', node, index)
+    } else return node
   }
 }
 
@@ -166,7 +166,7 @@ function struct(cursor: Cursor, at: number): Expression {
     return expression(cursor)
   })
   cursor.expect(')', example)
-  return special(cursor, at, { name: 'struct', args, names })
+  return callNode(cursor, at, { name: 'struct', args, names })
 }
 
 function map(cursor: Cursor, at: number): Expression {
@@ -191,7 +191,7 @@ function argument(cursor: Cursor): Expression {
   const names = cursor.list(() => cursor.identifier('a parameter', example))
   if (hasBrackets) cursor.expect(')', example)
   cursor.expect('=>', example)
-  return special(cursor, at, { name: 'lambda', args: [expression(cursor)], names })
+  return callNode(cursor, at, { name: 'lambda', args: [expression(cursor)], names })
 }
 
 /** `timestamp '2026-03-01 10:00:00'` */
@@ -201,7 +201,7 @@ function timeLiteral(cursor: Cursor): Expression {
   if (parseTime(text) === null)
     throw new SqlError(`'${text}' is not a valid time. Write it like '2026-03-01 10:00:00'`, at)
   const to = { kind: type.toUpperCase() as 'TIME' }
-  return special(cursor, at, { name: 'cast', args: [value(cursor, text, at)], to })
+  return callNode(cursor, at, { name: 'cast', args: [value(cursor, text, at)], to })
 }
 
 function timeSpan(cursor: Cursor): Expression {
@@ -235,9 +235,9 @@ function functionCall(cursor: Cursor): Expression {
   if (name === 'cast') {
     const inner = expression(cursor)
     cursor.expect('as', 'cast(total as number)')
-    const found = cast(cursor, at, inner)
+    const node = cast(cursor, at, inner)
     cursor.expect(')', 'cast(total as number)')
-    return checkSize({ ...found, text: cursor.query.slice(at, cursor.end) })
+    return checkSize({ ...node, text: cursor.query.slice(at, cursor.end) })
   }
   if (name === 'extract') {
     const unit = value(cursor, cursor.name('a unit of time', 'extract(hour from _time)'))
@@ -259,7 +259,7 @@ function functionCall(cursor: Cursor): Expression {
 
 /** Parses the target type. */
 function cast(cursor: Cursor, at: number, inner: Expression): Expression {
-  return special(cursor, at, { name: 'cast', args: [inner], to: sqlType(cursor) })
+  return callNode(cursor, at, { name: 'cast', args: [inner], to: sqlType(cursor) })
 }
 
 /** Parses the arguments up to the closing bracket. */
@@ -286,8 +286,8 @@ function leftAssociative(cursor: Cursor, operators: readonly string[], next: () 
   }
 }
 
-function negateIf(cursor: Cursor, isNot: boolean, test: Expression): Expression {
-  return isNot ? call(cursor, test.at, 'not', test) : test
+function negateIf(cursor: Cursor, isNegated: boolean, test: Expression): Expression {
+  return isNegated ? call(cursor, test.at, 'not', test) : test
 }
 
 function value(cursor: Cursor, value: Value, at = cursor.end, type?: SqlType): Expression {
@@ -296,10 +296,10 @@ function value(cursor: Cursor, value: Value, at = cursor.end, type?: SqlType): E
 }
 
 function call(cursor: Cursor, at: number, name: string, ...args: readonly Expression[]): Expression {
-  return special(cursor, at, { name, args })
+  return callNode(cursor, at, { name, args })
 }
 
-function special(
+function callNode(
   cursor: Cursor,
   at: number,
   parts: Pick<CallExpression, 'name' | 'args' | 'to' | 'names'>,
@@ -309,18 +309,18 @@ function special(
 
 /** Later steps recurse over the tree. `between` and `case` use an operand twice, so each level can double its size. */
 const MAX_DEPTH = 1000
-const MAX_SIZE = 100_000
-const measures = new WeakMap<Expression, { readonly depth: number; readonly size: number }>()
+const MAX_NODES = 100_000
+const treeSizes = new WeakMap<Expression, { readonly depth: number; readonly size: number }>()
 
 function checkSize(expression: Expression): Expression {
   if (expression.type !== 'call') return expression
   let [depth, size] = [1, 1]
   for (const operand of expression.args) {
-    const inner = measures.get(operand) ?? { depth: 1, size: 1 }
+    const inner = treeSizes.get(operand) ?? { depth: 1, size: 1 }
     depth = Math.max(depth, inner.depth + 1)
     size += inner.size
   }
-  if (depth > MAX_DEPTH || size > MAX_SIZE) throw new SqlError('this expression is too large', expression.at)
-  measures.set(expression, { depth, size })
+  if (depth > MAX_DEPTH || size > MAX_NODES) throw new SqlError('this expression is too large', expression.at)
+  treeSizes.set(expression, { depth, size })
   return expression
 }

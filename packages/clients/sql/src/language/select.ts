@@ -17,9 +17,9 @@ import {
 import { window } from './windows.ts'
 
 export const EXAMPLE = 'select region, total from orders where total > 100'
-const JOIN = 'from orders o join customers c on o.customer = c._key'
-const WITHIN = 'join payments p within 1 hour grace period 5 minutes on o.id = p.id'
-const CLAUSES = new Set(
+const JOIN_EXAMPLE = 'from orders o join customers c on o.customer = c._key'
+const WITHIN_EXAMPLE = 'join payments p within 1 hour grace period 5 minutes on o.id = p.id'
+const CLAUSE_KEYWORDS = new Set(
   'where limit from emit join left right full inner on within group partition order having window'.split(' '),
 )
 
@@ -56,13 +56,13 @@ function resolveSelectItem(expression: Expression, items: Select['items'], isGro
   }
   if (type !== 'column') return expression
   const named = items.filter((item): item is SelectItem => !isStar(item) && item.name?.text === text)
-  return named.find((item) => !isGroup || !uses(item.expression, text))?.expression ?? expression
+  return named.find((item) => !isGroup || !referencesColumn(item.expression, text))?.expression ?? expression
 }
 
 /** In `select id as key, as_value(id) as id ... group by id`, `id` refers to the source column. */
-function uses(expression: Expression, name: string): boolean {
+function referencesColumn(expression: Expression, name: string): boolean {
   if (expression.type === 'column') return expression.path.at(-1)!.toUpperCase() === name.toUpperCase()
-  return expression.type === 'call' && expression.args.some((arg) => uses(arg, name))
+  return expression.type === 'call' && expression.args.some((arg) => referencesColumn(arg, name))
 }
 
 type Clauses = { -readonly [C in Exclude<keyof Select, 'items' | 'from' | 'start' | 'joins'>]: Select[C] }
@@ -80,7 +80,7 @@ function parseClauses(cursor: Cursor): Clauses {
     limit: null,
   }
   const seen = new Set<string>()
-  const begins = (...words: readonly string[]): boolean => {
+  const acceptClause = (...words: readonly string[]): boolean => {
     const { at } = cursor.next
     if (!cursor.accept(...words)) return false
     if (seen.has(words[0]!)) throw new SqlError(`the query has "${words[0]}" twice`, at)
@@ -88,15 +88,15 @@ function parseClauses(cursor: Cursor): Clauses {
     return true
   }
   for (;;) {
-    if (begins('where')) clauses.where = expression(cursor)
-    else if (begins('window')) clauses.window = window(cursor)
-    else if (begins('group', 'by')) clauses.groupBy = cursor.list(expression)
-    else if (begins('partition', 'by')) clauses.partitionBy = cursor.list(expression)
-    else if (begins('having')) clauses.having = expression(cursor)
-    else if (begins('order', 'by')) clauses.orderBy = cursor.list(order)
-    else if (begins('limit')) clauses.limit = limit(cursor)
-    else if (begins('emit', 'final')) clauses.emit = 'final'
-    else if (begins('emit', 'changes')) clauses.emit = 'changes'
+    if (acceptClause('where')) clauses.where = expression(cursor)
+    else if (acceptClause('window')) clauses.window = window(cursor)
+    else if (acceptClause('group', 'by')) clauses.groupBy = cursor.list(expression)
+    else if (acceptClause('partition', 'by')) clauses.partitionBy = cursor.list(expression)
+    else if (acceptClause('having')) clauses.having = expression(cursor)
+    else if (acceptClause('order', 'by')) clauses.orderBy = cursor.list(order)
+    else if (acceptClause('limit')) clauses.limit = limit(cursor)
+    else if (acceptClause('emit', 'final')) clauses.emit = 'final'
+    else if (acceptClause('emit', 'changes')) clauses.emit = 'changes'
     else return clauses
   }
 }
@@ -123,7 +123,7 @@ function item(cursor: Cursor): SelectItem | Star {
 
 function parseAlias(cursor: Cursor, example: string): Name | null {
   const { type, text } = cursor.next
-  const isName = type === 'name' || (type === 'word' && !CLAUSES.has(text.toLowerCase()))
+  const isName = type === 'name' || (type === 'word' && !CLAUSE_KEYWORDS.has(text.toLowerCase()))
   return cursor.accept('as') || isName ? cursor.identifier('a name', example) : null
 }
 
@@ -142,18 +142,18 @@ function parseJoins(cursor: Cursor): Join[] {
     if (outer === undefined && !cursor.accept('inner', 'join') && !cursor.accept('join')) return joins
     const joined = source(cursor)
     const within = cursor.accept('within') ? parseWithin(cursor) : null
-    cursor.expect('on', JOIN)
+    cursor.expect('on', JOIN_EXAMPLE)
     joins.push({ source: joined, type: outer ?? 'inner', within, on: expression(cursor) })
   }
 }
 
 function parseWithin(cursor: Cursor): Join['within'] {
-  const hasTwo = cursor.accept('(')
-  const beforeMs = duration(cursor, WITHIN)
-  if (hasTwo) cursor.expect(',', 'within (1 hour, 2 hours)')
-  const afterMs = hasTwo ? duration(cursor, WITHIN) : beforeMs
-  if (hasTwo) cursor.expect(')', 'within (1 hour, 2 hours)')
-  return { beforeMs, afterMs, graceMs: cursor.accept('grace', 'period') ? duration(cursor, WITHIN) : null }
+  const hasBothBounds = cursor.accept('(')
+  const beforeMs = duration(cursor, WITHIN_EXAMPLE)
+  if (hasBothBounds) cursor.expect(',', 'within (1 hour, 2 hours)')
+  const afterMs = hasBothBounds ? duration(cursor, WITHIN_EXAMPLE) : beforeMs
+  if (hasBothBounds) cursor.expect(')', 'within (1 hour, 2 hours)')
+  return { beforeMs, afterMs, graceMs: cursor.accept('grace', 'period') ? duration(cursor, WITHIN_EXAMPLE) : null }
 }
 
 /** Names of topics may contain `-` and `.`, so they can be several tokens without a space between them. */

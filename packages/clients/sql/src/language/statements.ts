@@ -15,10 +15,11 @@ import { tokenize } from './tokens.ts'
 import { sqlType } from './types.ts'
 import { Variables } from './variables.ts'
 
-const CREATE = "create stream orders (id int key, total double) with (kafka_topic = 'orders', value_format = 'json')"
-const INSERT = 'insert into orders (id, total) values (1, 12.5)'
-const SET = "set 'auto.offset.reset' = 'earliest'"
-const DETAILS = '`describe NAME` and `explain ID` have the details of one'
+const CREATE_EXAMPLE =
+  "create stream orders (id int key, total double) with (kafka_topic = 'orders', value_format = 'json')"
+const INSERT_EXAMPLE = 'insert into orders (id, total) values (1, 12.5)'
+const SET_EXAMPLE = "set 'auto.offset.reset' = 'earliest'"
+const DESCRIBE_HINT = '`describe NAME` and `explain ID` have the details of one'
 /** Unsupported ksqlDB statements by their leading keywords, with an alternative. */
 const UNSUPPORTED: Readonly<Record<string, string | null>> = {
   alter: 'Use `create or replace`',
@@ -32,9 +33,9 @@ const UNSUPPORTED: Readonly<Record<string, string | null>> = {
   'create sink connector': 'Use `ottla connect create`',
   'show connectors': 'Use `ottla connect ls`',
   'show properties': 'Each setting has its default, unless `set` or the request changes it',
-  'show streams extended': DETAILS,
-  'show tables extended': DETAILS,
-  'show queries extended': DETAILS,
+  'show streams extended': DESCRIBE_HINT,
+  'show tables extended': DESCRIBE_HINT,
+  'show queries extended': DESCRIBE_HINT,
   'show topics extended': 'Use `ottla topic describe`',
 }
 
@@ -56,8 +57,8 @@ export function parseScript(script: string, values: Map<string, string> = new Ma
     for (const { type, text, at, end } of tokenize(script)) {
       if (type !== 'end' && (type !== 'symbol' || text !== ';')) [from, to] = [from < 0 ? at : from, end]
       else if (from >= 0) {
-        const whole = withErrorOffset(from, () => variables.substitute(script.slice(from, to)))
-        withErrorOffset(from, () => variables.define(whole) || statements.push(parseStatement(whole)))
+        const substituted = withErrorOffset(from, () => variables.substitute(script.slice(from, to)))
+        withErrorOffset(from, () => variables.define(substituted) || statements.push(parseStatement(substituted)))
         from = -1
       }
     }
@@ -77,7 +78,7 @@ function parseStatement(text: string): Statement {
   const cursor = new Cursor(text)
   const body = parseBody(cursor)
   cursor.accept(';')
-  if (cursor.next.type !== 'end') cursor.fail('the end of the query', body.type === 'create' ? CREATE : EXAMPLE)
+  if (cursor.next.type !== 'end') cursor.fail('the end of the query', body.type === 'create' ? CREATE_EXAMPLE : EXAMPLE)
   return { ...body, text }
 }
 
@@ -107,11 +108,11 @@ function parseBody(cursor: Cursor): StatementBody {
     return { type: 'explain', subject: withErrorOffset(at, () => parseStatement(cursor.query.slice(at))) }
   }
   if (cursor.accept('terminate')) return { type: 'terminate', id: cursor.accept('all') ? null : sourceName(cursor) }
-  if (cursor.accept('unset')) return { type: 'set', name: cursor.text('a setting', SET), value: null }
+  if (cursor.accept('unset')) return { type: 'set', name: cursor.text('a setting', SET_EXAMPLE), value: null }
   if (cursor.accept('set')) {
-    const name = cursor.text('a setting', SET)
-    cursor.expect('=', SET)
-    return { type: 'set', name, value: cursor.text('a value in quotes', SET) }
+    const name = cursor.text('a setting', SET_EXAMPLE)
+    cursor.expect('=', SET_EXAMPLE)
+    return { type: 'set', name, value: cursor.text('a value in quotes', SET_EXAMPLE) }
   }
   return cursor.fail('"select", "create", "insert", "show", "describe", "explain", "drop" or "terminate"', EXAMPLE)
 }
@@ -138,10 +139,10 @@ function parseSourceKind(cursor: Cursor, example: string): SourceKind {
 function create(cursor: Cursor): Create {
   const replaces = cursor.accept('or', 'replace')
   const isReadOnly = cursor.accept('source')
-  const kind = parseSourceKind(cursor, CREATE)
+  const kind = parseSourceKind(cursor, CREATE_EXAMPLE)
   const ifExists = cursor.accept('if', 'not', 'exists') ? 'skip' : replaces ? 'replace' : 'fail'
   const name = sourceName(cursor)
-  const columns = cursor.accept('(') ? inBrackets(cursor, CREATE, () => column(cursor, kind)) : []
+  const columns = cursor.accept('(') ? inBrackets(cursor, CREATE_EXAMPLE, () => column(cursor, kind)) : []
   const properties = parseProperties(cursor)
   const hasQuery = columns.length === 0 && !isReadOnly && cursor.accept('as')
   return {
@@ -157,7 +158,7 @@ function create(cursor: Cursor): Create {
 }
 
 function column(cursor: Cursor, kind: SourceKind): ColumnDefinition {
-  const name = declaredName(cursor.identifier('the name of a column', CREATE))
+  const name = declaredName(cursor.identifier('the name of a column', CREATE_EXAMPLE))
   const type = sqlType(cursor)
   const { at } = cursor.next
   const isPrimary = cursor.accept('primary', 'key')
@@ -177,25 +178,29 @@ function parseProperties(cursor: Cursor): Properties {
   const seen = new Set<string>()
   const property = (): [string, string] => {
     const { at } = cursor.next
-    const name = (cursor.next.type === 'text' ? cursor.take().text : cursor.name('a property', CREATE)).toUpperCase()
+    const name = (
+      cursor.next.type === 'text' ? cursor.take().text : cursor.name('a property', CREATE_EXAMPLE)
+    ).toUpperCase()
     if (seen.has(name)) throw new SqlError(`"with" has ${name} twice`, at)
     seen.add(name)
-    cursor.expect('=', CREATE)
+    cursor.expect('=', CREATE_EXAMPLE)
     const sign = cursor.accept('-') ? '-' : ''
     const isValue = ['text', 'number'].includes(cursor.next.type) || cursor.isAt('true') || cursor.isAt('false')
-    return [name, isValue ? sign + cursor.take().text : cursor.fail('a value in quotes, or a number', CREATE)]
+    return [name, isValue ? sign + cursor.take().text : cursor.fail('a value in quotes, or a number', CREATE_EXAMPLE)]
   }
-  return Object.fromEntries(inBrackets(cursor, CREATE, property))
+  return Object.fromEntries(inBrackets(cursor, CREATE_EXAMPLE, property))
 }
 
 function insert(cursor: Cursor): StatementBody {
   const name = sourceName(cursor)
   if (cursor.isAt('with') || cursor.isAt('select'))
     return { type: 'insert select', name, properties: parseProperties(cursor), select: select(cursor) }
-  const columns = cursor.accept('(') ? inBrackets(cursor, INSERT, () => cursor.identifier('a column', INSERT)) : []
-  cursor.expect('values', INSERT)
-  cursor.expect('(', INSERT)
-  return { type: 'insert values', name, columns, values: inBrackets(cursor, INSERT, expression) }
+  const columns = cursor.accept('(')
+    ? inBrackets(cursor, INSERT_EXAMPLE, () => cursor.identifier('a column', INSERT_EXAMPLE))
+    : []
+  cursor.expect('values', INSERT_EXAMPLE)
+  cursor.expect('(', INSERT_EXAMPLE)
+  return { type: 'insert values', name, columns, values: inBrackets(cursor, INSERT_EXAMPLE, expression) }
 }
 
 /** Parses a list and its closing bracket. */

@@ -3,7 +3,7 @@ import { arrayOf, decimal, NUMBER, type SqlType, structOf } from '../types/type.
 import type { Cursor } from './cursor.ts'
 import { declaredName } from './syntax.ts'
 
-const SIMPLE: ReadonlyMap<string, SqlType> = new Map(
+const PRIMITIVE_TYPES: ReadonlyMap<string, SqlType> = new Map(
   Object.entries({
     BOOLEAN: 'boolean bool',
     INTEGER: 'integer int smallint',
@@ -35,8 +35,8 @@ export function sqlType(cursor: Cursor): SqlType {
       }))
       return expectClosing(cursor, structOf(fields))
     }
-    if (['decimal', 'numeric', 'number'].some((word) => cursor.accept(word))) return digits(cursor)
-    const type = cursor.next.type === 'word' ? SIMPLE.get(cursor.next.text.toLowerCase()) : undefined
+    if (['decimal', 'numeric', 'number'].some((word) => cursor.accept(word))) return decimalType(cursor)
+    const type = cursor.next.type === 'word' ? PRIMITIVE_TYPES.get(cursor.next.text.toLowerCase()) : undefined
     if (type === undefined) return cursor.fail('a type', EXAMPLE)
     cursor.take()
     if (type.kind === 'STRING') cursor.accept('(', 'string', ')')
@@ -49,7 +49,7 @@ function expectClosing(cursor: Cursor, type: SqlType): SqlType {
   return type
 }
 
-function digits(cursor: Cursor): SqlType {
+function decimalType(cursor: Cursor): SqlType {
   const { at } = cursor.next
   if (!cursor.accept('(')) return NUMBER
   const precision = cursor.number('the number of digits', 'decimal(10, 2)')

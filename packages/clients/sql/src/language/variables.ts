@@ -3,16 +3,16 @@ import { SqlError } from '../errors.ts'
 import { Cursor } from './cursor.ts'
 import { type Token, tokenize } from './tokens.ts'
 
-const DEFINE = "define region = 'EU'"
+const DEFINE_EXAMPLE = "define region = 'EU'"
 /** The maximum total length of a script's substitutions. */
-const MAX_REPLACED = 1024 * 1024
+const MAX_SUBSTITUTED_LENGTH = 1024 * 1024
 /** Outside of quotes, a value is a name, a number or a string, so it cannot add clauses or statements. */
-const PLAIN = /^(?:[\p{L}_][\p{L}\p{N}_]*|-?\d+(?:\.\d+)?|'[^']*'|`[^`]+`)$/u
+const SINGLE_TOKEN = /^(?:[\p{L}_][\p{L}\p{N}_]*|-?\d+(?:\.\d+)?|'[^']*'|`[^`]+`)$/u
 
 /** The variables of one script. As in ksqlDB, names are case-insensitive. */
 export class Variables {
   readonly #values: Map<string, string>
-  #replaced = 0
+  #substitutedLength = 0
 
   /** `values` is keyed by upper-case name and is updated in place. */
   constructor(values: Map<string, string>) {
@@ -24,10 +24,10 @@ export class Variables {
     const cursor = new Cursor(statement)
     const defines = cursor.accept('define')
     if (!defines && !cursor.accept('undefine')) return false
-    const name = cursor.name('the name of a variable', DEFINE).toUpperCase()
-    if (defines) cursor.expect('=', DEFINE)
-    const value = defines ? cursor.text('a value in quotes', DEFINE) : null
-    if (cursor.next.type !== 'end') cursor.fail('the end of the statement', DEFINE)
+    const name = cursor.name('the name of a variable', DEFINE_EXAMPLE).toUpperCase()
+    if (defines) cursor.expect('=', DEFINE_EXAMPLE)
+    const value = defines ? cursor.text('a value in quotes', DEFINE_EXAMPLE) : null
+    if (cursor.next.type !== 'end') cursor.fail('the end of the statement', DEFINE_EXAMPLE)
     if (value === null) this.#values.delete(name)
     else this.#values.set(name, value)
     return true
@@ -37,23 +37,23 @@ export class Variables {
   substitute(statement: string): string {
     if (!statement.includes('${')) return statement
     return tokenize(statement)
-      .map((token, n, all) => statement.slice(all[n - 1]?.end ?? 0, token.at) + this.#textOf(token, statement))
+      .map((token, n, all) => statement.slice(all[n - 1]?.end ?? 0, token.at) + this.#substituteToken(token, statement))
       .join('')
   }
 
-  #textOf({ type, at, end }: Token, statement: string): string {
+  #substituteToken({ type, at, end }: Token, statement: string): string {
     const text = statement.slice(at, end)
     return text.replaceAll(/\$\{(\w+)\}/g, (whole, name: string) => {
       const value = this.#values.get(name.toUpperCase())
       if (value === undefined && type !== 'variable') return whole
       if (value === undefined)
         throw new SqlError(`there is no variable ${name}. Write first: define ${name} = '...'`, at)
-      this.#replaced += value.length
-      if (this.#replaced > MAX_REPLACED)
-        throw new SqlError(`the variables of a script can add at most ${MAX_REPLACED} characters`, at)
+      this.#substitutedLength += value.length
+      if (this.#substitutedLength > MAX_SUBSTITUTED_LENGTH)
+        throw new SqlError(`the variables of a script can add at most ${MAX_SUBSTITUTED_LENGTH} characters`, at)
       const quote = text[0]!
       if (type !== 'variable' && quote !== '`') return value.split(quote).join(quote + quote)
-      if (type !== 'variable' ? value.includes('`') : !PLAIN.test(value))
+      if (type !== 'variable' ? value.includes('`') : !SINGLE_TOKEN.test(value))
         throw new SqlError(`the value of ${name} is neither a name nor a number. For a string, write '${whole}'`, at)
       // Two minus signs would begin a comment.
       return type === 'variable' && value.startsWith('-') ? ` ${value}` : value

@@ -12,7 +12,7 @@ import { isNumeric, isTime, type SqlType, typeText } from '../types/type.ts'
 import type { CompiledExpression } from './fields.ts'
 import { isObject } from './row.ts'
 
-const KINDS: Readonly<Record<Kind, readonly [(type: SqlType) => boolean, (value: Value) => boolean]>> = {
+const KIND_CHECKS: Readonly<Record<Kind, readonly [(type: SqlType) => boolean, (value: Value) => boolean]>> = {
   any: [() => true, () => true],
   number: [isNumeric, isNumber],
   text: [(type) => type.kind === 'STRING' || isTime(type), (value) => typeof value === 'string'],
@@ -24,18 +24,18 @@ const KINDS: Readonly<Record<Kind, readonly [(type: SqlType) => boolean, (value:
 }
 
 /** Functions whose cost is independent of their first argument's size. */
-const CHEAP = ['[]', 'is null', 'array_length']
+const CONSTANT_COST_FUNCTIONS = ['[]', 'is null', 'array_length']
 
 export function compileCall<Input>(
   call: CallExpression,
   args: readonly CompiledExpression<Input>[],
-  found: SqlFunction = functionNamed(call.name)!,
+  definition: SqlFunction = functionNamed(call.name)!,
 ): CompiledExpression<Input> {
-  checkCount(call, found)
-  const { params, returns, run, takesNull } = found
+  checkArity(call, definition)
+  const { params, returns, run, takesNull } = definition
   const kinds = args.map((_, at) => (params[at] ?? params.at(-1)!).replace('?', '') as Kind)
   for (const [at, arg] of args.entries()) checkKind(kinds[at]!, arg, call.args[at]!, call.name)
-  const isCheap = CHEAP.includes(call.name)
+  const isCheap = CONSTANT_COST_FUNCTIONS.includes(call.name)
   return {
     type: typeof returns === 'function' ? returns(args.map(({ type }) => type)) : returns,
     evaluate: (input) => {
@@ -59,7 +59,7 @@ export function checkKind(
   expression: Expression,
   functionName: string,
 ): void {
-  if (isSampled || type.kind === 'ANY' || KINDS[kind][0](type)) return
+  if (isSampled || type.kind === 'ANY' || KIND_CHECKS[kind][0](type)) return
   throw new SqlError(
     `\`${expression.text}\` has the type ${typeText(type)}, ${describeExpected(kind, expression, functionName)}`,
     expression.at,
@@ -67,7 +67,7 @@ export function checkKind(
 }
 
 export function coerceArgument(kind: Kind, value: Value, expression: Expression, functionName: string): Value {
-  if (KINDS[kind][1](value)) return value
+  if (KIND_CHECKS[kind][1](value)) return value
   if (kind === 'text' && value instanceof Time) return String(value)
   if (kind === 'bytes' && typeof value === 'string') return Buffer.from(value)
   const time = kind === 'time' ? timeOf(value) : null
@@ -84,10 +84,10 @@ function describeExpected(kind: Kind, { text }: Expression, functionName: string
   return `but ${functionName} needs a ${kind}${advice}`
 }
 
-function checkCount({ name, args, at, isDistinct }: CallExpression, { params, isVariadic }: SqlFunction): void {
-  const least = name === 'array' || name === 'map' ? 0 : params.filter((param) => !param.endsWith('?')).length
+function checkArity({ name, args, at, isDistinct }: CallExpression, { params, isVariadic }: SqlFunction): void {
+  const minArgs = name === 'array' || name === 'map' ? 0 : params.filter((param) => !param.endsWith('?')).length
   if (isDistinct) throw new SqlError(`${name} cannot have "distinct"`, at)
-  if (args.length >= least && (isVariadic || args.length <= params.length)) return
+  if (args.length >= minArgs && (isVariadic || args.length <= params.length)) return
   const expected = params.map((param) => (param.endsWith('?') ? `[${param.slice(0, -1)}]` : param)).join(', ')
   throw new SqlError(`${name} needs other arguments: ${name}(${expected}${isVariadic ? ', ...' : ''})`, at)
 }

@@ -23,7 +23,7 @@ export interface Resolver<Input> {
   readonly isTyped: boolean
 }
 
-const SPECIAL = ['and', 'or', 'case', 'cast', '->', 'struct', 'lambda', 'explode']
+const SPECIAL_FORMS = ['and', 'or', 'case', 'cast', '->', 'struct', 'lambda', 'explode']
 
 /** The cost of compiling one AST node to a closure. */
 const STEPS_PER_NODE = 50
@@ -95,14 +95,18 @@ function compileLogical<Input>(
   right: CompiledExpression<Input>,
 ): CompiledExpression<Input> {
   for (const [at, side] of [left, right].entries()) checkKind('boolean', side, args[at]!, name)
-  const decides = name === 'or'
+  const shortCircuitValue = name === 'or'
   return {
     type: BOOLEAN,
     evaluate: (input) => {
       const first = left.evaluate(input)
-      if (first === decides) return decides
+      if (first === shortCircuitValue) return shortCircuitValue
       const second = right.evaluate(input)
-      return second === decides ? decides : first === null || second === null ? null : !decides
+      return second === shortCircuitValue
+        ? shortCircuitValue
+        : first === null || second === null
+          ? null
+          : !shortCircuitValue
     },
   }
 }
@@ -134,7 +138,7 @@ function checkName({ name, at }: CallExpression): void {
       `${name} cannot be in "where" or inside of another aggregate. To choose groups, use "having"`,
       at,
     )
-  if (SPECIAL.includes(name) || OPERATORS.includes(name) || functionNamed(name) !== undefined) return
+  if (SPECIAL_FORMS.includes(name) || OPERATORS.includes(name) || functionNamed(name) !== undefined) return
   const similar = [...functionNames, ...aggregateNames].filter((one) => one.startsWith(name.slice(0, 2)))
   const advice = similar.length === 0 ? '' : ` Some are ${similar.join(', ')}.`
   throw new SqlError(`there is no function ${name}.${advice} \`show functions\` lists all`, at)

@@ -31,7 +31,7 @@ export function planExplode({ items }: Select, context: Context): ExplodePlan | 
       items: (rows: Rows) => coerceArgument('array', read(rows) ?? [], arg, 'explode') as readonly Value[],
     }
   })
-  const place = context.scope.sources.length
+  const itemsRowIndex = context.scope.sources.length
   return {
     rows: (rows) => {
       const all = arrays.map((array) => array.items(rows))
@@ -48,7 +48,11 @@ export function planExplode({ items }: Select, context: Context): ExplodePlan | 
         const at = calls.indexOf(expression as CallExpression)
         if (at < 0) return context.resolver.special?.(expression)
         const { type, isSampled } = arrays[at]!
-        return { type: itemOf(type), isSampled, evaluate: (rows) => (rows[place]!.value as readonly Value[])[at]! }
+        return {
+          type: itemOf(type),
+          isSampled,
+          evaluate: (rows) => (rows[itemsRowIndex]!.value as readonly Value[])[at]!,
+        }
       },
     },
   }

@@ -20,9 +20,9 @@ export function fieldOf<Input>(
   const { type, isSampled } = outer
   const field = type.kind === 'STRUCT' ? findByName(type.fields, text) : undefined
   if (type.kind === 'STRUCT' && field === undefined) {
-    const rare = isSampled ? `. If only some records have it, write _value.${path}.${text}` : ''
+    const hint = isSampled ? `. If only some records have it, write _value.${path}.${text}` : ''
     throw new SqlError(
-      `unknown field \`${text}\`. ${path} has: ${type.fields.map(({ name }) => name).join(', ')}${rare}`,
+      `unknown field \`${text}\`. ${path} has: ${type.fields.map(({ name }) => name).join(', ')}${hint}`,
       at,
     )
   }

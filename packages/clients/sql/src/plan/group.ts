@@ -10,7 +10,7 @@ import type { CompiledExpression } from './fields.ts'
 import type { Rows, Window } from './row.ts'
 
 /** The stored state of a group. */
-export interface State {
+export interface GroupState {
   /** The values of `group by`. */
   readonly values: readonly Value[]
   readonly states: readonly Value[]
@@ -19,7 +19,7 @@ export interface State {
 }
 
 /** A group with its current results. */
-export interface Group extends State {
+export interface Group extends GroupState {
   readonly window?: Window | undefined
 }
 
@@ -38,15 +38,15 @@ const NUMERIC_AGGREGATES = ['sum', 'avg', 'stddev_sample']
 /** A query's grouping. Collects the aggregates while the expressions are compiled. */
 export class Grouping {
   readonly #context: Context
-  readonly #by: readonly KeyPart[]
-  readonly #over: 'stream' | 'windows' | 'table'
+  readonly #groupKeys: readonly KeyPart[]
+  readonly #inputKind: 'stream' | 'windows' | 'table'
   readonly #aggregates: { readonly aggregate: Aggregate; readonly arg: (rows: Rows) => Value }[] = []
-  readonly #known = new Map<string, CompiledExpression<Group>>()
+  readonly #compiledAggregates = new Map<string, CompiledExpression<Group>>()
 
-  constructor(by: readonly KeyPart[], context: Context, over: 'stream' | 'windows' | 'table') {
+  constructor(by: readonly KeyPart[], context: Context, inputKind: 'stream' | 'windows' | 'table') {
     this.#context = context
-    this.#by = by
-    this.#over = over
+    this.#groupKeys = by
+    this.#inputKind = inputKind
   }
 
   /** The resolver for per-group expressions. */
@@ -60,44 +60,50 @@ export class Grouping {
           column.at,
         )
       },
-      special: (expression) => this.#special(expression),
+      special: (expression) => this.#resolveGrouped(expression),
     }
   }
 
   contribution(rows: Rows): Contribution {
-    return { values: this.#by.map((one) => one.evaluate(rows)), args: this.#aggregates.map(({ arg }) => arg(rows)) }
+    return {
+      values: this.#groupKeys.map((one) => one.evaluate(rows)),
+      args: this.#aggregates.map(({ arg }) => arg(rows)),
+    }
   }
 
-  initial(): State {
+  initial(): GroupState {
     return { values: [], states: this.#aggregates.map(({ aggregate }) => aggregate.initial()) }
   }
 
-  change(how: 'add' | 'remove', { values, args }: Contribution, old: State): State {
+  change(operation: 'add' | 'remove', { values, args }: Contribution, old: GroupState): GroupState {
     const states = this.#aggregates.map(({ aggregate }, at) =>
-      args[at] === null && aggregate.takesNull !== true ? old.states[at]! : aggregate[how]!(old.states[at]!, args[at]!),
+      args[at] === null && aggregate.takesNull !== true
+        ? old.states[at]!
+        : aggregate[operation]!(old.states[at]!, args[at]!),
     )
     return { ...old, values, states }
   }
 
-  merge(one: State, other: State): State {
+  merge(one: GroupState, other: GroupState): GroupState {
     const states = one.states.map((state, at) => this.#aggregates[at]!.aggregate.merge(state, other.states[at]!))
     return { values: other.values.length > 0 ? other.values : one.values, states }
   }
 
-  #special(expression: Expression): CompiledExpression<Group> | undefined {
+  #resolveGrouped(expression: Expression): CompiledExpression<Group> | undefined {
     const id = identity(expression, this.#context.scope)
-    const by = this.#by.findIndex(({ identities }) => identities.includes(id))
-    if (by >= 0 && expression.type !== 'value') return { ...this.#by[by]!, evaluate: ({ values }) => values[by]! }
-    if (expression.type === 'column' && this.#over === 'windows')
+    const by = this.#groupKeys.findIndex(({ identities }) => identities.includes(id))
+    if (by >= 0 && expression.type !== 'value')
+      return { ...this.#groupKeys[by]!, evaluate: ({ values }) => values[by]! }
+    if (expression.type === 'column' && this.#inputKind === 'windows')
       return WINDOW_BOUNDS.get(expression.text.toLowerCase())
     if (expression.type !== 'call' || !aggregateNames.includes(expression.name)) return undefined
-    if (!this.#known.has(id)) this.#known.set(id, this.#aggregate(expression))
-    return this.#known.get(id)
+    if (!this.#compiledAggregates.has(id)) this.#compiledAggregates.set(id, this.#compileAggregate(expression))
+    return this.#compiledAggregates.get(id)
   }
 
-  #aggregate({ name, isDistinct, args: [arg, ...others], at }: CallExpression): CompiledExpression<Group> {
-    const [make, maxOptions = 0] = aggregateNamed(isDistinct ? `${name} distinct` : name) ?? []
-    if (make === undefined) throw new SqlError(`${name} cannot have "distinct"`, at)
+  #compileAggregate({ name, isDistinct, args: [arg, ...others], at }: CallExpression): CompiledExpression<Group> {
+    const [factory, maxOptions = 0] = aggregateNamed(isDistinct ? `${name} distinct` : name) ?? []
+    if (factory === undefined) throw new SqlError(`${name} cannot have "distinct"`, at)
     if (others.length > maxOptions || (arg === undefined && name !== 'count')) {
       const more = maxOptions === 0 ? '' : ` and at most ${maxOptions} constants`
       throw new SqlError(`${name} needs one argument${more}, for example ${name}(total)`, at)
@@ -109,16 +115,17 @@ export class Grouping {
     const typed: CompiledExpression<Rows> =
       arg === undefined ? { type: INTEGER, evaluate: () => 1 } : compileExpression(arg, this.#context.resolver)
     if (NUMERIC_AGGREGATES.includes(name)) checkKind('number', typed, arg!, name)
-    const aggregate = make(typed.type, options)
-    if (this.#over === 'table' && aggregate.remove === undefined) {
+    const aggregate = factory(typed.type, options)
+    if (this.#inputKind === 'table' && aggregate.remove === undefined) {
       const advice = 'Over a table, there are count, sum, avg, stddev_sample, collect_list and histogram'
       throw new SqlError(`${name} cannot retract the old value of a row. ${advice}`, at)
     }
-    const place = this.#aggregates.push({ aggregate, arg: nullOnError(this.#context, typed, arg?.text ?? '*') }) - 1
+    const stateIndex =
+      this.#aggregates.push({ aggregate, arg: nullOnError(this.#context, typed, arg?.text ?? '*') }) - 1
     return {
       type: aggregate.type,
       isSampled: typed.isSampled,
-      evaluate: ({ states }) => aggregate.result(states[place]!),
+      evaluate: ({ states }) => aggregate.result(states[stateIndex]!),
     }
   }
 }

@@ -15,12 +15,12 @@ import type { Select, WindowClause } from '../language/syntax.ts'
 import { isNumeric, type SqlType } from '../types/type.ts'
 import { type Context, type KeyPart, keyValues, nullOnError, RESULTS_STORE, withRowBudget } from './context.ts'
 import { compileExpression, condition } from './evaluate.ts'
-import { type Contribution, type Group, Grouping, type State } from './group.ts'
+import { type Contribution, type Group, Grouping, type GroupState } from './group.ts'
 import type { Relation } from './join.ts'
 import { type Projection, projection } from './projection.ts'
 import type { Result, Rows, Window } from './row.ts'
 
-export interface Output extends Omit<Projection<never>, 'row'> {
+export interface PlanOutput extends Omit<Projection<never>, 'row'> {
   readonly results: KStream<string, Result>
   /** Converts a stored value to a result. null if the query has no result store. */
   readonly stored: ((value: unknown, window?: Window) => Result) | null
@@ -32,7 +32,7 @@ export function planAggregation(
   relation: Relation,
   keys: readonly KeyPart[],
   context: Context,
-): Output {
+): PlanOutput {
   const { window, having, orderBy, emit } = select
   if (window !== null && 'table' in relation) throw new SqlError('only a stream can have a window, and not a table')
   const grouping = new Grouping(keys, context, 'table' in relation ? 'table' : window === null ? 'stream' : 'windows')
@@ -44,7 +44,7 @@ export function planAggregation(
   )
   const steps = stepsPerWindow(window)
   const stored = (state: unknown, window?: Window): Result => {
-    const group: Group = { ...(state as State), window }
+    const group: Group = { ...(state as GroupState), window }
     const tombstone = tombstoneFor(group.values, window)
     const project = (): Result => ({
       ...tombstone,
@@ -54,27 +54,27 @@ export function planAggregation(
     return withRowBudget(context, () => (passesHaving(group) === true ? project() : tombstone), tombstone, steps)
   }
   // A `having` clause that uses window bounds cannot be evaluated on the state alone, which lacks them.
-  const alwaysCounts = having === null || /window/i.test(having.text)
+  const alwaysEmits = having === null || /window/i.test(having.text)
   const change =
-    (how: 'add' | 'remove') =>
-    (_key: string, one: Contribution, old: State): State => {
-      const state = grouping.change(how, one, old)
-      if (alwaysCounts || state.wasShown === true) return state
+    (operation: 'add' | 'remove') =>
+    (_key: string, one: Contribution, old: GroupState): GroupState => {
+      const state = grouping.change(operation, one, old)
+      if (alwaysEmits || state.wasShown === true) return state
       const passes = withRowBudget(context, () => passesHaving(state), null, steps)
       return passes === true ? { ...state, wasShown: true } : state
     }
-  const resultsOf = (key: string, state: State | null, window?: Window): [string, Result][] => {
+  const resultsOf = (key: string, state: GroupState | null, window?: Window): [string, Result][] => {
     const types = keys.map(({ type }) => type)
     const result = state === null ? tombstoneFor(keyValues(key, types, context.scope), window) : stored(state, window)
     const shouldEmit =
-      result.row !== null || (emit !== 'final' && (state === null || alwaysCounts || state.wasShown === true))
+      result.row !== null || (emit !== 'final' && (state === null || alwaysEmits || state.wasShown === true))
     const id = window === undefined ? key : windowKey(key, types, window)
     return shouldEmit ? [[id, result]] : []
   }
-  const initial = (): State => grouping.initial()
+  const initial = (): GroupState => grouping.initial()
   const contribution = (rows: Rows): Contribution =>
     withRowBudget(context, () => grouping.contribution(rows), { values: [null], args: [] })
-  const table = (states: KTable<string, State>): Output => {
+  const table = (states: KTable<string, GroupState>): PlanOutput => {
     const results = states.toStream().flatMap((key, state) => resultsOf(key, state), { name: 'select' })
     return { ...columns, results, stored }
   }
@@ -90,7 +90,7 @@ export function planAggregation(
     .filter(hasGroup, { name: 'has-group' })
     .groupBy((_key, one) => keyOf(one.values), { name: 'groups' })
   if (window === null) return table(groups.aggregate(initial, change('add'), { store: RESULTS_STORE }))
-  const merge: Functions['merge'] = (_key, one, other) => grouping.merge(one, other)
+  const merge: Aggregators['merge'] = (_key, one, other) => grouping.merge(one, other)
   const states = aggregateWindows(groups, window, { initial, add: change('add'), merge })
   const results = (emit === 'final' ? states.suppress(untilWindowCloses({ name: 'final' })) : states)
     .toStream()
@@ -120,17 +120,17 @@ function windowKey(key: string, types: readonly SqlType[], { start }: Window): s
   return `[${values}${types.length === 0 ? '' : ','}"${String(Time.ofMs(start))}"]`
 }
 
-interface Functions {
-  readonly initial: () => State
-  readonly add: (key: string, one: Contribution, state: State) => State
-  readonly merge: (key: string, one: State, other: State) => State
+interface Aggregators {
+  readonly initial: () => GroupState
+  readonly add: (key: string, one: Contribution, state: GroupState) => GroupState
+  readonly merge: (key: string, one: GroupState, other: GroupState) => GroupState
 }
 
 function aggregateWindows(
   groups: KGroupedStream<string, Contribution>,
   { type, sizeMs, advanceMs, graceMs, retentionMs }: WindowClause,
-  { initial, add, merge }: Functions,
-): KTable<Windowed<string>, State> {
+  { initial, add, merge }: Aggregators,
+): KTable<Windowed<string>, GroupState> {
   const options = { store: RESULTS_STORE, retentionMs: retentionMs ?? sizeMs + graceMs }
   return type === 'session'
     ? groups.windowedBy(new SessionWindows({ gapMs: sizeMs, graceMs })).aggregate(initial, add, merge, options)

@@ -35,7 +35,7 @@ export function currentRows(rows: KStream<string, Row>, keyOf: KeyOf, name: stri
       else if (row.id !== null && old !== key) keys.put(id, key)
     }
   }
-  const changed = (_key: string, change: Change, all: readonly Change[]): Change[] => {
+  const applyChange = (_key: string, change: Change, all: readonly Change[]): Change[] => {
     // A keyless row is never removed, so older rows can be discarded.
     const others = change[1]?.id === null ? [] : all.filter(([id]) => id !== change[0])
     return change[1] === null ? others : [...others, change]
@@ -43,6 +43,6 @@ export function currentRows(rows: KStream<string, Row>, keyOf: KeyOf, name: stri
   return rows
     .process(changes, { name: `${name}-changes`, stores: [store], key: string(), value: typedJson as Serde<Change> })
     .groupByKey({ name: `${name}-key` })
-    .aggregate((): Change[] => [], changed, { store: `${name}-table` })
+    .aggregate((): Change[] => [], applyChange, { store: `${name}-table` })
     .mapValues((all) => (all.at(-1)?.[1] ?? null) as Row, { name: `${name}-newest` })
 }

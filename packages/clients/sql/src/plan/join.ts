@@ -8,7 +8,7 @@ import { commonType, typeText } from '../types/type.ts'
 import { type Context, identity, isRowKey, type KeyPart, nullOnError, ROW_KEY } from './context.ts'
 import { compileExpression } from './evaluate.ts'
 import { currentRows, newestRows } from './join-table.ts'
-import { ownName } from './projection.ts'
+import { implicitName } from './projection.ts'
 import type { Row, Rows } from './row.ts'
 import { columnIdentity, type Scope } from './scope.ts'
 
@@ -50,7 +50,7 @@ export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: numb
     throw new SqlError(problem, join.source.name.at)
   }
   if (source.window !== null || scope.sources[0]!.window !== null) refuse('a source with windows cannot be joined')
-  const { leftSide, rightSide, key } = sidesOf(join, at, keys, context)
+  const { leftSide, rightSide, key } = compileSides(join, at, keys, context)
   const nullRows: Rows = Array.from({ length: at }, () => null)
   const rightKey = (row: Row): string => rightSide.text([...nullRows, row])
   const joiner = (rows: Rows | null, other: Row | null): Rows => [...(rows ?? nullRows), other]
@@ -122,9 +122,9 @@ interface Sides {
   readonly key: KeyPart & { readonly isUnchanged: boolean }
 }
 
-function sidesOf(join: Join, at: number, keys: readonly KeyPart[], context: Context): Sides {
+function compileSides(join: Join, at: number, keys: readonly KeyPart[], context: Context): Sides {
   const { scope } = context
-  const [leftSide, rightSide] = expressionsOf(join, at, scope).map((expression) => {
+  const [leftSide, rightSide] = splitCondition(join, at, scope).map((expression) => {
     const typed = compileExpression(expression, resolverWithKeys(keys, context))
     const evaluate = nullOnError(context, typed, expression.text)
     const text = (rows: Rows): string => {
@@ -142,9 +142,11 @@ function sidesOf(join: Join, at: number, keys: readonly KeyPart[], context: Cont
   const old = keys.length === 1 && keys[0]!.identities.includes(leftSide.identity) ? keys[0]! : null
   const columns = [leftSide, rightSide].filter(({ expression }) => expression.type === 'column')
   // As in ksqlDB, a synthetic key column is added if no column always holds the key.
-  const isNew = join.type === 'full' || columns.length === 0
-  const identities = isNew ? [ROW_KEY] : [...(old?.identities ?? []), ...columns.map((side) => side.identity)]
-  const name = isNew ? ROW_KEY : ownName(columns[0]!.expression, context)!
+  const needsSyntheticKey = join.type === 'full' || columns.length === 0
+  const identities = needsSyntheticKey
+    ? [ROW_KEY]
+    : [...(old?.identities ?? []), ...columns.map((side) => side.identity)]
+  const name = needsSyntheticKey ? ROW_KEY : implicitName(columns[0]!.expression, context)!
   const evaluate = (rows: Rows) => leftSide.evaluate(rows) ?? rightSide.evaluate(rows)
   return {
     leftSide,
@@ -160,16 +162,16 @@ export function resolverWithKeys(keys: readonly KeyPart[], { resolver }: Context
 }
 
 /** Splits the `on` equality into its left-side and right-side expressions. */
-function expressionsOf({ on }: Join, at: number, scope: Scope): [Expression, Expression] {
+function splitCondition({ on }: Join, at: number, scope: Scope): [Expression, Expression] {
   if (on.type === 'call' && on.name === '=') {
     const [left, right] = on.args as [Expression, Expression]
-    const [ofLeft, ofRight] = [left, right].map((side) =>
+    const [leftSources, rightSources] = [left, right].map((side) =>
       at > 1 && isRowKey(side) ? new Set([0]) : scope.sourcesOf(side),
     )
-    const isOnly = (side: ReadonlySet<number>): boolean => side.size === 1 && side.has(at)
-    const isBefore = (side: ReadonlySet<number>): boolean => side.size > 0 && [...side].every((one) => one < at)
-    if (isOnly(ofRight!) && isBefore(ofLeft!)) return [left, right]
-    if (isOnly(ofLeft!) && isBefore(ofRight!)) return [right, left]
+    const usesOnlyJoined = (side: ReadonlySet<number>): boolean => side.size === 1 && side.has(at)
+    const usesOnlyEarlier = (side: ReadonlySet<number>): boolean => side.size > 0 && [...side].every((one) => one < at)
+    if (usesOnlyJoined(rightSources!) && usesOnlyEarlier(leftSources!)) return [left, right]
+    if (usesOnlyJoined(leftSources!) && usesOnlyEarlier(rightSources!)) return [right, left]
   }
   const { alias } = scope.sources[at]!
   const example = `on ${scope.sources[0]!.alias}.id = ${alias}._key`

@@ -12,7 +12,7 @@ import type { JsonObject } from './row.ts'
 
 export const LAMBDA_FUNCTIONS: readonly string[] = ['transform', 'filter', 'reduce']
 
-const FORMS =
+const USAGE_EXAMPLES =
   'transform(array, x => ...), transform(map, (k, v) => ..., (k, v) => ...), filter(array, x => ...), reduce(array, 0, (sum, x) => ...)'
 
 interface Lambda<Input> {
@@ -26,50 +26,57 @@ export function compileLambdaCall<Input>(
   compile: typeof compileExpression,
 ): CompiledExpression<Input> {
   const { name, args, at } = call
-  const misuse = new SqlError(`${name} needs other arguments. Write for example ${FORMS}`, at)
-  if (args.length < 2) throw misuse
-  const all = compile(args[0]!, resolver)
+  const usageError = new SqlError(`${name} needs other arguments. Write for example ${USAGE_EXAMPLES}`, at)
+  if (args.length < 2) throw usageError
+  const collection = compile(args[0]!, resolver)
   const last = args.at(-1)!
   const isMap = last.type === 'call' && last.names?.length === (name === 'reduce' ? 3 : 2)
   const kind = isMap ? 'map' : 'array'
-  checkKind(kind, all, args[0]!, name)
-  if (args.length !== (name === 'reduce' || (name === 'transform' && isMap) ? 3 : 2)) throw misuse
-  const item = isMap ? [STRING, itemOf(all.type)] : [itemOf(all.type)]
+  checkKind(kind, collection, args[0]!, name)
+  if (args.length !== (name === 'reduce' || (name === 'transform' && isMap) ? 3 : 2)) throw usageError
+  const item = isMap ? [STRING, itemOf(collection.type)] : [itemOf(collection.type)]
   const lambda = (expression: Expression, types: readonly SqlType[]): Lambda<Input> => {
     if (expression.type !== 'call' || expression.name !== 'lambda' || expression.names!.length !== types.length)
-      throw misuse
-    return bindLambda(expression, types, resolver, compile, all.isSampled)
+      throw usageError
+    return bindLambda(expression, types, resolver, compile, collection.isSampled)
   }
   /** `use` receives the lambda arguments of each item. */
-  const over = (type: SqlType, use: (input: Input, items: Value[][]) => Value): CompiledExpression<Input> => ({
+  const compileOverItems = (
+    type: SqlType,
+    use: (input: Input, items: Value[][]) => Value,
+  ): CompiledExpression<Input> => ({
     type,
-    isSampled: all.isSampled,
+    isSampled: collection.isSampled,
     evaluate: (input) => {
-      const given = all.evaluate(input)
+      const given = collection.evaluate(input)
       if (given === null) return null
       const value = coerceArgument(kind, given, args[0]!, name)
       const items = isMap ? Object.entries(value as JsonObject) : (value as readonly Value[]).map((one) => [one])
       return use(input, items)
     },
   })
-  const collected = (items: Value[][]): Value =>
+  const collect = (items: Value[][]): Value =>
     isMap ? Object.fromEntries(items.map(([key, value]) => [asText(key!), value!])) : items.map(([one]) => one!)
   if (name === 'reduce') {
     const first = compile(args[1]!, resolver)
     // The result may be wider than the first state: 0 plus a double is a double.
     const state = commonType([first.type, lambda(last, [first.type, ...item]).type]) ?? ANY
     const { type, run } = lambda(last, [state, ...item])
-    return over(type, (input, items) =>
-      items.reduce((so: Value, one) => run(input, [so, ...one]), first.evaluate(input)),
+    return compileOverItems(type, (input, items) =>
+      items.reduce((accumulator: Value, one) => run(input, [accumulator, ...one]), first.evaluate(input)),
     )
   }
   const lambdas = args.slice(1).map((one) => lambda(one, item))
   if (name === 'filter')
-    return over(all.type, (input, items) => collected(items.filter((one) => lambdas[0]!.run(input, one) === true)))
+    return compileOverItems(collection.type, (input, items) =>
+      collect(items.filter((one) => lambdas[0]!.run(input, one) === true)),
+    )
   const type: SqlType = isMap
     ? { kind: 'MAP', key: lambdas[0]!.type, item: lambdas[1]!.type }
     : arrayOf(lambdas[0]!.type)
-  return over(type, (input, items) => collected(items.map((one) => lambdas.map(({ run }) => run(input, one)))))
+  return compileOverItems(type, (input, items) =>
+    collect(items.map((one) => lambdas.map(({ run }) => run(input, one)))),
+  )
 }
 
 function bindLambda<Input>(

@@ -12,17 +12,17 @@ import { BOOLEAN, commonType, isNumeric, isTime, type SqlType, STRING, typeText 
 import { compileCall } from './calls.ts'
 import type { CompiledExpression } from './fields.ts'
 
-const TESTS: Readonly<Record<string, (order: number) => boolean>> = {
-  '=': (found) => found === 0,
-  in: (found) => found === 0,
-  '<>': (found) => found !== 0,
-  '<': (found) => found < 0,
-  '<=': (found) => found <= 0,
-  '>': (found) => found > 0,
-  '>=': (found) => found >= 0,
+const COMPARISONS: Readonly<Record<string, (order: number) => boolean>> = {
+  '=': (sign) => sign === 0,
+  in: (sign) => sign === 0,
+  '<>': (sign) => sign !== 0,
+  '<': (sign) => sign < 0,
+  '<=': (sign) => sign <= 0,
+  '>': (sign) => sign > 0,
+  '>=': (sign) => sign >= 0,
 }
 
-export const OPERATORS: readonly string[] = [...Object.keys(TESTS), '+', '-', '*', '/', '%']
+export const OPERATORS: readonly string[] = [...Object.keys(COMPARISONS), '+', '-', '*', '/', '%']
 
 const CONCAT = define(['text', 'text'], STRING, (left, right) => joinStrings([left, right]))
 
@@ -31,7 +31,7 @@ export function operator<Input>(
   args: readonly CompiledExpression<Input>[],
 ): CompiledExpression<Input> {
   const [left, right] = args as [CompiledExpression<Input>, CompiledExpression<Input>]
-  if (Object.hasOwn(TESTS, call.name)) return comparison(call, left, args.slice(1))
+  if (Object.hasOwn(COMPARISONS, call.name)) return comparison(call, left, args.slice(1))
   if (call.name === '+' && [left, right].some(({ type }) => type.kind === 'STRING'))
     return compileCall(call, args, CONCAT)
   const { type, run } = operation(call.name as Operator, left.type, right.type)
@@ -44,7 +44,7 @@ function comparison<Input>(
   left: CompiledExpression<Input>,
   others: readonly CompiledExpression<Input>[],
 ): CompiledExpression<Input> {
-  const test = TESTS[call.name]!
+  const test = COMPARISONS[call.name]!
   const sides = others.map((right) => ({ evaluate: right.evaluate, compare: comparer(call, left, right) }))
   return {
     type: BOOLEAN,

@@ -57,7 +57,7 @@ export function projection<Input>(
   const nameOf = ({ name, expression }: SelectItem): string => {
     if (name !== null) return resolver.isTyped ? declaredName(name) : name.text
     return (
-      ownName(expression, context) ??
+      implicitName(expression, context) ??
       (resolver.isTyped ? `KSQL_COL_${unnamed++}` : expression.text.replaceAll(/\s+/g, ' '))
     )
   }
@@ -80,7 +80,8 @@ export function projection<Input>(
   checkNames(parts.flatMap(({ columns, fields }) => (fields === undefined ? columns : [])))
   const all = [...new Map(parts.flatMap(({ columns }) => columns).map((one) => [one.name, one])).values()]
   const keyNames = keys.map(
-    ({ identities }) => identities.flatMap((wanted) => all.filter((one) => one.identity === wanted))[0]?.name ?? null,
+    ({ identities }) =>
+      identities.flatMap((keyIdentity) => all.filter((one) => one.identity === keyIdentity))[0]?.name ?? null,
   )
   const valueOf = ({
     name,
@@ -112,7 +113,7 @@ export function projection<Input>(
 }
 
 /** The name of a column or a field. Other expressions have none. */
-export function ownName(expression: Expression, { scope }: Context): string | null {
+export function implicitName(expression: Expression, { scope }: Context): string | null {
   if (expression.type === 'call' && expression.name === '->')
     return scope.isTyped ? declaredName(expression.names![0]!) : expression.names![0]!.text
   if (expression.type !== 'column') return null
@@ -146,32 +147,32 @@ function fieldsOf<Input>(struct: Expression, resolver: Resolver<Input>): Expansi
 
 /** `*` in a query without groups. As in ksqlDB, the key comes first, and in a join each name begins with its source. */
 export function allColumns({ source, at }: Star, { scope }: Context, keys: readonly KeyPart[]): Expansion<Rows> {
-  const only = source === null ? null : scope.sourceNamed(source)
-  if (only === -1) throw new SqlError(`the query has no source called ${source}`, at)
-  const numbers = only === null ? scope.sources.map((_, number) => number) : [only]
-  const columns = numbers.flatMap((number) => {
-    const { alias, window, columns, key } = scope.sources[number]!
-    const own = columns
+  const selectedSource = source === null ? null : scope.sourceNamed(source)
+  if (selectedSource === -1) throw new SqlError(`the query has no source called ${source}`, at)
+  const sourceIndexes = selectedSource === null ? scope.sources.map((_, sourceIndex) => sourceIndex) : [selectedSource]
+  const columns = sourceIndexes.flatMap((sourceIndex) => {
+    const { alias, window, columns, key } = scope.sources[sourceIndex]!
+    const columnNames = columns
       .toSorted((one, other) => Number(other.role === 'key') - Number(one.role === 'key'))
       .map(({ name }) => name)
     if (window !== null && isTyped({ key }))
-      own.splice(columns.filter(({ role }) => role === 'key').length, 0, 'WINDOWSTART', 'WINDOWEND')
-    return (own.length === 0 ? ['_value'] : own).map((name) => {
-      const isSecond = scope.sources.some(
-        (one, other) => other < number && one.columns.some((column) => column.name === name),
+      columnNames.splice(columns.filter(({ role }) => role === 'key').length, 0, 'WINDOWSTART', 'WINDOWEND')
+    return (columnNames.length === 0 ? ['_value'] : columnNames).map((name) => {
+      const isDuplicate = scope.sources.some(
+        (one, other) => other < sourceIndex && one.columns.some((column) => column.name === name),
       )
-      const prefix = scope.isTyped ? (scope.sources.length > 1 ? `${alias}_` : '') : isSecond ? `${alias}.` : ''
+      const prefix = scope.isTyped ? (scope.sources.length > 1 ? `${alias}_` : '') : isDuplicate ? `${alias}.` : ''
       return {
-        ...scope.columnOf(number, name),
+        ...scope.columnOf(sourceIndex, name),
         name: prefix + name,
-        identity: columnIdentity(number, name),
+        identity: columnIdentity(sourceIndex, name),
         at,
         text: name,
       }
     })
   })
-  if (!scope.isTyped) return { columns, fields: (rows) => allFields(rows, numbers, scope.sources) }
-  if (only !== null) return { columns }
+  if (!scope.isTyped) return { columns, fields: (rows) => allFields(rows, sourceIndexes, scope.sources) }
+  if (selectedSource !== null) return { columns }
   const first = keys.map(
     (key) =>
       columns.find((one) => one.identity === key.identities[0]) ?? {
@@ -187,9 +188,9 @@ export function allColumns({ source, at }: Star, { scope }: Context, keys: reado
 }
 
 /** A duplicate field name is prefixed with its source. */
-function allFields(rows: Rows, numbers: readonly number[], sources: Context['scope']['sources']): JsonObject {
+function allFields(rows: Rows, sourceIndexes: readonly number[], sources: Context['scope']['sources']): JsonObject {
   const all = new Map<string, Value>()
-  for (const at of numbers) {
+  for (const at of sourceIndexes) {
     const row = rows[at]
     const fields = row ? (isObject(row.value) ? row.value : { _value: row.value }) : {}
     for (const [name, value] of Object.entries(fields))

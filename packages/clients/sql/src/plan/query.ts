@@ -19,21 +19,21 @@ import {
 import { compileExpression, condition, type Resolver } from './evaluate.ts'
 import { planExplode } from './explode.ts'
 import { hasAggregate } from './group.ts'
-import { type Output, planAggregation } from './grouped-query.ts'
+import { type PlanOutput, planAggregation } from './grouped-query.ts'
 import { firstRelation, type KeyedRelation, keysOf, planJoin, type Relation, resolverWithKeys } from './join.ts'
-import { allColumns, ownName, projection } from './projection.ts'
+import { allColumns, implicitName, projection } from './projection.ts'
 import type { Result, Row, Rows } from './row.ts'
 import { Scope } from './scope.ts'
 
 /** In a table, a result replaces the last one with the same key. In a stream, each result is a new row. */
-export interface QueryPlan extends Output {
+export interface QueryPlan extends PlanOutput {
   readonly builder: StreamsBuilder
   /** The query with implied clauses added, such as window ordering. */
   readonly select: Select
   readonly kind: SourceKind
   readonly window: Source['window']
   /** The name of each key component, for error messages. */
-  readonly keyTexts: readonly string[]
+  readonly keyLabels: readonly string[]
 }
 
 export interface PlanOptions {
@@ -51,9 +51,9 @@ export interface PlanOptions {
 }
 
 /** Builds a topology that computes the query. Throws SqlError. */
-export function planQuery(given: Select, options: PlanOptions): QueryPlan {
+export function planQuery(parsed: Select, options: PlanOptions): QueryPlan {
   try {
-    return withStepLimit(() => plan(given, options))
+    return withStepLimit(() => plan(parsed, options))
   } catch (error) {
     if (error instanceof WorkLimitError) throw new SqlError('the query is too large. Split it into several')
     // For example, a window of the size 0.
@@ -61,9 +61,9 @@ export function planQuery(given: Select, options: PlanOptions): QueryPlan {
   }
 }
 
-function plan(given: Select, { sources, read, now, onProblem, onSteps, lifetime }: PlanOptions): QueryPlan {
-  const scope = new Scope(given, sources)
-  const select = scope.isTyped ? given : withWindowStart(given)
+function plan(parsed: Select, { sources, read, now, onProblem, onSteps, lifetime }: PlanOptions): QueryPlan {
+  const scope = new Scope(parsed, sources)
+  const select = scope.isTyped ? parsed : withWindowStart(parsed)
   const builder = new StreamsBuilder({ value: typedJson })
   const resolver: Resolver<Rows> = { column: (column) => scope.column(column), now, isTyped: scope.isTyped }
   const base: Context = { builder, scope, resolver, read: (at) => read(builder, at), onProblem, onSteps }
@@ -71,9 +71,9 @@ function plan(given: Select, { sources, read, now, onProblem, onSteps, lifetime 
   const kind = isGrouped ? 'table' : first.kind
   checkClauses(select, kind, lifetime)
   const window = isGrouped ? select.window && { type: select.window.type, sizeMs: select.window.sizeMs } : first.window
-  const finish = (output: Output, keys: readonly KeyPart[]): QueryPlan => {
-    const keyTexts = keys.map(({ name }) => name)
-    return { ...output, builder, select, kind, window, keyTexts }
+  const finish = (output: PlanOutput, keys: readonly KeyPart[]): QueryPlan => {
+    const keyLabels = keys.map(({ name }) => name)
+    return { ...output, builder, select, kind, window, keyLabels }
   }
   if (select.joins.length === 0 && !isGrouped) {
     const keys = select.partitionBy.length > 0 ? keysFor(select.partitionBy, base) : keysOf(0, scope)
@@ -83,18 +83,18 @@ function plan(given: Select, { sources, read, now, onProblem, onSteps, lifetime 
   let relation = firstRelation(base, isByValues ? 'values' : 'bytes')
   if ('stream' in relation)
     relation = { stream: relation.stream.filter((_key, [row]) => row!.value !== null, { name: 'has-value' }) }
-  const all = select.joins.reduce<KeyedRelation>((so, join, at) => planJoin(so, join, at + 1, base), {
+  const joined = select.joins.reduce<KeyedRelation>((left, join, at) => planJoin(left, join, at + 1, base), {
     relation,
     keys: keysOf(0, scope),
   })
-  const context = { ...base, resolver: resolverWithKeys(all.keys, base) }
-  const chosen = applyWhere(all.relation, select, context)
+  const context = { ...base, resolver: resolverWithKeys(joined.keys, base) }
+  const filtered = applyWhere(joined.relation, select, context)
   const by = isGrouped ? select.groupBy : select.partitionBy
-  const keys = isGrouped || by.length > 0 ? keysFor(by, context) : all.keys
-  if (isGrouped) return finish(planAggregation(select, chosen, keys, context), keys)
+  const keys = isGrouped || by.length > 0 ? keysFor(by, context) : joined.keys
+  if (isGrouped) return finish(planAggregation(select, filtered, keys, context), keys)
   const { resultsOf, ...columns } = rowResults(select, keys, context, kind)
-  if ('stream' in chosen) {
-    const results = chosen.stream.flatMap((_key, rows) => resultsOf(rows).map(toKeyValue), { name: 'select' })
+  if ('stream' in filtered) {
+    const results = filtered.stream.flatMap((_key, rows) => resultsOf(rows).map(toKeyValue), { name: 'select' })
     return finish({ ...columns, results, stored: null }, keys)
   }
   const tombstone = (key: string): Result => ({
@@ -106,7 +106,7 @@ function plan(given: Select, { sources, read, now, onProblem, onSteps, lifetime 
       scope,
     ),
   })
-  const changes = chosen.table
+  const changes = filtered.table
     .toStream()
     .mapValues((rows, key) => (rows === null ? undefined : resultsOf(rows)[0]) ?? tombstone(key), { name: 'select' })
   return finish(
@@ -118,25 +118,27 @@ function plan(given: Select, { sources, read, now, onProblem, onSteps, lifetime 
 /** True if the first join is on the key of the first source. */
 function joinsOnSourceKey({ joins }: Select, scope: Scope): boolean {
   const on = joins[0]?.on
-  const [own] = keysOf(0, scope)
-  return on?.type === 'call' && on.args.some((side) => own?.identities.includes(identity(side, scope)))
+  const [sourceKey] = keysOf(0, scope)
+  return on?.type === 'call' && on.args.some((side) => sourceKey?.identities.includes(identity(side, scope)))
 }
 
 /** A query over one source without groups. It needs no state, also for a table. */
-function planStateless(select: Select, keys: readonly KeyPart[], context: Context, isPersistent: boolean): Output {
+function planStateless(select: Select, keys: readonly KeyPart[], context: Context, isPersistent: boolean): PlanOutput {
   const { kind, window } = context.scope.sources[0]!
   const { resultsOf, ...columns } = rowResults(select, keys, context, kind)
   const passesWhere = wherePredicate(select, context)
   const keepsKey = select.partitionBy.length === 0
   const resultsFor = (row: Row): Result[] => {
-    const about = { ...(keepsKey && { id: row.id }), ...(row.window && { window: row.window }) }
-    const tombstone = (): Result[] => [{ row: null, order: [], key: keys.map((key) => key.evaluate([row])), ...about }]
+    const keyFields = { ...(keepsKey && { id: row.id }), ...(row.window && { window: row.window }) }
+    const tombstone = (): Result[] => [
+      { row: null, order: [], key: keys.map((key) => key.evaluate([row])), ...keyFields },
+    ]
     if (kind === 'table' && row.id === null && context.scope.isTyped) return []
     // As in ksqlDB, a tombstone passes through a declared stream, unless there is a "where".
     if (row.value === null && kind === 'stream' && context.scope.isTyped)
       return select.where === null ? tombstone() : []
     if ((row.value === null && kind === 'table') || !passesWhere([row])) return kind === 'table' ? tombstone() : []
-    return resultsOf([row]).map((result) => ({ ...result, ...about }))
+    return resultsOf([row]).map((result) => ({ ...result, ...keyFields }))
   }
   const isStored = kind === 'table' && isPersistent && window === null
   const keyFor = (result: Result): [string, Result] => {
@@ -152,7 +154,7 @@ function toKeyValue(result: Result): [string, Result] {
 }
 
 /** Materializes a table, suppressing tombstones for absent rows. */
-function materialize(changes: KStream<string, Result>): Pick<Output, 'results' | 'stored'> {
+function materialize(changes: KStream<string, Result>): Pick<PlanOutput, 'results' | 'stored'> {
   const store = keyValueStore(RESULTS_STORE, { key: string(), value: typedJson })
   const keep: Processor<string, Result, string, Result> = (context) => {
     const rows = context.getStateStore(store)
@@ -176,7 +178,7 @@ function rowResults(select: Select, keys: readonly KeyPart[], context: Context, 
   const order = select.orderBy.map(({ expression }) =>
     nullOnError(context, compileExpression(expression, resolver), expression.text),
   )
-  const computed = (rows: Rows): Result[] => {
+  const computeResults = (rows: Rows): Result[] => {
     const key = keys.map((part) => part.evaluate(rows))
     return (exploding?.rows(rows) ?? [rows]).map((one) => ({
       row: row(one, key),
@@ -184,7 +186,7 @@ function rowResults(select: Select, keys: readonly KeyPart[], context: Context, 
       key,
     }))
   }
-  return { ...columns, resultsOf: (rows: Rows): Result[] => withRowBudget(context, () => computed(rows), []) }
+  return { ...columns, resultsOf: (rows: Rows): Result[] => withRowBudget(context, () => computeResults(rows), []) }
 }
 
 function wherePredicate({ where }: Select, context: Context): (rows: Rows) => boolean {
@@ -207,7 +209,7 @@ function keysFor(by: readonly Expression[], context: Context): KeyPart[] {
     .filter((expression) => expression.type !== 'value' || expression.value !== null)
     .map((expression, at) => {
       const typed = compileExpression(expression, context.resolver)
-      const name = ownName(expression, context) ?? `KSQL_COL_${at}`
+      const name = implicitName(expression, context) ?? `KSQL_COL_${at}`
       const evaluate = (rows: Rows): Value => coerce(typed.evaluate(rows), typed.type, 'the key')
       return {
         ...typed,
@@ -219,8 +221,8 @@ function keysFor(by: readonly Expression[], context: Context): KeyPart[] {
 }
 
 function hasGroups({ items, groupBy, having, window }: Select): boolean {
-  const hasOne = items.some((item) => !isStar(item) && hasAggregate(item.expression))
-  return hasOne || groupBy.length > 0 || having !== null || window !== null
+  const selectsAggregate = items.some((item) => !isStar(item) && hasAggregate(item.expression))
+  return selectsAggregate || groupBy.length > 0 || having !== null || window !== null
 }
 
 function checkClauses(select: Select, kind: SourceKind, lifetime: PlanOptions['lifetime']): void {

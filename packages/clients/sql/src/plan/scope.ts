@@ -7,7 +7,7 @@ import { type CompiledExpression, fieldOf } from './fields.ts'
 import { isObject, type Row, type Rows } from './row.ts'
 
 /** A source with its alias in the query. */
-export interface Input extends Source {
+export interface AliasedSource extends Source {
   readonly alias: string
 }
 
@@ -39,7 +39,7 @@ interface ResolvedColumn {
 
 /** Resolves the names in a query. */
 export class Scope {
-  readonly sources: readonly Input[]
+  readonly sources: readonly AliasedSource[]
   /** True if the query is over a declared source. Then its names are upper case, and its types are checked. */
   readonly isTyped: boolean
 
@@ -51,14 +51,18 @@ export class Scope {
       kind: isTable ? 'table' : sources[at]!.kind,
       alias: this.isTyped ? declaredName(alias) : alias.text,
     }))
-    const [twice] = this.sources.filter(({ alias }, at) => this.sources.findIndex((one) => one.alias === alias) < at)
-    if (twice !== undefined) {
-      throw new SqlError(`two topics are called ${twice.alias}. Give each a name of its own: ${twice.name} as other`)
+    const [duplicate] = this.sources.filter(
+      ({ alias }, at) => this.sources.findIndex((one) => one.alias === alias) < at,
+    )
+    if (duplicate !== undefined) {
+      throw new SqlError(
+        `two topics are called ${duplicate.alias}. Give each a name of its own: ${duplicate.name} as other`,
+      )
     }
   }
 
   column(column: ColumnExpression): CompiledExpression<Rows> {
-    const { at, name, inner } = this.#find(column)
+    const { at, name, inner } = this.#resolve(column)
     return inner.reduce(
       (outer, field, depth) => {
         const path = [name, ...inner.slice(0, depth)].join('.')
@@ -85,16 +89,16 @@ export class Scope {
 
   /** Equal for all references to the same column. */
   identity(column: ColumnExpression): string {
-    const { at, name, inner } = this.#find(column)
+    const { at, name, inner } = this.#resolve(column)
     return columnIdentity(at, [name, ...inner].join('.'))
   }
 
   /** The result name of a column. As in ksqlDB, an ambiguous name is prefixed with its source alias. */
   nameOf(column: ColumnExpression): string {
-    const { at, name, inner } = this.#find(column)
+    const { at, name, inner } = this.#resolve(column)
     if (!this.isTyped) return column.path.at(-1)!
     if (inner.length > 0) return inner.at(-1)!.toUpperCase()
-    const isShared = this.sources.some((_, other) => other !== at && this.#named(other, name) !== null)
+    const isShared = this.sources.some((_, other) => other !== at && this.#canonicalName(other, name) !== null)
     return isShared ? `${this.sources[at]!.alias}_${name}` : name
   }
 
@@ -110,28 +114,28 @@ export class Scope {
 
   /** The indexes of the sources that an expression references. */
   sourcesOf(expression: Expression): ReadonlySet<number> {
-    if (expression.type === 'column') return new Set([this.#find(expression).at])
+    if (expression.type === 'column') return new Set([this.#resolve(expression).at])
     if (expression.type !== 'call') return new Set()
     return new Set(expression.args.flatMap((arg) => [...this.sourcesOf(arg)]))
   }
 
-  #find(column: ColumnExpression): ResolvedColumn {
+  #resolve(column: ColumnExpression): ResolvedColumn {
     const { path } = column
-    const given = path.length > 1 ? this.sourceNamed(path[0]) : -1
-    const [first, ...inner] = given < 0 ? path : path.slice(1)
-    const candidates = given < 0 ? this.sources.map((_, at) => at) : [given]
-    const having = candidates.filter((at) => this.#named(at, first!) !== null)
-    if (having.length > 1) {
-      const choices = having.map((at) => `${this.sources[at]!.alias}.${column.text}`).join(' or ')
+    const qualifiedSource = path.length > 1 ? this.sourceNamed(path[0]) : -1
+    const [first, ...inner] = qualifiedSource < 0 ? path : path.slice(1)
+    const candidates = qualifiedSource < 0 ? this.sources.map((_, at) => at) : [qualifiedSource]
+    const matches = candidates.filter((at) => this.#canonicalName(at, first!) !== null)
+    if (matches.length > 1) {
+      const choices = matches.map((at) => `${this.sources[at]!.alias}.${column.text}`).join(' or ')
       throw new SqlError(`several topics have \`${column.text}\`. Write ${choices}`, column.at)
     }
-    const [at] = having
-    if (at === undefined) throw this.#unknown(candidates, first!, column)
-    return { at, name: this.#named(at, first!)!, inner }
+    const [at] = matches
+    if (at === undefined) throw this.#unknownColumnError(candidates, first!, column)
+    return { at, name: this.#canonicalName(at, first!)!, inner }
   }
 
   /** Returns the source's own spelling of a case-insensitive name. */
-  #named(at: number, name: string): string | null {
+  #canonicalName(at: number, name: string): string | null {
     const source = this.sources[at]!
     const column = findByName(source.columns, name)
     if (column !== undefined) return column.name
@@ -140,19 +144,19 @@ export class Scope {
     return source.columns.length === 0 ? name : null
   }
 
-  #unknown(candidates: readonly number[], name: string, column: ColumnExpression): SqlError {
+  #unknownColumnError(candidates: readonly number[], name: string, column: ColumnExpression): SqlError {
     if (column.isQuoted && column.path.length === 1)
       return new SqlError(
         `unknown column "${name}". If it is a string, write it in single quotes: '${name}'`,
         column.at,
       )
     const sources = candidates.map((at) => this.sources[at]!)
-    const has = sources.map(({ alias, name, columns }) => {
+    const columnLists = sources.map(({ alias, name, columns }) => {
       return `${sources.length > 1 ? alias : name} has: ${columns.map((one) => one.name).join(', ')}`
     })
     const isSampled = sources.length === 1 && !isTyped(sources[0]!)
-    const rare = isSampled ? `. If only some records have it, write _value.${name}` : ''
-    return new SqlError(`unknown column \`${name}\`. ${has.join('. ')}${rare}`, column.at)
+    const hint = isSampled ? `. If only some records have it, write _value.${name}` : ''
+    return new SqlError(`unknown column \`${name}\`. ${columnLists.join('. ')}${hint}`, column.at)
   }
 }
 

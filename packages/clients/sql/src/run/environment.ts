@@ -44,28 +44,28 @@ const MAX_CACHE_BYTES = 64 * 1024 * 1024
 /** `value` is null for `unset`. */
 const SETTINGS: Readonly<Record<string, (name: string, value: string | null) => Partial<Environment>>> = {
   'auto.offset.reset': (name, value) => ({
-    start: choiceOf(name, value, ['earliest', 'latest']) === 'latest' ? 'now' : 'beginning',
+    start: parseChoice(name, value, ['earliest', 'latest']) === 'latest' ? 'now' : 'beginning',
   }),
-  'commit.interval.ms': (name, value) => ({ commitIntervalMs: integerOf(name, value, MAX_COMMIT_INTERVAL_MS) }),
-  'cache.max.bytes.buffering': (name, value) => ({ cacheBytes: integerOf(name, value, MAX_CACHE_BYTES) }),
-  'statestore.cache.max.bytes': (name, value) => ({ cacheBytes: integerOf(name, value, MAX_CACHE_BYTES) }),
-  'ottla.unmask': (name, value) => ({ unmask: choiceOf(name, value, ['true', 'false']) === 'true' }),
+  'commit.interval.ms': (name, value) => ({ commitIntervalMs: parseInteger(name, value, MAX_COMMIT_INTERVAL_MS) }),
+  'cache.max.bytes.buffering': (name, value) => ({ cacheBytes: parseInteger(name, value, MAX_CACHE_BYTES) }),
+  'statestore.cache.max.bytes': (name, value) => ({ cacheBytes: parseInteger(name, value, MAX_CACHE_BYTES) }),
+  'ottla.unmask': (name, value) => ({ unmask: parseChoice(name, value, ['true', 'false']) === 'true' }),
   // These two settings are fixed.
-  'processing.guarantee': (name, value) => only(name, value, ['exactly_once_v2', 'exactly_once']),
-  'ksql.query.pull.table.scan.enabled': (name, value) => only(name, value, ['true']),
+  'processing.guarantee': (name, value) => fixedSetting(name, value, ['exactly_once_v2', 'exactly_once']),
+  'ksql.query.pull.table.scan.enabled': (name, value) => fixedSetting(name, value, ['true']),
 }
 
-function choiceOf(name: string, value: string | null, choices: readonly string[]): string | undefined {
+function parseChoice(name: string, value: string | null, choices: readonly string[]): string | undefined {
   if (value === null || choices.includes(value.toLowerCase())) return value?.toLowerCase()
   throw new SqlError(`'${name}' is ${choices.map((one) => `'${one}'`).join(' or ')}`)
 }
 
-function only(name: string, value: string | null, choices: readonly string[]): object {
-  choiceOf(name, value, choices)
+function fixedSetting(name: string, value: string | null, choices: readonly string[]): object {
+  parseChoice(name, value, choices)
   return {}
 }
 
-function integerOf(name: string, value: string | null, max: number): number | undefined {
+function parseInteger(name: string, value: string | null, max: number): number | undefined {
   if (value === null) return undefined
   if (/^\d+$/.test(value) && Number(value) <= max) return Number(value)
   throw new SqlError(`'${name}' is a number from 0 to ${max}`)

@@ -21,8 +21,8 @@ export async function insertValues(
   catalog: Catalog,
   { kafka, registry, producer }: Environment,
 ): Promise<void> {
-  const sink = sinkOf(name, catalog)
-  const own = sink.columns.filter(({ role }) => role !== 'header')
+  const sink = resolveSink(name, catalog)
+  const writableColumns = sink.columns.filter(({ role }) => role !== 'header')
   const resolver: Resolver<null> = {
     now: () => kafka.engine.world.clock.now(),
     isTyped: true,
@@ -31,8 +31,8 @@ export async function insertValues(
     },
   }
   const row = withSourceLocation(text, () => {
-    const targets = columns.map((column) => targetOf(sink, column.text, column.at))
-    if (targets.length === 0) targets.push(...own)
+    const targets = columns.map((column) => resolveColumn(sink, column.text, column.at))
+    if (targets.length === 0) targets.push(...writableColumns)
     if (targets.length !== values.length || new Set(targets).size < targets.length)
       throw new SqlError(
         `"values" needs one value for each of ${[...new Set(targets)].map((one) => one.name).join(', ')}`,
@@ -45,8 +45,8 @@ export async function insertValues(
     )
   })
   const { topic, ...record } = await recordOf(row, sink, await writerFor(sink, registry))
-  await using fresh = producer === undefined ? kafka.producer() : null
-  await (producer ?? fresh!).send(topic, record)
+  await using temporaryProducer = producer === undefined ? kafka.producer() : null
+  await (producer ?? temporaryProducer!).send(topic, record)
 }
 
 /**
@@ -59,11 +59,11 @@ export async function rowEncoder(
   { registry }: Environment,
 ): Promise<(row: JsonObject) => Promise<SinkRecord>> {
   const text = unquoted(target)
-  const sink = sinkOf({ text, isQuoted: text !== target }, catalog)
+  const sink = resolveSink({ text, isQuoted: text !== target }, catalog)
   const write = await writerFor(sink, registry)
   return async (row) => {
     const fields = Object.entries(row).map(([field, value]): [string, Value] => {
-      const { name, type } = targetOf(sink, unquoted(field))
+      const { name, type } = resolveColumn(sink, unquoted(field))
       return [name, coerce(value, type, name)]
     })
     return await recordOf(Object.fromEntries(fields), sink, write)
@@ -74,17 +74,20 @@ function unquoted(name: string): string {
   return /^(?:`.+`|".+")$/.test(name) ? name.slice(1, -1) : name
 }
 
-function sinkOf(name: Parameters<typeof requireWritable>[0], catalog: Catalog): Source {
+function resolveSink(name: Parameters<typeof requireWritable>[0], catalog: Catalog): Source {
   const sink = requireWritable(name, catalog)
   if (sink.window !== null) throw new SqlError(`${sink.name} has windows, so only a query can write to it`)
   return sink
 }
 
-function targetOf(sink: Source, name: string, at: number | null = null): Field {
-  const own = sink.columns.filter(({ role }) => role !== 'header')
-  const found = findByName([...own, ROWTIME], name)
+function resolveColumn(sink: Source, name: string, at: number | null = null): Field {
+  const writableColumns = sink.columns.filter(({ role }) => role !== 'header')
+  const found = findByName([...writableColumns, ROWTIME], name)
   if (found !== undefined) return found
-  throw new SqlError(`unknown column \`${name}\`. ${sink.name} has: ${own.map((one) => one.name).join(', ')}`, at)
+  throw new SqlError(
+    `unknown column \`${name}\`. ${sink.name} has: ${writableColumns.map((one) => one.name).join(', ')}`,
+    at,
+  )
 }
 
 async function recordOf(

@@ -5,18 +5,18 @@ import type { Row } from '../plan/row.ts'
 /** Rows never leave the process, so they are serialized as numeric handles. */
 class RowHandles implements Serde<Row> {
   readonly #rows = new Map<string, Row>()
-  #next = 0
+  #nextHandle = 0
 
   serialize(row: Row): string {
-    const ticket = String(this.#next++)
-    this.#rows.set(ticket, row)
-    return ticket
+    const handle = String(this.#nextHandle++)
+    this.#rows.set(handle, row)
+    return handle
   }
 
   deserialize(bytes: Buffer): Row {
-    const ticket = bytes.toString()
-    const row = this.#rows.get(ticket)!
-    this.#rows.delete(ticket)
+    const handle = bytes.toString()
+    const row = this.#rows.get(handle)!
+    this.#rows.delete(handle)
     return row
   }
 }

@@ -28,10 +28,10 @@ export async function copyReader(
   select: Select | null,
   topics: readonly string[],
   environment: Environment,
-  checks: boolean,
+  checksPermission: boolean,
 ): Promise<RecordReader> {
   const { unmask } = environment
-  if (unmask === true && checks) await checkUnmask(topics, environment)
+  if (unmask === true && checksPermission) await checkUnmask(topics, environment)
   const masks = unmask === true ? null : await masksFor(environment)
   return new RecordReader(decoderFor(environment), select, { keepsCiphertext: true, masks, onMask: refuseCopy })
 }

@@ -25,7 +25,7 @@ export class RunningQuery {
   readonly #kafka: Kafka
   readonly #topology: QueryTopology
   readonly #ended = new AbortController()
-  #waiting: readonly string[]
+  #pausedTopics: readonly string[]
 
   static async open(
     query: PersistentQuery,
@@ -42,9 +42,9 @@ export class RunningQuery {
     this.#kafka = kafka
     this.#topology = parts
     // Streams wait for the join's lookup topics to load, except in a self-join.
-    this.#waiting =
+    this.#pausedTopics =
       lookups.length === 0 ? [] : sources.map(({ topic }) => topic).filter((topic) => !lookups.includes(topic))
-    const waitingTopics = (): readonly string[] => this.#waiting
+    const waitingTopics = (): readonly string[] => this.#pausedTopics
     this.streams = new KafkaStreams(topology, {
       processingGuarantee: 'exactly_once_v2',
       // Disable the cache, so that every update is emitted.
@@ -61,8 +61,8 @@ export class RunningQuery {
   /** Resolves after `close`. Rejects if the query fails: with SqlError if a record does not fit it. */
   async run(): Promise<void> {
     const release = async (): Promise<void> => {
-      if (this.#waiting.length > 0) await this.#processed(this.#topology.lookups)
-      this.#waiting = []
+      if (this.#pausedTopics.length > 0) await this.#untilProcessed(this.#topology.lookups)
+      this.#pausedTopics = []
     }
     try {
       await Promise.all([this.streams.run().finally(() => this.#ended.abort()), release()])
@@ -121,7 +121,7 @@ export class RunningQuery {
     this.#ended.abort()
   }
 
-  #processed(topics: readonly string[]): Promise<void> {
+  #untilProcessed(topics: readonly string[]): Promise<void> {
     return untilProcessed(this.#kafka, this.query.applicationId, topics, this.#ended.signal)
   }
 }
@@ -130,10 +130,10 @@ export class RunningQuery {
 export async function cleanUp(kafka: Kafka, applicationId: string): Promise<void> {
   const { groups, topics } = kafka.admin()
   if ((await groups.list()).some(({ groupId }) => groupId === applicationId)) await groups.delete([applicationId])
-  const own = (await topics.list({ internal: true }))
+  const internalTopics = (await topics.list({ internal: true }))
     .map(({ name }) => name)
     .filter((name) => name.startsWith(`${applicationId}-`))
-  if (own.length > 0) await topics.delete(own)
+  if (internalTopics.length > 0) await topics.delete(internalTopics)
 }
 
 /** For `drop ... delete topic`. As in ksqlDB, it also soft-deletes the source's subjects. */

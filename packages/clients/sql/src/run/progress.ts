@@ -17,7 +17,7 @@ export async function untilProcessed(
 ): Promise<void> {
   const { groups, offsets, topics } = kafka.admin()
   let waitMs = POLL_MS
-  const until = async <T>(request: () => Promise<T | null>): Promise<T | null> => {
+  const poll = async <T>(request: () => Promise<T | null>): Promise<T | null> => {
     while (!signal.aborted) {
       // The application itself reports persistent failures.
       const found = await request().catch((error: unknown) =>
@@ -29,21 +29,19 @@ export async function untilProcessed(
     }
     return null
   }
-  const untilCommitted = (wanted: readonly PartitionOffset[] | null): Promise<unknown> =>
-    until(async () => {
+  const untilCommitted = (targets: readonly PartitionOffset[] | null): Promise<unknown> =>
+    poll(async () => {
       const committed = new Map((await groups.committed(applicationId)).map((one) => [nameOf(one), one.offset]))
-      return wanted!.every((one) => (committed.get(nameOf(one)) ?? 0) >= one.offset) || null
+      return targets!.every((one) => (committed.get(nameOf(one)) ?? 0) >= one.offset) || null
     })
   await untilCommitted(
-    await until(async () =>
-      (await Promise.all(names.map((name) => boundsOf(kafka, name)))).flatMap(({ ends }) => ends),
-    ),
+    await poll(async () => (await Promise.all(names.map((name) => boundsOf(kafka, name)))).flatMap(({ ends }) => ends)),
   )
-  const all = (await until(() => topics.list({ internal: true }))) ?? []
-  const own = all
+  const all = (await poll(() => topics.list({ internal: true }))) ?? []
+  const repartitionTopics = all
     .map(({ name }) => name)
     .filter((name) => name.startsWith(`${applicationId}-`) && /-(?:repartition|topic)$/.test(name))
-  for (const _round of own) await untilCommitted(await until(() => offsets.list(own, 'end')))
+  for (const _round of repartitionTopics) await untilCommitted(await poll(() => offsets.list(repartitionTopics, 'end')))
 }
 
 function nameOf({ topic, partition }: TopicPartition): string {

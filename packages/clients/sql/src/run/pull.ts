@@ -17,7 +17,7 @@ import { TimeSlice } from './time-slice.ts'
 
 const MAX_KEYS = 1000
 /** Larger results use `Query`, which has a memory budget and can be cancelled. */
-const MAX_BYTES = 4 * 1024 * 1024
+const MAX_RESULT_BYTES = 4 * 1024 * 1024
 /** Pseudocolumns that the store lacks. */
 const RECORD_PSEUDO_COLUMNS = 'ROWTIME ROWPARTITION ROWOFFSET _TIME _PARTITION _OFFSET _KEY _HEADERS _SIZE'.split(' ')
 
@@ -45,7 +45,7 @@ export async function pull(
   const plan = withSourceLocation(text, () =>
     planQuery(select, { ...options, onSteps: (more) => void (steps += more) }),
   )
-  const choices = keyColumns(sink).map((column) => valuesOf(column, sink.columns, select.where))
+  const choices = keyColumns(sink).map((column) => allowedValues(column, sink.columns, select.where))
   if (choices.length === 0 || choices.includes(null) || sink.key.format === 'AUTO') return null
   const reader = await queryReader(select, [sink.topic], { ...environment, onMask: undefined })
   for (const part of ['key', 'value'] as const) if (await reader.isMasked(sink.topic, null, {}, part)) return null
@@ -62,7 +62,7 @@ export async function pull(
   for (const key of keys) {
     for (const row of await running.rows(key)) {
       await topology.process(0, { ...row, value: coerceFields(row.value as JsonObject, sink.columns) })
-      if (table.bytes > MAX_BYTES || steps > MAX_STEPS) return null
+      if (table.bytes > MAX_RESULT_BYTES || steps > MAX_STEPS) return null
       if (timeSlice.isOver) await timeSlice.pause()
     }
   }
@@ -70,11 +70,11 @@ export async function pull(
 }
 
 /** The only values that the condition allows for a column. null if it does not list them. */
-function valuesOf(column: Column, all: readonly Column[], condition: Expression | null): Value[] | null {
+function allowedValues(column: Column, all: readonly Column[], condition: Expression | null): Value[] | null {
   if (condition?.type !== 'call') return null
   const { name, args } = condition
   if (name === 'and' || name === 'or') {
-    const [left, right] = args.map((arg) => valuesOf(column, all, arg)) as [Value[] | null, Value[] | null]
+    const [left, right] = args.map((arg) => allowedValues(column, all, arg)) as [Value[] | null, Value[] | null]
     return name === 'and' ? (left ?? right) : left && right && [...left, ...right]
   }
   const [first, ...others] = name === '=' && args[0]!.type === 'value' ? args.toReversed() : args

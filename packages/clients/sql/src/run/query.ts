@@ -26,7 +26,7 @@ const SMALL_FETCHES = { fetchMaxBytes: 1024 * 1024, bufferBytes: 2 * 1024 * 1024
 class TooManyRows extends Error {}
 
 /** The steps spent on the current record. */
-interface Work {
+interface StepCounter {
   steps: number
 }
 
@@ -81,11 +81,11 @@ export class Query {
   #results: (readonly [key: string, result: Result])[] = []
   #changes: JsonObject[] = []
   readonly #onMemory: OpenOptions['onMemory']
-  readonly #work: Work
+  readonly #stepCounter: StepCounter
   #stateBytes = 0
   /** The size of the undelivered results and changes. */
-  #waitingBytes = 0
-  #order: TimestampMerger | null = null
+  #pendingBytes = 0
+  #merger: TimestampMerger | null = null
   #signal: AbortSignal | null = null
   readonly #progress: { -readonly [F in keyof Progress]: Progress[F] }
 
@@ -111,15 +111,20 @@ export class Query {
       planQuery(select, { ...options, onSteps: onMemory && count, lifetime: ends ? 'ends' : 'continuous' }),
     )
     // As in ksqlDB, the limit of a push query counts its changes.
-    const isLog = select.emit !== null && select.orderBy.length === 0 && (allChanges || select.limit !== null)
-    return new Query(plan, inputs, environment, { ends, isLog, onMemory, work })
+    const emitsChangelog = select.emit !== null && select.orderBy.length === 0 && (allChanges || select.limit !== null)
+    return new Query(plan, inputs, environment, { ends, isLog: emitsChangelog, onMemory, work })
   }
 
   private constructor(
     plan: QueryPlan,
     inputs: Inputs,
     environment: Environment,
-    { ends, isLog, onMemory, work }: { ends: boolean; isLog: boolean; onMemory: OpenOptions['onMemory']; work: Work },
+    {
+      ends,
+      isLog: emitsChangelog,
+      onMemory,
+      work,
+    }: { ends: boolean; isLog: boolean; onMemory: OpenOptions['onMemory']; work: StepCounter },
   ) {
     const { select, kind, columns, builder, results } = plan
     this.select = select
@@ -128,11 +133,11 @@ export class Query {
     this.ends = ends
     this.#rows = new ResultTable(select, onMemory !== undefined)
     this.#onMemory = onMemory
-    this.#work = work
-    this.table = !isLog && (kind === 'table' || select.orderBy.length > 0) ? this.#rows : null
+    this.#stepCounter = work
+    this.table = !emitsChangelog && (kind === 'table' || select.orderBy.length > 0) ? this.#rows : null
     this.#environment = environment
     this.#inputs = inputs
-    results.forEach((key, result) => this.#take(key, result), { name: 'result' })
+    results.forEach((key, result) => this.#collectResult(key, result), { name: 'result' })
     this.#topology = new LocalTopology(builder.build(), onMemory && ((bytes) => void (this.#stateBytes += bytes)))
     const bounds = inputs.bounds[0]!
     const existing = bounds.ends.reduce((sum, { offset }, at) => sum + offset - bounds.starts[at]!.offset, 0)
@@ -143,71 +148,73 @@ export class Query {
   async run(view: View, signal: AbortSignal): Promise<void> {
     const { kafka } = this.#environment
     const { sources, bounds } = this.#inputs
-    const reading: ReadOptions = { signal, isolationLevel: 'read_committed', ...(this.#onMemory && SMALL_FETCHES) }
+    const readOptions: ReadOptions = { signal, isolationLevel: 'read_committed', ...(this.#onMemory && SMALL_FETCHES) }
     this.#signal = signal
     const all = sources.map((_, at) => at).toReversed()
     // Load the table sides first, or existing records would find no match.
-    const first = all.filter((at) => at > 0 && this.select.joins[at - 1]!.within === null)
-    for (const at of first) {
+    const lookupSources = all.filter((at) => at > 0 && this.select.joins[at - 1]!.within === null)
+    for (const at of lookupSources) {
       const ranges = await historyOf(kafka, bounds[at]!, 'beginning')
-      await readRanges(kafka, ranges, (records) => this.#process(records, [at], view, false), reading)
+      await readRanges(kafka, ranges, (records) => this.#process(records, [at], view, false), readOptions)
     }
-    const others = all.filter((at) => !first.includes(at))
-    const history = distinct((await Promise.all(others.map((at) => this.#historyOf(at)))).flat())
-    const order =
-      this.kind === 'stream' && others.length === 1 && this.table === null ? null : new TimestampMerger(history)
-    this.#order = order
-    if (!this.#isFull)
+    const streamedSources = all.filter((at) => !lookupSources.includes(at))
+    const history = distinct((await Promise.all(streamedSources.map((at) => this.#historyOf(at)))).flat())
+    const merger =
+      this.kind === 'stream' && streamedSources.length === 1 && this.table === null
+        ? null
+        : new TimestampMerger(history)
+    this.#merger = merger
+    if (!this.#isLimitReached)
       await readRanges(
         kafka,
         history,
-        (records) => this.#process(order?.add(records) ?? records, others, view, false),
-        reading,
+        (records) => this.#process(merger?.add(records) ?? records, streamedSources, view, false),
+        readOptions,
       )
-    if (order !== null) await this.#process(order.rest(), others, view, false)
-    if (this.#isFull || signal.aborted) return
+    if (merger !== null) await this.#process(merger.rest(), streamedSources, view, false)
+    if (this.#isLimitReached || signal.aborted) return
     await view.caughtUp(this.#progress)
     if (this.ends) return
-    const later = bounds
+    const liveRanges = bounds
       .flatMap(({ ends }) => ends)
       .map(({ topic, partition, offset }) => ({ topic, partition, from: offset, to: null }))
-    await readRanges(kafka, distinct(later), (records) => this.#process(records, all, view, true), reading)
+    await readRanges(kafka, distinct(liveRanges), (records) => this.#process(records, all, view, true), readOptions)
   }
 
   #historyOf(at: number): Promise<PartitionRange[]> {
     const { kafka, start = 'beginning' } = this.#environment
     const { sources, bounds } = this.#inputs
     // A pull query ignores `auto.offset.reset`.
-    const usual = this.select.emit === null ? 'beginning' : startOf(sources[at]!, 0, start)
-    return historyOf(kafka, bounds[at]!, this.select.start ?? usual)
+    const defaultStart = this.select.emit === null ? 'beginning' : startOf(sources[at]!, 0, start)
+    return historyOf(kafka, bounds[at]!, this.select.start ?? defaultStart)
   }
 
   /** For a table, the limit applies to its rows rather than its changes. */
-  get #isFull(): boolean {
+  get #isLimitReached(): boolean {
     const { limit } = this.select
     return this.table === null && limit !== null && this.#progress.rows + this.#changes.length >= limit
   }
 
-  #take(key: string, result: Result): void {
+  #collectResult(key: string, result: Result): void {
     if (this.kind === 'stream' && result.row === null) return
     if (this.table !== null) this.#results.push([key, result])
-    else if (!this.#isFull) {
+    else if (!this.#isLimitReached) {
       const row = this.kind === 'table' ? this.#rows.change(key, result) : result.row
       if (row !== null) this.#changes.push(row)
     }
     if (this.#onMemory === undefined) return
-    this.#waitingBytes += sizeOf(result)
+    this.#pendingBytes += sizeOf(result)
     this.#reportMemory()
   }
 
   #reportMemory(): void {
-    this.#onMemory?.(this.#stateBytes + this.#waitingBytes + this.#rows.bytes + (this.#order?.bytes ?? 0))
+    this.#onMemory?.(this.#stateBytes + this.#pendingBytes + this.#rows.bytes + (this.#merger?.bytes ?? 0))
   }
 
   /** Feeds records to the given sources that read their topic. Returns non-null once the limit is reached. */
   async #process(
     records: readonly ConsumerRecord[],
-    numbers: readonly number[],
+    sourceIndexes: readonly number[],
     view: View,
     isCaughtUp: boolean,
   ): Promise<ConsumerRecord | null> {
@@ -219,9 +226,9 @@ export class Query {
         await timeSlice.pause()
         if (this.#signal?.aborted === true) break
       }
-      if (this.#isFull) break
-      this.#work.steps = 0
-      for (const at of numbers) {
+      if (this.#isLimitReached) break
+      this.#stepCounter.steps = 0
+      for (const at of sourceIndexes) {
         if (sources[at]!.topic !== record.topic) continue
         if (at === 0) this.#progress.records++
         const row = await readRow(sources[at]!, record, reader, this.#environment.onProblem)
@@ -232,14 +239,14 @@ export class Query {
       }
     }
     await this.#emit(view, isCaughtUp)
-    return this.#isFull ? (records.at(-1) ?? null) : null
+    return this.#isLimitReached ? (records.at(-1) ?? null) : null
   }
 
   async #emit(view: View, isCaughtUp: boolean): Promise<void> {
-    const rows = this.table === null ? this.#changes : this.#changed(this.table)
+    const rows = this.table === null ? this.#changes : this.#applyResults(this.table)
     this.#changes = []
     this.#results = []
-    this.#waitingBytes = 0
+    this.#pendingBytes = 0
     this.#rows.evictOldWindows()
     this.#reportMemory()
     this.#progress.rows += rows.length
@@ -247,7 +254,7 @@ export class Query {
   }
 
   /** Only the last change of each key counts. */
-  #changed(table: ResultTable): JsonObject[] {
+  #applyResults(table: ResultTable): JsonObject[] {
     if (this.kind === 'stream') return table.append(this.#results.map(([, result]) => result))
     return Array.from(new Map(this.#results), ([key, result]) => table.change(key, result)).filter(
       (row) => row !== null,

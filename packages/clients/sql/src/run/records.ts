@@ -20,11 +20,14 @@ import { Time } from '../functions/time.ts'
 import { mentionsColumn, type Select, type Value } from '../language/syntax.ts'
 import { ANY, type SqlType } from '../types/type.ts'
 
-export type Stored = Pick<ConsumerRecord, 'topic' | 'key' | 'value' | 'timestamp' | 'partition' | 'offset' | 'headers'>
+export type RawRecord = Pick<
+  ConsumerRecord,
+  'topic' | 'key' | 'value' | 'timestamp' | 'partition' | 'offset' | 'headers'
+>
 
 type KeyOrValue = 'key' | 'value'
 
-const DETAILS = 'It has tagged fields, so the details need --unmask'
+const UNMASK_HINT = 'It has tagged fields, so the details need --unmask'
 
 interface ReaderOptions {
   readonly keepsCiphertext?: boolean
@@ -34,7 +37,7 @@ interface ReaderOptions {
   readonly onMask?: ((topic: string, mask: Mask) => void) | undefined
 }
 
-interface Source {
+interface PayloadContext {
   readonly topic: string
   readonly part: KeyOrValue
   readonly headers: RecordHeaders
@@ -43,7 +46,7 @@ interface Source {
 /** Reads keys and values: JSON, strings, bytes, and the formats of a schema registry. */
 export class RecordReader {
   /** True if the query names `_headers` or `_size`. */
-  readonly readsDetails: boolean
+  readonly needsHeadersOrSize: boolean
   readonly #decoder: RecordDecoder
   readonly #readsKeys: boolean
   readonly #options: ReaderOptions
@@ -53,15 +56,15 @@ export class RecordReader {
   constructor(decoder: RecordDecoder, select: Select | null, options: ReaderOptions) {
     this.#options = options
     this.#decoder = decoder
-    this.readsDetails = select !== null && mentionsColumn(select, ['_HEADERS', '_SIZE'])
+    this.needsHeadersOrSize = select !== null && mentionsColumn(select, ['_HEADERS', '_SIZE'])
     this.#readsKeys = select !== null && mentionsColumn(select, ['_KEY'])
   }
 
   /** Decodes a value or, if `part` is 'key', the key of a declared source. */
   async value(topic: string, bytes: Buffer, headers: RecordHeaders, part: KeyOrValue = 'value'): Promise<Value> {
-    const named = detectSchema(bytes, headers[headerName(part)])
+    const payload = detectSchema(bytes, headers[headerName(part)])
     const source = { topic, part, headers }
-    const value = named === null ? undefined : await this.#decode(source, named, false)
+    const value = payload === null ? undefined : await this.#decode(source, payload, false)
     if (value !== undefined) return value
     const mask = await this.#maskOf(source, null)
     return mask === null ? plainValue(bytes) : maskedPlain(bytes, mask)
@@ -70,13 +73,13 @@ export class RecordReader {
   /** True if a tag masks these bytes. If `bytes` is null, checks the tags of the topic. */
   async isMasked(topic: string, bytes: Buffer | null, headers: RecordHeaders, part: KeyOrValue): Promise<boolean> {
     const source = { topic, part, headers }
-    const named = bytes && detectSchema(bytes, headers[headerName(part)])
-    const hasSchema = named !== null && (await this.#decode(source, named, true)) !== undefined
-    return (await this.#maskOf(source, hasSchema ? named : null)) !== null
+    const payload = bytes && detectSchema(bytes, headers[headerName(part)])
+    const hasSchema = payload !== null && (await this.#decode(source, payload, true)) !== undefined
+    return (await this.#maskOf(source, hasSchema ? payload : null)) !== null
   }
 
   /** Masks the dead-letter error headers of tagged records, because they can quote the record. */
-  async shownHeaders({ topic, key, value, headers }: Stored): Promise<RecordHeaders> {
+  async maskedHeaders({ topic, key, value, headers }: RawRecord): Promise<RecordHeaders> {
     const all = Object.entries(headers)
     const quotes = ([name, values]: (typeof all)[number]): boolean =>
       [values].flat().some((one) => quotesRecord({ key: name, value: one }))
@@ -89,14 +92,14 @@ export class RecordReader {
 
   /** The type of the schema of a value that was read. `ANY` if it has none. */
   async schemaType(bytes: Buffer, headers: RecordHeaders): Promise<SqlType> {
-    const named = detectSchema(bytes, headers[headerName('value')])
-    if (named === null) return ANY
-    const known = await this.#decoder.lookup(named)
+    const payload = detectSchema(bytes, headers[headerName('value')])
+    if (payload === null) return ANY
+    const known = await this.#decoder.lookup(payload)
     if (known instanceof Error) return ANY
     try {
-      const whole = framed(named, known)
-      const schema = whole.message ?? whole.known
-      if (!this.#types.has(schema)) this.#types.set(schema, typeOfSchema(whole))
+      const writerSchema = framed(payload, known)
+      const schema = writerSchema.message ?? writerSchema.known
+      if (!this.#types.has(schema)) this.#types.set(schema, typeOfSchema(writerSchema))
       return this.#types.get(schema)!
     } catch {
       // `value` succeeded, so the bytes only resemble the wire format, or the schema is too large to map.
@@ -107,23 +110,23 @@ export class RecordReader {
   /** The key of an undeclared topic. null if the query does not use it. */
   async key(topic: string, bytes: Buffer, headers: RecordHeaders): Promise<Value> {
     if (!this.#readsKeys) return null
-    const named = detectSchema(bytes, headers[headerName('key')])
+    const payload = detectSchema(bytes, headers[headerName('key')])
     const source = { topic, part: 'key', headers } as const
-    const value = named === null ? undefined : await this.#decode(source, named, true)
+    const value = payload === null ? undefined : await this.#decode(source, payload, true)
     if (value !== undefined) return value === null ? null : asText(value)
     const mask = await this.#maskOf(source, null)
     return mask === null ? stringOrBytes(bytes) : asText(maskedPlain(bytes, mask) ?? MASKED)
   }
 
   /** null if no tag applies. */
-  async #maskOf({ topic, part, headers }: Source, named: SchemaPayload | null): Promise<Mask | null> {
+  async #maskOf({ topic, part, headers }: PayloadContext, payload: SchemaPayload | null): Promise<Mask | null> {
     const { masks, onMask } = this.#options
     if (masks === null) return null
     const origin = originOf(
       Object.entries(headers).map(([key, value]) => ({ key, value: [value].flat().at(-1) ?? null })),
     )
     const topics = origin === null ? [topic] : [topic, origin]
-    const mask = await masks.of({ topics, part, schema: named?.frame.schema ?? null })
+    const mask = await masks.of({ topics, part, schema: payload?.frame.schema ?? null })
     if (!mask.isNeeded) return null
     if (mask.problem !== null) throw new SqlError(`the tags of ${topic} are not known, because ${mask.problem}`)
     onMask?.(topic, mask)
@@ -131,14 +134,14 @@ export class RecordReader {
   }
 
   /** Returns undefined if the bytes only look as if they had a schema. */
-  async #decode(source: Source, named: SchemaPayload, mayBeBinary: boolean): Promise<Value | undefined> {
+  async #decode(source: PayloadContext, payload: SchemaPayload, mayBeBinary: boolean): Promise<Value | undefined> {
     const { topic, part } = source
     const { keepsCiphertext = false } = this.#options
-    const result = await this.#decoder.decode(named, { topic, part, keepsCiphertext, mayBeBinary, read })
+    const result = await this.#decoder.decode(payload, { topic, part, keepsCiphertext, mayBeBinary, read })
     if (result.kind === 'lookup-failed')
       throw new SqlError(`the record has a schema, but ${result.error.message}. Name the registry with --registry URL`)
     if (result.kind === 'plain' && !result.schemaExists) return undefined
-    const mask = await this.#maskOf(source, named)
+    const mask = await this.#maskOf(source, payload)
     // The errors of decoders and rules may quote the record, so they are hidden wherever a mask applies.
     switch (result.kind) {
       case 'decoded':
@@ -147,11 +150,11 @@ export class RecordReader {
         return mask === null ? undefined : MASKED
       case 'rule-failed':
         throw new SqlError(
-          mask === null ? result.error.message : `the rule "${result.error.rule}" has failed. ${DETAILS}`,
+          mask === null ? result.error.message : `the rule "${result.error.rule}" has failed. ${UNMASK_HINT}`,
         )
       case 'malformed':
         throw new BadRecord(
-          `the record does not fit its schema${mask === null ? `: ${result.error.message}` : `. ${DETAILS}`}`,
+          `the record does not fit its schema${mask === null ? `: ${result.error.message}` : `. ${UNMASK_HINT}`}`,
         )
     }
   }

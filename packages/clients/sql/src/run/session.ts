@@ -64,7 +64,7 @@ export class Session {
       case 'insert select':
       case 'drop':
       case 'terminate':
-        return { type: 'done', command: await this.#change(statement) }
+        return { type: 'done', command: await this.#changeCatalog(statement) }
     }
   }
 
@@ -83,10 +83,10 @@ export class Session {
     await this.close()
   }
 
-  async #change(statement: Change): Promise<Command | null> {
+  async #changeCatalog(statement: Change): Promise<Command | null> {
     const [before, environment] = [this.#catalog, this.#environment]
     if (statement.type === 'drop' && before.source(statement.name) === undefined)
-      return await this.#dropEarlier(statement)
+      return await this.#dropFromEarlierSession(statement)
     const command = await commandOf(statement, before, environment)
     if (command === null) return null
     this.#catalog = before.with(command)
@@ -107,7 +107,7 @@ export class Session {
   }
 
   /** Drops a sink created by an earlier session. Its queries are found by their group ids, which contain the topic. */
-  async #dropEarlier({ name, ifExists, deletesTopic }: Drop): Promise<null> {
+  async #dropFromEarlierSession({ name, ifExists, deletesTopic }: Drop): Promise<null> {
     const { kafka } = this.#environment
     for (const topic of new Set([name.text, declaredName(name)])) {
       const ids = await applicationsOf(kafka, topic)

@@ -6,7 +6,7 @@ const TIME_SLICE_MS = 5
 export class TimeSlice {
   readonly #clock: Clock
   #endMs: number
-  #last: Promise<unknown> = Promise.resolve()
+  #lastDelivery: Promise<unknown> = Promise.resolve()
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -25,10 +25,10 @@ export class TimeSlice {
   /** Delivers concurrent results in call order, yielding between time slices. */
   inOrder<T>(result: Promise<T>): Promise<T> {
     const settled = result.catch(() => {})
-    this.#last = this.#last.then(async () => {
+    this.#lastDelivery = this.#lastDelivery.then(async () => {
       await settled
       if (this.isOver) await this.pause()
     })
-    return this.#last.then(() => result)
+    return this.#lastDelivery.then(() => result)
   }
 }

@@ -11,8 +11,8 @@ interface Queue {
   readonly to: number
   records: readonly ConsumerRecord[]
   /** The index of the next record. */
-  at: number
-  isRead: boolean
+  nextIndex: number
+  isFullyFetched: boolean
 }
 
 /**
@@ -21,16 +21,16 @@ interface Queue {
  */
 export class TimestampMerger {
   readonly #queues: ReadonlyMap<string, Queue>
-  #count = 0
+  #bufferedCount = 0
   /** The size of the buffered keys and values. */
   bytes = 0
 
   constructor(ranges: readonly PartitionRange[]) {
-    const full = ranges.filter(({ from, to }) => to !== null && from < to)
+    const nonEmpty = ranges.filter(({ from, to }) => to !== null && from < to)
     this.#queues = new Map(
-      full.map(
+      nonEmpty.map(
         ({ topic, partition, to }) =>
-          [`${topic}/${partition}`, { to: to!, records: [], at: 0, isRead: false }] as const,
+          [`${topic}/${partition}`, { to: to!, records: [], nextIndex: 0, isFullyFetched: false }] as const,
       ),
     )
   }
@@ -39,14 +39,14 @@ export class TimestampMerger {
   add(records: readonly ConsumerRecord[]): ConsumerRecord[] {
     const last = records.at(-1)!
     const queue = this.#queues.get(`${last.topic}/${last.partition}`)!
-    queue.records = [...queue.records.slice(queue.at), ...records]
-    queue.at = 0
-    queue.isRead = last.offset >= queue.to - 1
-    this.#count += records.length
+    queue.records = [...queue.records.slice(queue.nextIndex), ...records]
+    queue.nextIndex = 0
+    queue.isFullyFetched = last.offset >= queue.to - 1
+    this.#bufferedCount += records.length
     for (const record of records) this.bytes += bytesOf(record)
     const ready: ConsumerRecord[] = []
-    while (this.#count > MAX_RECORDS || this.bytes > MAX_BYTES || this.#allPartitionsReady()) {
-      const next = this.#take()
+    while (this.#bufferedCount > MAX_RECORDS || this.bytes > MAX_BYTES || this.#allPartitionsReady()) {
+      const next = this.#takeOldest()
       if (next === null) break
       ready.push(next)
     }
@@ -56,24 +56,25 @@ export class TimestampMerger {
   /** Drains the buffer. */
   rest(): ConsumerRecord[] {
     const ready: ConsumerRecord[] = []
-    for (let next = this.#take(); next !== null; next = this.#take()) ready.push(next)
+    for (let next = this.#takeOldest(); next !== null; next = this.#takeOldest()) ready.push(next)
     return ready
   }
 
   #allPartitionsReady(): boolean {
-    for (const { isRead, at, records } of this.#queues.values()) if (!isRead && at === records.length) return false
+    for (const { isFullyFetched, nextIndex, records } of this.#queues.values())
+      if (!isFullyFetched && nextIndex === records.length) return false
     return true
   }
 
-  #take(): ConsumerRecord | null {
+  #takeOldest(): ConsumerRecord | null {
     let oldest: Queue | null = null
     for (const queue of this.#queues.values()) {
-      const time = queue.records[queue.at]?.timestamp
-      if (time !== undefined && (oldest === null || time < oldest.records[oldest.at]!.timestamp)) oldest = queue
+      const time = queue.records[queue.nextIndex]?.timestamp
+      if (time !== undefined && (oldest === null || time < oldest.records[oldest.nextIndex]!.timestamp)) oldest = queue
     }
     if (oldest === null) return null
-    this.#count--
-    this.bytes -= bytesOf(oldest.records[oldest.at]!)
-    return oldest.records[oldest.at++]!
+    this.#bufferedCount--
+    this.bytes -= bytesOf(oldest.records[oldest.nextIndex]!)
+    return oldest.records[oldest.nextIndex++]!
   }
 }

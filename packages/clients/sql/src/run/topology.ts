@@ -7,7 +7,7 @@ import type { PersistentQuery } from '../catalog/catalog.ts'
 import { isTyped, valueColumns } from '../catalog/source.ts'
 import { BadRecord, withSourceLocation } from '../errors.ts'
 import { readRow, rowTime } from '../formats/reader.ts'
-import { type Writer, windowSize, writerFor } from '../formats/writer.ts'
+import { type Writer, windowSuffixBytes, writerFor } from '../formats/writer.ts'
 import { parse } from '../language/statements.ts'
 import type { InsertSelect } from '../language/syntax.ts'
 import { planQuery, type QueryPlan } from '../plan/query.ts'
@@ -61,12 +61,12 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
   const { builder, results, stored } = withSourceLocation(statement, () =>
     planQuery(select, { sources, read, now, onProblem, lifetime: 'persistent' }),
   )
-  const window = windowSize(sink)
+  const window = windowSuffixBytes(sink)
   // Partition by the key without its window, so that all windows of a key stay together.
   const partitioner = (key: Buffer, _value: unknown, count: number): number =>
     partitionOfKey(key.subarray(0, -window), count)
   results
-    .process(encoding(query, environment), { name: 'write' })
+    .process(sinkEncoder(query, environment), { name: 'write' })
     .to(topic(sink.topic, { key: bytes(), value: bytes() }), window === 0 ? {} : { partitioner })
   const lookups =
     sources[0]!.kind === 'table' ? [] : sources.filter((_, at) => at > 0 && select.joins[at - 1]!.within === null)
@@ -78,7 +78,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
   }
 }
 
-function encoding(
+function sinkEncoder(
   { sink, ownsSink }: PersistentQuery,
   environment: Environment,
 ): Processor<string, Result, Buffer, Buffer> {
@@ -86,26 +86,31 @@ function encoding(
   const columns = valueColumns(sink)
   const renames = !ownsSink && isTyped(sink)
   return (context) =>
-    async ({ key: id, value: given, timestamp, headers }) => {
+    async ({ key: id, value: original, timestamp, headers }) => {
       // Column names from an undeclared topic may differ in case from those of the sink.
-      const entries = renames && given.row ? Object.entries(given.row) : null
+      const entries = renames && original.row ? Object.entries(original.row) : null
       const result =
         entries === null
-          ? given
+          ? original
           : {
-              ...given,
+              ...original,
               row: Object.fromEntries(entries.map(([name, value]) => [findByName(columns, name)?.name ?? name, value])),
             }
       writer ??= await writerFor(sink, environment.registry)
       // The schema id headers of the input record do not apply to the result.
-      const outdated = [headerName('value'), ...(result.id === undefined || isTyped(sink) ? [headerName('key')] : [])]
-      const others = Object.fromEntries(Object.entries(headers).filter(([name]) => !outdated.includes(name)))
+      const staleHeaders = [
+        headerName('value'),
+        ...(result.id === undefined || isTyped(sink) ? [headerName('key')] : []),
+      ]
+      const forwardedHeaders = Object.fromEntries(
+        Object.entries(headers).filter(([name]) => !staleHeaders.includes(name)),
+      )
       try {
         const { key, value } = await writer(result, id)
         const { column = '', pattern = null } = (ownsSink && sink.timestamp) || {}
         const time =
           column === '' || result.row === null ? timestamp : rowTime(result.row[column] ?? null, column, pattern)
-        context.forward({ key: key!, value: value!, timestamp: time, headers: others })
+        context.forward({ key: key!, value: value!, timestamp: time, headers: forwardedHeaders })
       } catch (error) {
         if (!(error instanceof BadRecord)) throw error
         environment.onProblem(`skipped a row of ${sink.name}: ${error.message}`)

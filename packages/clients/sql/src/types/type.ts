@@ -1,6 +1,6 @@
 /** The types of columns and expressions. They are plain JSON, so that a command can store them. */
 
-type Simple = 'BOOLEAN' | 'INTEGER' | 'BIGINT' | 'DOUBLE' | 'STRING' | 'BYTES' | 'DATE' | 'TIME' | 'TIMESTAMP'
+type PrimitiveKind = 'BOOLEAN' | 'INTEGER' | 'BIGINT' | 'DOUBLE' | 'STRING' | 'BYTES' | 'DATE' | 'TIME' | 'TIMESTAMP'
 
 export interface Field {
   readonly name: string
@@ -9,7 +9,7 @@ export interface Field {
 
 /** `ANY` is the type of null, and of fields of undeclared topics whose type is not known. */
 export type SqlType =
-  | { readonly kind: Simple | 'ANY' }
+  | { readonly kind: PrimitiveKind | 'ANY' }
   /** Without a precision, it is any exact number. The numbers of undeclared JSON have this type. */
   | { readonly kind: 'DECIMAL'; readonly precision?: number; readonly scale?: number }
   | { readonly kind: 'ARRAY'; readonly item: SqlType }

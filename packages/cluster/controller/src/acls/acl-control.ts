@@ -29,7 +29,7 @@ import { isMatching, validateFilter } from './filter.ts'
 /** Kafka's limit for the records of one request. */
 const MAX_RECORDS = 10_000
 /** A node that supports 4.4-IV1 matches ACLs whose host is a network (KIP-1276). An older one ignores them. */
-const NETWORKS_LEVEL = 32
+const CIDR_ACLS_SINCE = 32
 
 export class AclControl {
   readonly #state: ControllerState
@@ -45,18 +45,18 @@ export class AclControl {
   /** ACLs that exist already are not recreated. */
   create({ creations }: CreateAclsRequest): { records: MetadataRecord[]; response: CreateAclsResponse } {
     this.#requireAuthorizer()
-    const known = new Set(Array.from(this.#state.acls.values(), keyOf))
+    const existingKeys = new Set(Array.from(this.#state.acls.values(), keyOf))
     const records: MetadataRecord[] = []
     const results = creations.map((creation) => {
       const errorMessage = validateCreation(creation)
       if (errorMessage !== null) {
         return createCreateAclsResponseAclCreationResult({ errorCode: ErrorCode.INVALID_REQUEST, errorMessage })
       }
-      const wrongHost = validateHost(creation.host, this.#state)
-      if (wrongHost !== null) return createCreateAclsResponseAclCreationResult(wrongHost)
+      const hostError = validateHost(creation.host, this.#state)
+      if (hostError !== null) return createCreateAclsResponseAclCreationResult(hostError)
       const acl = aclOf(creation)
-      if (!known.has(keyOf(acl))) {
-        known.add(keyOf(acl))
+      if (!existingKeys.has(keyOf(acl))) {
+        existingKeys.add(keyOf(acl))
         const record = createAccessControlEntryRecord({ id: randomUuid(this.#random), ...acl })
         records.push(versionedRecord('AccessControlEntryRecord', record, this.#state.metadataVersion))
       }
@@ -138,11 +138,11 @@ function validateCreation(creation: CreateAclsRequestAclCreation): string | null
 function validateHost(host: string, state: ControllerState): { errorCode: number; errorMessage: string } | null {
   if (host === '') return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: 'The host is empty: write * for all' }
   if (!host.includes('/')) return null
-  const old = [...state.brokers.values(), ...state.controllers.values()].find(
-    ({ supportedFeatures }) => (supportedFeatures.get('metadata.version')?.max ?? 0) < NETWORKS_LEVEL,
+  const outdatedNode = [...state.brokers.values(), ...state.controllers.values()].find(
+    ({ supportedFeatures }) => (supportedFeatures.get('metadata.version')?.max ?? 0) < CIDR_ACLS_SINCE,
   )
-  if (old !== undefined) {
-    const errorMessage = `Node ${old.id} would ignore an ACL for a network: upgrade it to support metadata.version 4.4-IV1`
+  if (outdatedNode !== undefined) {
+    const errorMessage = `Node ${outdatedNode.id} would ignore an ACL for a network: upgrade it to support metadata.version 4.4-IV1`
     return { errorCode: ErrorCode.UNSUPPORTED_VERSION, errorMessage }
   }
   if (parseIpNetwork(host) !== null) return null

@@ -25,27 +25,29 @@ export interface StandardAuthorizerOptions extends AuthorizerSettings {
 /** Authorizes requests against the ACLs in the metadata log. */
 export class StandardAuthorizer implements Authorizer {
   readonly #options: StandardAuthorizerOptions
-  #indexed: AclsImage | null = null
+  #indexedImage: AclsImage | null = null
   #index: AclIndex<StandardAcl> | null = null
 
   constructor(options: StandardAuthorizerOptions) {
     this.#options = options
   }
 
-  authorize(who: Requester, operation: Operation, kind: ResourceKind, names: readonly string[]): AllowedNames {
-    return new Set(names.filter((name) => this.#allows(who, operation, kind, name)))
+  authorize(requester: Requester, operation: Operation, kind: ResourceKind, names: readonly string[]): AllowedNames {
+    return new Set(names.filter((name) => this.#allows(requester, operation, kind, name)))
   }
 
-  authorizeAny(who: Requester, operation: Operation, kind: ResourceKind): boolean {
+  authorizeAny(requester: Requester, operation: Operation, kind: ResourceKind): boolean {
     // Like Kafka, try an arbitrary name first, which covers super users and wildcard ACLs.
-    if (this.#allows(who, operation, kind, 'hardcode')) return true
+    if (this.#allows(requester, operation, kind, 'hardcode')) return true
     if (!this.#isLoaded) return false
     const code = OPERATION_CODES[operation]
-    const index = this.#current()
-    const own = index
+    const index = this.#currentIndex()
+    const applicable = index
       .ofType(ResourceType[kind])
-      .filter((acl) => index.appliesTo(acl, who) && (acl.operation === code || acl.operation === AclOperation.ALL))
-    const denied = own.filter(({ permissionType }) => permissionType === PermissionType.DENY)
+      .filter(
+        (acl) => index.appliesTo(acl, requester) && (acl.operation === code || acl.operation === AclOperation.ALL),
+      )
+    const denied = applicable.filter(({ permissionType }) => permissionType === PermissionType.DENY)
     const isDenied = ({ resourceName, patternType }: StandardAcl): boolean =>
       denied.some((deny) =>
         deny.patternType === PatternType.PREFIXED
@@ -53,14 +55,15 @@ export class StandardAuthorizer implements Authorizer {
           : deny.resourceName === WILDCARD ||
             (patternType === PatternType.LITERAL && deny.resourceName === resourceName),
       )
-    return own.some((acl) => acl.permissionType === PermissionType.ALLOW && !isDenied(acl))
+    return applicable.some((acl) => acl.permissionType === PermissionType.ALLOW && !isDenied(acl))
   }
 
-  #allows(who: Requester, operation: Operation, kind: ResourceKind, name: string): boolean {
+  #allows(requester: Requester, operation: Operation, kind: ResourceKind, name: string): boolean {
     // Super users need no index. Everyone else is denied until the ACLs have loaded.
-    if (this.#options.superUsers.has(who.principal)) return true
+    if (this.#options.superUsers.has(requester.principal)) return true
     return (
-      this.#isLoaded && isAllowed(this.#current().decide(who, OPERATION_CODES[operation], ResourceType[kind], name))
+      this.#isLoaded &&
+      isAllowed(this.#currentIndex().decide(requester, OPERATION_CODES[operation], ResourceType[kind], name))
     )
   }
 
@@ -68,10 +71,10 @@ export class StandardAuthorizer implements Authorizer {
     return this.#options.image().provenance.lastContainedOffset >= 0
   }
 
-  #current(): AclIndex<StandardAcl> {
+  #currentIndex(): AclIndex<StandardAcl> {
     const { acls } = this.#options.image()
-    if (this.#index === null || this.#indexed !== acls) {
-      this.#indexed = acls
+    if (this.#index === null || this.#indexedImage !== acls) {
+      this.#indexedImage = acls
       this.#index = new AclIndex(acls.acls.values(), this.#options)
     }
     return this.#index

@@ -52,19 +52,21 @@ async function updateFeatures(request: UpdateFeaturesRequest, call: ControllerCa
   const others = updates.filter((update) => update !== kraft)
   const failed = (errorCode: number, message: string): UpdateFeaturesResponse =>
     buildResponse(errorCode, `The update failed for all features since the following feature had an error: ${message}`)
-  const upgradeKRaft = async (onlyCheck: boolean): Promise<string | null> => {
+  const upgradeKRaft = async (isDryRun: boolean): Promise<string | null> => {
     if (kraft === undefined) return null
     const refusal = validateKRaftUpgrade(kraft, call.nodeId)
     if (refusal !== null) return `Invalid update version ${kraft.level} for feature ${KRAFT_VERSION}. ${refusal}`
-    return await call.quorum.upgradeKRaftVersion(kraft.level, onlyCheck)
+    return await call.quorum.upgradeKRaftVersion(kraft.level, isDryRun)
   }
   try {
     // Validate the kraft.version upgrade first: once applied, it cannot be undone if another feature fails.
     const problem = await upgradeKRaft(true)
     if (problem !== null) return failed(ErrorCode.INVALID_UPDATE_VERSION, problem)
     await controller.run((shard) => shard.updateFeatures(others, validateOnly))
-    const late = validateOnly ? null : await upgradeKRaft(false)
-    return late === null ? buildResponse(ErrorCode.NONE, null) : failed(ErrorCode.INVALID_UPDATE_VERSION, late)
+    const upgradeError = validateOnly ? null : await upgradeKRaft(false)
+    return upgradeError === null
+      ? buildResponse(ErrorCode.NONE, null)
+      : failed(ErrorCode.INVALID_UPDATE_VERSION, upgradeError)
   } catch (error) {
     if (!(error instanceof OperationError)) throw error
     return error.errorCode === ErrorCode.NOT_CONTROLLER

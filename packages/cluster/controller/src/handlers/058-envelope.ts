@@ -31,11 +31,11 @@ export function envelopeHandler(handlers: HandlerTable<ControllerServices>): Any
   return controllerHandler<EnvelopeRequest, EnvelopeResponse>({
     request: EnvelopeRequestType,
     response: EnvelopeResponseType,
-    handle: (request, call) => open(request, call, handlers),
+    handle: (request, call) => handleEnvelope(request, call, handlers),
   })
 }
 
-async function open(
+async function handleEnvelope(
   envelope: EnvelopeRequest,
   call: ControllerCall,
   handlers: HandlerTable<ControllerServices>,

@@ -26,8 +26,8 @@ import {
 } from '@ottla/protocol'
 import { type ControllerCall, type ControllerServices, controllerHandler } from '../handler.ts'
 
-const BROKERS = 1
-const CONTROLLERS = 2
+const BROKER_ENDPOINT_TYPE = 1
+const CONTROLLER_ENDPOINT_TYPE = 2
 
 export const describeClusterHandler: AnyHandler<ControllerServices> = controllerHandler<
   DescribeClusterRequest,
@@ -43,11 +43,11 @@ function describeCluster(request: DescribeClusterRequest, call: ControllerCall):
     createDescribeClusterResponse({ errorCode, errorMessage })
   if (!isAllowedOnCluster(call, 'ALTER')) return refused(ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
   const { endpointType, includeClusterAuthorizedOperations } = request
-  if (endpointType === BROKERS) {
+  if (endpointType === BROKER_ENDPOINT_TYPE) {
     const message = 'The request was sent to an endpoint of type CONTROLLER, but we wanted an endpoint of type BROKER'
     return refused(ErrorCode.MISMATCHED_ENDPOINT_TYPE, message)
   }
-  if (endpointType !== CONTROLLERS) {
+  if (endpointType !== CONTROLLER_ENDPOINT_TYPE) {
     return refused(ErrorCode.UNSUPPORTED_ENDPOINT_TYPE, `Unsupported endpoint type ${endpointType}`)
   }
   const controllers = [...call.image().cluster.controllers.values()].flatMap(({ id, listeners }) => {
@@ -58,7 +58,7 @@ function describeCluster(request: DescribeClusterRequest, call: ControllerCall):
     return createDescribeClusterResponseDescribeClusterBroker({ brokerId: id, host, port })
   })
   return createDescribeClusterResponse({
-    endpointType: CONTROLLERS,
+    endpointType: CONTROLLER_ENDPOINT_TYPE,
     clusterId: call.clusterId,
     controllerId: call.quorum.leader.leaderId,
     brokers: controllers,

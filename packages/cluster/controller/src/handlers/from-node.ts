@@ -3,15 +3,15 @@ import type { ControllerCall, ControllerServices } from '../handler.ts'
 
 /** Wraps the handler of a node's own request, to associate the connection with that node. */
 export function fromNode<Q>(
-  any: AnyHandler<ControllerServices>,
+  untypedHandler: AnyHandler<ControllerServices>,
   senderOf: (request: Q) => number,
 ): AnyHandler<ControllerServices> {
-  const entry = any as unknown as { handle(request: Q, call: ControllerCall): object | Promise<object> }
+  const entry = untypedHandler as unknown as { handle(request: Q, call: ControllerCall): object | Promise<object> }
   const handle = (request: Q, call: ControllerCall) => {
     // The broker of this process has no connection.
     const { connection } = call as Partial<BaseCall>
     if (connection !== undefined) call.heardFrom(senderOf(request), connection)
     return entry.handle(request, call)
   }
-  return { ...any, handle } as unknown as AnyHandler<ControllerServices>
+  return { ...untypedHandler, handle } as unknown as AnyHandler<ControllerServices>
 }

@@ -11,14 +11,15 @@ interface Members<M> {
  * Finds a member for a heartbeat or for leaving. Throws GroupError if it is unknown, or if another client uses its
  * instance id.
  */
-export function memberOf<M>(group: Members<M>, groupId: string, memberId: string, instanceId: string | null): M {
+export function requireMember<M>(group: Members<M>, groupId: string, memberId: string, instanceId: string | null): M {
   if (instanceId !== null) {
-    const known = group.staticMember(instanceId)
-    if (known === null) throw new GroupError(ErrorCode.UNKNOWN_MEMBER_ID, `Instance id ${instanceId} is unknown.`)
-    if (known !== memberId) {
+    const staticMemberId = group.staticMember(instanceId)
+    if (staticMemberId === null)
+      throw new GroupError(ErrorCode.UNKNOWN_MEMBER_ID, `Instance id ${instanceId} is unknown.`)
+    if (staticMemberId !== memberId) {
       throw new GroupError(
         ErrorCode.FENCED_INSTANCE_ID,
-        `Static member ${memberId} with instance id ${instanceId} was fenced by member ${known}.`,
+        `Static member ${memberId} with instance id ${instanceId} was fenced by member ${staticMemberId}.`,
       )
     }
   }

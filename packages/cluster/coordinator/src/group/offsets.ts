@@ -87,19 +87,19 @@ export function fetchOffsets(
   groupId: string,
   topics: FetchGroup['topics'],
   requireStable: boolean,
-  known: boolean,
+  groupExists: boolean,
 ): FetchedTopics {
-  if (topics === null) return known ? fetchAll(state, resolver, groupId, requireStable) : []
+  if (topics === null) return groupExists ? fetchAll(state, resolver, groupId, requireStable) : []
   return topics.map(({ name, topicId, partitionIndexes }) =>
     createOffsetFetchResponseTopics({
       name,
       topicId,
       partitions: partitionIndexes.map((partition) => {
-        const committed = known ? state.offsets.get(groupId, name, partition) : undefined
-        const wantedId = topicId === ZERO_UUID ? resolver.newestIdOf(name) : topicId
-        const isOfThisTopic = committed !== undefined && !isOtherTopic(committed, wantedId)
+        const committed = groupExists ? state.offsets.get(groupId, name, partition) : undefined
+        const expectedId = topicId === ZERO_UUID ? resolver.newestIdOf(name) : topicId
+        const isOfThisTopic = committed !== undefined && !isOtherTopic(committed, expectedId)
         const unstable = requireStable && state.hasPendingOffset(groupId, name, partition)
-        return fetched(partition, isOfThisTopic ? committed : undefined, unstable)
+        return partitionResponse(partition, isOfThisTopic ? committed : undefined, unstable)
       }),
     }),
   )
@@ -111,14 +111,20 @@ function fetchAll(state: GroupState, resolver: TopicResolver, groupId: string, r
     const all: FetchedPartition[] = []
     for (const [partition, committed] of partitions) {
       if (isOtherTopic(committed, resolver.newestIdOf(name))) continue
-      all.push(fetched(partition, committed, requireStable && state.hasPendingOffset(groupId, name, partition)))
+      all.push(
+        partitionResponse(partition, committed, requireStable && state.hasPendingOffset(groupId, name, partition)),
+      )
     }
     if (all.length > 0) topics.push(createOffsetFetchResponseTopics({ name, partitions: all }))
   }
   return topics
 }
 
-function fetched(partitionIndex: number, committed: CommittedOffset | undefined, unstable: boolean): FetchedPartition {
+function partitionResponse(
+  partitionIndex: number,
+  committed: CommittedOffset | undefined,
+  unstable: boolean,
+): FetchedPartition {
   if (unstable || committed === undefined) {
     return createOffsetFetchResponsePartitions({
       partitionIndex,
@@ -142,8 +148,8 @@ function fetched(partitionIndex: number, committed: CommittedOffset | undefined,
  * used them for a new topic with the same name would skip records.
  */
 function isOtherTopic(committed: CommittedOffset, topicId: string | null): boolean {
-  const own = committed.value.topicId
-  return own !== ZERO_UUID && topicId !== null && own !== topicId
+  const storedId = committed.value.topicId
+  return storedId !== ZERO_UUID && topicId !== null && storedId !== topicId
 }
 
 export function deleteOffsets(
@@ -158,7 +164,7 @@ export function deleteOffsets(
     return createOffsetDeleteResponseTopic({
       name,
       partitions: partitions.map(({ partitionIndex }) => {
-        if (errorCode === ErrorCode.NONE && hasAny(state, groupId, name, partitionIndex)) {
+        if (errorCode === ErrorCode.NONE && hasOffset(state, groupId, name, partitionIndex)) {
           records.push(offsetTombstone(groupId, name, partitionIndex))
         }
         return createOffsetDeleteResponsePartition({ partitionIndex, errorCode })
@@ -168,7 +174,7 @@ export function deleteOffsets(
   return { records, topics }
 }
 
-function hasAny(state: GroupState, groupId: string, topic: string, partition: number): boolean {
+function hasOffset(state: GroupState, groupId: string, topic: string, partition: number): boolean {
   return state.offsets.get(groupId, topic, partition) !== undefined || state.hasPendingOffset(groupId, topic, partition)
 }
 
@@ -196,16 +202,16 @@ export function deleteOffsetsOfTopics(
   topics: ReadonlySet<string>,
 ): GroupRecord[] {
   const tombstones = new Map<string, GroupRecord>()
-  const kept = new Set<string>()
+  const retainedKeys = new Set<string>()
   for (const offsets of [state.offsets.entries(), state.pendingOffsets()]) {
     for (const { group, topic, partition, committed } of offsets) {
       if (!topics.has(topic)) continue
       const key = `${topic}/${partition}/${group}`
-      if (committed.value.topicId === resolver.newestIdOf(topic)) kept.add(key)
+      if (committed.value.topicId === resolver.newestIdOf(topic)) retainedKeys.add(key)
       else tombstones.set(key, offsetTombstone(group, topic, partition))
     }
   }
   // A tombstone removes both the committed offset and those of open transactions.
-  for (const key of kept) tombstones.delete(key)
+  for (const key of retainedKeys) tombstones.delete(key)
   return [...tombstones.values()]
 }

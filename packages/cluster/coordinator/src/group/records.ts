@@ -94,15 +94,15 @@ function encode(record: GroupRecord): { readonly key: Buffer; readonly value: Bu
     case 'offset': {
       const { group, topic, partition, value } = record
       const key = encodeMessage(OffsetCommitKeyType, createOffsetCommitKey({ group, topic, partition }), 0)
-      return { key: versioned(OFFSET_COMMIT, key), value: value === null ? null : encodeOffset(value) }
+      return { key: prefixVersion(OFFSET_COMMIT, key), value: value === null ? null : encodeOffset(value) }
     }
     case 'classic': {
       const key = encodeMessage(GroupMetadataKeyType, createGroupMetadataKey({ group: record.group }), 0)
       const value =
         record.value === null ? null : encodeMessage(GroupMetadataValueType, record.value, GROUP_METADATA_VALUE_VERSION)
       return {
-        key: versioned(GROUP_METADATA, key),
-        value: value === null ? null : versioned(GROUP_METADATA_VALUE_VERSION, value),
+        key: prefixVersion(GROUP_METADATA, key),
+        value: value === null ? null : prefixVersion(GROUP_METADATA_VALUE_VERSION, value),
       }
     }
     case 'consumer':
@@ -115,7 +115,7 @@ function encode(record: GroupRecord): { readonly key: Buffer; readonly value: Bu
 function encodeOffset(value: OffsetCommitValue): Buffer {
   const version =
     Number(value.expireTimestamp) === NO_EXPIRY ? OFFSET_COMMIT_VALUE_VERSION : OFFSET_COMMIT_VALUE_VERSION_WITH_EXPIRY
-  return versioned(version, encodeMessage(OffsetCommitValueType, value, version))
+  return prefixVersion(version, encodeMessage(OffsetCommitValueType, value, version))
 }
 
 /**
@@ -134,11 +134,11 @@ function decode(key: Buffer | null, value: Buffer | null): GroupRecord | null {
   if (type === GROUP_METADATA) {
     const { group } = decodeMessage(GroupMetadataKeyType, key.subarray(2), 0)
     if (value === null) return { kind: 'classic', group, value: null }
-    const own = Buffer.from(value)
+    const copy = Buffer.from(value)
     return {
       kind: 'classic',
       group,
-      value: decodeMessage(GroupMetadataValueType, own.subarray(2), own.readInt16BE(0)),
+      value: decodeMessage(GroupMetadataValueType, copy.subarray(2), copy.readInt16BE(0)),
     }
   }
   const record = decodeGroupRecord(key, value === null ? null : Buffer.from(value)) as
@@ -164,7 +164,7 @@ export function streamsRecords(records: readonly StreamsRecord[]): StreamsGroupR
   return records.map((record) => ({ kind: 'streams', group: record.key.groupId, record }))
 }
 
-function versioned(version: number, message: Buffer): Buffer {
+function prefixVersion(version: number, message: Buffer): Buffer {
   const bytes = Buffer.allocUnsafe(message.length + 2)
   bytes.writeInt16BE(version, 0)
   message.copy(bytes, 2)

@@ -32,7 +32,7 @@ import { type LeaveResults, type LeavingMember, leave, leaveResult } from './cla
 import { loadGroup } from './classic/load-group.ts'
 import type { JoinReply, SyncReply } from './classic/member.ts'
 import { cancelTimers, prepareRebalance, renewSession } from './classic/rebalance.ts'
-import { type ClassicScope, NOTHING, type Outcome } from './classic/scope.ts'
+import { type ClassicScope, EMPTY_OUTCOME, type Outcome } from './classic/scope.ts'
 import { sync } from './classic/sync.ts'
 import type { GroupConfig } from './config.ts'
 import { checkHeartbeat } from './consumer/check-heartbeat.ts'
@@ -102,16 +102,16 @@ export class GroupShard implements Shard<GroupRecord> {
   readonly shares: ShareGroupRequests
   readonly #scope: ClassicScope & ConsumerScope & ShareScope & StreamsScope
   /** Groups in memory. Each of them is also in `state.classic` after the replay of its first record. */
-  readonly #live = new Map<string, ClassicGroup>()
+  readonly #classicGroups = new Map<string, ClassicGroup>()
   /** null once the shard is loaded. */
   #downgrades: UnfinishedDowngrades | null = new UnfinishedDowngrades()
 
   constructor(options: GroupShardOptions) {
     this.#scope = {
       ...options,
-      checkedTopics: new Map(),
+      checkedTopicVersions: new Map(),
       joinSyncTimers: new Set(),
-      becomesClassic: (groupId) => this.#rebalanceSoon(groupId),
+      onDowngrade: (groupId) => this.#rebalanceSoon(groupId),
       find: (groupId) => this.classicGroup(groupId),
       findConsumerGroup: (groupId) => this.state.consumer.get(groupId) ?? null,
       streamsSoftState: new Map(),
@@ -129,7 +129,7 @@ export class GroupShard implements Shard<GroupRecord> {
   replay(offset: number, record: GroupRecord, context: ReplayContext): void {
     this.state.replay(offset, record, context.producerId)
     this.#downgrades?.replay(offset, record)
-    if (record.kind === 'classic' && record.value === null) this.#drop(record.group)
+    if (record.kind === 'classic' && record.value === null) this.#unloadGroup(record.group)
     if (record.kind === 'streams' && !this.state.streams.has(record.group))
       this.#scope.streamsSoftState.delete(record.group)
   }
@@ -163,24 +163,24 @@ export class GroupShard implements Shard<GroupRecord> {
   /** All waiting requests get an error, so that the clients look for the new coordinator. */
   unloaded(_error: Error): void {
     this.#scope.timers.cancel(EXPIRY_TIMER)
-    for (const groupId of this.#live.keys()) this.#drop(groupId)
+    for (const groupId of this.#classicGroups.keys()) this.#unloadGroup(groupId)
   }
 
   /** The classic group in memory. null if there is none, or if the id belongs to a group of another protocol. */
   classicGroup(groupId: string): ClassicGroup | null {
-    if (this.#otherGroup(groupId) !== null) return null
-    const live = this.#live.get(groupId)
+    if (this.#modernGroup(groupId) !== null) return null
+    const live = this.#classicGroups.get(groupId)
     if (live !== undefined) return live
     const value = this.state.classic.get(groupId)
     if (value === undefined) return null
     const group = loadGroup(groupId, value)
-    this.#live.set(groupId, group)
+    this.#classicGroups.set(groupId, group)
     return group
   }
 
   join(request: JoinGroupRequest, context: GroupRequestContext, now: number, reply: JoinReply): Outcome {
     const { groupId, memberId } = request
-    const other = this.#otherGroup(groupId)
+    const other = this.#modernGroup(groupId)
     if (other?.type === 'consumer' && !other.isUnused) {
       try {
         const group = this.state.consumer.get(groupId)!
@@ -188,35 +188,35 @@ export class GroupShard implements Shard<GroupRecord> {
       } catch (error) {
         if (!(error instanceof GroupError)) throw error
         reply(joinError(error.errorCode, error.memberId))
-        return NOTHING
+        return EMPTY_OUTCOME
       }
     }
     const isReplaceable = other === null || (other.type !== 'share' && other.isUnused)
     if (!isReplaceable) {
       reply(joinError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, ''))
-      return NOTHING
+      return EMPTY_OUTCOME
     }
     const existing = this.classicGroup(groupId)
     if (existing !== null) {
-      return this.#whileLive(existing, join(this.#scope, existing, joinOperation(request, context, reply), now))
+      return this.#settleIfLoaded(existing, join(this.#scope, existing, joinOperation(request, context, reply), now))
     }
     if (memberId !== '') {
       reply(joinError(ErrorCode.UNKNOWN_MEMBER_ID, memberId))
-      return NOTHING
+      return EMPTY_OUTCOME
     }
     return this.#joinNewGroup(request, context, now, reply, other?.tombstones() ?? [])
   }
 
   sync(request: SyncGroupRequest, reply: SyncReply): Outcome {
     const group = this.classicGroup(request.groupId)
-    if (group !== null) return this.#whileLive(group, sync(this.#scope, group, request, reply))
+    if (group !== null) return this.#settleIfLoaded(group, sync(this.#scope, group, request, reply))
     const consumer = this.state.consumer.get(request.groupId)
     reply(
       consumer === undefined
         ? syncError(ErrorCode.UNKNOWN_MEMBER_ID)
         : catchGroupError(() => syncConsumerGroup(this.#scope, consumer, request), syncError),
     )
-    return NOTHING
+    return EMPTY_OUTCOME
   }
 
   /** Returns the error code of the response. */
@@ -258,7 +258,7 @@ export class GroupShard implements Shard<GroupRecord> {
       }
       const { records, response } = consumerHeartbeat(this.#scope, group, call, now)
       // Members that wait for the rebalance of a classic group join again. Then they are members of the consumer group.
-      if (before.length > 0) this.#drop(request.groupId, ErrorCode.REBALANCE_IN_PROGRESS)
+      if (before.length > 0) this.#unloadGroup(request.groupId, ErrorCode.REBALANCE_IN_PROGRESS)
       return { records: [...before, ...consumerRecords(records)], reply: response }
     } catch (error) {
       if (!(error instanceof GroupError)) throw error
@@ -288,15 +288,15 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   describeConsumerGroup(groupId: string): DescribedConsumerGroup {
-    const group = this.#otherGroup(groupId)
+    const group = this.#modernGroup(groupId)
     if (group instanceof ConsumerGroup) {
       return group.describeMembers(preferredAssignor(this.#scope, this.state.consumer.get(groupId)!.members))
     }
-    const isOther = this.state.typeOf(groupId) !== null
+    const hasOtherType = this.state.typeOf(groupId) !== null
     return createConsumerGroupDescribeResponseDescribedGroup({
       groupId,
       errorCode: ErrorCode.GROUP_ID_NOT_FOUND,
-      errorMessage: isOther ? `Group ${groupId} is not a consumer group.` : `Group ${groupId} not found.`,
+      errorMessage: hasOtherType ? `Group ${groupId} is not a consumer group.` : `Group ${groupId} not found.`,
     })
   }
 
@@ -343,15 +343,15 @@ export class GroupShard implements Shard<GroupRecord> {
   describeStreamsGroup(groupId: string): DescribedStreamsGroup {
     if (groupId === '')
       return createStreamsGroupDescribeResponseDescribedGroup({ errorCode: ErrorCode.INVALID_GROUP_ID })
-    const group = this.#otherGroup(groupId)
+    const group = this.#modernGroup(groupId)
     if (group instanceof StreamsGroup) {
       return group.describeMembers(this.#scope.streamsSoftState.get(groupId)?.configured?.result ?? null)
     }
-    const isOther = this.state.typeOf(groupId) !== null
+    const hasOtherType = this.state.typeOf(groupId) !== null
     return createStreamsGroupDescribeResponseDescribedGroup({
       groupId,
       errorCode: ErrorCode.GROUP_ID_NOT_FOUND,
-      errorMessage: isOther ? `Group ${groupId} is not a streams group.` : `Group ${groupId} not found.`,
+      errorMessage: hasOtherType ? `Group ${groupId} is not a streams group.` : `Group ${groupId} not found.`,
     })
   }
 
@@ -450,21 +450,21 @@ export class GroupShard implements Shard<GroupRecord> {
   /** The tombstones for offsets of deleted topics, grouped by write. */
   topicsDeleted(topics: ReadonlySet<string>): GroupRecord[][] {
     const records = deleteOffsetsOfTopics(this.state, this.#scope.topics, topics)
-    const units = Math.ceil(records.length / MAX_TOMBSTONES_PER_WRITE)
-    return Array.from({ length: units }, (_, i) =>
+    const batchCount = Math.ceil(records.length / MAX_TOMBSTONES_PER_WRITE)
+    return Array.from({ length: batchCount }, (_, i) =>
       records.slice(i * MAX_TOMBSTONES_PER_WRITE, (i + 1) * MAX_TOMBSTONES_PER_WRITE),
     )
   }
 
   #group(groupId: string): Group | null {
-    const other = this.#otherGroup(groupId)
+    const other = this.#modernGroup(groupId)
     if (other !== null) return other
     const classic = this.classicGroup(groupId)
     return classic === null ? null : new ClassicGroupAdapter(classic)
   }
 
   /** null if the group is classic or does not exist. */
-  #otherGroup(groupId: string): ShareGroup | StreamsGroup | ConsumerGroup | null {
+  #modernGroup(groupId: string): ShareGroup | StreamsGroup | ConsumerGroup | null {
     const share = this.state.share.get(groupId)
     if (share !== undefined) return new ShareGroup(groupId, share)
     const streams = this.state.streams.get(groupId)
@@ -474,12 +474,12 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   /** Skips `settled` if the group was deleted or the shard unloaded, which has already failed all pending requests. */
-  #whileLive(group: ClassicGroup, { records, settled }: Outcome): Outcome {
+  #settleIfLoaded(group: ClassicGroup, { records, settled }: Outcome): Outcome {
     if (settled === null) return { records, settled }
     return {
       records,
       settled: (errorCode, now) => {
-        if (this.#live.get(group.groupId) === group) settled(errorCode, now)
+        if (this.#classicGroups.get(group.groupId) === group) settled(errorCode, now)
       },
     }
   }
@@ -503,15 +503,15 @@ export class GroupShard implements Shard<GroupRecord> {
     // The record of the new group must be the first one. The join itself writes nothing, because a group without
     // members begins with a delay.
     const record = newClassicGroupRecord(group)
-    this.#live.set(request.groupId, group)
+    this.#classicGroups.set(request.groupId, group)
     const outcome = join(this.#scope, group, joinOperation(request, context, reply), now)
     assert(outcome.records.length === 0 && outcome.settled === null, 'the first join of a group writes nothing itself')
     return {
       records: [...before, record],
       settled: (errorCode) => {
-        if (errorCode === ErrorCode.NONE || this.#live.get(request.groupId) !== group) return
+        if (errorCode === ErrorCode.NONE || this.#classicGroups.get(request.groupId) !== group) return
         // The record was lost, so the group does not exist. Its waiting clients must start again.
-        this.#drop(request.groupId, errorCode)
+        this.#unloadGroup(request.groupId, errorCode)
       },
     }
   }
@@ -520,8 +520,8 @@ export class GroupShard implements Shard<GroupRecord> {
     this.#scope.timers.schedule(EXPIRY_TIMER, delayMs, (now) => {
       const records = this.#expire(now)
       this.#scope.observer.offsetsExpired(records.filter((record) => record.kind === 'offset').length)
-      const isMore = records.length >= MAX_TOMBSTONES_PER_WRITE
-      this.#scheduleExpiry(isMore ? 1 : this.#scope.config.offsetsRetentionCheckIntervalMs)
+      const hasMore = records.length >= MAX_TOMBSTONES_PER_WRITE
+      this.#scheduleExpiry(hasMore ? 1 : this.#scope.config.offsetsRetentionCheckIntervalMs)
       return { records, reply: undefined }
     })
   }
@@ -551,15 +551,15 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   /** Removes a group from memory and fails its pending requests. */
-  #drop(groupId: string, errorCode: number = ErrorCode.NOT_COORDINATOR): void {
-    const group = this.#live.get(groupId)
+  #unloadGroup(groupId: string, errorCode: number = ErrorCode.NOT_COORDINATOR): void {
+    const group = this.#classicGroups.get(groupId)
     if (group === undefined) return
     cancelTimers(this.#scope, group)
     for (const member of group.members) {
       group.respondToJoin(member, joinError(errorCode, member.memberId))
       group.respondToSync(member, syncError(errorCode))
     }
-    this.#live.delete(groupId)
+    this.#classicGroups.delete(groupId)
   }
 }
 

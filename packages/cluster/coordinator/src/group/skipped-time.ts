@@ -18,9 +18,9 @@ export function skippedMsOf(
 ): number {
   // The check also deletes empty groups, so it keeps its interval, unless a test has set a shorter retention.
   if (key === EXPIRY_TIMER) return config.offsetsRetentionMs < config.offsetsRetentionCheckIntervalMs ? Infinity : ms
-  const isOf = ({ groupId, memberId }: DisconnectedMember): boolean =>
+  const isSessionTimerOf = ({ groupId, memberId }: DisconnectedMember): boolean =>
     key.startsWith('session\0')
       ? key.endsWith(`\0${groupId}\0${memberId}`)
       : key.endsWith(`-session/${groupId}/${memberId}`)
-  return disconnected.some(isOf) ? ms : 0
+  return disconnected.some(isSessionTimerOf) ? ms : 0
 }

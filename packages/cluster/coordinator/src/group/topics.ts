@@ -159,13 +159,13 @@ class TopicResults<T extends TopicResult> {
   add(topic: T): void {
     // An id never contains a slash, so this key is unique.
     const key = `${topic.topicId ?? ''}/${topic.name}`
-    const same = this.#byKey.get(key)
-    if (same === undefined) {
+    const existing = this.#byKey.get(key)
+    if (existing === undefined) {
       this.#byKey.set(key, topic)
       this.topics.push(topic)
     } else {
       // Push one by one: a call with all elements as arguments could overflow the stack.
-      for (const partition of topic.partitions) same.partitions.push(partition)
+      for (const partition of topic.partitions) existing.partitions.push(partition)
     }
   }
 }

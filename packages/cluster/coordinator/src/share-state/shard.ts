@@ -33,7 +33,7 @@ export interface Outcome {
   readonly errorMessage: string | null
 }
 
-type Decided<T> = Decision<ShareRecord, T>
+type ShardDecision<T> = Decision<ShareRecord, T>
 
 const SUCCESS: Outcome = { errorCode: ErrorCode.NONE, errorMessage: null }
 const COLD_TIMER = 'cold-snapshots'
@@ -55,7 +55,7 @@ export class ShareStateShard implements Shard<ShareRecord> {
   replay(offset: number, { type, key, value }: ShareRecord): void {
     this.#endOffset.value = offset + 1
     const id = shareCoordinatorKey(key)
-    const known = this.#partitions.get(id)
+    const current = this.#partitions.get(id)
     if (value === null) {
       this.#partitions.delete(id)
     } else if (type === 'ShareSnapshot') {
@@ -64,24 +64,24 @@ export class ShareStateShard implements Shard<ShareRecord> {
         value,
         snapshotOffset: offset,
         updates: 0,
-        highestLeaderEpoch: Math.max(known?.highestLeaderEpoch ?? UNKNOWN, value.leaderEpoch),
-        highestStateEpoch: Math.max(known?.highestStateEpoch ?? UNKNOWN, value.stateEpoch),
+        highestLeaderEpoch: Math.max(current?.highestLeaderEpoch ?? UNKNOWN, value.leaderEpoch),
+        highestStateEpoch: Math.max(current?.highestStateEpoch ?? UNKNOWN, value.stateEpoch),
       })
-    } else if (known !== undefined) {
+    } else if (current !== undefined) {
       // An update without a snapshot is left over from pruning. A newer snapshot follows in the log.
       this.#partitions.set(id, {
-        ...known,
-        value: applyChange(known.value, value),
-        updates: known.updates + 1,
-        highestLeaderEpoch: Math.max(known.highestLeaderEpoch, value.leaderEpoch),
+        ...current,
+        value: applyChange(current.value, value),
+        updates: current.updates + 1,
+        highestLeaderEpoch: Math.max(current.highestLeaderEpoch, value.leaderEpoch),
       })
     }
   }
 
   loaded(): void {
     const { coldSnapshotIntervalMs, pruneIntervalMs } = this.#options.config
-    this.#every(COLD_TIMER, coldSnapshotIntervalMs, (now) => this.#coldSnapshots(now))
-    this.#every(PRUNE_TIMER, pruneIntervalMs, () => this.#prune())
+    this.#schedulePeriodic(COLD_TIMER, coldSnapshotIntervalMs, (now) => this.#coldSnapshots(now))
+    this.#schedulePeriodic(PRUNE_TIMER, pruneIntervalMs, () => this.#prune())
   }
 
   unloaded(): void {
@@ -94,12 +94,12 @@ export class ShareStateShard implements Shard<ShareRecord> {
     key: SharePartitionKey,
     { stateEpoch, startOffset }: { readonly stateEpoch: number; readonly startOffset: number },
     now: number,
-  ): Decided<Outcome> {
-    const known = this.#partitions.get(shareCoordinatorKey(key))
-    const refusal = refusalOf(key) ?? staleState(known, stateEpoch) ?? this.#missing(key)
-    if (refusal !== null) return { records: [], reply: refusal }
+  ): ShardDecision<Outcome> {
+    const current = this.#partitions.get(shareCoordinatorKey(key))
+    const error = validateKey(key) ?? checkStateEpoch(current, stateEpoch) ?? this.#checkExists(key)
+    if (error !== null) return { records: [], reply: error }
     const record = snapshotRecord(key, {
-      snapshotEpoch: known === undefined ? 0 : known.value.snapshotEpoch + 1,
+      snapshotEpoch: current === undefined ? 0 : current.value.snapshotEpoch + 1,
       stateEpoch,
       leaderEpoch: UNKNOWN,
       startOffset,
@@ -111,82 +111,92 @@ export class ShareStateShard implements Shard<ShareRecord> {
   }
 
   /** Reads the state and records a newer leader epoch, which fences earlier leaders. */
-  read(key: SharePartitionKey, leaderEpoch: number, now: number): Decided<Outcome | ShareSnapshotValue> {
-    const known = this.#partitions.get(shareCoordinatorKey(key))
-    const refusal = refusalOf(key) ?? staleLeader(known, leaderEpoch) ?? this.#missing(key)
-    if (refusal !== null) return { records: [], reply: refusal }
-    const { value, highestLeaderEpoch } = known!
+  read(key: SharePartitionKey, leaderEpoch: number, now: number): ShardDecision<Outcome | ShareSnapshotValue> {
+    const current = this.#partitions.get(shareCoordinatorKey(key))
+    const error = validateKey(key) ?? checkLeaderEpoch(current, leaderEpoch) ?? this.#checkExists(key)
+    if (error !== null) return { records: [], reply: error }
+    const { value, highestLeaderEpoch } = current!
     if (leaderEpoch === UNKNOWN || leaderEpoch === highestLeaderEpoch) return { records: [], reply: value }
     const { startOffset, deliveryCompleteCount } = value
     const change = { leaderEpoch, startOffset, deliveryCompleteCount, stateBatches: [] }
-    return { records: [this.#record(known!, change, now)], reply: value }
+    return { records: [this.#record(current!, change, now)], reply: value }
   }
 
-  write(key: SharePartitionKey, change: ShareChange & { stateEpoch: number }, now: number): Decided<Outcome> {
-    const known = this.#partitions.get(shareCoordinatorKey(key))
-    const refusal =
-      refusalOf(key) ??
-      staleLeader(known, change.leaderEpoch) ??
-      staleState(known, change.stateEpoch) ??
-      this.#missing(key)
-    if (refusal !== null) return { records: [], reply: refusal }
+  write(key: SharePartitionKey, change: ShareChange & { stateEpoch: number }, now: number): ShardDecision<Outcome> {
+    const current = this.#partitions.get(shareCoordinatorKey(key))
+    const error =
+      validateKey(key) ??
+      checkLeaderEpoch(current, change.leaderEpoch) ??
+      checkStateEpoch(current, change.stateEpoch) ??
+      this.#checkExists(key)
+    if (error !== null) return { records: [], reply: error }
     // Only reads update the leader epoch.
     const { startOffset, deliveryCompleteCount, stateBatches } = change
-    const { leaderEpoch } = known!.value
-    const record = this.#record(known!, { leaderEpoch, startOffset, deliveryCompleteCount, stateBatches }, now)
+    const { leaderEpoch } = current!.value
+    const record = this.#record(current!, { leaderEpoch, startOffset, deliveryCompleteCount, stateBatches }, now)
     return { records: [record], reply: SUCCESS }
   }
 
   /** Succeeds if there is nothing to delete. */
-  delete(key: SharePartitionKey): Decided<Outcome> {
-    const refusal = refusalOf(key) ?? this.#missing(key)
-    if (refusal !== null) return { records: [], reply: refusal }
+  delete(key: SharePartitionKey): ShardDecision<Outcome> {
+    const error = validateKey(key) ?? this.#checkExists(key)
+    if (error !== null) return { records: [], reply: error }
     const isKnown = this.#partitions.has(shareCoordinatorKey(key))
     return { records: isKnown ? [tombstone(key)] : [], reply: SUCCESS }
   }
 
   /** null if the group has no state for the partition. */
   summary(key: SharePartitionKey): Outcome | ShareSnapshotValue | null {
-    const refusal = refusalOf(key) ?? this.#missing(key)
-    return refusal ?? this.#partitions.get(shareCoordinatorKey(key))?.value ?? null
+    const error = validateKey(key) ?? this.#checkExists(key)
+    return error ?? this.#partitions.get(shareCoordinatorKey(key))?.value ?? null
   }
 
   /** The reply is true if there is more to delete. */
-  topicsDeleted(topicIds: ReadonlySet<Uuid>): Decided<boolean> {
-    const gone = [...this.#partitions.values()].filter(({ key }) => topicIds.has(key.topicId))
+  topicsDeleted(topicIds: ReadonlySet<Uuid>): ShardDecision<boolean> {
+    const deleted = [...this.#partitions.values()].filter(({ key }) => topicIds.has(key.topicId))
     return {
-      records: gone.slice(0, MAX_RECORDS_PER_WRITE).map(({ key }) => tombstone(key)),
-      reply: gone.length > MAX_RECORDS_PER_WRITE,
+      records: deleted.slice(0, MAX_RECORDS_PER_WRITE).map(({ key }) => tombstone(key)),
+      reply: deleted.length > MAX_RECORDS_PER_WRITE,
     }
   }
 
-  #missing({ topicId, partition }: SharePartitionKey): Outcome | null {
+  #checkExists({ topicId, partition }: SharePartitionKey): Outcome | null {
     return this.#options.partitionExists(topicId, partition) ? null : failure(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
   }
 
-  #record(known: SharePartition, change: ShareChange, now: number): ShareRecord {
-    if (known.updates < this.#options.config.updatesPerSnapshot) return updateRecord(known, change)
-    return snapshotRecord(known.key, {
-      ...applyChange(known.value, change),
-      snapshotEpoch: known.value.snapshotEpoch + 1,
+  #record(current: SharePartition, change: ShareChange, now: number): ShareRecord {
+    if (current.updates < this.#options.config.updatesPerSnapshot) return updateRecord(current, change)
+    return snapshotRecord(current.key, {
+      ...applyChange(current.value, change),
+      snapshotEpoch: current.value.snapshotEpoch + 1,
       createTimestamp: now,
       writeTimestamp: now,
     })
   }
 
-  #every(key: string, intervalMs: number, operation: (now: number) => Decided<void>, delayMs = intervalMs): void {
+  #schedulePeriodic(
+    key: string,
+    intervalMs: number,
+    operation: (now: number) => ShardDecision<void>,
+    delayMs = intervalMs,
+  ): void {
     this.#options.timers.schedule(key, delayMs, (now) => {
       const decision = operation(now)
-      this.#every(key, intervalMs, operation, decision.records.length >= MAX_RECORDS_PER_WRITE ? 1 : intervalMs)
+      this.#schedulePeriodic(
+        key,
+        intervalMs,
+        operation,
+        decision.records.length >= MAX_RECORDS_PER_WRITE ? 1 : intervalMs,
+      )
       return decision
     })
   }
 
   /** An old snapshot prevents pruning of all later records, so idle share partitions get new ones. */
-  #coldSnapshots(now: number): Decided<void> {
+  #coldSnapshots(now: number): ShardDecision<void> {
     const records: ShareRecord[] = []
-    const isShort = this.#endOffset.value - this.#neededFrom() <= this.#partitions.size
-    for (const { key, value } of isShort ? [] : this.#partitions.values()) {
+    const isLogMinimal = this.#endOffset.value - this.#oldestNeededOffset() <= this.#partitions.size
+    for (const { key, value } of isLogMinimal ? [] : this.#partitions.values()) {
       if (now - value.writeTimestamp < this.#options.config.coldSnapshotIntervalMs) continue
       records.push(snapshotRecord(key, { ...value, snapshotEpoch: value.snapshotEpoch + 1, writeTimestamp: now }))
       if (records.length >= MAX_RECORDS_PER_WRITE) break
@@ -194,12 +204,12 @@ export class ShareStateShard implements Shard<ShareRecord> {
     return { records, reply: undefined }
   }
 
-  #prune(): Decided<void> {
-    const offset = this.#neededFrom()
+  #prune(): ShardDecision<void> {
+    const offset = this.#oldestNeededOffset()
     return { records: [], reply: undefined, onCommitted: () => this.#options.prune(offset) }
   }
 
-  #neededFrom(): number {
+  #oldestNeededOffset(): number {
     let offset = this.#endOffset.value
     for (const { snapshotOffset } of this.#partitions.values()) offset = Math.min(offset, snapshotOffset)
     return offset
@@ -210,19 +220,19 @@ export function failure(errorCode: number, errorMessage: string = errorInfo(erro
   return { errorCode, errorMessage }
 }
 
-function refusalOf({ partition }: SharePartitionKey): Outcome | null {
+function validateKey({ partition }: SharePartitionKey): Outcome | null {
   return partition < 0 ? failure(ErrorCode.INVALID_REQUEST, 'The number of a partition must not be negative.') : null
 }
 
-function staleLeader(known: SharePartition | undefined, leaderEpoch: number): Outcome | null {
-  if (known === undefined) {
+function checkLeaderEpoch(current: SharePartition | undefined, leaderEpoch: number): Outcome | null {
+  if (current === undefined) {
     return failure(ErrorCode.INVALID_REQUEST, 'The share group has no state for this partition. Initialize it first.')
   }
-  const isStale = leaderEpoch !== UNKNOWN && leaderEpoch < known.highestLeaderEpoch
+  const isStale = leaderEpoch !== UNKNOWN && leaderEpoch < current.highestLeaderEpoch
   return isStale ? failure(ErrorCode.FENCED_LEADER_EPOCH) : null
 }
 
-function staleState(known: SharePartition | undefined, stateEpoch: number): Outcome | null {
-  const isStale = known !== undefined && stateEpoch !== UNKNOWN && stateEpoch < known.highestStateEpoch
+function checkStateEpoch(current: SharePartition | undefined, stateEpoch: number): Outcome | null {
+  const isStale = current !== undefined && stateEpoch !== UNKNOWN && stateEpoch < current.highestStateEpoch
   return isStale ? failure(ErrorCode.FENCED_STATE_EPOCH) : null
 }

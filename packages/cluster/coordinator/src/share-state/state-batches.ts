@@ -14,17 +14,17 @@ export function mergeStateBatches(batches: readonly StateBatch[], startOffset: n
     .map((batch) => ({ ...batch, firstOffset: Math.max(batch.firstOffset, startOffset) }))
     .sort((a, b) => a.firstOffset - b.firstOffset)
   const merged: ShareSnapshotValueStateBatch[] = []
-  let open: StateBatch[] = []
+  let overlapping: StateBatch[] = []
   let at = 0
   let offset = 0
-  while (at < sorted.length || open.length > 0) {
-    if (open.length === 0) offset = sorted[at]!.firstOffset
-    while (sorted[at]?.firstOffset === offset) open.push(sorted[at++]!)
-    const newest = open.reduce((best, batch) => (isNewer(batch, best) ? batch : best))
+  while (at < sorted.length || overlapping.length > 0) {
+    if (overlapping.length === 0) offset = sorted[at]!.firstOffset
+    while (sorted[at]?.firstOffset === offset) overlapping.push(sorted[at++]!)
+    const newest = overlapping.reduce((best, batch) => (isNewer(batch, best) ? batch : best))
     const lastOffset = Math.min(newest.lastOffset, (sorted[at]?.firstOffset ?? Infinity) - 1)
     append(merged, { ...newest, firstOffset: offset, lastOffset })
     offset = lastOffset + 1
-    open = open.filter((batch) => batch.lastOffset >= offset)
+    overlapping = overlapping.filter((batch) => batch.lastOffset >= offset)
   }
   return merged
 }

@@ -36,7 +36,7 @@ export class ClassicMember {
   /** Sends the next request, if it does not wait for a response. */
   act(): void {
     if (this.#step === 'join') this.#join()
-    else if (this.#step === 'member') this.#beat()
+    else if (this.#step === 'member') this.#heartbeat()
   }
 
   leave(): void {
@@ -50,7 +50,7 @@ export class ClassicMember {
     this.#step = 'joining'
     const subscription = createConsumerProtocolSubscription({
       topics: [...this.#topics],
-      ownedPartitions: this.#named(),
+      ownedPartitions: this.#ownedByTopicName(),
     })
     const metadata = encodeConsumerMessage(ConsumerProtocolSubscriptionType, subscription, 1)
     const request = createJoinGroupRequest({
@@ -102,7 +102,7 @@ export class ClassicMember {
     if (this.#isCooperative && isGivingUp) this.#step = 'join'
   }
 
-  #beat(): void {
+  #heartbeat(): void {
     const request = createHeartbeatRequest({ groupId: 'g', memberId: this.id, generationId: this.generation })
     const errorCode = this.#world.shard.heartbeat(request)
     if (errorCode !== ErrorCode.NONE) this.#failed(errorCode, this.id)
@@ -116,7 +116,7 @@ export class ClassicMember {
     if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID) this.id = ''
   }
 
-  #named(): { topic: string; partitions: number[]; unknownTags: null }[] {
+  #ownedByTopicName(): { topic: string; partitions: number[]; unknownTags: null }[] {
     const { topics } = this.#world
     return [...this.owned].map((key) => {
       const slash = key.lastIndexOf('/')
@@ -142,11 +142,11 @@ export class ClassicMember {
       before: partitionsOf(readSubscription(metadata)!.ownedPartitions, topics),
       partitions: new Set<string>(),
     }))
-    const most = Math.ceil(all.length / members.length)
+    const maxPerMember = Math.ceil(all.length / members.length)
     for (const partition of all) {
       const owner = shares.find(({ before }) => before.has(partition))
       const next = owner ?? shares.reduce((a, b) => (b.partitions.size < a.partitions.size ? b : a))
-      if (next.partitions.size < most) next.partitions.add(partition)
+      if (next.partitions.size < maxPerMember) next.partitions.add(partition)
     }
     return members.map(({ memberId }, i) =>
       createSyncGroupRequestAssignment({

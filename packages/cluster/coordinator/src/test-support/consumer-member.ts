@@ -14,17 +14,17 @@ export function beat(
   world: ShardWorld,
   request: Partial<ConsumerGroupHeartbeatRequest>,
 ): ConsumerGroupHeartbeatResponse {
-  const whole = createConsumerGroupHeartbeatRequest({ groupId: 'g', ...request })
+  const fullRequest = createConsumerGroupHeartbeatRequest({ groupId: 'g', ...request })
   const context = { apiVersion: 1, clientId: 'c', clientHost: '/127.0.0.1' }
   return world.execute((shard, now) =>
-    shard.consumerHeartbeat({ request: whole, context, describable: () => EVERYTHING }, now),
+    shard.consumerHeartbeat({ request: fullRequest, context, describable: () => EVERYTHING }, now),
   )
 }
 
 /** A client of the group `g` that follows the protocol of KIP-848. */
 export class Member {
   readonly #world: ShardWorld
-  readonly #first: Partial<ConsumerGroupHeartbeatRequest>
+  readonly #joinFields: Partial<ConsumerGroupHeartbeatRequest>
   readonly id: string
   epoch = 0
   owned: Set<string> = new Set()
@@ -36,19 +36,19 @@ export class Member {
   constructor(world: ShardWorld, id: string, first: Partial<ConsumerGroupHeartbeatRequest> = {}) {
     this.#world = world
     this.id = id
-    this.#first = { subscribedTopicNames: ['t'], ...first }
+    this.#joinFields = { subscribedTopicNames: ['t'], ...first }
   }
 
   /** `isLost`: the client gets no response. */
   beat(isLost = false): number {
     const { epoch, id: memberId } = this
-    const whole = { ...this.#first, rebalanceTimeoutMs: 60_000, topicPartitions: grouped(this.owned) }
+    const fullRequest = { ...this.#joinFields, rebalanceTimeoutMs: 60_000, topicPartitions: grouped(this.owned) }
     const response = beat(this.#world, {
       memberId,
       memberEpoch: epoch,
-      instanceId: this.#first.instanceId ?? null,
+      instanceId: this.#joinFields.instanceId ?? null,
       ...(epoch === 0 || this.#needsFullRequest
-        ? whole
+        ? fullRequest
         : this.#isReported
           ? {}
           : { topicPartitions: grouped(this.owned) }),
@@ -74,14 +74,14 @@ export class Member {
 
   /** Revokes partitions first, and takes new ones in another step. */
   follow(): void {
-    const gone = [...this.owned].filter((partition) => !this.#target.has(partition))
-    if (gone.length > 0) for (const partition of gone) this.owned.delete(partition)
+    const revoked = [...this.owned].filter((partition) => !this.#target.has(partition))
+    if (revoked.length > 0) for (const partition of revoked) this.owned.delete(partition)
     else for (const partition of this.#target) this.owned.add(partition)
     this.#isReported = false
   }
 
   leave(memberEpoch = -1): void {
-    beat(this.#world, { memberId: this.id, memberEpoch, instanceId: this.#first.instanceId ?? null })
+    beat(this.#world, { memberId: this.id, memberEpoch, instanceId: this.#joinFields.instanceId ?? null })
     this.owned.clear()
     this.epoch = 0
   }

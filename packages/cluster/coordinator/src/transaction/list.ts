@@ -9,10 +9,10 @@ import {
 } from '@ottla/protocol'
 import { TRANSACTION_STATUSES, type Transaction } from './transaction.ts'
 
-type Described = DescribeTransactionsResponse['transactionStates'][number]
-type Listed = ListTransactionsResponse['transactionStates'][number]
+type DescribedTransaction = DescribeTransactionsResponse['transactionStates'][number]
+type ListedTransaction = ListTransactionsResponse['transactionStates'][number]
 
-export function describeTransaction(transactionalId: string, transaction: Transaction): Described {
+export function describeTransaction(transactionalId: string, transaction: Transaction): DescribedTransaction {
   return createDescribeTransactionsResponseTransactionState({
     transactionalId,
     transactionState: transaction.status,
@@ -46,8 +46,8 @@ export function listTransactions(
   transactions: Iterable<[string, Transaction]>,
   { stateFilters, producerIdFilters, durationFilter, matches }: TransactionFilter,
   now: number,
-): Listed[] {
-  const found: Listed[] = []
+): ListedTransaction[] {
+  const found: ListedTransaction[] = []
   for (const [transactionalId, { status, producerId, startMs }] of transactions) {
     if (stateFilters.length > 0 && !stateFilters.includes(status)) continue
     if (producerIdFilters.length > 0 && !producerIdFilters.includes(producerId)) continue

@@ -65,13 +65,13 @@ export class MarkerDelivery {
 
   /** Resolves to false if another broker is the coordinator now. */
   async #deliverAll({ transactionalId, marker, partitions, isCurrent }: Delivery): Promise<boolean> {
-    let left = partitions
-    for (let retries = 0; left.size > 0; retries++) {
-      left = await this.#write(marker, left)
+    let remaining = partitions
+    for (let retries = 0; remaining.size > 0; retries++) {
+      remaining = await this.#write(marker, remaining)
       if (!isCurrent()) return false
-      if (left.size === 0) break
+      if (remaining.size === 0) break
       if (retries === RETRIES_BEFORE_WARNING) {
-        const missing = Array.from(left, ([topic, indexes]) => `${topic}-${indexes.join(',')}`)
+        const missing = Array.from(remaining, ([topic, indexes]) => `${topic}-${indexes.join(',')}`)
         this.#logger.log('warn', 'some partitions did not accept the marker of a transaction; trying again', {
           transactionalId,
           partitions: missing,

@@ -43,13 +43,13 @@ export interface ProducerResult extends ProducerIdentity {
 export const NEEDS_PRODUCER_ID = 'needs a new producer id'
 export type ProducerReply = ProducerResult | typeof NEEDS_PRODUCER_ID
 
-type Decided<T> = Decision<TransactionStateRecord, T>
+type ShardDecision<T> = Decision<TransactionStateRecord, T>
 
 export const ABORT_TIMER = 'abort-timed-out'
 const EXPIRY_TIMER = 'expire-ids'
 /** The maximum number of records in one write of a timer. The rest follows in the next write. */
 const MAX_RECORDS_PER_WRITE = 500
-const NO_ID = -1
+const NO_PRODUCER_ID = -1
 
 export class TransactionShard implements Shard<TransactionStateRecord> {
   readonly timeline: Timeline = new Timeline()
@@ -67,8 +67,8 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
 
   loaded(): void {
     const { abortIntervalMs, expiryIntervalMs } = this.#options.config
-    this.#every(ABORT_TIMER, abortIntervalMs, (now) => this.#abortTimedOut(now))
-    this.#every(EXPIRY_TIMER, expiryIntervalMs, (now) => this.#expireIds(now))
+    this.#schedulePeriodic(ABORT_TIMER, abortIntervalMs, (now) => this.#abortTimedOut(now))
+    this.#schedulePeriodic(EXPIRY_TIMER, expiryIntervalMs, (now) => this.#expireIds(now))
     for (const [id, transaction] of this.transactions.entries()) {
       if (isPrepared(transaction)) this.#options.onPrepared(id, transaction)
     }
@@ -89,32 +89,36 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
     expected: ProducerIdentity | null,
     newProducerId: number | null,
     now: number,
-  ): Decided<ProducerReply> {
-    const known = this.transactions.get(id)
-    if (known === undefined) {
+  ): ShardDecision<ProducerReply> {
+    const current = this.transactions.get(id)
+    if (current === undefined) {
       if (newProducerId === null) return respond(NEEDS_PRODUCER_ID)
-      return this.#started(id, newTransaction(newProducerId, timeoutMs, now))
+      return this.#writeInitialized(id, newTransaction(newProducerId, timeoutMs, now))
     }
-    if (expected !== null && !isSameProducer(known, expected)) return refuse(ErrorCode.PRODUCER_FENCED)
-    if (isPrepared(known)) return refuse(ErrorCode.CONCURRENT_TRANSACTIONS)
-    if (known.status === 'Ongoing') {
-      const aborted = prepareFence(known, this.#options.transactionVersion(), now)
-      return this.#prepared(id, aborted, failure(ErrorCode.CONCURRENT_TRANSACTIONS))
+    if (expected !== null && !isSameProducer(current, expected)) return refuse(ErrorCode.PRODUCER_FENCED)
+    if (isPrepared(current)) return refuse(ErrorCode.CONCURRENT_TRANSACTIONS)
+    if (current.status === 'Ongoing') {
+      const aborted = prepareFence(current, this.#options.transactionVersion(), now)
+      return this.#writePrepared(id, aborted, failure(ErrorCode.CONCURRENT_TRANSACTIONS))
     }
-    const { producerId, producerEpoch, lastProducerEpoch } = known
+    const { producerId, producerEpoch, lastProducerEpoch } = current
     const isCurrent = expected === null || expected.producerEpoch === producerEpoch
     // The producer is retrying because the response was lost.
     const isRetry = expected !== null && expected.producerEpoch === lastProducerEpoch
     if (!isCurrent && !isRetry) return refuse(ErrorCode.PRODUCER_FENCED)
-    const last = expected === null ? -1 : expected.producerEpoch
+    const lastEpoch = expected === null ? -1 : expected.producerEpoch
     // A repeated request gets the same epoch again, unless the coordinator has used it to fence the producer.
     if (isCurrent ? isExhausted(producerEpoch) : producerEpoch === MAX_EPOCH) {
       if (newProducerId === null) return respond(NEEDS_PRODUCER_ID)
-      const next = { producerId: newProducerId, producerEpoch: 0, lastProducerEpoch: last }
-      return this.#started(id, initProducer(known, next, timeoutMs, now))
+      const next = { producerId: newProducerId, producerEpoch: 0, lastProducerEpoch: lastEpoch }
+      return this.#writeInitialized(id, initProducer(current, next, timeoutMs, now))
     }
-    const next = { producerId, producerEpoch: isCurrent ? producerEpoch + 1 : producerEpoch, lastProducerEpoch: last }
-    return this.#started(id, initProducer(known, next, timeoutMs, now))
+    const next = {
+      producerId,
+      producerEpoch: isCurrent ? producerEpoch + 1 : producerEpoch,
+      lastProducerEpoch: lastEpoch,
+    }
+    return this.#writeInitialized(id, initProducer(current, next, timeoutMs, now))
   }
 
   /** The reply is an error code. `clientVersion` is the transaction version of the client. */
@@ -124,23 +128,23 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
     partitions: TopicPartitions,
     clientVersion: number,
     now: number,
-  ): Decided<number> {
-    const known = this.transactions.get(id)
-    const error = checkWriter(known, producer)
-    if (known === undefined || error !== ErrorCode.NONE) return respond(error)
-    if (known.status === 'Ongoing' && containsAll(known.partitions, partitions)) return respond(ErrorCode.NONE)
-    const value = withPartitions(known, partitions, clientVersion, now)
+  ): ShardDecision<number> {
+    const current = this.transactions.get(id)
+    const error = checkWriter(current, producer)
+    if (current === undefined || error !== ErrorCode.NONE) return respond(error)
+    if (current.status === 'Ongoing' && containsAll(current.partitions, partitions)) return respond(ErrorCode.NONE)
+    const value = withPartitions(current, partitions, clientVersion, now)
     return { records: [{ transactionalId: id, value }], reply: ErrorCode.NONE }
   }
 
   /** The reply is an error code for the request, or the partitions that are not part of the transaction. */
   verifyPartitions(id: string, producer: ProducerIdentity, partitions: TopicPartitions): number | TopicPartitions {
-    const known = this.transactions.get(id)
-    const error = checkWriter(known, producer)
-    if (known === undefined || error !== ErrorCode.NONE) return error
+    const current = this.transactions.get(id)
+    const error = checkWriter(current, producer)
+    if (current === undefined || error !== ErrorCode.NONE) return error
     const missing = new Map<string, number[]>()
     for (const [topic, indexes] of partitions) {
-      const others = indexes.filter((index) => !contains(known.partitions, topic, index))
+      const others = indexes.filter((index) => !contains(current.partitions, topic, index))
       if (others.length > 0) missing.set(topic, others)
     }
     return missing
@@ -154,66 +158,76 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
     clientVersion: number,
     newProducerId: number | null,
     now: number,
-  ): Decided<ProducerReply> {
-    const known = this.transactions.get(id)
-    if (known === undefined) return refuse(ErrorCode.INVALID_PRODUCER_ID_MAPPING)
+  ): ShardDecision<ProducerReply> {
+    const current = this.transactions.get(id)
+    if (current === undefined) return refuse(ErrorCode.INVALID_PRODUCER_ID_MAPPING)
     const hasNewEpoch = clientVersion >= EPOCH_PER_TRANSACTION
-    const isRetry = hasNewEpoch && endedBefore(known, producer)
-    const error = isRetry ? ErrorCode.NONE : checkEnd(known, producer, hasNewEpoch)
+    const isRetry = hasNewEpoch && isEndTxnRetry(current, producer)
+    const error = isRetry ? ErrorCode.NONE : checkEnd(current, producer, hasNewEpoch)
     if (error !== ErrorCode.NONE) return refuse(error)
-    if (known.status !== 'Ongoing') {
+    if (current.status !== 'Ongoing') {
       // With version 2, a producer may abort before its first record has reached a partition.
       const mayAbort = hasNewEpoch && !isRetry && !committed
-      if (!mayAbort) return respond(resultAfterEnd(known, committed, hasNewEpoch, isRetry))
+      if (!mayAbort) return respond(resultAfterEnd(current, committed, hasNewEpoch, isRetry))
     }
-    let nextProducerId = NO_ID
-    if (hasNewEpoch && isExhausted(known.producerEpoch)) {
+    let nextProducerId = NO_PRODUCER_ID
+    if (hasNewEpoch && isExhausted(current.producerEpoch)) {
       if (newProducerId === null) return respond(NEEDS_PRODUCER_ID)
       nextProducerId = newProducerId
     }
-    const next = prepareEnd(known, committed, clientVersion, nextProducerId, now)
-    const reply = nextProducerId === NO_ID ? next : { producerId: nextProducerId, producerEpoch: 0 }
-    return this.#prepared(id, next, success(reply))
+    const next = prepareEnd(current, committed, clientVersion, nextProducerId, now)
+    const reply = nextProducerId === NO_PRODUCER_ID ? next : { producerId: nextProducerId, producerEpoch: 0 }
+    return this.#writePrepared(id, next, success(reply))
   }
 
   /** Call this once all markers are written. Does nothing if the transaction is already complete. */
-  complete(id: string, prepared: ProducerIdentity, now: number): Decided<void> {
-    const known = this.transactions.get(id)
+  complete(id: string, prepared: ProducerIdentity, now: number): ShardDecision<void> {
+    const current = this.transactions.get(id)
     const { producerId, producerEpoch } = prepared
-    const isSame = known?.producerId === producerId && known.producerEpoch === producerEpoch && isPrepared(known)
-    const value = isSame ? completeTransaction(known, now) : null
+    const isSame = current?.producerId === producerId && current.producerEpoch === producerEpoch && isPrepared(current)
+    const value = isSame ? completeTransaction(current, now) : null
     return { records: value === null ? [] : [{ transactionalId: id, value }], reply: undefined }
   }
 
-  #started(id: string, value: Transaction): Decided<ProducerReply> {
+  #writeInitialized(id: string, value: Transaction): ShardDecision<ProducerReply> {
     return { records: [{ transactionalId: id, value }], reply: success(value) }
   }
 
-  #prepared(id: string, value: Transaction, reply: ProducerReply): Decided<ProducerReply> {
+  #writePrepared(id: string, value: Transaction, reply: ProducerReply): ShardDecision<ProducerReply> {
     assert(isPrepared(value), 'the decision is made')
     const onCommitted = (): void => this.#options.onPrepared(id, value)
     return { records: [{ transactionalId: id, value }], reply, onCommitted }
   }
 
-  #every(key: string, intervalMs: number, operation: (now: number) => Decided<void>, delayMs = intervalMs): void {
+  #schedulePeriodic(
+    key: string,
+    intervalMs: number,
+    operation: (now: number) => ShardDecision<void>,
+    delayMs = intervalMs,
+  ): void {
     this.#options.timers.schedule(key, delayMs, (now) => {
       const decision = operation(now)
-      this.#every(key, intervalMs, operation, decision.records.length >= MAX_RECORDS_PER_WRITE ? 1 : intervalMs)
+      this.#schedulePeriodic(
+        key,
+        intervalMs,
+        operation,
+        decision.records.length >= MAX_RECORDS_PER_WRITE ? 1 : intervalMs,
+      )
       return decision
     })
   }
 
-  #abortTimedOut(now: number): Decided<void> {
+  #abortTimedOut(now: number): ShardDecision<void> {
     const aborted: { readonly transactionalId: string; readonly value: Transaction }[] = []
     const corrected: TransactionStateRecord[] = []
-    for (const [transactionalId, known] of this.transactions.entries()) {
-      if (known.status !== 'Ongoing') continue
-      if (known.startMs > now + known.timeoutMs) {
+    for (const [transactionalId, current] of this.transactions.entries()) {
+      if (current.status !== 'Ongoing') continue
+      if (current.startMs > now + current.timeoutMs) {
         // The clock was set back, or the previous coordinator's was far ahead. Waiting for it to catch up could block
         // `read_committed` consumers for days, so the timeout starts again.
-        corrected.push({ transactionalId, value: { ...known, startMs: now, lastUpdateMs: now } })
-      } else if (known.startMs + known.timeoutMs < now) {
-        aborted.push({ transactionalId, value: prepareFence(known, this.#options.transactionVersion(), now) })
+        corrected.push({ transactionalId, value: { ...current, startMs: now, lastUpdateMs: now } })
+      } else if (current.startMs + current.timeoutMs < now) {
+        aborted.push({ transactionalId, value: prepareFence(current, this.#options.transactionVersion(), now) })
       }
       if (aborted.length + corrected.length >= MAX_RECORDS_PER_WRITE) break
     }
@@ -223,11 +237,11 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
     return { records: [...aborted, ...corrected], reply: undefined, onCommitted }
   }
 
-  #expireIds(now: number): Decided<void> {
+  #expireIds(now: number): ShardDecision<void> {
     const records: TransactionStateRecord[] = []
-    for (const [transactionalId, known] of this.transactions.entries()) {
-      const isOpen = known.status === 'Ongoing' || isPrepared(known)
-      if (isOpen || known.lastUpdateMs > now - this.#options.config.idExpirationMs) continue
+    for (const [transactionalId, current] of this.transactions.entries()) {
+      const isOpen = current.status === 'Ongoing' || isPrepared(current)
+      if (isOpen || current.lastUpdateMs > now - this.#options.config.idExpirationMs) continue
       records.push({ transactionalId, value: null })
       if (records.length >= MAX_RECORDS_PER_WRITE) break
     }
@@ -235,16 +249,16 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
   }
 }
 
-function respond<T>(reply: T): Decided<T> {
+function respond<T>(reply: T): ShardDecision<T> {
   return { records: [], reply }
 }
 
-function refuse(errorCode: number): Decided<ProducerReply> {
+function refuse(errorCode: number): ShardDecision<ProducerReply> {
   return respond(failure(errorCode))
 }
 
 export function failure(errorCode: number): ProducerResult {
-  return { errorCode, producerId: NO_ID, producerEpoch: -1 }
+  return { errorCode, producerId: NO_PRODUCER_ID, producerEpoch: -1 }
 }
 
 function success({ producerId, producerEpoch }: ProducerIdentity): ProducerResult {
@@ -254,18 +268,18 @@ function success({ producerId, producerEpoch }: ProducerIdentity): ProducerResul
 /**
  * True if the producer has this id, or had it until the epochs were exhausted. The second case is a repeated request.
  */
-function isSameProducer(known: Transaction, { producerId, producerEpoch }: ProducerIdentity): boolean {
-  return producerId === known.producerId || (producerId === known.previousProducerId && isExhausted(producerEpoch))
+function isSameProducer(current: Transaction, { producerId, producerEpoch }: ProducerIdentity): boolean {
+  return producerId === current.producerId || (producerId === current.previousProducerId && isExhausted(producerEpoch))
 }
 
 /** The reason why this producer may not write now. NONE if it may. */
-function checkWriter(known: Transaction | undefined, { producerId, producerEpoch }: ProducerIdentity): number {
-  if (known === undefined) return ErrorCode.INVALID_PRODUCER_ID_MAPPING
+function checkWriter(current: Transaction | undefined, { producerId, producerEpoch }: ProducerIdentity): number {
+  if (current === undefined) return ErrorCode.INVALID_PRODUCER_ID_MAPPING
   // The next transaction of this producer has begun, with its new id.
-  if (isPrepared(known) && known.nextProducerId === producerId) return ErrorCode.CONCURRENT_TRANSACTIONS
-  if (known.producerId !== producerId) return ErrorCode.INVALID_PRODUCER_ID_MAPPING
-  if (known.producerEpoch !== producerEpoch) return ErrorCode.PRODUCER_FENCED
-  if (isPrepared(known)) return ErrorCode.CONCURRENT_TRANSACTIONS
+  if (isPrepared(current) && current.nextProducerId === producerId) return ErrorCode.CONCURRENT_TRANSACTIONS
+  if (current.producerId !== producerId) return ErrorCode.INVALID_PRODUCER_ID_MAPPING
+  if (current.producerEpoch !== producerEpoch) return ErrorCode.PRODUCER_FENCED
+  if (isPrepared(current)) return ErrorCode.CONCURRENT_TRANSACTIONS
   // No epoch would be left to end its transaction.
   return producerEpoch === MAX_EPOCH ? ErrorCode.PRODUCER_FENCED : ErrorCode.NONE
 }
@@ -274,30 +288,31 @@ function checkWriter(known: Transaction | undefined, { producerId, producerEpoch
  * True if the producer has already ended this transaction, and now repeats the request. Only for transactions with
  * their own epoch.
  */
-function endedBefore(known: Transaction, { producerId, producerEpoch }: ProducerIdentity): boolean {
-  if (known.status === 'Ongoing' || known.status === 'Empty') return false
-  if (known.producerId === producerId) return known.producerEpoch === producerEpoch + 1
+function isEndTxnRetry(current: Transaction, { producerId, producerEpoch }: ProducerIdentity): boolean {
+  if (current.status === 'Ongoing' || current.status === 'Empty') return false
+  if (current.producerId === producerId) return current.producerEpoch === producerEpoch + 1
   // The epochs were exhausted, so the producer has got a new id.
-  return known.previousProducerId === producerId && isExhausted(producerEpoch) && known.producerEpoch === 0
+  return current.previousProducerId === producerId && isExhausted(producerEpoch) && current.producerEpoch === 0
 }
 
-function checkEnd(known: Transaction, producer: ProducerIdentity, hasNewEpoch: boolean): number {
+function checkEnd(current: Transaction, producer: ProducerIdentity, hasNewEpoch: boolean): number {
   // With version 2, the bumped epoch belongs to the next transaction, whose abort must wait for this one to complete.
-  if (hasNewEpoch) return checkWriter(known, producer)
-  if (known.producerId !== producer.producerId) return ErrorCode.INVALID_PRODUCER_ID_MAPPING
-  return known.producerEpoch === producer.producerEpoch ? ErrorCode.NONE : ErrorCode.PRODUCER_FENCED
+  if (hasNewEpoch) return checkWriter(current, producer)
+  if (current.producerId !== producer.producerId) return ErrorCode.INVALID_PRODUCER_ID_MAPPING
+  return current.producerEpoch === producer.producerEpoch ? ErrorCode.NONE : ErrorCode.PRODUCER_FENCED
 }
 
 /** The response to EndTxn if there is no open transaction. */
 function resultAfterEnd(
-  known: Transaction,
+  current: Transaction,
   committed: boolean,
   hasNewEpoch: boolean,
   isRetry: boolean,
 ): ProducerResult {
-  const isSameDecision = known.status === (committed ? 'CompleteCommit' : 'CompleteAbort')
-  if (known.status === (committed ? 'PrepareCommit' : 'PrepareAbort')) return failure(ErrorCode.CONCURRENT_TRANSACTIONS)
+  const isSameDecision = current.status === (committed ? 'CompleteCommit' : 'CompleteAbort')
+  if (current.status === (committed ? 'PrepareCommit' : 'PrepareAbort'))
+    return failure(ErrorCode.CONCURRENT_TRANSACTIONS)
   if (!isSameDecision || (hasNewEpoch && !isRetry)) return failure(ErrorCode.INVALID_TXN_STATE)
   if (!hasNewEpoch) return failure(ErrorCode.NONE)
-  return known.producerEpoch === MAX_EPOCH ? failure(ErrorCode.PRODUCER_FENCED) : success(known)
+  return current.producerEpoch === MAX_EPOCH ? failure(ErrorCode.PRODUCER_FENCED) : success(current)
 }

@@ -63,16 +63,16 @@ export class BrokerConfig {
     this.isController = roles.includes('controller')
     this.nodeId = this.number('node.id')
     this.controllerListenerNames = this.list('controller.listener.names').map((name) => name.toUpperCase())
-    this.securityProtocols = this.#protocols()
+    this.securityProtocols = this.#parseSecurityProtocols()
     this.listeners = parseListeners('listeners', this.list('listeners'), this.securityProtocols)
-    this.interBrokerListenerName = this.#interBroker()
-    this.advertisedListeners = this.#advertised()
+    this.interBrokerListenerName = this.#resolveInterBrokerListener()
+    this.advertisedListeners = this.#parseAdvertisedListeners()
     this.quorumVoters = parseQuorumVoters(this.list('controller.quorum.voters'))
     this.quorumBootstrapServers = parseBootstrapServers(this.list('controller.quorum.bootstrap.servers'))
     const logDirs = this.list('log.dirs')
     this.logDirs = logDirs.length > 0 ? logDirs : this.list('log.dir')
     this.metadataLogDir = this.text('metadata.log.dir') ?? this.logDirs[0]!
-    this.describedProperties = withImplied(this.properties)
+    this.describedProperties = withDerivedConfigs(this.properties)
     checkConsistency(this)
   }
 
@@ -113,10 +113,10 @@ export class BrokerConfig {
    */
   ofListener(listener: string, name: string): ConfigValue {
     const own = `listener.name.${listener.toLowerCase()}.${name}`
-    const given = this.properties.get(own)
+    const configured = this.properties.get(own)
     const definition = brokerConfigOf(own)
-    if (given === undefined || definition === undefined) return this.#value(name)
-    return parseConfigValue({ ...definition, name: own }, given)
+    if (configured === undefined || definition === undefined) return this.#value(name)
+    return parseConfigValue({ ...definition, name: own }, configured)
   }
 
   /** A config of one SASL mechanism. Its name may have the prefix `listener.name.<name>.<mechanism>.`. */
@@ -156,15 +156,15 @@ export class BrokerConfig {
   }
 
   #parse(definition: ConfigDefinition): ConfigValue {
-    const given = this.properties.get(definition.name)
-    if (given === undefined && definition.name === 'node.id' && this.properties.has('broker.id')) {
+    const configured = this.properties.get(definition.name)
+    if (configured === undefined && definition.name === 'node.id' && this.properties.has('broker.id')) {
       return parseConfigValue(definition, this.properties.get('broker.id'))
     }
-    return parseConfigValue(definition, given)
+    return parseConfigValue(definition, configured)
   }
 
   /** Listeners of controllers use PLAINTEXT if the map does not name them, unless the node has a secured listener. */
-  #protocols(): Map<string, string> {
+  #parseSecurityProtocols(): Map<string, string> {
     const map = parseProtocolMap(this.text('listener.security.protocol.map')!)
     if (this.properties.has('listener.security.protocol.map')) return map
     const secured = this.list('listeners').some((entry) => /^(SSL|SASL_PLAINTEXT|SASL_SSL):/i.test(entry.trim()))
@@ -172,7 +172,7 @@ export class BrokerConfig {
     return map
   }
 
-  #interBroker(): string {
+  #resolveInterBrokerListener(): string {
     const name = this.text('inter.broker.listener.name')?.toUpperCase()
     if (name === undefined) return this.text('security.inter.broker.protocol')!
     if (this.properties.has('security.inter.broker.protocol')) {
@@ -183,10 +183,10 @@ export class BrokerConfig {
     return name
   }
 
-  #advertised(): ListenerConfig[] {
-    const given = this.list('advertised.listeners')
-    if (given.length > 0) {
-      const own = parseListeners('advertised.listeners', given, this.securityProtocols)
+  #parseAdvertisedListeners(): ListenerConfig[] {
+    const configured = this.list('advertised.listeners')
+    if (configured.length > 0) {
+      const own = parseListeners('advertised.listeners', configured, this.securityProtocols)
       // A controller's listener that is not in `advertised.listeners` is advertised with its own address.
       const missing = this.listeners.filter(
         ({ name }) => this.controllerListenerNames.includes(name) && !own.some((listener) => listener.name === name),
@@ -239,39 +239,39 @@ function checkIds(config: BrokerConfig): void {
 function checkListeners(config: BrokerConfig): void {
   const { listeners, advertisedListeners, controllerListenerNames } = config
   const names = listeners.map(({ name }) => name)
-  const shown = listeners.map(({ name, host, port }) => `${name}://${host}:${port}`).join(',')
+  const listenersText = listeners.map(({ name, host, port }) => `${name}://${host}:${port}`).join(',')
   if (new Set(names).size !== names.length) {
-    throw new ConfigError(`Each listener must have a different name, listeners: ${shown}`)
+    throw new ConfigError(`Each listener must have a different name, listeners: ${listenersText}`)
   }
   const addresses = listeners.filter(({ port }) => port !== 0).map(({ host, port }) => `${host}:${port}`)
   if (new Set(addresses).size !== addresses.length) {
-    throw new ConfigError(`Each listener must have a different port, listeners: ${shown}`)
+    throw new ConfigError(`Each listener must have a different port, listeners: ${listenersText}`)
   }
-  const isControllers = (name: string) => controllerListenerNames.includes(name)
+  const isControllerListener = (name: string) => controllerListenerNames.includes(name)
   for (const { name, host } of advertisedListeners) {
     if (!names.includes(name)) {
       throw new ConfigError(`advertised.listeners names ${name}, which is not in listeners (${names.join(',')})`)
     }
-    if (host === '0.0.0.0' && !isControllers(name) && config.properties.has('advertised.listeners')) {
+    if (host === '0.0.0.0' && !isControllerListener(name) && config.properties.has('advertised.listeners')) {
       throw new ConfigError(
         'advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a routable IP address.',
       )
     }
   }
-  if (config.isController && !names.some(isControllers)) {
+  if (config.isController && !names.some(isControllerListener)) {
     throw new ConfigError(
       "controller.listener.names must contain at least one value appearing in the 'listeners' configuration when running the KRaft controller role",
     )
   }
   if (!config.isBroker) {
-    if (!names.every(isControllers)) {
+    if (!names.every(isControllerListener)) {
       throw new ConfigError(
         'The listeners config must only contain KRaft controller listeners from controller.listener.names when process.roles=controller',
       )
     }
     return
   }
-  if (!config.isController && names.some(isControllers)) {
+  if (!config.isController && names.some(isControllerListener)) {
     throw new ConfigError(
       "controller.listener.names must not contain a value appearing in the 'listeners' configuration when running KRaft with just the broker role",
     )
@@ -334,7 +334,7 @@ const ORDERED_PAIRS: readonly (readonly [string, string])[] = [
   ['group.share.delivery.count.limit', 'group.share.max.delivery.count.limit'],
 ]
 
-function withImplied(properties: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+function withDerivedConfigs(properties: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   const implied = new Map<string, string>()
   const nodeId = properties.get('node.id') ?? properties.get('broker.id')
   if (nodeId !== undefined) implied.set('broker.id', nodeId).set('node.id', nodeId)

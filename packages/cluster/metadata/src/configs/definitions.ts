@@ -14,11 +14,14 @@ import { validatorOf } from './validators.ts'
 /** All configs of one kind of resource, by name, sorted by name. */
 export type ConfigDefinitions = ReadonlyMap<string, ConfigDefinition>
 
-function definitionsOf(rows: readonly (readonly string[])[], last: 'synonyms' | 'update' | 'none'): ConfigDefinitions {
-  return new Map(rows.map((row) => [row[0]!, definitionOf(row, last)]))
+function definitionsOf(
+  rows: readonly (readonly string[])[],
+  lastColumn: 'synonyms' | 'update' | 'none',
+): ConfigDefinitions {
+  return new Map(rows.map((row) => [row[0]!, definitionOf(row, lastColumn)]))
 }
 
-function definitionOf(row: readonly string[], last: 'synonyms' | 'update' | 'none'): ConfigDefinition {
+function definitionOf(row: readonly string[], lastColumn: 'synonyms' | 'update' | 'none'): ConfigDefinition {
   const [name, type, defaultText, valid, importance, internal, extra] = row
   return {
     name: name!,
@@ -27,8 +30,8 @@ function definitionOf(row: readonly string[], last: 'synonyms' | 'update' | 'non
     validate: validatorOf(valid!),
     importance: importance as ConfigDefinition['importance'],
     internal: internal === 'yes',
-    update: last === 'update' ? (extra as UpdateMode) : 'read-only',
-    synonyms: last === 'synonyms' ? synonymsOf(extra!) : [],
+    update: lastColumn === 'update' ? (extra as UpdateMode) : 'read-only',
+    synonyms: lastColumn === 'synonyms' ? synonymsOf(extra!) : [],
   }
 }
 

@@ -3,7 +3,7 @@ import { REMOTE_LOG_METADATA_TOPIC } from '@ottla/base/system-topics'
 import { ConfigError } from './definition.ts'
 import type { ConfigResolver } from './resolver.ts'
 
-const ENABLE = 'remote.storage.enable'
+const ENABLE_CONFIG = 'remote.storage.enable'
 const UNLIMITED = -1
 /** The local retention equals the total retention. */
 const SAME_AS_TOTAL = -2
@@ -23,10 +23,10 @@ export function validateRemoteStorage(topic: string, before: Configs, after: Con
       `${topic} needs cleanup.policy=delete. Its records have no keys, so compaction would lose all remote segments.`,
     )
   }
-  if (!isFlagSet(after, ENABLE)) {
-    if (!isFlagSet(before, ENABLE) || isFlagSet(after, 'remote.log.delete.on.disable')) return
+  if (!isFlagSet(after, ENABLE_CONFIG)) {
+    if (!isFlagSet(before, ENABLE_CONFIG) || isFlagSet(after, 'remote.log.delete.on.disable')) return
     throw new ConfigError(
-      `It is invalid to disable remote storage without deleting remote data. To keep the remote data and stop the uploads, set remote.log.copy.disable=true. To delete it, set ${ENABLE}=false together with remote.log.delete.on.disable=true.`,
+      `It is invalid to disable remote storage without deleting remote data. To keep the remote data and stop the uploads, set remote.log.copy.disable=true. To delete it, set ${ENABLE_CONFIG}=false together with remote.log.delete.on.disable=true.`,
     )
   }
   if (resolver.brokerValue('remote.log.storage.system.enable') !== 'true') {

@@ -81,16 +81,16 @@ export class ConfigResolver {
   }
 
   /** The value of one topic config as a string. null if the default is null. `name` must be a topic config. */
-  topicValue(own: ReadonlyMap<string, string>, name: string): string | null {
-    return this.#effective(topicConfigs.get(name)!, own, ConfigSource.DYNAMIC_TOPIC, this.#layers()).value
+  topicValue(overrides: ReadonlyMap<string, string>, name: string): string | null {
+    return this.#resolve(topicConfigs.get(name)!, overrides, ConfigSource.DYNAMIC_TOPIC, this.#layers()).value
   }
 
   /** All topic configs as strings, including internal ones. A log is opened with these. */
-  topicValues(own: ReadonlyMap<string, string>): Map<string, string | null> {
+  topicValues(overrides: ReadonlyMap<string, string>): Map<string, string | null> {
     const layers = this.#layers()
     const values = new Map<string, string | null>()
     for (const definition of topicConfigs.values()) {
-      values.set(definition.name, this.#effective(definition, own, ConfigSource.DYNAMIC_TOPIC, layers).value)
+      values.set(definition.name, this.#resolve(definition, overrides, ConfigSource.DYNAMIC_TOPIC, layers).value)
     }
     return values
   }
@@ -99,40 +99,41 @@ export class ConfigResolver {
    * The topic configs for a CreateTopics response: sorted by name and without synonyms. Values from the request are
    * returned unchanged.
    */
-  createdTopicEntries(own: ReadonlyMap<string, string>): ConfigEntry[] {
+  createdTopicEntries(overrides: ReadonlyMap<string, string>): ConfigEntry[] {
     const layers = this.#layers()
     return publicDefinitions(topicConfigs.values()).map((definition) => {
-      const { value, source } = this.#effective(definition, own, ConfigSource.DYNAMIC_TOPIC, layers)
-      return entryOf(definition, own.get(definition.name) ?? value, source, [])
+      const { value, source } = this.#resolve(definition, overrides, ConfigSource.DYNAMIC_TOPIC, layers)
+      return entryOf(definition, overrides.get(definition.name) ?? value, source, [])
     })
   }
 
   /** DescribeConfigs of a topic. */
-  describeTopic(own: ReadonlyMap<string, string>): ConfigEntry[] {
-    return this.#describeOwned(topicConfigs.values(), own, ConfigSource.DYNAMIC_TOPIC)
+  describeTopic(overrides: ReadonlyMap<string, string>): ConfigEntry[] {
+    return this.#describeResource(topicConfigs.values(), overrides, ConfigSource.DYNAMIC_TOPIC)
   }
 
   /** DescribeConfigs of a group. A group config without a matching broker config is listed as its own synonym. */
-  describeGroup(own: ReadonlyMap<string, string>): ConfigEntry[] {
-    return this.#describeOwned(groupConfigs.values(), own, ConfigSource.DYNAMIC_GROUP).map((entry) => {
-      const { name, synonyms: brokers, defaultValue = null } = groupConfigs.get(entry.name)!
-      if (brokers.length > 0 || defaultValue === null) return entry
+  describeGroup(overrides: ReadonlyMap<string, string>): ConfigEntry[] {
+    return this.#describeResource(groupConfigs.values(), overrides, ConfigSource.DYNAMIC_GROUP).map((entry) => {
+      const { name, synonyms: brokerSynonyms, defaultValue = null } = groupConfigs.get(entry.name)!
+      if (brokerSynonyms.length > 0 || defaultValue === null) return entry
       return { ...entry, synonyms: [...entry.synonyms, { name, value: defaultValue, source: ConfigSource.DEFAULT }] }
     })
   }
 
   /** The value of one group config as a string. */
-  groupValue(own: ReadonlyMap<string, string>, name: string): string | null {
-    return this.#effective(groupConfigs.get(name)!, own, ConfigSource.DYNAMIC_GROUP, this.#layers()).value
+  groupValue(overrides: ReadonlyMap<string, string>, name: string): string | null {
+    return this.#resolve(groupConfigs.get(name)!, overrides, ConfigSource.DYNAMIC_GROUP, this.#layers()).value
   }
 
   /** DescribeConfigs of a client-metrics resource. */
-  describeClientMetrics(own: ReadonlyMap<string, string>): ConfigEntry[] {
+  describeClientMetrics(overrides: ReadonlyMap<string, string>): ConfigEntry[] {
     return publicDefinitions(clientMetricsConfigs.values()).map((definition) => {
-      const set = own.get(definition.name)
-      const source = set === undefined ? ConfigSource.DEFAULT : ConfigSource.DYNAMIC_CLIENT_METRICS
-      const value = set === undefined ? (definition.defaultValue ?? null) : canonicalText(definition.type, set)
-      const synonyms = set === undefined ? [] : [{ name: definition.name, value, source }]
+      const configured = overrides.get(definition.name)
+      const source = configured === undefined ? ConfigSource.DEFAULT : ConfigSource.DYNAMIC_CLIENT_METRICS
+      const value =
+        configured === undefined ? (definition.defaultValue ?? null) : canonicalText(definition.type, configured)
+      const synonyms = configured === undefined ? [] : [{ name: definition.name, value, source }]
       return entryOf(definition, value, source, synonyms)
     })
   }
@@ -178,17 +179,17 @@ export class ConfigResolver {
     }
   }
 
-  #describeOwned(
+  #describeResource(
     definitions: Iterable<ConfigDefinition>,
-    own: ReadonlyMap<string, string>,
-    ownSource: number,
+    overrides: ReadonlyMap<string, string>,
+    overrideSource: number,
   ): ConfigEntry[] {
     const layers = this.#layers()
     return publicDefinitions(definitions).map((definition) => {
-      const { value } = this.#effective(definition, own, ownSource, layers)
+      const { value } = this.#resolve(definition, overrides, overrideSource, layers)
       const first = definition.synonyms[0]
       const synonyms = first === undefined ? [] : this.#brokerSynonyms(first.name, definition.type === 'password')
-      if (own.has(definition.name)) synonyms.unshift({ name: definition.name, value, source: ownSource })
+      if (overrides.has(definition.name)) synonyms.unshift({ name: definition.name, value, source: overrideSource })
       return entryOf(definition, value, synonyms[0]?.source ?? ConfigSource.DEFAULT, synonyms)
     })
   }
@@ -216,14 +217,14 @@ export class ConfigResolver {
     return from < 0 ? [] : found.slice(from)
   }
 
-  #effective(
+  #resolve(
     definition: ConfigDefinition,
-    own: ReadonlyMap<string, string>,
-    ownSource: number,
+    overrides: ReadonlyMap<string, string>,
+    overrideSource: number,
     layers: BrokerConfigLayers,
   ): { value: string | null; source: number } {
-    const set = own.get(definition.name)
-    if (set !== undefined) return { value: canonicalText(definition.type, set), source: ownSource }
+    const configured = overrides.get(definition.name)
+    if (configured !== undefined) return { value: canonicalText(definition.type, configured), source: overrideSource }
     const order = [
       [layers.dynamicBroker, ConfigSource.DYNAMIC_BROKER],
       [layers.dynamicDefault, ConfigSource.DYNAMIC_DEFAULT_BROKER],

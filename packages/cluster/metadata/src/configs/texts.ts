@@ -4,7 +4,7 @@
  *
  * If a config of a topic or group has no line, the text of the matching broker config is used.
  */
-const LINES = `
+const DOCUMENTATION = `
 add.partitions.to.txn.retry.backoff.max.ms: The maximum backoff, in milliseconds, before the broker asks again whether a partition belongs to a transaction.
 add.partitions.to.txn.retry.backoff.ms: The initial backoff, in milliseconds, before the broker asks again whether a partition belongs to a transaction.
 advertised.listeners: The addresses that the broker tells clients and other brokers to connect to, if they differ from listeners.
@@ -381,7 +381,7 @@ unclean.leader.election.enable: Whether a replica that lacks records may become 
 `
 
 export const configTexts: ReadonlyMap<string, string> = new Map(
-  LINES.trim()
+  DOCUMENTATION.trim()
     .split('\n')
     .map((line) => {
       const end = line.indexOf(': ')

@@ -46,8 +46,8 @@ export function unsupportedKeyError(key: string, value: string): string | null {
 
 /** True if this value only works in a JVM. */
 export function isJvmOnly(key: string, value: string): boolean {
-  const known = JVM_KEYS.get(key.replace(/^listener\.name\.[^.]*\./, ''))
-  if (known === undefined) return false
+  const builtIn = JVM_KEYS.get(key.replace(/^listener\.name\.[^.]*\./, ''))
+  if (builtIn === undefined) return false
   const names = value.split(',').map((name) => name.trim())
-  return names.some((name) => name !== '' && !known.includes(name))
+  return names.some((name) => name !== '' && !builtIn.includes(name))
 }

@@ -38,8 +38,8 @@ export function validateGroupConfigs(configs: ReadonlyMap<string, string>): void
   validateAll(groupConfigs, configs, 'group')
   const assignor = configs.get('streams.assignor.name')?.trim() ?? STREAMS_ASSIGNOR
   if (assignor === STREAMS_ASSIGNOR) return
-  const known = `Registered assignors are: [${STREAMS_ASSIGNOR}].`
-  throw new ConfigError(`streams.assignor.name '${assignor}' is not a registered task assignor. ${known}`)
+  const hint = `Registered assignors are: [${STREAMS_ASSIGNOR}].`
+  throw new ConfigError(`streams.assignor.name '${assignor}' is not a registered task assignor. ${hint}`)
 }
 
 /** The only assignor that brokers have. */
@@ -65,7 +65,7 @@ export function validateClientMetricsConfigs(
   for (const pattern of splitList(configs.get('match'))) {
     const [name = '', expression, ...more] = pattern.split('=')
     const isPair = expression !== undefined && more.length === 0
-    if (!isPair || !CLIENT_MATCHES.has(name.trim()) || !isValidPattern(expression.trim())) {
+    if (!isPair || !CLIENT_MATCH_KEYS.has(name.trim()) || !isValidPattern(expression.trim())) {
       throw new ConfigError(`Illegal client matching pattern: ${pattern}`)
     }
   }
@@ -81,7 +81,7 @@ function isValidPattern(text: string): boolean {
   }
 }
 
-const CLIENT_MATCHES: ReadonlySet<string> = new Set([
+const CLIENT_MATCH_KEYS: ReadonlySet<string> = new Set([
   'client_instance_id',
   'client_id',
   'client_software_name',
@@ -96,8 +96,8 @@ const CLIENT_MATCHES: ReadonlySet<string> = new Set([
  */
 export function validateDynamicBrokerConfigs(configs: ReadonlyMap<string, string>, perBroker: boolean): void {
   const names = [...configs.keys()]
-  const rejectKeys = (refused: string[], why: string) => {
-    if (refused.length > 0) throw new ConfigError(`${why}: [${refused.join(', ')}]`)
+  const rejectKeys = (refused: string[], reason: string) => {
+    if (refused.length > 0) throw new ConfigError(`${reason}: [${refused.join(', ')}]`)
   }
   const definitions = names.map((name) => ({ name, definition: brokerConfigOf(name) }))
   const isStatic = ({ definition }: { definition: ConfigDefinition | undefined }) =>
@@ -111,7 +111,7 @@ export function validateDynamicBrokerConfigs(configs: ReadonlyMap<string, string
       definitions
         .filter(({ name, definition }) =>
           name.startsWith('listener.name.')
-            ? !CLUSTER_LEVEL_OF_LISTENERS.has(definition?.name ?? '')
+            ? !CLUSTER_LEVEL_LISTENER_CONFIGS.has(definition?.name ?? '')
             : definition?.update === 'per-broker',
         )
         .map(({ name }) => name),
@@ -119,7 +119,7 @@ export function validateDynamicBrokerConfigs(configs: ReadonlyMap<string, string
     )
   }
   rejectKeys(
-    names.filter((name) => LISTENER_ONLY.has(name)),
+    names.filter((name) => LISTENER_ONLY_CONFIGS.has(name)),
     'These security configs can be dynamically updated only per-listener using the listener prefix',
   )
   for (const { name, definition } of definitions) {
@@ -128,14 +128,14 @@ export function validateDynamicBrokerConfigs(configs: ReadonlyMap<string, string
 }
 
 /** Configs of a listener that may also be set for all brokers. */
-const CLUSTER_LEVEL_OF_LISTENERS: ReadonlySet<string> = new Set([
+const CLUSTER_LEVEL_LISTENER_CONFIGS: ReadonlySet<string> = new Set([
   'max.connections',
   'max.connection.creation.rate',
   'num.network.threads',
 ])
 
 /** Security configs (keys and trusted certificates) that can only be changed for a single listener. */
-const LISTENER_ONLY: ReadonlySet<string> = new Set(
+const LISTENER_ONLY_CONFIGS: ReadonlySet<string> = new Set(
   [...brokerConfigs.keys()].filter(
     (name) => /^ssl\.(key|truststore)(store)?\./.test(name) && dynamicBrokerConfigs.has(name),
   ),

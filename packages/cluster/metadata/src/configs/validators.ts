@@ -3,8 +3,8 @@ import { ConfigError, type ConfigValidator, type ConfigValue } from './definitio
 
 /** Builds a validator from a table's `valid` column. An unknown form throws when the module loads. */
 export function validatorOf(valid: string): ConfigValidator {
-  const named = NAMED.get(valid)
-  if (named !== undefined) return named
+  const special = SPECIAL_VALIDATORS.get(valid)
+  if (special !== undefined) return special
   const range = /^\[([-\d.]+),\.\.\.(?:,([-\d.]+))?\]$/.exec(valid)
   if (range !== null) return nonNull(between(Number(range[1]), Number(range[2] ?? Infinity)), Number)
   const list = /^(?:\(list\)|\[(.*)\]) no duplicates(, not empty)?(, or null)?$/.exec(valid)
@@ -14,8 +14,8 @@ export function validatorOf(valid: string): ConfigValidator {
       nullAllowed: list[3] !== undefined,
     })
   }
-  const words = /^(\(case insensitive\) )?\[([^\]]*)\]$/.exec(valid)
-  if (words !== null) return nonNull(oneOf(words[2]!.split(', '), words[1] !== undefined), String)
+  const choices = /^(\(case insensitive\) )?\[([^\]]*)\]$/.exec(valid)
+  if (choices !== null) return nonNull(oneOf(choices[2]!.split(', '), choices[1] !== undefined), String)
   throw new Error(`there is no validator for "${valid}"`)
 }
 
@@ -29,10 +29,10 @@ function nonNull<T>(validate: Validator<T>, convert: (value: ConfigValue) => T):
 }
 
 function listValidator(
-  words: readonly string[],
+  choices: readonly string[],
   rule: { readonly emptyAllowed: boolean; readonly nullAllowed: boolean },
 ): ConfigValidator {
-  const known = words.length === 0 ? acceptAny : nonNull(oneOf(words), String)
+  const validateItem = choices.length === 0 ? acceptAny : nonNull(oneOf(choices), String)
   return (name, value) => {
     if (value === null) {
       if (rule.nullAllowed) return
@@ -40,12 +40,12 @@ function listValidator(
     }
     const items = listItems(value)
     if (items.length === 0 && !rule.emptyAllowed) {
-      const valid = words.length === 0 ? 'any non-empty value' : `[${words.join(', ')}]`
+      const valid = choices.length === 0 ? 'any non-empty value' : `[${choices.join(', ')}]`
       throw new ConfigError(`Configuration '${name}' must not be empty. Valid values include: ${valid}`)
     }
     for (const item of items) {
       if (item === '') throw new ConfigError(`Configuration '${name}' values must not be empty.`)
-      known(name, item)
+      validateItem(name, item)
     }
   }
 }
@@ -98,7 +98,7 @@ const nonNullString: ConfigValidator = (name, value) => {
   if (value === null) throw ConfigError.invalid(name, value, 'entry must be non null')
 }
 
-const NAMED: ReadonlyMap<string, ConfigValidator> = new Map([
+const SPECIAL_VALIDATORS: ReadonlyMap<string, ConfigValidator> = new Map([
   ['-', acceptAny],
   ['[1,...,9] or -1', gzipLevel],
   ['[partitionId]:[brokerId],[partitionId]:[brokerId],...', throttledReplicas],

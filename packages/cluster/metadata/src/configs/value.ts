@@ -2,8 +2,8 @@ import { missingValueMessage, parseType } from '@ottla/base/config-def'
 import { type ConfigDefinition, ConfigError, type ConfigType, type ConfigValue } from './definition.ts'
 
 /** Parses a string like `ConfigDef.parseType`. Returns the value and its canonical form. Throws ConfigError. */
-export function parseConfigText(name: string, type: ConfigType, given: string): { value: ConfigValue; text: string } {
-  const value = parseType(type, given, (reason) => ConfigError.invalid(name, given, reason))
+export function parseConfigText(name: string, type: ConfigType, raw: string): { value: ConfigValue; text: string } {
+  const value = parseType(type, raw, (reason) => ConfigError.invalid(name, raw, reason))
   if (typeof value === 'bigint') return { value: Number(value), text: String(value) }
   if (typeof value === 'number') return { value, text: javaDouble(value) }
   if (typeof value !== 'object') return { value, text: String(value) }
@@ -13,9 +13,9 @@ export function parseConfigText(name: string, type: ConfigType, given: string): 
 }
 
 /** Parses and validates a value, or the default if it is undefined. Throws ConfigError. */
-export function parseConfigValue(definition: ConfigDefinition, given: string | undefined): ConfigValue {
+export function parseConfigValue(definition: ConfigDefinition, raw: string | undefined): ConfigValue {
   const { name, type, defaultValue } = definition
-  const text = given ?? defaultValue
+  const text = raw ?? defaultValue
   if (text === undefined) throw new ConfigError(missingValueMessage(name))
   const value = text === null ? null : parseConfigText(name, type, text).value
   definition.validate(name, value)

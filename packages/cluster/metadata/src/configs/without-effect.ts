@@ -7,7 +7,7 @@
  */
 import { brokerConfigOf } from './definitions.ts'
 
-const REASONS: readonly (readonly [reason: string, names: RegExp])[] = [
+const NO_EFFECT_REASONS: readonly (readonly [reason: string, names: RegExp])[] = [
   [
     'Ottla has no such threads',
     /^(background\.threads|num\.(io|network|recovery)\.threads.*|log\.cleaner\.threads|remote\.log\.manager\.follower\.thread\.pool\.size|group\.(consumer|share|streams)\.assignor\.offload\.enable)$/,
@@ -25,6 +25,6 @@ const REASONS: readonly (readonly [reason: string, names: RegExp])[] = [
 
 /** Why a dynamic broker config has no effect, or null if it is applied. The name may have a listener prefix. */
 export function noEffectReason(name: string): string | null {
-  const own = brokerConfigOf(name)?.name ?? name
-  return REASONS.find(([, names]) => names.test(own))?.[0] ?? null
+  const baseName = brokerConfigOf(name)?.name ?? name
+  return NO_EFFECT_REASONS.find(([, names]) => names.test(baseName))?.[0] ?? null
 }

@@ -234,11 +234,11 @@ export class TopicsDelta {
   }
 
   addTopic(record: TopicRecord): void {
-    const known = this.image.topicById(record.topicId)
-    if (known !== undefined) {
+    const existing = this.image.topicById(record.topicId)
+    if (existing !== undefined) {
       // A snapshot also contains topics that the image already has.
       this.deletedTopicIds.delete(record.topicId)
-      this.changedTopics.set(record.topicId, new TopicDelta(known))
+      this.changedTopics.set(record.topicId, new TopicDelta(existing))
       return
     }
     this.createdTopicIds.add(record.topicId)
@@ -249,7 +249,7 @@ export class TopicsDelta {
   }
 
   addPartition(record: PartitionRecord): void {
-    const topic = this.#topic(record.topicId)
+    const topic = this.#getOrCreateDelta(record.topicId)
     const registration = partitionRegistrationOf(record)
     // A snapshot contains every partition. Skip partitions that did not change.
     const before = topic.image.partitions.get(record.partitionId)
@@ -258,7 +258,7 @@ export class TopicsDelta {
   }
 
   changePartition(record: PartitionChangeRecord): void {
-    const topic = this.#topic(record.topicId)
+    const topic = this.#getOrCreateDelta(record.topicId)
     const before = topic.partition(record.partitionId)
     if (before === undefined) {
       throw new Error(`a record changes partition ${topic.name}-${record.partitionId}, which does not exist`)
@@ -268,7 +268,7 @@ export class TopicsDelta {
 
   /** Returns the name of the topic. The caller also removes its configs. */
   removeTopic(id: Uuid): string {
-    const { name } = this.#topic(id)
+    const { name } = this.#getOrCreateDelta(id)
     this.changedTopics.delete(id)
     if (!this.createdTopicIds.delete(id)) this.deletedTopicIds.add(id)
     return name
@@ -281,7 +281,7 @@ export class TopicsDelta {
     const ids = topicName === '' ? this.image.topicsById.keys() : [this.image.topic(topicName)?.id]
     for (const id of [...ids, ...this.createdTopicIds]) {
       if (id === undefined || this.deletedTopicIds.has(id)) continue
-      const topic = this.#topic(id)
+      const topic = this.#getOrCreateDelta(id)
       if (topicName !== '' && topic.name !== topicName) continue
       for (const partition of new Set([...topic.image.partitions.keys(), ...topic.changedPartitions.keys()])) {
         const registration = topic.partition(partition)!
@@ -339,7 +339,7 @@ export class TopicsDelta {
     return new TopicsImage(topicsById, topicsByName)
   }
 
-  #topic(id: Uuid): TopicDelta {
+  #getOrCreateDelta(id: Uuid): TopicDelta {
     let delta = this.changedTopics.get(id)
     if (delta === undefined) {
       const image = this.deletedTopicIds.has(id) ? undefined : this.image.topicById(id)
@@ -352,19 +352,19 @@ export class TopicsDelta {
 }
 
 function samePartition(a: PartitionRegistration, b: PartitionRegistration): boolean {
-  const list = (left: readonly unknown[], right: readonly unknown[]) =>
+  const arraysEqual = (left: readonly unknown[], right: readonly unknown[]) =>
     left.length === right.length && left.every((value, at) => value === right[at])
   return (
     a.leader === b.leader &&
     a.leaderEpoch === b.leaderEpoch &&
     a.partitionEpoch === b.partitionEpoch &&
     a.leaderRecoveryState === b.leaderRecoveryState &&
-    list(a.replicas, b.replicas) &&
-    list(a.isr, b.isr) &&
-    list(a.directories, b.directories) &&
-    list(a.removingReplicas, b.removingReplicas) &&
-    list(a.addingReplicas, b.addingReplicas) &&
-    list(a.elr, b.elr) &&
-    list(a.lastKnownElr, b.lastKnownElr)
+    arraysEqual(a.replicas, b.replicas) &&
+    arraysEqual(a.isr, b.isr) &&
+    arraysEqual(a.directories, b.directories) &&
+    arraysEqual(a.removingReplicas, b.removingReplicas) &&
+    arraysEqual(a.addingReplicas, b.addingReplicas) &&
+    arraysEqual(a.elr, b.elr) &&
+    arraysEqual(a.lastKnownElr, b.lastKnownElr)
   )
 }

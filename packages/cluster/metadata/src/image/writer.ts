@@ -45,15 +45,15 @@ function applySorted<K, V>(
 ): ReadonlyMap<K, V> {
   if (changes.size === 0) return before
   const after = new Map(before)
-  let grown = false
+  let hasNewKeys = false
   for (const [key, value] of changes) {
     if (value === null) after.delete(key)
     else {
-      grown ||= !after.has(key)
+      hasNewKeys ||= !after.has(key)
       after.set(key, value)
     }
   }
   // Sort only if keys were added. Replacing a value keeps its place, and sorting a large topic for each change would be
   // slow.
-  return grown ? new Map([...after].sort(([a], [b]) => compare(a, b))) : after
+  return hasNewKeys ? new Map([...after].sort(([a], [b]) => compare(a, b))) : after
 }

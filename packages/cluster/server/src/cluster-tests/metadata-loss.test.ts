@@ -36,27 +36,30 @@ it.for([1, 2, 3, 4, 5, 6])('two empty static voters do not erase the metadata of
   expect(cluster.disk(whole).paths().join()).not.toContain('-stray')
 })
 
-it.for([true, false])('a node with a corrupt metadata log recovers, and does not vote until then (static: %s)', async (isStatic) => {
-  const cluster = await startCluster(7, isStatic)
-  for (const id of IDS) cluster.kill(id)
-  cluster
-    .disk(3)
-    .corrupt(SEGMENT, (bytes) => Buffer.from(bytes.toString('latin1').replace('orders', 'Orders'), 'latin1'))
-  const { lines, logger } = complaints()
-  cluster.logger = logger
-  cluster.start(3).catch(() => {})
-  await cluster.clock.runFor(1000)
-  expect(lines.join()).toContain('the metadata log is damaged')
-  // The node must remember this.
-  cluster.kill(3)
-  const starts = [cluster.start(3), cluster.start(2)]
-  await cluster.clock.runFor(10_000)
-  expect(cluster.activeController).toBeNull()
-  await cluster.clock.drive(Promise.all([...starts, cluster.start(1)]))
-  await cluster.clock.runFor(2000)
-  expect(cluster.node(3).metadataImage.topics.topic('orders')).toBeTruthy()
-  const leader = await cluster.elected()
-  cluster.kill(leader === 3 ? 1 : leader)
-  await cluster.clock.runFor(10_000)
-  expect(cluster.activeController).not.toBeNull()
-})
+it.for([true, false])(
+  'a node with a corrupt metadata log recovers, and does not vote until then (static: %s)',
+  async (isStatic) => {
+    const cluster = await startCluster(7, isStatic)
+    for (const id of IDS) cluster.kill(id)
+    cluster
+      .disk(3)
+      .corrupt(SEGMENT, (bytes) => Buffer.from(bytes.toString('latin1').replace('orders', 'Orders'), 'latin1'))
+    const { lines, logger } = complaints()
+    cluster.logger = logger
+    cluster.start(3).catch(() => {})
+    await cluster.clock.runFor(1000)
+    expect(lines.join()).toContain('the metadata log is damaged')
+    // The node must remember this.
+    cluster.kill(3)
+    const starts = [cluster.start(3), cluster.start(2)]
+    await cluster.clock.runFor(10_000)
+    expect(cluster.activeController).toBeNull()
+    await cluster.clock.drive(Promise.all([...starts, cluster.start(1)]))
+    await cluster.clock.runFor(2000)
+    expect(cluster.node(3).metadataImage.topics.topic('orders')).toBeTruthy()
+    const leader = await cluster.elected()
+    cluster.kill(leader === 3 ? 1 : leader)
+    await cluster.clock.runFor(10_000)
+    expect(cluster.activeController).not.toBeNull()
+  },
+)

@@ -8,19 +8,19 @@ import type { TieringSettings } from '@ottla/tiering'
 
 export const REMOTE_STORAGE = 'ottla.remote.storage'
 export const REMOTE_CACHE = 'ottla.remote.cache.bytes'
-const SYSTEM = 'remote.log.storage.system.enable'
+const SYSTEM_ENABLE_KEY = 'remote.log.storage.system.enable'
 const MIB = 1024 * 1024
 
-const CLASSES = {
+const SUPPORTED_CLASSES = {
   'remote.log.storage.manager.class.name': 'io.aiven.kafka.tieredstorage.RemoteStorageManager',
   'remote.log.metadata.manager.class.name':
     'org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager',
 }
 const S3_BACKEND = 'io.aiven.kafka.tieredstorage.storage.s3.S3Storage'
-const FOLDER_BACKEND = 'io.aiven.kafka.tieredstorage.storage.filesystem.FileSystemStorage'
+const FILE_SYSTEM_BACKEND = 'io.aiven.kafka.tieredstorage.storage.filesystem.FileSystemStorage'
 
 /** Plugin keys that affect neither the object format nor access to the store. */
-const PLUGIN_TUNING =
+const PLUGIN_TUNING_KEYS =
   /^(fetch\.(chunk|indexes|manifest)\.cache\.|segment\.manifest\.cache\.|custom\.metadata\.fields\.include$|key\.prefix\.mask$|compression\.heuristic\.enabled$|storage\.(overwrite\.enabled|s3\.api\.call\.attempt\.timeout|aws\.checksum\.check\.enabled)$)/
 
 export interface RemoteStorage {
@@ -33,15 +33,15 @@ export interface RemoteStorage {
 /** null if tiered storage is off. Throws ConfigError. */
 export function remoteStorageOf(config: BrokerConfig): RemoteStorage | null {
   const own = config.properties.get(REMOTE_STORAGE)?.trim()
-  if (own === undefined && !config.boolean(SYSTEM)) return null
-  if (config.properties.has(SYSTEM) && !config.boolean(SYSTEM)) {
-    throw new ConfigError(`${REMOTE_STORAGE} names a store, but ${SYSTEM} is false: remove one of them`)
+  if (own === undefined && !config.boolean(SYSTEM_ENABLE_KEY)) return null
+  if (config.properties.has(SYSTEM_ENABLE_KEY) && !config.boolean(SYSTEM_ENABLE_KEY)) {
+    throw new ConfigError(`${REMOTE_STORAGE} names a store, but ${SYSTEM_ENABLE_KEY} is false: remove one of them`)
   }
-  for (const [key, known] of Object.entries(CLASSES)) {
-    const name = config.text(key)?.trim() ?? known
-    if (name === known) continue
+  for (const [key, supported] of Object.entries(SUPPORTED_CLASSES)) {
+    const name = config.text(key)?.trim() ?? supported
+    if (name === supported) continue
     throw new ConfigError(
-      `${key}=${name} names a Java class that Ottla cannot run. It reads and writes the objects of ${known}: see docs/tiered-storage.md`,
+      `${key}=${name} names a Java class that Ottla cannot run. It reads and writes the objects of ${supported}: see docs/tiered-storage.md`,
     )
   }
   const plugin = new PrefixedProperties(config, config.text('remote.log.storage.manager.impl.prefix')!)
@@ -59,7 +59,7 @@ export function remoteStorageOf(config: BrokerConfig): RemoteStorage | null {
       `${plugin.prefix}${key}=true: Ottla does not compress or encrypt segments. Let the producers compress and the bucket encrypt, or run this broker with Apache Kafka`,
     )
   }
-  const unknown = plugin.unread().find((key) => !PLUGIN_TUNING.test(key))
+  const unknown = plugin.unread().find((key) => !PLUGIN_TUNING_KEYS.test(key))
   if (unknown === undefined) return { url, options, settings }
   throw new ConfigError(`Ottla does not support ${plugin.prefix}${unknown}: remove it, or see docs/tiered-storage.md`)
 }
@@ -72,15 +72,15 @@ function storeOf(
   if (own !== undefined && backend !== undefined) {
     throw new ConfigError(`${REMOTE_STORAGE} and ${plugin.prefix}storage.backend.class both name a store: remove one`)
   }
-  if (backend !== undefined && backend !== S3_BACKEND && backend !== FOLDER_BACKEND) {
+  if (backend !== undefined && backend !== S3_BACKEND && backend !== FILE_SYSTEM_BACKEND) {
     throw ConfigError.invalid(
       `${plugin.prefix}storage.backend.class`,
       backend,
-      `use ${S3_BACKEND} or ${FOLDER_BACKEND}`,
+      `use ${S3_BACKEND} or ${FILE_SYSTEM_BACKEND}`,
     )
   }
   const keyPrefix = plugin.text('key.prefix') ?? ''
-  if (backend === FOLDER_BACKEND) return { url: plugin.required('storage.root'), keyPrefix, options: {} }
+  if (backend === FILE_SYSTEM_BACKEND) return { url: plugin.required('storage.root'), keyPrefix, options: {} }
   const url = backend === S3_BACKEND ? `s3://${plugin.required('storage.s3.bucket.name')}` : (own ?? null)
   const options: ObjectStoreOptions = {
     region: plugin.text('storage.s3.region'),

@@ -8,10 +8,10 @@ import type { BrokerConfig, MetadataImage } from '@ottla/metadata'
 interface InternalTopic {
   readonly topic: string
   /** The client features that need the topic, as named in the advice. */
-  readonly users: string
-  readonly replicationFactor: string
+  readonly neededBy: string
+  readonly replicationFactorKey: string
   /** The setting for the minimum number of in-sync replicas. null if the topic has no such setting. */
-  readonly minInsyncReplicas: string | null
+  readonly minIsrKey: string | null
   /** The feature flag that enables the topic. null if the topic is always needed. */
   readonly feature: string | null
 }
@@ -19,23 +19,23 @@ interface InternalTopic {
 const INTERNAL_TOPICS: readonly InternalTopic[] = [
   {
     topic: GROUP_TOPIC,
-    users: 'consumer groups',
-    replicationFactor: 'offsets.topic.replication.factor',
-    minInsyncReplicas: null,
+    neededBy: 'consumer groups',
+    replicationFactorKey: 'offsets.topic.replication.factor',
+    minIsrKey: null,
     feature: null,
   },
   {
     topic: TRANSACTION_TOPIC,
-    users: 'transactions',
-    replicationFactor: 'transaction.state.log.replication.factor',
-    minInsyncReplicas: 'transaction.state.log.min.isr',
+    neededBy: 'transactions',
+    replicationFactorKey: 'transaction.state.log.replication.factor',
+    minIsrKey: 'transaction.state.log.min.isr',
     feature: null,
   },
   {
     topic: SHARE_STATE_TOPIC,
-    users: 'share groups',
-    replicationFactor: 'share.coordinator.state.topic.replication.factor',
-    minInsyncReplicas: 'share.coordinator.state.topic.min.isr',
+    neededBy: 'share groups',
+    replicationFactorKey: 'share.coordinator.state.topic.replication.factor',
+    minIsrKey: 'share.coordinator.state.topic.min.isr',
     feature: 'share.version',
   },
 ]
@@ -45,16 +45,16 @@ export function replicationAdvice(config: BrokerConfig, image: MetadataImage): s
   const count = image.cluster.brokers.size
   const brokers = count === 1 ? '1 broker' : `${count} brokers`
   const advice: string[] = []
-  for (const { topic, users, replicationFactor, minInsyncReplicas, feature } of INTERNAL_TOPICS) {
-    const required = config.number(replicationFactor)
+  for (const { topic, neededBy, replicationFactorKey, minIsrKey, feature } of INTERNAL_TOPICS) {
+    const required = config.number(replicationFactorKey)
     const exists = image.topics.topic(topic) !== undefined
     if (required <= count || exists || (feature !== null && !image.features.finalized.has(feature))) continue
-    const lines = [`${replicationFactor}=${count}`]
-    if (minInsyncReplicas !== null && config.number(minInsyncReplicas) > count) {
-      lines.push(`${minInsyncReplicas}=${count}`)
+    const lines = [`${replicationFactorKey}=${count}`]
+    if (minIsrKey !== null && config.number(minIsrKey) > count) {
+      lines.push(`${minIsrKey}=${count}`)
     }
     advice.push(
-      `${users} wait until ${required} brokers run, because ${replicationFactor} is ${required}. If the cluster has only ${brokers}, add to server.properties: ${lines.join(' and ')}`,
+      `${neededBy} wait until ${required} brokers run, because ${replicationFactorKey} is ${required}. If the cluster has only ${brokers}, add to server.properties: ${lines.join(' and ')}`,
     )
   }
   return advice

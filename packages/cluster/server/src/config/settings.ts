@@ -36,25 +36,25 @@ export interface NodeSettings {
 }
 
 export const IGNORE_STORED_SECURITY = 'ottla.ignore.stored.security.configs'
-const SEARCH_LIMIT = 'ottla.console.search.bytes.per.second'
-const PROXIES = 'ottla.http.trusted.proxies'
-const DISK_TIMEOUT = 'ottla.disk.timeout.ms'
-const AUDIT_INTERVAL = 'ottla.audit.interval.ms'
-const SCRUB_LIMIT = 'ottla.scrub.bytes.per.second'
+const SEARCH_LIMIT_KEY = 'ottla.console.search.bytes.per.second'
+const TRUSTED_PROXIES_KEY = 'ottla.http.trusted.proxies'
+const DISK_TIMEOUT_KEY = 'ottla.disk.timeout.ms'
+const AUDIT_INTERVAL_KEY = 'ottla.audit.interval.ms'
+const SCRUB_LIMIT_KEY = 'ottla.scrub.bytes.per.second'
 const DURABILITIES: readonly Durability[] = ['fsync', 'interval', 'os']
-const OWN_KEYS: ReadonlySet<string> = new Set([
+const OTTLA_KEYS: ReadonlySet<string> = new Set([
   'ottla.durability',
   'ottla.allow.remote.plaintext',
   'ottla.http.address',
   'ottla.http.allow.plaintext.passwords',
   'ottla.audit.first.access',
   'ottla.audit.topic',
-  AUDIT_INTERVAL,
+  AUDIT_INTERVAL_KEY,
   IGNORE_STORED_SECURITY,
-  PROXIES,
-  DISK_TIMEOUT,
-  SCRUB_LIMIT,
-  SEARCH_LIMIT,
+  TRUSTED_PROXIES_KEY,
+  DISK_TIMEOUT_KEY,
+  SCRUB_LIMIT_KEY,
+  SEARCH_LIMIT_KEY,
   REMOTE_STORAGE,
   REMOTE_CACHE,
 ])
@@ -65,15 +65,15 @@ const OWN_KEYS: ReadonlySet<string> = new Set([
  */
 export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
   for (const key of config.properties.keys()) {
-    if (key.startsWith('ottla.') && !OWN_KEYS.has(key)) {
-      throw new ConfigError(`${key} is not a key of Ottla: use one of ${[...OWN_KEYS].join(', ')}`)
+    if (key.startsWith('ottla.') && !OTTLA_KEYS.has(key)) {
+      throw new ConfigError(`${key} is not a key of Ottla: use one of ${[...OTTLA_KEYS].join(', ')}`)
     }
   }
   const durability = config.properties.get('ottla.durability') ?? 'fsync'
   if (!DURABILITIES.includes(durability as Durability)) {
     throw ConfigError.invalid('ottla.durability', durability, `choose one of ${DURABILITIES.join(', ')}`)
   }
-  const searchBytesPerSecond = searchLimitOf(SEARCH_LIMIT, config.properties.get(SEARCH_LIMIT))
+  const searchBytesPerSecond = searchLimitOf(SEARCH_LIMIT_KEY, config.properties.get(SEARCH_LIMIT_KEY))
   return {
     durability: durability as Durability,
     allowRemotePlaintext: flagOf(config, 'ottla.allow.remote.plaintext'),
@@ -82,7 +82,7 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
     auditsFirstAccess: flagOf(config, 'ottla.audit.first.access'),
     auditIntervalMs: auditIntervalOf(config),
     searchBytesPerSecond,
-    trustedProxies: networksOf(PROXIES, config.properties.get(PROXIES)),
+    trustedProxies: networksOf(TRUSTED_PROXIES_KEY, config.properties.get(TRUSTED_PROXIES_KEY)),
     diskTimeoutMs: diskTimeoutOf(config),
     scrubBytesPerSecond: scrubLimitOf(config),
   }
@@ -99,15 +99,15 @@ export function networksOf(name: string, value = ''): IpNetwork[] {
 }
 
 function scrubLimitOf({ properties }: BrokerConfig): number {
-  const value = properties.get(SCRUB_LIMIT)?.trim() ?? '2000000'
+  const value = properties.get(SCRUB_LIMIT_KEY)?.trim() ?? '2000000'
   if (/^(?:0|[1-9]\d{4,14})$/.test(value)) return Number(value)
-  throw ConfigError.invalid(SCRUB_LIMIT, value, 'expected at least 10000 bytes, or 0 to disable scrubbing')
+  throw ConfigError.invalid(SCRUB_LIMIT_KEY, value, 'expected at least 10000 bytes, or 0 to disable scrubbing')
 }
 
 function auditIntervalOf({ properties }: BrokerConfig): number {
-  const value = properties.get(AUDIT_INTERVAL)?.trim() ?? (properties.get('ottla.audit.topic') ? '60000' : '0')
+  const value = properties.get(AUDIT_INTERVAL_KEY)?.trim() ?? (properties.get('ottla.audit.topic') ? '60000' : '0')
   if (/^(?:0|[1-9]\d{2,7})$/.test(value)) return Number(value)
-  throw ConfigError.invalid(AUDIT_INTERVAL, value, 'write a number of milliseconds from 100 to 99999999, or 0')
+  throw ConfigError.invalid(AUDIT_INTERVAL_KEY, value, 'write a number of milliseconds from 100 to 99999999, or 0')
 }
 
 function flagOf({ properties }: BrokerConfig, key: string): boolean {
@@ -117,9 +117,9 @@ function flagOf({ properties }: BrokerConfig, key: string): boolean {
 }
 
 function diskTimeoutOf({ properties }: BrokerConfig): number {
-  const value = properties.get(DISK_TIMEOUT)?.trim() ?? '20000'
+  const value = properties.get(DISK_TIMEOUT_KEY)?.trim() ?? '20000'
   if (/^[1-9]\d{3,8}$/.test(value)) return Number(value)
-  throw ConfigError.invalid(DISK_TIMEOUT, value, 'write a number of milliseconds from 1000 to 999999999')
+  throw ConfigError.invalid(DISK_TIMEOUT_KEY, value, 'write a number of milliseconds from 1000 to 999999999')
 }
 
 /** Parses the console's limit for searches, in bytes per second. Throws a ConfigError about `name`. */

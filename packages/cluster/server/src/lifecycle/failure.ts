@@ -30,13 +30,13 @@ export class NodeFailure {
     this.#onFatal(error)
   }
 
-  /** Rejects all waiting `unless` calls, although the node has not failed. */
+  /** Rejects all waiting `race` calls, although the node has not failed. */
   interrupt(reason: Error): void {
     this.#reject(reason)
   }
 
   /** Waits for `work`, but rejects as soon as the node fails, because `work` may then never settle. */
-  unless<T>(work: Promise<T>): Promise<T> {
+  race<T>(work: Promise<T>): Promise<T> {
     return Promise.race([work, this.#failed])
   }
 }

@@ -5,19 +5,19 @@
 import { type Address, type Listener, type Network, NetworkError, type Transport } from '@ottla/base'
 
 /** Connections beyond this limit are closed instead of queued. */
-const MAX_WAITING = 1000
+const MAX_QUEUED_CONNECTIONS = 1000
 
 export class BoundPort {
   /** The actual address. For port 0 it has the port that the system chose. */
   readonly address: Address
   readonly #listener: Listener
-  #waiting: Transport[]
+  #queued: Transport[]
   #accept: ((transport: Transport) => void) | null = null
 
-  private constructor(listener: Listener, waiting: Transport[]) {
+  private constructor(listener: Listener, queued: Transport[]) {
     this.address = listener.address
     this.#listener = listener
-    this.#waiting = waiting
+    this.#queued = queued
   }
 
   /** Rejects with ListenError. */
@@ -43,7 +43,7 @@ export class BoundPort {
     return {
       listen: async (_address, accept) => {
         this.#accept = accept
-        for (const transport of this.#waiting.splice(0)) accept(transport)
+        for (const transport of this.#queued.splice(0)) accept(transport)
         return this.#listener
       },
       connect: () => Promise.reject(new NetworkError('this network can only listen', 'ENOTSUP')),
@@ -52,14 +52,14 @@ export class BoundPort {
 
   /** Closes the port if `asNetwork` was not used. */
   async release(): Promise<void> {
-    for (const transport of this.#waiting.splice(0)) transport.destroy()
+    for (const transport of this.#queued.splice(0)) transport.destroy()
     this.#accept = (transport) => transport.destroy()
     await this.#listener.close()
   }
 
   #onConnection(transport: Transport): void {
     if (this.#accept !== null) this.#accept(transport)
-    else if (this.#waiting.length < MAX_WAITING) this.#waiting.push(transport)
+    else if (this.#queued.length < MAX_QUEUED_CONNECTIONS) this.#queued.push(transport)
     else transport.destroy()
   }
 }
@@ -74,12 +74,12 @@ export class ListenError extends Error {
   constructor(listener: string, address: Address, cause: NetworkError) {
     const { host, port } = address
     // Without a host, the listener uses all addresses.
-    const on = host === '' ? '' : ` on ${host}`
-    const why =
+    const hostSuffix = host === '' ? '' : ` on ${host}`
+    const reason =
       cause.code === 'EADDRINUSE'
-        ? `port ${port}${on} is in use by another process`
-        : `cannot open port ${port}${on}: ${cause.code}`
-    super(`listener ${listener}: ${why}`, { cause })
+        ? `port ${port}${hostSuffix} is in use by another process`
+        : `cannot open port ${port}${hostSuffix}: ${cause.code}`
+    super(`listener ${listener}: ${reason}`, { cause })
     this.listener = listener
     this.address = address
     this.code = cause.code

@@ -26,16 +26,16 @@ export function connectionQuota(
   configs: Pick<ConfigResolver, 'brokerValue'>,
   listener: string,
   others: OtherConnections,
-  isForBrokers: boolean,
+  isInterBrokerOnly: boolean,
 ): ConnectionQuota {
   const number = (name: string): number => Number(configs.brokerValue(name))
-  const ownLimit = `listener.name.${listener.toLowerCase()}.max.connections`
+  const listenerLimitKey = `listener.name.${listener.toLowerCase()}.max.connections`
   let overridesText = ''
   let overrides: ReadonlyMap<string, number> = new Map()
   return {
     maxConnections: () => {
-      const left = isForBrokers ? Infinity : number('max.connections') - others.count()
-      return Math.min(left, number(ownLimit))
+      const available = isInterBrokerOnly ? Infinity : number('max.connections') - others.count()
+      return Math.min(available, number(listenerLimitKey))
     },
     maxConnectionsPerIp: (ip) => {
       const text = configs.brokerValue('max.connections.per.ip.overrides') ?? ''

@@ -25,7 +25,7 @@ import {
 import { bindHostOf, isWildcardAddress, nodeSettingsOf } from '../config/settings.ts'
 import type { Intercept, NodeWorld } from '../node-options.ts'
 import { authorizerOf } from '../security/authorizer.ts'
-import { authenticationOf, knowsItsClients, networkOf, protocolCodeOf } from '../security/listener-security.ts'
+import { authenticationOf, identifiesClients, networkOf, protocolCodeOf } from '../security/listener-security.ts'
 import { BoundPort } from './bound-port.ts'
 import { connectionQuota, type OtherConnections, staticConfigs } from './connection-quota.ts'
 import { ConnectionRates } from './connection-rates.ts'
@@ -68,7 +68,7 @@ export class NodeListeners {
   /** The audit logs of the serving listeners, by listener kind. */
   readonly audits: Map<ListenerKind, AuditLog> = new Map()
   #auditTopic: AuditTopic | null = null
-  readonly #bound: readonly BoundListener[]
+  readonly #boundListeners: readonly BoundListener[]
   readonly #metadata: CurrentMetadata
   readonly #pool = new BufferPool()
   readonly #memory = new RequestMemory(this.#pool)
@@ -76,7 +76,7 @@ export class NodeListeners {
   #rates: ConnectionRates | null = null
 
   private constructor(bound: readonly BoundListener[], metadata: CurrentMetadata) {
-    this.#bound = bound
+    this.#boundListeners = bound
     this.#metadata = metadata
     this.addresses = new Map(bound.map(({ config, port }) => [config.name, port.address]))
   }
@@ -103,23 +103,23 @@ export class NodeListeners {
   }
 
   /** Starts serving on the listeners of this kind, beginning with the connections queued since `bind`. */
-  async serve(kind: ListenerKind, serving: ServeOptions): Promise<void> {
-    const { config, world, metrics } = serving
+  async serve(kind: ListenerKind, options: ServeOptions): Promise<void> {
+    const { config, world, metrics } = options
     const limits = limitsOf(config)
-    this.#metadata.image = serving.image
-    const configs = serving.broker?.metadata.configs ?? staticConfigs(config)
-    const clientListeners = this.#bound.filter((one) => one.kind === 'broker').length
+    this.#metadata.image = options.image
+    const configs = options.broker?.metadata.configs ?? staticConfigs(config)
+    const clientListeners = this.#boundListeners.filter((one) => one.kind === 'broker').length
     const rates = (this.#rates ??= new ConnectionRates(config, world.clock))
     const topic = config.properties.get('ottla.audit.topic') ?? ''
-    const auditTopic = topic === '' || serving.broker === null ? null : new AuditTopic(serving.broker, topic)
+    const auditTopic = topic === '' || options.broker === null ? null : new AuditTopic(options.broker, topic)
     if (auditTopic !== null) this.#auditTopic = auditTopic
-    const audit = createAuditLog(kind, serving, auditTopic)
+    const audit = createAuditLog(kind, options, auditTopic)
     if (audit !== null) this.audits.set(kind, audit)
-    for (const one of this.#bound) {
+    for (const one of this.#boundListeners) {
       if (one.kind !== kind) continue
       const { name } = one.config
-      const isForBrokers = name === config.interBrokerListenerName && clientListeners > 1
-      const handler = createDispatcher(kind, serving, limits.maxRequestBytes, one.authentication, audit)
+      const isInterBrokerOnly = name === config.interBrokerListenerName && clientListeners > 1
+      const handler = createDispatcher(kind, options, limits.maxRequestBytes, one.authentication, audit)
       one.listener = await ServerListener.listen<ConnectionContext>({
         name,
         network: one.port.asNetwork(),
@@ -127,21 +127,21 @@ export class NodeListeners {
         clock: world.clock,
         logger: world.logger.child('network'),
         metrics,
-        handler: serving.intercept?.(handler) ?? handler,
+        handler: options.intercept?.(handler) ?? handler,
         limits,
         pool: this.#pool,
         memory: this.#memory,
         readBuffer: this.#readBuffer,
-        ...connectionQuota(configs, name, this.#connectionsOfOthers(one), isForBrokers),
-        admit: (ip) => rates.admit(ip, name, configs, serving.image().clientQuotas, isForBrokers),
+        ...connectionQuota(configs, name, this.#connectionsOfOthers(one), isInterBrokerOnly),
+        admit: (ip) => rates.admit(ip, name, configs, options.image().clientQuotas, isInterBrokerOnly),
       })
     }
   }
 
   /** The SASL servers of the listeners of this kind, by listener name. */
-  logins(kind: ListenerKind): Map<string, SaslServer> {
+  saslServers(kind: ListenerKind): Map<string, SaslServer> {
     const found = new Map<string, SaslServer>()
-    for (const { config, kind: own, authentication } of this.#bound) {
+    for (const { config, kind: own, authentication } of this.#boundListeners) {
       if (own === kind && authentication.sasl !== null) found.set(config.name, authentication.sasl)
     }
     return found
@@ -149,7 +149,7 @@ export class NodeListeners {
 
   /** Each kind of listener has its own limits, so that clients cannot lock out controllers. */
   #connectionsOfOthers(bound: BoundListener): OtherConnections {
-    const others = this.#bound.filter((one) => one !== bound && one.kind === bound.kind)
+    const others = this.#boundListeners.filter((one) => one !== bound && one.kind === bound.kind)
     const sum = (countOf: (listener: ServerListener<ConnectionContext>) => number): number =>
       others.reduce((total, { listener }) => total + (listener === null ? 0 : countOf(listener)), 0)
     return {
@@ -179,7 +179,7 @@ export class NodeListeners {
 
   /** Closes all connections of the broker's listeners immediately. The ports stay open. */
   disconnectClients(detail: string): void {
-    for (const { kind, listener } of this.#bound) {
+    for (const { kind, listener } of this.#boundListeners) {
       if (kind !== 'broker') continue
       for (const connection of listener?.connections ?? []) connection.close({ kind: 'shutdown', detail })
     }
@@ -188,7 +188,7 @@ export class NodeListeners {
   /** Drains and closes the connections of deleted users. */
   disconnectDeletedUsers(clock: Clock): void {
     const reason = { kind: 'refused', detail: 'its user or its delegation token was deleted' } as const
-    for (const connection of this.#bound.flatMap(({ listener }) => [...(listener?.connections ?? [])])) {
+    for (const connection of this.#boundListeners.flatMap(({ listener }) => [...(listener?.connections ?? [])])) {
       if (connection.context.sasl?.isDeleted !== true) continue
       connection.closeInOrder(reason)
       if (!connection.closed) clock.schedule(DELETED_USER_GRACE_MS, () => connection.close(reason))
@@ -198,7 +198,7 @@ export class NodeListeners {
   /** Closes the listeners of this kind. Open requests get `timeoutMs` to finish. Idempotent. */
   async drain(kind: ListenerKind, timeoutMs: number): Promise<void> {
     await Promise.all(
-      this.#bound.map(async ({ kind: own, listener, port }) => {
+      this.#boundListeners.map(async ({ kind: own, listener, port }) => {
         if (own !== kind) return
         if (listener === null) await port.release()
         else await listener.drain(timeoutMs)
@@ -223,7 +223,7 @@ function createAuditLog(
   // Without authentication, a log line could not identify the user.
   const { auditsFirstAccess, auditIntervalMs: intervalMs } = nodeSettingsOf(config)
   const auditLogger =
-    knowsItsClients(config) || (intervalMs > 0 && auditTopic === null) ? world.logger.child('audit') : silentLogger
+    identifiesClients(config) || (intervalMs > 0 && auditTopic === null) ? world.logger.child('audit') : silentLogger
   const isAudited = auditLogger !== silentLogger || auditTopic !== null || events.audited !== undefined
   if (!isAudited) return null
   const isTopic = (name: string): boolean => image().topics.topic(name) !== undefined

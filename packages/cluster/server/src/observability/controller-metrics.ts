@@ -6,19 +6,19 @@ interface Counts {
   topics: number
   partitions: number
   offline: number
-  notPreferred: number
+  imbalanced: number
 }
 
 export function addControllerMetrics(metrics: Metrics, image: () => MetadataImage, isActive: () => boolean): void {
   const gauge = (name: string, read: () => number): void =>
     metrics.gauge({ group: 'kafka.controller', type: 'KafkaController', name }, read)
-  let counted: MetadataImage['topics'] | null = null
-  let counts: Counts = { topics: 0, partitions: 0, offline: 0, notPreferred: 0 }
+  let countedTopics: MetadataImage['topics'] | null = null
+  let counts: Counts = { topics: 0, partitions: 0, offline: 0, imbalanced: 0 }
   // Images are immutable, so one scan of the partitions serves all gauges.
   const current = (): Counts => {
     const { topics } = image()
-    if (topics !== counted) counts = countsOf(topics)
-    counted = topics
+    if (topics !== countedTopics) counts = countsOf(topics)
+    countedTopics = topics
     return counts
   }
   const brokers = (fenced: boolean): number =>
@@ -29,17 +29,17 @@ export function addControllerMetrics(metrics: Metrics, image: () => MetadataImag
   gauge('GlobalTopicCount', () => current().topics)
   gauge('GlobalPartitionCount', () => current().partitions)
   gauge('OfflinePartitionsCount', () => current().offline)
-  gauge('PreferredReplicaImbalanceCount', () => current().notPreferred)
+  gauge('PreferredReplicaImbalanceCount', () => current().imbalanced)
 }
 
 function countsOf(topics: MetadataImage['topics']): Counts {
-  const counts: Counts = { topics: 0, partitions: 0, offline: 0, notPreferred: 0 }
+  const counts: Counts = { topics: 0, partitions: 0, offline: 0, imbalanced: 0 }
   for (const name of topics.names()) {
     counts.topics++
     for (const { leader, replicas } of topics.topic(name)!.partitions.values()) {
       counts.partitions++
       if (leader < 0) counts.offline++
-      if (leader !== replicas[0]) counts.notPreferred++
+      if (leader !== replicas[0]) counts.imbalanced++
     }
   }
   return counts

@@ -2,7 +2,7 @@
 import { abridged, abridgedString, type Clock, type Logger, type LogLevel, LogLevels } from '@ottla/base'
 
 /** The character limit for the message and for each field value. */
-const MAX_LENGTH = 8000
+const MAX_VALUE_LENGTH = 8000
 
 /** `level` is the default level of all loggers. */
 export function lineLogger(clock: Clock, level: LogLevel, write: (line: string) => void): Logger {
@@ -18,13 +18,13 @@ function createLogger(name: string, levels: LogLevels, clock: Clock, write: (lin
       const at = new Date(clock.now()).toISOString()
       const text = fields === undefined ? '' : fieldText(fields)
       write(
-        `${at} ${eventLevel.toUpperCase().padEnd(5)} ${name === '' ? '' : `[${name}] `}${escapeControls(abridgedString(message, MAX_LENGTH))}${text}\n`,
+        `${at} ${eventLevel.toUpperCase().padEnd(5)} ${name === '' ? '' : `[${name}] `}${escapeControls(abridgedString(message, MAX_VALUE_LENGTH))}${text}\n`,
       )
     },
     child: (child) => {
-      const whole = name === '' ? child : `${name}.${child}`
-      levels.add(whole)
-      return createLogger(whole, levels, clock, write)
+      const fullName = name === '' ? child : `${name}.${child}`
+      levels.add(fullName)
+      return createLogger(fullName, levels, clock, write)
     },
   }
 }
@@ -37,9 +37,11 @@ function fieldText(fields: Readonly<Record<string, unknown>>): string {
 
 function valueText(value: unknown): string {
   if (typeof value === 'number' || typeof value === 'boolean' || value === null) return String(value)
-  if (value instanceof Error) return quote(abridgedString(value.stack ?? value.message, MAX_LENGTH))
+  if (value instanceof Error) return quote(abridgedString(value.stack ?? value.message, MAX_VALUE_LENGTH))
   if (typeof value === 'string') {
-    return value.length <= MAX_LENGTH && /^[\w.:/@-]+$/.test(value) ? value : quote(abridgedString(value, MAX_LENGTH))
+    return value.length <= MAX_VALUE_LENGTH && /^[\w.:/@-]+$/.test(value)
+      ? value
+      : quote(abridgedString(value, MAX_VALUE_LENGTH))
   }
   if (typeof value === 'bigint') return String(value)
   return quote(JSON.stringify(abridged(value)) ?? 'undefined')

@@ -27,7 +27,7 @@ import type { NodeMetadata } from './metadata.ts'
 import type { NodeCluster } from './node-cluster.ts'
 
 /** This many logs open within about 100 ms, so a small broker detects any corruption before it is ready. */
-const LOGS_AT_START = 100
+const EAGERLY_OPENED_LOGS = 100
 
 export class NodeBroker {
   readonly broker: Broker
@@ -56,15 +56,15 @@ export class NodeBroker {
 
   /**
    * Opens the logs that cannot be deferred. The metadata must be loaded, because logs of unknown partitions are treated
-   * as stray. `closeDirectories` replaces the function that closes the storage, because the logs still write to it at
-   * the end. Throws DiskError.
+   * as stray. `replaceStorageCloser` replaces the function that closes the storage, because the logs still write to it
+   * at the end. Throws DiskError.
    */
   static async open(
     context: NodeContext,
     storage: Storage,
     metadata: NodeMetadata,
     cluster: NodeCluster,
-    closeDirectories: (instead: () => Promise<void>) => void,
+    replaceStorageCloser: (replacement: () => Promise<void>) => void,
   ): Promise<NodeBroker> {
     const { options, closers, toBrokers } = context
     const { config, world, metrics, events = {} } = options
@@ -98,7 +98,7 @@ export class NodeBroker {
       checkedTopics,
       summarizer: world.summarizer ?? null,
     })
-    closeDirectories(() => closeLogs(logs, storage, broker))
+    replaceStorageCloser(() => closeLogs(logs, storage, broker))
     const { topics } = loader.image
     await logs.renameStrayLogs((stored) => isReplicaOf(topics, config.nodeId, stored))
     const missing = missingLogs(topics, config.nodeId, logs)
@@ -106,12 +106,12 @@ export class NodeBroker {
     // recreated, so after a crash the next startup could not detect that they were missing.
     if (missing.length > 0) await logs.flushMarkers.remove()
     assignments = new DirectoryAssignments(broker, storage.idOf, missing)
-    const reports = [new RecoveredPartitions(broker), assignments]
-    const publishers = [guardedFromUnknownFeatures(context, broker), ...reports]
+    const reporters = [new RecoveredPartitions(broker), assignments]
+    const publishers = [guardedFromUnknownFeatures(context, broker), ...reporters]
     for (const publisher of publishers) loader.addPublisher(publisher)
     closers.add('broker', async () => {
       for (const publisher of publishers) loader.removePublisher(publisher)
-      for (const report of reports) report.close()
+      for (const reporter of reporters) reporter.close()
       broker.close()
       await broker.whenIdle()
       await checkedTopics.whenIdle()
@@ -148,13 +148,13 @@ export class NodeBroker {
     })
     this.#lifecycle = lifecycle
     closers.add('heartbeats', () => lifecycle.close())
-    await failure.unless(lifecycle.start())
+    await failure.race(lifecycle.start())
     closers.add('cluster membership', () => this.#leave())
     this.logs.start()
     void this.broker.replicas.waiting.openAll()
-    const joining = { name: 'other brokers', onMetadataUpdate: () => void writeFlushMarkers(this.broker) }
-    loader.addPublisher(joining)
-    closers.add('other brokers', () => loader.removePublisher(joining))
+    const flushMarkerPublisher = { name: 'other brokers', onMetadataUpdate: () => void writeFlushMarkers(this.broker) }
+    loader.addPublisher(flushMarkerPublisher)
+    closers.add('other brokers', () => loader.removePublisher(flushMarkerPublisher))
     const selfFencing = new SelfFencing({
       broker: this.broker,
       lifecycle,
@@ -198,7 +198,7 @@ async function openLogs(
   onChanged: DirectoryAssignments['changed'],
 ): Promise<LogManager> {
   const { config, tailBytes } = options
-  let { logsAtStart = LOGS_AT_START } = options
+  let { logsAtStart = EAGERLY_OPENED_LOGS } = options
   return await LogManager.open({
     dirs: storage.logDirs,
     configFor: (topic) => metadata.topicConfig(topic).log,

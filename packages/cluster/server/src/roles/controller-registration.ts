@@ -24,7 +24,7 @@ import type { NodeCluster } from './node-cluster.ts'
 /** 3.7-IV0: the first metadata.version with controller registrations. */
 const REGISTRATIONS_SINCE = 15
 
-const RETRY_MS = 1000
+const RETRY_BACKOFF_MS = 1000
 
 /**
  * Sends the registration when there is an active controller. Repeats it every second until the active controller
@@ -52,8 +52,8 @@ export function registerController(
     // An error is thrown, for example, if this node cannot authenticate to the active controller.
     const error = await register().catch((reason: unknown) => reason)
     if (error === null || closed) return
-    world.logger.log('warn', 'the controller was not registered; trying again', { retryMs: RETRY_MS, error })
-    timer = world.clock.schedule(RETRY_MS, () => void attempt())
+    world.logger.log('warn', 'the controller was not registered; trying again', { retryMs: RETRY_BACKOFF_MS, error })
+    timer = world.clock.schedule(RETRY_BACKOFF_MS, () => void attempt())
   }
   closers.add('controller registration', () => {
     closed = true

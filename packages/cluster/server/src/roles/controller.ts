@@ -46,7 +46,7 @@ export async function openController(
       quorum.resign(quorum.term.epoch)
     },
   })
-  const watch = new BrokerFailureDetector({
+  const failureDetector = new BrokerFailureDetector({
     nodeId: config.nodeId,
     network: world.network,
     clock: world.clock,
@@ -54,18 +54,18 @@ export async function openController(
     image: () => loader.image,
     activeController: () => terms.active,
   })
-  if (config.isController) loader.addPublisher(watch)
+  if (config.isController) loader.addPublisher(failureDetector)
   const unsubscribe = quorum.subscribe({
     leaderChanged: (_leader, term) => {
       if (term === null) return
       terms.lead(term)
-      watch.checkAll()
+      failureDetector.checkAll()
     },
   })
   closers.add('controller', () => {
     unsubscribe()
-    loader.removePublisher(watch)
-    watch.close()
+    loader.removePublisher(failureDetector)
+    failureDetector.close()
     terms.close()
   })
   const configsOf = (name: string) => loader.image.configs.of(ConfigResourceType.BROKER, name)
@@ -77,7 +77,7 @@ export async function openController(
     activeController: () => terms.active,
     quorum,
     image: () => loader.image,
-    heardFrom: (nodeId, connection) => watch.heardFrom(nodeId, connection),
+    heardFrom: (nodeId, connection) => failureDetector.heardFrom(nodeId, connection),
     configs: new ConfigResolver(() => ({
       dynamicBroker: configsOf(String(config.nodeId)),
       dynamicDefault: configsOf(''),

@@ -5,8 +5,8 @@ import type { WatchedDisk } from '../storage/watched-disk.ts'
 import type { NodeMetadata } from './metadata.ts'
 
 /** Describes the oldest overdue disk call, or returns null if the disk is responsive. */
-export function describeHang({ overdue: [call], limitMs }: WatchedDisk): string | null {
-  return call === undefined ? null : `the disk hangs: ${call.operation} of ${call.path} takes more than ${limitMs} ms`
+export function describeHang({ overdue: [call], timeoutMs }: WatchedDisk): string | null {
+  return call === undefined ? null : `the disk hangs: ${call.operation} of ${call.path} takes more than ${timeoutMs} ms`
 }
 
 /** Logs the start and end of a hang, and resigns the quorum leadership if there are other voters. */

@@ -28,7 +28,7 @@ export class NodeCluster {
   readonly #terms: NodeController['terms']
   readonly #clock: Clock
   readonly #logger: Logger
-  readonly #waiting = new Set<() => void>()
+  readonly #waiters = new Set<() => void>()
   #closed = false
 
   constructor(
@@ -58,7 +58,7 @@ export class NodeCluster {
       services,
       remote,
       clock,
-      changed: (timeoutMs) => this.#changed(timeoutMs),
+      changed: (timeoutMs) => this.#waitForChange(timeoutMs),
       timeoutMs: CONTROLLER_TIMEOUT_MS,
     })
     const wake = (): void => this.#wake()
@@ -85,14 +85,14 @@ export class NodeCluster {
   /** Resolves when the image has caught up with the active controller, or the node stops. Has no timeout. */
   async caughtUp(): Promise<void> {
     const { loader, quorum } = this.#metadata
-    let lineAtMs = this.#clock.monotonic() + PROGRESS_LOG_INTERVAL_MS
+    let nextLogMs = this.#clock.monotonic() + PROGRESS_LOG_INTERVAL_MS
     let endOffset = 0
     while (!this.#closed) {
       if (endOffset === 0 && quorum.leader.leaderId >= 0) endOffset = await this.committedOffset()
       if (endOffset > 0 && loader.image.provenance.lastContainedOffset >= endOffset - 1) return
-      await this.#changed(Math.max(0, lineAtMs - this.#clock.monotonic()))
-      if (this.#clock.monotonic() < lineAtMs) continue
-      lineAtMs = this.#clock.monotonic() + PROGRESS_LOG_INTERVAL_MS
+      await this.#waitForChange(Math.max(0, nextLogMs - this.#clock.monotonic()))
+      if (this.#clock.monotonic() < nextLogMs) continue
+      nextLogMs = this.#clock.monotonic() + PROGRESS_LOG_INTERVAL_MS
       if (endOffset > 0) this.#logger.log('info', 'still loading the metadata of the cluster', { endOffset })
       else this.#logger.log('warn', 'no controller is active yet; a majority of the controllers must run')
     }
@@ -108,9 +108,9 @@ export class NodeCluster {
     const isStopping = ({ id, fenced, inControlledShutdown }: BrokerRegistration): boolean =>
       id !== this.#nodeId && !fenced && inControlledShutdown
     while ([...loader.image.cluster.brokers.values()].some(isStopping)) {
-      const leftMs = deadline - this.#clock.monotonic()
-      if (leftMs <= 0) return
-      await this.#changed(leftMs)
+      const remainingMs = deadline - this.#clock.monotonic()
+      if (remainingMs <= 0) return
+      await this.#waitForChange(remainingMs)
     }
   }
 
@@ -122,10 +122,10 @@ export class NodeCluster {
     const { quorum } = this.#metadata
     let lastSeenMs = this.#clock.monotonic()
     while (!this.#closed) {
-      const leftMs = lastSeenMs + ELECTION_TIMEOUT_MS - this.#clock.monotonic()
-      if (leftMs <= 0) return
+      const remainingMs = lastSeenMs + ELECTION_TIMEOUT_MS - this.#clock.monotonic()
+      if (remainingMs <= 0) return
       const hadLeader = quorum.leader.leaderId >= 0
-      await this.#changed(leftMs)
+      await this.#waitForChange(remainingMs)
       if (hadLeader) lastSeenMs = this.#clock.monotonic()
     }
   }
@@ -147,20 +147,20 @@ export class NodeCluster {
   }
 
   /** Resolves at the next change of the leader, of this node's controller or of the image, or after `timeoutMs`. */
-  #changed(timeoutMs: number): Promise<void> {
+  #waitForChange(timeoutMs: number): Promise<void> {
     if (this.#closed) return Promise.resolve()
     return new Promise((resolve) => {
       const done = (): void => {
         timer.cancel()
-        this.#waiting.delete(done)
+        this.#waiters.delete(done)
         resolve()
       }
       const timer = this.#clock.schedule(timeoutMs, done)
-      this.#waiting.add(done)
+      this.#waiters.add(done)
     })
   }
 
   #wake(): void {
-    for (const done of this.#waiting) done()
+    for (const done of this.#waiters) done()
   }
 }

@@ -26,10 +26,10 @@ export function mirrorsOnDemand(context: NodeContext, broker: Broker): OnDemand<
 
 export function tieringOnDemand(context: NodeContext, broker: Broker): OnDemand<Tiering> {
   const { remoteStorage } = context
-  let seen: MetadataImage['configs'] | null = null
+  let checkedConfigs: MetadataImage['configs'] | null = null
   const isNeeded = (image: MetadataImage): boolean => {
-    if (remoteStorage === null || image.configs === seen) return false
-    seen = image.configs
+    if (remoteStorage === null || image.configs === checkedConfigs) return false
+    checkedConfigs = image.configs
     return hasRemoteSegments(image)
   }
   const start = async (): Promise<Tiering> =>
@@ -68,11 +68,11 @@ export class OnDemand<T extends Component> implements MetadataPublisher {
   /** Starts the component if necessary and updates it. null if it is not needed or already closed. */
   async current(): Promise<T | null> {
     if (this.#component === null && !this.#isNeeded(this.#broker.metadata.newest)) return null
-    const part = await (this.#component ??= this.#begin())
+    const component = await (this.#component ??= this.#startWhenIdle())
     await this.#broker.whenIdle()
     if (this.#isClosed) return null
-    part.update()
-    return part
+    component.update()
+    return component
   }
 
   close(): void {
@@ -80,7 +80,7 @@ export class OnDemand<T extends Component> implements MetadataPublisher {
     this.#started?.close()
   }
 
-  async #begin(): Promise<T> {
+  async #startWhenIdle(): Promise<T> {
     await this.#broker.whenIdle()
     this.#started = await this.#start()
     if (this.#isClosed) this.#started.close()

@@ -10,7 +10,7 @@ import { IGNORE_STORED_SECURITY, nodeSettingsOf } from '../config/settings.ts'
 import { listenersInUse, mechanismsInUse, usesTls } from './listener-security.ts'
 
 /** `[listener.name.LISTENER.][MECHANISM.]NAME` */
-const KEY = /^(?:listener\.name\.([^.]*)\.)?(?:(plain|scram-sha-256|scram-sha-512|oauthbearer|gssapi)\.)?(.*)$/s
+const KEY_PATTERN = /^(?:listener\.name\.([^.]*)\.)?(?:(plain|scram-sha-256|scram-sha-512|oauthbearer|gssapi)\.)?(.*)$/s
 
 interface Setting {
   readonly key: string
@@ -102,7 +102,7 @@ export function refuseIgnoredStoredConfigs(config: BrokerConfig, stored: Readonl
 }
 
 function parseSetting(key: string, value: string): Setting {
-  const [, listener, mechanism, name = ''] = KEY.exec(key)!
+  const [, listener, mechanism, name = ''] = KEY_PATTERN.exec(key)!
   return { key, listener, mechanism, name, value: value.trim() }
 }
 

@@ -3,7 +3,7 @@ import { type BrokerConfig, ConfigError } from '@ottla/metadata'
 import { listenersInUse, mechanismsInUse, usesTls } from './listener-security.ts'
 import { jaasKey, jaasOf } from './sasl-settings.ts'
 
-const VARIABLES: readonly string[] = ['KAFKA_OPTS', 'EXTRA_ARGS', 'JAVA_TOOL_OPTIONS', 'JDK_JAVA_OPTIONS']
+const JVM_OPTION_VARIABLES: readonly string[] = ['KAFKA_OPTS', 'EXTRA_ARGS', 'JAVA_TOOL_OPTIONS', 'JDK_JAVA_OPTIONS']
 
 /**
  * Throws a ConfigError if Apache Kafka would authenticate a listener's peers with a system property from `environment`.
@@ -13,7 +13,7 @@ export function refuseJvmSecurityOptions(
   config: BrokerConfig,
   environment: Readonly<Record<string, string | undefined>>,
 ): void {
-  for (const variable of VARIABLES) {
+  for (const variable of JVM_OPTION_VARIABLES) {
     for (const listener of listenersInUse(config)) {
       const problem = problemOf(config, listener, environment[variable] ?? '')
       if (problem !== null) throw new ConfigError(`${variable} ${problem}`)

@@ -11,7 +11,7 @@ import {
 } from '@ottla/metadata'
 import { type Authenticate } from '@ottla/net'
 import type { NodeWorld } from '../node-options.ts'
-import { loginOf, saslServerOf } from './sasl-settings.ts'
+import { peerAuthenticator, saslServerOf } from './sasl-settings.ts'
 import { acceptsUnsignedTokens } from './token-settings.ts'
 
 /** How to connect and authenticate to a listener of other nodes. */
@@ -24,7 +24,7 @@ export interface PeerAccess {
 export function accessToBrokers(world: NodeWorld, config: BrokerConfig): PeerAccess {
   const { interBrokerListenerName: listener } = config
   const authenticate = usesSasl(config, listener)
-    ? loginOf(config, listener, 'sasl.mechanism.inter.broker.protocol', world)
+    ? peerAuthenticator(config, listener, 'sasl.mechanism.inter.broker.protocol', world)
     : undefined
   return { network: networkOf(world, config, listener), authenticate }
 }
@@ -34,7 +34,7 @@ export function accessToControllers(world: NodeWorld, config: BrokerConfig): Pee
   const [listener] = config.controllerListenerNames
   if (listener === undefined) return { network: world.network, authenticate: undefined }
   const authenticate = usesSasl(config, listener)
-    ? loginOf(config, listener, 'sasl.mechanism.controller.protocol', world)
+    ? peerAuthenticator(config, listener, 'sasl.mechanism.controller.protocol', world)
     : undefined
   return { network: networkOf(world, config, listener), authenticate }
 }
@@ -60,14 +60,14 @@ export function requiresAuthentication(config: BrokerConfig, { name }: ListenerC
 }
 
 /** True if there is an authorizer or a secured client listener. A controller-only node's clients are other nodes. */
-export function knowsItsClients({
+export function identifiesClients({
   listeners,
   controllerListenerNames,
   hasAuthorizer,
   isBroker,
 }: BrokerConfig): boolean {
-  const ofClients = listeners.filter(({ name }) => !isBroker || !controllerListenerNames.includes(name))
-  return hasAuthorizer || ofClients.some(({ securityProtocol }) => securityProtocol !== 'PLAINTEXT')
+  const clientListeners = listeners.filter(({ name }) => !isBroker || !controllerListenerNames.includes(name))
+  return hasAuthorizer || clientListeners.some(({ securityProtocol }) => securityProtocol !== 'PLAINTEXT')
 }
 
 /** Throws ConfigError. `image` is called for each login with SCRAM. */

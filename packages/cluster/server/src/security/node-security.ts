@@ -19,18 +19,18 @@ export interface RealSecurity extends NodeSecurity {
 }
 
 export function nodeSecurity(config: BrokerConfig, clock: Clock, logger: Logger): RealSecurity {
-  const used: ListenerCertificates[] = []
+  const loadedCertificates: ListenerCertificates[] = []
   const contextOf = memoize((listener) => {
     const certificates = new ListenerCertificates(config, listener, clock, logger)
-    used.push(certificates)
+    loadedCertificates.push(certificates)
     return certificates.context
   })
   return {
     checkConfigs: (dynamic) => {
-      for (const certificates of used) certificates.check(dynamic)
+      for (const certificates of loadedCertificates) certificates.check(dynamic)
     },
     reconfigure: (dynamic) => {
-      for (const certificates of used) certificates.reconfigure(dynamic)
+      for (const certificates of loadedCertificates) certificates.reconfigure(dynamic)
     },
     tlsNetwork: memoize((listener) => tlsNetwork(config, listener, contextOf(listener), clock, logger)),
     ownNetwork: (listener) => {
@@ -48,10 +48,10 @@ export function nodeSecurity(config: BrokerConfig, clock: Clock, logger: Logger)
 }
 
 function memoize<T>(make: (listener: string) => T): (listener: string) => T {
-  const made = new Map<string, T>()
+  const cache = new Map<string, T>()
   return (listener) => {
-    const value = made.get(listener) ?? make(listener)
-    made.set(listener, value)
+    const value = cache.get(listener) ?? make(listener)
+    cache.set(listener, value)
     return value
   }
 }
@@ -63,10 +63,10 @@ function tlsNetwork(
   clock: Clock,
   logger: Logger,
 ): Network {
-  const checksName = config.ofListener(listener, 'ssl.endpoint.identification.algorithm') !== ''
+  const verifiesHostname = config.ofListener(listener, 'ssl.endpoint.identification.algorithm') !== ''
   let quietUntilMs = 0
   return new NodeNetwork({
-    tls: () => ({ ...context(), ...(checksName ? {} : { checkServerIdentity: () => undefined }) }),
+    tls: () => ({ ...context(), ...(verifiesHostname ? {} : { checkServerIdentity: () => undefined }) }),
     secureListening: {
       context,
       clientCertificate: clientCertificate(config, listener),
@@ -83,7 +83,7 @@ function tlsNetwork(
 
 /** Clients with a password need no certificate, unless `ssl.client.auth` is set for this very listener (KIP-684). */
 function clientCertificate(config: BrokerConfig, listener: string): SecureListening['clientCertificate'] {
-  const isOwn = config.properties.has(`listener.name.${listener.toLowerCase()}.ssl.client.auth`)
-  if (usesSasl(config, listener) && !isOwn) return 'none'
+  const isSetForListener = config.properties.has(`listener.name.${listener.toLowerCase()}.ssl.client.auth`)
+  if (usesSasl(config, listener) && !isSetForListener) return 'none'
   return config.ofListener(listener, 'ssl.client.auth') as SecureListening['clientCertificate']
 }

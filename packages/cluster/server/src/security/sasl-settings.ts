@@ -15,12 +15,12 @@ import { tokenLogins } from './delegation-tokens.ts'
 import { tokenCheckOf } from './token-settings.ts'
 
 /** The codes of SCRAM mechanisms in the metadata log. */
-const SCRAM = new Map([
+const SCRAM_CODES = new Map([
   ['SCRAM-SHA-256', 1],
   ['SCRAM-SHA-512', 2],
 ] as const)
 /** The mechanisms that a node can use itself. */
-const INTER_NODE_MECHANISMS = ['PLAIN', ...SCRAM.keys()]
+const INTER_NODE_MECHANISMS = ['PLAIN', ...SCRAM_CODES.keys()]
 const MECHANISMS = [...INTER_NODE_MECHANISMS, 'OAUTHBEARER']
 
 /** Throws ConfigError. `image` has the credentials for SCRAM. */
@@ -55,7 +55,7 @@ export function scramUsers(config: BrokerConfig, world: NodeWorld, image: () => 
   return saslServer(
     config,
     world,
-    new Map(Array.from(SCRAM.keys(), (name) => [name, createScramMechanism(name, config, world, image)])),
+    new Map(Array.from(SCRAM_CODES.keys(), (name) => [name, createScramMechanism(name, config, world, image)])),
   )
 }
 
@@ -70,7 +70,7 @@ function createScramMechanism(
   world: NodeWorld,
   image: () => MetadataImage,
 ): SaslMechanism {
-  const code = SCRAM.get(name)!
+  const code = SCRAM_CODES.get(name)!
   return scramMechanism({
     name,
     cryptography: world.security!.cryptography,
@@ -82,7 +82,7 @@ function createScramMechanism(
 }
 
 /** Returns the function that authenticates to the same listener of other nodes. Throws ConfigError. */
-export function loginOf(
+export function peerAuthenticator(
   config: BrokerConfig,
   listener: string,
   key: 'sasl.mechanism.inter.broker.protocol' | 'sasl.mechanism.controller.protocol',
@@ -130,9 +130,9 @@ function unsupportedMechanismError(
   listener: string,
   key: string,
   mechanism: string,
-  served: readonly string[],
+  supported: readonly string[],
 ): ConfigError {
   return new ConfigError(
-    `listener ${listener}: ${key} has ${mechanism}, which is not served yet: choose from ${served.join(', ')}`,
+    `listener ${listener}: ${key} has ${mechanism}, which is not served yet: choose from ${supported.join(', ')}`,
   )
 }

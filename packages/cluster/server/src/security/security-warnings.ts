@@ -9,13 +9,13 @@ const CLEARTEXT_MECHANISMS: readonly string[] = ['PLAIN', 'OAUTHBEARER']
 
 export function securityWarnings(config: BrokerConfig): string[] {
   const warnings: string[] = []
-  const open = config.listeners.filter((listener) => {
+  const exposed = config.listeners.filter((listener) => {
     const host = bindHostOf(listener, config)
     return (host === '' || !isLoopback(host)) && !requiresAuthentication(config, listener)
   })
-  if (open.length > 0) {
+  if (exposed.length > 0) {
     warnings.push(
-      `other machines can use ${open.map(({ name }) => name).join(', ')} without authentication, because ottla.allow.remote.plaintext=true: see docs/security.md to change that`,
+      `other machines can use ${exposed.map(({ name }) => name).join(', ')} without authentication, because ottla.allow.remote.plaintext=true: see docs/security.md to change that`,
     )
   }
   if (!config.hasAuthorizer && config.listeners.some((listener) => requiresAuthentication(config, listener))) {

@@ -6,8 +6,8 @@ import { unsignedTokens } from './unsigned-tokens.ts'
 
 const HANDLER_KEY = 'sasl.server.callback.handler.class'
 const URL_KEY = 'sasl.oauthbearer.jwks.endpoint.url'
-const SIGNED = 'OAuthBearerValidatorCallbackHandler'
-const UNSIGNED = 'OAuthBearerUnsecuredValidatorCallbackHandler'
+const SIGNED_HANDLER = 'OAuthBearerValidatorCallbackHandler'
+const UNSIGNED_HANDLER = 'OAuthBearerUnsecuredValidatorCallbackHandler'
 
 /** Throws ConfigError. */
 export function tokenCheckOf(
@@ -20,14 +20,14 @@ export function tokenCheckOf(
     return value === null || value === '' ? null : String(value)
   }
   const handler = classOf(textOf(HANDLER_KEY))
-  if (handler === UNSIGNED) {
+  if (handler === UNSIGNED_HANDLER) {
     logger.log('warn', 'anybody can authenticate as every user, because tokens need no signature', {
       listener,
-      [HANDLER_KEY]: UNSIGNED,
+      [HANDLER_KEY]: UNSIGNED_HANDLER,
     })
     return unsignedTokens(clock)
   }
-  if (handler !== null && handler !== SIGNED) throw unsupportedClassError(HANDLER_KEY, handler, SIGNED)
+  if (handler !== null && handler !== SIGNED_HANDLER) throw unsupportedClassError(HANDLER_KEY, handler, SIGNED_HANDLER)
   const url = textOf(URL_KEY)
   if (url === null) {
     throw new ConfigError(
@@ -66,7 +66,7 @@ export function tokenCheckOf(
 export function acceptsUnsignedTokens(config: BrokerConfig, listener: string): boolean {
   const mechanisms = config.ofListener(listener, 'sasl.enabled.mechanisms') as readonly string[]
   const handler = config.ofMechanism(listener, 'OAUTHBEARER', HANDLER_KEY)
-  return mechanisms.includes('OAUTHBEARER') && classOf(String(handler)) === UNSIGNED
+  return mechanisms.includes('OAUTHBEARER') && classOf(String(handler)) === UNSIGNED_HANDLER
 }
 
 /** The name of a Java class without its package. */
@@ -74,8 +74,8 @@ function classOf(name: string | null): string | null {
   return name?.split('.').at(-1) ?? null
 }
 
-function unsupportedClassError(key: string, name: string, own: string): ConfigError {
+function unsupportedClassError(key: string, name: string, supported: string): ConfigError {
   return new ConfigError(
-    `${key} names the Java class ${name}, which Ottla cannot run: set it to org.apache.kafka.common.security.oauthbearer.${own}`,
+    `${key} names the Java class ${name}, which Ottla cannot run: set it to org.apache.kafka.common.security.oauthbearer.${supported}`,
   )
 }

@@ -26,7 +26,7 @@ export class NodeUsers {
   readonly #authorizer: Authorizer
   readonly #audit: AuditLog | null
   readonly #world: NodeWorld
-  readonly #deletions = new WeakMap<KnownUser, SaslResponse['isDeleted']>()
+  readonly #deletionChecks = new WeakMap<KnownUser, SaslResponse['isDeleted']>()
   /**
    * Passwords are verified one at a time, because hashing occupies a thread that Node also needs for file I/O.
    */
@@ -61,29 +61,29 @@ export class NodeUsers {
 
   /** True if the user has been deleted since `find` returned it. */
   isDeleted(user: KnownUser): boolean {
-    return this.#deletions.get(user)?.() === true
+    return this.#deletionChecks.get(user)?.() === true
   }
 
   /** Resolves to null if the password is wrong. The caller must slow down guessing, with a `LoginThrottle`. */
   async find(username: string, password: string, clientHost: string): Promise<KnownUser | null> {
-    const found = await this.#passwordMutex.runExclusive(() => this.#check(username, password))
+    const found = await this.#passwordMutex.runExclusive(() => this.#verifyPassword(username, password))
     if ('principal' in found) return found
     this.#audit?.loginFailed('HTTP', found.exists ? username : null, clientHost, 'the name or the password is wrong')
     return null
   }
 
-  async #check(username: string, password: string): Promise<KnownUser | { readonly exists: boolean }> {
+  async #verifyPassword(username: string, password: string): Promise<KnownUser | { readonly exists: boolean }> {
     let exists = false
     for (const [listener, { mechanisms }] of this.#servers) {
       for (const [name, mechanism] of mechanisms) {
         // OAUTHBEARER has no passwords.
         if (name === 'OAUTHBEARER') continue
         const sasl = { mechanism: name.toLowerCase(), username, password } as SaslOptions
-        const last = await this.#logIn(mechanism, sasl)
-        if (last instanceof SaslError) exists ||= last.user !== null
-        else if (last !== null && last.user !== null) {
-          const user = { principal: `User:${last.user}`, listener, sasl }
-          this.#deletions.set(user, last.isDeleted)
+        const lastResponse = await this.#logIn(mechanism, sasl)
+        if (lastResponse instanceof SaslError) exists ||= lastResponse.user !== null
+        else if (lastResponse !== null && lastResponse.user !== null) {
+          const user = { principal: `User:${lastResponse.user}`, listener, sasl }
+          this.#deletionChecks.set(user, lastResponse.isDeleted)
           return user
         }
       }
@@ -94,14 +94,14 @@ export class NodeUsers {
   async #logIn(mechanism: SaslMechanism, sasl: SaslOptions): Promise<SaslResponse | SaslError | null> {
     const { random, security } = this.#world
     const exchange = mechanism()
-    let last: SaslResponse | null = null
+    let lastResponse: SaslResponse | null = null
     const send = async (message: Buffer): Promise<Buffer> => {
-      last = await exchange.evaluate(message)
-      return last.challenge
+      lastResponse = await exchange.evaluate(message)
+      return lastResponse.challenge
     }
     try {
       await saslExchange(sasl, { random, cryptography: security!.cryptography }, send, IN_PROCESS_ADDRESS)
-      return last
+      return lastResponse
     } catch (error) {
       if (error instanceof SaslError) return error
       throw error

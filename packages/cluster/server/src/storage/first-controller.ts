@@ -5,7 +5,7 @@ import { fetchLatestEpoch } from '@ottla/raft'
 import type { NodeWorld } from '../node-options.ts'
 import { accessToControllers } from '../security/listener-security.ts'
 
-const RETRY_MS = 1000
+const RETRY_BACKOFF_MS = 1000
 const REQUEST_TIMEOUT_MS = 2000
 /** The number of attempts between log lines. */
 const ATTEMPTS_PER_LOG_LINE = 10
@@ -21,7 +21,7 @@ export async function isNewCluster(
   others: readonly Address[],
 ): Promise<boolean> {
   const { clock, random, logger } = world
-  const timeouts = { requestTimeoutMs: REQUEST_TIMEOUT_MS, retryBackoffMs: RETRY_MS }
+  const timeouts = { requestTimeoutMs: REQUEST_TIMEOUT_MS, retryBackoffMs: RETRY_BACKOFF_MS }
   const options = { ...accessToControllers(world, config), clock, random, logger, nodeId: config.nodeId, ...timeouts }
   for (let attempt = 0; ; attempt++) {
     const epochs = await Promise.allSettled(others.map((address) => fetchLatestEpoch(options, clusterId, address)))
@@ -35,6 +35,6 @@ export async function isNewCluster(
         'the directories are empty. Waiting for all other controllers, to learn whether the cluster exists'
       logger.log('info', message, { missing: missing.join('; ') })
     }
-    await sleep(clock, RETRY_MS)
+    await sleep(clock, RETRY_BACKOFF_MS)
   }
 }

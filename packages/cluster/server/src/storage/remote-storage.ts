@@ -9,22 +9,22 @@ import type { NodeWorld } from '../node-options.ts'
 /** How long startup waits for the object store. */
 const CHECK_TIMEOUT_MS = 5000
 
-const ENABLE = 'remote.storage.enable'
+const ENABLE_CONFIG = 'remote.storage.enable'
 
 export function isTiered({ configs }: MetadataImage, topic: string): boolean {
-  return isFlagSet(configs.of(ConfigResourceType.TOPIC, topic), ENABLE)
+  return isFlagSet(configs.of(ConfigResourceType.TOPIC, topic), ENABLE_CONFIG)
 }
 
 /** Also true if tiering may have been disabled while the broker was down, so that the log still looks tiered. */
 export function wasTiered(image: MetadataImage, topic: string): boolean {
   const configs = image.configs.of(ConfigResourceType.TOPIC, topic)
-  return isFlagSet(configs, ENABLE) || isFlagSet(configs, 'remote.log.delete.on.disable')
+  return isFlagSet(configs, ENABLE_CONFIG) || isFlagSet(configs, 'remote.log.delete.on.disable')
 }
 
 /** True if the cluster has a tiered topic, or has had one. */
 export function hasRemoteSegments(image: MetadataImage): boolean {
   if (image.topics.topic(REMOTE_LOG_METADATA_TOPIC) !== undefined) return true
-  return [...image.configs.resources.values()].some(({ data }) => isFlagSet(data, ENABLE))
+  return [...image.configs.resources.values()].some(({ data }) => isFlagSet(data, ENABLE_CONFIG))
 }
 
 export async function openStore(world: NodeWorld, { url, options }: RemoteStorage): Promise<ObjectStore> {

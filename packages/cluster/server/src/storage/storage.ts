@@ -164,11 +164,11 @@ export interface Storage {
  * directories fail.
  */
 export async function openStorage(config: BrokerConfig, world: LogWorld): Promise<Storage> {
-  const dead = new Map<string, DiskError>()
+  const offlineDirs = new Map<string, DiskError>()
   const markOffline = (path: string, error: unknown): void => {
     if (!isDeadDisk(error) || path === config.metadataLogDir) throw error
-    dead.set(path, error)
-    if (config.isBroker && config.logDirs.every((dir) => dead.has(dir))) throw error
+    offlineDirs.set(path, error)
+    if (config.isBroker && config.logDirs.every((dir) => offlineDirs.has(dir))) throw error
   }
   const meta = await checkIdentity(config, world.disk, markOffline)
   const { clusterId } = meta
@@ -182,7 +182,9 @@ export async function openStorage(config: BrokerConfig, world: LogWorld): Promis
   const ids = new Map<LogDir, Uuid>()
   try {
     for (const path of directoriesOf(config)) {
-      const dir = dead.has(path) ? null : await LogDir.open({ path, world }).catch((error) => markOffline(path, error))
+      const dir = offlineDirs.has(path)
+        ? null
+        : await LogDir.open({ path, world }).catch((error) => markOffline(path, error))
       if (!(dir instanceof LogDir)) continue
       opened.set(path, dir)
       ids.set(dir, dir.directoryId ?? (await assignDirectoryId(dir, world)))
@@ -191,11 +193,11 @@ export async function openStorage(config: BrokerConfig, world: LogWorld): Promis
     await release()
     throw error
   }
-  for (const [dir, { message: problem }] of dead) {
+  for (const [dir, { message: problem }] of offlineDirs) {
     world.logger.log('error', 'log directory is offline; repair it and restart the node', { dir, problem })
   }
   const logDirs = config.logDirs.map(
-    (path) => opened.get(path) ?? LogDir.offline({ path, world }, meta, dead.get(path)!),
+    (path) => opened.get(path) ?? LogDir.offline({ path, world }, meta, offlineDirs.get(path)!),
   )
   return {
     clusterId,

@@ -2,37 +2,37 @@
 import type { Clock, Disk, DiskEntry, DiskFile, DiskLock, DiskStat, OpenMode, Timer } from '@ottla/base'
 import { LinkedList } from '@ottla/base'
 
-const TICKS = 20
+const TICKS_PER_TIMEOUT = 20
 
 export interface DiskCall {
   readonly operation: string
   readonly path: string
 }
 
-interface OpenCall extends DiskCall {
-  readonly tick: number
+interface PendingCall extends DiskCall {
+  readonly startTick: number
 }
 
-/** A call is overdue after `limitMs`, counted in timer ticks, so that a suspended process is not a false alarm. */
+/** A call is overdue after `timeoutMs`, counted in timer ticks, so that a suspended process is not a false alarm. */
 export class WatchedDisk implements Disk {
   readonly isAlwaysCaseSensitive: boolean
   readonly maxOpenFiles: number
-  readonly limitMs: number
+  readonly timeoutMs: number
   readonly #disk: Disk
   readonly #clock: Clock
   /** The oldest call comes first. */
-  readonly #calls = new LinkedList<OpenCall>()
+  readonly #pendingCalls = new LinkedList<PendingCall>()
   readonly #listeners = new Set<() => void>()
   #tick = 0
   #timer: Timer | null = null
   #overdue: readonly DiskCall[] = []
   #closed = false
 
-  constructor(disk: Disk, clock: Clock, limitMs: number) {
+  constructor(disk: Disk, clock: Clock, timeoutMs: number) {
     this.#disk = disk
     this.isAlwaysCaseSensitive = disk.isAlwaysCaseSensitive ?? false
     this.#clock = clock
-    this.limitMs = limitMs
+    this.timeoutMs = timeoutMs
     this.maxOpenFiles = disk.maxOpenFiles ?? Infinity
   }
 
@@ -104,8 +104,8 @@ export class WatchedDisk implements Disk {
   }
 
   #watch<T>(operation: string, path: string, result: Promise<T>): Promise<T> {
-    const call = this.#calls.push({ operation, path, tick: this.#tick })
-    const done = (): void => this.#calls.remove(call)
+    const call = this.#pendingCalls.push({ operation, path, startTick: this.#tick })
+    const done = (): void => this.#pendingCalls.remove(call)
     result.then(done, done)
     this.#schedule()
     return result
@@ -113,12 +113,12 @@ export class WatchedDisk implements Disk {
 
   #schedule(): void {
     if (this.#timer !== null || this.#closed) return
-    this.#timer = this.#clock.schedule(this.limitMs / TICKS, () => {
+    this.#timer = this.#clock.schedule(this.timeoutMs / TICKS_PER_TIMEOUT, () => {
       this.#timer = null
       this.#tick++
       const before = this.#overdue
-      this.#overdue = this.#calls.toArray().filter(({ tick }) => this.#tick - tick > TICKS)
-      if (this.#calls.size > 0) this.#schedule()
+      this.#overdue = this.#pendingCalls.toArray().filter(({ startTick }) => this.#tick - startTick > TICKS_PER_TIMEOUT)
+      if (this.#pendingCalls.size > 0) this.#schedule()
       if (before.length + this.#overdue.length > 0) for (const listener of this.#listeners) listener()
     })
   }

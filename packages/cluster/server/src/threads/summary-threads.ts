@@ -12,9 +12,9 @@ const WORKER_URL = new URL(
 /** Below this size in bytes, a message to another thread costs more than the work itself. */
 const MIN_BATCH_BYTES = 16 * 1024
 /** The minimum buffer size, which keeps the free list short. */
-const MIN_MEMORY_BYTES = 4096
+const MIN_BUFFER_BYTES = 4096
 /** The maximum total size of pooled buffers. */
-const MAX_SPARE_BYTES = 8 * 1024 * 1024
+const MAX_POOLED_BYTES = 8 * 1024 * 1024
 const MAX_HEAP_MB = 256
 
 interface Job {
@@ -33,15 +33,15 @@ interface Thread {
  */
 export class SummaryThreads implements RecordSummarizer {
   readonly #logger: Logger
-  readonly #limit: number
+  readonly #maxThreads: number
   readonly #threads: Thread[] = []
-  readonly #spare: SharedArrayBuffer[] = []
-  #spareBytes = 0
+  readonly #pooledBuffers: SharedArrayBuffer[] = []
+  #pooledBytes = 0
   #lastId = 0
 
-  constructor(logger: Logger, limit: number = Math.max(1, availableParallelism() - 1)) {
+  constructor(logger: Logger, maxThreads: number = Math.max(1, availableParallelism() - 1)) {
     this.#logger = logger
-    this.#limit = limit
+    this.#maxThreads = maxThreads
   }
 
   wants(batch: Buffer): boolean {
@@ -51,7 +51,7 @@ export class SummaryThreads implements RecordSummarizer {
   summarize(batch: Buffer, rules: SummaryRules): Promise<RecordSummary | null> {
     const { worker, jobs } = this.#leastBusy()
     const id = ++this.#lastId
-    const memory = this.#memoryFor(batch.length)
+    const memory = this.#acquireBuffer(batch.length)
     // `set` and `copy` write shared memory byte by byte. `fill` is more than ten times as fast.
     Buffer.from(memory).fill(batch, 0, batch.length)
     const message: SummaryRequest = { id, memory, length: batch.length, rules }
@@ -62,7 +62,7 @@ export class SummaryThreads implements RecordSummarizer {
 
   #leastBusy(): Thread {
     const [first] = this.#threads.toSorted((a, b) => a.jobs.size - b.jobs.size)
-    if (first === undefined || (first.jobs.size > 0 && this.#threads.length < this.#limit)) return this.#start()
+    if (first === undefined || (first.jobs.size > 0 && this.#threads.length < this.#maxThreads)) return this.#start()
     return first
   }
 
@@ -91,18 +91,18 @@ export class SummaryThreads implements RecordSummarizer {
   }
 
   /** Buffers are pooled, because allocating one costs more than reading the batch. */
-  #memoryFor(length: number): SharedArrayBuffer {
-    const size = Math.max(MIN_MEMORY_BYTES, 2 ** Math.ceil(Math.log2(length)))
-    const at = this.#spare.findIndex(({ byteLength }) => byteLength === size)
+  #acquireBuffer(length: number): SharedArrayBuffer {
+    const size = Math.max(MIN_BUFFER_BYTES, 2 ** Math.ceil(Math.log2(length)))
+    const at = this.#pooledBuffers.findIndex(({ byteLength }) => byteLength === size)
     if (at < 0) return new SharedArrayBuffer(size)
-    this.#spareBytes -= size
-    return this.#spare.splice(at, 1)[0]!
+    this.#pooledBytes -= size
+    return this.#pooledBuffers.splice(at, 1)[0]!
   }
 
   /** Evicts the oldest buffers first, because their sizes may never be needed again. */
   #recycle(memory: SharedArrayBuffer): void {
-    this.#spareBytes += memory.byteLength
-    this.#spare.push(memory)
-    while (this.#spareBytes > MAX_SPARE_BYTES) this.#spareBytes -= this.#spare.shift()!.byteLength
+    this.#pooledBytes += memory.byteLength
+    this.#pooledBuffers.push(memory)
+    while (this.#pooledBytes > MAX_POOLED_BYTES) this.#pooledBytes -= this.#pooledBuffers.shift()!.byteLength
   }
 }

@@ -17,23 +17,24 @@ export function watchExpiry(
   contextOf: (listener: string) => SecureContextOptions,
   { clock, logger, metrics }: { readonly clock: Clock; readonly logger: Logger; readonly metrics: Metrics },
 ): () => void {
-  const firsts = new WeakMap<SecureContextOptions, X509Certificate | undefined>()
-  const firstOf = (listener: string): X509Certificate | undefined => {
+  const nextToExpireCache = new WeakMap<SecureContextOptions, X509Certificate | undefined>()
+  const nextToExpire = (listener: string): X509Certificate | undefined => {
     const context = contextOf(listener)
-    if (!firsts.has(context)) firsts.set(context, firstToExpire(context))
-    return firsts.get(context)
+    if (!nextToExpireCache.has(context)) nextToExpireCache.set(context, firstToExpire(context))
+    return nextToExpireCache.get(context)
   }
   /** The certificate and remaining days last logged for each listener. */
   const logged = new Map<string, string>()
   const warn = (listener: string): void => {
-    const certificate = firstOf(listener)
+    const certificate = nextToExpire(listener)
     if (certificate === undefined) return
-    const leftMs = expiryMs(certificate) - clock.now()
-    const state = `${certificate.fingerprint256} ${Math.floor(leftMs / DAY_MS)}`
-    if (leftMs > WARNING_PERIOD_MS || logged.get(listener) === state) return
+    const remainingMs = expiryMs(certificate) - clock.now()
+    const state = `${certificate.fingerprint256} ${Math.floor(remainingMs / DAY_MS)}`
+    if (remainingMs > WARNING_PERIOD_MS || logged.get(listener) === state) return
     logged.set(listener, state)
     const fields = { listener, subject: certificate.subject, expires: certificate.validToDate.toISOString() }
-    if (leftMs < 0) logger.log('error', 'a certificate in use has expired, so new connections fail: replace it', fields)
+    if (remainingMs < 0)
+      logger.log('error', 'a certificate in use has expired, so new connections fail: replace it', fields)
     else logger.log('warn', 'a certificate in use expires soon: replace it', fields)
   }
   let timer: Timer | null = null
@@ -43,7 +44,7 @@ export function watchExpiry(
   }
   for (const listener of listeners) {
     const id = { group: 'ottla', type: 'certificate', name: 'expiry_timestamp_seconds', tags: { listener } }
-    metrics.gauge(id, () => (firstOf(listener)?.validToDate.getTime() ?? Number.NaN) / 1000)
+    metrics.gauge(id, () => (nextToExpire(listener)?.validToDate.getTime() ?? Number.NaN) / 1000)
   }
   if (listeners.length > 0) check()
   return () => timer?.cancel()
@@ -54,12 +55,12 @@ function firstToExpire(context: SecureContextOptions): X509Certificate | undefin
   const pem = [context.cert, context.ca].filter((one) => typeof one === 'string').join('')
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? []
   // If an issuer was renewed, the truststore may have both certificates. The later one wins.
-  const known = blocks.flatMap(tryParse).sort((a, b) => expiryMs(b) - expiryMs(a))
+  const issuers = blocks.flatMap(tryParse).sort((a, b) => expiryMs(b) - expiryMs(a))
   const chain: X509Certificate[] = []
   for (let next = certificateOf(context); next !== undefined && !chain.includes(next); ) {
     const issued: X509Certificate = next
     chain.push(issued)
-    next = known.find((issuer) => issued.checkIssued(issuer))
+    next = issuers.find((issuer) => issued.checkIssued(issuer))
   }
   return chain.sort((a, b) => expiryMs(a) - expiryMs(b))[0]
 }

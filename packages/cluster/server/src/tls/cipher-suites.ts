@@ -4,11 +4,11 @@ import { ConfigError } from '@ottla/metadata'
 /** Converts Java cipher suite names, such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, to an OpenSSL cipher list. */
 export function cipherList(names: readonly string[]): string | undefined {
   if (names.length === 0) return undefined
-  const known = new Set(getCiphers())
+  const supported = new Set(getCiphers())
   return names
     .map((name) => {
-      const own = opensslName(name)
-      if (known.has(own.toLowerCase())) return own
+      const translated = opensslName(name)
+      if (supported.has(translated.toLowerCase())) return translated
       throw ConfigError.invalid('ssl.cipher.suites', name, 'Ottla does not have this cipher suite: remove it')
     })
     .join(':')

@@ -28,7 +28,7 @@ export function readJks(bytes: Buffer, password: string | null, keyPassword: str
     if (!expected.equals(bytes.subarray(-SHA1_BYTES))) return null
   }
   let at = 8
-  const number = (): number => {
+  const readUint32 = (): number => {
     at += 4
     return body.readUInt32BE(at - 4)
   }
@@ -36,26 +36,27 @@ export function readJks(bytes: Buffer, password: string | null, keyPassword: str
     at += length
     return body.subarray(at - length, at)
   }
-  const text = (): string => take(take(2).readUInt16BE(0)).toString()
-  const certificate = (): string => {
-    text()
-    return pem('CERTIFICATE', take(number()))
+  const readString = (): string => take(take(2).readUInt16BE(0)).toString()
+  const readCertificate = (): string => {
+    readString()
+    return pem('CERTIFICATE', take(readUint32()))
   }
   let identity: JksContents['identity'] = null
   let trusted = ''
-  for (let left = number(); left > 0; left--) {
-    const kind = number()
-    text()
+  for (let entriesLeft = readUint32(); entriesLeft > 0; entriesLeft--) {
+    const kind = readUint32()
+    readString()
     // The creation timestamp.
     take(8)
     if (kind !== PRIVATE_KEY) {
-      trusted += certificate()
+      trusted += readCertificate()
       continue
     }
-    const key = decryptKey(derContent(take(number()), 0, 1), utf16(keyPassword))
+    const key = decryptKey(derContent(take(readUint32()), 0, 1), utf16(keyPassword))
     if (key === null) return null
     let certificates = ''
-    for (let more = number(); more > 0; more--) certificates += certificate()
+    for (let certificatesLeft = readUint32(); certificatesLeft > 0; certificatesLeft--)
+      certificates += readCertificate()
     identity ??= { key: pem('PRIVATE KEY', key), certificates }
   }
   return { identity, trusted }
@@ -76,8 +77,8 @@ function sha1(...parts: readonly Buffer[]): Buffer {
   return createHash('sha1').update(Buffer.concat(parts)).digest()
 }
 
-function utf16(text: string): Buffer {
-  return Buffer.from(text, 'utf16le').swap16()
+function utf16(readString: string): Buffer {
+  return Buffer.from(readString, 'utf16le').swap16()
 }
 
 export function pem(label: string, bytes: Buffer): string {

@@ -9,7 +9,7 @@ import { isJks, readJks } from './jks.ts'
 import { pemBlocks } from './pem.ts'
 import { pkcs12Certificates } from './pkcs12-certificates.ts'
 
-const VERSIONS: readonly string[] = ['TLSv1.2', 'TLSv1.3']
+const TLS_VERSIONS: readonly string[] = ['TLSv1.2', 'TLSv1.3']
 const MAX_STORE_BYTES = 16 * 1024 * 1024
 
 /** The files with the certificates of a listener. */
@@ -28,19 +28,19 @@ export function readStores(config: BrokerConfig, listener: string, nowMs: number
     ...protocols(config, listener),
   }
   const inline = 'server.properties'
-  let end: Date | undefined
+  let expiry: Date | undefined
   try {
-    end = certificateOf(context)?.validToDate
+    expiry = certificateOf(context)?.validToDate
   } catch (error) {
-    const where = storeFiles(config, listener).join(', ') || `the certificates in ${inline}`
+    const location = storeFiles(config, listener).join(', ') || `the certificates in ${inline}`
     throw new ConfigError(
-      `listener ${listener}: ${where} cannot be used (${(error as Error).message}): check ssl.key.password and ssl.keystore.password, and that the key belongs to the certificate`,
+      `listener ${listener}: ${location} cannot be used (${(error as Error).message}): check ssl.key.password and ssl.keystore.password, and that the key belongs to the certificate`,
     )
   }
-  if (end !== undefined && end.getTime() < nowMs) {
-    const where = textOf(config, listener, 'ssl.keystore.location') ?? inline
+  if (expiry !== undefined && expiry.getTime() < nowMs) {
+    const location = textOf(config, listener, 'ssl.keystore.location') ?? inline
     throw new ConfigError(
-      `listener ${listener}: the certificate in ${where} has expired at ${end.toISOString()}, so no client would accept it: replace it with a new one`,
+      `listener ${listener}: the certificate in ${location} has expired at ${expiry.toISOString()}, so no client would accept it: replace it with a new one`,
     )
   }
   return context
@@ -119,12 +119,12 @@ function trustStore(config: BrokerConfig, listener: string): SecureContextOption
 
 function protocols(config: BrokerConfig, listener: string): SecureContextOptions {
   const enabled = config.ofListener(listener, 'ssl.enabled.protocols') as readonly string[]
-  const known = VERSIONS.filter((version) => enabled.includes(version)) as SecureVersion[]
-  if (known.length === 0 || known.length < enabled.length) {
-    throw ConfigError.invalid('ssl.enabled.protocols', enabled.join(','), `choose from ${VERSIONS.join(', ')}`)
+  const supported = TLS_VERSIONS.filter((version) => enabled.includes(version)) as SecureVersion[]
+  if (supported.length === 0 || supported.length < enabled.length) {
+    throw ConfigError.invalid('ssl.enabled.protocols', enabled.join(','), `choose from ${TLS_VERSIONS.join(', ')}`)
   }
   const ciphers = cipherList(config.ofListener(listener, 'ssl.cipher.suites') as readonly string[])
-  return { minVersion: known[0]!, maxVersion: known.at(-1)!, ...(ciphers === undefined ? {} : { ciphers }) }
+  return { minVersion: supported[0]!, maxVersion: supported.at(-1)!, ...(ciphers === undefined ? {} : { ciphers }) }
 }
 
 function readStore(file: string, key: string): Buffer {

@@ -10,22 +10,22 @@ const POLL_INTERVAL_MS = 1000
 
 /** One listener's certificates. Reloaded when files or dynamic configs change, unless the new ones are invalid. */
 export class ListenerCertificates {
-  readonly #static: BrokerConfig
+  readonly #staticConfig: BrokerConfig
   readonly #listener: string
   readonly #clock: Clock
   readonly #logger: Logger
   #config: BrokerConfig
   /** The dynamic configs in `#config`, as JSON. */
-  #dynamic = '[]'
-  /** The value of `#dynamic` from which `#context` was read. It lags behind if the stores were unusable. */
-  #applied = '[]'
+  #overridesJson = '[]'
+  /** The value of `#overridesJson` from which `#context` was read. It lags behind if the stores were unusable. */
+  #appliedOverridesJson = '[]'
   #context: SecureContextOptions
   #lastFingerprint: string
   #nextPollMs: number
 
   /** Throws ConfigError. */
   constructor(config: BrokerConfig, listener: string, clock: Clock, logger: Logger) {
-    this.#static = config
+    this.#staticConfig = config
     this.#config = config
     this.#listener = listener
     this.#clock = clock
@@ -33,9 +33,11 @@ export class ListenerCertificates {
     this.#context = readStores(config, listener, clock.now())
     this.#lastFingerprint = this.#fingerprint()
     this.#nextPollMs = clock.monotonic() + POLL_INTERVAL_MS
-    const open = worldReadableKeyFile(config, listener)
-    if (open === null) return
-    logger.log('warn', `all users of this machine can read the private key: run chmod o-r ${open}`, { listener })
+    const exposedKeyFile = worldReadableKeyFile(config, listener)
+    if (exposedKeyFile === null) return
+    logger.log('warn', `all users of this machine can read the private key: run chmod o-r ${exposedKeyFile}`, {
+      listener,
+    })
   }
 
   /** Returns the same object until the certificates change. */
@@ -46,29 +48,29 @@ export class ListenerCertificates {
 
   /** Throws ConfigError if these dynamic configs of the node name certificates that must not be used. */
   check(dynamic: ReadonlyMap<string, string>): void {
-    const own = this.#listenerOverrides(dynamic)
+    const overrides = this.#listenerOverrides(dynamic)
     // An outdated keystore is harmless, but an outdated truststore may admit clients that the operator has excluded.
-    const hasTruststore = own.some(([key]) => key.includes('.ssl.truststore.'))
-    const accepted = hasTruststore ? this.#applied : this.#dynamic
-    if (JSON.stringify(own) !== accepted) this.#read(this.#withOverrides(own))
+    const hasTruststore = overrides.some(([key]) => key.includes('.ssl.truststore.'))
+    const accepted = hasTruststore ? this.#appliedOverridesJson : this.#overridesJson
+    if (JSON.stringify(overrides) !== accepted) this.#read(this.#withOverrides(overrides))
   }
 
   reconfigure(dynamic: ReadonlyMap<string, string>): void {
-    const own = this.#listenerOverrides(dynamic)
-    if (JSON.stringify(own) === this.#dynamic) return
-    this.#dynamic = JSON.stringify(own)
-    this.#config = this.#withOverrides(own)
+    const overrides = this.#listenerOverrides(dynamic)
+    if (JSON.stringify(overrides) === this.#overridesJson) return
+    this.#overridesJson = JSON.stringify(overrides)
+    this.#config = this.#withOverrides(overrides)
     this.#reloadIfChanged()
   }
 
   #listenerOverrides(dynamic: ReadonlyMap<string, string>): [string, string][] {
     const prefix = `listener.name.${this.#listener.toLowerCase()}.ssl.`
-    const isOwn = (key: string): boolean => key.startsWith(prefix) && /^(key|trust)/.test(key.slice(prefix.length))
-    return [...dynamic].filter(([key]) => isOwn(key)).sort(([a], [b]) => (a < b ? -1 : 1))
+    const isStoreKey = (key: string): boolean => key.startsWith(prefix) && /^(key|trust)/.test(key.slice(prefix.length))
+    return [...dynamic].filter(([key]) => isStoreKey(key)).sort(([a], [b]) => (a < b ? -1 : 1))
   }
 
-  #withOverrides(own: readonly [string, string][]): BrokerConfig {
-    return new BrokerConfig(new Map([...this.#static.properties, ...own]))
+  #withOverrides(overrides: readonly [string, string][]): BrokerConfig {
+    return new BrokerConfig(new Map([...this.#staticConfig.properties, ...overrides]))
   }
 
   #read(config: BrokerConfig): SecureContextOptions {
@@ -85,7 +87,7 @@ export class ListenerCertificates {
     this.#lastFingerprint = state
     try {
       this.#context = this.#read(this.#config)
-      this.#applied = this.#dynamic
+      this.#appliedOverridesJson = this.#overridesJson
       const files = storeFiles(this.#config, listener).join(',')
       this.#logger.log('info', 'new certificates are in use', { listener, files })
     } catch (error) {
@@ -94,7 +96,7 @@ export class ListenerCertificates {
   }
 
   #fingerprint(): string {
-    return [this.#dynamic, ...storeFiles(this.#config, this.#listener).map(fileFingerprint)].join()
+    return [this.#overridesJson, ...storeFiles(this.#config, this.#listener).map(fileFingerprint)].join()
   }
 }
 

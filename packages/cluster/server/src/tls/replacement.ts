@@ -23,9 +23,9 @@ export function checkReplacement(
   if (subjectOf(old).toLowerCase() !== subjectOf(next).toLowerCase() && !allows('ssl.allow.dn.changes')) {
     throw refuse(`is for ${subjectOf(next)}, not ${subjectOf(old)}: set ssl.allow.dn.changes=true if that is meant`)
   }
-  const lost = namesOf(old).filter((name) => !namesOf(next).includes(name))
-  if (lost.length > 0 && !allows('ssl.allow.san.changes')) {
-    throw refuse(`lacks the names ${lost.join(', ')}: set ssl.allow.san.changes=true if that is meant`)
+  const missingNames = subjectAltNames(old).filter((name) => !subjectAltNames(next).includes(name))
+  if (missingNames.length > 0 && !allows('ssl.allow.san.changes')) {
+    throw refuse(`lacks the names ${missingNames.join(', ')}: set ssl.allow.san.changes=true if that is meant`)
   }
   const isForNodes = listener === config.interBrokerListenerName || config.controllerListenerNames.includes(listener)
   if (isForNodes && isTrusted(old, before) && !isTrusted(next, after)) {
@@ -40,20 +40,20 @@ function subjectOf({ subject }: X509Certificate): string {
   return ((subject as string | undefined) ?? '').replaceAll('\n', ',')
 }
 
-function namesOf({ subjectAltName }: X509Certificate): string[] {
+function subjectAltNames({ subjectAltName }: X509Certificate): string[] {
   return subjectAltName?.split(', ') ?? []
 }
 
 /** Without a truststore, the system CAs apply. They are not checked here. */
-function isTrusted(own: X509Certificate, { ca, cert, pfx, passphrase }: SecureContextOptions): boolean {
+function isTrusted(leaf: X509Certificate, { ca, cert, pfx, passphrase }: SecureContextOptions): boolean {
   if (ca === undefined) return true
   const roots = certificatesIn(ca)
-  const others = new Set(certificatesIn(Buffer.isBuffer(pfx) ? pkcs12Certificates(pfx, passphrase ?? '') : cert))
-  const chain = [own]
+  const intermediates = new Set(certificatesIn(Buffer.isBuffer(pfx) ? pkcs12Certificates(pfx, passphrase ?? '') : cert))
+  const chain = [leaf]
   for (const one of chain) {
     const hasSigned = (issuer: X509Certificate): boolean => one.checkIssued(issuer) && one.verify(issuer.publicKey)
     if (roots.some((root) => root.raw.equals(one.raw) || hasSigned(root))) return true
-    for (const other of others) if (hasSigned(other) && others.delete(other)) chain.push(other)
+    for (const other of intermediates) if (hasSigned(other) && intermediates.delete(other)) chain.push(other)
   }
   return false
 }

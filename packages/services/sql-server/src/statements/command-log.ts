@@ -136,7 +136,7 @@ export class CommandLog {
 
   #applyCommand({ command, commandId, author, version }: Entry): boolean {
     const before = this.catalog
-    if ((version ?? before.version) !== before.version || before.problemOf(command) !== null) return false
+    if ((version ?? before.version) !== before.version || before.validate(command) !== null) return false
     this.statuses.set(commandId, statusOf(command))
     this.catalog = before.with(command)
     if (command.type === 'create') this.authors.set(command.source.name, author)

@@ -29,7 +29,7 @@ import { CONSUMER_PROTOCOL_TYPE, subscribedTopics } from './subscription.ts'
 
 export type ClassicState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable'
 
-const PREVIOUS: Record<ClassicState, readonly ClassicState[]> = {
+const VALID_PREVIOUS_STATES: Record<ClassicState, readonly ClassicState[]> = {
   Empty: ['PreparingRebalance'],
   PreparingRebalance: ['Empty', 'CompletingRebalance', 'Stable'],
   CompletingRebalance: ['PreparingRebalance'],
@@ -70,12 +70,12 @@ export class ClassicGroup {
   #state: ClassicState
   #previousState: ClassicState | null = null
   #subscribedTopics: ReadonlySet<string> | null = null
-  #awaitingJoin = 0
+  #awaitingJoinCount = 0
   readonly #members = new Map<string, ClassicMember>()
   /** The number of members that support each protocol. A protocol that a member lists twice counts once. */
-  readonly #supporters = new Map<string, number>()
+  readonly #protocolSupportCounts = new Map<string, number>()
   /** Member ids by group instance id. */
-  readonly #static = new Map<string, string>()
+  readonly #staticMembers = new Map<string, string>()
 
   constructor(init: ClassicGroupInit) {
     this.groupId = init.groupId
@@ -103,7 +103,7 @@ export class ClassicGroup {
   }
 
   get awaitingJoinCount(): number {
-    return this.#awaitingJoin
+    return this.#awaitingJoinCount
   }
 
   get members(): MapIterator<ClassicMember> {
@@ -111,7 +111,7 @@ export class ClassicGroup {
   }
 
   get staticCount(): number {
-    return this.#static.size
+    return this.#staticMembers.size
   }
 
   member(memberId: string): ClassicMember | undefined {
@@ -119,7 +119,7 @@ export class ClassicGroup {
   }
 
   staticMemberId(instanceId: string): string | undefined {
-    return this.#static.get(instanceId)
+    return this.#staticMembers.get(instanceId)
   }
 
   isLeader(memberId: string): boolean {
@@ -136,7 +136,7 @@ export class ClassicGroup {
   }
 
   get canRebalance(): boolean {
-    return PREVIOUS.PreparingRebalance.includes(this.#state)
+    return VALID_PREVIOUS_STATES.PreparingRebalance.includes(this.#state)
   }
 
   /** The largest rebalance timeout of all members. A rebalance takes at most this long. */
@@ -148,7 +148,7 @@ export class ClassicGroup {
 
   /** True if all known members, including pending member ids, wait for the next generation. */
   get hasAllJoined(): boolean {
-    return this.#awaitingJoin === this.size && this.pendingJoin.size === 0
+    return this.#awaitingJoinCount === this.size && this.pendingJoin.size === 0
   }
 
   /** True if a consumer may be subscribed to the topic. Unreadable subscriptions count as subscribed to everything. */
@@ -162,7 +162,7 @@ export class ClassicGroup {
   }
 
   transitionTo(state: ClassicState, now: number): void {
-    assert(PREVIOUS[state].includes(this.#state), 'a classic group cannot make this change of state')
+    assert(VALID_PREVIOUS_STATES[state].includes(this.#state), 'a classic group cannot make this change of state')
     this.#previousState = this.#state
     this.#state = state
     this.stateTimestamp = now
@@ -175,17 +175,17 @@ export class ClassicGroup {
   supportsProtocols(protocolType: string, protocols: readonly MemberProtocol[]): boolean {
     if (this.#state === 'Empty') return protocolType !== '' && protocols.length > 0
     if (this.protocolType !== protocolType) return false
-    return protocols.some((protocol) => (this.#supporters.get(protocol.name) ?? 0) === this.size)
+    return protocols.some((protocol) => (this.#protocolSupportCounts.get(protocol.name) ?? 0) === this.size)
   }
 
   add(member: ClassicMember, reply: JoinReply | null): void {
     assert(!this.#members.has(member.memberId), 'a member is added once')
-    if (member.groupInstanceId !== null) this.#static.set(member.groupInstanceId, member.memberId)
+    if (member.groupInstanceId !== null) this.#staticMembers.set(member.groupInstanceId, member.memberId)
     if (this.size === 0) this.protocolType = member.protocolType
     this.leaderId ??= member.memberId
     this.#members.set(member.memberId, member)
     this.#countProtocols(member, 1)
-    this.#park(member, reply)
+    this.#setAwaitingJoin(member, reply)
     this.pendingJoin.delete(member.memberId)
   }
 
@@ -195,9 +195,9 @@ export class ClassicGroup {
     if (member !== undefined) {
       this.#members.delete(memberId)
       this.#countProtocols(member, -1)
-      if (member.awaitingJoin !== null) this.#awaitingJoin--
-      if (member.groupInstanceId !== null && this.#static.get(member.groupInstanceId) === memberId) {
-        this.#static.delete(member.groupInstanceId)
+      if (member.awaitingJoin !== null) this.#awaitingJoinCount--
+      if (member.groupInstanceId !== null && this.#staticMembers.get(member.groupInstanceId) === memberId) {
+        this.#staticMembers.delete(member.groupInstanceId)
       }
     }
     if (this.isLeader(memberId)) this.leaderId = this.#members.keys().next().value ?? null
@@ -219,7 +219,7 @@ export class ClassicGroup {
     member.sessionTimeoutMs = sessionTimeoutMs
     // A second JoinGroup supersedes the first, which must be completed so that it does not stay pending forever.
     if (reply !== null) this.respondToJoin(member, joinError(ErrorCode.REBALANCE_IN_PROGRESS, member.memberId))
-    this.#park(member, reply)
+    this.#setAwaitingJoin(member, reply)
   }
 
   /** Assigns a static member its new id. Pending requests under the old id fail with FENCED_INSTANCE_ID. */
@@ -233,7 +233,7 @@ export class ClassicGroup {
     this.#members.set(newMemberId, member)
     if (this.pendingSync.delete(oldMemberId)) this.pendingSync.add(newMemberId)
     if (this.isLeader(oldMemberId)) this.leaderId = newMemberId
-    this.#static.set(instanceId, newMemberId)
+    this.#staticMembers.set(instanceId, newMemberId)
     return member
   }
 
@@ -267,7 +267,7 @@ export class ClassicGroup {
   /** The error code for a request from this member, or NONE. */
   validateMember(memberId: string, instanceId: string | null): number {
     if (instanceId !== null) {
-      const current = this.#static.get(instanceId)
+      const current = this.#staticMembers.get(instanceId)
       if (current === undefined) return ErrorCode.UNKNOWN_MEMBER_ID
       if (current !== memberId) return ErrorCode.FENCED_INSTANCE_ID
     }
@@ -279,7 +279,7 @@ export class ClassicGroup {
     const reply = member.awaitingJoin
     if (reply === null) return false
     member.awaitingJoin = null
-    this.#awaitingJoin--
+    this.#awaitingJoinCount--
     reply(response)
     return true
   }
@@ -328,15 +328,15 @@ export class ClassicGroup {
 
   #countProtocols(member: ClassicMember, by: 1 | -1): void {
     for (const name of new Set(member.protocols.map((protocol) => protocol.name))) {
-      const count = (this.#supporters.get(name) ?? 0) + by
-      if (count === 0) this.#supporters.delete(name)
-      else this.#supporters.set(name, count)
+      const count = (this.#protocolSupportCounts.get(name) ?? 0) + by
+      if (count === 0) this.#protocolSupportCounts.delete(name)
+      else this.#protocolSupportCounts.set(name, count)
     }
   }
 
-  #park(member: ClassicMember, reply: JoinReply | null): void {
-    if (member.awaitingJoin === null && reply !== null) this.#awaitingJoin++
-    if (member.awaitingJoin !== null && reply === null) this.#awaitingJoin--
+  #setAwaitingJoin(member: ClassicMember, reply: JoinReply | null): void {
+    if (member.awaitingJoin === null && reply !== null) this.#awaitingJoinCount++
+    if (member.awaitingJoin !== null && reply === null) this.#awaitingJoinCount--
     member.awaitingJoin = reply
   }
 

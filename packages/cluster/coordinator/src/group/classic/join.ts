@@ -7,7 +7,7 @@ import { type ClassicGroup, joinError } from './group.ts'
 import { ClassicMember, EMPTY_BYTES, type JoinReply, type MemberProtocol } from './member.ts'
 import { generateMemberId } from './member-id.ts'
 import { maybeCompleteJoin, prepareRebalance, rebalanceOrComplete, renewSession, scheduleExpiry } from './rebalance.ts'
-import { type ClassicScope, NOTHING, type Outcome } from './scope.ts'
+import { type ClassicScope, EMPTY_OUTCOME, type Outcome } from './scope.ts'
 
 /** Since this version, a new dynamic member first gets a member id and must join again with it (KIP-394). */
 export const FIRST_VERSION_THAT_REQUIRES_MEMBER_ID = 4
@@ -58,7 +58,7 @@ export function join(scope: ClassicScope, group: ClassicGroup, operation: JoinOp
   }
   if (!group.supportsProtocols(protocolType, protocols)) {
     reply(joinError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, memberId))
-    return NOTHING
+    return EMPTY_OUTCOME
   }
   return memberId === '' ? joinNewMember(scope, group, operation, now) : rejoin(scope, group, operation, now)
 }
@@ -92,7 +92,7 @@ function joinNewMember(scope: ClassicScope, group: ClassicGroup, operation: Join
   group.pendingJoin.add(memberId)
   scheduleExpiry(scope, group, memberId, operation.sessionTimeoutMs)
   operation.reply(joinError(ErrorCode.MEMBER_ID_REQUIRED, memberId))
-  return NOTHING
+  return EMPTY_OUTCOME
 }
 
 function rejoin(scope: ClassicScope, group: ClassicGroup, operation: JoinOperation, now: number): Outcome {
@@ -103,28 +103,28 @@ function rejoin(scope: ClassicScope, group: ClassicGroup, operation: JoinOperati
   const member = group.member(memberId)
   if (error !== ErrorCode.NONE || member === undefined) {
     reply({ ...joinError(error, memberId), protocolName: null })
-    return NOTHING
+    return EMPTY_OUTCOME
   }
   switch (group.state) {
     case 'PreparingRebalance':
       return updateAndRebalance(scope, group, member, operation, now)
     case 'CompletingRebalance':
       // The metadata is unchanged. Most likely the first response was lost, so send it again.
-      if (!member.offers(protocols)) return updateAndRebalance(scope, group, member, operation, now)
+      if (!member.matchesProtocols(protocols)) return updateAndRebalance(scope, group, member, operation, now)
       reply(group.joinResponseFor(member))
-      return NOTHING
+      return EMPTY_OUTCOME
     case 'Stable':
       // A leader that joins again always causes a rebalance: it may know about changes that are not in the metadata of
       // any member.
-      if (group.isLeader(memberId) || !member.offers(protocols)) {
+      if (group.isLeader(memberId) || !member.matchesProtocols(protocols)) {
         return updateAndRebalance(scope, group, member, operation, now)
       }
       reply(group.joinResponseFor(member))
-      return NOTHING
+      return EMPTY_OUTCOME
     case 'Empty':
       // The group has no members, so the member id cannot be valid.
       reply(joinError(ErrorCode.UNKNOWN_MEMBER_ID, memberId))
-      return NOTHING
+      return EMPTY_OUTCOME
   }
 }
 
@@ -181,7 +181,7 @@ function replaceStaticMember(
   now: number,
 ): Outcome {
   const instanceId = operation.groupInstanceId!
-  const before = group.member(oldMemberId)!
+  const oldMember = group.member(oldMemberId)!
   const leaderBefore = group.leaderId
   const member = group.replaceStatic(instanceId, oldMemberId, newMemberId)
   renewSession(scope, group, member)
@@ -197,7 +197,7 @@ function replaceStaticMember(
     case 'Stable':
       break
     case 'Empty':
-      return NOTHING
+      return EMPTY_OUTCOME
   }
   if (group.selectProtocol() !== group.protocolName) return rebalanceOrComplete(scope, group, now)
   const assignments = new Map([...group.members].map((each) => [each.memberId, each.assignment]))
@@ -209,11 +209,11 @@ function replaceStaticMember(
       // respond to it.
       if (group.member(newMemberId) !== member || group.state !== 'Stable' || group.generation !== generation) return
       if (errorCode !== ErrorCode.NONE) {
-        const parked = member.awaitingJoin
-        group.update(member, before.protocols, before.rebalanceTimeoutMs, before.sessionTimeoutMs, null)
+        const pendingReply = member.awaitingJoin
+        group.update(member, oldMember.protocols, oldMember.rebalanceTimeoutMs, oldMember.sessionTimeoutMs, null)
         const old = group.replaceStatic(instanceId, newMemberId, oldMemberId)
         renewSession(scope, group, old)
-        parked?.(joinError(errorCode, ''))
+        pendingReply?.(joinError(errorCode, ''))
         return
       }
       const response = group.joinResponseFor(member)

@@ -1,8 +1,8 @@
 /** LeaveGroup: members leave by themselves, or an administrator removes static members by their instance id. */
 import { createLeaveGroupResponseMemberResponse, ErrorCode, type LeaveGroupResponse } from '@ottla/protocol'
 import { type ClassicGroup, joinError, syncError } from './group.ts'
-import { forget, maybeCompleteJoin, rebalanceOrComplete } from './rebalance.ts'
-import { type ClassicScope, NOTHING, type Outcome } from './scope.ts'
+import { evictMember, maybeCompleteJoin, rebalanceOrComplete } from './rebalance.ts'
+import { type ClassicScope, EMPTY_OUTCOME, type Outcome } from './scope.ts'
 
 export interface LeavingMember {
   /** Empty if only the instance id is known. */
@@ -20,7 +20,7 @@ export function leave(
 ): { readonly outcome: Outcome; readonly results: LeaveResults } {
   const results = leaving.map((each) => leaveResult(each, removeOne(scope, group, each)))
   const anyLeft = results.some((result) => result.errorCode === ErrorCode.NONE)
-  return { outcome: anyLeft ? afterLeaving(scope, group, now) : NOTHING, results }
+  return { outcome: anyLeft ? afterLeaving(scope, group, now) : EMPTY_OUTCOME, results }
 }
 
 export function leaveResult({ memberId, groupInstanceId }: LeavingMember, errorCode: number): LeaveResults[number] {
@@ -35,7 +35,7 @@ function afterLeaving(scope: ClassicScope, group: ClassicGroup, now: number): Ou
     case 'PreparingRebalance':
       return maybeCompleteJoin(scope, group, now)
     case 'Empty':
-      return NOTHING
+      return EMPTY_OUTCOME
   }
 }
 
@@ -47,7 +47,7 @@ function removeOne(scope: ClassicScope, group: ClassicGroup, { memberId, groupIn
     return ErrorCode.NONE
   }
   if (group.pendingJoin.has(memberId)) {
-    forget(scope, group, memberId)
+    evictMember(scope, group, memberId)
     return ErrorCode.NONE
   }
   const error = group.validateMember(memberId, groupInstanceId)
@@ -61,5 +61,5 @@ function removeMember(scope: ClassicScope, group: ClassicGroup, memberId: string
     group.respondToJoin(member, joinError(ErrorCode.UNKNOWN_MEMBER_ID, ''))
     group.respondToSync(member, syncError(ErrorCode.UNKNOWN_MEMBER_ID))
   }
-  forget(scope, group, memberId)
+  evictMember(scope, group, memberId)
 }

@@ -54,7 +54,7 @@ export class ClassicMember {
   }
 
   /** True if the protocols, their order and their metadata are the same. */
-  offers(protocols: readonly MemberProtocol[]): boolean {
+  matchesProtocols(protocols: readonly MemberProtocol[]): boolean {
     if (protocols.length !== this.protocols.length) return false
     return protocols.every((protocol, i) => {
       const own = this.protocols[i]!

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { ClassicMember, EMPTY_BYTES } from './member.ts'
 import { selectProtocol } from './protocol-vote.ts'
 
-function members(...offers: string[][]): ClassicMember[] {
-  return offers.map(
+function members(...matchesProtocols: string[][]): ClassicMember[] {
+  return matchesProtocols.map(
     (names, i) =>
       new ClassicMember({
         memberId: `m${i}`,

@@ -14,7 +14,7 @@ import type { Decision } from '@ottla/state-machine'
 import { classicGroupRecord, type GroupRecord } from '../records.ts'
 import { type ClassicGroup, joinError, syncError } from './group.ts'
 import { type ClassicMember, EMPTY_BYTES } from './member.ts'
-import { type ClassicScope, NOTHING, type Outcome } from './scope.ts'
+import { type ClassicScope, EMPTY_OUTCOME, type Outcome } from './scope.ts'
 
 /** Starts a rebalance if the state allows it. If one is already running, checks if it is complete. */
 export function rebalanceOrComplete(scope: ClassicScope, group: ClassicGroup, now: number): Outcome {
@@ -31,11 +31,11 @@ export function prepareRebalance(scope: ClassicScope, group: ClassicGroup, now: 
   if (isInitial) {
     const delayMs = scope.config.initialRebalanceDelayMs
     scheduleInitialJoin(scope, group, delayMs, Math.max(group.rebalanceTimeoutMs - delayMs, 0))
-    return NOTHING
+    return EMPTY_OUTCOME
   }
   if (group.hasAllJoined) return completeJoin(scope, group, now)
   scheduleJoinTimeout(scope, group)
-  return NOTHING
+  return EMPTY_OUTCOME
 }
 
 /**
@@ -43,7 +43,8 @@ export function prepareRebalance(scope: ClassicScope, group: ClassicGroup, now: 
  * delay.
  */
 export function maybeCompleteJoin(scope: ClassicScope, group: ClassicGroup, now: number): Outcome {
-  if (group.state !== 'PreparingRebalance' || group.previousState === 'Empty' || !group.hasAllJoined) return NOTHING
+  if (group.state !== 'PreparingRebalance' || group.previousState === 'Empty' || !group.hasAllJoined)
+    return EMPTY_OUTCOME
   return completeJoin(scope, group, now)
 }
 
@@ -55,12 +56,12 @@ export function maybeCompleteJoin(scope: ClassicScope, group: ClassicGroup, now:
 export function completeJoin(scope: ClassicScope, group: ClassicGroup, now: number): Outcome {
   scope.timers.cancel(joinKey(group))
   for (const member of group.members) {
-    if (member.awaitingJoin === null && !member.isStatic) forget(scope, group, member.memberId)
+    if (member.awaitingJoin === null && !member.isStatic) evictMember(scope, group, member.memberId)
   }
   if (group.size > 0 && !group.electLeader()) {
     // Only static members are left, and none has rejoined. Wait again until they rejoin or their sessions end.
     scheduleJoinTimeout(scope, group)
-    return NOTHING
+    return EMPTY_OUTCOME
   }
   group.nextGeneration(now)
   if (group.size === 0) return { records: [classicGroupRecord(group, new Map())], settled: null }
@@ -71,7 +72,7 @@ export function completeJoin(scope: ClassicScope, group: ClassicGroup, now: numb
     group.pendingSync.add(member.memberId)
   }
   scheduleSyncTimeout(scope, group)
-  return NOTHING
+  return EMPTY_OUTCOME
 }
 
 /** Clears all assignments and fails the pending SyncGroup requests. */
@@ -97,7 +98,7 @@ export function scheduleExpiry(scope: ClassicScope, group: ClassicGroup, memberI
   const { groupId } = group
   scope.timers.schedule(sessionKey(group, memberId), timeoutMs, (now) => {
     const current = scope.find(groupId)
-    return current === null ? done(NOTHING) : done(expireMember(scope, current, memberId, now))
+    return current === null ? timerDecision(EMPTY_OUTCOME) : timerDecision(expireMember(scope, current, memberId, now))
   })
 }
 
@@ -106,7 +107,7 @@ export function cancelExpiry(scope: ClassicScope, group: ClassicGroup, memberId:
 }
 
 /** Removes a member or a pending member id, and its timer. Complete its pending requests first. */
-export function forget(scope: ClassicScope, group: ClassicGroup, memberId: string): void {
+export function evictMember(scope: ClassicScope, group: ClassicGroup, memberId: string): void {
   group.remove(memberId)
   cancelExpiry(scope, group, memberId)
 }
@@ -128,24 +129,24 @@ export function cancelTimers(scope: ClassicScope, group: ClassicGroup): void {
 function expireMember(scope: ClassicScope, group: ClassicGroup, memberId: string, now: number): Outcome {
   if (group.pendingJoin.has(memberId)) {
     group.remove(memberId)
-    return group.state === 'PreparingRebalance' && group.hasAllJoined ? completeJoin(scope, group, now) : NOTHING
+    return group.state === 'PreparingRebalance' && group.hasAllJoined ? completeJoin(scope, group, now) : EMPTY_OUTCOME
   }
   const member = group.member(memberId)
-  if (member === undefined || member.hasSatisfiedHeartbeat) return NOTHING
+  if (member === undefined || member.hasSatisfiedHeartbeat) return EMPTY_OUTCOME
   scope.logger.log('info', 'member expired', { group: group.groupId, member: memberId })
   // A new member may have a waiting join here. If its client is still alive, it joins again.
   group.respondToJoin(member, joinError(ErrorCode.UNKNOWN_MEMBER_ID, ''))
   group.remove(memberId)
   if (group.state === 'Stable' || group.state === 'CompletingRebalance') return rebalanceOrComplete(scope, group, now)
-  return group.state === 'PreparingRebalance' && group.hasAllJoined ? completeJoin(scope, group, now) : NOTHING
+  return group.state === 'PreparingRebalance' && group.hasAllJoined ? completeJoin(scope, group, now) : EMPTY_OUTCOME
 }
 
 function scheduleJoinTimeout(scope: ClassicScope, group: ClassicGroup): void {
   const { groupId } = group
   scope.timers.schedule(joinKey(group), group.rebalanceTimeoutMs, (now) => {
     const current = scope.find(groupId)
-    if (current === null || current.state !== 'PreparingRebalance') return done(NOTHING)
-    return done(completeJoin(scope, current, now))
+    if (current === null || current.state !== 'PreparingRebalance') return timerDecision(EMPTY_OUTCOME)
+    return timerDecision(completeJoin(scope, current, now))
   })
 }
 
@@ -154,12 +155,12 @@ function scheduleInitialJoin(scope: ClassicScope, group: ClassicGroup, delayMs: 
   const { groupId } = group
   scope.timers.schedule(joinKey(group), delayMs, (now) => {
     const current = scope.find(groupId)
-    if (current === null || current.state !== 'PreparingRebalance') return done(NOTHING)
-    if (!current.newMemberAdded || remainingMs === 0) return done(completeJoin(scope, current, now))
+    if (current === null || current.state !== 'PreparingRebalance') return timerDecision(EMPTY_OUTCOME)
+    if (!current.newMemberAdded || remainingMs === 0) return timerDecision(completeJoin(scope, current, now))
     current.newMemberAdded = false
     const nextDelayMs = Math.min(scope.config.initialRebalanceDelayMs, remainingMs)
     scheduleInitialJoin(scope, current, nextDelayMs, Math.max(remainingMs - delayMs, 0))
-    return done(NOTHING)
+    return timerDecision(EMPTY_OUTCOME)
   })
 }
 
@@ -167,16 +168,16 @@ function scheduleSyncTimeout(scope: ClassicScope, group: ClassicGroup): void {
   const { groupId, generation } = group
   scope.timers.schedule(syncKey(group), group.rebalanceTimeoutMs, (now) => {
     const current = scope.find(groupId)
-    if (current === null || current.generation !== generation) return done(NOTHING)
-    if (current.state !== 'CompletingRebalance' && current.state !== 'Stable') return done(NOTHING)
-    if (current.pendingSync.size === 0) return done(NOTHING)
-    for (const memberId of current.pendingSync) forget(scope, current, memberId)
-    return done(prepareRebalance(scope, current, now))
+    if (current === null || current.generation !== generation) return timerDecision(EMPTY_OUTCOME)
+    if (current.state !== 'CompletingRebalance' && current.state !== 'Stable') return timerDecision(EMPTY_OUTCOME)
+    if (current.pendingSync.size === 0) return timerDecision(EMPTY_OUTCOME)
+    for (const memberId of current.pendingSync) evictMember(scope, current, memberId)
+    return timerDecision(prepareRebalance(scope, current, now))
   })
 }
 
 /** Timers may only write records. They have no client that waits for the result. */
-function done(outcome: Outcome): Decision<GroupRecord, void> {
+function timerDecision(outcome: Outcome): Decision<GroupRecord, void> {
   assert(outcome.settled === null, 'a timer waits for no commit')
   return { records: outcome.records, reply: undefined }
 }

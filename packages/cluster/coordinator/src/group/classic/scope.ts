@@ -25,4 +25,4 @@ export interface Outcome {
   readonly settled: ((errorCode: number, now: number) => void) | null
 }
 
-export const NOTHING: Outcome = { records: [], settled: null }
+export const EMPTY_OUTCOME: Outcome = { records: [], settled: null }

@@ -4,26 +4,26 @@ import { classicGroupRecord } from '../records.ts'
 import { type ClassicGroup, syncError } from './group.ts'
 import { EMPTY_BYTES, type SyncReply } from './member.ts'
 import { rebalanceOrComplete, renewSession, resetAssignments, syncReceived } from './rebalance.ts'
-import { type ClassicScope, NOTHING, type Outcome } from './scope.ts'
+import { type ClassicScope, EMPTY_OUTCOME, type Outcome } from './scope.ts'
 
 export function sync(scope: ClassicScope, group: ClassicGroup, request: SyncGroupRequest, reply: SyncReply): Outcome {
   const error = validate(group, request)
   const member = group.member(request.memberId)
   if (error !== ErrorCode.NONE || member === undefined) {
     reply(syncError(error))
-    return NOTHING
+    return EMPTY_OUTCOME
   }
   syncReceived(scope, group, member.memberId)
   if (group.state === 'Stable') {
     reply(group.syncResponseFor(member))
-    return NOTHING
+    return EMPTY_OUTCOME
   }
   // A retried SyncGroup supersedes the pending one.
   group.respondToSync(member, syncError(ErrorCode.REBALANCE_IN_PROGRESS))
   member.awaitingSync = reply
   // Store one assignment per generation. Otherwise the next coordinator would load one that members never received.
   const isFirst = group.storingGeneration !== group.generation
-  return group.isLeader(member.memberId) && isFirst ? storeAssignment(scope, group, request) : NOTHING
+  return group.isLeader(member.memberId) && isFirst ? storeAssignment(scope, group, request) : EMPTY_OUTCOME
 }
 
 function validate(group: ClassicGroup, request: SyncGroupRequest): number {

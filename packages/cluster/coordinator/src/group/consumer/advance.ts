@@ -36,7 +36,7 @@ export interface MemberRequest extends FoundMember {
   readonly member: ConsumerGroupMemberMetadataValue
   /** True if `member` must be written. */
   readonly hasChanged: boolean
-  readonly hasNewTopics: boolean
+  readonly hasTopicChanges: boolean
   /** The partitions that the member reports owning. null if unchanged since its last request. */
   readonly owned: ReadonlySet<PartitionKey> | null
   /** null for classic protocol members, whose requests do not refresh regex subscriptions. */
@@ -51,37 +51,37 @@ export interface ReconciledMember {
 }
 
 /** `group` has no members if the group is new. Throws GroupError. */
-export function advance(
+export function reconcileMember(
   scope: ConsumerScope,
   group: StoredConsumerGroup,
   request: MemberRequest,
   now: number,
 ): ReconciledMember {
-  const { groupId, memberId, replaces, member, hasNewTopics, owned } = request
+  const { groupId, memberId, replaces, member, hasTopicChanges, owned } = request
   const records = replacementRecords(groupId, group, request)
   if (replaces !== null || request.hasChanged) records.push(memberRecord(groupId, memberId, member))
 
   let { epoch } = group
   let members: Members = group.members
   let patterns: ResolvedPatterns = new Map([...group.patterns].map(([pattern, { topics }]) => [pattern, topics]))
-  const haveTopicsChanged = scope.checkedTopics.get(groupId) !== scope.topics.version
-  if (hasNewTopics || haveTopicsChanged || records.length > 0) {
+  const haveTopicsChanged = scope.checkedTopicVersions.get(groupId) !== scope.topics.version
+  if (hasTopicChanges || haveTopicsChanged || records.length > 0) {
     const changed = new Map(group.members)
     if (replaces !== null) changed.delete(replaces)
     members = changed.set(memberId, member)
   }
-  if (hasNewTopics || haveTopicsChanged) {
+  if (hasTopicChanges || haveTopicsChanged) {
     const resolved = resolvePatterns(scope, group, members, request, now)
     records.push(...resolved.records)
     patterns = resolved.patterns
     const hash = metadataHash(members, patterns, scope.topics)
-    if (hasNewTopics || resolved.records.length > 0 || hash !== group.metadataHash) {
+    if (hasTopicChanges || resolved.records.length > 0 || hash !== group.metadataHash) {
       epoch++
       records.push(epochRecord(groupId, epoch, hash))
     } else if (resolved.isComplete) {
       // Store the version only if nothing has changed. The records of a change can be lost, and then the next heartbeat
       // must check again.
-      scope.checkedTopics.set(groupId, scope.topics.version)
+      scope.checkedTopicVersions.set(groupId, scope.topics.version)
     }
   }
 
@@ -89,7 +89,7 @@ export function advance(
   records.push(...target.records)
   const before = request.assignment
   let assignment = before
-  if (before.state !== MemberState.STABLE || before.epoch !== target.epoch || hasNewTopics) {
+  if (before.state !== MemberState.STABLE || before.epoch !== target.epoch || hasTopicChanges) {
     const topicIds = topicIdsOf(member, patterns, scope.topics)
     const partitions = new Set([...target.partitions].filter((partition) => topicIds.has(topicOf(partition))))
     const isTaken = (partition: PartitionKey): boolean => group.hasOwner(partition)

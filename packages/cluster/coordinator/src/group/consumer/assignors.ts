@@ -43,18 +43,18 @@ const uniform: Assignor = (members, partitions) => {
  * Every member gets a range of each topic. Partitions with the same number in different topics go to the same member.
  */
 const range: Assignor = (members, partitions) => {
-  const sorted = [...members].sort((a, b) => compare(nameOf(a), nameOf(b)))
+  const sorted = [...members].sort((a, b) => compare(sortKey(a), sortKey(b)))
   const result = new Map(members.map(({ memberId }) => [memberId, new Set<PartitionKey>()]))
   for (const [topicId, count] of partitions) {
     const readers = sorted.filter(({ topics }) => topics.has(topicId))
     for (let partition = 0; partition < count && readers.length > 0; partition++) {
       // If the partitions do not divide evenly, the first members get one more.
-      const larger = count % readers.length
+      const remainder = count % readers.length
       const size = Math.floor(count / readers.length)
-      const inLarger = partition < larger * (size + 1)
-      const reader = inLarger
+      const isInLargerRange = partition < remainder * (size + 1)
+      const reader = isInLargerRange
         ? Math.floor(partition / (size + 1))
-        : larger + Math.floor((partition - larger * (size + 1)) / size)
+        : remainder + Math.floor((partition - remainder * (size + 1)) / size)
       result.get(readers[reader]!.memberId)!.add(partitionKey(topicId, partition))
     }
   }
@@ -62,7 +62,7 @@ const range: Assignor = (members, partitions) => {
 }
 
 /** Static members come first, so that they keep their ranges after a restart. */
-function nameOf({ instanceId, memberId }: AssignorMember): string {
+function sortKey({ instanceId, memberId }: AssignorMember): string {
   return instanceId === null ? `1${memberId}` : `0${instanceId}`
 }
 

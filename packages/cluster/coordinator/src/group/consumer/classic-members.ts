@@ -20,9 +20,9 @@ import { generateMemberId } from '../classic/member-id.ts'
 import type { Outcome } from '../classic/scope.ts'
 import { CONSUMER_PROTOCOL_TYPE } from '../classic/subscription.ts'
 import { GroupError } from '../group-error.ts'
-import { memberOf } from '../member-of.ts'
+import { requireMember } from '../member-of.ts'
 import { consumerRecords, type GroupRecord } from '../records.ts'
-import { advance, type FoundMember } from './advance.ts'
+import { type FoundMember, reconcileMember } from './advance.ts'
 import { assignmentFor, partitionsOf, readSubscription } from './embedded-protocol.ts'
 import { cancelJoinSyncTimeout, removeMembers, scheduleJoinSyncTimeout, scheduleSessionTimeout } from './expiry.ts'
 import { checkSize, isSameSubscription } from './heartbeat.ts'
@@ -41,18 +41,18 @@ export function join(
   now: number,
 ): Outcome {
   const { context, protocols, reply } = operation
-  if (scope.config.consumer.migrationPolicy === 'disabled') throw inconsistent(operation.memberId)
+  if (scope.config.consumer.migrationPolicy === 'disabled') throw inconsistentProtocol(operation.memberId)
   const isUnknown = operation.memberId === ''
   const memberId = isUnknown ? generateMemberId('', scope.random).slice(1) : operation.memberId
   checkSize(scope, group, memberId)
   const member = classicMemberMetadata({ ...operation, ...context })
-  if (member === null || !supportsProtocols(group, operation)) throw inconsistent(memberId)
+  if (member === null || !supportsProtocols(group, operation)) throw inconsistentProtocol(memberId)
   if (isUnknown && member.instanceId === null && context.apiVersion >= FIRST_VERSION_THAT_REQUIRES_MEMBER_ID) {
     throw new GroupError(ErrorCode.MEMBER_ID_REQUIRED, '', memberId)
   }
-  const found = find(group, groupId, memberId, member.instanceId, isUnknown)
+  const found = findMember(group, groupId, memberId, member.instanceId, isUnknown)
   const { metadata } = found
-  const { records, assignment } = advance(
+  const { records, assignment } = reconcileMember(
     scope,
     group,
     {
@@ -60,7 +60,7 @@ export function join(
       groupId,
       member,
       hasChanged: true,
-      hasNewTopics: metadata === null || !isSameSubscription(metadata, member),
+      hasTopicChanges: metadata === null || !isSameSubscription(metadata, member),
       owned: partitionsOf(readSubscription(protocols[0]!.metadata)!.ownedPartitions, scope.topics),
       describable: null,
     },
@@ -82,7 +82,7 @@ function joinResponse(memberId: string, generationId: number, protocolName: stri
   return createJoinGroupResponse({ memberId, generationId, protocolType: CONSUMER_PROTOCOL_TYPE, protocolName })
 }
 
-function inconsistent(memberId: string): GroupError {
+function inconsistentProtocol(memberId: string): GroupError {
   return new GroupError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, '', memberId)
 }
 
@@ -94,20 +94,20 @@ function supportsProtocols(group: StoredConsumerGroup, { protocolType, protocols
   return protocolType === CONSUMER_PROTOCOL_TYPE && protocols.some(({ name }) => isCommon(name))
 }
 
-function find(
+function findMember(
   group: StoredConsumerGroup,
   groupId: string,
   memberId: string,
   instanceId: string | null,
   isUnknown: boolean,
 ): FoundMember {
-  const known = instanceId === null ? null : group.staticMember(instanceId)
-  if (known !== null && isUnknown) {
+  const staticMemberId = instanceId === null ? null : group.staticMember(instanceId)
+  if (staticMemberId !== null && isUnknown) {
     // The static member has restarted.
-    const assignment = { ...(group.assignments.get(known) ?? NEW_MEMBER), epoch: 0, previousEpoch: 0 }
-    return { memberId, metadata: group.members.get(known)!, assignment, replaces: known }
+    const assignment = { ...(group.assignments.get(staticMemberId) ?? NEW_MEMBER), epoch: 0, previousEpoch: 0 }
+    return { memberId, metadata: group.members.get(staticMemberId)!, assignment, replaces: staticMemberId }
   }
-  if (instanceId !== null && !isUnknown) memberOf(group, groupId, memberId, instanceId)
+  if (instanceId !== null && !isUnknown) requireMember(group, groupId, memberId, instanceId)
   const metadata = group.members.get(memberId) ?? null
   return { memberId, metadata, assignment: group.assignments.get(memberId) ?? NEW_MEMBER, replaces: null }
 }
@@ -165,21 +165,21 @@ export function leave(
   leaving: readonly LeavingMember[],
   now: number,
 ): { readonly records: GroupRecord[]; readonly results: LeaveResults } {
-  const gone = new Set<string>()
+  const removedIds = new Set<string>()
   const results = leaving.map((each) => {
     const { groupInstanceId } = each
     const memberId =
       each.memberId === '' && groupInstanceId !== null ? (group.staticMember(groupInstanceId) ?? '') : each.memberId
     try {
-      memberOf(group, groupId, memberId, groupInstanceId)
+      requireMember(group, groupId, memberId, groupInstanceId)
     } catch (error) {
       if (!(error instanceof GroupError)) throw error
       return leaveResult(each, error.errorCode)
     }
-    gone.add(memberId)
+    removedIds.add(memberId)
     return leaveResult(each, ErrorCode.NONE)
   })
-  return { records: removeMembers(scope, groupId, group, [...gone], now), results }
+  return { records: removeMembers(scope, groupId, group, [...removedIds], now), results }
 }
 
 /** Throws GroupError. */
@@ -187,7 +187,7 @@ function classicMemberOf(
   group: StoredConsumerGroup,
   { groupId, memberId, groupInstanceId, generationId }: SyncGroupRequest | HeartbeatRequest,
 ): { readonly member: ConsumerGroupMemberMetadataValue; readonly assignment: MemberAssignment } {
-  const member = memberOf(group, groupId, memberId, groupInstanceId)
+  const member = requireMember(group, groupId, memberId, groupInstanceId)
   if (!isClassic(member)) throw new GroupError(ErrorCode.UNKNOWN_MEMBER_ID, '')
   const assignment = group.assignments.get(memberId) ?? NEW_MEMBER
   if (assignment.epoch !== generationId) throw new GroupError(ErrorCode.ILLEGAL_GENERATION, '')

@@ -64,12 +64,14 @@ export class ConsumerGroup implements Group {
     }
     if (apiVersion < FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH) return ErrorCode.UNSUPPORTED_VERSION
     if (epoch === member.epoch) return ErrorCode.NONE
-    const hasSince = (partition: PartitionKey): boolean =>
+    const wasOwnedAtEpoch = (partition: PartitionKey): boolean =>
       (member.assigned.get(partition) ?? member.revoking.get(partition) ?? Number.POSITIVE_INFINITY) <= epoch
     const isCurrent =
       epoch < member.epoch &&
       request.topics.every(({ name, partitions }) =>
-        partitions.every(({ partitionIndex }) => hasSince(partitionKey(this.#topics.idOf(name) ?? '', partitionIndex))),
+        partitions.every(({ partitionIndex }) =>
+          wasOwnedAtEpoch(partitionKey(this.#topics.idOf(name) ?? '', partitionIndex)),
+        ),
       )
     return isCurrent ? ErrorCode.NONE : ErrorCode.STALE_MEMBER_EPOCH
   }
@@ -136,8 +138,8 @@ export class ConsumerGroup implements Group {
           clientHost: member.clientHost,
           subscribedTopicNames: [...member.subscribedTopicNames],
           subscribedTopicRegex: member.subscribedTopicRegex ?? '',
-          assignment: this.#named(assignment.assigned.keys()),
-          targetAssignment: this.#named(this.#stored.targetOf(memberId)),
+          assignment: this.#describeAssignment(assignment.assigned.keys()),
+          targetAssignment: this.#describeAssignment(this.#stored.targetOf(memberId)),
           memberType: isClassic(member) ? CLASSIC_MEMBER : CONSUMER_MEMBER,
         })
       }),
@@ -145,7 +147,7 @@ export class ConsumerGroup implements Group {
   }
 
   /** Deleted topics are left out. */
-  #named(partitions: Iterable<PartitionKey>): DescribedConsumerGroup['members'][number]['assignment'] {
+  #describeAssignment(partitions: Iterable<PartitionKey>): DescribedConsumerGroup['members'][number]['assignment'] {
     const topicPartitions = byTopic(partitions).flatMap((topic) => {
       const topicName = this.#topics.nameOf(topic.topicId)
       return topicName === null ? [] : createConsumerGroupDescribeResponseTopicPartitions({ ...topic, topicName })

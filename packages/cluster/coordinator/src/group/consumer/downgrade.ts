@@ -55,7 +55,7 @@ export function downgrade(
     stateTimestamp: now,
     members,
   })
-  scope.becomesClassic(groupId)
+  scope.onDowngrade(groupId)
   return [...consumerRecords(group.tombstones(groupId)), classicGroupRecord(classic, assignments)]
 }
 

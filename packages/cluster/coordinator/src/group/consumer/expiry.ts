@@ -54,17 +54,17 @@ export function scheduleRebalanceTimeout(
 
 /**
  * A member with the classic protocol must send its next JoinGroup or SyncGroup within the rebalance timeout. If the
- * timeout is already running, it does not start again, unless `isNewStep` is set.
+ * timeout is already running, it does not start again, unless `restart` is set.
  */
 export function scheduleJoinSyncTimeout(
   scope: ConsumerScope,
   groupId: string,
   memberId: string,
   timeoutMs: number,
-  isNewStep: boolean,
+  restart: boolean,
 ): void {
   const key = joinSyncKey(groupId, memberId)
-  if (scope.joinSyncTimers.has(key) && !isNewStep) return
+  if (scope.joinSyncTimers.has(key) && !restart) return
   scope.joinSyncTimers.add(key)
   expireAfter(scope, {
     groupId,
@@ -94,12 +94,12 @@ export function removeMembers(
   now: number,
 ): GroupRecord[] {
   if (memberIds.length === 0) return []
-  for (const memberId of memberIds) forget(scope, groupId, memberId)
+  for (const memberId of memberIds) cancelRebalanceTimers(scope, groupId, memberId)
   const members = new Map(group.members)
   for (const memberId of memberIds) members.delete(memberId)
   const classic = downgrade(scope, groupId, group, members, now)
   if (classic !== null) {
-    for (const memberId of members.keys()) forget(scope, groupId, memberId)
+    for (const memberId of members.keys()) cancelRebalanceTimers(scope, groupId, memberId)
     return classic
   }
   const used = new Set([...members.values()].map(({ subscribedTopicRegex }) => subscribedTopicRegex))
@@ -122,7 +122,7 @@ export function scheduleAllTimeouts(scope: ConsumerScope, groupId: string, group
   }
 }
 
-function forget(scope: ConsumerScope, groupId: string, memberId: string): void {
+function cancelRebalanceTimers(scope: ConsumerScope, groupId: string, memberId: string): void {
   scope.timers.cancel(rebalanceKey(groupId, memberId))
   cancelJoinSyncTimeout(scope, groupId, memberId)
 }

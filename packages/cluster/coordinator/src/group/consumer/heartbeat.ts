@@ -12,8 +12,8 @@ import {
 } from '@ottla/protocol'
 import { generateMemberId } from '../classic/member-id.ts'
 import { GroupError } from '../group-error.ts'
-import { memberOf } from '../member-of.ts'
-import { advance, type FoundMember } from './advance.ts'
+import { requireMember } from '../member-of.ts'
+import { type FoundMember, reconcileMember } from './advance.ts'
 import type { ConsumerRecord } from './consumer-records.ts'
 import { scheduleRebalanceTimeout, scheduleSessionTimeout } from './expiry.ts'
 import { byTopic, isSameSet, partitionSet } from './partitions.ts'
@@ -26,7 +26,7 @@ import { isClassic } from './subscriptions.ts'
 export const LEAVE_GROUP_STATIC_MEMBER_EPOCH = -2
 
 /** The shorter heartbeat interval of a member that awaits partitions, so that a rebalance completes sooner. */
-const WAITING_INTERVAL_MS = 500
+const FAST_HEARTBEAT_INTERVAL_MS = 500
 
 export interface HeartbeatResult {
   readonly records: readonly ConsumerRecord[]
@@ -42,16 +42,16 @@ export function heartbeat(
 ): HeartbeatResult {
   const { request, context, describable } = call
   const { groupId } = request
-  const found = find(scope, group, request)
+  const found = findMember(scope, group, request)
   const { memberId, metadata } = found
   const member = updateMember(metadata, request, context)
   const owned = request.topicPartitions === null ? null : partitionSet(request.topicPartitions)
-  const hasNewTopics = metadata === null || !isSameSubscription(metadata, member)
+  const hasTopicChanges = metadata === null || !isSameSubscription(metadata, member)
   const hasChanged = metadata === null || !isSameMember(metadata, member)
-  const { records, assignment, isWaiting } = advance(
+  const { records, assignment, isWaiting } = reconcileMember(
     scope,
     group,
-    { ...found, groupId, member, hasChanged, hasNewTopics, owned, describable },
+    { ...found, groupId, member, hasChanged, hasTopicChanges, owned, describable },
     now,
   )
   if (assignment !== found.assignment)
@@ -62,31 +62,40 @@ export function heartbeat(
   const response = createConsumerGroupHeartbeatResponse({
     memberId,
     memberEpoch: assignment.epoch,
-    heartbeatIntervalMs: isWaiting ? Math.min(heartbeatIntervalMs, WAITING_INTERVAL_MS) : heartbeatIntervalMs,
+    heartbeatIntervalMs: isWaiting ? Math.min(heartbeatIntervalMs, FAST_HEARTBEAT_INTERVAL_MS) : heartbeatIntervalMs,
   })
-  if (request.memberEpoch === 0 || isComplete(request) || !isSameSet(found.assignment.assigned, assignment.assigned)) {
+  if (
+    request.memberEpoch === 0 ||
+    isFullRequest(request) ||
+    !isSameSet(found.assignment.assigned, assignment.assigned)
+  ) {
     response.assignment = { topicPartitions: byTopic(assignment.assigned.keys()), unknownTags: null }
   }
   return { records, response }
 }
 
 /** True if all fields are set. Members send a full request when joining and after an error or timeout. */
-function isComplete(request: ConsumerGroupHeartbeatRequest): boolean {
+function isFullRequest(request: ConsumerGroupHeartbeatRequest): boolean {
   const hasTopics = request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null
   return hasTopics && request.rebalanceTimeoutMs !== -1 && request.topicPartitions !== null
 }
 
-function find(scope: ConsumerScope, group: StoredConsumerGroup, request: ConsumerGroupHeartbeatRequest): FoundMember {
+function findMember(
+  scope: ConsumerScope,
+  group: StoredConsumerGroup,
+  request: ConsumerGroupHeartbeatRequest,
+): FoundMember {
   const { groupId, memberEpoch, instanceId } = request
   checkSize(scope, group, request.memberId)
   const memberId = request.memberId === '' ? generateMemberId('', scope.random).slice(1) : request.memberId
-  const known = instanceId === null ? null : group.staticMember(instanceId)
+  const staticMemberId = instanceId === null ? null : group.staticMember(instanceId)
   if (memberEpoch === 0) {
-    if (known !== null && known !== memberId) return { memberId, ...replacement(group, groupId, known, instanceId!) }
+    if (staticMemberId !== null && staticMemberId !== memberId)
+      return { memberId, ...replaceStaticMember(group, groupId, staticMemberId, instanceId!) }
     const metadata = group.members.get(memberId) ?? null
     return { memberId, metadata, assignment: group.assignments.get(memberId) ?? NEW_MEMBER, replaces: null }
   }
-  const metadata = memberOf(group, groupId, memberId, instanceId)
+  const metadata = requireMember(group, groupId, memberId, instanceId)
   const assignment = group.assignments.get(memberId) ?? NEW_MEMBER
   checkEpoch(assignment, request)
   return { memberId, metadata, assignment, replaces: null }
@@ -103,24 +112,24 @@ export function checkSize({ config }: ConsumerScope, group: StoredConsumerGroup,
 }
 
 /** A static member comes back with a new member id. It keeps its partitions. */
-function replacement(
+function replaceStaticMember(
   group: StoredConsumerGroup,
   groupId: string,
-  known: string,
+  staticMemberId: string,
   instanceId: string,
 ): Omit<FoundMember, 'memberId'> {
-  const assignment = group.assignments.get(known) ?? NEW_MEMBER
+  const assignment = group.assignments.get(staticMemberId) ?? NEW_MEMBER
   // A static member using the classic protocol sends no leave request before a restart.
-  if (assignment.epoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH && !isClassic(group.members.get(known))) {
+  if (assignment.epoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH && !isClassic(group.members.get(staticMemberId))) {
     throw new GroupError(
       ErrorCode.UNRELEASED_INSTANCE_ID,
-      `Static member with instance id ${instanceId} cannot join the group ${groupId}, because member ${known} owns the instance id.`,
+      `Static member with instance id ${instanceId} cannot join the group ${groupId}, because member ${staticMemberId} owns the instance id.`,
     )
   }
   return {
-    metadata: group.members.get(known)!,
+    metadata: group.members.get(staticMemberId)!,
     assignment: { ...assignment, epoch: 0, previousEpoch: 0 },
-    replaces: known,
+    replaces: staticMemberId,
   }
 }
 

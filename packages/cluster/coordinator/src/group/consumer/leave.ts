@@ -3,7 +3,7 @@ import {
   type ConsumerGroupHeartbeatResponse,
   createConsumerGroupHeartbeatResponse,
 } from '@ottla/protocol'
-import { memberOf } from '../member-of.ts'
+import { requireMember } from '../member-of.ts'
 import { consumerRecords, type GroupRecord } from '../records.ts'
 import { assignmentRecord } from './consumer-records.ts'
 import { removeMembers } from './expiry.ts'
@@ -23,13 +23,18 @@ export function leave(
   now: number,
 ): { readonly records: readonly GroupRecord[]; readonly response: ConsumerGroupHeartbeatResponse } {
   const { groupId, memberId, memberEpoch, instanceId } = request
-  memberOf(group, groupId, memberId, instanceId)
+  requireMember(group, groupId, memberId, instanceId)
   const response = createConsumerGroupHeartbeatResponse({ memberId, memberEpoch })
   if (memberEpoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH)
     return { records: removeMembers(scope, groupId, group, [memberId], now), response }
   const assignment = group.assignments.get(memberId) ?? NEW_MEMBER
   // The member will rejoin with epoch 0, so reset the assignment epochs of its partitions to 0.
   const assigned = new Map([...assignment.assigned.keys()].map((partition) => [partition, 0]))
-  const away = { ...assignment, epoch: LEAVE_GROUP_STATIC_MEMBER_EPOCH, assigned, revoking: new Map<string, number>() }
-  return { records: consumerRecords([assignmentRecord(groupId, memberId, away)]), response }
+  const leftAssignment = {
+    ...assignment,
+    epoch: LEAVE_GROUP_STATIC_MEMBER_EPOCH,
+    assigned,
+    revoking: new Map<string, number>(),
+  }
+  return { records: consumerRecords([assignmentRecord(groupId, memberId, leftAssignment)]), response }
 }

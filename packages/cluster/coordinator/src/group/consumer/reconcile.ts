@@ -47,23 +47,23 @@ export function reconcile(
   isTaken: (partition: PartitionKey) => boolean,
 ): MemberAssignment {
   const { assigned, revoking } = member
-  const stillHas = (partitions: PartitionEpochs): boolean =>
+  const stillOwnsAny = (partitions: PartitionEpochs): boolean =>
     owned === null || [...partitions.keys()].some((partition) => owned.has(partition))
-  if (member.state === MemberState.UNREVOKED_PARTITIONS && stillHas(revoking)) return member
-  const kept = new Map([...assigned].filter(([partition]) => target.partitions.has(partition)))
-  const gone = new Map([...assigned].filter(([partition]) => !target.partitions.has(partition)))
-  if (gone.size > 0 && stillHas(gone)) {
-    return { ...member, state: MemberState.UNREVOKED_PARTITIONS, assigned: kept, revoking: gone }
+  if (member.state === MemberState.UNREVOKED_PARTITIONS && stillOwnsAny(revoking)) return member
+  const nextAssigned = new Map([...assigned].filter(([partition]) => target.partitions.has(partition)))
+  const toRevoke = new Map([...assigned].filter(([partition]) => !target.partitions.has(partition)))
+  if (toRevoke.size > 0 && stillOwnsAny(toRevoke)) {
+    return { ...member, state: MemberState.UNREVOKED_PARTITIONS, assigned: nextAssigned, revoking: toRevoke }
   }
   let state: number = MemberState.STABLE
   for (const partition of target.partitions) {
     if (assigned.has(partition)) continue
     // A partition that this member has just given up is free.
     if (isTaken(partition) && !revoking.has(partition)) state = MemberState.UNRELEASED_PARTITIONS
-    else kept.set(partition, target.epoch)
+    else nextAssigned.set(partition, target.epoch)
   }
-  const next = { epoch: target.epoch, previousEpoch: member.epoch, state, assigned: kept, revoking: new Map() }
-  const isSame = member.epoch === next.epoch && member.state === state && isSameSet(assigned, kept)
+  const next = { epoch: target.epoch, previousEpoch: member.epoch, state, assigned: nextAssigned, revoking: new Map() }
+  const isSame = member.epoch === next.epoch && member.state === state && isSameSet(assigned, nextAssigned)
   if (isSame && revoking.size === 0) return member
   return member.epoch === next.epoch ? { ...next, previousEpoch: member.previousEpoch } : next
 }

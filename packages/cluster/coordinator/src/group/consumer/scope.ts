@@ -16,13 +16,13 @@ export interface ConsumerScope {
   readonly observer: GroupObserver
   readonly topics: TopicCatalog
   /** By group id: the `TopicCatalog.version` against which the subscriptions were last checked. */
-  readonly checkedTopics: Map<string, number>
+  readonly checkedTopicVersions: Map<string, number>
   /** Timer keys of members with the classic protocol that must send JoinGroup or SyncGroup. */
   readonly joinSyncTimers: Set<string>
   /**
    * Call this when the group becomes a classic group. The classic group rebalances as soon as its records are replayed.
    */
-  becomesClassic(groupId: string): void
+  onDowngrade(groupId: string): void
   findConsumerGroup(groupId: string): StoredConsumerGroup | null
 }
 

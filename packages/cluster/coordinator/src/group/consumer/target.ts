@@ -28,26 +28,27 @@ export function computeTarget(
   now: number,
 ): Target & { readonly records: readonly ConsumerRecord[] } {
   const { groupId, epoch, members, patterns, memberId, replaces } = changed
-  const old = group.targetOf(replaces ?? memberId)
-  const sinceLast = now - group.assignmentTimestamp
+  const previousTarget = group.targetOf(replaces ?? memberId)
+  const sinceAssignmentMs = now - group.assignmentTimestamp
   // The difference is negative if the clock was set back.
-  const isTooEarly = sinceLast >= 0 && sinceLast < scope.config.consumer.settings(groupId).assignmentIntervalMs
+  const isTooEarly =
+    sinceAssignmentMs >= 0 && sinceAssignmentMs < scope.config.consumer.settings(groupId).assignmentIntervalMs
   if (group.assignmentEpoch >= epoch || isTooEarly) {
-    return { epoch: group.assignmentEpoch, partitions: old, records: [] }
+    return { epoch: group.assignmentEpoch, partitions: previousTarget, records: [] }
   }
-  const all = Array.from(
+  const assignorMembers = Array.from(
     members,
     ([id, member]): AssignorMember => ({
       memberId: id,
       instanceId: member.instanceId,
       topics: topicIdsOf(member, patterns, scope.topics),
-      owned: id === memberId ? old : group.targetOf(id),
+      owned: id === memberId ? previousTarget : group.targetOf(id),
     }),
   )
   const counts = new Map(
-    [...new Set(all.flatMap(({ topics }) => [...topics]))].map((id) => [id, partitionCount(scope, id)]),
+    [...new Set(assignorMembers.flatMap(({ topics }) => [...topics]))].map((id) => [id, partitionCount(scope, id)]),
   )
-  const targets = assignorOf(scope, members)(all, counts)
+  const targets = assignorOf(scope, members)(assignorMembers, counts)
   const records: ConsumerRecord[] = []
   for (const [id, partitions] of targets) {
     if (!isSame(partitions, group.targets.get(id))) records.push(targetRecord(groupId, id, partitions))

@@ -31,11 +31,11 @@ import {
   targetEpochRecord,
   targetRecord,
 } from './share-records.ts'
-import { initializing } from './state-partitions.ts'
+import { markInitializing } from './state-partitions.ts'
 import type { StoredShareGroup } from './stored-group.ts'
 
 /** The shorter heartbeat interval of a member that awaits partitions, so that a group starts sooner. */
-const WAITING_INTERVAL_MS = 500
+const FAST_HEARTBEAT_INTERVAL_MS = 500
 const NEW_MEMBER: ShareAssignment = { epoch: 0, previousEpoch: 0, partitions: new Set() }
 
 type Members = ReadonlyMap<string, ShareGroupMemberMetadataValue>
@@ -83,8 +83,8 @@ export function heartbeat(
   const partitions = partitionsOf(scope, names)
   const ready = partitions.filter((partition) => group.state.initialized.has(partition))
   const hash = topicsHash(names, scope.topics)
-  const hasNewTopics = before === null || !isSameTopics(before, member)
-  const isNewEpoch = hasNewTopics || hash !== group.metadataHash || hasUnassigned(group, ready)
+  const hasTopicChanges = before === null || !isSameTopics(before, member)
+  const isNewEpoch = hasTopicChanges || hash !== group.metadataHash || hasUnassigned(group, ready)
   const epoch = isNewEpoch ? group.epoch + 1 : group.epoch
   if (isNewEpoch) records.push(epochRecord(groupId, epoch, hash))
 
@@ -95,7 +95,7 @@ export function heartbeat(
   let assignment = assigned
   if (assigned.epoch !== targets.epoch) {
     assignment = { epoch: targets.epoch, previousEpoch: assigned.epoch, partitions: new Set(target) }
-  } else if (hasNewTopics) {
+  } else if (hasTopicChanges) {
     assignment = { ...assigned, partitions: new Set(target) }
   }
   if (assignment !== assigned) records.push(assignmentRecord(groupId, memberId, assignment))
@@ -103,7 +103,7 @@ export function heartbeat(
   const uninitialized = partitions.filter((partition) => !group.state.initialized.has(partition))
   const isRecorded = uninitialized.every((partition) => group.state.initializing.has(partition))
   // Recorded before the share coordinator creates their state, so that deleting the group deletes that state too.
-  if (!isRecorded) records.push(stateRecord(groupId, initializing(group.state, uninitialized), scope.topics))
+  if (!isRecorded) records.push(stateRecord(groupId, markInitializing(group.state, uninitialized), scope.topics))
 
   scheduleSessionTimeout(scope, groupId, memberId)
   const isWaiting = uninitialized.length > 0 || epoch > targets.epoch
@@ -111,7 +111,7 @@ export function heartbeat(
     memberId,
     memberEpoch: assignment.epoch,
     heartbeatIntervalMs: isWaiting
-      ? Math.min(settings.heartbeatIntervalMs, WAITING_INTERVAL_MS)
+      ? Math.min(settings.heartbeatIntervalMs, FAST_HEARTBEAT_INTERVAL_MS)
       : settings.heartbeatIntervalMs,
   })
   // Only a full request includes the subscription.
@@ -213,9 +213,10 @@ function computeTargets(
   readonly byMember: { get(memberId: string): ReadonlySet<PartitionKey> | undefined }
   readonly records: readonly ShareGroupRecord[]
 } {
-  const sinceLast = now - group.assignmentTimestamp
+  const sinceAssignmentMs = now - group.assignmentTimestamp
   // The difference is negative if the clock was set back.
-  const isTooEarly = sinceLast >= 0 && sinceLast < scope.config.share.settings(groupId).assignmentIntervalMs
+  const isTooEarly =
+    sinceAssignmentMs >= 0 && sinceAssignmentMs < scope.config.share.settings(groupId).assignmentIntervalMs
   if (group.assignmentEpoch >= epoch || isTooEarly) {
     return { epoch: group.assignmentEpoch, byMember: group.targets, records: [] }
   }

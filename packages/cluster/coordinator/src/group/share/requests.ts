@@ -15,16 +15,16 @@ import type { ShareHeartbeat, ShareScope } from './scope.ts'
 import { type DescribedShareGroup, ShareGroup } from './share-group.ts'
 import { type StatePartitions, stateRecord } from './share-records.ts'
 import {
-  deleted,
-  deleting,
-  initialized,
-  initializing,
+  markDeleted,
+  markDeleting,
+  markInitialized,
+  markInitializing,
   partitionsWithState,
   topicsWithState,
 } from './state-partitions.ts'
 import { StoredShareGroup } from './stored-group.ts'
 
-export interface Refused {
+export interface ErrorReply {
   readonly errorCode: number
   readonly errorMessage: string
 }
@@ -46,16 +46,16 @@ export class ShareGroupRequests {
   /** Handles ShareGroupHeartbeat (KIP-932). */
   heartbeat(call: ShareHeartbeat, now: number): Reply<ShareReply> {
     const { groupId, memberId, memberEpoch } = call.request
-    const only = (response: ShareReply['response']): ShareReply => ({ response, uninitialized: [], groupEpoch: 0 })
+    const toReply = (response: ShareReply['response']): ShareReply => ({ response, uninitialized: [], groupEpoch: 0 })
     const { records, reply } = catchGroupError<ShareReply>(() => {
       checkHeartbeat(call.request)
       const group = this.#find(groupId, memberEpoch === 0)
       if (memberEpoch >= 0) return heartbeat(this.#scope, group, call, now)
       if (!group.members.has(memberId)) throw unknownMember(groupId, memberId)
       const response = createShareGroupHeartbeatResponse({ memberId, memberEpoch })
-      return { records: removeMember(this.#scope, groupId, group, memberId), reply: only(response) }
+      return { records: removeMember(this.#scope, groupId, group, memberId), reply: toReply(response) }
     })
-    return { records, reply: 'errorCode' in reply ? only(createShareGroupHeartbeatResponse(reply)) : reply }
+    return { records, reply: 'errorCode' in reply ? toReply(createShareGroupHeartbeatResponse(reply)) : reply }
   }
 
   describe(groupId: string): DescribedShareGroup {
@@ -71,14 +71,14 @@ export class ShareGroupRequests {
 
   /** Records that the share coordinator has initialized these partitions. */
   initialized(groupId: string, partitions: readonly PartitionKey[]): Reply<void> {
-    return this.#change(groupId, (state) => initialized(state, partitions))
+    return this.#updateState(groupId, (state) => markInitialized(state, partitions))
   }
 
   /** Begins AlterShareGroupOffsets, creating the group if necessary. Replies with the state epoch to use. */
-  alterOffsets(groupId: string, partitions: readonly PartitionKey[]): Reply<{ stateEpoch: number } | Refused> {
+  alterOffsets(groupId: string, partitions: readonly PartitionKey[]): Reply<{ stateEpoch: number } | ErrorReply> {
     return catchGroupError(() => {
       const group = this.#findEmpty(groupId, true)
-      const record = stateRecord(groupId, initializing(group.state, partitions), this.#scope.topics)
+      const record = stateRecord(groupId, markInitializing(group.state, partitions), this.#scope.topics)
       return { records: shareRecords([record]), reply: { stateEpoch: group.epoch } }
     })
   }
@@ -90,32 +90,33 @@ export class ShareGroupRequests {
   deleteState(
     groupId: string,
     topicIds: ReadonlySet<Uuid> | null,
-  ): Reply<{ partitions: readonly PartitionKey[] } | Refused> {
+  ): Reply<{ partitions: readonly PartitionKey[] } | ErrorReply> {
     return catchGroupError(() => {
       const { state } = this.#findEmpty(groupId, false)
       const { topics } = this.#scope
       const known = topicsWithState(state)
-      const gone = topicIds === null ? known : new Set([...topicIds].filter((topicId) => known.has(topicId)))
-      const reply = { partitions: partitionsWithState(state, gone, topics) }
-      const records = gone.size === 0 ? [] : shareRecords([stateRecord(groupId, deleting(state, gone), topics)])
+      const toDelete = topicIds === null ? known : new Set([...topicIds].filter((topicId) => known.has(topicId)))
+      const reply = { partitions: partitionsWithState(state, toDelete, topics) }
+      const records =
+        toDelete.size === 0 ? [] : shareRecords([stateRecord(groupId, markDeleting(state, toDelete), topics)])
       return { records, reply }
     })
   }
 
   /** Records that the share coordinator has deleted the state of these topics. */
   stateDeleted(groupId: string, topicIds: ReadonlySet<Uuid>): Reply<void> {
-    return this.#change(groupId, (state) => deleted(state, topicIds))
+    return this.#updateState(groupId, (state) => markDeleted(state, topicIds))
   }
 
   topicsDeleted(topicIds: ReadonlySet<Uuid>): Reply<void> {
     const records = [...this.#scope.shareGroups()].flatMap(([groupId, { state }]) => {
-      const isConcerned = [...topicsWithState(state)].some((topicId) => topicIds.has(topicId))
-      return isConcerned ? [stateRecord(groupId, deleted(state, topicIds), this.#scope.topics)] : []
+      const isAffected = [...topicsWithState(state)].some((topicId) => topicIds.has(topicId))
+      return isAffected ? [stateRecord(groupId, markDeleted(state, topicIds), this.#scope.topics)] : []
     })
     return { records: shareRecords(records), reply: undefined }
   }
 
-  #change(groupId: string, change: (state: StatePartitions) => StatePartitions): Reply<void> {
+  #updateState(groupId: string, change: (state: StatePartitions) => StatePartitions): Reply<void> {
     const group = this.#scope.findShareGroup(groupId)
     if (group === null) return { records: [], reply: undefined }
     const record = stateRecord(groupId, change(group.state), this.#scope.topics)
@@ -138,7 +139,7 @@ export class ShareGroupRequests {
   }
 }
 
-function catchGroupError<T>(work: () => Reply<T>): Reply<T | Refused> {
+function catchGroupError<T>(work: () => Reply<T>): Reply<T | ErrorReply> {
   try {
     return work()
   } catch (error) {

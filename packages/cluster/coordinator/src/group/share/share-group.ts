@@ -96,7 +96,7 @@ export class ShareGroup implements Group {
           clientId,
           clientHost,
           subscribedTopicNames: [...subscribedTopicNames],
-          assignment: { topicPartitions: named(assignment?.partitions ?? [], topics), unknownTags: null },
+          assignment: { topicPartitions: withTopicNames(assignment?.partitions ?? [], topics), unknownTags: null },
         })
       }),
     })
@@ -104,7 +104,7 @@ export class ShareGroup implements Group {
 }
 
 /** Deleted topics are left out. */
-function named(
+function withTopicNames(
   partitions: Iterable<PartitionKey>,
   topics: TopicResolver,
 ): DescribedShareGroup['members'][number]['assignment']['topicPartitions'] {

@@ -9,7 +9,7 @@ import type { TopicResolver } from '../context.ts'
 import type { StatePartitions } from './share-records.ts'
 
 /** Records the intent to initialize these partitions. */
-export function initializing(state: StatePartitions, partitions: readonly PartitionKey[]): StatePartitions {
+export function markInitializing(state: StatePartitions, partitions: readonly PartitionKey[]): StatePartitions {
   return {
     initializing: new Set([...state.initializing, ...partitions]),
     initialized: state.initialized,
@@ -17,7 +17,7 @@ export function initializing(state: StatePartitions, partitions: readonly Partit
   }
 }
 
-export function initialized(state: StatePartitions, partitions: readonly PartitionKey[]): StatePartitions {
+export function markInitialized(state: StatePartitions, partitions: readonly PartitionKey[]): StatePartitions {
   return {
     initializing: without(state.initializing, new Set(partitions)),
     initialized: new Set([...state.initialized, ...partitions]),
@@ -26,11 +26,11 @@ export function initialized(state: StatePartitions, partitions: readonly Partiti
 }
 
 /** Records the intent to delete the state of these topics. */
-export function deleting(state: StatePartitions, topicIds: ReadonlySet<Uuid>): StatePartitions {
-  return { ...deleted(state, topicIds), deleting: new Set([...state.deleting, ...topicIds]) }
+export function markDeleting(state: StatePartitions, topicIds: ReadonlySet<Uuid>): StatePartitions {
+  return { ...markDeleted(state, topicIds), deleting: new Set([...state.deleting, ...topicIds]) }
 }
 
-export function deleted(state: StatePartitions, topicIds: ReadonlySet<Uuid>): StatePartitions {
+export function markDeleted(state: StatePartitions, topicIds: ReadonlySet<Uuid>): StatePartitions {
   const others = (partitions: ReadonlySet<PartitionKey>): Set<PartitionKey> =>
     new Set([...partitions].filter((partition) => !topicIds.has(topicOf(partition))))
   return {
@@ -41,12 +41,8 @@ export function deleted(state: StatePartitions, topicIds: ReadonlySet<Uuid>): St
 }
 
 /** The topics for which the share coordinator may have a state. */
-export function topicsWithState({
-  initializing: some,
-  initialized: others,
-  deleting: rest,
-}: StatePartitions): Set<Uuid> {
-  return new Set([...[...some, ...others].map(topicOf), ...rest])
+export function topicsWithState({ initializing, initialized, deleting }: StatePartitions): Set<Uuid> {
+  return new Set([...[...initializing, ...initialized].map(topicOf), ...deleting])
 }
 
 /**
@@ -58,14 +54,14 @@ export function partitionsWithState(
   topicIds: ReadonlySet<Uuid>,
   topics: TopicResolver,
 ): PartitionKey[] {
-  const noted = [...state.initializing, ...state.initialized]
+  const recorded = [...state.initializing, ...state.initialized]
   // Pending deletions record only the topic, so include all its partitions.
-  const rest = [...state.deleting].flatMap((topicId) => {
+  const pendingDeletion = [...state.deleting].flatMap((topicId) => {
     const name = topics.nameOf(topicId)
     const count = name === null ? 0 : (topics.partitionCountOf(name) ?? 0)
     return Array.from({ length: count }, (_, i) => partitionKey(topicId, i))
   })
-  return [...new Set([...noted, ...rest])].filter((partition) => {
+  return [...new Set([...recorded, ...pendingDeletion])].filter((partition) => {
     const topicId = topicOf(partition)
     return topicIds.has(topicId) && topics.nameOf(topicId) !== null
   })

@@ -21,9 +21,9 @@ export function assignTasks(
   subtopologies: ReadonlyMap<string, { readonly taskCount: number; readonly isStateful: boolean }>,
   standbys: number,
 ): Map<string, Tasks> {
-  const tasksOf = (isWanted: (isStateful: boolean) => boolean): TaskKey[] =>
+  const tasksOf = (includes: (isStateful: boolean) => boolean): TaskKey[] =>
     [...subtopologies].flatMap(([id, { taskCount, isStateful }]) =>
-      isWanted(isStateful) ? Array.from({ length: taskCount }, (_, partition) => taskKey(id, partition)) : [],
+      includes(isStateful) ? Array.from({ length: taskCount }, (_, partition) => taskKey(id, partition)) : [],
     )
   const active = tasksOf(() => true)
   const stateful = standbys > 0 ? tasksOf((isStateful) => isStateful) : []
@@ -59,7 +59,7 @@ function createAssignees(members: readonly AssignorMember[]): Assignee[] {
 
 function assignActive(tasks: readonly TaskKey[], assignees: readonly Assignee[]): void {
   const quota = new Quota(tasks.length, assignees)
-  const takeFirst = (candidates: readonly Assignee[], task: TaskKey): boolean => {
+  const tryAssign = (candidates: readonly Assignee[], task: TaskKey): boolean => {
     const assignee = leastLoaded(candidates)
     if (assignee === null || !quota.allows(assignee)) return false
     assignTask(assignee, 'active', task)
@@ -67,9 +67,9 @@ function assignActive(tasks: readonly TaskKey[], assignees: readonly Assignee[])
   }
   const hadActive = previousAssignees(assignees, 'active')
   const haveState = assigneesWithState(assignees)
-  const moved = tasks.toSorted(byPartition).filter((task) => !takeFirst(hadActive.get(task) ?? [], task))
-  const free = moved.filter((task) => !takeFirst(haveState.get(task) ?? [], task))
-  for (const task of free.sort(bySubtopology)) assignTask(leastLoaded(assignees)!, 'active', task)
+  const moved = tasks.toSorted(byPartition).filter((task) => !tryAssign(hadActive.get(task) ?? [], task))
+  const unassigned = moved.filter((task) => !tryAssign(haveState.get(task) ?? [], task))
+  for (const task of unassigned.sort(bySubtopology)) assignTask(leastLoaded(assignees)!, 'active', task)
 }
 
 /** If there are fewer processes than replicas, some replicas are left out. */
@@ -81,16 +81,16 @@ function assignStandby(
 ): void {
   const hadActive = previousAssignees(assignees, 'active')
   const haveState = assigneesWithState(assignees)
-  const free: TaskKey[] = []
+  const unassigned: TaskKey[] = []
   for (const task of tasks.toSorted(byPartition).reverse()) {
     for (let copy = 0; copy < standbys; copy++) {
       const known = [hadActive, haveState].map((had) => leastLoaded(withoutTask(had.get(task) ?? [], task)))
       const assignee = known.find((one) => one !== null && quota.allows(one)) ?? null
-      if (assignee === null) free.push(task)
+      if (assignee === null) unassigned.push(task)
       else assignTask(assignee, 'standby', task)
     }
   }
-  for (const task of free.sort(bySubtopology).reverse()) {
+  for (const task of unassigned.sort(bySubtopology).reverse()) {
     const assignee = leastLoaded(withoutTask(assignees, task))
     if (assignee !== null) assignTask(assignee, 'standby', task)
   }
@@ -98,21 +98,21 @@ function assignStandby(
 
 /** The number of tasks that each member may keep, so that others get their share. */
 class Quota {
-  readonly #tasks: number
+  readonly #taskCount: number
   readonly #assignees: readonly Assignee[]
 
   constructor(tasks: number, assignees: readonly Assignee[]) {
-    this.#tasks = tasks
+    this.#taskCount = tasks
     this.#assignees = assignees
   }
 
   /** If the tasks do not divide evenly, some members may have one more. */
   allows(assignee: Assignee): boolean {
-    const least = Math.floor(this.#tasks / this.#assignees.length)
+    const minTasks = Math.floor(this.#taskCount / this.#assignees.length)
     const count = countOf(assignee)
-    if (count < least) return true
-    const larger = this.#assignees.filter((one) => countOf(one) > least).length
-    return count === least && larger < this.#tasks % this.#assignees.length
+    if (count < minTasks) return true
+    const membersAboveMin = this.#assignees.filter((one) => countOf(one) > minTasks).length
+    return count === minTasks && membersAboveMin < this.#taskCount % this.#assignees.length
   }
 }
 

@@ -4,7 +4,7 @@ import {
   type StreamsGroupHeartbeatRequest,
   type StreamsGroupHeartbeatResponse,
 } from '@ottla/protocol'
-import { memberOf } from '../member-of.ts'
+import { requireMember } from '../member-of.ts'
 import { type Expiry, type Removal, removeAfter, SESSION_EXPIRED } from '../member-timers.ts'
 import { type GroupRecord, streamsRecords } from '../records.ts'
 import { LEAVE_GROUP_STATIC_MEMBER_EPOCH } from './members.ts'
@@ -65,16 +65,16 @@ export function leave(
   group: StoredStreamsGroup,
   { groupId, memberId, memberEpoch, instanceId, shutdownApplication }: StreamsGroupHeartbeatRequest,
 ): { readonly records: readonly GroupRecord[]; readonly response: StreamsGroupHeartbeatResponse } {
-  memberOf(group, groupId, memberId, instanceId)
-  if (shutdownApplication) softStateOf(scope, groupId).shutdownBy ??= memberId
+  requireMember(group, groupId, memberId, instanceId)
+  if (shutdownApplication) softStateOf(scope, groupId).shutdownRequestedBy ??= memberId
   const response = createStreamsGroupHeartbeatResponse({ memberId, memberEpoch, status: [] })
   if (memberEpoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH)
     return { records: removeMember(scope, groupId, group, memberId), response }
   const assignment = group.assignments.get(memberId) ?? NEW_MEMBER
   // The member will rejoin with epoch 0, so reset the assignment epochs of its tasks to 0.
   const assigned = perKind((kind) => new Map([...assignment.assigned[kind].keys()].map((task) => [task, 0])))
-  const away = { ...assignment, epoch: LEAVE_GROUP_STATIC_MEMBER_EPOCH, assigned, revoking: NO_TASK_EPOCHS }
-  return { records: streamsRecords([assignmentRecord(groupId, memberId, away)]), response }
+  const leftAssignment = { ...assignment, epoch: LEAVE_GROUP_STATIC_MEMBER_EPOCH, assigned, revoking: NO_TASK_EPOCHS }
+  return { records: streamsRecords([assignmentRecord(groupId, memberId, leftAssignment)]), response }
 }
 
 function expireAfter(scope: StreamsScope, expiry: Expiry<StoredStreamsGroup>): void {
@@ -98,7 +98,7 @@ function removeMember(
   const softState = softStateOf(scope, groupId)
   softState.taskOffsets.delete(memberId)
   const isLast = group.members.size === 1
-  if (isLast) softState.shutdownBy = null
+  if (isLast) softState.shutdownRequestedBy = null
   const metadata = group.metadata!
   const assignmentConfigs = new Map((metadata.lastAssignmentConfigs ?? []).map(({ key, value }) => [key, value]))
   const next = { ...metadata, epoch: group.epoch + 1, assignmentConfigs }

@@ -5,7 +5,7 @@
  */
 import type { StreamsGroupHeartbeatResponse, StreamsGroupTopologyValueTopicInfo } from '@ottla/protocol'
 import { scheduleRebalanceTimeout, scheduleSessionTimeout } from './expiry.ts'
-import { checkTasks, configuredOf, topologyOf } from './member-topology.ts'
+import { checkTasks, configureCached, topologyOf } from './member-topology.ts'
 import { type FoundMember, findMember, isSameForTasks, isSameMember, ownedTasks, updatedMember } from './members.ts'
 import { reconcile } from './reconcile.ts'
 import { buildResponse } from './response.ts'
@@ -45,10 +45,10 @@ export function heartbeat(
   const topology = topologyOf(group, request)
   const member = updatedMember(metadata, request, context)
   const softState = softStateOf(scope, groupId)
-  const configured = configuredOf(scope, softState, topology)
+  const configured = configureCached(scope, softState, topology)
   if (owned !== null) checkTasks(owned, configured)
   if (request.taskOffsets !== null) softState.taskOffsets.set(memberId, taskOffsets(request.taskOffsets))
-  if (request.shutdownApplication) softState.shutdownBy ??= memberId
+  if (request.shutdownApplication) softState.shutdownRequestedBy ??= memberId
 
   const records = replacementRecords(group, groupId, memberId, found)
   const hasChanged = metadata === null || !isSameMember(metadata, member)
@@ -61,8 +61,9 @@ export function heartbeat(
     validatedTopologyEpoch: problem === null ? topology.epoch : -1,
     assignmentConfigs: assignmentConfigs(settings),
   }
-  const isOther = hasChanged && (metadata === null || member.instanceId === null || !isSameForTasks(metadata, member))
-  const isNewEpoch = isOther || hasNewTopics(group, next) || hasNewConfigs(group, next.assignmentConfigs)
+  const affectsAssignment =
+    hasChanged && (metadata === null || member.instanceId === null || !isSameForTasks(metadata, member))
+  const isNewEpoch = affectsAssignment || hasTopicChanges(group, next) || hasNewConfigs(group, next.assignmentConfigs)
   if (isNewEpoch) records.push(epochRecord(groupId, group.metadata, next))
 
   if (group.members.size === 0) softState.delayedUntil = now + settings.initialRebalanceDelayMs
@@ -94,7 +95,7 @@ function replacementRecords(
   ]
 }
 
-function hasNewTopics(
+function hasTopicChanges(
   { metadata }: StoredStreamsGroup,
   next: { metadataHash: bigint; validatedTopologyEpoch: number },
 ): boolean {

@@ -17,15 +17,15 @@ export function topologyOf(
   group: StoredStreamsGroup,
   { topology }: StreamsGroupHeartbeatRequest,
 ): StreamsGroupTopologyValue {
-  const known = group.topology
+  const stored = group.topology
   if (topology === null) {
-    if (known !== null) return known
+    if (stored !== null) return stored
     throw new GroupError(ErrorCode.STREAMS_INVALID_TOPOLOGY, 'The group has no topology. The member must join again.')
   }
-  if (known === null) return topology
+  if (stored === null) return topology
   // The member runs an older version of the application. The response has a status that says so.
-  if (known.epoch > topology.epoch) return known
-  if (bytesOf(known).equals(bytesOf(topology))) return known
+  if (stored.epoch > topology.epoch) return stored
+  if (bytesOf(stored).equals(bytesOf(topology))) return stored
   throw new GroupError(ErrorCode.INVALID_REQUEST, 'Topology updates are not supported yet.')
 }
 
@@ -34,7 +34,7 @@ function bytesOf({ epoch, subtopologies }: StreamsGroupTopologyValue): Buffer {
   return encodeMessage(StreamsGroupTopologyValueType, { epoch, subtopologies: sorted, unknownTags: null }, 0)
 }
 
-export function configuredOf(
+export function configureCached(
   { topics }: StreamsScope,
   softState: StreamsSoftState,
   topology: StreamsGroupTopologyValue,

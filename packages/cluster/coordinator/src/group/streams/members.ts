@@ -9,7 +9,7 @@ import {
 } from '@ottla/protocol'
 import type { GroupRequestContext } from '../context.ts'
 import { GroupError } from '../group-error.ts'
-import { memberOf } from '../member-of.ts'
+import { requireMember } from '../member-of.ts'
 import { type MemberAssignment, NEW_MEMBER } from './reconcile.ts'
 import type { StoredStreamsGroup } from './stored-group.ts'
 import { TASK_KINDS, type Tasks, taskSet } from './tasks.ts'
@@ -35,8 +35,9 @@ export function findMember(
 ): FoundMember {
   const assignment = group.assignments.get(memberId) ?? NEW_MEMBER
   if (memberEpoch === 0) {
-    const known = instanceId === null ? null : group.staticMember(instanceId)
-    if (known !== null && known !== memberId) return replacement(group, memberId, known, instanceId!)
+    const staticMemberId = instanceId === null ? null : group.staticMember(instanceId)
+    if (staticMemberId !== null && staticMemberId !== memberId)
+      return replaceStaticMember(group, memberId, staticMemberId, instanceId!)
     const metadata = group.members.get(memberId) ?? null
     if (metadata === null && group.members.size >= maxSize) {
       throw new GroupError(
@@ -46,24 +47,29 @@ export function findMember(
     }
     return { metadata, assignment, replaces: null }
   }
-  const metadata = memberOf(group, groupId, memberId, instanceId)
+  const metadata = requireMember(group, groupId, memberId, instanceId)
   checkEpoch(assignment, memberEpoch, owned)
   return { metadata, assignment, replaces: null }
 }
 
 /** A static member comes back with a new member id. It keeps its tasks. */
-function replacement(group: StoredStreamsGroup, memberId: string, known: string, instanceId: string): FoundMember {
-  const assignment = group.assignments.get(known) ?? NEW_MEMBER
+function replaceStaticMember(
+  group: StoredStreamsGroup,
+  memberId: string,
+  staticMemberId: string,
+  instanceId: string,
+): FoundMember {
+  const assignment = group.assignments.get(staticMemberId) ?? NEW_MEMBER
   if (assignment.epoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
     throw new GroupError(
       ErrorCode.UNRELEASED_INSTANCE_ID,
-      `Static member ${memberId} with instance id ${instanceId} cannot join the group because the instance id is owned by ${known} member.`,
+      `Static member ${memberId} with instance id ${instanceId} cannot join the group because the instance id is owned by ${staticMemberId} member.`,
     )
   }
   return {
-    metadata: group.members.get(known)!,
+    metadata: group.members.get(staticMemberId)!,
     assignment: { ...assignment, epoch: 0, previousEpoch: 0 },
-    replaces: known,
+    replaces: staticMemberId,
   }
 }
 

@@ -37,23 +37,23 @@ export function sourcesOf({ sourceTopics, repartitionSourceTopics }: Subtopology
 function repartitionCounts(subtopologies: readonly Subtopology[], existing: CountOf): Map<string, number> {
   const sources = subtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics)
   const counts = new Map(sources.flatMap(({ name, partitions }) => (partitions === 0 ? [] : [[name, partitions]])))
-  for (let open = 1, before = 0; open > 0 && open !== before; ) {
-    before = open
-    open = 0
+  for (let unresolved = 1, lastUnresolved = 0; unresolved > 0 && unresolved !== lastUnresolved; ) {
+    lastUnresolved = unresolved
+    unresolved = 0
     for (const subtopology of subtopologies) {
       for (const sink of subtopology.repartitionSinkTopics) {
         if (counts.has(sink)) continue
         const { sourceTopics, repartitionSourceTopics } = subtopology
-        const known = [
+        const upstreamCounts = [
           ...repartitionSourceTopics.map(({ name }) => counts.get(name) ?? 0),
           ...sourceTopics.map((topic) => existing(topic) ?? 0),
         ]
-        const count = Math.max(0, ...known)
+        const count = Math.max(0, ...upstreamCounts)
         if (count > 0) counts.set(sink, count)
-        else open++
+        else unresolved++
       }
     }
-    if (open > 0 && open === before) {
+    if (unresolved > 0 && unresolved === lastUnresolved) {
       throw invalid(
         'Failed to compute number of partitions for all repartition topics. There may be loops in the topology that cannot be resolved.',
       )
@@ -89,16 +89,16 @@ function alignCounts(
   const fixed = new Set(repartition.flatMap(({ name, partitions }) => (partitions === 0 ? [] : [name])))
   const internal = topics.filter((topic) => repartition.some(({ name }) => name === topic))
   const external = topics.filter((topic) => !internal.includes(topic))
-  const leading = external.length > 0 ? external : internal.filter((topic) => fixed.has(topic))
-  const used = [...new Set(leading.map((topic) => countOf(topic) ?? 0))]
-  if (used.length > 1) {
-    const list = leading.toSorted().map((topic) => `${topic}=${countOf(topic)}`)
+  const referenceTopics = external.length > 0 ? external : internal.filter((topic) => fixed.has(topic))
+  const distinctCounts = [...new Set(referenceTopics.map((topic) => countOf(topic) ?? 0))]
+  if (distinctCounts.length > 1) {
+    const list = referenceTopics.toSorted().map((topic) => `${topic}=${countOf(topic)}`)
     throw new TopicConfigurationError(
       TopologyStatus.INCORRECTLY_PARTITIONED_TOPICS,
       `Following topics do not have the same number of partitions: [{${list.join(', ')}}]`,
     )
   }
-  const count = used[0] ?? Math.max(...internal.map((topic) => countOf(topic) ?? 0))
+  const count = distinctCounts[0] ?? Math.max(...internal.map((topic) => countOf(topic) ?? 0))
   for (const topic of internal) {
     if (fixed.has(topic) && countOf(topic) !== count) {
       throw new TopicConfigurationError(

@@ -57,27 +57,33 @@ export function reconcile(
   isTaken: (kind: TaskKind, task: TaskKey) => boolean,
 ): MemberAssignment {
   if (member.state === MemberState.STABLE && member.epoch === target.epoch) return member
-  const stillHas = (tasks: TaskEpochs): boolean =>
+  const stillOwnsAny = (tasks: TaskEpochs): boolean =>
     TASK_KINDS.some((kind) => [...tasks[kind].keys()].some((task) => owned === null || owned[kind].has(task)))
-  if (member.state === MemberState.UNREVOKED_TASKS && stillHas(member.revoking)) return member
+  if (member.state === MemberState.UNREVOKED_TASKS && stillOwnsAny(member.revoking)) return member
 
-  const part = (isKept: boolean): Record<TaskKind, Map<TaskKey, number>> =>
-    perKind((kind) => new Map([...member.assigned[kind]].filter(([task]) => target.tasks[kind].has(task) === isKept)))
-  const kept = part(true)
-  const gone = part(false)
-  if (stillHas(gone)) {
-    return withEpoch(member, member.epoch, { state: MemberState.UNREVOKED_TASKS, assigned: kept, revoking: gone })
+  const filterAssigned = (isInTarget: boolean): Record<TaskKind, Map<TaskKey, number>> =>
+    perKind(
+      (kind) => new Map([...member.assigned[kind]].filter(([task]) => target.tasks[kind].has(task) === isInTarget)),
+    )
+  const nextAssigned = filterAssigned(true)
+  const toRevoke = filterAssigned(false)
+  if (stillOwnsAny(toRevoke)) {
+    return withEpoch(member, member.epoch, {
+      state: MemberState.UNREVOKED_TASKS,
+      assigned: nextAssigned,
+      revoking: toRevoke,
+    })
   }
 
   let state: number = MemberState.STABLE
   for (const kind of TASK_KINDS) {
     for (const task of target.tasks[kind]) {
-      if (kept[kind].has(task)) continue
+      if (nextAssigned[kind].has(task)) continue
       if (isTaken(kind, task)) state = MemberState.UNRELEASED_TASKS
-      else kept[kind].set(task, target.epoch)
+      else nextAssigned[kind].set(task, target.epoch)
     }
   }
-  return withEpoch(member, target.epoch, { state, assigned: kept, revoking: NO_TASK_EPOCHS })
+  return withEpoch(member, target.epoch, { state, assigned: nextAssigned, revoking: NO_TASK_EPOCHS })
 }
 
 function withEpoch(

@@ -17,7 +17,7 @@ import { bySubtopology, hasSameTasks, type Tasks } from './tasks.ts'
 import type { ConfiguredTopology } from './topology.ts'
 
 /** The shorter heartbeat interval of a member that awaits topics or tasks, so that the application starts sooner. */
-const WAITING_INTERVAL_MS = 500
+const FAST_HEARTBEAT_INTERVAL_MS = 500
 
 /** The member state and topology that result from a heartbeat. */
 export interface HandledHeartbeat {
@@ -39,12 +39,12 @@ export function buildResponse(
   const { groupId, memberId } = request
   const { found, member, owned, assignment, topology } = handled
   const settings = scope.config.streams.settings(groupId)
-  const isMoved = !hasSameTasks(found.assignment.assigned, assignment.assigned)
-  const endpointEpoch = nextEndpointEpoch(scope, group, groupId, handled, isMoved)
+  const tasksChanged = !hasSameTasks(found.assignment.assigned, assignment.assigned)
+  const endpointEpoch = nextEndpointEpoch(scope, group, groupId, handled, tasksChanged)
   const response = createStreamsGroupHeartbeatResponse({
     memberId,
     memberEpoch: assignment.epoch,
-    heartbeatIntervalMs: Math.min(settings.heartbeatIntervalMs, waitingMs(handled)),
+    heartbeatIntervalMs: Math.min(settings.heartbeatIntervalMs, maxHeartbeatIntervalMs(handled)),
     taskOffsetIntervalMs: settings.taskOffsetIntervalMs,
     acceptableRecoveryLag: settings.acceptableRecoveryLag,
     status: [
@@ -54,7 +54,7 @@ export function buildResponse(
     endpointInformationEpoch: softStateOf(scope, groupId).endpointEpoch,
   })
   // A member that reports other tasks may have missed a response.
-  if (request.memberEpoch === 0 || isMoved || (owned !== null && !hasSameTasks(owned, assignment.assigned))) {
+  if (request.memberEpoch === 0 || tasksChanged || (owned !== null && !hasSameTasks(owned, assignment.assigned))) {
     response.activeTasks = bySubtopology(assignment.assigned.active.keys())
     response.standbyTasks = bySubtopology(assignment.assigned.standby.keys())
     response.warmupTasks = bySubtopology(assignment.assigned.warmup.keys())
@@ -66,10 +66,10 @@ export function buildResponse(
   return response
 }
 
-function waitingMs({ assignment, configured, target }: HandledHeartbeat): number {
-  const isSoon = assignment.state === MemberState.UNRELEASED_TASKS || configured.missing.length > 0
-  if (isSoon) return WAITING_INTERVAL_MS
-  return target.delay === null ? Number.POSITIVE_INFINITY : Math.max(target.delay.ms, WAITING_INTERVAL_MS)
+function maxHeartbeatIntervalMs({ assignment, configured, target }: HandledHeartbeat): number {
+  const expectsChange = assignment.state === MemberState.UNRELEASED_TASKS || configured.missing.length > 0
+  if (expectsChange) return FAST_HEARTBEAT_INTERVAL_MS
+  return target.delay === null ? Number.POSITIVE_INFINITY : Math.max(target.delay.ms, FAST_HEARTBEAT_INTERVAL_MS)
 }
 
 /** As in Kafka, a new group does not store the epoch, so the next heartbeat returns the endpoints again. */
@@ -78,12 +78,12 @@ function nextEndpointEpoch(
   group: StoredStreamsGroup,
   groupId: string,
   { found, member: { userEndpoint } }: HandledHeartbeat,
-  isMoved: boolean,
+  tasksChanged: boolean,
 ): number {
   const softState = softStateOf(scope, groupId)
   const before = found.metadata?.userEndpoint ?? null
   const isSame = before?.host === userEndpoint?.host && before?.port === userEndpoint?.port
-  const next = softState.endpointEpoch + (!isSame || (isMoved && userEndpoint !== null) ? 1 : 0)
+  const next = softState.endpointEpoch + (!isSame || (tasksChanged && userEndpoint !== null) ? 1 : 0)
   if (group.metadata !== null) softState.endpointEpoch = next
   return next
 }
@@ -101,9 +101,9 @@ function statusesOf(
   }
   if (delay !== null) statuses.push(statusOf(TopologyStatus.ASSIGNMENT_DELAYED, delay.reason))
   if (problem !== null) statuses.push(statusOf(problem.code, problem.message))
-  const { shutdownBy } = softStateOf(scope, groupId)
-  if (shutdownBy !== null) {
-    const detail = `Streams group member ${shutdownBy} encountered a fatal error and requested a shutdown for the entire application.`
+  const { shutdownRequestedBy } = softStateOf(scope, groupId)
+  if (shutdownRequestedBy !== null) {
+    const detail = `Streams group member ${shutdownRequestedBy} encountered a fatal error and requested a shutdown for the entire application.`
     statuses.push(statusOf(TopologyStatus.SHUTDOWN_APPLICATION, detail))
   }
   return statuses
@@ -113,9 +113,9 @@ function statusesOf(
 function missingTags(
   { clientTags }: StreamsGroupMemberMetadataValue,
   apiVersion: number,
-  wanted: readonly string[],
+  requiredTags: readonly string[],
 ): StreamsGroupHeartbeatResponseStatus[] {
-  const missing = wanted.filter((tag) => !clientTags.some(({ key }) => key === tag))
+  const missing = requiredTags.filter((tag) => !clientTags.some(({ key }) => key === tag))
   if (apiVersion === 0 || missing.length === 0) return []
   const detail = `Missing required client tags for rack-aware standby assignment: [${missing.join(', ')}]. Configure them via 'client.tag.<tagKey>' in your Streams config.`
   return [statusOf(TopologyStatus.MISSING_CLIENT_TAGS, detail)]

@@ -25,7 +25,7 @@ export interface StreamsSoftState {
   /** Changes when the tasks of members with an endpoint change. */
   endpointEpoch: number
   /** The member that asked to stop the whole application. */
-  shutdownBy: string | null
+  shutdownRequestedBy: string | null
   /** By member id: the reported offsets of its local task state. */
   readonly taskOffsets: Map<string, ReadonlyMap<TaskKey, number>>
   configured: {
@@ -46,7 +46,7 @@ export function softStateOf({ streamsSoftState }: StreamsScope, groupId: string)
   const softState: StreamsSoftState = {
     delayedUntil: 0,
     endpointEpoch: 0,
-    shutdownBy: null,
+    shutdownRequestedBy: null,
     taskOffsets: new Map(),
     configured: null,
   }

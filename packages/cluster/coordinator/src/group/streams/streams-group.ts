@@ -63,14 +63,14 @@ export class StreamsGroup implements Group {
     if (apiVersion < FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH) return ErrorCode.UNSUPPORTED_VERSION
     const member = this.#stored.assignments.get(memberId) ?? NEW_MEMBER
     if (epoch === member.epoch) return ErrorCode.NONE
-    const hasSince = (task: TaskKey | null): boolean => {
+    const wasOwnedAtEpoch = (task: TaskKey | null): boolean => {
       const since = task === null ? undefined : (member.assigned.active.get(task) ?? member.revoking.active.get(task))
       return since !== undefined && since <= epoch
     }
     const isCurrent =
       epoch < member.epoch &&
       request.topics.every(({ name, partitions }) =>
-        partitions.every(({ partitionIndex }) => hasSince(this.#taskOf(name, partitionIndex))),
+        partitions.every(({ partitionIndex }) => wasOwnedAtEpoch(this.#taskOf(name, partitionIndex))),
       )
     return isCurrent ? ErrorCode.NONE : ErrorCode.STALE_MEMBER_EPOCH
   }

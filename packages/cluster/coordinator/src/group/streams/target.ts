@@ -48,36 +48,39 @@ export function computeTarget(
 ): ComputedTarget {
   const { groupId, epoch, memberId, replaces, member, configured } = changed
   const { assignmentEpoch } = group
-  const later = (delay: ComputedTarget['delay']): ComputedTarget => {
+  const keepTarget = (delay: ComputedTarget['delay']): ComputedTarget => {
     return { epoch: assignmentEpoch, tasks: group.targetOf(replaces ?? memberId), records: [], delay }
   }
-  if (assignmentEpoch >= epoch) return later(null)
+  if (assignmentEpoch >= epoch) return keepTarget(null)
   const settings = scope.config.streams.settings(groupId)
   const { delayedUntil, taskOffsets } = softStateOf(scope, groupId)
-  const firstInMs = delayedUntil - now
-  if (firstInMs > 0 && firstInMs <= settings.initialRebalanceDelayMs) {
-    return later({ reason: 'Assignment delayed due to the configured initial rebalance delay.', ms: firstInMs })
+  const remainingDelayMs = delayedUntil - now
+  if (remainingDelayMs > 0 && remainingDelayMs <= settings.initialRebalanceDelayMs) {
+    return keepTarget({
+      reason: 'Assignment delayed due to the configured initial rebalance delay.',
+      ms: remainingDelayMs,
+    })
   }
-  const sinceLast = now - group.assignmentTimestamp
+  const sinceAssignmentMs = now - group.assignmentTimestamp
   // The difference is negative if the clock was set back.
-  if (sinceLast >= 0 && sinceLast < settings.assignmentIntervalMs) {
-    return later({
+  if (sinceAssignmentMs >= 0 && sinceAssignmentMs < settings.assignmentIntervalMs) {
+    return keepTarget({
       reason: 'Assignment delayed due to the configured assignment interval.',
-      ms: settings.assignmentIntervalMs - sinceLast,
+      ms: settings.assignmentIntervalMs - sinceAssignmentMs,
     })
   }
 
   const { subtopologies, problem } = configured
   const members = new Map(group.members).set(memberId, member)
   if (replaces !== null) members.delete(replaces)
-  const all = Array.from(members, ([id, { processId }]) => ({
+  const assignorMembers = Array.from(members, ([id, { processId }]) => ({
     memberId: id,
     processId,
     offsets: taskOffsets.get(id) ?? new Map(),
     previous: group.targetOf(id === memberId ? (replaces ?? id) : id),
   }))
   const isReady = subtopologies !== null && problem === null
-  const targets = assignTasks(all, isReady ? subtopologies : new Map(), settings.standbyReplicas)
+  const targets = assignTasks(assignorMembers, isReady ? subtopologies : new Map(), settings.standbyReplicas)
   const records = Array.from(targets, ([id, tasks]) => {
     const before = group.targets.get(id)
     return before !== undefined && hasSameTasks(before, tasks) ? [] : [targetRecord(groupId, id, tasks)]

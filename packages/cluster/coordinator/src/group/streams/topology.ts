@@ -36,11 +36,11 @@ export function configure({ subtopologies }: StreamsGroupTopologyValue, topics: 
   const metadataHash = topicsHash([...sources, ...internal.keys()], topics)
   const existing = (topic: string): number | null => topics.partitionCountOf(topic)
   try {
-    const lost = [...new Set(sources)].filter((topic) => existing(topic) === null).sort()
-    if (lost.length > 0) {
+    const missingSources = [...new Set(sources)].filter((topic) => existing(topic) === null).sort()
+    if (missingSources.length > 0) {
       throw new TopicConfigurationError(
         TopologyStatus.MISSING_SOURCE_TOPICS,
-        `Source topics ${summary(lost)} are missing.`,
+        `Source topics ${summary(missingSources)} are missing.`,
       )
     }
     const counts = partitionCounts(subtopologies, existing)
