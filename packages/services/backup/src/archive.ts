@@ -114,7 +114,7 @@ export class Archive {
     return value
   }
 
-  /** The runs from the first to `last`, or all. There is at least one. */
+  /** Reads runs 1 to `last` (default: all). Rejects if there are none. */
   async runs(last?: number): Promise<Run[]> {
     const count = last ?? (await this.lastNumber())
     if (count === 0) throw this.noBackup()

@@ -57,7 +57,7 @@ export interface SavedPartition {
    */
   readonly base: 'continued' | 'recopied' | 'new'
   readonly start: number
-  /** The end of the log at the time of the run. The chunks go a little further, to `end`. */
+  /** The log end offset at the time of the run. The chunks may extend beyond it, up to `end`. */
   readonly cut: number
   readonly end: number
   /** For the next run: the header of the last batch in base64, and the open transactions. */

@@ -114,7 +114,7 @@ export class ChildService {
     this.#missedHeartbeats = 0
     const cache = nodeModule.getCompileCacheDir?.()
     const child = fork(code, [name, String(process.pid)], {
-      // Options such as --inspect are for the broker.
+      // Do not inherit the broker's Node options, such as --inspect.
       execArgv: [],
       // JSON would turn a Set or a Map into an empty object, without an error.
       serialization: 'advanced',
@@ -137,7 +137,7 @@ export class ChildService {
     )
     void this.#watch(child, ended)
     const explained = port.catch(async (error: unknown) => {
-      // The next use must not find this child.
+      // Wait for the exit, so that the next request starts a new child.
       const exitReason = await ended
       throw exitReason === 'SIGKILL'
         ? error

@@ -2,7 +2,7 @@
 import type { AuditEventInit } from '@ottla/dispatch'
 import type { KnownUser } from '@ottla/server'
 
-/** What a parent may call in its child. */
+/** The RPC functions that a child exposes to its parent. */
 export interface ChildFunctions {
   /** Resolves to the child's HTTP port. */
   readonly open: (token: string, settings: object) => Promise<number>
@@ -11,7 +11,7 @@ export interface ChildFunctions {
   readonly close: () => Promise<void>
 }
 
-/** What every service may call in its parent. */
+/** The RPC functions that the parent exposes to every service. */
 export interface AuditFunctions {
   readonly record: (event: AuditEventInit) => void
 }

@@ -65,7 +65,6 @@ export class LazyConsole {
     this.login = hasLogin ? new NodeLogin(node, (user) => this.#endSession(user), clock) : null
   }
 
-  /** Starts sampling metrics for the charts. */
   recordMetrics(): void {
     this.#history.start()
   }
@@ -79,7 +78,7 @@ export class LazyConsole {
         events.clientConnected?.(client)
       },
       audited: ({ event, ...rest }) => {
-        // The console reads the sums from the audit topic.
+        // The console reads the aggregated produce and consume events from the audit topic.
         if (event !== 'produced' && event !== 'consumed')
           this.#audit.add({ event, ...rest }, senderOf({ event, ...rest }))
       },

@@ -11,7 +11,7 @@ import type { Remote } from '../children/channel.ts'
 import { type AuditFunctions, SENDER_HEADER } from '../children/messages.ts'
 import type { Service } from '../services/lazy-service.ts'
 
-/** What the consoles of all users have in common. */
+/** The settings shared by all users' consoles. */
 export interface ConsolesSettings extends Pick<ConsoleOptions, 'command' | 'authorizer'> {
   readonly nodeId: number
   readonly auditTopic: string | null
@@ -35,7 +35,7 @@ export interface Sender {
   readonly host: string
 }
 
-/** What the consoles may call in their node. */
+/** The RPC functions that the node exposes to its consoles. */
 export interface ConsoleParentFunctions extends AuditFunctions, Pick<OwnBroker, 'localState' | 'history' | 'audit'> {
   readonly settingsOf: (user: KnownUser | null) => UserSettings
   readonly log: Logger['log']

@@ -17,9 +17,9 @@ interface Connection {
 }
 
 /**
- * Limits the connections of a server from the moment they are accepted, before TLS. A new connection is never refused,
- * so probes always get in. Instead, the address with the most connections loses one: the oldest that is not being
- * served, or else its oldest.
+ * Limits a server's connections from the moment they are accepted, before TLS. New connections are never refused, so
+ * health probes always succeed. Instead, the address with the most connections has its oldest idle connection evicted,
+ * or its oldest if none is idle.
  */
 export function limitConnections(server: Server, maxConnections: number = MAX_CONNECTIONS): void {
   const byAddress = new ByAddress<Connection>()

@@ -29,7 +29,7 @@ it.each([
   expect(answered).toBe(status)
 })
 
-it('a probe fails with the reason', async () => {
+it('a failed health probe reports the reason', async () => {
   const probes = { notHealthy: () => 'the disk hangs', notReady: () => 'fenced' }
   const http = await startHttp({ host: '127.0.0.1', port: 0, metrics: new MetricRegistry(), ...probes })
   onTestFinished(() => http.close())

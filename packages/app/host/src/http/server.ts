@@ -18,7 +18,7 @@ const TIMEOUT_CHECK_MS = 5000
 const FIRST_FALLBACK_PORT = 8090
 const FALLBACK_PORT_COUNT = 100
 
-/** What the server needs of a Hono app. */
+/** The subset of a Hono app that the server uses. */
 export type FetchHandler = Pick<App, 'fetch'>
 /** null if the process is ready, otherwise the reason why it is not. */
 export type Readiness = string | null | Promise<string | null>
@@ -35,7 +35,7 @@ export interface HttpOptions {
   /** Liveness: returns null if the process is healthy, otherwise the reason. Default: always healthy. */
   readonly notHealthy?: () => string | null
   readonly notReady: () => Readiness
-  /** Resolves to the refusal, or to null if the sender may read the metrics. Default: everybody may. */
+  /** Authorizes `/metrics`: resolves to an error response, or to null if allowed. Default: no authorization. */
   readonly checkReader?: (request: IncomingMessage) => Promise<Response | null>
   /** Behind a reverse proxy, an authenticated port accepts any `Host`. */
   readonly isBehindProxy?: boolean
@@ -167,6 +167,6 @@ function refuse(socket: Duplex, { code }: ClientError): void {
     return
   }
   socket.end(`HTTP/1.1 ${STATUS_BY_ERROR[code ?? ''] ?? '400 Bad Request'}\r\nConnection: close\r\n\r\n`)
-  // A client need not close its side.
+  // The client may never close its side of the connection.
   setTimeout(() => socket.destroy(), TIMEOUT_CHECK_MS).unref()
 }

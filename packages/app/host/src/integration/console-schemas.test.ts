@@ -9,7 +9,7 @@ const order = (...names: string[]): object => ({
   text: JSON.stringify({ type: 'record', name: 'Order', fields: names.map((name) => ({ name, type: 'long' })) }),
 })
 
-it('the ACLs of _schemas say who may read and change schemas in the console', async () => {
+it('the ACLs of _schemas control schema access in the console', async () => {
   // The registry connects with its first request, but the console needs its address at the start.
   const registry = await startRegistry({ host: '127.0.0.1', port: 0, connect: async () => new Kafka(options) })
   vi.stubEnv('OTTLA_REGISTRY', registry.url)

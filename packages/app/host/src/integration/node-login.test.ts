@@ -13,7 +13,7 @@ async function serve(): Promise<string> {
   return `http://127.0.0.1:${http!.port}`
 }
 
-it('S57 S59 S61: shows each user what this user may see', async () => {
+it('S57 S59 S61: shows users only what they are authorized to see', async () => {
   const url = await serve()
   const send = async (path: string, init: RequestInit = {}): Promise<Response> => await fetch(`${url}${path}`, init)
   const json = { 'content-type': 'application/json' }
@@ -130,7 +130,7 @@ it('S7: gives the metrics to users who may see the cluster', async () => {
 })
 
 it.each([{}, { 'authorizer.class.name': '' }])(
-  'S7: knows the users on a node that is only a controller (%#)',
+  'S7: authenticates users on a controller-only node (%#)',
   async (more) => {
     const { http } = await start({
       ...more,

@@ -31,7 +31,7 @@ export class NodeLogin {
     })
   }
 
-  /** Resolves to the refusal, or to null if the sender may read the metrics. Rejects like Authenticator. */
+  /** Authorizes `/metrics`: resolves to an error response, or to null if allowed. Rejects like Authenticator. */
   readonly checkReader = async (request: IncomingMessage): Promise<Response | null> => {
     const unavailable = this.unavailable()
     if (unavailable !== null) return unavailable

@@ -42,8 +42,8 @@ export class ServiceLogin {
   }
 
   /**
-   * Resolves to null if the service itself needs no credentials. Rejects with CliError if it has some, and cannot
-   * verify those of its users.
+   * Resolves to null if the service connects to Kafka without credentials. Rejects with CliError if it has credentials
+   * but no way to authenticate its own users.
    */
   static async for(
     cluster: KafkaOptions,

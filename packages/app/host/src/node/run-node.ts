@@ -76,7 +76,7 @@ export class RunningNode {
   readonly #console: LazyConsole
   readonly #fatal: Promise<Error>
   readonly #stop: ShutdownSignal
-  /** They are clients of the node, so they are closed before it. */
+  /** These services are clients of the node, so they must close first. */
   readonly #services: LazyService[] = []
   #stopExport: (() => void) | null = null
   #stopWatching: (() => void) | null = null
@@ -190,7 +190,7 @@ export class RunningNode {
     this.#stop.close()
     this.#stopExport?.()
     this.#stopWatching?.()
-    // The demo of the console needs the registry to delete its schema.
+    // Close the console first, because its demo needs the registry to delete its schema.
     await this.#console.close()
     await Promise.all(this.#services.map((service) => service.close()))
     await this.node.stop()
@@ -303,7 +303,6 @@ function withBoundPort(config: BrokerConfig, http: HttpServer | null): BrokerCon
   return bound === given ? config : new BrokerConfig(new Map(config.properties).set(HTTP_ADDRESS, bound))
 }
 
-/** The port for Kafka clients. */
 function kafkaPort(config: BrokerConfig, node: KafkaNode | null): number {
   const { name, port } = clientListener(config)
   return node?.addresses.get(name)?.port ?? port

@@ -23,6 +23,6 @@ it.each([
   ['OTEL_EXPORTER_OTLP_ENDPOINT', 'collector:4318'],
   ['OTEL_EXPORTER_OTLP_PROTOCOL', 'grpc'],
   ['OTEL_METRIC_EXPORT_INTERVAL', '10s'],
-])('says what to do about %s=%s', (name, value) => {
+])('explains how to fix %s=%s', (name, value) => {
   expect(otlpSettings({ ...ENDPOINT, [name]: value })).toContain(`set ${name}`)
 })

@@ -44,7 +44,7 @@ const USER_FACING_ERRORS: ReadonlySet<string> = new Set([
 /** Returns the text to print for an error. It shows commands in backquotes as the user can type them. */
 export function errorText(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
-  // It has one line for each problem.
+  // A ProjectError lists one problem per line.
   if (error.name === 'ProjectError') return asTyped(error.message.replaceAll('\n', '\n       '))
   if (USER_FACING_ERRORS.has(error.name)) return asTyped(error.message.replaceAll('\n', ' '))
   return diskErrorText(error) ?? error.stack ?? error.message

@@ -1,6 +1,4 @@
-/**
- * The command that the user typed to start this program. Messages contain it, so that users can copy their commands.
- */
+/** How the user invoked this program, so that commands suggested in messages can be pasted as they are. */
 
 type Environment = Readonly<Record<string, string | undefined>>
 

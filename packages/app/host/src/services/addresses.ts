@@ -1,4 +1,4 @@
-/** Where commands and the console find the services. This file loads no server. */
+/** The default service addresses. Importing this module loads no server code. */
 
 /** The port of Confluent's registry, which clients and tools try first. */
 export const REGISTRY_PORT = 8081

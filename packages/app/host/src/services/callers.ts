@@ -15,7 +15,7 @@ export interface CallerSettings {
   readonly cluster: KafkaOptions
   /** The URL of the schema registry. Without a login in it, the registry gets the credentials of the caller. */
   readonly registry?: string | undefined
-  /** Networks, separated by commas. */
+  /** Comma-separated IP networks. */
   readonly trustedProxies?: string | undefined
   /** How often credentials and permissions in use are revalidated. Default 30 s. */
   readonly revalidationIntervalMs?: number | undefined

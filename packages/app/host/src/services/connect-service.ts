@@ -43,7 +43,7 @@ export async function startConnect(options: ConnectServerOptions): Promise<LazyS
   )
 }
 
-/** The address is that of its HTTP port. */
+/** `host` and `port` are the bound address of the worker's HTTP server. */
 export async function openConnect(
   options: Omit<ConnectServerOptions, 'host' | 'port'>,
   { host, port }: Address,

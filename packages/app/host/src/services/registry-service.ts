@@ -35,7 +35,7 @@ export async function startRegistry(options: RegistryServerOptions): Promise<Laz
   return await LazyService.start(served, (address) => openRegistry(options, address))
 }
 
-/** `address` is that of its HTTP port. */
+/** `address` is the bound address of the registry's HTTP server. */
 export async function openRegistry(
   options: Omit<RegistryServerOptions, 'host' | 'port'>,
   address: Address,

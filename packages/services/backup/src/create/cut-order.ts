@@ -23,7 +23,7 @@ export async function cutOrder(kafka: Kafka, topics: readonly SourceTopic[]): Pr
   return CUT_PHASES.map((phase) => topics.flatMap((topic) => (phases.get(topic) === phase ? topic.partitions : [])))
 }
 
-/** A registry's topic can have any name, and the cluster does not record it. So its first records decide. */
+/** A registry's topic can have any name, so it is recognized by the keys of its first records. */
 async function isCustomSchemaTopic({ engine }: Kafka, { name, configs, partitions }: SourceTopic): Promise<boolean> {
   if (topicPolicy(name).owner !== null || partitions.length !== 1 || configs['cleanup.policy'] !== 'compact')
     return false

@@ -95,7 +95,7 @@ export function withClusterKeys(keyring: Keyring, topics: readonly KeyTopic[], c
   }
 }
 
-/** Tells a deletion from a loss. That only decides what a restore does by default. */
+/** Classifies each absent key as deleted or lost. This affects only which keys a restore includes by default. */
 function markAbsent(keys: readonly SavedKey[], topics: readonly KeyTopic[]): SavedKey[] {
   const logs = new Map(
     topics.flatMap(({ name: topic, id: topicId, partitions }) =>

@@ -22,7 +22,7 @@ const HORIZON_MS = 60_000
 /** Before Kafka 4.0, transactions have no epoch of their own. Markers within this time count as one transaction. */
 const SAME_TRANSACTION_MS = 50
 
-/** A transaction in one partition that does not end below the first cut. */
+/** A transaction in one partition that is still open at the initial cut, or begins after it. */
 interface PendingTransaction extends OpenTransaction {
   /** The offset after its last batch. 0 if that is below the first cut. */
   next: number
@@ -180,7 +180,7 @@ export class CutFinder {
     this.#observeMarker(one.marker)
   }
 
-  /** A transaction has read the partition up to `offset`, so all transactions before it had ended. */
+  /** A transaction consumed up to `offset`, so extends the cut there and resolves the transactions before it. */
   #includeConsumed({ offset, ...at }: { topic: string; partition: number; offset: number }): boolean {
     const cut = this.all.get(partitionName(at))
     if (cut === undefined || offset > Math.max(cut.log.maxCut, cut.log.chunks.at(-1)?.to ?? 0)) return false

@@ -7,7 +7,7 @@ import { decodeAvro, encodeAvro, parseAvro } from '@ottla/schema/avro'
 const MAGIC = Buffer.from('Obj\x01')
 const BLOCK_BYTES = 64 * 1024
 const SYNC_MARKER_BYTES = 16
-/** For all blocks of a file, after decompression. */
+/** The limit on the total decompressed size of a file's blocks. */
 const MAX_READ_BYTES = 256 * 1024 * 1024
 const LONG = parseAvro('"long"')
 const BYTES = parseAvro('"bytes"')

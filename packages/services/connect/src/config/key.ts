@@ -54,7 +54,7 @@ function define<T>(type: ConfigType, convert = (value: ParsedValue) => value as 
 const invalid = (reason: string): ConfigError => new ConfigError(reason)
 
 export const string: Define<string> = define('STRING')
-/** It is never shown or logged. */
+/** A secret string, which is never shown or logged. */
 export const password: Define<string> = define('PASSWORD')
 /** The name of a plugin. */
 export const className: Define<string> = define('CLASS')

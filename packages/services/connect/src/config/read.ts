@@ -34,7 +34,7 @@ export function check(name: string, key: ConfigKey<unknown>, props: Props): Chec
   }
 }
 
-/** Reads all settings. Throws a ConfigError for the first wrong one. Settings that `def` does not have are ignored. */
+/** Parses the settings defined in `def`, and ignores others. Throws a ConfigError for the first invalid one. */
 export function readConfig<D extends ConfigDef>(def: D, props: Props): Config<D> {
   const values: Record<string, unknown> = {}
   for (const [name, key] of Object.entries(def)) {
@@ -45,7 +45,7 @@ export function readConfig<D extends ConfigDef>(def: D, props: Props): Config<D>
   return values as Config<D>
 }
 
-/** The settings that begin with `prefix`, without it. */
+/** Returns the settings that start with `prefix`, with the prefix stripped. */
 export function withPrefix(props: Props, prefix: string): Props {
   const found = Object.entries(props).filter(([name]) => name.startsWith(prefix))
   return Object.fromEntries(found.map(([name, value]) => [name.slice(prefix.length), value]))

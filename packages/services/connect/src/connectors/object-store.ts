@@ -1,4 +1,3 @@
-/** Object stores for connectors. */
 import { type ObjectStore, ObjectStoreError } from '@ottla/base'
 import { type ObjectStoreOptions, openObjectStore } from '@ottla/object-store'
 import { ConfigError, RetriableError } from '../errors.ts'

@@ -20,6 +20,6 @@ export interface Converter {
 export interface ConverterType extends Plugin {
   /** Restricts how the plugin list presents the converter. Default: for both records and headers. */
   readonly only?: 'records' | 'headers'
-  /** `part` is what the converter is used for. */
+  /** `part` specifies whether the converter handles keys or values. */
   readonly make: (props: Props, part: 'key' | 'value') => Converter
 }

@@ -46,7 +46,7 @@ export function inferValue(text: string): Data {
     try {
       return { schema: null, value: parseJson(text) }
     } catch {
-      // It only looks like JSON.
+      // Not valid JSON, so treat it as a string.
     }
   }
   return string(text)

@@ -14,7 +14,7 @@ export interface JsonConverterOptions extends JsonOptions {
   readonly fixedSchema?: Schema | null
 }
 
-/** Guards against producers that generate a new schema forevery record. */
+/** Guards against producers that generate a new schema for every record. */
 const MAX_SCHEMAS = 1000
 
 export class JsonConverter implements Converter {

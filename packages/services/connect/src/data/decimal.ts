@@ -22,7 +22,7 @@ export function decimalToText(bytes: Uint8Array, scale: number): string {
   return withDataErrors(() => plainDecimal(Decimal.fromBytes(bytes, scale)))
 }
 
-/** Without an exponent. */
+/** Formats a decimal without an exponent. */
 export function plainDecimal(value: Decimal): string {
   return String(value.withScale(Math.max(value.scale, 0)))
 }

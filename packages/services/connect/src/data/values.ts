@@ -18,13 +18,11 @@ export function fieldsOf(value: unknown, purpose: string): Fields {
   return value
 }
 
-/** Throws unless `value` is an array. */
 export function itemsOf(value: unknown): readonly unknown[] {
   if (!Array.isArray(value)) throw new DataError(`the schema needs an array, and not ${kindOf(value)}`)
   return value
 }
 
-/** Throws unless `value` is a map. */
 export function entriesOf(value: unknown): (readonly [key: unknown, value: unknown])[] {
   return value instanceof Map ? [...(value as Map<unknown, unknown>)] : Object.entries(fieldsOf(value, 'a map'))
 }

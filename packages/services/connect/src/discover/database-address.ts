@@ -11,7 +11,6 @@ import { explainFailure } from './failures.ts'
 
 export interface DatabaseAddress {
   readonly kind: 'postgres' | 'mysql' | 'sqlite'
-  /** The name of the database. */
   readonly name: string
   /** The settings of the JDBC connectors. */
   readonly connection: Props

@@ -69,7 +69,7 @@ async function isSqlite(path: string): Promise<boolean> {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(SQLITE_START.length))
     return buffer.toString('latin1', 0, bytesRead) === SQLITE_START
   } catch {
-    // A directory.
+    // The path is a directory.
     return false
   } finally {
     await file.close()

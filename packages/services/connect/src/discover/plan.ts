@@ -14,7 +14,7 @@ export interface Plan {
 }
 
 export interface PlanOptions {
-  /** Tables to read. Empty: the only one. `*`: all. */
+  /** The tables to read, or `*` for all. May be empty if the database has exactly one table. */
   readonly tables: readonly string[]
   /** The topics to export to the address. If empty, the plan is for a source. */
   readonly topics: readonly string[]
@@ -48,7 +48,7 @@ export function asText(format: TopicFormat | undefined): Props {
   return { 'key.converter': TEXT, ...(hasSchemas(format?.value) ? format!.value : { 'value.converter': TEXT }) }
 }
 
-/** `settings` are those of one converter. */
+/** Tests whether a converter's settings produce data with schemas. */
 export function hasSchemas(settings: Props = {}): boolean {
   return Object.entries(settings).some(
     ([name, value]) => name.endsWith('.schema.registry.url') || (name.endsWith('.schemas.enable') && value === 'true'),

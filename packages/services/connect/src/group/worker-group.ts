@@ -23,7 +23,7 @@ export interface WorkerGroupOptions {
     readonly heartbeatIntervalMs: number
     readonly rebalanceTimeoutMs: number
   }
-  /** null: every member of the group is a peer. */
+  /** Authenticates group members. If null, all members are trusted. */
   readonly proofs: PeerAuthenticator | null
   /** The REST API of this worker. */
   readonly url: string

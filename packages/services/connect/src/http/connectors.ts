@@ -89,7 +89,7 @@ export class Connectors {
     return !isKnown
   }
 
-  /** null removes a setting. */
+  /** Merges `change` into the stored config. A null value removes a setting. */
   async patch(name: string, change: unknown): Promise<void> {
     const changed = validateInput(anyObject, change)
     await this.put(name, settingsOf({ ...this.#get(name).config, ...changed }), null, true)

@@ -139,7 +139,6 @@ async function errorsWithoutValues(
   )
 }
 
-/** The description of a setting. */
 export function definitionOf([name, key, group]: KeyDescription, order: number): ConfigInfo['definition'] {
   const definition = {
     name,

@@ -161,7 +161,7 @@ async function agesOf(
     .filter((one) => lagOf(one) > 0)
     .map((one) => ({ ...one, from: one.end - lagOf(one), to: one.end }))
   const signal = AbortSignal.any([call.signal, AbortSignal.timeout(cappedTimeout(call.totalTimeoutMs))])
-  // The first offsets may be a gap or markers, so the range cannot end after one of them.
+  // Each range extends to the log end, because its first offsets may be compacted away or be transaction markers.
   for (const range of ranges) {
     await readRanges(
       source,

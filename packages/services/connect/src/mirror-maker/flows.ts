@@ -107,7 +107,7 @@ function flowOf(file: Props, source: string, target: string): Flow {
       ]),
     )
   const own = withPrefix(file, `${name}.`)
-  // Only the flow's own setting turns it on.
+  // `enabled` is read only from the flow's own settings, never inherited from the top level.
   const isEnabled = isTrue(own, 'enabled', false)
   return {
     name,

@@ -18,7 +18,7 @@ export class RunningFlow {
   readonly flow: Flow
   /** Why the flow does not run. null if it runs, or has just started. */
   problem: string | null = null
-  /** Resolves after `signal`. */
+  /** Resolves once `signal` has aborted and the flow has stopped. */
   readonly done: Promise<void>
   readonly #target: KafkaOptions
   readonly #logger: Logger

@@ -35,7 +35,7 @@ export function changeFields({
   }
 }
 
-/** All fields of the schema. */
+/** Returns a value for every field in the schema, with null or the default for missing ones. */
 export function structFields(schema: Schema, value: unknown, purpose: string, withDefaults: boolean): Fields {
   const fields = fieldsOf(value, purpose)
   const known = schema.fields ?? []

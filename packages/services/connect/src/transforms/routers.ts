@@ -24,7 +24,9 @@ export const regexRouter: TransformationType = recordTransformation(
 /** Names can come from records, so the cache is limited. */
 const MAX_NAMES = 1000
 
-/** The result returns null unless the whole name matches. `$1` and `${name}` are groups. Throws a ConfigError. */
+/**
+ * The returned function yields null unless the whole name matches. `$1` and `${name}` are groups. Throws a ConfigError.
+ */
 export function replacer(regex: string, replacement: string): (name: string) => string | null {
   const pattern = patternOf(regex)
   const replaced = (name: string): string => {

@@ -74,7 +74,7 @@ export function allowedPath(path: string): string {
   throw new ConfigError(`connectors may not use ${path}: it is not in ${PATHS} in the settings of the worker`)
 }
 
-/** For `validate` of a connector. */
+/** Checks a path setting against the allowlist. Returns the error by setting name. */
 export function validatePath(setting: string, path: string): Readonly<Record<string, string>> {
   try {
     allowedPath(path)

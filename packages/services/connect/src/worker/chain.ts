@@ -15,7 +15,7 @@ interface Type<T> extends Plugin {
   readonly make: (props: Props, logger: Logger) => T
 }
 
-/** Throws a ConfigError. The result throws a StageError. */
+/** Throws a ConfigError. The returned transform throws a StageError. */
 export function createChain(props: Props, logger: Logger): Transform {
   const steps = readConfig(commonConfig, props).transforms.map((name) => ({
     transform: createTransform(props, name, logger),

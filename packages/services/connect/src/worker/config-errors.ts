@@ -10,7 +10,7 @@ import type { Plugins } from './plugins.ts'
 import { CONVERTERS, parseAliases, sectionsOf } from './sections.ts'
 import type { WorkerContext } from './task.ts'
 
-/** The messages for each wrong setting. */
+/** Error messages by setting name. */
 export type ConfigErrors = ReadonlyMap<string, readonly string[]>
 
 /** `connector` is null if its class is unknown. */

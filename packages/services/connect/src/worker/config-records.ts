@@ -24,7 +24,6 @@ export type ConfigRecord =
   | { readonly type: 'restart-task'; readonly connector: string; readonly task: number }
   | { readonly type: 'session-key'; readonly key: string; readonly algorithm: string; readonly createdAt: number }
 
-/** The key and the value of a record. */
 export type EncodedRecord = readonly [key: string, value: string | null]
 
 export function writeConfig(record: ConfigRecord): EncodedRecord {

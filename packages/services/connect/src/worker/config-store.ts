@@ -13,7 +13,7 @@ export interface StoredConnector {
   readonly targetState: TargetState
   /** One configuration for each task. */
   readonly tasks: readonly Props[]
-  /** Changes with the configuration of the connector, and with those of its tasks. */
+  /** The config topic offsets after the latest connector config and the latest task configs. */
   readonly version: number
   readonly tasksVersion: number
 }

@@ -7,7 +7,7 @@ import { MAY_EXIST } from './topic-creation.ts'
 
 const PREFIX = '__connect.errors.'
 
-/** The class that does the work of each stage. */
+/** The plugin class of each processing stage. */
 type Classes = Readonly<Partial<Record<Stage, string>>>
 
 /** Lets the converters execute the action DLQ of a data contract. */

@@ -17,7 +17,7 @@ export interface PlanJob extends Omit<NewTasks, 'tasks'>, Pick<Task, 'signal' | 
   readonly props: Props
 }
 
-/** Resolves after `signal`, or when the plan has ended. Rejects only with a ConfigError. */
+/** Resolves when `signal` aborts, or when the plan has ended. Rejects only with a ConfigError. */
 export async function runPlan(host: TaskHost, configs: ConfigStore, planned: PlanJob): Promise<void> {
   const { name, connector, props, resolved, signal, reportRetry } = planned
   const { kafka, logger } = host

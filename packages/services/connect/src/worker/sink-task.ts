@@ -26,10 +26,10 @@ import { runStage, StageError, Tolerance, withoutSecrets } from './tolerance.ts'
 const INITIAL_BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 10_000
 
-/** null if a transformation has dropped the record. A promise if a converter has to wait, or if a step has failed. */
+/** null if a transformation dropped the record. A promise if a converter is asynchronous, or if a stage failed. */
 type Converted = SinkRecord | null | Promise<SinkRecord | null>
 
-/** Resolves after `signal`. Rejects if the task has failed. */
+/** Resolves when `signal` aborts. Rejects if the task has failed. */
 export async function runSink(host: TaskHost, connector: SinkConnector, task: Task): Promise<void> {
   const clients = new TaskClients(host, task.props)
   await clients.using(async () => {

@@ -34,7 +34,7 @@ interface OutgoingBatch {
   readonly onAcknowledged?: (metadata: readonly RecordMetadata[]) => void
 }
 
-/** Resolves when the source has ended, or after `signal`. Rejects if the task has failed. */
+/** Resolves when the source has ended, or when `signal` aborts. Rejects if the task has failed. */
 export async function runSource(host: TaskHost, connector: SourceConnector, task: Task): Promise<void> {
   const clients = new TaskClients(host, task.props)
   const work = async (offsets: OffsetStore): Promise<void> => {

@@ -33,7 +33,7 @@ export class StatusStore {
       replicationFactor: config['status.storage.replication.factor'],
       configs: topicConfigsOf(workerProps, 'status'),
       apply: (key, value) => store.#apply(key, value),
-      // Running tasks do not report again, so the known statuses outlive a recreated topic.
+      // Keep known statuses if the topic is recreated, because running tasks do not report them again.
       reset: () => {},
     })
     return store

@@ -129,7 +129,7 @@ export function validateOverrides(host: WorkerContext, props: Props): Problem[] 
   })
 }
 
-/** `own` are the settings to check. `all` also has those that they inherit. */
+/** `own` holds the settings to validate. `all` also includes the inherited ones. */
 export function validateClientSettings(
   { worker, workerProps }: WorkerContext,
   own: Props,

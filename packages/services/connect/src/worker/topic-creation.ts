@@ -37,7 +37,7 @@ const groupConfig = {
   ...sizes,
 }
 
-/** The settings after `topic.creation.default.` */
+/** The settings under the prefix `topic.creation.default.` */
 export const defaultGroup: Plugin = {
   class: 'topic.creation.default',
   config: sizes,
@@ -47,7 +47,7 @@ export const defaultGroup: Plugin = {
   ],
 }
 
-/** The settings after `topic.creation.GROUP.` */
+/** The settings under the prefix `topic.creation.GROUP.` */
 export const topicGroup: Plugin = {
   class: 'topic.creation.GROUP',
   config: groupConfig,

@@ -39,7 +39,7 @@ export const COMMON_SOURCE: Readonly<Record<string, Schema>> = {
   ts_ns: optional(LONG),
 }
 
-/** `us` is in epoch microseconds. */
+/** Builds the `ts_*` fields from epoch microseconds. */
 export function times(us: bigint): Fields {
   return { ts_ms: Number(us / 1000n), ts_us: Number(us), ts_ns: us * 1000n }
 }

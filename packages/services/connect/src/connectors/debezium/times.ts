@@ -22,7 +22,7 @@ export function dayOf(text: string): bigint {
   return text === '-infinity' ? -(2n ** 31n) : microsOf(text) / DAY_US
 }
 
-/** A date or timestamp. */
+/** Parses a date or timestamp to epoch microseconds. */
 export function microsOf(text: string): bigint {
   if (text === 'infinity') return INFINITY_US
   if (text === '-infinity') return MINUS_INFINITY_US
@@ -35,14 +35,14 @@ export function microsOf(text: string): bigint {
   return BigInt(eras) * ERA + BigInt(ms) * 1000n + timeUs(clock) - zoneUs(zone)
 }
 
-/** `12:34:56.5` */
+/** Parses a time such as `12:34:56.5`. */
 export function timeUs(text: string): bigint {
   const [hours, minutes, seconds = '0'] = text.split(':')
   const [whole, fraction = ''] = seconds.split('.')
   return (BigInt(hours!) * 3600n + BigInt(minutes!) * 60n + BigInt(whole!)) * SECOND + BigInt(fraction.padEnd(6, '0'))
 }
 
-/** `+05:30` */
+/** Parses a UTC offset such as `+05:30`. */
 function zoneUs(text: string): bigint {
   if (text === '') return 0n
   const us = timeUs(`${text.slice(1)}:00`)
@@ -70,7 +70,7 @@ export function isoClock(us: bigint, digits: number = 0): string {
   return `${new Date(Number(inDay / 1000n)).toISOString().slice(11, 19)}${fraction === '' ? '' : '.'}${fraction}`
 }
 
-/** `2026-02-03 12:34:56.123+00` */
+/** Converts a timestamp such as `2026-02-03 12:34:56.123+00` to ISO 8601. */
 export function isoTimestamp(text: string, digits: number): string {
   if (text.endsWith('infinity')) return text
   const us = microsOf(text)
@@ -84,7 +84,7 @@ export function isoTime(text: string): string {
   return `${isoClock(timeUs(text.slice(0, at)) - zoneUs(text.slice(at)))}Z`
 }
 
-/** `P1Y2M3DT4H5M6.5S` */
+/** Parses an interval such as `P1Y2M3DT4H5M6.5S`. */
 export function durationUs(text: string): bigint {
   const found = INTERVAL.exec(text)
   if (found === null) throw new DataError(`${JSON.stringify(text)} is not an interval`)

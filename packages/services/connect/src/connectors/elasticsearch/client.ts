@@ -10,7 +10,7 @@ export interface ServerReply {
 
 export class SearchClient {
   readonly #servers: readonly WebAddress[]
-  /** From the settings. If null, the credentials in the URL apply. */
+  /** The Authorization header from the config. If null, the credentials in the URL apply. */
   readonly #authorization: string | null
   readonly #timeoutMs: number
   readonly #signal: AbortSignal

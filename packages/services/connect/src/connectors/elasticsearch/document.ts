@@ -1,4 +1,4 @@
-/** Records as operations on documents. */
+/** Converts records to bulk API operations. */
 import type { SinkRecord } from '../../connector.ts'
 import { toJson } from '../../converters/json-value.ts'
 import { textOf } from '../../converters/simple.ts'

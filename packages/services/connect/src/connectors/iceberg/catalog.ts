@@ -94,7 +94,7 @@ export class Catalog {
       updates,
     })
     if (reply.status === 409) return false
-    // A commit to another branch takes the sequence number, and some catalogs call that a bad request.
+    // A concurrent commit to another branch can claim the sequence number, which some catalogs report as 400.
     if (reply.status === 400) {
       const now = await this.load(table.name)
       if (now !== null && now['last-sequence-number'] !== table['last-sequence-number']) return false

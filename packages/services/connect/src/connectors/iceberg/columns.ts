@@ -121,12 +121,12 @@ export class SchemaDraft {
       if (sample.name === '') throw new DataError('a field has no name')
       if (!sample.name.isWellFormed()) throw new DataError('the name of a field is not valid Unicode')
       const key = keyOf(sample.name)
-      // Older rows do not have a new column.
+      // A column added to an existing struct must be optional, because older rows lack it.
       const column = this.#column(columns.get(key), sample.name, sample, before.length === 0, depth)
       if (column !== undefined) columns.set(key, column)
       missing.delete(key)
     }
-    // Without a schema, a missing field may be a mistake.
+    // Only a record with a schema makes missing columns optional. In schemaless data, the omission may be a mistake.
     if (schema !== null) for (const [key, column] of missing) columns.set(key, this.#optional(column))
     const after = [...columns.values()]
     return after.every((column, at) => column === before[at]) ? before : after

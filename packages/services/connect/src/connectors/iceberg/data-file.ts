@@ -32,7 +32,7 @@ interface Metrics {
   readonly upper_bounds: ByColumn<Buffer>
 }
 
-/** As in a manifest, without its partition. */
+/** A manifest's `data_file` struct, without the partition. */
 export interface DataFile extends Metrics {
   readonly file_path: string
   readonly record_count: number

@@ -226,7 +226,7 @@ export class ManifestFormat {
   }
 }
 
-/** Returns its location. */
+/** Resolves to the location of the new file. */
 export async function writeManifestList(
   snapshot: NewSnapshot,
   parentId: Long | null,

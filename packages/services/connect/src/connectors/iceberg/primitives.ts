@@ -11,9 +11,9 @@ export interface Primitive {
   /** Converts a record value. Returns undefined if the conversion would be lossy. */
   readonly read: (value: unknown) => Value | undefined
   readonly parquet: Omit<SchemaElement, 'name'>
-  /** Without the name that a `fixed` needs. */
+  /** The Avro type. For `fixed`, the caller must add a name. */
   readonly avro: string | Readonly<Record<string, unknown>>
-  /** The specification calls it the single-value serialization. */
+  /** Iceberg's binary single-value serialization. */
   readonly bytes: (value: Value) => Buffer
 }
 

@@ -15,7 +15,7 @@ export interface RowOptions {
 
 type Convert = (value: unknown) => unknown
 
-/** The result throws a DataError for a value that does not fit. `size` estimates the memory of the row. */
+/** The returned function throws a DataError on a type mismatch. `size` estimates the row's memory in bytes. */
 export function rowReader(
   schema: StructType,
   { ignoresCase, onUnknown }: RowOptions,

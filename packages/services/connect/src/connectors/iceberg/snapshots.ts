@@ -17,7 +17,7 @@ const DEFAULT_MAX_AGE_MS = 5 * 86_400_000
 export interface Append {
   readonly branch: string
   readonly files: ReadonlyMap<ManifestFormat, readonly PartitionFile[]>
-  /** For the table, and for the summary of the snapshot. */
+  /** Written to both the table properties and the snapshot summary. */
   readonly properties: Properties
   readonly nowMs: number
   /** Collects the locations of the new metadata files. */

@@ -265,7 +265,7 @@ export class TableWriter {
 
   #warnUnknownField(field: string): void {
     const { config, logger, name } = this.#context
-    // With evolution, it is an empty array or object, whose type is not known yet.
+    // With schema evolution, this can only be an empty array or object, whose type cannot be inferred yet.
     if (config['iceberg.tables.evolve-schema-enabled']) return
     if (this.#unknownFields.has(field) || this.#unknownFields.size >= MAX_WARNINGS) return
     this.#unknownFields.add(field)

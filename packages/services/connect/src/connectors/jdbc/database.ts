@@ -17,14 +17,13 @@ export interface Column {
   readonly read: (raw: unknown) => unknown
   /** `instant` is a timestamp in UTC, `local` one without a time zone, and `clock` a time of day. */
   readonly time?: 'instant' | 'local' | 'clock'
-  /** For the type NUMERIC. Both are infinite if it has no limit. */
+  /** Set for NUMERIC columns. Both values are Infinity if the column is unconstrained. */
   readonly numeric?: { readonly precision: number; readonly scale: number }
 }
 
-/** A column of a table. */
 export interface DeclaredColumn {
   readonly name: string
-  /** The database's own name, such as `text[]`. */
+  /** The native type name, such as `text[]`. */
   readonly type: string
   readonly isRequired: boolean
   /** Whether the column is auto-incremented. */
@@ -75,7 +74,7 @@ export interface Database {
   query(sql: string, values?: readonly unknown[]): Promise<readonly Readonly<Record<string, unknown>>[]>
   /** Reads a large result in parts of `size` rows. */
   pages(sql: string, size: number): AsyncIterable<Page>
-  /** For statements that run often. */
+  /** Executes a frequently repeated statement, using a prepared statement where possible. */
   write(sql: string, values: readonly unknown[]): Promise<void>
   /** The name of a table for SQL, in quotes. */
   table(name: string): string
@@ -133,7 +132,7 @@ export async function openDatabase(config: ConnectionConfig): Promise<Database> 
   return new Postgres(new URL(url), config['connection.user'], config['connection.password'])
 }
 
-/** null if the URL can be used. */
+/** Returns an error message, or null if the URL is valid. */
 export function validateUrl(text: string): string | null {
   const url = text.replace(/^jdbc:/, '')
   // SQLite itself reads the parameters of a `file:` URI.

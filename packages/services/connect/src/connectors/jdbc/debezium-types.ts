@@ -30,7 +30,7 @@ function clock(us: bigint): string {
   return `${us < 0n ? '-' : ''}${String(size / HOUR_US).padStart(2, '0')}${isoClock(size, 6).slice(2)}`
 }
 
-/** Little-endian. */
+/** Formats little-endian bytes as a string of binary digits. */
 function bits(bytes: Uint8Array, { parameters }: Schema): string {
   const length = Number(parameters?.['length'])
   const digits = BigInt(`0x0${Buffer.from(bytes).reverse().toString('hex')}`).toString(2)

@@ -195,7 +195,7 @@ export class MySql implements Database {
     })
   }
 
-  /** For commands that are not SQL. */
+  /** Returns the driver's connection, opening it if necessary. */
   async connected(): Promise<Connection> {
     if (this.#connection !== null) return this.#connection
     const mode = tlsModeOf(this.#url.searchParams)

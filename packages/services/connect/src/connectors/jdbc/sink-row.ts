@@ -23,7 +23,7 @@ export interface SinkRow {
   readonly isTruncation?: boolean
 }
 
-/** The settings `PREFIX.mode` and `PREFIX.fields`. */
+/** The primary key settings, such as `pk.mode` and `pk.fields`, where `prefix` is `pk`. */
 export interface KeyRule {
   readonly mode: string
   readonly names: readonly string[]

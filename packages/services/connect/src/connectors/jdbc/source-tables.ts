@@ -19,7 +19,7 @@ function isLike(pattern: string, name: string): boolean {
 const unquote = (name: string): string => name.replaceAll(/["`]/g, '')
 const isNamed = (table: ListedTable, name: string): boolean => namesOf(table).includes(unquote(name))
 
-/** Throws a ConfigError if a name means no table, or if two tables would share a topic by accident. */
+/** Throws a ConfigError if a name matches no table, or if two tables would accidentally share a topic. */
 export function selectTables(config: SourceConfig, all: readonly ListedTable[]): readonly ListedTable[] {
   const { 'schema.pattern': schemas, 'catalog.pattern': catalogs, tables: share } = config
   // A database of MySQL is both a schema and a catalog.

@@ -18,7 +18,7 @@ export interface PartitionBatch {
   readonly bytes: number
 }
 
-/** `run` reads the records. It must wait for each promise of `add`, and end after `stop`. */
+/** `run` consumes records. It must await any promise that `add` returns, and finish once `stop` is called. */
 export async function* chunksOf(
   clock: Pick<Clock, 'monotonic'>,
   run: (add: (records: readonly ConsumerRecord[]) => Promise<void> | undefined) => Promise<void>,

@@ -55,7 +55,7 @@ export function settingsOf(props: Props, side: Side, role: Role): Props {
   return { ...Object.fromEntries(common), ...withPrefix(props, `${role}.`), ...withPrefix(props, `${side}.${role}.`) }
 }
 
-/** For `validate` of a connector. */
+/** Validates the connection settings of both clusters. Returns errors by setting name. */
 export async function validateClusters(props: Props, needsSource: boolean): Promise<Record<string, string>> {
   const problems: Record<string, string> = {}
   for (const side of needsSource ? (['source', 'target'] as const) : (['target'] as const)) {
@@ -79,7 +79,7 @@ interface Context {
   readonly props: Props
   readonly logger: Logger
   readonly signal: AbortSignal
-  /** The target, if the settings do not name one. */
+  /** The worker's client, used as the target if the settings specify no target brokers. */
   readonly kafka?: Kafka
 }
 

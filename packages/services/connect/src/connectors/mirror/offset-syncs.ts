@@ -12,7 +12,7 @@ const FLUSH_MS = 1000
 /** Per partition. Beyond this, old runs are thinned out, and offsets between them translate conservatively. */
 const MAX_RUNS = 512
 
-/** The form of `task.assigned.partitions`. */
+/** Formats a partition as in `task.assigned.partitions`. */
 export const keyOf = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`
 
 export class OffsetSyncWriter {

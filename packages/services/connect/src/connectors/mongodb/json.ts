@@ -54,7 +54,7 @@ function doubleOf(number: number, formatter: Formatter): string {
   return isPlain ? text : `{"$numberDouble": "${text}"}`
 }
 
-/** Reads all three forms. Throws a DataError. */
+/** Parses the output of any of the three formatters. Throws a DataError. */
 export function parseDocuments(driver: Driver, text: string): unknown {
   const { Double, Int32, Long } = driver
   try {

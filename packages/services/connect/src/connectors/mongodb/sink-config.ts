@@ -23,7 +23,7 @@ function choice(doc: string, space: string, names: readonly string[]): ConfigKey
   return className(doc, { default: classes[0]!, oneOf: classes })
 }
 
-/** `FullKey` for `….FullKeyStrategy`. */
+/** Extracts the short name of a strategy class: `FullKey` from `….FullKeyStrategy`. */
 export const strategyOf = (name: string): string => /(\w+)Strategy$/.exec(name)![1]!
 
 export const mongoSinkConfig: ConfigDefOf<MongoSinkConfig> = {

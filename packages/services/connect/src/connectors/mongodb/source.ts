@@ -71,7 +71,7 @@ class ChangeReader {
         const { operationTime } = await client.db('admin').command({ hello: 1 })
         if (!(operationTime instanceof this.#driver.Timestamp)) throw new ConfigError(NO_REPLICA_SET)
         if (this.#config['startup.mode'] === 'copy_existing' || this.#config['copy.existing']) yield* this.#copy(client)
-        // The change with this time is in the copy already.
+        // Start just after `operationTime`, because the initial copy already includes that change.
         this.#start = {
           startAtOperationTime: new this.#driver.Timestamp({ t: operationTime.t, i: operationTime.i + 1 }),
         }

@@ -1,4 +1,4 @@
-/** One connection to Redis. Accepts the settings of the connectors from Redis. */
+/** A Redis connection, configured with the settings of Redis's official connectors. */
 import { formatAddress } from '@ottla/base'
 import type * as ioredis from 'ioredis'
 import { boolean, int, password, string } from '../../config/key.ts'

@@ -1,4 +1,4 @@
-/** Writes records into Redis. Accepts the settings of the sink from Redis. */
+/** Writes records to Redis. Accepts the settings of Redis's official sink connector. */
 
 import { long, string } from '../../config/key.ts'
 import { noEffect, refused } from '../../config/other-settings.ts'

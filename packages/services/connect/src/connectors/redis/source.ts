@@ -1,4 +1,4 @@
-/** Reads a stream of Redis. Accepts the settings of the stream source from Redis. */
+/** Reads a Redis stream. Accepts the settings of Redis's official stream source connector. */
 
 import { int, string } from '../../config/key.ts'
 import { noEffect } from '../../config/other-settings.ts'

@@ -24,7 +24,6 @@ const DAILY = "'year'=YYYY/'month'=MM/'day'=dd"
 
 const BY_RECORD = { isTimeBased: false, isWallClock: false, timeOf: recordTime }
 
-/** The last part of a class name. */
 export function shortClass(name: string): string {
   return name.slice(name.lastIndexOf('.') + 1)
 }

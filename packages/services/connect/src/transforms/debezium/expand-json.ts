@@ -5,7 +5,7 @@ import type { Data, Field, Schema } from '../../data/schema.ts'
 import { DataError } from '../../errors.ts'
 import type { OutboxConfig } from './event-router-config.ts'
 
-/** JSON's `1.0` is a double, and its `1` is not. */
+/** Preserves a number's source text, because `1.0` must become a double and `1` an integer. */
 class NumberLiteral {
   readonly text: string
 

@@ -128,7 +128,7 @@ function topicOf(row: Fields, field: string): string | null {
   throw new DataError(`route.by.field: the row needs a string in ${field}`)
 }
 
-/** A single name is a field of the record or of `source`. */
+/** An unqualified name refers to a top-level envelope field, or else to a field of `source`. */
 function referencesOf(texts: readonly string[], prefix: string): Reference[] {
   return texts.map((one) => {
     const [from, name] = one.split(':') as [string, string | undefined]

@@ -25,7 +25,7 @@ const configOf = (field: string) => ({
   }),
 })
 
-/** The second one is the newer name. */
+/** ToLogicalTopicRouter is the newer name of ByLogicalTableRouter. */
 export const logicalTableRouters: readonly TransformationType[] = Object.entries({
   ByLogicalTableRouter: configOf('__dbz__physicalTableIdentifier'),
   ToLogicalTopicRouter: configOf('__dbz__sourceIdentifier'),

@@ -24,7 +24,7 @@ const NO_TABLE = 1146
 export interface CurrentTable {
   readonly name: TableId
   readonly definition: TableDefinition
-  /** Its CREATE TABLE. */
+  /** The CREATE TABLE statement. */
   readonly sql: string
 }
 
@@ -35,7 +35,7 @@ export class MySqlCatalog {
   readonly #open: () => MySql
   readonly #signal: AbortSignal
 
-  /** `open` returns another connection. */
+  /** `open` creates an additional connection, for reading the binary log. */
   constructor(database: MySql, server: Server, chosen: TableFilter, open: () => MySql, signal: AbortSignal) {
     this.server = server
     this.#database = database
@@ -59,7 +59,7 @@ export class MySqlCatalog {
     return rows.map(({ database, table, type }) => ({ name: [String(database), String(table)], type }))
   }
 
-  /** null if it was just dropped. */
+  /** Resolves to null if the table was dropped concurrently. */
   async table(name: TableId): Promise<CurrentTable | null> {
     const rows = await this.#database
       .query(`SHOW CREATE TABLE ${name.map(quoteIdentifier).join('.')}`)

@@ -93,7 +93,7 @@ class Capture {
     }
   }
 
-  /** Returns true if the log is lost, and the tables must be read again. */
+  /** Returns true if the binary log was purged past the position, which requires a new snapshot. */
   async #checkPosition(server: Server): Promise<boolean> {
     if (this.#position === null || (await hasLogFrom(this.#database, server, this.#position))) return false
     const { file } = this.#position

@@ -27,7 +27,7 @@ export class MySqlTables {
   readonly history: SchemaHistory
   readonly #config: MySqlConfig
   readonly #connector: ConnectorName
-  /** The last table map of each table since its last statement. */
+  /** The latest table map event of each table. DDL on the table invalidates its entry. */
   readonly #mapped = new Map<string, { readonly map: TableMap; readonly table: CapturedTable | null }>()
 
   /** `history` is the serialized schema history from an offset, or empty. */

@@ -144,7 +144,7 @@ const hasZeros = (text: string): boolean => /^\d{4}-(?:00|\d\d-00)/.test(text)
 
 function time(type: 'date' | 'time' | 'datetime', digits: number, modes: MySqlModes): ColumnType {
   const mode = modes['time.precision.mode']
-  // A time of MySQL can be too long for an int32 in ms.
+  // A MySQL TIME in milliseconds can overflow an int32.
   const wide = mode === 'adaptive' ? 'adaptive_time_microseconds' : mode
   if (type === 'time') return temporalType(type, digits, wide, (text) => clockUs(text, mode === 'connect'))
   const micros = (text: string): bigint => dateUs(text, modes['enable.time.adjuster'])
@@ -187,7 +187,7 @@ function enumType(
   }
 }
 
-/** Little-endian. */
+/** The BIT(n) type. Values are little-endian. */
 function bits(length: number): ColumnType {
   if (length === 1) return { schema: { type: 'boolean' }, read: (text) => text !== '\0' }
   const schema = { ...named('bytes', 'io.debezium.data.Bits'), parameters: { length: String(length) } }

@@ -13,7 +13,7 @@ export interface PostgresColumn {
   /** The name of the column's own type, which may be a domain. */
   readonly typeName: string
   readonly isRequired: boolean
-  /** An expression. */
+  /** The default value as an SQL expression. */
   readonly default: string | null
   readonly lacksOldValue: boolean
 }

@@ -78,7 +78,7 @@ export class PostgresConnection {
     }
   }
 
-  /** All values are strings. */
+  /** Runs a query, and returns all values in text form. */
   async texts(sql: string): Promise<TextResult> {
     try {
       const { fields, rows } = await this.client.query({ text: sql, rowMode: 'array', types: TEXT_PARSERS })

@@ -24,7 +24,7 @@ export const GEOMETRY: Schema = optional(
   shape('Geometry', 'Geometry', { wkb: BYTES, srid: SRID, extensions: EXTENSIONS }, 2),
 )
 
-/** `read` gets the numbers of a string such as `((1,2),(3,4))`. */
+/** `read` receives the coordinates parsed from a string such as `((1,2),(3,4))`. */
 function coordinateType(schema: Schema, read: (numbers: number[], text: string) => unknown): ColumnType {
   return { schema, read: (text) => read((text.match(/[^()[\]{}<>,]+/g) ?? []).map(Number), text) }
 }

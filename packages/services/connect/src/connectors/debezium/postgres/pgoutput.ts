@@ -18,7 +18,7 @@ export interface RelationColumn {
   readonly name: string
   /** The type's OID. */
   readonly type: number
-  /** Such as the length of a varchar. -1: none. */
+  /** The type modifier (`atttypmod`), such as a varchar's length, or -1. */
   readonly modifier: number
   /** Whether the column is part of the replica identity, and so of before images. */
   readonly isIdentity: boolean

@@ -104,7 +104,7 @@ export class Replication {
   handleCommandComplete(): void {}
 }
 
-/** `0/16B3748` */
+/** Formats an LSN like `0/16B3748`. */
 export function formatLsn(lsn: bigint): string {
   return `${(lsn >> 32n).toString(16)}/${(lsn & 0xffff_ffffn).toString(16)}`.toUpperCase()
 }

@@ -11,7 +11,7 @@ import { GEOMETRIES } from './geometry.ts'
 export interface TypeName {
   /** The name in `pg_type`, such as `int4`. null for a type that a user has defined. */
   readonly name: string | null
-  /** Such as the length of a varchar. -1: none. */
+  /** The type modifier (`atttypmod`), such as a varchar's length, or -1. */
   readonly modifier: number
   /** The values of an enum. */
   readonly labels: readonly string[] | null
@@ -194,7 +194,7 @@ function bits(length: number): ColumnType {
   return { schema: { ...schema, parameters: { length: String(length < 0 ? 2 ** 31 - 1 : length) } }, read }
 }
 
-/** `"a"=>"1", "b"=>NULL` */
+/** Parses values such as `"a"=>"1", "b"=>NULL`. */
 function hstore(mode: string): ColumnType {
   const pairs = (value: string): (readonly [string, string | null])[] => {
     const parts = splitElements(value, '=>, ')
@@ -219,7 +219,7 @@ function inJavaOrder<P extends readonly [string, unknown]>(pairs: readonly P[]):
   return placed.sort((a, b) => a.bucket - b.bucket).map(({ pair }) => pair)
 }
 
-/** `{1,NULL,"a \"b\""}` */
+/** Parses values such as `{1,NULL,"a \"b\""}`. */
 function arrayOf(element: ColumnType | null, delimiter: string): ColumnType | null {
   if (element === null) return null
   const read = (array: string): unknown[] => {

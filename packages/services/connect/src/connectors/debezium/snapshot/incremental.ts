@@ -40,7 +40,7 @@ export class IncrementalSnapshots {
   readonly #context: CaptureContext
   #state: State = IDLE
   #stored: Fields = {}
-  /** `watermark` is the id of the row in the signal table that ends the wait. */
+  /** The buffered chunk, and the id of the signal table row whose arrival in the log releases it. */
   #pending: { readonly chunk: Chunk; readonly watermark: string } | null = null
 
   constructor(context: CaptureContext, offset: Fields | null) {
@@ -58,7 +58,7 @@ export class IncrementalSnapshots {
     this.#pending = null
   }
 
-  /** Called forevery streamed change. Returns the chunk's rows if the change is its watermark. */
+  /** Called for every streamed change. Returns the chunk's rows if the change is its watermark. */
   observe(seen: ObservedChange): SourceRecord[] {
     const { config } = this.#context
     const { name, columns } = seen.table.layout

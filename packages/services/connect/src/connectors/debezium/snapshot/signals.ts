@@ -6,7 +6,7 @@ import { anyOf, validatePatterns } from '../patterns.ts'
 export interface Signal {
   readonly id: string
   readonly type: string
-  /** JSON. */
+  /** The signal's parameters, as JSON. */
   readonly data: string | null
 }
 

@@ -44,7 +44,7 @@ export type BinlogBody =
   | { readonly kind: 'begin'; readonly gtid: string | null; readonly micros?: bigint }
   /** In MySQL, the statement BEGIN follows. */
   | { readonly kind: 'thread'; readonly thread: number }
-  /** The statement that has caused the next rows. */
+  /** The SQL statement that produced the following row events. */
   | { readonly kind: 'cause'; readonly sql: string }
   | QueryEvent
   | TableMap

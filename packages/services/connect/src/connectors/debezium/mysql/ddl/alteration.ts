@@ -63,7 +63,7 @@ export class Alteration {
     }
   }
 
-  /** A column, an index, or a list of them. */
+  /** Parses and adds a column, an index, or a parenthesized list of them. */
   add(tokens: Tokens): void {
     if (tokens.isAt(...IGNORED_CLAUSES)) return
     if (tokens.isAt(...INDEXES)) return this.#addIndex(tokens)
@@ -193,7 +193,7 @@ export class Alteration {
       .map((index) => ({ ...index, columns: index.columns.flatMap(renamed) }))
       .filter((index) => index.columns.length > 0)
     for (const index of this.#newIndexes) {
-      // MariaDB's index may end with a period.
+      // In MariaDB, the last part of an index may be a time period rather than a column.
       const known = index.columns.filter((name) => columns.has(name.toLowerCase()))
       let name = index.name || (known[0] ?? '')
       for (let count = 2; index.name === '' && all.some((other) => isSameName(other.name, name)); count++) {

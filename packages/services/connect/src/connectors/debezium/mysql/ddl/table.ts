@@ -47,7 +47,7 @@ export function isSameName(a: string, b: string): boolean {
   return a.toLowerCase() === b.toLowerCase()
 }
 
-/** Without a primary key, a unique index takes its place. The server prefers one that has no NULL. */
+/** The key columns: the primary key, or else a unique index, preferably one without nullable columns. */
 export function keyOf({ columns, indexes }: TableDefinition): readonly string[] {
   const keys = indexes
     .filter(({ isUnique }) => isUnique)

@@ -104,7 +104,7 @@ export class Tokens {
     return this.#all[this.#at++]
   }
 
-  /** A phrase has keywords or symbols in upper case, with spaces between them. */
+  /** Tests whether the next tokens match a phrase: space-separated, upper-case keywords or symbols. */
   isAt(...phrases: readonly string[]): boolean {
     return phrases.some((phrase) =>
       phrase.split(' ').every((word, at) => {
