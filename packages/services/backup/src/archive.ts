@@ -2,19 +2,22 @@
 import { backoffMs, type Clock, crc32c, type ObjectStore, ObjectStoreError, sleep } from '@ottla/base'
 import { batchMagic, batchNextOffset, nextBatch } from '@ottla/protocol'
 import * as v from 'valibot'
-import { BackupError, type Chunk, FORMAT, type Run, zeroPad } from './format.ts'
+import { BackupError, type Chunk, FORMAT_VERSION, type Run, zeroPad } from './format.ts'
 import { headSchema, runSchema } from './schemas.ts'
 import { batchesOf } from './work.ts'
 
 const MAX_ATTEMPTS = 6
-const HEAD = 'backup.json'
+const HEAD_KEY = 'backup.json'
 const NEWLINE = 0x0a
 const runKey = (number: number): string => `runs/${zeroPad(number)}.json`
 
 /** Serializes an object: a line with the format version and checksum, a line with `value`, then `rest`. */
 export function serializeObject(value: object, rest: readonly Buffer[] = []): Buffer {
   const body = Buffer.concat([Buffer.from(`${JSON.stringify(value)}\n`), ...rest])
-  return Buffer.concat([Buffer.from(`${JSON.stringify({ ottlaBackup: FORMAT, crc32c: crc32c(body) })}\n`), body])
+  return Buffer.concat([
+    Buffer.from(`${JSON.stringify({ ottlaBackup: FORMAT_VERSION, crc32c: crc32c(body) })}\n`),
+    body,
+  ])
 }
 
 export const hasCode = (error: unknown, code: string): boolean => (error as { code?: unknown }).code === code
@@ -70,7 +73,7 @@ export class Archive {
       bytes.toString('latin1', 0, bytes.length - body.length),
     )
     if (header === null || Number(header[2]) !== crc32c(body)) throw this.damaged(key, 'its checksum is wrong')
-    if (Number(header[1]) > FORMAT) {
+    if (Number(header[1]) > FORMAT_VERSION) {
       throw new BackupError(`${this.url}/${key} uses format version ${header[1]}. Use a newer version of Ottla`)
     }
     const end = body.indexOf(NEWLINE)
@@ -104,7 +107,7 @@ export class Archive {
 
   /** The number of the last run, or 0. */
   async lastNumber(): Promise<number> {
-    const head = (await this.keys(HEAD)).includes(HEAD) ? (await this.read(HEAD, headSchema)).value.run : 0
+    const head = (await this.keys(HEAD_KEY)).includes(HEAD_KEY) ? (await this.read(HEAD_KEY, headSchema)).value.run : 0
     return Math.max(head, (await this.numbers('runs')).at(-1) ?? 0)
   }
 
@@ -133,7 +136,7 @@ export class Archive {
     // Validate first: one unreadable run would make the whole backup unusable.
     const isNew = await this.putIfAbsent(runKey(run.number), serializeObject(v.parse(runSchema, run)))
     if (!isNew && (await this.run(run.number)).attempt !== run.attempt) return false
-    await this.put(HEAD, serializeObject({ run: run.number }))
+    await this.put(HEAD_KEY, serializeObject({ run: run.number }))
     return true
   }
 

@@ -15,7 +15,7 @@ export class BackupError extends Error {
 }
 
 /** Format 2 introduced the keyring. Objects of format 1 remain readable. */
-export const FORMAT = 2
+export const FORMAT_VERSION = 2
 
 export interface OpenTransaction {
   /** An int64 in decimal. */

@@ -42,22 +42,22 @@ export function markerOf(batch: Buffer): Marker | null {
 
 /** Tracks the open transactions of a partition. */
 export class OpenTransactions {
-  readonly #open: Map<string, OpenTransaction>
+  readonly #byProducerId: Map<string, OpenTransaction>
 
   constructor(open: readonly OpenTransaction[]) {
-    this.#open = new Map(open.map((one) => [one.producerId, one]))
+    this.#byProducerId = new Map(open.map((one) => [one.producerId, one]))
   }
 
   /** Returns the marker, if the batch is one. */
   add(batch: Buffer): Marker | null {
     if (!isTransactional(batch, 0)) return null
     const producerId = producerOf(batch)
-    if (isControlBatch(batch, 0)) this.#open.delete(producerId)
-    else if (!this.#open.has(producerId)) this.#open.set(producerId, transactionOf(batch))
+    if (isControlBatch(batch, 0)) this.#byProducerId.delete(producerId)
+    else if (!this.#byProducerId.has(producerId)) this.#byProducerId.set(producerId, transactionOf(batch))
     return markerOf(batch)
   }
 
   list(): OpenTransaction[] {
-    return [...this.#open.values()]
+    return [...this.#byProducerId.values()]
   }
 }

@@ -51,11 +51,11 @@ interface Child {
 export class ChildService {
   readonly #options: ChildOptions
   #child: Child | null = null
-  #notReady: string | null = null
+  #notReadyReason: string | null = null
   #missedHeartbeats = 0
-  #restart: Timer | null = null
+  #restartTimer: Timer | null = null
   /** null until the first successful start. Before that, errors go to the caller and are not retried. */
-  #restarts: number | null = null
+  #restartCount: number | null = null
   #isClosed = false
 
   constructor(options: ChildOptions) {
@@ -64,16 +64,16 @@ export class ChildService {
 
   /** Resolves when the child serves requests. Rejects with CliError. */
   async open(): Promise<void> {
-    await this.#current().port
+    await this.#ensureChild().port
   }
 
   /** The child gets `sender` with the request. Rejects like `open`, or with HttpError 400 or 502. */
   async serve(exchange: Exchange, sender: unknown = null): Promise<Response> {
-    const { port, token } = this.#current()
+    const { port, token } = this.#ensureChild()
     const headers = { [TOKEN_HEADER]: token, [SENDER_HEADER]: Buffer.from(JSON.stringify(sender)).toString('base64') }
     // The parent has checked the credentials, except for the gateway's tokens, which only the gateway can read.
-    const withheld = this.#options.name === 'gateway' ? ['cookie'] : ['cookie', 'authorization']
-    await proxy({ url: `http://127.0.0.1:${await port}`, agent, headers }, exchange, withheld)
+    const strippedHeaders = this.#options.name === 'gateway' ? ['cookie'] : ['cookie', 'authorization']
+    await proxy({ url: `http://127.0.0.1:${await port}`, agent, headers }, exchange, strippedHeaders)
     return alreadySent()
   }
 
@@ -83,12 +83,12 @@ export class ChildService {
 
   /** Resolves to null if the service is ready. If the child hangs, it resolves when the child is killed. */
   async notReady(): Promise<string | null> {
-    return this.#notReady ?? (await this.#child?.remote.notReady().catch(() => 'the process has ended')) ?? null
+    return this.#notReadyReason ?? (await this.#child?.remote.notReady().catch(() => 'the process has ended')) ?? null
   }
 
   async close(): Promise<void> {
     this.#isClosed = true
-    this.#restart?.cancel()
+    this.#restartTimer?.cancel()
     const child = this.#child
     if (child === null) return
     await settledWithin(
@@ -100,7 +100,7 @@ export class ChildService {
     await child.ended
   }
 
-  #current(): Child {
+  #ensureChild(): Child {
     if (this.#isClosed) throw new CliError('this process is shutting down')
     this.#child ??= this.#start()
     return this.#child
@@ -108,9 +108,9 @@ export class ChildService {
 
   #start(): Child {
     const { name, settings, functions, code = ENTRY_POINT } = this.#options
-    const given = settings()
-    this.#restart?.cancel()
-    this.#notReady = 'starting'
+    const serviceSettings = settings()
+    this.#restartTimer?.cancel()
+    this.#notReadyReason = 'starting'
     this.#missedHeartbeats = 0
     const cache = nodeModule.getCompileCacheDir?.()
     const child = fork(code, [name, String(process.pid)], {
@@ -127,27 +127,27 @@ export class ChildService {
     })
     const remote = openChannel<ChildFunctions>(child, { ...functions, heartbeat: () => (this.#missedHeartbeats = 0) })
     const token = randomUUID()
-    const port = remote.open(token, given)
+    const port = remote.open(token, serviceSettings)
     port.then(
       () => {
-        this.#restarts ??= 0
-        this.#notReady = null
+        this.#restartCount ??= 0
+        this.#notReadyReason = null
       },
       () => child.kill('SIGKILL'),
     )
-    void this.#watch(child, ended)
-    const explained = port.catch(async (error: unknown) => {
+    void this.#supervise(child, ended)
+    const portOrExitError = port.catch(async (error: unknown) => {
       // Wait for the exit, so that the next request starts a new child.
       const exitReason = await ended
       throw exitReason === 'SIGKILL'
         ? error
         : new CliError(`the process of the ${name} service has ended (${exitReason})`)
     })
-    explained.catch(() => {})
-    return { process: child, remote, token, port: explained, ended }
+    portOrExitError.catch(() => {})
+    return { process: child, remote, token, port: portOrExitError, ended }
   }
 
-  async #watch(child: ChildProcess, ended: Promise<string>): Promise<void> {
+  async #supervise(child: ChildProcess, ended: Promise<string>): Promise<void> {
     const { name, clock, logger } = this.#options
     const startedAtMs = clock.monotonic()
     const tick = (): void => {
@@ -158,13 +158,13 @@ export class ChildService {
     const exitReason = await ended
     timer.cancel()
     this.#child = null
-    if (this.#isClosed || this.#restarts === null) return
-    if (clock.monotonic() - startedAtMs > BACKOFF_RESET_MS) this.#restarts = 0
-    const delayMs = backoffMs(this.#restarts++, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS)
-    const what = this.#missedHeartbeats >= MAX_MISSED_HEARTBEATS ? 'hung, and was killed' : `has ended (${exitReason})`
-    this.#notReady = `the process of the ${name} service ${what}`
+    if (this.#isClosed || this.#restartCount === null) return
+    if (clock.monotonic() - startedAtMs > BACKOFF_RESET_MS) this.#restartCount = 0
+    const delayMs = backoffMs(this.#restartCount++, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS)
+    const cause = this.#missedHeartbeats >= MAX_MISSED_HEARTBEATS ? 'hung, and was killed' : `has ended (${exitReason})`
+    this.#notReadyReason = `the process of the ${name} service ${cause}`
     const advice = name === 'connect' ? { advice: 'if a connector is the cause, start with --no-connectors' } : {}
-    logger.log('warn', `${this.#notReady}; it starts again`, { delayMs, ...advice })
-    this.#restart = clock.schedule(delayMs, () => void this.open().catch(() => {}))
+    logger.log('warn', `${this.#notReadyReason}; it starts again`, { delayMs, ...advice })
+    this.#restartTimer = clock.schedule(delayMs, () => void this.open().catch(() => {}))
   }
 }

@@ -14,9 +14,9 @@ import type { Service } from '../services/lazy-service.ts'
 import { openChannel, type Remote } from './channel.ts'
 import { type ChildFunctions, HEARTBEAT_MS, type ServiceName, TOKEN_HEADER } from './messages.ts'
 
-type Open = (settings: never, parent: Remote<ConsoleParentFunctions>) => Promise<Service>
+type OpenService = (settings: never, parent: Remote<ConsoleParentFunctions>) => Promise<Service>
 
-const SERVICES: Readonly<Record<ServiceName, () => Promise<Open>>> = {
+const SERVICES: Readonly<Record<ServiceName, () => Promise<OpenService>>> = {
   console: async () => (await import('../console/user-consoles.ts')).openConsoles,
   registry: async () => (await import('./dev-children.ts')).openDevRegistry,
   gateway: async () => (await import('./dev-children.ts')).openDevGateway,
@@ -26,7 +26,7 @@ const SERVICES: Readonly<Record<ServiceName, () => Promise<Open>>> = {
 /** The parent already limits client headers, and then adds its own. */
 const MAX_HEADER_BYTES = 128 * 1024
 /** A separate thread detects the parent's exit even if the event loop is blocked. */
-const ORPHAN_WATCH = `setInterval(() => {
+const ORPHAN_WATCHDOG_SCRIPT = `setInterval(() => {
   if (process.ppid !== require('node:worker_threads').workerData) process.kill(process.pid, 'SIGKILL')
 }, 500)`
 
@@ -39,8 +39,8 @@ async function open(token: string, settings: object): Promise<number> {
   const expected = Buffer.from(token)
   const limits = { maxHeaderSize: MAX_HEADER_BYTES, keepAliveTimeout: 0, requestTimeout: 0 }
   const server = createServer(limits, (request, response) => {
-    const given = Buffer.from(String(request.headers[TOKEN_HEADER]))
-    if (given.length === expected.length && timingSafeEqual(given, expected)) listener(request, response)
+    const presented = Buffer.from(String(request.headers[TOKEN_HEADER]))
+    if (presented.length === expected.length && timingSafeEqual(presented, expected)) listener(request, response)
     else response.writeHead(403, { connection: 'close' }).end()
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -57,7 +57,7 @@ const parent = openChannel<ConsoleParentFunctions & { heartbeat(): void }>(proce
 } satisfies ChildFunctions)
 setInterval(() => void parent.heartbeat().catch(() => {}), HEARTBEAT_MS)
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'))
-new Worker(ORPHAN_WATCH, { eval: true, workerData: Number(parentId) }).unref()
+new Worker(ORPHAN_WATCHDOG_SCRIPT, { eval: true, workerData: Number(parentId) }).unref()
 // A terminal or systemd sends its signal to all processes. The parent then stops them in the right order. Without a
 // listener, SIGUSR1 opens the debugger.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGUSR1']) process.on(signal, () => {})

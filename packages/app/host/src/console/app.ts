@@ -4,7 +4,7 @@ import type { Logger } from '@ottla/base'
 import { type App, type Context, createApp, HttpError, respond } from '@ottla/http'
 import type { Exchange } from '@ottla/http/light'
 import type { KafkaNode } from '@ottla/server'
-import { type NodeLogin, starting } from '../login/node-login.ts'
+import { type NodeLogin, startingResponse } from '../login/node-login.ts'
 import { protectedConsole } from '../login/protected-app.ts'
 import type { Sender } from './user-consoles.ts'
 
@@ -27,7 +27,7 @@ export function nodeConsoleApp({ logger, login, node, serve }: Options): App {
     return respond(status, 'text/plain', 'the request has failed; the log of the broker says why\n')
   }
   app.onError(onError)
-  app.use(async (_, next) => (node() === null ? starting() : (login?.unavailable() ?? (await next()))))
+  app.use(async (_, next) => (node() === null ? startingResponse() : (login?.unavailable() ?? (await next()))))
   if (login === null) {
     app.all('*', ({ env }) => serve(env, { user: null, host: env.incoming.socket.remoteAddress ?? '' }))
     return app

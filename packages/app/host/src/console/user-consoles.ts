@@ -43,7 +43,7 @@ export interface ConsoleParentFunctions extends AuditFunctions, Pick<OwnBroker, 
 
 type Parent = Remote<ConsoleParentFunctions>
 
-interface UsersConsole {
+interface ConsoleEntry {
   readonly opened: Promise<Console>
   /** False after the last session of the user has ended. */
   isUsed: boolean
@@ -55,15 +55,15 @@ export async function openConsoles(settings: ConsolesSettings, parent: Parent): 
     const sender = JSON.parse(Buffer.from(req.header(SENDER_HEADER)!, 'base64').toString()) as Sender | null
     if (sender === null) return await sendPage(req.path)
     const onExport = (name: string, details: object, errorCode: string | null): void => {
-      const who = { principal: sender.user?.principal ?? 'User:ANONYMOUS', host: sender.host }
+      const actor = { principal: sender.user?.principal ?? 'User:ANONYMOUS', host: sender.host }
       const event = errorCode?.endsWith('AUTHORIZATION_FAILED') === true ? 'refused' : 'export'
-      const what = {
+      const operation = {
         api: 'Export',
         resource: { type: 'TOPIC', name },
         errors: errorCode === null ? [] : [errorCode],
         details,
       }
-      parent.record({ event, ...who, ...what }).catch(() => {})
+      parent.record({ event, ...actor, ...operation }).catch(() => {})
     }
     return await (await consoles.of(sender.user)).app.fetch(req.raw, { ...env, rights: sender.rights, onExport })
   })
@@ -78,7 +78,7 @@ class UserConsoles {
    * One console per user, whose client authenticates as that user. Sessions share it, because it owns a thread. The key
    * includes the password, which a client cannot change.
    */
-  readonly #consoles = new Map<string, UsersConsole>()
+  readonly #consoles = new Map<string, ConsoleEntry>()
   /** Shared by all users. */
   readonly #searchLimit: SearchLimit
 

@@ -8,15 +8,15 @@ import { metricsRejectionReason, rejectionReason } from './guard.ts'
 import type { HttpOptions } from './server.ts'
 
 const text = (status: number, line: string): Response => respond(status, 'text/plain', `${line}\n`)
-const onlyGet = (): Response => text(405, 'only GET and HEAD')
+const methodNotAllowed = (): Response => text(405, 'only GET and HEAD')
 
 export function serverListener(options: HttpOptions): RequestListener {
   const { host, metrics, notHealthy, notReady, checkReader, others } = options
-  const isOnlyHere = isLoopback(host) && (checkReader === undefined || options.isBehindProxy !== true)
+  const isLoopbackOnly = isLoopback(host) && (checkReader === undefined || options.isBehindProxy !== true)
   const app = createApp()
   app.onError((error) => (error instanceof HttpError ? errorResponse(error) : text(500, 'the request has failed')))
   app.get('/metrics', async ({ env: { incoming } }) => {
-    const refused = isOnlyHere ? metricsRejectionReason(incoming) : null
+    const refused = isLoopbackOnly ? metricsRejectionReason(incoming) : null
     if (refused !== null) return text(403, refused)
     return (await checkReader?.(incoming)) ?? respond(200, PROMETHEUS_CONTENT_TYPE, prometheusText(metrics))
   })
@@ -25,16 +25,16 @@ export function serverListener(options: HttpOptions): RequestListener {
     return fault === null ? text(200, 'ok') : text(503, fault)
   })
   app.get('/readyz', async () => {
-    const missing = await notReady()
-    return missing === null ? text(200, 'ready') : text(503, missing)
+    const reason = await notReady()
+    return reason === null ? text(200, 'ready') : text(503, reason)
   })
   if (others === undefined) {
     app.get('*', () => text(404, 'not found; this server has /metrics, /healthz and /readyz'))
-    app.notFound(onlyGet)
+    app.notFound(methodNotAllowed)
   } else {
-    for (const path of ['/metrics', '/healthz', '/readyz']) app.all(path, onlyGet)
+    for (const path of ['/metrics', '/healthz', '/readyz']) app.all(path, methodNotAllowed)
     app.notFound(async ({ req, env }) => {
-      const refused = rejectionReason(env.incoming, isOnlyHere, options.allowedOrigins)
+      const refused = rejectionReason(env.incoming, isLoopbackOnly, options.allowedOrigins)
       return refused === null ? await (await others()).fetch(req.raw, env) : text(403, refused)
     })
   }

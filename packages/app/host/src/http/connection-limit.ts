@@ -27,9 +27,9 @@ export function limitConnections(server: Server, maxConnections: number = MAX_CO
   server.prependListener('connection', (socket: Socket) => {
     if (byAddress.size >= maxConnections) {
       const busiest = [...byAddress.busiest()]
-      const spare = busiest.slice(0, -GRACE_CONNECTIONS).find((one) => !isServed(one)) ?? busiest[0]!
-      spare.forget()
-      spare.socket.destroy()
+      const evicted = busiest.slice(0, -GRACE_CONNECTIONS).find((one) => !isResponding(one)) ?? busiest[0]!
+      evicted.forget()
+      evicted.socket.destroy()
     }
     const address = socket.remoteAddress ?? ''
     const key = connectionKey(socket)
@@ -68,6 +68,6 @@ export function serializePipelined(listener: RequestListener): RequestListener {
 }
 
 /** True if a whole request has arrived, and its response is not complete yet. */
-function isServed({ response }: Connection): boolean {
+function isResponding({ response }: Connection): boolean {
   return response !== null && response.req.complete && !response.writableFinished
 }

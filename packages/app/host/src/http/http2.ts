@@ -22,23 +22,23 @@ export function addHttp2(
   server: Server,
   event: 'connection' | 'secureConnection',
   onRequest: RequestListener,
-  firstBytesMs: number,
+  prefaceTimeoutMs: number,
 ): () => void {
   const sockets = new Set<Socket>()
   let http2Server: Http2Server | undefined
   const [serveHttp1] = server.listeners(event) as [(socket: Socket) => void]
   server.off(event, serveHttp1).on(event, (socket: Socket) => {
     sockets.add(socket.once('close', () => sockets.delete(socket)).on('error', () => {}))
-    const timer = setTimeout(() => socket.destroy(), firstBytesMs).unref()
-    socket.on('readable', function choose() {
+    const timer = setTimeout(() => socket.destroy(), prefaceTimeoutMs).unref()
+    socket.on('readable', function detectProtocol() {
       const bytes = socket.read(PREFACE.length) as Buffer | null
       if (bytes === null) return
       clearTimeout(timer)
-      socket.off('readable', choose)
+      socket.off('readable', detectProtocol)
       if (bytes.length < PREFACE.length) return void socket.destroy()
       socket.unshift(bytes)
       if (bytes.toString() === PREFACE) {
-        http2Server ??= bridge(onRequest)
+        http2Server ??= createHttp2Bridge(onRequest)
         // An HTTP/1 server accepts half-open sockets, on which a session would never notice that its client has left.
         socket.allowHalfOpen = false
         http2Server.emit('connection', socket.setKeepAlive(true, KEEP_ALIVE_DELAY_MS))
@@ -51,9 +51,9 @@ export function addHttp2(
 }
 
 /** Node's HTTP/2 is loaded with the first such connection, so it does not delay the start of a broker. */
-function bridge(onRequest: RequestListener): Http2Server {
+function createHttp2Bridge(onRequest: RequestListener): Http2Server {
   const { createServer: createServer2 } = process.getBuiltinModule('node:http2')
-  const inner = createServer(onRequest)
+  const http1Server = createServer(onRequest)
   let streams = 0
   return createServer2({ settings: SETTINGS }).on(
     'stream',
@@ -61,12 +61,12 @@ function bridge(onRequest: RequestListener): Http2Server {
       stream.on('error', () => {}).once('close', () => streams--)
       if (++streams > MAX_STREAMS) stream.close(REFUSED_STREAM)
       // Unlike `close`, `destroy` resets the stream without first ending its body as if it were complete.
-      else serve(stream, headers, inner).catch((error: Error) => stream.destroy(error))
+      else serve(stream, headers, http1Server).catch((error: Error) => stream.destroy(error))
     },
   )
 }
 
-async function serve(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, inner: Server): Promise<void> {
+async function serve(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, http1Server: Server): Promise<void> {
   const [clientSide, serverSide] = duplexPair()
   const disconnect = (): void => {
     clientSide.destroy()
@@ -75,7 +75,7 @@ async function serve(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, in
   // Node ends the body of a reset stream normally. `aborted` comes first, so the app never sees that end.
   stream.once('aborted', disconnect).once('close', disconnect)
   serverSide.once('close', () => serverSide.writableFinished || clientSide.destroy())
-  inner.emit('connection', Object.assign(serverSide, { remoteAddress: stream.session?.socket.remoteAddress }))
+  http1Server.emit('connection', Object.assign(serverSide, { remoteAddress: stream.session?.socket.remoteAddress }))
   const request = {
     method: headers[':method'],
     path: headers[':path'],

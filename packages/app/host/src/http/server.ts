@@ -10,7 +10,7 @@ import { addHttp2 } from './http2.ts'
 const MAX_HEADER_BYTES = 16 * 1024
 const REQUEST_TIMEOUT_MS = 10_000
 /** How often Node checks for timed-out requests. */
-const TIMEOUT_CHECK_MS = 5000
+const TIMEOUT_CHECK_INTERVAL_MS = 5000
 /**
  * If the port is in use, the search for a free one begins here. 8081 to 8083 belong to the Schema Registry, the
  * gateway and Connect.
@@ -69,7 +69,7 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
     maxHeaderSize: MAX_HEADER_BYTES,
     requestTimeout: options.hasLongRequests === true ? 0 : REQUEST_TIMEOUT_MS,
     headersTimeout: REQUEST_TIMEOUT_MS,
-    connectionsCheckingInterval: TIMEOUT_CHECK_MS,
+    connectionsCheckingInterval: TIMEOUT_CHECK_INTERVAL_MS,
   }
   // Hono and Node's `Response` take tens of ms to load, so they must not delay the start of a broker.
   let listener: Promise<RequestListener> | null = null
@@ -88,10 +88,10 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
       ? addHttp2(server, options.tls === undefined ? 'connection' : 'secureConnection', onRequest, REQUEST_TIMEOUT_MS)
       : null
   limitConnections(server, options.maxConnections)
-  let isKafkaClientKnown = false
+  let hasReportedKafkaClient = false
   server.on('clientError', (error: ClientError, socket) => {
-    if (isFromKafkaClient(error) && !isKafkaClientKnown) {
-      isKafkaClientKnown = true
+    if (isFromKafkaClient(error) && !hasReportedKafkaClient) {
+      hasReportedKafkaClient = true
       options.onKafkaClient?.(port)
     }
     refuse(socket, error)
@@ -117,10 +117,10 @@ async function listenWithFallback(server: Server, { host, port, avoid, mayUseOth
     { length: mayUseOtherPort === true ? FALLBACK_PORT_COUNT : 0 },
     (_, n) => FIRST_FALLBACK_PORT + n,
   )
-  for (const one of [port, ...others]) {
-    if (one !== 0 && avoid?.has(one) === true) continue
+  for (const candidate of [port, ...others]) {
+    if (candidate !== 0 && avoid?.has(candidate) === true) continue
     try {
-      await listen(server, host, one)
+      await listen(server, host, candidate)
       return
     } catch (error) {
       if (!(error instanceof NetworkError) || error.code !== 'EADDRINUSE') throw error
@@ -168,5 +168,5 @@ function refuse(socket: Duplex, { code }: ClientError): void {
   }
   socket.end(`HTTP/1.1 ${STATUS_BY_ERROR[code ?? ''] ?? '400 Bad Request'}\r\nConnection: close\r\n\r\n`)
   // The client may never close its side of the connection.
-  setTimeout(() => socket.destroy(), TIMEOUT_CHECK_MS).unref()
+  setTimeout(() => socket.destroy(), TIMEOUT_CHECK_INTERVAL_MS).unref()
 }

@@ -53,7 +53,7 @@ export function createListVerifier(users: readonly ListedUser[]): Verify<Service
     if ('bearer' in credentials) return Promise.resolve(null)
     const { name, password } = credentials
     const user = users.find((one) => one.name === name)
-    const isRight = timingSafeEqual(hash(password), hash(user?.password ?? '')) && user !== undefined
-    return Promise.resolve(isRight ? { principal: `User:${name}`, mayRead: true, mayChange: user.mayChange } : null)
+    const isValid = timingSafeEqual(hash(password), hash(user?.password ?? '')) && user !== undefined
+    return Promise.resolve(isValid ? { principal: `User:${name}`, mayRead: true, mayChange: user.mayChange } : null)
   }
 }

@@ -40,7 +40,7 @@ export class NodeLogin {
     const name = user.principal.replace(/^User:/, '')
     const command = `npx ottla acl add describe --user ${name} --cluster --config client.properties`
     const text = `${name} needs the permission DESCRIBE for the cluster. An administrator can add it:\n\n  ${command}\n`
-    return respond(403, TEXT, text)
+    return respond(403, TEXT_PLAIN, text)
   }
 
   maySeeCluster(user: KnownUser, request: IncomingMessage): boolean {
@@ -54,8 +54,8 @@ export class NodeLogin {
   /** Returns a response that explains why login is unavailable, or null. */
   unavailable(): Response | null {
     const node = this.#node()
-    if (node === null) return starting()
-    return node.users === null ? respond(403, TEXT, NO_PASSWORDS) : null
+    if (node === null) return startingResponse()
+    return node.users === null ? respond(403, TEXT_PLAIN, NO_PASSWORDS_MESSAGE) : null
   }
 
   close(): void {
@@ -63,13 +63,13 @@ export class NodeLogin {
   }
 }
 
-export function starting(): Response {
-  return respond(503, TEXT, 'starting\n', { 'retry-after': '1' })
+export function startingResponse(): Response {
+  return respond(503, TEXT_PLAIN, 'starting\n', { 'retry-after': '1' })
 }
 
-const TEXT = 'text/plain; charset=utf-8'
+const TEXT_PLAIN = 'text/plain; charset=utf-8'
 
-const NO_PASSWORDS = `The users of this broker have no passwords, so nobody can log in here.
+const NO_PASSWORDS_MESSAGE = `The users of this broker have no passwords, so nobody can log in here.
 
 To open the console with your own permissions, write the settings of your client to client.properties, and run:
 

@@ -9,15 +9,15 @@ const MAX_KNOWN_PRINCIPALS = 10_000
 /** The audit log of a standalone service. It is written to standard error. */
 export class ServiceAudit extends AuditLog {
   /** A failed login names only these principals, because people sometimes type their password as the name. */
-  readonly #known = new LruCache<string, true>({ maxSize: MAX_KNOWN_PRINCIPALS })
+  readonly #knownPrincipals = new LruCache<string, true>({ maxSize: MAX_KNOWN_PRINCIPALS })
 
   constructor(clock: Clock, knownUsers: readonly { readonly name: string }[] = []) {
     super({ clock, logger: lineLogger(clock, 'info', (line) => process.stderr.write(line)).child('audit') })
-    for (const { name } of knownUsers) this.#known.set(`User:${name}`, true)
+    for (const { name } of knownUsers) this.#knownPrincipals.set(`User:${name}`, true)
   }
 
   readonly onLogin = ({ principal }: User, address: string): void => {
-    this.#known.set(principal, true)
+    this.#knownPrincipals.set(principal, true)
     this.loggedIn('HTTP', principal, address)
   }
 
@@ -25,7 +25,8 @@ export class ServiceAudit extends AuditLog {
     return async (credentials, address) => {
       const user = await verify(credentials, address)
       if (user !== null) return user
-      const name = 'name' in credentials && this.#known.has(principalOf(credentials)) ? credentials.name : null
+      const name =
+        'name' in credentials && this.#knownPrincipals.has(principalOf(credentials)) ? credentials.name : null
       this.loginFailed('HTTP', name, address, 'the credentials are wrong')
       return null
     }

@@ -39,8 +39,8 @@ import { ShutdownSignal } from '../process/shutdown-signal.ts'
 import type { DevServices } from '../services/dev-services.ts'
 import type { LazyService } from '../services/lazy-service.ts'
 
-const PLUGIN = 'remote.log.storage.manager.class.name'
-const HTTP_ADDRESS = 'ottla.http.address'
+const REMOTE_STORAGE_MANAGER_CONFIG = 'remote.log.storage.manager.class.name'
+const HTTP_ADDRESS_CONFIG = 'ottla.http.address'
 
 export interface RunOptions {
   readonly config: BrokerConfig
@@ -74,12 +74,12 @@ export class RunningNode {
   readonly http: Address | null
   readonly #http: HttpServer | null
   readonly #console: LazyConsole
-  readonly #fatal: Promise<Error>
-  readonly #stop: ShutdownSignal
+  readonly #fatalError: Promise<Error>
+  readonly #shutdownSignal: ShutdownSignal
   /** These services are clients of the node, so they must close first. */
   readonly #services: LazyService[] = []
   #stopExport: (() => void) | null = null
-  #stopWatching: (() => void) | null = null
+  #stopCertificateWatch: (() => void) | null = null
 
   private constructor(
     node: KafkaNode,
@@ -92,8 +92,8 @@ export class RunningNode {
     this.#http = http
     this.#console = webConsole
     this.http = http?.address ?? null
-    this.#fatal = fatal
-    this.#stop = stop
+    this.#fatalError = fatal
+    this.#shutdownSignal = stop
   }
 
   /** Binds all ports before it changes anything on disk. Throws errors that `errorText` explains in one line. */
@@ -107,9 +107,9 @@ export class RunningNode {
     // After a signal during startup, the node stops as soon as it can do so cleanly.
     const stop = new ShutdownSignal()
     addProcessMetrics(options.metrics)
-    const waiting = new AbortController()
+    const startupAbort = new AbortController()
     // A broker may wait for controllers that never start. A signal ends this wait.
-    void stop.requested.then((why) => waiting.abort(new StoppedError(why)))
+    void stop.requested.then((why) => startupAbort.abort(new StoppedError(why)))
     const { config, clock, logger } = options
     const security = nodeSecurity(config, clock, logger.child('network'))
     const webConsole = new LazyConsole({
@@ -142,7 +142,7 @@ export class RunningNode {
         metrics: options.metrics,
         events: webConsole.watch(options.events ?? {}),
         ...options.node,
-        signal: waiting.signal,
+        signal: startupAbort.signal,
         onFatal,
       })
     } catch (error) {
@@ -155,21 +155,22 @@ export class RunningNode {
     }
     disablePretenuring()
     avoidNeedlessFullCollections()
-    if (config.properties.has('ottla.remote.storage') || config.text(PLUGIN) !== null) collectBuffersLate()
+    if (config.properties.has('ottla.remote.storage') || config.text(REMOTE_STORAGE_MANAGER_CONFIG) !== null)
+      relaxExternalMemoryLimit()
     if (http !== null && config.isBroker) webConsole.recordMetrics()
     const port = options.http?.port ?? 0
     if (http !== null && port !== 0 && http.address.port !== port) {
       options.logger.log('warn', `port ${port} is in use, so the HTTP server uses port ${http.address.port}`)
     }
     const running = new RunningNode(node, http, webConsole, fatal, stop)
-    running.#stopWatching = security.watchCertificates(options.metrics)
+    running.#stopCertificateWatch = security.watchCertificates(options.metrics)
     running.#stopExport = await startExport(options, node)
     return running
   }
 
   /** Waits for a signal or a fatal error, stops the node, and resolves to the exit code. */
   async untilStopped(onStopping: (why: string) => void): Promise<number> {
-    const why = await Promise.race([this.#stop.requested, this.#fatal])
+    const why = await Promise.race([this.#shutdownSignal.requested, this.#fatalError])
     const failed = why instanceof Error
     onStopping(failed ? errorText(why) : why)
     await this.close()
@@ -187,9 +188,9 @@ export class RunningNode {
   }
 
   async close(): Promise<void> {
-    this.#stop.close()
+    this.#shutdownSignal.close()
     this.#stopExport?.()
-    this.#stopWatching?.()
+    this.#stopCertificateWatch?.()
     // Close the console first, because its demo needs the registry to delete its schema.
     await this.#console.close()
     await Promise.all(this.#services.map((service) => service.close()))
@@ -220,7 +221,7 @@ function avoidNeedlessFullCollections(): void {
  * Downloads from an object store allocate hundreds of MB a second. The V8 of Node 24 collects all its memory after each
  * 64 MB of them, which halves the throughput. With the flag, that limit grows with the memory in use.
  */
-function collectBuffersLate(): void {
+function relaxExternalMemoryLimit(): void {
   if (process.versions.v8.startsWith('13.')) setFlagsFromString('--external-memory-accounted-in-global-limit')
 }
 
@@ -290,17 +291,17 @@ async function openHttp(
     })
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error
-    if (error.code === 'EADDRINUSE') throw new CliError(`${HTTP_ADDRESS}: ${error.message}`)
+    if (error.code === 'EADDRINUSE') throw new CliError(`${HTTP_ADDRESS_CONFIG}: ${error.message}`)
     throw new CliError(`HTTP: cannot listen on ${formatAddress(http)}: ${error.code}`)
   }
 }
 
 /** Other brokers discover this console with DescribeConfigs, so the config must contain the bound port. */
 function withBoundPort(config: BrokerConfig, http: HttpServer | null): BrokerConfig {
-  const given = config.properties.get(HTTP_ADDRESS)?.trim()
+  const given = config.properties.get(HTTP_ADDRESS_CONFIG)?.trim()
   if (http === null || given === undefined) return config
   const bound = given.replace(/\d+$/, String(http.address.port))
-  return bound === given ? config : new BrokerConfig(new Map(config.properties).set(HTTP_ADDRESS, bound))
+  return bound === given ? config : new BrokerConfig(new Map(config.properties).set(HTTP_ADDRESS_CONFIG, bound))
 }
 
 function kafkaPort(config: BrokerConfig, node: KafkaNode | null): number {
@@ -311,8 +312,8 @@ function kafkaPort(config: BrokerConfig, node: KafkaNode | null): number {
 /** `host:port` for clients on this machine. */
 function clientAddress(config: BrokerConfig, node: KafkaNode): string {
   const { host, port } = node.addresses.get(clientListener(config).name)!
-  const isEverywhere = host === '' || host === '0.0.0.0' || host === '::'
-  return formatAddress({ host: isEverywhere ? '127.0.0.1' : host, port })
+  const isWildcard = host === '' || host === '0.0.0.0' || host === '::'
+  return formatAddress({ host: isWildcard ? '127.0.0.1' : host, port })
 }
 
 /** A node that is only a controller has just its controller listener. */

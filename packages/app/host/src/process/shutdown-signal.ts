@@ -8,20 +8,20 @@ const PARENT_POLL_MS = 250
 export class ShutdownSignal {
   /** Resolves to the reason when shutdown is requested. */
   readonly requested: Promise<string>
-  #request: (why: string) => void = () => {}
+  #requestShutdown: (why: string) => void = () => {}
   #parentPoll: NodeJS.Timeout | null = null
   readonly #stopListening: () => void
 
   /** The first signal requests a graceful shutdown. A second one exits immediately. */
   constructor() {
     this.requested = new Promise((resolve) => {
-      this.#request = resolve
+      this.#requestShutdown = resolve
     })
     let requestedAt = Number.POSITIVE_INFINITY
     const onSignal = (signal: string): void => {
       if (performance.now() - requestedAt > DUPLICATE_SIGNAL_WINDOW_MS) process.exit(1)
       requestedAt = Math.min(requestedAt, performance.now())
-      this.#request(signal)
+      this.#requestShutdown(signal)
     }
     process.on('SIGINT', onSignal)
     process.on('SIGTERM', onSignal)
@@ -49,13 +49,13 @@ export class ShutdownSignal {
   }
 
   #watchParent(): void {
-    const isGone = parentWatch()
-    if (isGone === null) return
-    let missing = 0
+    const hasParentExited = parentWatch()
+    if (hasParentExited === null) return
+    let failedChecks = 0
     this.#parentPoll = setInterval(() => {
-      missing = isGone() ? missing + 1 : 0
+      failedChecks = hasParentExited() ? failedChecks + 1 : 0
       // Check twice, because a SIGHUP that ended the parent may still be on its way to this process.
-      if (missing === 2) this.#request('the parent process is gone')
+      if (failedChecks === 2) this.#requestShutdown('the parent process is gone')
     }, PARENT_POLL_MS)
     this.#parentPoll.unref()
   }

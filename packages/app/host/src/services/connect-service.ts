@@ -52,7 +52,7 @@ export async function openConnect(
   const { Plugins, Worker } = await import('@ottla/connect')
   const { connectApp } = await import('@ottla/connect/http')
   const { ReadinessProbe } = await import('@ottla/service-kit')
-  const plugins = new Plugins((await Promise.all(connectors.map(load))).flat())
+  const plugins = new Plugins((await Promise.all(connectors.map(loadConnectors))).flat())
   const kafka = await connect()
   try {
     const worker = await Worker.start({
@@ -82,7 +82,7 @@ export async function openConnect(
 }
 
 /** Loads the connectors that a module exports. `name` is a file or an installed package. */
-async function load(name: string): Promise<Connector[]> {
+async function loadConnectors(name: string): Promise<Connector[]> {
   const isFile = /^[./]/.test(name)
   const found = (await import(isFile ? pathToFileURL(resolve(name)).href : name).catch((error: unknown) => {
     throw new CliError(`the connector ${name} cannot be loaded: ${(error as Error).message}`, { exitCode: 2 })

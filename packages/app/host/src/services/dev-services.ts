@@ -55,10 +55,10 @@ export async function startDevServices(
   world: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<DevServices> {
   const functions: AuditFunctions = { record: (event) => services.audit?.record(event) }
-  const ofGateway = portOfGateway(allowOrigin)
-  const start = (name: keyof typeof ERROR_CODES, port: number, more = {}): Promise<LazyService> =>
+  const gatewayOptions = portOfGateway(allowOrigin)
+  const start = (name: keyof typeof ERROR_CODES, port: number, extraOptions = {}): Promise<LazyService> =>
     LazyService.start(
-      { ...more, host: HOST, port, mayUseOtherPort: true, errorCode: ERROR_CODES[name] },
+      { ...extraOptions, host: HOST, port, mayUseOtherPort: true, errorCode: ERROR_CODES[name] },
       async (address) => {
         const { ChildService } = await import('../children/child-service.ts')
         const settings = (): DevChildSettings => ({
@@ -82,7 +82,7 @@ export async function startDevServices(
   const defaultPort = (port: number): number => (httpPort === 0 ? 0 : port)
   const registry: LazyService = await start('registry', registryPort ?? defaultPort(REGISTRY_PORT))
   const connect = await start('connect', connectPort ?? defaultPort(CONNECT_PORT))
-  const gateway = await start('gateway', gatewayPortOptions ?? defaultPort(GATEWAY_PORT), ofGateway)
+  const gateway = await start('gateway', gatewayPortOptions ?? defaultPort(GATEWAY_PORT), gatewayOptions)
   const sql = await start('sql', sqlPort ?? defaultPort(SQL_PORT), SQL_PORT_OPTIONS)
   const services: DevServices = { registry, gateway, connect, sql, audit: null }
   return services

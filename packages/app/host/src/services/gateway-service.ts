@@ -36,9 +36,11 @@ export async function startGateway(options: GatewayServerOptions): Promise<LazyS
     )
   }
   checkUrls(options.registry, options.ownUrl)
-  const served = { ...gatewayPortOptions(options.allowedOrigins), host, port, keepAlive, ...(tls && { tls }) }
+  const httpOptions = { ...gatewayPortOptions(options.allowedOrigins), host, port, keepAlive, ...(tls && { tls }) }
   const metrics = new MetricRegistry()
-  return await LazyService.start({ ...served, ...proxyOptions(options), metrics }, () => openGateway(options, metrics))
+  return await LazyService.start({ ...httpOptions, ...proxyOptions(options), metrics }, () =>
+    openGateway(options, metrics),
+  )
 }
 
 export async function openGateway(

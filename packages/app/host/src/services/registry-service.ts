@@ -31,8 +31,8 @@ export interface RegistryTls {
 
 export async function startRegistry(options: RegistryServerOptions): Promise<LazyService> {
   const { host, port, tls, keepAlive } = options
-  const served = { host, port, keepAlive, errorCode: STORE_ERROR, ...(tls === undefined ? {} : { tls }) }
-  return await LazyService.start(served, (address) => openRegistry(options, address))
+  const httpOptions = { host, port, keepAlive, errorCode: STORE_ERROR, ...(tls === undefined ? {} : { tls }) }
+  return await LazyService.start(httpOptions, (address) => openRegistry(options, address))
 }
 
 /** `address` is the bound address of the registry's HTTP server. */

@@ -20,8 +20,8 @@ export async function startSql(options: SqlServiceOptions): Promise<LazyService<
   const { host, port, tls, keepAlive } = options
   checkCallers('the SQL server', host, options.cluster)
   checkUrls(options.registry, options.ownUrl)
-  const served = { ...SQL_PORT_OPTIONS, ...proxyOptions(options), host, port, keepAlive, tls }
-  return await LazyService.start(served, (address) => {
+  const httpOptions = { ...SQL_PORT_OPTIONS, ...proxyOptions(options), host, port, keepAlive, tls }
+  return await LazyService.start(httpOptions, (address) => {
     const own = formatAddress({ host: defaultAdvertisedHost(host), port: address.port })
     return openSql({ ...options, ownUrl: options.ownUrl ?? `${tls === undefined ? 'http' : 'https'}://${own}` })
   })

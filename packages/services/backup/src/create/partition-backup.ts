@@ -36,7 +36,7 @@ export class PartitionBackup {
   readonly #chunks: Chunk[] = []
   #base: SavedPartition['base'] = 'new'
   #lastBatch: string | null = null
-  #open = new OpenTransactions([])
+  #openTransactions = new OpenTransactions([])
 
   constructor(attempt: Attempt, at: TopicPartition, start: number, mayHaveHoles: boolean) {
     this.#attempt = attempt
@@ -63,7 +63,7 @@ export class PartitionBackup {
       this.start = before.start
       this.end = before.end
       this.#lastBatch = before.lastBatch
-      this.#open = new OpenTransactions(before.open)
+      this.#openTransactions = new OpenTransactions(before.open)
       if (start > before.end) this.#skipTo(start)
     }
   }
@@ -80,20 +80,20 @@ export class PartitionBackup {
         pending.push(batch)
         offset = batchNextOffset(batch, 0)
         if ((size += batch.length) < this.#attempt.chunkBytes) continue
-        await this.#write(pending)
+        await this.#writeChunk(pending)
         pending = []
         size = 0
       }
       if (batches?.length === 0) offset = end
       if (batches === null) {
-        await this.#write(pending)
+        await this.#writeChunk(pending)
         pending = []
         size = 0
-        this.#skipTo((offset = await this.#startAbove(offset)))
+        this.#skipTo((offset = await this.#logStartAfter(offset)))
       }
       advance(Math.min(offset, end) - from)
     }
-    await this.#write(pending)
+    await this.#writeChunk(pending)
     this.end = Math.max(this.end, end)
   }
 
@@ -103,7 +103,15 @@ export class PartitionBackup {
     const base = this.#base
     const lastBatch = this.#lastBatch
     const chunks = this.#chunks
-    return { base, start: from, cut: Math.max(from, cut), end: this.end, lastBatch, open: this.#open.list(), chunks }
+    return {
+      base,
+      start: from,
+      cut: Math.max(from, cut),
+      end: this.end,
+      lastBatch,
+      open: this.#openTransactions.list(),
+      chunks,
+    }
   }
 
   async #matchesLastBatch({ lastBatch }: SavedPartition, sourceEnd: number): Promise<boolean> {
@@ -125,7 +133,7 @@ export class PartitionBackup {
     }
   }
 
-  async #startAbove(offset: number): Promise<number> {
+  async #logStartAfter(offset: number): Promise<number> {
     const start = (await listOffsets(this.#attempt.kafka, [this.at], 'start')).get(partitionName(this.at))!
     if (start > offset) return start
     throw new BackupError(`partition ${partitionName(this.at)} has lost records during the backup. Run it again`)
@@ -139,10 +147,10 @@ export class PartitionBackup {
     }
     this.start = start
     this.end = start
-    this.#open = new OpenTransactions([])
+    this.#openTransactions = new OpenTransactions([])
   }
 
-  async #write(batches: readonly Buffer[]): Promise<void> {
+  async #writeChunk(batches: readonly Buffer[]): Promise<void> {
     const last = batches.at(-1)
     if (last === undefined) return
     const { archive, prefix } = this.#attempt
@@ -153,7 +161,7 @@ export class PartitionBackup {
     await archive.put(key, bytes)
     const markers = new Map<string, Marker>()
     for (const batch of batches) {
-      const marker = this.#open.add(batch)
+      const marker = this.#openTransactions.add(batch)
       if (marker !== null) markers.set(marker.producerId, marker)
     }
     this.#chunks.push({
@@ -166,7 +174,7 @@ export class PartitionBackup {
       maxMs: batches.reduce((max, batch) => Math.max(max, batchMaxTimestamp(batch, 0)), -1),
       hasHoles: sum(batches.map((batch) => batchRecordCount(batch, 0))) < to - from,
       hasTransactions: batches.some((batch) => isTransactional(batch, 0)),
-      open: this.#open.list(),
+      open: this.#openTransactions.list(),
       markers: [...markers.values()],
     })
     this.end = to

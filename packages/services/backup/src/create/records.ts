@@ -12,7 +12,7 @@ import { cutOrder } from './cut-order.ts'
 import { type Attempt, PartitionBackup } from './partition-backup.ts'
 
 /** A partition with fewer new offsets is copied only after the cut, which saves an object. */
-const BULK_OFFSETS = 10_000
+const MIN_BULK_COPY_OFFSETS = 10_000
 const MAX_CUT_ATTEMPTS = 5
 /** The time in which a coordinator usually writes all markers of a transaction. */
 const MARKER_DELAY_MS = 200
@@ -41,8 +41,8 @@ export class RecordsBackup {
   async run(readGroups: () => Promise<SavedGroup[]>): Promise<Pick<Run, 'atMs' | 'topics' | 'groups'>> {
     const { kafka, warn } = this.#attempt
     const { clock } = kafka.engine.world
-    await this.#copy('records', await this.#prepareTopics(), BULK_OFFSETS)
-    await this.#copy('newer records', await this.#prepareTopics(), BULK_OFFSETS)
+    await this.#copy('records', await this.#prepareTopics(), MIN_BULK_COPY_OFFSETS)
+    await this.#copy('newer records', await this.#prepareTopics(), MIN_BULK_COPY_OFFSETS)
     for (let tries = 1; ; tries++) {
       const topics = await this.#prepareTopics()
       const phases = await cutOrder(kafka, topics)
@@ -85,11 +85,11 @@ export class RecordsBackup {
     const partitions = added.map(({ at }) => at)
     const starts = await listOffsets(kafka, partitions, 'start')
     const ends = await listOffsets(kafka, partitions, 'end')
-    const known = new Map(this.#previous?.topics.map((topic) => [topic.id + topic.name, topic]))
+    const previousTopics = new Map(this.#previous?.topics.map((topic) => [topic.id + topic.name, topic]))
     const ageMs = kafka.engine.world.clock.now() - (this.#previous?.atMs ?? 0)
     await forEachConcurrently(added, CONCURRENCY, async ({ topic, at }) => {
       const copy = new PartitionBackup(this.#attempt, at, starts.get(partitionName(at))!, isCompacted(topic))
-      const before = known.get(topic.id + topic.name)?.partitions[at.partition]
+      const before = previousTopics.get(topic.id + topic.name)?.partitions[at.partition]
       const mayLackTombstones = isCompacted(topic) && !(ageMs < Number(topic.configs['delete.retention.ms']))
       if (before !== undefined) await copy.continueAfter(before, ends.get(partitionName(at))!, mayLackTombstones)
       this.#copies.set(topic.id + partitionName(at), copy)
@@ -121,8 +121,8 @@ export class RecordsBackup {
   /** Fetch requests address topics by name, so they would not notice a recreated topic. */
   async #checkNotRecreated(topics: readonly SourceTopic[]): Promise<void> {
     const ids = new Map((await this.#attempt.kafka.admin().topics.list()).map(({ name, id }) => [name, id]))
-    const other = topics.find(({ name, id }) => (ids.get(name) ?? id) !== id)
-    if (other !== undefined)
-      throw new BackupError(`topic ${other.name} was created again during the backup. Run it again`)
+    const recreated = topics.find(({ name, id }) => (ids.get(name) ?? id) !== id)
+    if (recreated !== undefined)
+      throw new BackupError(`topic ${recreated.name} was created again during the backup. Run it again`)
   }
 }

@@ -20,7 +20,7 @@ export interface KeyTopic extends TopicSettings {
 }
 
 /** The properties of a record value that can change while the key stays the same. */
-const METADATA: ReadonlySet<string> = new Set(['deleted', 'ts', 'offset', 'doc'])
+const MUTABLE_PROPERTIES: ReadonlySet<string> = new Set(['deleted', 'ts', 'offset', 'doc'])
 /** Bounds the nesting of a forged record, which could otherwise overflow the stack of `JSON.stringify` in every run. */
 const MAX_BRACKETS = 500
 
@@ -40,7 +40,7 @@ const slotOf = (record: KeyRecord): string => `${partitionName(record)} ${record
 
 /** Two records are the same key if they have the same slot and material. Offsets are reused, so play no part. */
 export function identityOf(record: KeyRecord): string {
-  const material = Object.entries(propertiesOf(record.value)).filter(([name]) => !METADATA.has(name))
+  const material = Object.entries(propertiesOf(record.value)).filter(([name]) => !MUTABLE_PROPERTIES.has(name))
   return JSON.stringify([slotOf(record), material.length === 0 ? record.value : material])
 }
 

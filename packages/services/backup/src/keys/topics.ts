@@ -9,7 +9,7 @@ import { partitionName } from '../work.ts'
 import type { KeyPartition, KeyTopic } from './keyring.ts'
 
 /** A registry whose schemas are not in `_schemas` appends a suffix. */
-const DEFAULT_NAMES = [DATA_KEY_TOPIC, PERSON_KEY_TOPIC]
+const DEFAULT_KEY_TOPICS = [DATA_KEY_TOPIC, PERSON_KEY_TOPIC]
 const READ_OPTIONS = { totalTimeoutMs: 60_000 }
 
 export interface ClusterKeys {
@@ -29,10 +29,10 @@ export async function readClusterKeys(kafka: Kafka): Promise<ClusterKeys> {
     }
     topics.push({ ...topic, partitions })
   }
-  const { failed } = await partial(kafka.admin().topics.describe(DEFAULT_NAMES))
+  const { failed } = await partial(kafka.admin().topics.describe(DEFAULT_KEY_TOPICS))
   return {
     topics,
-    hiddenTopics: DEFAULT_NAMES.filter((name) => failed.get(name)?.code === 'TOPIC_AUTHORIZATION_FAILED'),
+    hiddenTopics: DEFAULT_KEY_TOPICS.filter((name) => failed.get(name)?.code === 'TOPIC_AUTHORIZATION_FAILED'),
   }
 }
 

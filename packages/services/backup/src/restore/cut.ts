@@ -20,7 +20,7 @@ import type { SavedLog } from './logs.ts'
 /** Markers written this long after the restore point cannot affect it. */
 const HORIZON_MS = 60_000
 /** Before Kafka 4.0, transactions have no epoch of their own. Markers within this time count as one transaction. */
-const SAME_TRANSACTION_MS = 50
+const MARKER_MATCH_WINDOW_MS = 50
 
 /** A transaction in one partition that is still open at the initial cut, or begins after it. */
 interface PendingTransaction extends OpenTransaction {
@@ -49,24 +49,24 @@ export class CutFinder {
   /** Keyed by partition name. */
   readonly all: Map<string, Cut> = new Map()
   readonly #archive: Archive
-  readonly #atMs: number
+  readonly #restorePointMs: number
   readonly #warn: (text: string) => void
   /** The last marker of each producer below the first cuts, or of a decided transaction. */
-  readonly #latest = new Map<string, Marker>()
+  readonly #latestMarkers = new Map<string, Marker>()
 
   constructor(archive: Archive, atMs: number, warn: (text: string) => void) {
     this.#archive = archive
-    this.#atMs = atMs
+    this.#restorePointMs = atMs
     this.#warn = warn
   }
 
   /** Fills `all`. Resolves to the offsets of the groups at the cuts. */
   async find(logs: readonly SavedLog[], advance: (logs: number) => void): Promise<SavedGroup[]> {
     await forEachConcurrently(logs, CONCURRENCY, async (log) => {
-      this.all.set(partitionName(log), await this.#firstCut(log))
+      this.all.set(partitionName(log), await this.#initialCut(log))
       advance(1)
     })
-    const firstMarkers = new Map(this.#latest)
+    const firstMarkers = new Map(this.#latestMarkers)
     const groups = new GroupOffsets(this.#archive)
     for (let hasChanged = true; hasChanged; ) {
       this.#settleAll(firstMarkers)
@@ -81,7 +81,7 @@ export class CutFinder {
     return groups.groups()
   }
 
-  async #firstCut(log: SavedLog): Promise<Cut> {
+  async #initialCut(log: SavedLog): Promise<Cut> {
     const cut: Cut = { log, offset: await this.#offsetAtTime(log), pending: [] }
     const below = log.chunks.filter(({ to }) => to <= cut.offset)
     for (const { markers } of below) for (const marker of markers) this.#observeMarker(marker)
@@ -110,7 +110,8 @@ export class CutFinder {
           pending.delete(producerId)
         }
       }
-      const isPast = chunk.to >= cut.offset && chunk.markers.some(({ atMs }) => atMs > this.#atMs + HORIZON_MS)
+      const isPast =
+        chunk.to >= cut.offset && chunk.markers.some(({ atMs }) => atMs > this.#restorePointMs + HORIZON_MS)
       if (isPast && log.minCut < log.maxCut) break
     }
     openAtCut()
@@ -120,9 +121,9 @@ export class CutFinder {
   /** Returns the offset of the first batch with a record later than the restore point. */
   async #offsetAtTime({ chunks, minCut, maxCut }: SavedLog): Promise<number> {
     for (const chunk of minCut === maxCut ? [] : chunks) {
-      if (chunk.to <= minCut || chunk.maxMs <= this.#atMs) continue
+      if (chunk.to <= minCut || chunk.maxMs <= this.#restorePointMs) continue
       const isLater = (batch: Buffer): boolean =>
-        batchNextOffset(batch, 0) > minCut && batchMaxTimestamp(batch, 0) > this.#atMs
+        batchNextOffset(batch, 0) > minCut && batchMaxTimestamp(batch, 0) > this.#restorePointMs
       const later = (await this.#archive.chunk(chunk)).find(isLater)
       if (later !== undefined) return Math.max(minCut, Math.min(maxCut, batchBaseOffset(later, 0)))
     }
@@ -131,9 +132,9 @@ export class CutFinder {
 
   #observeMarker(marker: Marker | null): void {
     if (marker === null) return
-    const known = this.#latest.get(marker.producerId)
+    const known = this.#latestMarkers.get(marker.producerId)
     const isLater = known === undefined || (marker.epoch - known.epoch || marker.atMs - known.atMs) > 0
-    if (isLater) this.#latest.set(marker.producerId, marker)
+    if (isLater) this.#latestMarkers.set(marker.producerId, marker)
   }
 
   /** A decision in one partition can decide transactions in others, so this repeats until nothing changes. */
@@ -152,7 +153,7 @@ export class CutFinder {
     let hasChanged = false
     for (const one of cut.pending.filter(({ isCommit }) => isCommit === null)) {
       const { marker, epoch, producerId } = one
-      const latest = this.#latest.get(producerId)
+      const latest = this.#latestMarkers.get(producerId)
       // With KIP-890, the markers of a transaction have the epoch after that of its records.
       const hasEnded = latest !== undefined && latest.epoch > epoch
       if (marker === null) {
@@ -166,12 +167,12 @@ export class CutFinder {
   }
 
   #matchesByTime({ marker, epoch, producerId }: PendingTransaction, seen: Marker | undefined): boolean {
-    if (marker!.epoch !== epoch || seen?.epoch !== epoch || marker!.atMs > seen.atMs + 20 * SAME_TRANSACTION_MS)
+    if (marker!.epoch !== epoch || seen?.epoch !== epoch || marker!.atMs > seen.atMs + 20 * MARKER_MATCH_WINDOW_MS)
       return false
     this.#warn(
       `producer ${producerId} has ended transactions near this time with the protocol from before Kafka 4.0. Their markers are matched by time, so one of them may be restored in part`,
     )
-    return marker!.atMs <= seen.atMs + SAME_TRANSACTION_MS
+    return marker!.atMs <= seen.atMs + MARKER_MATCH_WINDOW_MS
   }
 
   #decide(cut: Cut, one: PendingTransaction, isCommit: boolean): void {

@@ -29,11 +29,11 @@ export class GroupOffsets {
     this.#archive = archive
   }
 
-  /** Replays the log up to `cut`. `endings` are the outcomes of the transactions that are open there. */
+  /** Replays the log up to `cut`. `outcomes` are the outcomes of the transactions that are open there. */
   async readTo(
     log: SavedLog,
     cut: number,
-    endings: readonly { producerId: string; isCommit: boolean }[],
+    outcomes: readonly { producerId: string; isCommit: boolean }[],
   ): Promise<void> {
     const replay: Replay = this.#replays.get(log.partition) ?? { next: log.start, commits: new Map(), open: new Map() }
     this.#replays.set(log.partition, replay)
@@ -41,11 +41,12 @@ export class GroupOffsets {
       if (chunk.to <= replay.next || chunk.from >= cut || replay.next >= cut) continue
       for (const batch of await this.#archive.chunk(chunk)) {
         if (batchNextOffset(batch, 0) <= replay.next || batchBaseOffset(batch, 0) >= cut) continue
-        add(replay, batch)
+        replayBatch(replay, batch)
         replay.next = batchNextOffset(batch, 0)
       }
     }
-    for (const { producerId, isCommit } of endings) if (isCommit) apply(replay, replay.open.get(producerId) ?? [])
+    for (const { producerId, isCommit } of outcomes)
+      if (isCommit) applyCommits(replay, replay.open.get(producerId) ?? [])
   }
 
   commits(): Commit[] {
@@ -60,10 +61,10 @@ export class GroupOffsets {
   }
 }
 
-function add(replay: Replay, batch: Buffer): void {
+function replayBatch(replay: Replay, batch: Buffer): void {
   const producerId = producerOf(batch)
   if (isControlBatch(batch, 0)) {
-    if (markerOf(batch)?.isCommit === true) apply(replay, replay.open.get(producerId) ?? [])
+    if (markerOf(batch)?.isCommit === true) applyCommits(replay, replay.open.get(producerId) ?? [])
     replay.open.delete(producerId)
     return
   }
@@ -78,11 +79,11 @@ function add(replay: Replay, batch: Buffer): void {
     return [{ groupId, topic, partition, offset, metadata, isTransactional, position }]
   })
   if (isTransactional) replay.open.set(producerId, [...(replay.open.get(producerId) ?? []), ...commits])
-  else apply(replay, commits)
+  else applyCommits(replay, commits)
 }
 
-function apply({ commits }: Replay, more: readonly Commit[]): void {
-  for (const commit of more) {
+function applyCommits({ commits }: Replay, newCommits: readonly Commit[]): void {
+  for (const commit of newCommits) {
     const key = `${commit.topic}/${commit.partition}/${commit.groupId}`
     if (commit.position > (commits.get(key)?.position ?? -1)) commits.set(key, commit)
   }

@@ -18,7 +18,7 @@ import type { Chunk } from '../format.ts'
 import { type Cut, outcomesAtCut } from './cut.ts'
 
 const REQUEST_BYTES = 4 << 20
-const TIMEOUT_MS = 20_000
+const PRODUCE_TIMEOUT_MS = 20_000
 /** The last version of Produce that has topic names. */
 const MAX_PRODUCE_VERSION = 12
 
@@ -27,16 +27,16 @@ export const chunksBelow = ({ log, offset }: Cut): Chunk[] =>
 
 export class PartitionRestore {
   readonly #kafka: Kafka
-  readonly #at: TopicPartition
+  readonly #topicPartition: TopicPartition
   readonly #restoreId: string
   /** The end of the log in the target. */
-  #end: number
+  #logEndOffset: number
 
   constructor(kafka: Kafka, at: TopicPartition, restoreId: string, end: number) {
     this.#kafka = kafka
-    this.#at = { topic: at.topic, partition: at.partition }
+    this.#topicPartition = { topic: at.topic, partition: at.partition }
     this.#restoreId = restoreId
-    this.#end = end
+    this.#logEndOffset = end
   }
 
   /** Restores the log up to the cut, and ends its open transactions. Reports restored bytes to `advance`. */
@@ -45,7 +45,7 @@ export class PartitionRestore {
     let end = Math.max(start, cut.offset)
     for (const chunk of chunksBelow(cut)) {
       // The last chunk is always read, because the cut may be inside a batch.
-      if (chunk.to > this.#end || chunk.to >= cut.offset) {
+      if (chunk.to > this.#logEndOffset || chunk.to >= cut.offset) {
         const batches = (await archive.chunk(chunk)).filter(
           (batch) => batchNextOffset(batch, 0) > start && batchBaseOffset(batch, 0) < cut.offset,
         )
@@ -54,7 +54,7 @@ export class PartitionRestore {
       }
       advance(chunk.size)
     }
-    await this.#endAt(end, atMs)
+    await this.#padLogTo(end, atMs)
     const markers = outcomesAtCut(cut).map(({ producerId, epoch, isCommit }, index) => {
       const type = isCommit ? ControlRecordType.COMMIT : ControlRecordType.ABORT
       const batch = endTxnMarkerBatch(type, BigInt(producerId), epoch, 0, atMs)
@@ -62,12 +62,12 @@ export class PartitionRestore {
       return batch
     })
     await this.send(markers)
-    if (start > 0) await this.#kafka.admin().topics.deleteRecords({ ...this.#at, offset: start })
+    if (start > 0) await this.#kafka.admin().topics.deleteRecords({ ...this.#topicPartition, offset: start })
   }
 
   /** If the last records were deleted, appends an empty batch, as compaction does, so that no offset is reused. */
-  async #endAt(end: number, atMs: number): Promise<void> {
-    if (this.#end >= end) return
+  async #padLogTo(end: number, atMs: number): Promise<void> {
+    if (this.#logEndOffset >= end) return
     await this.send([new BatchBuilder({ baseOffset: end - 1, lastOffsetDelta: 0, maxTimestampMs: atMs }).build()])
   }
 
@@ -75,7 +75,7 @@ export class PartitionRestore {
   async send(batches: readonly Buffer[]): Promise<void> {
     let pending: Buffer[] = []
     let size = 0
-    for (const batch of batches.filter((one) => batchNextOffset(one, 0) > this.#end)) {
+    for (const batch of batches.filter((one) => batchNextOffset(one, 0) > this.#logEndOffset)) {
       pending.push(batch)
       if ((size += batch.length) < REQUEST_BYTES) continue
       await this.#produce(pending)
@@ -86,13 +86,13 @@ export class PartitionRestore {
   }
 
   async #produce(batches: readonly Buffer[]): Promise<void> {
-    const { topic, partition } = this.#at
+    const { topic, partition } = this.#topicPartition
     const data = Buffer.concat([Buffer.alloc(8), Buffer.from(this.#restoreId)])
-    writeInt64(data, 0, this.#end)
+    writeInt64(data, 0, this.#logEndOffset)
     const partitionData = [{ index: partition, records: Buffer.concat(batches), unknownTags: null }]
     const request = ProduceRequestType.create({
       acks: -1,
-      timeoutMs: TIMEOUT_MS,
+      timeoutMs: PRODUCE_TIMEOUT_MS,
       topicData: [{ name: topic, topicId: ZERO_UUID, partitionData, unknownTags: null }],
       unknownTags: [{ tag: RESTORE_TAG, data }],
     })
@@ -102,6 +102,6 @@ export class PartitionRestore {
       lane: `restore-${partition % 4}`,
       errorOf: ({ responses }) => responses[0]!.partitionResponses[0]!.errorCode,
     })
-    this.#end = batchNextOffset(batches.at(-1)!, 0)
+    this.#logEndOffset = batchNextOffset(batches.at(-1)!, 0)
   }
 }

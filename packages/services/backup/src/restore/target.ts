@@ -8,7 +8,7 @@ import { BackupError, type TopicSettings } from '../format.ts'
 import { listOffsets } from '../source.ts'
 import { CONCURRENCY, partitionName } from '../work.ts'
 
-const TIERED = /^(remote\.|local\.retention\.)/
+const TIERED_STORAGE_CONFIGS = /^(remote\.|local\.retention\.)/
 const TOPICS_PER_REQUEST = 50
 const MAX_LISTED_NAMES = 5
 
@@ -49,7 +49,7 @@ export async function adaptTopics(
   warn: (text: string) => void,
 ): Promise<NewTopic[]> {
   const { brokers } = await kafka.admin().cluster.describe()
-  const [own] = await kafka
+  const [brokerConfig] = await kafka
     .admin()
     .configs.describe({ type: 'broker', name: String(brokers[0]!.id) }, { keys: ['default.replication.factor'] })
   const tiered = topics.filter(({ configs }) => configs['remote.storage.enable'] === 'true').map(({ name }) => name)
@@ -65,12 +65,12 @@ export async function adaptTopics(
   return topics.map(({ name, partitions, replicas, configs }) => {
     const supported = Object.entries(configs).filter(([key]) => {
       if (!topicConfigs.has(key)) warn(`Ottla does not have the topic config ${key}, so it is not restored`)
-      return topicConfigs.has(key) && (hasStore || !TIERED.test(key))
+      return topicConfigs.has(key) && (hasStore || !TIERED_STORAGE_CONFIGS.test(key))
     })
     return {
       name,
       partitions: partitions.length,
-      replicationFactor: Math.min(brokers.length, Math.max(replicas, Number(own!.entries[0]?.value ?? 1))),
+      replicationFactor: Math.min(brokers.length, Math.max(replicas, Number(brokerConfig!.entries[0]?.value ?? 1))),
       configs: {
         ...Object.fromEntries(supported),
         ...(retainsForever && { 'retention.ms': '-1', 'retention.bytes': '-1' }),
@@ -96,12 +96,12 @@ async function canTier(kafka: Kafka): Promise<boolean> {
 export async function createTopics(kafka: Kafka, newTopics: readonly NewTopic[], validateOnly: boolean): Promise<void> {
   const { topics, configs } = kafka.admin()
   const counts = new Map((await topics.list()).map(({ name, partitions }) => [name, partitions.length]))
-  const other = newTopics
+  const mismatched = newTopics
     .filter(({ name, partitions }) => (counts.get(name) ?? partitions) !== partitions)
     .map(({ name }) => name)
-  if (other.length > 0)
+  if (mismatched.length > 0)
     throw new BackupError(
-      `these empty topics have a different partition count than in the backup: ${formatNames(other)}. Delete them`,
+      `these empty topics have a different partition count than in the backup: ${formatNames(mismatched)}. Delete them`,
     )
   const missing = newTopics.filter(({ name }) => !counts.has(name))
   for (let at = 0; at < missing.length; at += TOPICS_PER_REQUEST) {

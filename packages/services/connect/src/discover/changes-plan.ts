@@ -17,15 +17,15 @@ export async function checkLog(database: Database, { kind, connection }: Databas
     await inspectServer(database)
     return
   }
-  const [facts] = await database.query(
+  const [row] = await database.query(
     `SELECT current_setting('wal_level') AS level, rolsuper OR rolreplication AS may FROM pg_roles WHERE rolname = current_user`,
   )
-  if (facts?.['level'] !== 'logical') {
+  if (row?.['level'] !== 'logical') {
     throw new ConfigError(
       'the log of this database does not contain the changes of rows. Run ALTER SYSTEM SET wal_level = logical, and restart the database',
     )
   }
-  if (facts['may'] === true) return
+  if (row['may'] === true) return
   const user = connection['connection.user']
   throw new ConfigError(`the user ${user} may not read the log of the database. Run ALTER ROLE "${user}" REPLICATION`)
 }
@@ -44,7 +44,7 @@ export function planForChanges({ kind, name: database, connection }: DatabaseAdd
     .replaceAll(/[^a-z0-9]+/g, '_')
     .slice(0, MAX_SLOT_NAME)
   const sslmode = searchParams.get('sslmode')
-  const own: Props = isPostgres
+  const databaseProps: Props = isPostgres
     ? {
         'connector.class': 'io.debezium.connector.postgresql.PostgresConnector',
         'plugin.name': 'pgoutput',
@@ -73,7 +73,7 @@ export function planForChanges({ kind, name: database, connection }: DatabaseAdd
     ),
     ...(isPostgres ? { afterwards } : {}),
     config: {
-      ...own,
+      ...databaseProps,
       'database.hostname': hostname,
       'database.port': port || (isPostgres ? '5432' : '3306'),
       'database.user': connection['connection.user']!,

@@ -8,8 +8,8 @@ import { planForMongoDb } from './mongodb-plan.ts'
 import { asText, type Plan, type PlanOptions, safeName, sharedFormat } from './plan.ts'
 import { planForWeb } from './web-plan.ts'
 
-const SQLITE_START = 'SQLite format 3\0'
-const OTHERS =
+const SQLITE_MAGIC = 'SQLite format 3\0'
+const OTHER_SYSTEMS_ADVICE =
   'For other systems, write the settings yourself: `ottla connect create NAME connector.class=CLASS KEY=VALUE`'
 
 /** Throws an actionable ConfigError. */
@@ -28,7 +28,7 @@ export async function plansFor(address: string, options: PlanOptions): Promise<r
   if (/^https?:\/\//.test(url)) return [await planForWeb(url, options)]
   if (url.includes('://')) {
     throw new ConfigError(
-      `the address must begin with postgres://, mysql://, mongodb://, sqlite:, iceberg+http:// or http://, or be the path of a file. ${OTHERS}`,
+      `the address must begin with postgres://, mysql://, mongodb://, sqlite:, iceberg+http:// or http://, or be the path of a file. ${OTHER_SYSTEMS_ADVICE}`,
     )
   }
   return [await planForFile(resolve(url), options)]
@@ -66,8 +66,8 @@ async function isSqlite(path: string): Promise<boolean> {
   const file = await open(path).catch(() => null)
   if (file === null) return false
   try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(SQLITE_START.length))
-    return buffer.toString('latin1', 0, bytesRead) === SQLITE_START
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(SQLITE_MAGIC.length))
+    return buffer.toString('latin1', 0, bytesRead) === SQLITE_MAGIC
   } catch {
     // The path is a directory.
     return false

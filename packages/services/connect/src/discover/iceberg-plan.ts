@@ -1,6 +1,6 @@
 /** Topics as Iceberg tables: a connector for each topic. */
 import { ConfigError } from '../errors.ts'
-import { hasSchemas, PLAIN_JSON, type Plan, type PlanOptions, safeName, TEXT } from './plan.ts'
+import { hasSchemas, PLAIN_JSON, type Plan, type PlanOptions, STRING_CONVERTER, safeName } from './plan.ts'
 
 const PROBE_TIMEOUT_MS = 3000
 
@@ -21,7 +21,7 @@ export async function planForIceberg(
   }
   const catalog = [...url.searchParams].map(([name, value]) => [`iceberg.catalog.${name}`, value] as const)
   const uri = url.origin + url.pathname.replace(/\/$/, '')
-  const doubt = await probeCatalog(uri)
+  const warning = await probeCatalog(uri)
   return topics.map((topic, at) => {
     const table = tables[at] ?? `kafka.${topic.replaceAll(/\W/g, '_').toLowerCase()}`
     const format = formats?.get(topic)
@@ -30,7 +30,7 @@ export async function planForIceberg(
       name: `${safeName(topic)}-to-iceberg`,
       topics: [],
       says: [`topic ${topic} → Iceberg table ${table}   a new row for each ${row}, exactly once`],
-      ...(doubt !== null && at === 0 && { afterwards: doubt }),
+      ...(warning !== null && at === 0 && { afterwards: warning }),
       config: {
         'connector.class': 'org.apache.iceberg.connect.IcebergSinkConnector',
         topics: topic,
@@ -41,7 +41,7 @@ export async function planForIceberg(
         'iceberg.catalog.type': 'rest',
         'iceberg.catalog.uri': uri,
         ...Object.fromEntries(catalog),
-        'key.converter': TEXT,
+        'key.converter': STRING_CONVERTER,
         ...(hasSchemas(format?.value) ? format!.value : PLAIN_JSON),
       },
     }

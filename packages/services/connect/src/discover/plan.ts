@@ -45,7 +45,10 @@ export function sharedFormat({ topics, formats }: PlanOptions): TopicFormat | un
 
 /** The converters for a sink that takes strings and structs. Strings and plain JSON stay as they are. */
 export function asText(format: TopicFormat | undefined): Props {
-  return { 'key.converter': TEXT, ...(hasSchemas(format?.value) ? format!.value : { 'value.converter': TEXT }) }
+  return {
+    'key.converter': STRING_CONVERTER,
+    ...(hasSchemas(format?.value) ? format!.value : { 'value.converter': STRING_CONVERTER }),
+  }
 }
 
 /** Tests whether a converter's settings produce data with schemas. */
@@ -60,7 +63,7 @@ export function safeName(text: string): string {
   return text.replaceAll(/[^\w.-]+/g, '_')
 }
 
-export const TEXT = 'org.apache.kafka.connect.storage.StringConverter'
+export const STRING_CONVERTER = 'org.apache.kafka.connect.storage.StringConverter'
 
 /** Values are plain JSON, with decimals as numbers. */
 export const PLAIN_JSON: Props = {

@@ -8,19 +8,19 @@ export interface ReadStrategy {
   readonly says: string
 }
 
-const WORDS = {
+const COLUMN_NAME_PATTERNS = {
   changed: '(last)?(updated?|modified|modification|changed?)',
   created: 'created?|creation|inserted|added',
 }
-const POLL_MS = 1000
-const BULK_MS = 3_600_000
+const POLL_INTERVAL_MS = 1000
+const BULK_POLL_INTERVAL_MS = 3_600_000
 
 export function chooseReadStrategy(table: Table): ReadStrategy {
   const keys = table.columns.filter(({ isKey }) => isKey)
   const number = keys.length === 1 && keys[0]!.kind === 'whole number' ? keys[0]!.name : null
-  const times = timesOf(table)
+  const times = timestampColumns(table)
   const incrementing: Props = number === null ? {} : { 'incrementing.column.name': number }
-  const poll = { 'poll.interval.ms': String(POLL_MS) }
+  const poll = { 'poll.interval.ms': String(POLL_INTERVAL_MS) }
   const key = keySettings(keys.map(({ name }) => name))
   if (times.length > 0) {
     return {
@@ -44,20 +44,20 @@ export function chooseReadStrategy(table: Table): ReadStrategy {
   }
   return {
     says: 'all rows again each hour, because no column shows which ones are new',
-    settings: { mode: 'bulk', 'poll.interval.ms': String(BULK_MS), ...key },
+    settings: { mode: 'bulk', 'poll.interval.ms': String(BULK_POLL_INTERVAL_MS), ...key },
   }
 }
 
 /** The last-modified columns. At least one must be NOT NULL, or rows would be missed. */
-function timesOf({ columns }: Table): readonly string[] {
+function timestampColumns({ columns }: Table): readonly string[] {
   const find = (words: string): Table['columns'][number] | undefined => {
     const pattern = new RegExp(`^(${words})(at|on|time|date|timestamp|ts)?$`, 'i')
     return columns.find(({ name, kind }) => kind === 'time' && pattern.test(name.replaceAll('_', '')))
   }
-  const changed = find(WORDS.changed)
+  const changed = find(COLUMN_NAME_PATTERNS.changed)
   if (changed === undefined) return []
   if (changed.isRequired) return [changed.name]
-  const created = find(WORDS.created)
+  const created = find(COLUMN_NAME_PATTERNS.created)
   return created?.isRequired === true ? [changed.name, created.name] : []
 }
 

@@ -11,7 +11,7 @@ import type { Data } from '../data/schema.ts'
 import { isFields } from '../data/values.ts'
 import { ConfigError } from '../errors.ts'
 import { isEnvelope } from '../transforms/debezium/envelope.ts'
-import { TEXT, type TopicFormat } from './plan.ts'
+import { STRING_CONVERTER, type TopicFormat } from './plan.ts'
 
 type Part = 'key' | 'value'
 
@@ -70,7 +70,7 @@ async function formatFromRecords(records: readonly ConsumerRecord[], registryUrl
       `the values of ${topic} are not strings, and the registry does not have their schema. Name the registry with --registry URL, or add value.converter=CLASS`,
     )
   }
-  const key = (await converterFor('key', records, registryUrl)) ?? { 'key.converter': TEXT }
+  const key = (await converterFor('key', records, registryUrl)) ?? { 'key.converter': STRING_CONVERTER }
   const read = async (part: Part, settings: Props): Promise<Data[]> => {
     const converter = converterOf(settings[`${part}.converter`]!, `${part}.converter`, settings)
     return await Promise.all(
@@ -90,7 +90,7 @@ async function converterFor(
 ): Promise<Props | null> {
   const present = records.filter((record) => record[part] !== null)
   const last = present.at(-1)
-  if (last === undefined) return { [`${part}.converter`]: TEXT }
+  if (last === undefined) return { [`${part}.converter`]: STRING_CONVERTER }
   const named = namedSchema(last[part]!, last.headers[headerName(part)])
   if (named !== null) {
     const decoder = new RecordDecoder(new RegistryClient(registryUrl), { monotonic: () => performance.now() })
@@ -105,7 +105,7 @@ async function converterFor(
   }
   if (!present.every((record) => isUtf8(record[part]!))) return null
   const objects = present.map((record) => parseObject(record[part]!.toString()))
-  if (objects.includes(null)) return { [`${part}.converter`]: TEXT }
+  if (objects.includes(null)) return { [`${part}.converter`]: STRING_CONVERTER }
   const hasSchemas = objects.every((one) => Object.keys(one!).sort().join() === 'payload,schema')
   return { [`${part}.converter`]: JSON_CONVERTER, [`${part}.converter.schemas.enable`]: String(hasSchemas) }
 }
@@ -158,7 +158,7 @@ async function formatFromSubject(topic: string, registryUrl: string): Promise<To
   const value = await converter('value')
   if (value === null) return null
   return {
-    key: (await converter('key')) ?? { 'key.converter': TEXT },
+    key: (await converter('key')) ?? { 'key.converter': STRING_CONVERTER },
     value,
     hasChanges: false,
     keyFields: [],

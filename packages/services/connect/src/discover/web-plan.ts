@@ -2,7 +2,16 @@
 import { parseJson, responseText } from '@ottla/base'
 import type { Props } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
-import { asText, hasSchemas, PLAIN_JSON, type Plan, type PlanOptions, safeName, sharedFormat, TEXT } from './plan.ts'
+import {
+  asText,
+  hasSchemas,
+  PLAIN_JSON,
+  type Plan,
+  type PlanOptions,
+  STRING_CONVERTER,
+  safeName,
+  sharedFormat,
+} from './plan.ts'
 
 export async function planForWeb(address: string, options: PlanOptions): Promise<Plan> {
   const { topics } = options
@@ -33,7 +42,7 @@ export async function planForWeb(address: string, options: PlanOptions): Promise
           'behavior.on.null.values': 'delete',
           'schema.ignore': 'true',
           // The id of a document cannot be a struct.
-          ...(hasSchemas(format?.key) && format!.isKeyPrimitive ? format!.key : { 'key.converter': TEXT }),
+          ...(hasSchemas(format?.key) && format!.isKeyPrimitive ? format!.key : { 'key.converter': STRING_CONVERTER }),
           ...(hasSchemas(format?.value) ? format!.value : PLAIN_JSON),
         }
       : {

@@ -1,9 +1,12 @@
 /** Chooses how a sink writes the records of a topic into a table. */
 import type { Props } from '../config/read.ts'
-import { hasSchemas, PLAIN_JSON, TEXT, type TopicFormat } from './plan.ts'
+import { hasSchemas, PLAIN_JSON, STRING_CONVERTER, type TopicFormat } from './plan.ts'
 
 const TRANSFORMS = 'org.apache.kafka.connect.transforms'
-const EMPTY = { predicates: 'empty', 'predicates.empty.type': `${TRANSFORMS}.predicates.RecordIsTombstone` }
+const TOMBSTONE_PREDICATE = {
+  predicates: 'empty',
+  'predicates.empty.type': `${TRANSFORMS}.predicates.RecordIsTombstone`,
+}
 const UNWRAP = {
   type: 'io.debezium.transforms.ExtractNewRecordState',
   'delete.tombstone.handling.mode': 'delete-to-tombstone',
@@ -23,8 +26,8 @@ export function chooseWriteStrategy(keys: readonly string[], format?: TopicForma
   const settings = {
     ...(keys.length === 0 ? {} : { 'insert.mode': 'upsert', 'pk.fields': keys.join(','), ...mode }),
     ...chainOf(steps),
-    ...(deletes && !isKeyPrimitive ? {} : EMPTY),
-    ...(deletes ? format!.key : { 'key.converter': TEXT }),
+    ...(deletes && !isKeyPrimitive ? {} : TOMBSTONE_PREDICATE),
+    ...(deletes ? format!.key : { 'key.converter': STRING_CONVERTER }),
     ...(hasSchemas(format?.value) || keyFields === 'primary key' ? format!.value : PLAIN_JSON),
   }
   return { says: summarize(keys, deletes), settings }

@@ -28,7 +28,7 @@ export interface WorkerAssignment {
 /** Incremental cooperative rebalancing (KIP-415). */
 export const PROTOCOL = 'compatible'
 const VERSION = 1
-const CONNECTOR = -1
+const CONNECTOR_TASK_ID = -1
 
 export function encodeState({ url, configOffset, units }: WorkerState): Buffer {
   const writer = new Writer().int16(VERSION).string(url).int64(configOffset)
@@ -70,7 +70,7 @@ function writeUnits(writer: Writer, units: readonly WorkUnit[]): void {
   writer.int32(connectors.size)
   for (const [connector, own] of connectors) {
     writer.string(connector).int32(own.length)
-    for (const { task } of own) writer.int32(task ?? CONNECTOR)
+    for (const { task } of own) writer.int32(task ?? CONNECTOR_TASK_ID)
   }
 }
 
@@ -80,7 +80,7 @@ function readUnits(reader: Reader): WorkUnit[] {
     const connector = reader.string()
     for (let tasks = reader.int32(); tasks > 0; tasks--) {
       const task = reader.int32()
-      units.push({ connector, task: task === CONNECTOR ? null : task })
+      units.push({ connector, task: task === CONNECTOR_TASK_ID ? null : task })
     }
   }
   return units
@@ -125,14 +125,14 @@ class Writer {
 /** Throws a RangeError if the message is too short. */
 class Reader {
   readonly #bytes: Buffer
-  #at = 0
+  #position = 0
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes
   }
 
   get isAtEnd(): boolean {
-    return this.#at >= this.#bytes.length
+    return this.#position >= this.#bytes.length
   }
 
   int16(): number {
@@ -153,12 +153,12 @@ class Reader {
 
   bytes(size: number): Buffer {
     const begin = this.#skip(size)
-    if (size < 0 || this.#at > this.#bytes.length) throw new RangeError('the message is too short')
-    return this.#bytes.subarray(begin, this.#at)
+    if (size < 0 || this.#position > this.#bytes.length) throw new RangeError('the message is too short')
+    return this.#bytes.subarray(begin, this.#position)
   }
 
   #skip(size: number): number {
-    this.#at += size
-    return this.#at - size
+    this.#position += size
+    return this.#position - size
   }
 }

@@ -149,7 +149,7 @@ export class Connectors {
 
   async offsets(name: string): Promise<ConnectorOffset[]> {
     const { host } = this.#worker
-    const config = await this.#resolved(name)
+    const config = await this.#resolveOffsetSettings(name)
     if (this.#typeOf(config) === 'source') {
       const stored = await host.offsets.using(host, config, (store) => store.offsetsOf(name))
       return stored.map(({ partition, offset }) => ({ partition, offset }))
@@ -166,7 +166,7 @@ export class Connectors {
     this.#checkStopped(name)
     const { offsets } = validateInput(Offsets, given)
     const { host } = this.#worker
-    const config = await this.#resolved(name)
+    const config = await this.#resolveOffsetSettings(name)
     if (this.#typeOf(config) === 'source') {
       await host.offsets.using(host, config, (store) => store.write(name, offsets))
       return
@@ -206,10 +206,12 @@ export class Connectors {
   }
 
   /** Resolves only the settings that locate the offsets, so that a broken reference elsewhere cannot block access. */
-  async #resolved(name: string): Promise<Props> {
+  async #resolveOffsetSettings(name: string): Promise<Props> {
     const { config } = this.#get(name)
-    const places = Object.entries(config).filter(([key]) => /^(offsets\.storage\.topic|.*\.group\.id)$/.test(key))
-    return { ...config, ...(await this.#worker.resolve(Object.fromEntries(places))), name }
+    const offsetSettings = Object.entries(config).filter(([key]) =>
+      /^(offsets\.storage\.topic|.*\.group\.id)$/.test(key),
+    )
+    return { ...config, ...(await this.#worker.resolve(Object.fromEntries(offsetSettings))), name }
   }
 
   #get(name: string): StoredConnector {

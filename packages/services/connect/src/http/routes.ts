@@ -11,7 +11,7 @@ import { Config, NewConnector, Offsets, TaskConfigs } from './requests.ts'
 import { definitionOf, describedKeys } from './validate.ts'
 
 /** The Apache Kafka version whose REST API this implements. Some tools check it. */
-const VERSION = '4.3.1'
+const KAFKA_VERSION = '4.3.1'
 
 export interface Call {
   readonly worker: Worker
@@ -43,7 +43,7 @@ const created = (call: Call, connector: string, isNew: boolean): Response => {
   return json(isNew ? 201 : 200, call.connectors.info(connector), isNew ? { location } : {})
 }
 /** Runs an operation whose response has no body. */
-const done =
+const withEmptyResponse =
   (status: number, work: (call: Call) => Promise<void>): Route['run'] =>
   async (call) => {
     await work(call)
@@ -62,7 +62,11 @@ const connectorRoutes: readonly Route[] = [
     },
   },
   { method: 'GET', path: '/connectors/:connector', run: (call) => call.connectors.info(name(call)) },
-  { method: 'DELETE', path: '/connectors/:connector', run: done(204, (call) => call.connectors.delete(name(call))) },
+  {
+    method: 'DELETE',
+    path: '/connectors/:connector',
+    run: withEmptyResponse(204, (call) => call.connectors.delete(name(call))),
+  },
   { method: 'GET', path: '/connectors/:connector/config', run: (call) => call.connectors.info(name(call)).config },
   {
     method: 'PUT',
@@ -101,7 +105,7 @@ const connectorRoutes: readonly Route[] = [
     method: 'POST',
     path: '/connectors/:connector/tasks',
     body: TaskConfigs,
-    run: done(204, (call) => call.connectors.putTasks(name(call), call.body)),
+    run: withEmptyResponse(204, (call) => call.connectors.putTasks(name(call), call.body)),
   },
   {
     method: 'GET',
@@ -111,7 +115,7 @@ const connectorRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/connectors/:connector/tasks/:task/restart',
-    run: done(204, (call) => call.connectors.restartTask(name(call), task(call))),
+    run: withEmptyResponse(204, (call) => call.connectors.restartTask(name(call), task(call))),
   },
   {
     method: 'GET',
@@ -139,12 +143,12 @@ const connectorRoutes: readonly Route[] = [
   {
     method: 'PUT',
     path: '/connectors/:connector/topics/reset',
-    run: done(202, (call) => call.connectors.resetTopics(name(call))),
+    run: withEmptyResponse(202, (call) => call.connectors.resetTopics(name(call))),
   },
 ]
 
 function stateChange(status: number, state: 'STARTED' | 'PAUSED' | 'STOPPED'): Route['run'] {
-  return done(status, (call) => call.connectors.setState(name(call), state))
+  return withEmptyResponse(status, (call) => call.connectors.setState(name(call), state))
 }
 
 function list({ connectors, query }: Call): unknown {
@@ -169,7 +173,7 @@ const pluginRoutes: readonly Route[] = [
       }))
       if (query.get('connectorsOnly') !== 'false') return found
       const others = (kind: string, types: readonly { readonly class: string }[]): object[] =>
-        types.map((type) => ({ class: type.class, type: kind, version: VERSION }))
+        types.map((type) => ({ class: type.class, type: kind, version: KAFKA_VERSION }))
       return [
         ...found,
         ...others(
@@ -219,7 +223,7 @@ export const routes: readonly Route[] = [
     path: '/',
     run: async ({ worker }) => {
       const { clusterId } = await worker.host.kafka.admin().cluster.describe()
-      return { version: VERSION, commit: 'ottla', kafka_cluster_id: clusterId }
+      return { version: KAFKA_VERSION, commit: 'ottla', kafka_cluster_id: clusterId }
     },
   },
   {

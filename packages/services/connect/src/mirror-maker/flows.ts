@@ -26,12 +26,12 @@ export interface Flow {
   readonly connectors: Props
 }
 
-const BYTES = 'org.apache.kafka.connect.converters.ByteArrayConverter'
+const BYTE_ARRAY_CONVERTER = 'org.apache.kafka.connect.converters.ByteArrayConverter'
 const CLIENT_SETTINGS = /^(producer|consumer|admin)\./
 const CONNECTION_SETTINGS = /^(bootstrap\.servers$|security\.protocol$|sasl\.|ssl\.)/
 const WORKER_SETTINGS = /^((offset|config|status)\.storage\.|(key|value|header)\.converter|task\.|worker\.)/
 /** No REST API is needed, because the processes coordinate through their group and internal topics. */
-const UNUSED = /^(clusters$|dedicated\.mode\.enable\.internal\.rest$|listeners|rest\.|config\.providers)/
+const IGNORED_SETTINGS = /^(clusters$|dedicated\.mode\.enable\.internal\.rest$|listeners|rest\.|config\.providers)/
 const CONNECTOR_SETTINGS = {
   ...commonConfig,
   ...Object.assign({}, ...CONNECTORS.map(({ config }) => config)),
@@ -41,7 +41,7 @@ const filterProps = (props: Props, test: (name: string) => boolean): Props =>
   Object.fromEntries(Object.entries(props).filter(([name]) => test(name)))
 
 function isConnectorSetting(name: string): boolean {
-  if (CONNECTION_SETTINGS.test(name) || UNUSED.test(name)) return false
+  if (CONNECTION_SETTINGS.test(name) || IGNORED_SETTINGS.test(name)) return false
   return (
     name in CONNECTOR_SETTINGS ||
     otherMirrorSettings.some(({ names }) => names.includes(name) && !CLIENT_SETTINGS.test(name))
@@ -74,7 +74,7 @@ export function unusedSettings(file: Props): string[] {
   const prefixes = clusters.flatMap((a) => [`${a}.`, ...clusters.map((b) => `${a}->${b}.`)])
   const isUsed = (name: string): boolean =>
     prefixes.some((prefix) => name.startsWith(prefix)) ||
-    [CONNECTION_SETTINGS, WORKER_SETTINGS, UNUSED].some((pattern) => pattern.test(name)) ||
+    [CONNECTION_SETTINGS, WORKER_SETTINGS, IGNORED_SETTINGS].some((pattern) => pattern.test(name)) ||
     isConnectorSetting(name)
   const { warnings } = checkOtherSettings(
     CONNECTOR_SETTINGS,
@@ -118,9 +118,9 @@ function flowOf(file: Props, source: string, target: string): Flow {
       'config.storage.topic': `mm2-configs.${source}.internal`,
       'offset.storage.topic': `mm2-offsets.${source}.internal`,
       'status.storage.topic': `mm2-status.${source}.internal`,
-      'key.converter': BYTES,
-      'value.converter': BYTES,
-      'header.converter': BYTES,
+      'key.converter': BYTE_ARRAY_CONVERTER,
+      'value.converter': BYTE_ARRAY_CONVERTER,
+      'header.converter': BYTE_ARRAY_CONVERTER,
       ...clusterOf(target),
       ...filterProps(file, (key) => WORKER_SETTINGS.test(key)),
     },

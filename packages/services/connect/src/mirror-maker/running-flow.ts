@@ -34,7 +34,7 @@ export class RunningFlow {
   }
 
   async #supervise(): Promise<void> {
-    const said = new Set<string>()
+    const loggedErrors = new Set<string>()
     // A separate, silent client: failures are logged once here, and probes do not queue behind records.
     await using prober = new Kafka({ ...this.#target, logger: silentLogger, tracing: false })
     while (!this.#signal.aborted) {
@@ -43,13 +43,13 @@ export class RunningFlow {
         await this.#run(kafka, prober)
       } catch (error) {
         if (this.#signal.aborted) return
-        if (this.problem === null) said.clear()
+        if (this.problem === null) loggedErrors.clear()
         this.problem = hidePasswords((error as Error).message)
         // Log each kind of error once per outage, which may last for days.
         const kind = (error as { code?: string }).code ?? this.problem
-        if (!said.has(kind))
+        if (!loggedErrors.has(kind))
           this.#logger.log('warn', 'a flow waits for its target', { flow: this.flow.name, reason: this.problem })
-        said.add(kind)
+        loggedErrors.add(kind)
       } finally {
         await disconnect(kafka)
       }

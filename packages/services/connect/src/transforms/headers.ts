@@ -48,10 +48,10 @@ function headerFromPart(variant: string, part: 'key' | 'value'): TransformationT
     if (names.length !== headers.length) {
       throw new ConfigError('`fields` and `headers` of HeaderFrom must have the same number of names')
     }
-    const isLeft = (name: string): boolean => !names.includes(name)
+    const isRetained = (name: string): boolean => !names.includes(name)
     const remaining = oncePerSchema(({ fields = [], ...schema }) => ({
       ...schema,
-      fields: fields.filter(({ name }) => isLeft(name)),
+      fields: fields.filter(({ name }) => isRetained(name)),
     }))
     return (record) => {
       const { schema, value } = (record as ConnectRecord)[part]
@@ -63,7 +63,7 @@ function headerFromPart(variant: string, part: 'key' | 'value'): TransformationT
         return { key: headers[at]!, data: { schema: field?.schema ?? null, value: fields[name] ?? null } }
       })
       if (operation === 'copy') return { ...record, headers: [...record.headers, ...added] }
-      const left = Object.fromEntries(Object.entries(fields).filter(([name]) => isLeft(name)))
+      const left = Object.fromEntries(Object.entries(fields).filter(([name]) => isRetained(name)))
       return {
         ...record,
         [part]: { schema: schema === null ? null : remaining(schema), value: left },

@@ -22,7 +22,7 @@ export const regexRouter: TransformationType = recordTransformation(
 )
 
 /** Names can come from records, so the cache is limited. */
-const MAX_NAMES = 1000
+const MAX_CACHED_NAMES = 1000
 
 /**
  * The returned function yields null unless the whole name matches. `$1` and `${name}` are groups. Throws a ConfigError.
@@ -36,7 +36,7 @@ export function replacer(regex: string, replacement: string): (name: string) => 
       throw new DataError(`Invalid replacement: ${(error as Error).message}`)
     }
   }
-  const known = new LruCache<string, string | null>({ maxSize: MAX_NAMES })
+  const known = new LruCache<string, string | null>({ maxSize: MAX_CACHED_NAMES })
   return (name) => known.getOrCompute(name, () => (pattern.matches(name) ? replaced(name) : null))
 }
 

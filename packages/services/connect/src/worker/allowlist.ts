@@ -14,8 +14,8 @@ import type { Network } from '@ottla/base'
 import { ConfigError } from '../errors.ts'
 import type { WorkerConfig } from './settings.ts'
 
-const PATHS = 'ottla.connector.allowed.paths'
-const ADDRESSES = 'ottla.connector.allowed.addresses'
+const PATHS_CONFIG = 'ottla.connector.allowed.paths'
+const ADDRESSES_CONFIG = 'ottla.connector.allowed.addresses'
 /** `host`, `*.domain` or `[IPv6]`, each with an optional port. */
 const ADDRESS = /^(\*|(?:\*\.)?[\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?$/
 
@@ -37,8 +37,8 @@ export class Allowlist {
   /** With authentication, a missing setting allows nothing. `brokers` is the network of the worker's own client. */
   constructor(config: WorkerConfig, hasAuthentication: boolean, brokers: Network) {
     const defaultValue = hasAuthentication ? [] : null
-    const addresses = (config[ADDRESSES] ?? defaultValue)?.map(parseAddress) ?? null
-    this.#limits = { paths: config[PATHS] ?? defaultValue, addresses }
+    const addresses = (config[ADDRESSES_CONFIG] ?? defaultValue)?.map(parseAddress) ?? null
+    this.#limits = { paths: config[PATHS_CONFIG] ?? defaultValue, addresses }
     if (addresses === null) return
     guardSockets()
     exempt(brokers)
@@ -71,7 +71,7 @@ export function allowedPath(path: string): string {
       .some(isInside)
   )
     return real
-  throw new ConfigError(`connectors may not use ${path}: it is not in ${PATHS} in the settings of the worker`)
+  throw new ConfigError(`connectors may not use ${path}: it is not in ${PATHS_CONFIG} in the settings of the worker`)
 }
 
 /** Checks a path setting against the allowlist. Returns the error by setting name. */
@@ -101,7 +101,8 @@ function resolveRealPath(given: string): string | null {
 
 function parseAddress(entry: string): NonNullable<Scope['addresses']>[number] {
   const [, host, port] = ADDRESS.exec(entry.toLowerCase()) ?? []
-  if (host === undefined) throw new ConfigError(`${ADDRESSES} has "${entry}". Write HOST, HOST:PORT, *.DOMAIN or *`)
+  if (host === undefined)
+    throw new ConfigError(`${ADDRESSES_CONFIG} has "${entry}". Write HOST, HOST:PORT, *.DOMAIN or *`)
   return { host: host.replace(/^\[|\]$/g, ''), port: port === undefined ? null : Number(port) }
 }
 
@@ -118,7 +119,9 @@ function checkConnect({ addresses }: Scope, args: readonly unknown[]): void {
     allowed.startsWith('*') ? name.endsWith(allowed.slice(1)) && !name.includes('\0') : name === allowed
   if (addresses?.some((one) => hasName(one.host) && (one.port === null || one.port === Number(port))) !== false) return
   const shown = `${name}:${Number(port)}`
-  throw new ConfigError(`connectors may not reach ${shown}: it is not in ${ADDRESSES} in the settings of the worker`)
+  throw new ConfigError(
+    `connectors may not reach ${shown}: it is not in ${ADDRESSES_CONFIG} in the settings of the worker`,
+  )
 }
 
 /** TLS, `fetch` and all drivers connect with this method. Code outside `Allowlist.run` is not affected. */

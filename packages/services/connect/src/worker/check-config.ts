@@ -29,13 +29,13 @@ export function checkWorkerConfig(host: WorkerContext): readonly string[] {
   }
   const own = { group: null, config: workerConfig, otherSettings: otherWorkerSettings }
   const { errors, warnings } = checkSections([own, ...converterSections(props), ...clientSections('', props)], props)
-  const ofClients = ROLES.flatMap((role) => {
+  const clientProblems = ROLES.flatMap((role) => {
     readConfig(clients[role].config, withPrefix(props, `${role}.`))
     const problems = validateClientSettings(host, withPrefix(workerProps, `${role}.`))
     return problems.map(([name, message]): Problem => [`${role}.${name}`, message])
   })
   return throwIfInvalid({
-    problems: [...errors, ...misspelledSecuritySettings(props), ...ofClients],
+    problems: [...errors, ...misspelledSecuritySettings(props), ...clientProblems],
     warnings: [...warnings.values()],
   })
 }
@@ -48,11 +48,11 @@ export function checkConnectorConfig(host: WorkerContext, connector: Connector, 
 /** Finds unsupported and unknown settings, and conflicts between settings or with the worker. */
 export function inspectConfig(host: WorkerContext, connector: Connector, props: Props): Findings {
   const { errors, warnings } = checkSections(sectionsOf(connector, props), props)
-  const ofType = connector.type === 'sink' ? validateSinkTopics(props) : validateSource(host, props)
+  const typeProblems = connector.type === 'sink' ? validateSinkTopics(props) : validateSource(host, props)
   // Other names belong to the connector, which may define similar ones of its own.
   const misspelled = misspelledSecuritySettings(props).filter(([name]) => KAFKA_CLIENT_PREFIX.test(name))
   return {
-    problems: [...errors, ...misspelled, ...ofType, ...validateOverrides(host, props)],
+    problems: [...errors, ...misspelled, ...typeProblems, ...validateOverrides(host, props)],
     warnings: [...warnings.values()],
   }
 }

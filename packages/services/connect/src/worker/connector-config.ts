@@ -91,12 +91,12 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
   }),
 }
 
-const DEAD_LETTERS = 'errors.deadletterqueue.topic.name'
+const DLQ_TOPIC_CONFIG = 'errors.deadletterqueue.topic.name'
 
 /** Validates the topic selection. A sink that consumed its own dead letter queue would loop forever. */
 export function validateSinkTopics(props: Props): Problem[] {
   const regex = props['topics.regex']?.trim() ?? ''
-  const dead = props[DEAD_LETTERS]?.trim() ?? ''
+  const dlqTopic = props[DLQ_TOPIC_CONFIG]?.trim() ?? ''
   const topics = sinkConfig.topics.read(props['topics'] ?? '')
   const both = (message: string): Problem[] => [
     ['topics', message],
@@ -106,10 +106,10 @@ export function validateSinkTopics(props: Props): Problem[] {
   if (regex !== '' && topics.length > 0) {
     return both('topics and topics.regex are mutually exclusive options, but both are set.')
   }
-  const loop = (how: string): string => `The DLQ topic '${dead}' may not be ${how} consumed by the connector`
-  if (regex === '') return topics.includes(dead) ? [['topics', loop('included in the list of topics')]] : []
+  const loop = (how: string): string => `The DLQ topic '${dlqTopic}' may not be ${how} consumed by the connector`
+  if (regex === '') return topics.includes(dlqTopic) ? [['topics', loop('included in the list of topics')]] : []
   try {
-    return Pattern.ofConfig(regex).matches(dead) && dead !== ''
+    return Pattern.ofConfig(regex).matches(dlqTopic) && dlqTopic !== ''
       ? [['topics.regex', loop('matched by the regex for the topics')]]
       : []
   } catch (error) {
@@ -164,15 +164,15 @@ export interface Converters {
 export function createConverters(props: Props, worker: WorkerConfig, workerProps: Props): Converters {
   const config = readConfig(commonConfig, props)
   type Name = 'key.converter' | 'value.converter' | 'header.converter'
-  const one = (name: Name): Converter => {
+  const createConverter = (name: Name): Converter => {
     const own = config[name]
     return converterOf(own ?? worker[name], name, own === null ? workerProps : props)
   }
   const classOf = (name: Name): string => findPlugin(converters, config[name] ?? worker[name])!.class
   return {
-    key: one('key.converter'),
-    value: one('value.converter'),
-    header: one('header.converter'),
+    key: createConverter('key.converter'),
+    value: createConverter('value.converter'),
+    header: createConverter('header.converter'),
     classes: {
       KEY_CONVERTER: classOf('key.converter'),
       VALUE_CONVERTER: classOf('value.converter'),

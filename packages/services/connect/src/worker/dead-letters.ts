@@ -3,9 +3,9 @@ import { type ConsumerRecord, KafkaError, type Producer } from '@ottla/client'
 import type { Converters, SinkConfig } from './connector-config.ts'
 import type { TaskClients } from './task-clients.ts'
 import type { Stage, StageError } from './tolerance.ts'
-import { MAY_EXIST } from './topic-creation.ts'
+import { TOPIC_MAY_EXIST_ERRORS } from './topic-creation.ts'
 
-const PREFIX = '__connect.errors.'
+const HEADER_PREFIX = '__connect.errors.'
 
 /** The plugin class of each processing stage. */
 type Classes = Readonly<Partial<Record<Stage, string>>>
@@ -30,7 +30,7 @@ export class DeadLetterQueue {
   readonly #config: SinkConfig
   readonly #task: number
   readonly #producer: Producer
-  #prepared: Promise<void> | null = null
+  #topicCreated: Promise<void> | null = null
 
   private constructor(clients: TaskClients, config: SinkConfig, task: number, classes: Classes) {
     this.#clients = clients
@@ -49,10 +49,12 @@ export class DeadLetterQueue {
 
   /** Resolves when the record is stored. */
   async add(record: ConsumerRecord, error: StageError): Promise<void> {
-    this.#prepared ??= this.#prepare()
-    await this.#prepared
+    this.#topicCreated ??= this.#createTopic()
+    await this.#topicCreated
     const { key, value, timestamp } = record
-    const context = this.#config['errors.deadletterqueue.context.headers.enable'] ? this.#context(record, error) : {}
+    const context = this.#config['errors.deadletterqueue.context.headers.enable']
+      ? this.#contextHeaders(record, error)
+      : {}
     const headers = { ...record.headers, ...context }
     await this.#producer.send(this.#config['errors.deadletterqueue.topic.name'], { key, value, timestamp, headers })
   }
@@ -61,7 +63,7 @@ export class DeadLetterQueue {
     await this.#producer.close()
   }
 
-  #context(
+  #contextHeaders(
     { topic, partition, offset }: ConsumerRecord,
     { stage, reason, transformation }: StageError,
   ): Record<string, string> {
@@ -77,11 +79,11 @@ export class DeadLetterQueue {
       'exception.message': reason.message,
       'exception.stacktrace': reason.stack ?? reason.message,
     }
-    return Object.fromEntries(Object.entries(details).map(([name, detail]) => [PREFIX + name, String(detail)]))
+    return Object.fromEntries(Object.entries(details).map(([name, detail]) => [HEADER_PREFIX + name, String(detail)]))
   }
 
   /** The replication factor is capped at the number of brokers. */
-  async #prepare(): Promise<void> {
+  async #createTopic(): Promise<void> {
     const { cluster, topics } = this.#clients.admin()
     const { brokers } = await cluster.describe()
     const configured = this.#config['errors.deadletterqueue.topic.replication.factor']
@@ -89,7 +91,7 @@ export class DeadLetterQueue {
     try {
       await topics.create({ name, partitions: 1, replicationFactor: Math.min(configured, brokers.length) })
     } catch (error) {
-      if (!(error instanceof KafkaError) || !MAY_EXIST.has(error.code)) throw error
+      if (!(error instanceof KafkaError) || !TOPIC_MAY_EXIST_ERRORS.has(error.code)) throw error
     }
   }
 }

@@ -23,9 +23,9 @@ export interface Section extends Required<Omit<Plugin, 'class'>> {
 
 export const CONVERTERS = ['key.converter', 'value.converter', 'header.converter'] as const
 
-const NAMES = list('Names with commas between them.')
+const ALIAS_LIST = list('Names with commas between them.')
 
-const STEPS: readonly (readonly [setting: string, title: string, readonly Plugin[], ConfigDef])[] = [
+const CHAIN_SECTIONS: readonly (readonly [setting: string, title: string, readonly Plugin[], ConfigDef])[] = [
   [
     'transforms',
     'Transforms',
@@ -42,7 +42,7 @@ const STEPS: readonly (readonly [setting: string, title: string, readonly Plugin
 /** `connector` is null if its class is unknown. */
 export function sectionsOf(connector: Connector | null, props: Props): Section[] {
   const common = connector === null ? commonConfig : connector.type === 'sink' ? sinkConfig : sourceConfig
-  const steps = STEPS.flatMap(([setting, title, plugins, own]) =>
+  const steps = CHAIN_SECTIONS.flatMap(([setting, title, plugins, own]) =>
     parseAliases(props, setting).map((name) => {
       const prefix = `${setting}.${name}.`
       return section(`${title}: ${name}`, prefix, findPlugin(plugins, props[`${prefix}type`]), own)
@@ -92,7 +92,7 @@ const MAX_NAME_LENGTH = 200
 
 /** The items of a list such as `transforms`. Throws a ConfigError. */
 export function parseAliases(props: Props, setting: string): readonly string[] {
-  const names = NAMES.read(props[setting] ?? '')
+  const names = ALIAS_LIST.read(props[setting] ?? '')
   if (names.length > MAX_NAMES) throw new ConfigError(`${setting} has more than ${MAX_NAMES} names`)
   if (names.some((name) => name.length > MAX_NAME_LENGTH)) {
     throw new ConfigError(`${setting} has a name with more than ${MAX_NAME_LENGTH} characters`)

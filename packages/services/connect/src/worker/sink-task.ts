@@ -56,7 +56,7 @@ class WorkerSinkTask {
   /** The batch that the connector is writing. */
   #batch: RecordBatch | null = null
   /** The offsets after the last written records. */
-  readonly #written = new Map<string, TopicOffset>()
+  readonly #writtenOffsets = new Map<string, TopicOffset>()
   #committedAt: number
   /** Serializes calls to the connector. */
   readonly #mutex = new Mutex()
@@ -83,12 +83,12 @@ class WorkerSinkTask {
       signal: task.signal,
       onPartitionsRevoked: async (partitions) => {
         await this.#commitBeforeRevoke()
-        for (const { topic, partition } of partitions) this.#written.delete(`${topic}-${partition}`)
+        for (const { topic, partition } of partitions) this.#writtenOffsets.delete(`${topic}-${partition}`)
         await this.#mutex.runExclusive(async () => this.#sink?.onPartitionsRevoked?.(partitions))
       },
       // Another task resumes from the last committed offsets.
       onPartitionsLost: (partitions) => {
-        this.#written.clear()
+        this.#writtenOffsets.clear()
         return this.#mutex.runExclusive(async () => this.#sink?.onPartitionsRevoked?.(partitions))
       },
     })
@@ -132,7 +132,7 @@ class WorkerSinkTask {
     const records: SinkRecord[] = []
     for (const original of batch.records) {
       const first = this.#convert(original)
-      const record = first instanceof Promise ? await this.#attempt(original, first) : first
+      const record = first instanceof Promise ? await this.#convertWithRetries(original, first) : first
       if (record !== null) records.push(record)
     }
     this.#batch = batch
@@ -142,7 +142,7 @@ class WorkerSinkTask {
     }
     this.#batch = null
     const { topic, partition, offset } = batch.records.at(-1)!
-    this.#written.set(`${topic}-${partition}`, { topic, partition, offset: offset + 1 })
+    this.#writtenOffsets.set(`${topic}-${partition}`, { topic, partition, offset: offset + 1 })
     const { clock } = this.#host.kafka.engine.world
     if (this.#host.worker['topic.tracking.enable']) {
       await this.#host.statuses.addTopic(this.#task.connector, this.#task.task, topic, clock.now())
@@ -151,7 +151,7 @@ class WorkerSinkTask {
   }
 
   /** `first` is the result of the first attempt. */
-  async #attempt(original: ConsumerRecord, first: Converted): Promise<SinkRecord | null> {
+  async #convertWithRetries(original: ConsumerRecord, first: Converted): Promise<SinkRecord | null> {
     const { topic, partition, offset } = original
     const where = { topic, partition, offset }
     let attempts = 0
@@ -263,12 +263,12 @@ class WorkerSinkTask {
   async #commitNow(): Promise<void> {
     this.#committedAt = this.#host.kafka.engine.world.clock.monotonic()
     // A buffering sink may have offsets to commit even if no new records arrived.
-    if (this.#sink === null || (this.#written.size === 0 && this.#sink.flush === undefined)) return
-    const written = [...this.#written.values()]
+    if (this.#sink === null || (this.#writtenOffsets.size === 0 && this.#sink.flush === undefined)) return
+    const written = [...this.#writtenOffsets.values()]
     const offsets = (await this.#sink.flush?.()) ?? written
     try {
       if (offsets.length > 0) await this.#consumer.commit(offsets)
-      this.#written.clear()
+      this.#writtenOffsets.clear()
     } catch (error) {
       // Commits can fail during a rebalance, for example. The next commit covers the same records.
       if (!(error instanceof KafkaError)) throw error

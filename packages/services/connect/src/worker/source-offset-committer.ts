@@ -12,8 +12,8 @@ export class SourceOffsetCommitter {
   /** The committable offsets, by source partition. */
   #committable = new Map<string, SourceOffset>()
   /** Resolves when all earlier records are stored. */
-  #records: Promise<void> = Promise.resolve()
-  #writing: Promise<void> = Promise.resolve()
+  #recordsAcknowledged: Promise<void> = Promise.resolve()
+  #pendingWrite: Promise<void> = Promise.resolve()
   #inFlight = 0
   #timer: Timer | null = null
   #error: Error | null = null
@@ -39,7 +39,7 @@ export class SourceOffsetCommitter {
     onStored: () => void,
   ): Promise<void> {
     this.#inFlight += records
-    const earlier = this.#records
+    const earlier = this.#recordsAcknowledged
     const finish = async (): Promise<void> => {
       try {
         await stored
@@ -53,7 +53,7 @@ export class SourceOffsetCommitter {
         this.#inFlight -= records
       }
     }
-    this.#records = finish()
+    this.#recordsAcknowledged = finish()
     // Keep the newest records in flight, so that the producer stays busy while the source reads.
     if (this.#inFlight > limit) await earlier
   }
@@ -70,14 +70,14 @@ export class SourceOffsetCommitter {
 
   /** Resolves when the records so far are stored, or have failed. */
   settled(): Promise<void> {
-    return this.#records
+    return this.#recordsAcknowledged
   }
 
   /** Waits for all records, and stores the last offsets. */
   async close(): Promise<void> {
     this.#timer?.cancel()
     this.#timer = null
-    await this.#records
+    await this.#recordsAcknowledged
     await this.#flush()
   }
 
@@ -96,11 +96,11 @@ export class SourceOffsetCommitter {
   async #flush(): Promise<void> {
     const offsets = [...this.#committable.values()]
     this.#committable = new Map()
-    this.#writing = this.#writing.then(async () => {
+    this.#pendingWrite = this.#pendingWrite.then(async () => {
       if (offsets.length === 0) return
       await this.#write(offsets)
       this.stored(offsets)
     })
-    await this.#writing
+    await this.#pendingWrite
   }
 }

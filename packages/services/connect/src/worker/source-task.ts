@@ -18,7 +18,7 @@ import { transactionalIdOf } from './store-tasks.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
 import { runStage, StageError, Tolerance, withoutSecrets } from './tolerance.ts'
-import { MAY_EXIST, newTopicOf } from './topic-creation.ts'
+import { newTopicOf, TOPIC_MAY_EXIST_ERRORS } from './topic-creation.ts'
 
 /** The source is paused while more records than this are unacknowledged. */
 const MAX_IN_FLIGHT = 5000
@@ -26,7 +26,12 @@ const MAX_IN_FLIGHT = 5000
 /** Raw records count towards the limit by size, at this many bytes per record. */
 const BYTES_PER_RECORD = 2048
 const BYTES: Schema = { type: 'bytes', optional: true }
-const BAD_RECORD = new Set(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE', 'INVALID_RECORD', 'INVALID_TIMESTAMP'])
+const RECORD_ERROR_CODES = new Set([
+  'MESSAGE_TOO_LARGE',
+  'RECORD_LIST_TOO_LARGE',
+  'INVALID_RECORD',
+  'INVALID_TIMESTAMP',
+])
 
 interface OutgoingBatch {
   readonly topic: string
@@ -60,8 +65,8 @@ class WorkerSourceTask {
   readonly #isExactlyOnce: boolean
   /** True if the transformations and converters pass bytes through unchanged. */
   readonly #isPassThrough: boolean
-  readonly #offsets: SourceOffsetCommitter
-  readonly #topics = new Set<string>()
+  readonly #committer: SourceOffsetCommitter
+  readonly #preparedTopics = new Set<string>()
 
   constructor(host: TaskHost, task: Task, clients: TaskClients) {
     const { kafka, worker } = host
@@ -79,8 +84,10 @@ class WorkerSourceTask {
     const transactionalId = transactionalIdOf(host, task.connector, task.task)
     this.#isExactlyOnce = transactionalId !== null
     this.#producer = clients.producer(transactionalId === null ? {} : { transactionalId })
-    this.#offsets = new SourceOffsetCommitter(kafka.engine.world.clock, worker['offset.flush.interval.ms'], (offsets) =>
-      host.offsets.write(task.connector, offsets),
+    this.#committer = new SourceOffsetCommitter(
+      kafka.engine.world.clock,
+      worker['offset.flush.interval.ms'],
+      (offsets) => host.offsets.write(task.connector, offsets),
     )
   }
 
@@ -103,20 +110,20 @@ class WorkerSourceTask {
       logger: this.#host.logger,
       reportRetry: this.#task.reportRetry,
       offsetOf: (source: Fields) => this.#host.offsets.offset(name, source),
-      onStored: (listener: (source: Fields, offset: Fields) => void) => this.#offsets.listeners.push(listener),
+      onStored: (listener: (source: Fields, offset: Fields) => void) => this.#committer.listeners.push(listener),
       whenSent: () =>
         settledWithin(
           this.#host.kafka.engine.world.clock,
           this.#host.worker['task.shutdown.graceful.timeout.ms'],
-          this.#offsets.settled(),
+          this.#committer.settled(),
         ),
     }
     const chunks = connector.read(context)
     // The source may block for a long time, but a failed send must end the task immediately.
-    this.#offsets.onFailure = () => failed.abort()
+    this.#committer.onFailure = () => failed.abort()
     for await (const chunk of chunks) {
       if (signal.aborted) return
-      this.#offsets.throwError()
+      this.#committer.throwError()
       await this.#send(Array.isArray(chunk) ? (chunk as readonly SourceProgress[]) : [chunk as SourceRecord])
     }
   }
@@ -124,25 +131,25 @@ class WorkerSourceTask {
   async close(): Promise<void> {
     const { clock } = this.#host.kafka.engine.world
     const limit = this.#host.worker['task.shutdown.graceful.timeout.ms']
-    await settledWithin(clock, limit, this.#offsets.close())
+    await settledWithin(clock, limit, this.#committer.close())
     await this.#producer.close({ timeoutMs: limit })
-    this.#offsets.throwError()
+    this.#committer.throwError()
   }
 
   async #send(records: readonly (RawRecords | SourceRecord | SourceProgress)[]): Promise<void> {
-    const sent: OutgoingBatch[] = []
+    const batches: OutgoingBatch[] = []
     let weight = records.length
     for (const record of records) {
       if (!('topic' in record)) continue
       if ('records' in record) {
         weight += Math.floor(record.bytes / BYTES_PER_RECORD)
-        await this.#addRaw(record, sent)
+        await this.#addRaw(record, batches)
         continue
       }
-      const one = await this.#attempt(recordOf(record), record.source)
-      if (one !== null) sent.push(one)
+      const one = await this.#convertWithRetries(recordOf(record), record.source)
+      if (one !== null) batches.push(one)
     }
-    for (const { topic } of sent) if (!this.#topics.has(topic)) await this.#prepareTopic(topic)
+    for (const { topic } of batches) if (!this.#preparedTopics.has(topic)) await this.#prepareTopic(topic)
     // Only the last offset of each source partition matters.
     const latest = records.filter(({ source }, at) => source !== records[at + 1]?.source)
     const offsets = latest.map(({ source, offset }) => ({ partition: source, offset }))
@@ -151,56 +158,56 @@ class WorkerSourceTask {
       for (const one of waiting) one.acknowledge!()
     }
     if (this.#isExactlyOnce) {
-      await this.#sendInTransaction(sent, offsets)
+      await this.#sendInTransaction(batches, offsets)
       acknowledge()
     } else {
-      const stored = Promise.all(sent.map((one) => this.#sendOne(one, waiting.length > 0)))
-      await this.#offsets.add(stored, offsets, weight, MAX_IN_FLIGHT, acknowledge)
+      const stored = Promise.all(batches.map((one) => this.#sendOne(one, waiting.length > 0)))
+      await this.#committer.add(stored, offsets, weight, MAX_IN_FLIGHT, acknowledge)
     }
   }
 
   async #addRaw(
     { topic, records, source, isReport, onAcknowledged }: RawRecords,
-    sent: OutgoingBatch[],
+    batches: OutgoingBatch[],
   ): Promise<void> {
     if (this.#isPassThrough || isReport === true) {
-      sent.push({ topic, records, onAcknowledged: (metadata) => onAcknowledged?.(records, metadata) })
+      batches.push({ topic, records, onAcknowledged: (metadata) => onAcknowledged?.(records, metadata) })
       return
     }
     for (const record of records) {
-      const one = await this.#attempt(recordOfRaw(topic, record), source)
-      if (one !== null) sent.push({ ...one, onAcknowledged: (metadata) => onAcknowledged?.([record], metadata) })
+      const one = await this.#convertWithRetries(recordOfRaw(topic, record), source)
+      if (one !== null) batches.push({ ...one, onAcknowledged: (metadata) => onAcknowledged?.([record], metadata) })
     }
   }
 
-  #attempt(record: ConnectRecord, source: Fields): Promise<OutgoingBatch | null> {
+  #convertWithRetries(record: ConnectRecord, source: Fields): Promise<OutgoingBatch | null> {
     return this.#tolerance.attempt(() => this.#convert(record), { source }, this.#task.signal)
   }
 
-  async #sendOne({ topic, records, onAcknowledged }: OutgoingBatch, isAcknowledged: boolean): Promise<void> {
+  async #sendOne({ topic, records, onAcknowledged }: OutgoingBatch, needsSourceAck: boolean): Promise<void> {
     try {
       const metadata = await this.#producer.sendBatch(topic, records)
       onAcknowledged?.(metadata)
     } catch (error) {
       // Fail rather than skip: the external system retains a valid record only while it is unacknowledged.
-      if (isAcknowledged && !(error instanceof KafkaError && BAD_RECORD.has(error.code))) throw error
+      if (needsSourceAck && !(error instanceof KafkaError && RECORD_ERROR_CODES.has(error.code))) throw error
       this.#tolerance.drop(new StageError('KAFKA_PRODUCE', error as Error), { topic })
     }
   }
 
   /** The records and their offsets become visible together. */
-  async #sendInTransaction(sent: readonly OutgoingBatch[], offsets: readonly SourceOffset[]): Promise<void> {
+  async #sendInTransaction(batches: readonly OutgoingBatch[], offsets: readonly SourceOffset[]): Promise<void> {
     const last = new Map(offsets.map((one) => [JSON.stringify(one.partition), one]))
     const written = this.#host.offsets.records(this.#task.connector, [...last.values()])
     const all: OutgoingBatch[] = [
-      ...sent,
+      ...batches,
       { topic: this.#host.offsets.topic, records: written.map(([key, value]) => ({ key, value })) },
     ]
     const metadata = await this.#producer.transact((transaction) =>
       Promise.all(all.map(({ topic, records }) => transaction.sendBatch(topic, records))),
     )
-    for (const [at, { onAcknowledged }] of sent.entries()) onAcknowledged?.(metadata[at]!)
-    this.#offsets.stored([...last.values()])
+    for (const [at, { onAcknowledged }] of batches.entries()) onAcknowledged?.(metadata[at]!)
+    this.#committer.stored([...last.values()])
   }
 
   /** null if a transformation has dropped the record. */
@@ -231,13 +238,13 @@ class WorkerSourceTask {
   }
 
   /** Without the permission to create it, the topic must exist. */
-  async #create(topic: string): Promise<void> {
+  async #createTopic(topic: string): Promise<void> {
     const newTopic = newTopicOf(topic, this.#config['topic.creation.groups'], this.#task.props)
     const { topics } = this.#clients.admin()
     try {
       await topics.create(newTopic)
     } catch (error) {
-      if (!(error instanceof KafkaError) || !MAY_EXIST.has(error.code)) throw error
+      if (!(error instanceof KafkaError) || !TOPIC_MAY_EXIST_ERRORS.has(error.code)) throw error
       const hasSettings = Object.keys(this.#task.props).some((name) => name.startsWith('topic.creation.default.'))
       // Otherwise the broker could create it with other settings.
       if (hasSettings && error.code !== 'TOPIC_ALREADY_EXISTS')
@@ -246,9 +253,9 @@ class WorkerSourceTask {
   }
 
   async #prepareTopic(topic: string): Promise<void> {
-    this.#topics.add(topic)
+    this.#preparedTopics.add(topic)
     const { kafka, statuses, worker } = this.#host
-    if (worker['topic.creation.enable']) await this.#create(topic)
+    if (worker['topic.creation.enable']) await this.#createTopic(topic)
     if (!worker['topic.tracking.enable']) return
     await statuses.addTopic(this.#task.connector, this.#task.task, topic, kafka.engine.world.clock.now())
   }

@@ -15,8 +15,8 @@ import {
 import type { Problem } from './connector-config.ts'
 import type { WorkerContext } from './task.ts'
 
-const POLICY = 'connector.client.config.override.policy'
-const PRINCIPAL = ['security.protocol', 'sasl.mechanism', 'sasl.jaas.config']
+const POLICY_CONFIG = 'connector.client.config.override.policy'
+const PRINCIPAL_SETTINGS = ['security.protocol', 'sasl.mechanism', 'sasl.jaas.config']
 
 export class TaskClients {
   readonly #host: WorkerContext
@@ -115,9 +115,11 @@ function saslOf(settings: Props, workerProps: Props): SaslOptions | null {
 
 /** Validates a connector's client overrides beyond their syntax. */
 export function validateOverrides(host: WorkerContext, props: Props): Problem[] {
-  const policy = host.worker[POLICY].replace(/^.*\.|ConnectorClientConfigOverridePolicy$/g, '')
+  const policy = host.worker[POLICY_CONFIG].replace(/^.*\.|ConnectorClientConfigOverridePolicy$/g, '')
   const allowlist = host.worker['connector.client.config.override.allowlist']
-  const allowed: readonly string[] | undefined = { None: [], Principal: PRINCIPAL, Allowlist: allowlist }[policy]
+  const allowed: readonly string[] | undefined = { None: [], Principal: PRINCIPAL_SETTINGS, Allowlist: allowlist }[
+    policy
+  ]
   return ROLES.flatMap((role) => {
     const prefix = `${role}.override.`
     const own = withPrefix(props, prefix)

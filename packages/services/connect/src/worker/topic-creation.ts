@@ -7,7 +7,7 @@ import type { Plugin } from '../config/plugin.ts'
 import { type Props, readConfig, withPrefix } from '../config/read.ts'
 
 /** CreateTopics errors after which the topic may nevertheless exist. */
-export const MAY_EXIST: ReadonlySet<string> = new Set([
+export const TOPIC_MAY_EXIST_ERRORS: ReadonlySet<string> = new Set([
   'TOPIC_ALREADY_EXISTS',
   'TOPIC_AUTHORIZATION_FAILED',
   'CLUSTER_AUTHORIZATION_FAILED',

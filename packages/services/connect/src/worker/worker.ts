@@ -82,7 +82,7 @@ export class Worker {
   readonly #pump: Pump
   readonly #group: WorkerGroup
   /** The connectors and tasks assigned to this worker. */
-  #owned: ReadonlySet<string> = new Set()
+  #ownedUnits: ReadonlySet<string> = new Set()
   /** All connectors and tasks as of the last rebalance. */
   #lastUnits = ''
   #closed = false
@@ -118,7 +118,7 @@ export class Worker {
       },
       configOffset: () => configs.offset,
       run: async (parts) => {
-        this.#owned = new Set(parts.map(({ connector, task }) => unitName(connector, task)))
+        this.#ownedUnits = new Set(parts.map(({ connector, task }) => unitName(connector, task)))
         this.#pump.pump()
         await this.#pump.whenIdle()
       },
@@ -167,16 +167,16 @@ export class Worker {
 
   /** Whether the connector or task is assigned to this worker. */
   owns(connector: string, task: TaskNumber): boolean {
-    return this.#owned.has(unitName(connector, task))
+    return this.#ownedUnits.has(unitName(connector, task))
   }
 
   /** Restarts the connector (null), one task, or `all`, if they run on this worker. */
   async restart(connector: string, part: TaskNumber | 'all', onlyFailed: boolean = false): Promise<void> {
-    const isWanted = (task: TaskNumber): boolean =>
+    const shouldRestart = (task: TaskNumber): boolean =>
       !onlyFailed || this.host.statuses.get(connector, task)?.state === 'FAILED'
-    if ((part === null || part === 'all') && isWanted(null)) this.#configuredVersions.delete(connector)
+    if ((part === null || part === 'all') && shouldRestart(null)) this.#configuredVersions.delete(connector)
     const tasks = this.configs.get(connector)?.tasks ?? []
-    const chosen = [...tasks.keys()].filter((task) => (part === 'all' || part === task) && isWanted(task))
+    const chosen = [...tasks.keys()].filter((task) => (part === 'all' || part === task) && shouldRestart(task))
     await this.#tasks.stop(chosen.map((task) => unitName(connector, task)))
     this.#pump.pump()
   }
@@ -231,14 +231,14 @@ export class Worker {
           host.logger.log('warn', 'a setting of a connector has no effect', { connector: name, warning })
         }
       }
-      const divided =
+      const taskConfigs =
         targetState === 'STOPPED' ? [] : await this.allowlist.run(() => taskConfigsOf(connector, config, resolved))
       await this.#reportStatus(name, null, targetState === 'STARTED' ? 'RUNNING' : targetState)
       const about = { name, connector, resolved }
       if (planOf(connector) === undefined || targetState === 'STOPPED') {
-        await storeTasks(this.host, this.configs, { ...about, tasks: divided })
+        await storeTasks(this.host, this.configs, { ...about, tasks: taskConfigs })
       } else if (targetState === 'STARTED') {
-        this.#plans.start(name, desired, (signal) => this.#plan({ ...about, props: config, signal }))
+        this.#plans.start(name, desired, (signal) => this.#runPlan({ ...about, props: config, signal }))
       }
     } catch (error) {
       await this.#fail(name, null, error, host)
@@ -251,7 +251,7 @@ export class Worker {
     return { ...this.host, logger, hasReferences }
   }
 
-  async #plan(planned: Omit<PlanJob, 'reportRetry'>): Promise<void> {
+  async #runPlan(planned: Omit<PlanJob, 'reportRetry'>): Promise<void> {
     const { name, signal } = planned
     const host = this.#hostFor(planned.props, planned.resolved)
     const reportRetry = this.#retryReporter(name, null, signal, host)
@@ -273,9 +273,9 @@ export class Worker {
         else if (connector.targetState === 'PAUSED') await this.#pause(connector.name, task)
       }
     }
-    const isRight = (name: string): boolean =>
+    const isUpToDate = (name: string): boolean =>
       this.#tasks.version(name) === String(desired.get(name)?.connector.tasksVersion)
-    await this.#tasks.stop(this.#tasks.names.filter((name) => !isRight(name)))
+    await this.#tasks.stop(this.#tasks.names.filter((name) => !isUpToDate(name)))
     for (const [name, { connector, task }] of desired) {
       if (this.#tasks.version(name) !== undefined) continue
       this.#tasks.start(name, String(connector.tasksVersion), (signal) => this.#supervise(connector, task, signal))
@@ -299,7 +299,7 @@ export class Worker {
     const { clock } = this.host.kafka.engine.world
     for (let retries = 0; !signal.aborted; retries++) {
       const startMs = clock.monotonic()
-      await this.#run(connector, task, signal)
+      await this.#runTask(connector, task, signal)
       if (!this.#restartsTasks) return
       if (clock.monotonic() - startMs > RESTART_BACKOFF_RANGE_MS[1]) retries = 0
       await sleep(clock, backoffMs(retries, ...RESTART_BACKOFF_RANGE_MS), signal)
@@ -307,10 +307,10 @@ export class Worker {
   }
 
   #retryReporter(name: string, task: TaskNumber, signal: AbortSignal, host: ConnectorHost): Task['reportRetry'] {
-    let shown: string | null = null
+    let lastReason: string | null = null
     return (reason) => {
-      if (reason === shown || signal.aborted) return
-      shown = reason
+      if (reason === lastReason || signal.aborted) return
+      lastReason = reason
       if (reason !== null)
         host.logger.log('warn', 'a connector retries', { connector: name, reason: hidePasswords(reason) })
       void this.#reportStatus(
@@ -322,7 +322,11 @@ export class Worker {
     }
   }
 
-  async #run({ name, config, tasks, tasksVersion }: StoredConnector, task: number, signal: AbortSignal): Promise<void> {
+  async #runTask(
+    { name, config, tasks, tasksVersion }: StoredConnector,
+    task: number,
+    signal: AbortSignal,
+  ): Promise<void> {
     // A Java connector does not necessarily copy framework settings into its task configs.
     const given = { ...config, ...tasks[task] }
     let host = this.#hostFor(given, given)

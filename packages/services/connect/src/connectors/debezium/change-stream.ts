@@ -21,7 +21,7 @@ export class ChangeStream {
   /** The log position, and the complete offset last passed to the worker. */
   #position: Fields = {}
   #offset: Fields = {}
-  #heartbeatMs = 0
+  #lastHeartbeatAtMs = 0
 
   /** `stored` is the offset with which the task starts. */
   constructor(context: CaptureContext, stored: Fields | null) {
@@ -78,8 +78,8 @@ export class ChangeStream {
     const { config, logger } = this.#context
     const { 'heartbeat.interval.ms': intervalMs, 'heartbeat.action.query': query, 'topic.prefix': serverName } = config
     const now = Date.now()
-    if (intervalMs <= 0 || now < this.#heartbeatMs + intervalMs) return
-    this.#heartbeatMs = now
+    if (intervalMs <= 0 || now < this.#lastHeartbeatAtMs + intervalMs) return
+    this.#lastHeartbeatAtMs = now
     const prefix = config['topic.heartbeat.prefix'] ?? config['heartbeat.topics.prefix']
     const topic = config['topic.heartbeat.name'] ?? `${prefix}${config['topic.delimiter']}${serverName}`
     const content = {

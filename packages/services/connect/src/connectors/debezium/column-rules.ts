@@ -10,7 +10,8 @@ import { anyOf, splitPatterns, validatePatterns } from './patterns.ts'
 const MASK = /^column\.mask\.with\.(\d{1,6})\.chars$/
 const HASH = /^column\.mask\.hash\.(v2\.)?([^.]+)\.with\.salt\.(.+)$/s
 const TRUNCATE = /^column\.truncate\.to\.(\d{1,9})\.chars$/
-const FORMS = 'column.mask.with.N.chars, column.mask.hash.v2.ALGORITHM.with.salt.SALT or column.truncate.to.N.chars'
+const RULE_SYNTAX =
+  'column.mask.with.N.chars, column.mask.hash.v2.ALGORITHM.with.salt.SALT or column.truncate.to.N.chars'
 
 /** A misspelled rule is an error, because its columns would arrive in clear text. */
 export function validateColumnRules(props: Props): Record<string, string> {
@@ -24,7 +25,7 @@ export function validateColumnRules(props: Props): Record<string, string> {
 
 function validateRuleName(name: string): string | null {
   const algorithm = HASH.exec(name)?.[2]
-  if (algorithm === undefined) return MASK.test(name) || TRUNCATE.test(name) ? null : `Write ${FORMS}`
+  if (algorithm === undefined) return MASK.test(name) || TRUNCATE.test(name) ? null : `Write ${RULE_SYNTAX}`
   try {
     hashOf(algorithm)
     return null

@@ -40,7 +40,7 @@ export const COMMON_SOURCE: Readonly<Record<string, Schema>> = {
 }
 
 /** Builds the `ts_*` fields from epoch microseconds. */
-export function times(us: bigint): Fields {
+export function timestampFields(us: bigint): Fields {
   return { ts_ms: Number(us / 1000n), ts_us: Number(us), ts_ns: us * 1000n }
 }
 
@@ -106,8 +106,8 @@ export class CapturedTable {
   readonly layout: TableLayout
   readonly #context: CaptureContext
   readonly #topic: string
-  readonly #key: RowReader | null
-  readonly #value: RowReader
+  readonly #keyReader: RowReader | null
+  readonly #valueReader: RowReader
   /** The indexes of key columns that a before image may omit. */
   readonly #unloggedKeyIndexes: readonly number[]
   readonly #schema: Schema
@@ -121,10 +121,11 @@ export class CapturedTable {
     const named = (kind: string): string => schemaName(`${this.#topic}.${kind}`, config['schema.name.adjustment.mode'])
     const keyIndexes = keys.map((key) => columns.findIndex((column) => column?.name === key)).filter((at) => at >= 0)
     const valueIndexes = [...values.keys()].filter((at) => values[at] !== null)
-    this.#key = keyIndexes.length === 0 ? null : new RowReader(context, name, columns, keyIndexes, named('Key'), true)
-    this.#value = new RowReader(context, name, values, valueIndexes, named('Value'), false)
+    this.#keyReader =
+      keyIndexes.length === 0 ? null : new RowReader(context, name, columns, keyIndexes, named('Key'), true)
+    this.#valueReader = new RowReader(context, name, values, valueIndexes, named('Value'), false)
     this.#unloggedKeyIndexes = keyIndexes.filter((at) => columns[at]!.lacksOldValue)
-    const row = optional(this.#value.schema)
+    const row = optional(this.#valueReader.schema)
     const fields = {
       before: row,
       after: row,
@@ -164,15 +165,15 @@ export class CapturedTable {
     const isSent = (type: string): boolean => !config['skipped.operations'].includes(type)
     const record = (type: string, key: Fields | null, values: Fields, headers: Fields = {}): SourceRecord => ({
       topic: this.#topic,
-      ...(key === null ? { key } : { key, keySchema: this.#key!.schema }),
-      value: { before: null, after: null, ...values, source, transaction: null, op: type, ...times(nowUs) },
+      ...(key === null ? { key } : { key, keySchema: this.#keyReader!.schema }),
+      value: { before: null, after: null, ...values, source, transaction: null, op: type, ...timestampFields(nowUs) },
       valueSchema: this.#schema,
       headers,
       ...checkpoint,
     })
     const deletion = (headers?: Fields): SourceRecord[] => {
       if (!isSent('d')) return []
-      const one = record('d', this.#oldKey(before!), { before: this.#value.read(before!) }, headers)
+      const one = record('d', this.#oldKey(before!), { before: this.#valueReader.read(before!) }, headers)
       if (!config['tombstones.on.delete']) return [one]
       const { value: _value, valueSchema: _schema, ...rest } = one
       return [one, { ...rest, value: null }]
@@ -181,18 +182,21 @@ export class CapturedTable {
     if (after === null) return deletion()
     if (!isSent(op)) return []
     // With `REPLICA IDENTITY FULL`, the old row has the large values that have not changed.
-    const whole = after.map((text, at) => (text === undefined ? (before?.[at] ?? undefined) : text))
-    const to = this.#key?.read(whole) ?? null
-    const from = before === null || this.#missingKey(before) !== null ? to : this.#oldKey(before)
-    if (!isDeepStrictEqual(from, to)) {
-      const deleted = deletion({ '__debezium.newkey': to })
+    const fullRow = after.map((text, at) => (text === undefined ? (before?.[at] ?? undefined) : text))
+    const newKey = this.#keyReader?.read(fullRow) ?? null
+    const oldKey = before === null || this.#missingKey(before) !== null ? newKey : this.#oldKey(before)
+    if (!isDeepStrictEqual(oldKey, newKey)) {
+      const deleted = deletion({ '__debezium.newkey': newKey })
       if (!isSent('c')) return deleted
-      return [...deleted, record('c', to, { after: this.#value.read(whole) }, { '__debezium.oldkey': from })]
+      return [
+        ...deleted,
+        record('c', newKey, { after: this.#valueReader.read(fullRow) }, { '__debezium.oldkey': oldKey }),
+      ]
     }
-    const old = before === null ? null : this.#value.read(before)
-    const row = this.#value.read(whole)
+    const old = before === null ? null : this.#valueReader.read(before)
+    const row = this.#valueReader.read(fullRow)
     if (config['skip.messages.without.change'] && isDeepStrictEqual(old, row)) return []
-    return [record(op, to, { before: old, after: row })]
+    return [record(op, newKey, { before: old, after: row })]
   }
 
   #missingKey(before: TextRow): string | null {
@@ -202,7 +206,7 @@ export class CapturedTable {
 
   #oldKey(before: TextRow): Fields | null {
     const missing = this.#missingKey(before)
-    if (missing === null) return this.#key?.read(before) ?? null
+    if (missing === null) return this.#keyReader?.read(before) ?? null
     const table = this.layout.name.join('.')
     throw new DataError(
       `the log does not have the key column ${missing} of a row that was deleted from ${table}. Run ALTER TABLE ${table} REPLICA IDENTITY FULL. To leave out the deletions before that, set event.processing.failure.handling.mode=warn`,

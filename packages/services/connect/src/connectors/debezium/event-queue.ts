@@ -3,7 +3,7 @@
 /** Beyond this backlog, the connection is paused. */
 const MAX_BUFFERED = 2000
 /** An idle queue yields an empty batch at this interval, so that the connector can send heartbeats. */
-const IDLE_MS = 200
+const IDLE_INTERVAL_MS = 200
 
 export interface FlowControl {
   pause(): void
@@ -63,7 +63,7 @@ export class EventQueue<T> {
 
   #waitForMessage(): Promise<boolean> {
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, IDLE_MS, false)
+      const timer = setTimeout(resolve, IDLE_INTERVAL_MS, false)
       this.#wake = () => {
         clearTimeout(timer)
         resolve(true)

@@ -64,7 +64,9 @@ export class TableFilter {
   /** The user's own query for the snapshot of a table. */
   snapshotQuery(name: TableId): string | null {
     const { config, props } = this.#context
-    const listed = config['snapshot.select.statement.overrides'].find((one) => plain(one) === plain(name.join('.')))
+    const listed = config['snapshot.select.statement.overrides'].find(
+      (one) => normalizeName(one) === normalizeName(name.join('.')),
+    )
     return listed === undefined ? null : props[`snapshot.select.statement.overrides.${listed}`]!.replace(/;\s*$/, '')
   }
 
@@ -80,8 +82,8 @@ export class TableFilter {
   ): CapturedTable {
     const table = name.join('.')
     const names = columns.map((column) => column.name)
-    const own = this.#keys.flatMap((matches) => names.filter((column) => matches(`${table}.${column}`)))
-    const keys = own.length === 0 ? primaryKey : [...new Set(own)]
+    const customKeys = this.#keys.flatMap((matches) => names.filter((column) => matches(`${table}.${column}`)))
+    const keys = customKeys.length === 0 ? primaryKey : [...new Set(customKeys)]
     const isCaptured = (column: string): boolean => this.#hasColumn(`${table}.${column}`)
     const isSignals = isSignalTable(this.#context.config, name)
     const described = columns.map((column) => {
@@ -104,16 +106,16 @@ export class TableFilter {
 }
 
 export function isSignalTable(config: CaptureConfig, name: TableId): boolean {
-  return plain(config['signal.data.collection']) === plain(name.join('.'))
+  return normalizeName(config['signal.data.collection']) === normalizeName(name.join('.'))
 }
 
-function plain(table: string): string {
+function normalizeName(table: string): string {
   return table.replaceAll(/["`]/g, '').trim().toLowerCase()
 }
 
 /** Builds a predicate from an include list and an exclude list. */
 function nameFilter(included: readonly string[], excluded: readonly string[]): NameFilter {
-  const isWanted = anyOf(included)
-  const isUnwanted = anyOf(excluded)
-  return (name) => (included.length === 0 || isWanted(name)) && !isUnwanted(name)
+  const isIncluded = anyOf(included)
+  const isExcluded = anyOf(excluded)
+  return (name) => (included.length === 0 || isIncluded(name)) && !isExcluded(name)
 }

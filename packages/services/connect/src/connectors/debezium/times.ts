@@ -1,12 +1,12 @@
 /** Reads the times that PostgreSQL writes with `DateStyle` ISO and `IntervalStyle` iso_8601, in µs. */
 import { DataError } from '../../errors.ts'
 
-const SECOND = 1_000_000n
-export const DAY_US: bigint = 86_400n * SECOND
+const SECOND_US = 1_000_000n
+export const DAY_US: bigint = 86_400n * SECOND_US
 /** 365.25 / 12 days. */
-const MONTH = (DAY_US * 487n) / 16n
+const MONTH_US = (DAY_US * 487n) / 16n
 /** The calendar repeats every 400 years, which allows computing years outside the range of a Date. */
-const ERA = DAY_US * 146_097n
+const ERA_US = DAY_US * 146_097n
 
 const TIMESTAMP =
   /^(?<year>\d+)-(?<month>\d\d)-(?<day>\d\d)(?: (?<clock>[\d:.]+))?(?<zone>[+-]\d\d(?::\d\d)*)?(?<bc> BC)?$/
@@ -32,14 +32,16 @@ export function microsOf(text: string): bigint {
   const years = bc === undefined ? Number(year) : 1 - Number(year)
   const eras = Math.floor(years / 400) - 5
   const ms = Date.UTC(years - eras * 400, Number(month) - 1, Number(day))
-  return BigInt(eras) * ERA + BigInt(ms) * 1000n + timeUs(clock) - zoneUs(zone)
+  return BigInt(eras) * ERA_US + BigInt(ms) * 1000n + timeUs(clock) - zoneUs(zone)
 }
 
 /** Parses a time such as `12:34:56.5`. */
 export function timeUs(text: string): bigint {
   const [hours, minutes, seconds = '0'] = text.split(':')
   const [whole, fraction = ''] = seconds.split('.')
-  return (BigInt(hours!) * 3600n + BigInt(minutes!) * 60n + BigInt(whole!)) * SECOND + BigInt(fraction.padEnd(6, '0'))
+  return (
+    (BigInt(hours!) * 3600n + BigInt(minutes!) * 60n + BigInt(whole!)) * SECOND_US + BigInt(fraction.padEnd(6, '0'))
+  )
 }
 
 /** Parses a UTC offset such as `+05:30`. */
@@ -55,8 +57,8 @@ export function floorDiv(value: bigint, by: bigint): bigint {
 
 /** Formats the date like Java: years with more than four digits are signed. */
 export function isoDate(us: bigint): string {
-  const eras = floorDiv(us, ERA)
-  const date = new Date(Number((us - eras * ERA) / 1000n))
+  const eras = floorDiv(us, ERA_US)
+  const date = new Date(Number((us - eras * ERA_US) / 1000n))
   const year = date.getUTCFullYear() + Number(eras) * 400
   const sign = year < 0 ? '-' : year > 9999 ? '+' : ''
   return `${sign}${String(Math.abs(year)).padStart(4, '0')}${date.toISOString().slice(4, 10)}`
@@ -65,7 +67,7 @@ export function isoDate(us: bigint): string {
 /** The time of day, with `digits` fractional-second digits. 0: as many as needed. */
 export function isoClock(us: bigint, digits: number = 0): string {
   const inDay = us - floorDiv(us, DAY_US) * DAY_US
-  const all = String(inDay % SECOND).padStart(6, '0')
+  const all = String(inDay % SECOND_US).padStart(6, '0')
   const fraction = digits === 0 ? all.replace(/0+$/, '') : all.slice(0, digits)
   return `${new Date(Number(inDay / 1000n)).toISOString().slice(11, 19)}${fraction === '' ? '' : '.'}${fraction}`
 }
@@ -96,8 +98,8 @@ export function durationUs(text: string): bigint {
     bigint,
   ]
   const [sign, seconds = '0', fraction = ''] = found.slice(6)
-  const rest = BigInt(seconds) * SECOND + BigInt(fraction.padEnd(6, '0'))
-  const whole = (years * 12n + months) * MONTH + days * DAY_US + (hours * 3600n + minutes * 60n) * SECOND
+  const rest = BigInt(seconds) * SECOND_US + BigInt(fraction.padEnd(6, '0'))
+  const whole = (years * 12n + months) * MONTH_US + days * DAY_US + (hours * 3600n + minutes * 60n) * SECOND_US
   return sign === '-' ? whole - rest : whole + rest
 }
 

@@ -45,21 +45,21 @@ export function temporalType(
   micros: (text: string) => bigint,
 ): ColumnType {
   const title = { date: 'Date', time: 'Time', timestamp: 'Timestamp' }[kind]
-  const of = (type: Schema['type'], name: string, convert: (us: bigint) => unknown): ColumnType => ({
+  const logicalType = (type: Schema['type'], name: string, convert: (us: bigint) => unknown): ColumnType => ({
     schema: { type, name, version: 1 },
     read: (text) => convert(micros(text)),
     empty: convert(0n),
   })
-  const counted = (bits: 32 | 64, unit: string, count: (us: bigint) => bigint): ColumnType =>
-    of(`int${bits}`, `io.debezium.time.${unit}${title}`, (us) => integerOf(count(us), bits))
+  const integerType = (bits: 32 | 64, unit: string, count: (us: bigint) => bigint): ColumnType =>
+    logicalType(`int${bits}`, `io.debezium.time.${unit}${title}`, (us) => integerOf(count(us), bits))
   const millis = (us: bigint): bigint => floorDiv(us, 1000n)
   if (mode === 'connect')
-    return of(kind === 'timestamp' ? 'int64' : 'int32', LogicalType[kind], (us) => dateOf(millis(us)))
-  if (mode === 'isostring') return of('string', `io.debezium.time.Iso${title}`, (us) => `${isoOf(kind, us)}Z`)
-  if (kind === 'date') return counted(32, '', (us) => floorDiv(us, DAY_US))
-  if (mode === 'nanoseconds') return counted(64, 'Nano', (us) => us * 1000n)
+    return logicalType(kind === 'timestamp' ? 'int64' : 'int32', LogicalType[kind], (us) => dateOf(millis(us)))
+  if (mode === 'isostring') return logicalType('string', `io.debezium.time.Iso${title}`, (us) => `${isoOf(kind, us)}Z`)
+  if (kind === 'date') return integerType(32, '', (us) => floorDiv(us, DAY_US))
+  if (mode === 'nanoseconds') return integerType(64, 'Nano', (us) => us * 1000n)
   const isShort = digits <= 3 && (mode === 'adaptive' || (mode !== 'microseconds' && kind === 'timestamp'))
-  return isShort ? counted(kind === 'time' ? 32 : 64, '', millis) : counted(64, 'Micro', (us) => us)
+  return isShort ? integerType(kind === 'time' ? 32 : 64, '', millis) : integerType(64, 'Micro', (us) => us)
 }
 
 function isoOf(kind: 'date' | 'time' | 'timestamp', us: bigint): string {

@@ -10,14 +10,14 @@ import { mappingOf } from './mapping.ts'
 const CONFLICT = 409
 const NOT_FOUND = 404
 
-interface Result {
+interface BulkItemResult {
   readonly status: number
   readonly error?: { readonly type: string; readonly reason: string }
 }
 
-interface Bulk {
+interface BulkResponse {
   readonly errors: boolean
-  readonly items: readonly Readonly<Record<string, Result>>[]
+  readonly items: readonly Readonly<Record<string, BulkItemResult>>[]
 }
 
 export const elasticsearchSink: Connector = sinkConnector({
@@ -27,11 +27,11 @@ export const elasticsearchSink: Connector = sinkConnector({
   otherSettings: otherSearchSettings,
   open: async ({ config, name, signal, logger, reject }): Promise<SinkTask> => {
     const client = new SearchClient(config, signal)
-    const known = new Set<string>()
+    const preparedTopics = new Set<string>()
 
     /** The mapping is set when the index is created. */
-    const prepare = async ({ topic, valueSchema }: SinkRecord): Promise<void> => {
-      if (known.has(topic)) return
+    const ensureIndex = async ({ topic, valueSchema }: SinkRecord): Promise<void> => {
+      if (preparedTopics.has(topic)) return
       const path = `/${encodeURIComponent(indexOf(config, topic))}`
       const { status } = await client.request('HEAD', path)
       if (status === NOT_FOUND) {
@@ -43,7 +43,7 @@ export const elasticsearchSink: Connector = sinkConnector({
         if (!JSON.stringify(response.body).includes('resource_already_exists'))
           requireSuccess(response, `the index for ${topic}`)
       }
-      known.add(topic)
+      preparedTopics.add(topic)
     }
 
     const warn = ({ topic, partition, offset }: SinkRecord, error: string): void =>
@@ -57,7 +57,7 @@ export const elasticsearchSink: Connector = sinkConnector({
 
     const store = async (records: readonly SinkRecord[], operations: readonly string[]): Promise<void> => {
       const response = requireSuccess(await client.request('POST', '/_bulk', operations.join('')), 'documents')
-      const { errors, items } = response.body as Bulk
+      const { errors, items } = response.body as BulkResponse
       if (!errors) return
       const results = items.map((item) => Object.values(item)[0]!)
       const busy = results.find(({ status }) => status === 429 || status >= 500)
@@ -78,7 +78,7 @@ export const elasticsearchSink: Connector = sinkConnector({
             try {
               const operation = operationOf(config, record)
               if (operation === null) continue
-              await prepare(record)
+              await ensureIndex(record)
               operations.push(operation)
               records.push(record)
             } catch (error) {

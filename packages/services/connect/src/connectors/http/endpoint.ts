@@ -50,7 +50,7 @@ export class Endpoint {
   async send(records: readonly SinkRecord[], retriesRefused: boolean, signal: AbortSignal): Promise<void> {
     const { headers, body } = formats[this.#config['http.format']]!(records, this.#config)
     const secret = this.#config['http.webhook.secret']
-    for (let left = this.#config['max.retries']; ; ) {
+    for (let retriesLeft = this.#config['max.retries']; ; ) {
       while (performance.now() < this.#busyUntil && !signal.aborted)
         await pause(this.#busyUntil - performance.now(), signal)
       signal.throwIfAborted()
@@ -60,7 +60,7 @@ export class Endpoint {
       } catch (error) {
         const isFinal =
           error instanceof RecordRejectedError ? error.isTooLarge || !retriesRefused : error instanceof ConfigError
-        if (isFinal || left-- <= 0 || signal.aborted) throw error
+        if (isFinal || retriesLeft-- <= 0 || signal.aborted) throw error
         this.#reportRetry((error as Error).message)
         await pause(this.#config['retry.backoff.ms'], signal)
       }
@@ -86,8 +86,8 @@ export class Endpoint {
       return false
     }
     if (status < 400) throw new ConfigError(`${message}. The sink follows no redirect: put the new address in http.url`)
-    const isOfRecord = this.#config['http.record.errors'].includes(String(status))
-    throw isOfRecord ? new RecordRejectedError(message, status === 413) : new Error(message)
+    const isRecordError = this.#config['http.record.errors'].includes(String(status))
+    throw isRecordError ? new RecordRejectedError(message, status === 413) : new Error(message)
   }
 
   async #signForAws(given: Record<string, string>, body: string | Buffer): Promise<Record<string, string>> {

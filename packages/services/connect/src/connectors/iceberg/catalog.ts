@@ -26,7 +26,7 @@ export class Catalog {
   readonly #config: IcebergConfig
   readonly #headers: Props
   readonly #signal: AbortSignal
-  readonly #sign: AwsSigner | null
+  readonly #awsSigner: AwsSigner | null
   readonly #uri: string
   #token: string | null
   /** The catalog's defaults, then the connector's settings, then the catalog's overrides. */
@@ -42,7 +42,7 @@ export class Catalog {
     this.#token = config['iceberg.catalog.token']
     const accessKeyId = config['iceberg.catalog.rest.access-key-id'] ?? undefined
     const secretAccessKey = config['iceberg.catalog.rest.secret-access-key'] ?? undefined
-    this.#sign = usesSigV4(config) ? awsSigner({ accessKeyId, secretAccessKey }) : null
+    this.#awsSigner = usesSigV4(config) ? awsSigner({ accessKeyId, secretAccessKey }) : null
   }
 
   async settings(): Promise<Properties> {
@@ -128,13 +128,13 @@ export class Catalog {
       if (isNew) this.#token = await this.#newToken(credential)
       let headers: Record<string, string> = { 'content-type': 'application/json', ...this.#headers }
       if (this.#token !== null) headers['authorization'] = `Bearer ${this.#token}`
-      if (this.#sign !== null) {
+      if (this.#awsSigner !== null) {
         headers['x-amz-content-sha256'] = createHash('sha256')
           .update(body ?? '')
           .digest('hex')
         const region = this.#config['iceberg.catalog.rest.signing-region'] ?? this.#connectorSettings['client.region']!
         const service = this.#config['iceberg.catalog.rest.signing-name']
-        headers = await this.#sign({ method, url, headers, region, service }).catch(throwConnectorError)
+        headers = await this.#awsSigner({ method, url, headers, region, service }).catch(throwConnectorError)
       }
       const reply = await this.#send(url, { method, headers, body })
       const hasExpired = reply.status === 401 || reply.status === 419

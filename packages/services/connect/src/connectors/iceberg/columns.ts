@@ -41,20 +41,20 @@ export class SchemaDraft {
   lastId: number
   readonly #options: ColumnOptions
   /** Columns with a higher id are not in the table yet. */
-  readonly #storedId: number
-  readonly #seen = new Set<Schema>()
+  readonly #lastStoredId: number
+  readonly #seenSchemas = new Set<Schema>()
 
   /** Omit `schema` for a new table. */
   constructor(options: ColumnOptions, schema?: TableSchema, lastId = 0) {
     this.#options = options
     this.schema = schema ?? { type: 'struct', 'schema-id': 0, fields: [] }
     this.lastId = lastId
-    this.#storedId = lastId
+    this.#lastStoredId = lastId
   }
 
   /** `schema` stays the same object if the record needs no change. After a DataError, nothing has changed. */
   add({ value, valueSchema: schema }: SinkRecord): void {
-    if (schema !== null && this.#seen.has(schema)) return
+    if (schema !== null && this.#seenSchemas.has(schema)) return
     const { lastId } = this
     try {
       if (!isFields(value)) throw new DataError('a table has columns, so each value must be an object with fields')
@@ -62,7 +62,7 @@ export class SchemaDraft {
       const widened = this.#widen(this.schema, sample, 0, 0) as TableSchema
       if (this.lastId > lastId) checkNames(widened, '', new Set())
       this.schema = widened
-      if (sample.schema !== null) this.#seen.add(sample.schema)
+      if (sample.schema !== null) this.#seenSchemas.add(sample.schema)
     } catch (error) {
       this.lastId = lastId
       throw error
@@ -75,12 +75,12 @@ export class SchemaDraft {
     const kind = kindOf(sample)
     if (kind === null) return type
     if (kind !== 'struct' && kind !== 'list' && kind !== 'map') {
-      return type === null || needsPromotion(type, kind, sample, id > this.#storedId) ? kind : type
+      return type === null || needsPromotion(type, kind, sample, id > this.#lastStoredId) ? kind : type
     }
     if (typeof type === 'string' || (type !== null && type.type !== kind)) return type
     if (type?.type === 'struct' || kind === 'struct') {
       const before = type === null ? [] : childrenOf(type)
-      const fields = this.#fields(before, sample, depth)
+      const fields = this.#widenFields(before, sample, depth)
       return fields === before ? type : { ...type, type: 'struct', fields }
     }
     return this.#widenCollection(type, kind, sample, depth)
@@ -100,7 +100,10 @@ export class SchemaDraft {
     const [first, second] = parts.map((samples, at) => {
       // The keys of a map cannot change.
       if (kind === 'map' && at === 0 && before[0] !== undefined) return before[0]
-      return samples.reduce<Column | undefined>((one, next) => this.#column(one, '', next, true, depth), before[at])
+      return samples.reduce<Column | undefined>(
+        (one, next) => this.#widenColumn(one, '', next, true, depth),
+        before[at],
+      )
     })
     if (first === undefined || (kind === 'map' && second === undefined)) return type
     if (first === before[0] && second === before[1]) return type
@@ -111,7 +114,7 @@ export class SchemaDraft {
     return { type: 'map', 'key-id': first.id, key: first.type, ...values }
   }
 
-  #fields(before: readonly Column[], { schema, value }: Sample, depth: number): readonly Column[] {
+  #widenFields(before: readonly Column[], { schema, value }: Sample, depth: number): readonly Column[] {
     const keyOf = (name: string): string => (this.#options.ignoresCase ? name.toLowerCase() : name)
     const samples: readonly (Sample & { name: string })[] =
       schema?.fields ?? Object.entries(value as object).map(([name, one]) => ({ name, schema, value: one as unknown }))
@@ -122,17 +125,17 @@ export class SchemaDraft {
       if (!sample.name.isWellFormed()) throw new DataError('the name of a field is not valid Unicode')
       const key = keyOf(sample.name)
       // A column added to an existing struct must be optional, because older rows lack it.
-      const column = this.#column(columns.get(key), sample.name, sample, before.length === 0, depth)
+      const column = this.#widenColumn(columns.get(key), sample.name, sample, before.length === 0, depth)
       if (column !== undefined) columns.set(key, column)
       missing.delete(key)
     }
     // Only a record with a schema makes missing columns optional. In schemaless data, the omission may be a mistake.
-    if (schema !== null) for (const [key, column] of missing) columns.set(key, this.#optional(column))
+    if (schema !== null) for (const [key, column] of missing) columns.set(key, this.#makeOptional(column))
     const after = [...columns.values()]
     return after.every((column, at) => column === before[at]) ? before : after
   }
 
-  #column(
+  #widenColumn(
     column: Column | undefined,
     name: string,
     sample: Sample,
@@ -143,14 +146,14 @@ export class SchemaDraft {
     if (type === null) return undefined
     if (column !== undefined) {
       const changed = type === column.type ? column : { ...column, type }
-      return sample.schema?.optional === true ? this.#optional(changed) : changed
+      return sample.schema?.optional === true ? this.#makeOptional(changed) : changed
     }
     if (this.lastId >= MAX_NEW_COLUMNS) throw new DataError(`the table would have over ${MAX_NEW_COLUMNS} columns`)
     const isRequired = sample.schema !== null && sample.schema.optional !== true && !this.#options.forcesOptional
     return { id: ++this.lastId, name, required: isRequired && mayBeRequired, type }
   }
 
-  #optional(column: Column): Column {
+  #makeOptional(column: Column): Column {
     const isIdentifier = this.schema['identifier-field-ids']?.includes(column.id) === true
     return column.required && !isIdentifier ? { ...column, required: false } : column
   }

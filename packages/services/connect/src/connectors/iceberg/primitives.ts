@@ -18,8 +18,8 @@ export interface Primitive {
 }
 
 /** The years 1 to 9999. A number outside this range is probably not in milliseconds. */
-const MIN_MS = -62_135_596_800_000
-const MAX_MS = 253_402_300_799_999
+const MIN_TIMESTAMP_MS = -62_135_596_800_000
+const MAX_TIMESTAMP_MS = 253_402_300_799_999
 const MAX_NUMBER_LENGTH = 100
 const TIMESTAMP = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|[+-]\d\d(?::?\d\d)?)?)?$/
 
@@ -46,31 +46,31 @@ function toFloat(value: unknown): number | undefined {
 }
 
 /** From a Date, epoch milliseconds, or ISO 8601. A text without a zone is in UTC. */
-function micros(value: unknown, hasZone = true): bigint | undefined {
+function toMicros(value: unknown, hasZone = true): bigint | undefined {
   if (typeof value !== 'string') {
     const ms = value instanceof Date ? value.getTime() : value
-    const isValid = typeof ms === 'number' && Number.isInteger(ms) && ms >= MIN_MS && ms <= MAX_MS
+    const isValid = typeof ms === 'number' && Number.isInteger(ms) && ms >= MIN_TIMESTAMP_MS && ms <= MAX_TIMESTAMP_MS
     return isValid ? BigInt(ms) * 1000n : undefined
   }
   const [, day, minute = '00:00', second = '00', fraction = '', zone = 'Z'] = TIMESTAMP.exec(value) ?? []
   // Date.parse accepts February 30.
   if (day === undefined || new Date(day).getUTCDate() !== Number(day.slice(-2))) return undefined
   const offset = zone === 'Z' || !hasZone ? 'Z' : `${zone.slice(0, 3)}:${zone.length > 3 ? zone.slice(-2) : '00'}`
-  const start = micros(Date.parse(`${day}T${minute}:${second}${offset}`))
+  const start = toMicros(Date.parse(`${day}T${minute}:${second}${offset}`))
   return start === undefined ? undefined : start + BigInt(fraction.padEnd(6, '0').slice(0, 6))
 }
 
-function days(value: unknown): number | undefined {
-  const time = micros(typeof value === 'number' && Number.isInteger(value) ? value * MS_PER_DAY : value, false)
+function toDays(value: unknown): number | undefined {
+  const time = toMicros(typeof value === 'number' && Number.isInteger(value) ? value * MS_PER_DAY : value, false)
   return time === undefined ? undefined : Math.floor(Number(time / 1000n) / MS_PER_DAY)
 }
 
 function timeOfDay(value: unknown): bigint | undefined {
-  const time = micros(typeof value === 'string' ? `1970-01-01T${value}` : value)
+  const time = toMicros(typeof value === 'string' ? `1970-01-01T${value}` : value)
   return time !== undefined && time >= 0n && time < MS_PER_DAY * 1000 ? time : undefined
 }
 
-function text(value: unknown): string | undefined {
+function toText(value: unknown): string | undefined {
   if (typeof value === 'string') return value.toWellFormed()
   if (value instanceof Date) return Number.isNaN(value.getTime()) ? undefined : value.toISOString()
   if (value instanceof Uint8Array || value instanceof Map) return undefined
@@ -106,11 +106,11 @@ const int32 = fixedSizeEncoder(4, (into, value) => into.writeInt32LE(Number(valu
 export const int64: (value: Value) => Buffer = fixedSizeEncoder(8, (into, value) =>
   into.writeBigInt64LE(BigInt(value as bigint)),
 )
-const raw = (value: Value): Buffer => Buffer.from(value as Uint8Array)
+const toBuffer = (value: Value): Buffer => Buffer.from(value as Uint8Array)
 const numberOf = (value: bigint | undefined): number | undefined => (value === undefined ? undefined : Number(value))
 
 const timestamp = (isAdjustedToUTC: boolean): Primitive => ({
-  read: (value) => micros(value, isAdjustedToUTC),
+  read: (value) => toMicros(value, isAdjustedToUTC),
   parquet: { type: 'INT64', logical_type: { type: 'TIMESTAMP', isAdjustedToUTC, unit: 'MICROS' } },
   avro: { type: 'long', logicalType: 'timestamp-micros', 'adjust-to-utc': isAdjustedToUTC },
   bytes: int64,
@@ -143,7 +143,7 @@ const PRIMITIVES = new Map<string, Primitive>(
       bytes: fixedSizeEncoder(8, (into, value) => into.writeDoubleLE(value as number)),
     },
     date: {
-      read: days,
+      read: toDays,
       parquet: { type: 'INT32', converted_type: 'DATE' },
       avro: { type: 'int', logicalType: 'date' },
       bytes: int32,
@@ -156,14 +156,14 @@ const PRIMITIVES = new Map<string, Primitive>(
     },
     timestamp: timestamp(false),
     timestamptz: timestamp(true),
-    string: { read: text, parquet: { type: 'BYTE_ARRAY', converted_type: 'UTF8' }, avro: 'string', bytes: raw },
+    string: { read: toText, parquet: { type: 'BYTE_ARRAY', converted_type: 'UTF8' }, avro: 'string', bytes: toBuffer },
     uuid: {
       read: uuid,
       parquet: { type: 'FIXED_LEN_BYTE_ARRAY', type_length: 16, logical_type: { type: 'UUID' } },
       avro: { type: 'fixed', size: 16, logicalType: 'uuid' },
-      bytes: raw,
+      bytes: toBuffer,
     },
-    binary: { read: (value) => binary(value), parquet: { type: 'BYTE_ARRAY' }, avro: 'bytes', bytes: raw },
+    binary: { read: (value) => binary(value), parquet: { type: 'BYTE_ARRAY' }, avro: 'bytes', bytes: toBuffer },
   }),
 )
 
@@ -181,7 +181,7 @@ export function primitiveOf(type: string): Primitive {
   const size = Number(/^fixed\[\s*(\d+)\s*\]$/.exec(type)?.[1])
   if (Number.isNaN(size)) throw new ConfigError(`the sink cannot write columns of the type ${type}`)
   const parquet = { type: 'FIXED_LEN_BYTE_ARRAY', type_length: size } as const
-  return { read: (value) => binary(value, size), parquet, avro: { type: 'fixed', size }, bytes: raw }
+  return { read: (value) => binary(value, size), parquet, avro: { type: 'fixed', size }, bytes: toBuffer }
 }
 
 function decimalPrimitive(precision: number, scale: number): Primitive {
@@ -204,7 +204,7 @@ const SURROGATE = /[\ud800-\udfff]/
 /** Strings sort by their UTF-8 bytes, and -0 sorts before 0. */
 function isBefore(a: Value, b: Value): boolean {
   if (typeof a === 'object' || (typeof a === 'string' && (SURROGATE.test(a) || SURROGATE.test(b as string)))) {
-    return Buffer.compare(raw(a), raw(b)) < 0
+    return Buffer.compare(toBuffer(a), toBuffer(b)) < 0
   }
   return a < b || (Object.is(a, -0) && Object.is(b, 0))
 }

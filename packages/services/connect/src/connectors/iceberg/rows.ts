@@ -23,8 +23,8 @@ export function rowReader(
   let size = 0
   const keyOf = (name: string): string => (ignoresCase ? name.toLowerCase() : name)
 
-  function ofColumn({ type, required }: Pick<Column, 'type' | 'required'>, path: string): Convert {
-    const convert = ofType(type, path)
+  function columnConverter({ type, required }: Pick<Column, 'type' | 'required'>, path: string): Convert {
+    const convert = typeConverter(type, path)
     const expected = typeof type === 'string' ? type : type.type
     return (value) => {
       size += VALUE_BYTES
@@ -38,37 +38,37 @@ export function rowReader(
     }
   }
 
-  function ofType(type: Column['type'], path: string): Convert {
+  function typeConverter(type: Column['type'], path: string): Convert {
     if (typeof type === 'string') return primitiveOf(type).read
     const below = path === '' ? '' : `${path}.`
     const columns = childrenOf(type)
-    const parts = columns.map((column) => ofColumn(column, below + column.name))
-    if (type.type === 'list') return (value) => (Array.isArray(value) ? value.map(parts[0]!) : undefined)
+    const converters = columns.map((column) => columnConverter(column, below + column.name))
+    if (type.type === 'list') return (value) => (Array.isArray(value) ? value.map(converters[0]!) : undefined)
     if (type.type === 'map') {
       return (value) =>
         isFields(value) || value instanceof Map
-          ? entriesOf(value).map(([key, one]) => ({ key: parts[0]!(key), value: parts[1]!(one) }))
+          ? entriesOf(value).map(([key, one]) => ({ key: converters[0]!(key), value: converters[1]!(one) }))
           : undefined
     }
-    const places = new Map(columns.map(({ name }, at) => [keyOf(name), at]))
+    const columnIndexes = new Map(columns.map(({ name }, at) => [keyOf(name), at]))
     return (value) => {
       if (!isFields(value)) return undefined
       const given: unknown[] = []
       for (const [name, one] of Object.entries(value)) {
         if ((one ?? null) === null) continue
-        const at = places.get(keyOf(name))
+        const at = columnIndexes.get(keyOf(name))
         if (at === undefined) onUnknown(below + name)
         else if (given[at] === undefined) given[at] = one
         else throw new DataError(`two fields belong to the column ${below}${columns[at]!.name}`)
       }
-      return Object.fromEntries(columns.map(({ name }, at) => [name, parts[at]!(given[at])]))
+      return Object.fromEntries(columns.map(({ name }, at) => [name, converters[at]!(given[at])]))
     }
   }
 
-  const ofRow = ofColumn({ type: schema, required: true }, '')
+  const convertRow = columnConverter({ type: schema, required: true }, '')
   return (value) => {
     size = 4 * VALUE_BYTES
-    const fields = ofRow(value) as Fields
+    const fields = convertRow(value) as Fields
     return { fields, size }
   }
 }

@@ -42,13 +42,13 @@ export class IcebergTask implements SinkTask {
   readonly #routes: readonly (readonly [table: string, values: Pattern | null])[]
   readonly #writers = new Map<string, TableWriter>()
   /** The offsets after the last received records, and after the records committed to all tables. */
-  readonly #received = new Map<string, TopicOffset>()
-  #committed = new Map<string, TopicOffset>()
+  readonly #receivedOffsets = new Map<string, TopicOffset>()
+  #committedOffsets = new Map<string, TopicOffset>()
   readonly #closed = new AbortController()
   /** The error of a background commit, thrown by the worker's next call. */
   #failure: Error | null = null
   /** After a failed commit, the task takes no records, and its status shows why. */
-  #isOverdue = false
+  #isCommitOverdue = false
   /** Serializes writes, commits and revocations. */
   readonly #mutex = new Mutex()
 
@@ -81,7 +81,7 @@ export class IcebergTask implements SinkTask {
   write(records: readonly SinkRecord[]): Promise<void> {
     return this.#runExclusive(async () => {
       const bytes = [...this.#writers.values()].reduce((sum, writer) => sum + writer.bytes, 0)
-      if (this.#isOverdue || bytes >= this.#context.config['ottla.buffer.bytes']) await this.#commit()
+      if (this.#isCommitOverdue || bytes >= this.#context.config['ottla.buffer.bytes']) await this.#commit()
       const byWriter = new Map<TableWriter, SinkRecord[]>()
       for (const record of records) {
         try {
@@ -98,13 +98,13 @@ export class IcebergTask implements SinkTask {
       for (const [writer, own] of byWriter) await writer.add(own)
       for (const record of records) {
         const { originalTopic: topic = record.topic, partition, offset } = record
-        this.#received.set(partitionKey(record), { topic, partition, offset: offset + 1 })
+        this.#receivedOffsets.set(partitionKey(record), { topic, partition, offset: offset + 1 })
       }
     })
   }
 
   flush(): Promise<readonly TopicOffset[]> {
-    return this.#runExclusive(async () => [...this.#committed.values()])
+    return this.#runExclusive(async () => [...this.#committedOffsets.values()])
   }
 
   onPartitionsRevoked(partitions: readonly Omit<TopicOffset, 'offset'>[]): void {
@@ -113,8 +113,8 @@ export class IcebergTask implements SinkTask {
     void this.#mutex.runExclusive(() => {
       for (const writer of this.#writers.values()) writer.drop(sources)
       for (const source of sources) {
-        this.#received.delete(source)
-        this.#committed.delete(source)
+        this.#receivedOffsets.delete(source)
+        this.#committedOffsets.delete(source)
       }
     })
   }
@@ -132,10 +132,10 @@ export class IcebergTask implements SinkTask {
   }
 
   async #commit(): Promise<void> {
-    this.#isOverdue = true
+    this.#isCommitOverdue = true
     for (const writer of this.#writers.values()) await writer.commit()
-    this.#isOverdue = false
-    this.#committed = new Map(this.#received)
+    this.#isCommitOverdue = false
+    this.#committedOffsets = new Map(this.#receivedOffsets)
   }
 
   async #commitPeriodically(): Promise<void> {

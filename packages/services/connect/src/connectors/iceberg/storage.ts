@@ -13,12 +13,12 @@ const PARALLEL_CALLS = 8
 const MAX_BUCKETS = 16
 
 export class Storage {
-  readonly #open: OpenStore
+  readonly #openStore: OpenStore
   readonly #stores = new Map<string, Promise<ObjectStore>>()
   #options: ObjectStoreOptions = {}
 
   constructor(open: OpenStore) {
-    this.#open = open
+    this.#openStore = open
   }
 
   /** Applies the table's storage settings. The catalog may vend new credentials on every load. */
@@ -44,15 +44,15 @@ export class Storage {
   }
 
   put(location: string, bytes: Buffer): Promise<void> {
-    return this.#at(location, (store, key) => store.put(key, bytes))
+    return this.#withStore(location, (store, key) => store.put(key, bytes))
   }
 
   get(location: string): Promise<Buffer> {
-    return this.#at(location, (store, key) => store.get(key))
+    return this.#withStore(location, (store, key) => store.get(key))
   }
 
   delete(location: string): Promise<void> {
-    return this.#at(location, (store, key) => store.delete(key))
+    return this.#withStore(location, (store, key) => store.delete(key))
   }
 
   async close(): Promise<void> {
@@ -61,10 +61,10 @@ export class Storage {
     for (const store of stores) if (store.status === 'fulfilled') store.value.close()
   }
 
-  async #at<T>(location: string, work: (store: ObjectStore, key: string) => Promise<T>): Promise<T> {
+  async #withStore<T>(location: string, work: (store: ObjectStore, key: string) => Promise<T>): Promise<T> {
     const [, bucket, key] = /^s3[an]?:\/\/([\w.-]+)\/(.+)$/s.exec(location) ?? []
     if (bucket === undefined) throw new ConfigError(`the sink writes only tables in S3, and not ${location}`)
-    const store = this.#stores.get(bucket) ?? this.#open(`s3://${bucket}`, this.#options)
+    const store = this.#stores.get(bucket) ?? this.#openStore(`s3://${bucket}`, this.#options)
     this.#stores.set(bucket, store)
     if (this.#stores.size > MAX_BUCKETS) throw new ConfigError(`a table has files in over ${MAX_BUCKETS} buckets`)
     return await store.then((opened) => work(opened, key!)).catch(throwConnectorError)

@@ -71,7 +71,7 @@ export class TableWriter {
   readonly #context: WriterContext
   readonly #storage: Storage
   readonly #branch: string
-  readonly #property: string
+  readonly #positionsProperty: string
   readonly #groups = new Map<string, FileGroup>()
   /** The positions after the buffered rows. */
   readonly #bufferedPositions: Positions = new Map()
@@ -79,7 +79,7 @@ export class TableWriter {
   #committedPositions: Positions = new Map()
   #table: Table | null = null
   #layout: Layout | null = null
-  #expiredAt = Number.NEGATIVE_INFINITY
+  #lastExpiryAtMs = Number.NEGATIVE_INFINITY
 
   constructor(name: string, context: WriterContext) {
     const { props, config } = context
@@ -87,7 +87,7 @@ export class TableWriter {
     this.#context = context
     this.#storage = new Storage(context.openStore)
     this.#branch = props[`iceberg.table.${name}.commit-branch`] ?? config['iceberg.tables.default-commit-branch']
-    this.#property = positionsProperty(context.name, this.#branch)
+    this.#positionsProperty = positionsProperty(context.name, this.#branch)
   }
 
   /** False if the table does not exist, and may not be created. */
@@ -98,7 +98,7 @@ export class TableWriter {
 
   /** May be called with the same records again after a RetriableError. */
   async add(records: readonly SinkRecord[]): Promise<void> {
-    const failures = await this.#prepare(records.filter((record) => this.#isNew(record)))
+    const failures = await this.#prepareSchema(records.filter((record) => this.#isNew(record)))
     for (const record of records) {
       if (!this.#isNew(record)) continue
       const source = partitionKey(record)
@@ -140,7 +140,7 @@ export class TableWriter {
       const positions = new Map(this.#committedPositions)
       for (const [source, position] of this.#bufferedPositions)
         positions.set(source, furthest(positions.get(source), position))
-      const properties = { [this.#property]: JSON.stringify(Object.fromEntries(positions)) }
+      const properties = { [this.#positionsProperty]: JSON.stringify(Object.fromEntries(positions)) }
       written = []
       const change = { branch: this.#branch, files: this.#files(), properties, nowMs: Date.now(), written }
       if (await append(catalog, this.#storage, this.#table!, change)) {
@@ -163,7 +163,7 @@ export class TableWriter {
     if (position === undefined || record.offset >= position.offset) return true
     if (record.timestamp <= position.timestamp) return false
     throw new ConfigError(
-      `${this.#name} has the records of ${source} before offset ${position.offset}, but not the one at ${record.offset}. If the topic was created again, give the connector a new name, or remove the property ${this.#property} of the table`,
+      `${this.#name} has the records of ${source} before offset ${position.offset}, but not the one at ${record.offset}. If the topic was created again, give the connector a new name, or remove the property ${this.#positionsProperty} of the table`,
     )
   }
 
@@ -189,7 +189,7 @@ export class TableWriter {
   }
 
   /** Creates the table or evolves its schema, where allowed. Returns the records that cannot be converted. */
-  async #prepare(records: readonly SinkRecord[]): Promise<ReadonlyMap<SinkRecord, DataError>> {
+  async #prepareSchema(records: readonly SinkRecord[]): Promise<ReadonlyMap<SinkRecord, DataError>> {
     const { config, catalog } = this.#context
     const options = {
       forcesOptional: config['iceberg.tables.schema-force-optional'],
@@ -237,7 +237,7 @@ export class TableWriter {
       props[`iceberg.table.${this.#name}.partition-by`] ?? config['iceberg.tables.default-partition-by']
     const [schema, fields] = buildPartitionSpec(draft, partitionBy)
     const properties = withPrefix(props, 'iceberg.tables.auto-create-props.')
-    await this.#use(
+    await this.#setTable(
       await catalog.create(this.#name, { schema, 'partition-spec': { 'spec-id': 0, fields }, properties }),
     )
   }
@@ -247,10 +247,10 @@ export class TableWriter {
     if (this.#table !== null && table?.['table-uuid'] !== this.#table['table-uuid']) {
       throw new ConfigError(`the table ${this.#name} was dropped. Restart the connector to continue with a new one`)
     }
-    if (table !== null) await this.#use(table)
+    if (table !== null) await this.#setTable(table)
   }
 
-  async #use(table: Table): Promise<void> {
+  async #setTable(table: Table): Promise<void> {
     await this.#storage.use(table)
     const key = `${table['current-schema-id']} ${table['default-spec-id']}`
     if (this.#layout?.key !== key) {
@@ -259,7 +259,7 @@ export class TableWriter {
       this.#layout = { key, schema: table.schema, format: new ManifestFormat(table), read }
     }
     this.#table = table
-    this.#committedPositions = positionsOf(table, this.#property)
+    this.#committedPositions = positionsOf(table, this.#positionsProperty)
     this.#retainRows(({ source, offset }) => offset >= (this.#committedPositions.get(source)?.offset ?? 0))
   }
 
@@ -294,8 +294,8 @@ export class TableWriter {
   async #expire(): Promise<void> {
     const { config, catalog, logger, name } = this.#context
     if (!config['ottla.expire.snapshots']) return
-    if (Date.now() - this.#expiredAt < maxSnapshotAgeMs(this.#table!) / EXPIRIES_PER_AGE) return
-    this.#expiredAt = Date.now()
+    if (Date.now() - this.#lastExpiryAtMs < maxSnapshotAgeMs(this.#table!) / EXPIRIES_PER_AGE) return
+    this.#lastExpiryAtMs = Date.now()
     try {
       await this.#load()
       await expire(catalog, this.#storage, this.#table!, Date.now())

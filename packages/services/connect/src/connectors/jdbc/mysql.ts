@@ -17,7 +17,7 @@ import { columnOf } from './mysql-columns.ts'
 
 const CONNECT_TIMEOUT_MS = 10_000
 
-const TYPES: Readonly<Record<string, string>> = {
+const SQL_TYPES: Readonly<Record<string, string>> = {
   int8: 'TINYINT',
   int16: 'SMALLINT',
   int32: 'INT',
@@ -38,12 +38,12 @@ const TYPES: Readonly<Record<string, string>> = {
   [SqlType.bits]: 'BIT(64)',
 }
 
-const TABLES = `
+const TABLES_QUERY = `
 SELECT table_schema AS "schema", table_name AS name, table_type AS type, table_schema = database() AS "isVisible"
 FROM information_schema.tables WHERE table_schema NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys')
 ORDER BY 1, 2`
 
-const COLUMNS = `
+const COLUMNS_QUERY = `
 SELECT column_name AS name, data_type AS type, is_nullable AS nullable, extra AS extra FROM information_schema.columns
 WHERE table_schema = coalesce($1, database()) AND table_name = $2 ORDER BY ordinal_position`
 
@@ -60,7 +60,7 @@ const RETRIABLE_ERRORS = [1205, 1412]
 const RETRIABLE_STATES = ['08', '40', '70100']
 
 /** ANSI_QUOTES allows double-quoted identifiers, as in the other databases. */
-const SETTINGS = `SET time_zone = '+00:00', sql_mode = CONCAT(@@sql_mode, ',ANSI_QUOTES')`
+const SESSION_SETUP_SQL = `SET time_zone = '+00:00', sql_mode = CONCAT(@@sql_mode, ',ANSI_QUOTES')`
 
 export class MySql implements Database {
   readonly ignoresCase = true
@@ -119,7 +119,7 @@ export class MySql implements Database {
   }
 
   async tables(): Promise<readonly ListedTable[]> {
-    return (await this.query(TABLES)).map(({ schema, name, type, isVisible }) => ({
+    return (await this.query(TABLES_QUERY)).map(({ schema, name, type, isVisible }) => ({
       catalog: '',
       schema: String(schema),
       name: String(name),
@@ -131,7 +131,7 @@ export class MySql implements Database {
 
   async columns(table: string): Promise<readonly DeclaredColumn[]> {
     const [name, schema = null] = table.split('.').reverse()
-    return (await this.query(COLUMNS, [schema, name])).map((row) => ({
+    return (await this.query(COLUMNS_QUERY, [schema, name])).map((row) => ({
       name: String(row['name']),
       type: String(row['type']),
       isRequired: row['nullable'] === 'NO',
@@ -142,7 +142,9 @@ export class MySql implements Database {
 
   typeOf(schema: Schema, isKey: boolean): string | null {
     if (schema.name === LogicalType.decimal) return `DECIMAL(65, ${schema.parameters?.['scale'] ?? 0})`
-    return TYPES[schema.name ?? ''] ?? (isKey ? KEY_TYPES[schema.type] : undefined) ?? TYPES[schema.type] ?? null
+    return (
+      SQL_TYPES[schema.name ?? ''] ?? (isKey ? KEY_TYPES[schema.type] : undefined) ?? SQL_TYPES[schema.type] ?? null
+    )
   }
 
   onConflict(keys: readonly string[], others: readonly string[]): string {
@@ -232,7 +234,7 @@ export class MySql implements Database {
     connection.on('error', () => {})
     this.#connection = connection
     try {
-      for (const sql of [...this.#firstStatements, SETTINGS]) await this.query(sql)
+      for (const sql of [...this.#firstStatements, SESSION_SETUP_SQL]) await this.query(sql)
     } catch (error) {
       this.#connection = null
       connection.destroy()
@@ -254,12 +256,12 @@ const TLS_MODES: Readonly<Record<string, string>> = {
 
 function tlsModeOf(parameters: URLSearchParams): string {
   const isSet = (name: string, value: string): boolean => parameters.get(name)?.toLowerCase() === value
-  const older = isSet('verifyServerCertificate', 'true')
+  const legacyMode = isSet('verifyServerCertificate', 'true')
     ? 'verify_ca'
     : isSet('requireSSL', 'true')
       ? 'required'
       : 'preferred'
-  const mode = parameters.get('sslMode')?.toLowerCase() ?? (isSet('useSSL', 'false') ? 'disabled' : older)
+  const mode = parameters.get('sslMode')?.toLowerCase() ?? (isSet('useSSL', 'false') ? 'disabled' : legacyMode)
   return TLS_MODES[mode] ?? mode
 }
 

@@ -17,7 +17,7 @@ import { classifyError, wrapError } from './postgres-errors.ts'
 
 const CONNECT_TIMEOUT_MS = 10_000
 
-const TYPES: Readonly<Record<string, string>> = {
+const SQL_TYPES: Readonly<Record<string, string>> = {
   int8: 'SMALLINT',
   int16: 'SMALLINT',
   int32: 'INT',
@@ -42,7 +42,7 @@ const TYPES: Readonly<Record<string, string>> = {
   [SqlType.bits]: 'VARBIT',
 }
 
-const TABLES = `
+const TABLES_QUERY = `
 SELECT current_database() AS catalog, nspname AS schema, relname AS name, pg_table_is_visible(c.oid) AS "isVisible",
   NOT $1 OR nspname = ANY (current_schemas(false)) AS "isInScope",
   CASE relkind WHEN 'r' THEN 'TABLE' WHEN 'p' THEN 'PARTITIONED TABLE' WHEN 'v' THEN 'VIEW' WHEN 'm' THEN 'MATERIALIZED VIEW'
@@ -51,7 +51,7 @@ FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
 WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND nspname !~ '^pg_' AND nspname <> 'information_schema' ORDER BY 2, 3`
 
 /** Domains resolve to their base type. */
-const COLUMNS = `
+const COLUMNS_QUERY = `
 SELECT attname AS name, format_type(base, NULL) AS type, attnotnull AS "isRequired",
   attidentity <> '' OR coalesce(pg_get_expr(adbin, adrelid) LIKE 'nextval(%', false) AS "isCounter",
   base IN ('timestamptz'::regtype, 'timetz'::regtype) AS "hasZone"
@@ -69,7 +69,7 @@ export class Postgres implements Database {
   readonly #currentSchema: string | null
   #client: pg.Client | null = null
   /** The names of prepared statements by their text. */
-  readonly #names = new Map<string, string>()
+  readonly #statementNames = new Map<string, string>()
 
   constructor(url: URL, user: string | null, password: string | null) {
     const full = new URL(url)
@@ -100,8 +100,8 @@ export class Postgres implements Database {
   }
 
   async write(sql: string, values: readonly unknown[]): Promise<void> {
-    const name = this.#names.get(sql) ?? `write-${this.#names.size}`
-    this.#names.set(sql, name)
+    const name = this.#statementNames.get(sql) ?? `write-${this.#statementNames.size}`
+    this.#statementNames.set(sql, name)
     await this.#run({ name, text: sql, values: [...values] })
   }
 
@@ -115,16 +115,16 @@ export class Postgres implements Database {
   }
 
   async tables(): Promise<readonly ListedTable[]> {
-    return (await this.query(TABLES, [this.#currentSchema !== null])) as unknown as ListedTable[]
+    return (await this.query(TABLES_QUERY, [this.#currentSchema !== null])) as unknown as ListedTable[]
   }
 
   async columns(table: string): Promise<readonly DeclaredColumn[]> {
-    return (await this.query(COLUMNS, [this.table(table)])) as unknown as DeclaredColumn[]
+    return (await this.query(COLUMNS_QUERY, [this.table(table)])) as unknown as DeclaredColumn[]
   }
 
   typeOf(schema: Schema): string | null {
     if (schema.type === 'array') return this.typeOf(schema.items!)?.concat('[]') ?? null
-    return TYPES[schema.name ?? ''] ?? TYPES[schema.type] ?? null
+    return SQL_TYPES[schema.name ?? ''] ?? SQL_TYPES[schema.type] ?? null
   }
 
   onConflict(keys: readonly string[], others: readonly string[]): string {

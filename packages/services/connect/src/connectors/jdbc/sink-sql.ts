@@ -14,9 +14,9 @@ export function statementOf(
   // TRUNCATE would end the transaction in MySQL.
   if (isTruncation === true) return [`DELETE FROM ${name}`, []]
   const values: unknown[] = []
-  const bound = ({ schema, value, type = '' }: Cell): string =>
+  const bind = ({ schema, value, type = '' }: Cell): string =>
     `$${values.push(database.parameter(schema, value, type))}`
-  const equal = (cell: Cell): string => `${quoteIdentifier(cell.column)} = ${bound(cell)}`
+  const equal = (cell: Cell): string => `${quoteIdentifier(cell.column)} = ${bind(cell)}`
   if (others === null) return [`DELETE FROM ${name} WHERE ${keys.map(equal).join(' AND ')}`, values]
   if (mode === 'update') {
     // Without other columns, the statement changes nothing.
@@ -25,7 +25,7 @@ export function statementOf(
   }
   const cells = [...keys, ...others]
   const columns = cells.map(({ column }) => quoteIdentifier(column))
-  const insert = `INSERT INTO ${name} (${columns.join(', ')}) VALUES (${cells.map(bound).join(', ')})`
+  const insert = `INSERT INTO ${name} (${columns.join(', ')}) VALUES (${cells.map(bind).join(', ')})`
   if (mode !== 'upsert') return [insert, values]
   const names = (some: readonly Cell[]): string[] => some.map(({ column }) => column)
   return [`${insert} ${database.onConflict(names(keys), names(others))}`, values]

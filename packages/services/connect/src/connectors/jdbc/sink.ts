@@ -36,7 +36,7 @@ export const jdbcSink: Connector = sinkConnector({
 })
 
 function rowOf(config: SinkConfig, zone: DatabaseZone, given: SinkRecord): SinkRow {
-  const { 'string.output.value.column.name': column, 'fields.whitelist': wanted } = config
+  const { 'string.output.value.column.name': column, 'fields.whitelist': includedFields } = config
   if (given.value === null && !config['delete.enabled']) {
     throw new DataError('the record has no value. With delete.enabled=true, it would delete the row')
   }
@@ -54,9 +54,9 @@ function rowOf(config: SinkConfig, zone: DatabaseZone, given: SinkRecord): SinkR
   const cells = cellsOf(record.value, record.valueSchema, 'the value', usesDefaults)
   return withValue(
     row,
-    cells.filter((cell) => wanted.length === 0 || wanted.includes(cell.column)).map(converted),
+    cells.filter((cell) => includedFields.length === 0 || includedFields.includes(cell.column)).map(converted),
     record.value,
-    wanted,
+    includedFields,
   )
 }
 

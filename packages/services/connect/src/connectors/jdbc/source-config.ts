@@ -132,7 +132,7 @@ export function queryOf(config: SourceConfig): string {
   return (config.query || config['query.masked']).trim().replace(/;$/, '')
 }
 
-const EXCLUSIVE = [
+const MUTUALLY_EXCLUSIVE_SETTINGS = [
   ['query', 'query.masked', 'table.whitelist', 'table.blacklist', 'table.include.list'],
   ['query', 'query.masked', 'table.whitelist', 'table.blacklist', 'table.exclude.list'],
   ['query', 'query.masked', 'incrementing.column.mapping'],
@@ -145,7 +145,7 @@ export function validateSourceConfig(config: SourceConfig): Readonly<Record<stri
   const problems: Record<string, string> = {}
   const url = validateUrl(config['connection.url'])
   if (url !== null) problems['connection.url'] = url
-  for (const names of EXCLUSIVE) {
+  for (const names of MUTUALLY_EXCLUSIVE_SETTINGS) {
     const [first, second] = names.filter((name) => config[name].length > 0)
     if (second !== undefined) problems[second] = `Set either ${second} or ${first}`
   }

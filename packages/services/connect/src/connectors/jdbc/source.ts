@@ -26,15 +26,15 @@ export const jdbcSource: Connector = sourceConnector({
     const database = await openDatabase(config)
     const monitor = new TableMonitor(context, database)
     try {
-      for (let left = config['max.retries']; !signal.aborted; ) {
+      for (let retriesLeft = config['max.retries']; !signal.aborted; ) {
         try {
           const current = await monitor.current()
           for (const querier of current) yield* querier.read()
-          left = config['max.retries']
+          retriesLeft = config['max.retries']
           context.reportRetry(current.length === 0 ? 'the settings match no table' : null)
         } catch (error) {
           if (database.failure(error) !== 'permanent' || !(await monitor.wasTableDropped()))
-            await backOffOrThrow(error, database, context, left--)
+            await backOffOrThrow(error, database, context, retriesLeft--)
           continue
         }
         await pause(config['poll.interval.ms'], signal)

@@ -15,7 +15,7 @@ import {
 
 const BUSY_TIMEOUT_MS = 5000
 
-const TYPES: Readonly<Record<string, string>> = {
+const SQL_TYPES: Readonly<Record<string, string>> = {
   int8: 'INTEGER',
   int16: 'INTEGER',
   int32: 'INTEGER',
@@ -45,22 +45,22 @@ export async function openSqlite(file: string): Promise<Database> {
 
 class Sqlite implements Database {
   readonly ignoresCase = true
-  readonly #open: () => DatabaseSync
+  readonly #openDatabase: () => DatabaseSync
   #database: DatabaseSync | null = null
 
   constructor(open: () => DatabaseSync) {
-    this.#open = open
+    this.#openDatabase = open
   }
 
   async query(sql: string, values: readonly unknown[] = []): Promise<readonly Record<string, unknown>[]> {
-    this.#database ??= this.#open()
+    this.#database ??= this.#openDatabase()
     const statement = this.#database.prepare(sql.replaceAll(/\$(?=\d)/g, '?'))
     statement.setReadBigInts(true)
     return statement.all(...(values as SQLInputValue[]))
   }
 
   async *pages(sql: string, size: number): AsyncIterable<Page> {
-    this.#database ??= this.#open()
+    this.#database ??= this.#openDatabase()
     const statement = this.#database.prepare(sql)
     statement.setReadBigInts(true)
     statement.setReturnArrays(true)
@@ -79,7 +79,7 @@ class Sqlite implements Database {
   }
 
   async describe(sql: string): Promise<readonly Column[]> {
-    this.#database ??= this.#open()
+    this.#database ??= this.#openDatabase()
     return this.#database
       .prepare(sql)
       .columns()
@@ -110,7 +110,7 @@ class Sqlite implements Database {
   }
 
   typeOf(schema: Schema): string | null {
-    return TYPES[schema.name ?? ''] ?? TYPES[schema.type] ?? null
+    return SQL_TYPES[schema.name ?? ''] ?? SQL_TYPES[schema.type] ?? null
   }
 
   onConflict(keys: readonly string[], others: readonly string[]): string {

@@ -17,7 +17,7 @@ export class TableQuerier {
   readonly #context: Context
   readonly #database: Database
   readonly #table: ListedTable | null
-  readonly #from: string
+  readonly #fromClause: string
   readonly #source: Fields
   readonly #zone: DatabaseZone
   #position: Position | null = null
@@ -30,7 +30,7 @@ export class TableQuerier {
     this.#zone = new DatabaseZone(context.config['db.timezone'])
     this.#source = table === null ? { query: 'query' } : { protocol: '1', table: namesOf(table)[0] }
     // The query may end with a comment.
-    this.#from =
+    this.#fromClause =
       table === null
         ? `(${queryOf(context.config)}\n) AS query`
         : [table.schema, table.name].filter(Boolean).map(quoteIdentifier).join('.')
@@ -39,9 +39,9 @@ export class TableQuerier {
   /** The rows that are new since the last call. */
   async *read(): AsyncIterable<readonly SourceRecord[]> {
     const { config } = this.#context
-    this.#position ??= new Position(config, await this.#findOffsetColumns(), this.#zone, this.#offset())
+    this.#position ??= new Position(config, await this.#findOffsetColumns(), this.#zone, this.#storedOffset())
     const now = config.mode.includes('timestamp') ? await this.#now() : 0n
-    const sql = `${this.#position.select(this.#from, now)} ${config['query.suffix']}`
+    const sql = `${this.#position.select(this.#fromClause, now)} ${config['query.suffix']}`
     for await (const page of this.#database.pages(sql, config['batch.max.rows']))
       yield this.#records(page, this.#position)
     this.#position.end()
@@ -53,7 +53,7 @@ export class TableQuerier {
   }
 
   /** Confluent's connector keys offsets by different table names, depending on its version and driver. */
-  #offset(): Fields | null {
+  #storedOffset(): Fields | null {
     const [, withCatalog, alone] = this.#table === null ? [] : namesOf(this.#table)
     const others = alone === undefined ? [] : [{ protocol: '1', table: withCatalog }, { table: alone }]
     return [this.#source, ...others].map(this.#context.offsetOf).find((offset) => offset !== null) ?? null
@@ -64,13 +64,13 @@ export class TableQuerier {
     if (config.mode === 'bulk') return { id: null, times: [] }
     const label = this.#table === null ? 'the query' : namesOf(this.#table)[0]!
     const declared = this.#table === null ? [] : await this.#database.columns(label)
-    const columns = await this.#database.describe(`SELECT * FROM ${this.#from} WHERE 1 = 0`)
+    const columns = await this.#database.describe(`SELECT * FROM ${this.#fromClause} WHERE 1 = 0`)
     const named = (
       setting: 'incrementing.column.mapping' | 'timestamp.columns.mapping',
-      usual: readonly string[],
+      defaultNames: readonly string[],
     ): Column[] =>
-      (config[setting].length === 0 ? usual : mappedColumns(setting, config[setting], this.#table!)).map((name) =>
-        columnNamed(columns, name, label),
+      (config[setting].length === 0 ? defaultNames : mappedColumns(setting, config[setting], this.#table!)).map(
+        (name) => columnNamed(columns, name, label),
       )
     const counter = config['incrementing.column.name'] || declared.find(({ isCounter }) => isCounter)?.name
     const [id = null] = config.mode.includes('incrementing')

@@ -16,7 +16,7 @@ export function timeZone(doc: string): ConfigKey<string> {
 }
 
 /** Slightly below the maximum of a Date. */
-const MAX_MS = 8.6e15
+const MAX_DATE_MS = 8.6e15
 
 /** A time zone for microseconds. Times beyond the range of a Date, such as `infinity`, stay unchanged. */
 export class DatabaseZone {
@@ -39,7 +39,7 @@ export class DatabaseZone {
 
 function shift(us: bigint, convert: (ms: number) => number): bigint {
   const ms = Number(floorDiv(us, 1000n))
-  return Math.abs(ms) > MAX_MS ? us : us + BigInt(convert(ms) - ms) * 1000n
+  return Math.abs(ms) > MAX_DATE_MS ? us : us + BigInt(convert(ms) - ms) * 1000n
 }
 
 export function timeOfDay(us: bigint): bigint {

@@ -20,7 +20,7 @@ import {
   PACKAGE,
 } from './settings.ts'
 
-const GROUPS = 'task.assigned.groups'
+const ASSIGNED_GROUPS_CONFIG = 'task.assigned.groups'
 /** The maximum number of groups that are read or committed concurrently. */
 const CONCURRENCY = 50
 
@@ -40,14 +40,14 @@ export const mirrorCheckpoint: Connector = clusterSource({
     }
     await using clusters = new Clusters(context)
     await clusters.prepare('target', checkpointsTopic(config), config['checkpoints.topic.replication.factor'])
-    const isChosen = filterOf(config.groups, config['groups.exclude'])
+    const isIncluded = filterOf(config.groups, config['groups.exclude'])
     const find = async () => {
       const all = await (await clusters.admin('source')).groups.list(clusters.call)
       // Connect, registry and share groups have no consumer offsets.
       const names = all
         .filter(({ protocolType }) => /^(consumer|streams|)$/.test(protocolType))
         .map((one) => one.groupId)
-      return assignRoundRobin(GROUPS, names.filter(isChosen).map(escapeGroup).sort(), maxTasks)
+      return assignRoundRobin(ASSIGNED_GROUPS_CONFIG, names.filter(isIncluded).map(escapeGroup).sort(), maxTasks)
     }
     const refresh = intervalMs(config, 'refresh.groups')
     if (refresh === Infinity) {
@@ -92,14 +92,16 @@ class GroupOffsetTranslator {
   readonly #clusters: Clusters
   readonly #syncs = new OffsetSyncs()
   /** The newest checkpoints by group and partition. */
-  readonly #last: ReadonlyMap<string, Map<string, Checkpoint>>
+  readonly #latestCheckpoints: ReadonlyMap<string, Map<string, Checkpoint>>
   /** The last warning about each group. */
   readonly #warned = new Map<string, string>()
 
   constructor(context: Context, clusters: Clusters) {
     this.#context = context
     this.#clusters = clusters
-    this.#last = new Map(assignedItems(context.props, GROUPS).map((group) => [group.replaceAll('\0', ','), new Map()]))
+    this.#latestCheckpoints = new Map(
+      assignedItems(context.props, ASSIGNED_GROUPS_CONFIG).map((group) => [group.replaceAll('\0', ','), new Map()]),
+    )
   }
 
   async load(): Promise<void> {
@@ -109,7 +111,7 @@ class GroupOffsetTranslator {
       topic: checkpointsTopic(config),
       apply: (record) => {
         const one = readCheckpoint(record)
-        if (one !== null) this.#last.get(one.group)?.set(keyOf(one), one)
+        if (one !== null) this.#latestCheckpoints.get(one.group)?.set(keyOf(one), one)
       },
     })
     await reader.catchUp({ signal })
@@ -120,12 +122,12 @@ class GroupOffsetTranslator {
     const { config, signal } = this.#context
     const side = config['offset-syncs.topic.location'] as Side
     await this.#syncs.catchUp(await this.#clusters.kafka(side, 'consumer'), offsetSyncsTopic(config), signal)
-    const isChosen = filterOf(config.topics, config['topics.exclude'])
+    const isIncluded = filterOf(config.topics, config['topics.exclude'])
     const { groups } = await this.#clusters.admin('source')
     const changed: Checkpoint[] = []
     await this.#forEachGroup('source', async (group, last) => {
       for (const { offset: upstream, ...from } of await groups.committed(group, this.#clusters.call)) {
-        if (!isChosen(from.topic) || this.#syncs.copiedTo(from) === null) continue
+        if (!isIncluded(from.topic) || this.#syncs.copiedTo(from) === null) continue
         const one = { ...from, group, topic: remoteName(config, from.topic), upstream }
         const downstream = this.#syncs.translate(from, upstream)
         const old = last.get(keyOf(one))
@@ -147,7 +149,7 @@ class GroupOffsetTranslator {
   async commit(): Promise<void> {
     const { call } = this.#clusters
     const { groups } = await this.#clusters.admin('target')
-    const checkpointed = [...this.#last].filter(([, last]) => last.size > 0).map(([group]) => group)
+    const checkpointed = [...this.#latestCheckpoints].filter(([, last]) => last.size > 0).map(([group]) => group)
     if (checkpointed.length === 0) return
     const { succeeded } = await partial(groups.describe(checkpointed, call))
     const active = new Set(succeeded.filter(({ members }) => members.length > 0).map(({ groupId }) => groupId))
@@ -170,7 +172,7 @@ class GroupOffsetTranslator {
     side: Side,
     work: (group: string, last: Map<string, Checkpoint>) => Promise<void>,
   ): Promise<void> {
-    const all = this.#last.entries()
+    const all = this.#latestCheckpoints.entries()
     const worker = async (): Promise<void> => {
       for (const [group, last] of all) {
         try {

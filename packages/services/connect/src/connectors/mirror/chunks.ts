@@ -7,10 +7,10 @@ import type { ConsumerRecord } from '@ottla/client'
 
 export const MAX_CHUNK_BYTES: number = 4 << 20
 const MIN_CHUNK_BYTES = 64 << 10
-const FAST_MS = 1000
-const SLOW_MS = 5000
+const GROW_THRESHOLD_MS = 1000
+const SHRINK_THRESHOLD_MS = 5000
 /** The memory of a record besides its key and value. */
-const RECORD_BYTES = 150
+const RECORD_OVERHEAD_BYTES = 150
 
 /** Records of one partition. */
 export interface PartitionBatch {
@@ -57,8 +57,8 @@ export async function* chunksOf(
       const startMs = clock.monotonic()
       yield chunk
       const tookMs = clock.monotonic() - startMs
-      if (tookMs > SLOW_MS) limit = Math.max(limit / 2, MIN_CHUNK_BYTES)
-      else if (tookMs < FAST_MS && bytes >= limit) limit = Math.min(limit * 2, MAX_CHUNK_BYTES)
+      if (tookMs > SHRINK_THRESHOLD_MS) limit = Math.max(limit / 2, MIN_CHUNK_BYTES)
+      else if (tookMs < GROW_THRESHOLD_MS && bytes >= limit) limit = Math.min(limit * 2, MAX_CHUNK_BYTES)
     }
     await running
   } finally {
@@ -86,7 +86,7 @@ function sliceBatch(records: readonly ConsumerRecord[], limit: number): Partitio
   let bytes = 0
   while (count < records.length && bytes < limit) {
     const { key, value } = records[count++]!
-    bytes += RECORD_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
+    bytes += RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
   }
   return { records: count === records.length ? records : records.slice(0, count), bytes }
 }

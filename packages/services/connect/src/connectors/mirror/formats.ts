@@ -104,7 +104,7 @@ function tryDecode<T>(
 /** The methods throw a RangeError at the end of the bytes. */
 class FieldReader {
   readonly #bytes: Buffer
-  #at = 0
+  #position = 0
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes
@@ -123,7 +123,7 @@ class FieldReader {
   }
 
   #take(size: number): Buffer {
-    if (size < 0 || this.#at + size > this.#bytes.length) throw new RangeError('the record is too short')
-    return this.#bytes.subarray(this.#at, (this.#at += size))
+    if (size < 0 || this.#position + size > this.#bytes.length) throw new RangeError('the record is too short')
+    return this.#bytes.subarray(this.#position, (this.#position += size))
   }
 }

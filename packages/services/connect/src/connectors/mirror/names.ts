@@ -5,8 +5,8 @@ import type { CopyConfig, FlowConfig, TopicsConfig } from './settings.ts'
 export const HEARTBEATS = 'heartbeats'
 
 export function filterOf(include: readonly string[], exclude: readonly string[] = []): (name: string) => boolean {
-  const [wanted, unwanted] = [include, exclude].map((sources) => sources.map((one) => Pattern.ofConfig(one)))
-  return (name) => wanted!.some((one) => one.matches(name)) && !unwanted!.some((one) => one.matches(name))
+  const [included, excluded] = [include, exclude].map((sources) => sources.map((one) => Pattern.ofConfig(one)))
+  return (name) => included!.some((one) => one.matches(name)) && !excluded!.some((one) => one.matches(name))
 }
 
 /** The target name of a source topic. Heartbeat topics are always prefixed, to record their path. */

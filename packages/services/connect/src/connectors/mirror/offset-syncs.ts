@@ -8,7 +8,7 @@ import { TopicReader } from '@ottla/client/internal'
 import type { RawRecord } from '../../worker/cluster-source.ts'
 import { type OffsetSync, type Run, readOffsetSync } from './formats.ts'
 
-const FLUSH_MS = 1000
+const FLUSH_DELAY_MS = 1000
 /** Per partition. Beyond this, old runs are thinned out, and offsets between them translate conservatively. */
 const MAX_RUNS = 512
 
@@ -20,7 +20,7 @@ export class OffsetSyncWriter {
   readonly #maxLag: number
   readonly #write: (syncs: readonly OffsetSync[]) => void
   /** The latest run of each partition, and how many of its records the last sync covered. */
-  readonly #open = new Map<string, { run: OffsetSync; written: number }>()
+  readonly #currentRuns = new Map<string, { run: OffsetSync; written: number }>()
   #timer: Timer | null = null
 
   constructor(clock: Clock, maxLag: number, write: (syncs: readonly OffsetSync[]) => void) {
@@ -32,7 +32,7 @@ export class OffsetSyncWriter {
   /** Records that `records` of the source partition `from` were written at the given target offsets. */
   add(from: TopicPartition, records: readonly RawRecord[], metadata: readonly Pick<RecordMetadata, 'offset'>[]): void {
     const syncs: OffsetSync[] = []
-    const open = this.#open.get(keyOf(from))
+    const open = this.#currentRuns.get(keyOf(from))
     let { upstream, downstream, count } = open?.run ?? { upstream: -1, downstream: -1, count: 0 }
     let written = open?.written ?? 0
     const run = (): OffsetSync => ({ topic: from.topic, partition: from.partition, upstream, downstream, count })
@@ -55,15 +55,15 @@ export class OffsetSyncWriter {
       syncs.push(run())
       written = count
     }
-    this.#open.set(keyOf(from), { run: run(), written })
+    this.#currentRuns.set(keyOf(from), { run: run(), written })
     if (syncs.length > 0) this.#write(syncs)
-    if (count > written) this.#timer ??= this.#clock.schedule(FLUSH_MS, () => this.flush())
+    if (count > written) this.#timer ??= this.#clock.schedule(FLUSH_DELAY_MS, () => this.flush())
   }
 
   flush(): void {
     this.#timer?.cancel()
     this.#timer = null
-    const behind = [...this.#open.values()].filter(({ run, written }) => run.count > written)
+    const behind = [...this.#currentRuns.values()].filter(({ run, written }) => run.count > written)
     for (const one of behind) one.written = one.run.count
     if (behind.length > 0) this.#write(behind.map(({ run }) => run))
   }

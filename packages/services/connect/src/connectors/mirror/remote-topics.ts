@@ -33,17 +33,22 @@ export class RemoteTopics {
     const source = await this.#clusters.admin('source')
     const target = await this.#clusters.admin('target')
     const desired = (await source.topics.list(call)).filter(({ name }) => this.#isCopied(name))
-    const sizes = new Map((await target.topics.list(call)).map(({ name, partitions }) => [name, partitions.length]))
+    const partitionCounts = new Map(
+      (await target.topics.list(call)).map(({ name, partitions }) => [name, partitions.length]),
+    )
     const hasSyncs = await this.#prepareSyncs()
-    for (const created of await this.#create(desired.filter(({ name }) => !sizes.has(this.#remote(name)))))
-      sizes.set(created.name, created.partitions)
+    for (const created of await this.#create(
+      desired.filter(({ name }) => !partitionCounts.has(this.#remoteName(name))),
+    ))
+      partitionCounts.set(created.name, created.partitions)
     for (const { name, partitions } of desired) {
-      const remote = this.#remote(name)
-      if ((sizes.get(remote) ?? Infinity) >= partitions.length) continue
+      const remote = this.#remoteName(name)
+      if ((partitionCounts.get(remote) ?? Infinity) >= partitions.length) continue
       const adding = target.topics.addPartitions(remote, partitions.length, call)
-      if (await this.#tryOrWarn('new partitions are not copied', remote, adding)) sizes.set(remote, partitions.length)
+      if (await this.#tryOrWarn('new partitions are not copied', remote, adding))
+        partitionCounts.set(remote, partitions.length)
     }
-    const sizeOf = (topic: string): number => sizes.get(this.#remote(topic)) ?? 0
+    const sizeOf = (topic: string): number => partitionCounts.get(this.#remoteName(topic)) ?? 0
     this.isComplete = hasSyncs && desired.every(({ name, partitions }) => sizeOf(name) >= partitions.length)
     this.#topics = desired.map(({ name }) => name).filter((name) => sizeOf(name) > 0)
     const inOrder = desired.toSorted((a, b) => (a.name < b.name ? -1 : 1))
@@ -57,12 +62,12 @@ export class RemoteTopics {
     const sources = await this.#configs('source', this.#topics, message)
     const targets = await this.#configs(
       'target',
-      this.#topics.map((name) => this.#remote(name)),
+      this.#topics.map((name) => this.#remoteName(name)),
       message,
     )
     const { configs } = await this.#clusters.admin('target')
     for (const [topic, entries] of sources) {
-      const name = this.#remote(topic)
+      const name = this.#remoteName(topic)
       if (!targets.has(name)) continue
       const own = new Map(
         targets
@@ -93,7 +98,7 @@ export class RemoteTopics {
         .map(
           (acl): Acl => ({
             ...acl,
-            name: this.#remote(acl.name),
+            name: this.#remoteName(acl.name),
             operation: allows(acl, 'all') ? 'read' : acl.operation,
           }),
         )
@@ -124,7 +129,7 @@ export class RemoteTopics {
     const desired = topics
       .filter(({ name }) => configs.has(name))
       .map(({ name, partitions }) => ({
-        name: this.#remote(name),
+        name: this.#remoteName(name),
         partitions: partitions.length,
         replicationFactor: this.#config['replication.factor'],
         configs: this.#desiredConfigs(configs.get(name)!),
@@ -142,9 +147,9 @@ export class RemoteTopics {
     const { configs } = await this.#clusters.admin(side)
     const { succeeded, failed } = await partial(configs.describe(resources, this.#clusters.call))
     for (const [name, error] of failed) this.#warn(message, name, error)
-    const counts = ({ name, isReadOnly, isSensitive, source }: ConfigEntry): boolean =>
+    const isCopyable = ({ name, isReadOnly, isSensitive, source }: ConfigEntry): boolean =>
       !isReadOnly && !isSensitive && source !== 'static-broker' && !this.#isExcluded(name)
-    return new Map(succeeded.map(({ name, entries }) => [name, entries.filter(counts)]))
+    return new Map(succeeded.map(({ name, entries }) => [name, entries.filter(isCopyable)]))
   }
 
   #desiredConfigs(entries: readonly ConfigEntry[]): Record<string, string> {
@@ -152,7 +157,7 @@ export class RemoteTopics {
     return Object.fromEntries(set.flatMap(({ name, value }) => (value === null ? [] : [[name, value]])))
   }
 
-  #remote(topic: string): string {
+  #remoteName(topic: string): string {
     return remoteName(this.#config, topic)
   }
 

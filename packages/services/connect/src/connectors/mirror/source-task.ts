@@ -14,9 +14,9 @@ import { keyOf, OffsetSyncWriter } from './offset-syncs.ts'
 import { assignedItems } from './scheduling.ts'
 import type { CopyConfig } from './settings.ts'
 
-export const PARTITIONS = 'task.assigned.partitions'
+export const ASSIGNED_PARTITIONS_CONFIG = 'task.assigned.partitions'
 /** A partition that cannot be read is tried again after this time. */
-const RETRY_MS = 30_000
+const RETRY_BACKOFF_MS = 30_000
 
 type Context = SourceContext<ConfigDefOf<CopyConfig>> & ReadContext
 type Chunk = readonly (RawRecords | SourceProgress)[]
@@ -46,7 +46,7 @@ export async function* copy(context: Context): AsyncIterable<Chunk> {
         if (signal.aborted) return
         if (!(error instanceof KafkaError)) throw error
         if (error.code !== 'OFFSET_OUT_OF_RANGE') reportRetry(`the source cannot be read: ${error.message}`)
-        await sleep(kafka.engine.world.clock, backoffMs(retries, 100, RETRY_MS), signal)
+        await sleep(kafka.engine.world.clock, backoffMs(retries, 100, RETRY_BACKOFF_MS), signal)
       }
     }
   } finally {
@@ -85,7 +85,7 @@ class MirrorSourceTask {
     this.#context = context
     this.#clusters = clusters
     this.#syncs = syncs
-    for (const key of assignedItems(context.props, PARTITIONS)) {
+    for (const key of assignedItems(context.props, ASSIGNED_PARTITIONS_CONFIG)) {
       const dash = key.lastIndexOf('-')
       const from = { topic: key.slice(0, dash), partition: Number(key.slice(dash + 1)) }
       const source = { cluster: context.config['source.cluster.alias'], partition: from.partition, topic: from.topic }
@@ -156,19 +156,20 @@ class MirrorSourceTask {
     await using consumer = source.consumer({ ...options, bufferBytes: 4 * MAX_CHUNK_BYTES })
     consumer.assign(states.map(({ topic, partition, next }) => ({ topic, partition, offset: next! })))
     const stop = (): void => consumer.stop()
-    const timer = states.length < this.#states.size ? kafka.engine.world.clock.schedule(RETRY_MS, stop) : null
+    const timer = states.length < this.#states.size ? kafka.engine.world.clock.schedule(RETRY_BACKOFF_MS, stop) : null
     signal.addEventListener('abort', stop)
     if (signal.aborted) stop()
     const run: Parameters<typeof chunksOf>[1] = (add) => consumer.run({ eachBatch: ({ records }) => add(records) })
     try {
-      for await (const chunk of chunksOf(kafka.engine.world.clock, run, stop)) yield chunk.map((one) => this.#raw(one))
+      for await (const chunk of chunksOf(kafka.engine.world.clock, run, stop))
+        yield chunk.map((one) => this.#toRawRecords(one))
     } finally {
       timer?.cancel()
       signal.removeEventListener('abort', stop)
     }
   }
 
-  #raw({ records, bytes }: PartitionBatch): RawRecords {
+  #toRawRecords({ records, bytes }: PartitionBatch): RawRecords {
     const last = records.at(-1)!
     const state = this.#states.get(keyOf(last))!
     const [topic, { offset }] = [remoteName(this.#context.config, last.topic), last]

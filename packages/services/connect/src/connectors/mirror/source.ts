@@ -5,7 +5,7 @@ import { Clusters, settingsOf, validateClusters } from './clusters.ts'
 import { RemoteTopics } from './remote-topics.ts'
 import { assignRoundRobin, dueJobs } from './scheduling.ts'
 import { copyConfig, intervalMs, otherMirrorSettings, PACKAGE } from './settings.ts'
-import { copy, PARTITIONS } from './source-task.ts'
+import { ASSIGNED_PARTITIONS_CONFIG, copy } from './source-task.ts'
 
 /** A topic that could not be created is tried again after this time, even if `refresh.topics` takes longer. */
 const CREATE_RETRY_MS = 10_000
@@ -36,7 +36,8 @@ export const mirrorSource: Connector = clusterSource({
       acls: intervalMs(config, 'sync.topic.acls'),
     }
     for await (const due of dueJobs(kafka.engine.world.clock, signal, intervals)) {
-      if (due.has('refresh') || !topics.isComplete) yield assignRoundRobin(PARTITIONS, await topics.refresh(), maxTasks)
+      if (due.has('refresh') || !topics.isComplete)
+        yield assignRoundRobin(ASSIGNED_PARTITIONS_CONFIG, await topics.refresh(), maxTasks)
       if (due.has('configs')) await topics.syncConfigs()
       if (due.has('acls')) await topics.syncAcls()
     }

@@ -14,12 +14,12 @@ export function jsonOf(driver: Driver, value: unknown, formatter: Formatter): st
   if (Array.isArray(value)) return `[${value.map(inner).join(', ')}]`
   if (typeof value !== 'object' || value === null) return JSON.stringify(value ?? null)
   if (value instanceof driver.Double) return doubleOf(value.value, formatter)
-  const isOwn = value instanceof driver.BSON.BSONValue || value instanceof Date
-  if (isOwn && formatter !== 'ExtendedJson') {
+  const isBsonType = value instanceof driver.BSON.BSONValue || value instanceof Date
+  if (isBsonType && formatter !== 'ExtendedJson') {
     const short = formatter === 'DefaultJson' ? toStrictJson(driver, value) : toSimplifiedJson(driver, value)
     if (short !== null) return short
   }
-  const fields = isOwn ? driver.BSON.EJSON.serialize(value, { relaxed: false }) : value
+  const fields = isBsonType ? driver.BSON.EJSON.serialize(value, { relaxed: false }) : value
   return `{${Object.entries(fields)
     .map(([name, one]) => `${JSON.stringify(name)}: ${inner(one)}`)
     .join(', ')}}`

@@ -22,13 +22,13 @@ export class MongoRecords {
   readonly source: Fields
   readonly #driver: Driver
   readonly #config: MongoSourceConfig
-  readonly #names: ReadonlyMap<string, string>
+  readonly #namespaceMap: ReadonlyMap<string, string>
 
   constructor(driver: Driver, config: MongoSourceConfig) {
     const { 'connection.uri': uri, database, collection } = config
     this.#driver = driver
     this.#config = config
-    this.#names = new Map(Object.entries(parseNamespaceMap(config)))
+    this.#namespaceMap = new Map(Object.entries(parseNamespaceMap(config)))
     const namespace = `${parseUri(uri).servers}/${database}${collection === '' ? '' : `.${collection}`}`
     this.source = { ns: config['offset.partition.name'] || namespace }
   }
@@ -64,7 +64,7 @@ export class MongoRecords {
   #topicOf(database = '', collection = ''): string {
     if (database === '') return ''
     const { 'topic.prefix': prefix, 'topic.suffix': suffix, 'topic.separator': separator } = this.#config
-    const names = this.#names
+    const names = this.#namespaceMap
     const whole = names.get(`${database}.${collection}`) ?? (names.has(database) ? undefined : names.get('*'))
     const middle = whole === undefined ? [names.get(database) ?? database, collection] : [whole]
     return [prefix, ...middle, suffix].filter((part) => part !== '').join(separator)

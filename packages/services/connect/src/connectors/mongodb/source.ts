@@ -20,7 +20,7 @@ import { MongoRecords } from './source-records.ts'
 type Records = readonly (SourceRecord | SourceProgress)[]
 
 /** Preserves the BSON types of numbers and regular expressions. */
-const EXACT = { promoteValues: false, promoteLongs: false, bsonRegExp: true } as const
+const PRESERVE_BSON_TYPES = { promoteValues: false, promoteLongs: false, bsonRegExp: true } as const
 /** Bounds how long a stopping task waits for the server. */
 const MAX_AWAIT_MS = 1000
 const HISTORY_LOST = 286
@@ -95,7 +95,7 @@ class ChangeReader {
     const watched =
       database === '' ? client : collection === '' ? client.db(database) : client.db(database).collection(collection)
     const stream = watched.watch<Document, Document>(this.#stages(config.pipeline), {
-      ...EXACT,
+      ...PRESERVE_BSON_TYPES,
       ...this.#start,
       ...(after === '' ? {} : { fullDocument: after }),
       ...(before === '' ? {} : { fullDocumentBeforeChange: before }),
@@ -139,7 +139,7 @@ class ChangeReader {
       const cursor = client
         .db(db)
         .collection(coll)
-        .aggregate(stages, { ...EXACT, batchSize: config['poll.max.batch.size'] })
+        .aggregate(stages, { ...PRESERVE_BSON_TYPES, batchSize: config['poll.max.batch.size'] })
       while (await cursor.hasNext()) yield cursor.readBufferedDocuments().map((one) => this.#records.record(one, true))
     }
   }

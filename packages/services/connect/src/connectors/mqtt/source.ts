@@ -109,10 +109,10 @@ class Inbox {
 
   take(): SourceRecord[] {
     const records = this.#records.splice(0)
-    const readOn = this.#resumeReading
+    const resumeReading = this.#resumeReading
     this.#bytes = 0
     this.#resumeReading = null
-    readOn?.()
+    resumeReading?.()
     return records
   }
 

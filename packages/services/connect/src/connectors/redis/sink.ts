@@ -27,7 +27,7 @@ interface SinkConfig extends ConnectionConfig {
 
 const COMMANDS = ['HSET', 'SET', 'XADD', 'LPUSH', 'RPUSH', 'SADD', 'ZADD']
 
-const TYPES: Readonly<Record<string, string>> = {
+const COMMAND_BY_TYPE: Readonly<Record<string, string>> = {
   HASH: 'HSET',
   STRING: 'SET',
   STREAM: 'XADD',
@@ -43,7 +43,7 @@ const config: ConfigDefOf<SinkConfig> = {
     { default: 'XADD', oneOf: COMMANDS },
   ),
   'redis.key': string('The key in Redis. It may contain `${topic}`.', { default: '${topic}' }),
-  'redis.type': string('The newer form of `redis.command`.', { default: null, oneOf: Object.keys(TYPES) }),
+  'redis.type': string('The newer form of `redis.command`.', { default: null, oneOf: Object.keys(COMMAND_BY_TYPE) }),
   'redis.keyspace': string('The newer name of `redis.key`. If it is empty, the key is that of the record.', {
     default: null,
   }),
@@ -100,7 +100,7 @@ function ttlOf(settings: SinkConfig, { headers }: SinkRecord): number {
 
 /** null if the record changes nothing. Throws a DataError. */
 export function commandOf(settings: SinkConfig, record: SinkRecord): Command | null {
-  const command = TYPES[settings['redis.type'] ?? ''] ?? settings['redis.command']
+  const command = COMMAND_BY_TYPE[settings['redis.type'] ?? ''] ?? settings['redis.command']
   const keyspace = (settings['redis.keyspace'] ?? settings['redis.key']).replaceAll('${topic}', record.topic)
   const separator = keyspace === '' ? '' : settings['redis.separator']
   const { key, value, valueSchema } = record

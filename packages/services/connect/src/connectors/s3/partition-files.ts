@@ -33,17 +33,17 @@ export class PartitionFiles {
   readonly #settings: FileSettings
   readonly #files = new Map<string, OpenFile>()
   /** The number of records in all files. */
-  #count = 0
+  #recordCount = 0
   /** The folder of the last record. */
   #folder = ''
   #schema: Schema | null = null
   /** The time of the first record. */
   #firstRecordMs = 0
   /** The time at which the files are stored even if they are not full. */
-  #dueAt = Number.POSITIVE_INFINITY
+  #rotateAtMs = Number.POSITIVE_INFINITY
   #nextOffset = 0
   /** The offset after the stored records. null if nothing was stored since the start. */
-  #stored: number | null = null
+  #storedOffset: number | null = null
 
   constructor(topic: string, partition: number, settings: FileSettings) {
     this.#topic = topic
@@ -52,7 +52,9 @@ export class PartitionFiles {
   }
 
   get stored(): readonly TopicOffset[] {
-    return this.#stored === null ? [] : [{ topic: this.#topic, partition: this.#partition, offset: this.#stored }]
+    return this.#storedOffset === null
+      ? []
+      : [{ topic: this.#topic, partition: this.#partition, offset: this.#storedOffset }]
   }
 
   /** Throws a DataError if the record does not fit. */
@@ -75,11 +77,11 @@ export class PartitionFiles {
     } else {
       file.content.add(record)
     }
-    if (this.#count === 0) {
+    if (this.#recordCount === 0) {
       this.#firstRecordMs = time
-      this.#dueAt = Math.min(this.#nextSchedule(), this.#endByClock())
+      this.#rotateAtMs = Math.min(this.#nextScheduledRotationMs(), this.#wallClockRotationMs())
     }
-    this.#count++
+    this.#recordCount++
     this.#folder = folder
     this.#schema = record.valueSchema
     this.#nextOffset = record.offset + 1
@@ -95,7 +97,7 @@ export class PartitionFiles {
   }
 
   async storeIfDue(): Promise<void> {
-    if (this.#isFull() || this.#settings.now() >= this.#dueAt) await this.store()
+    if (this.#isFull() || this.#settings.now() >= this.#rotateAtMs) await this.store()
   }
 
   async store(): Promise<void> {
@@ -104,9 +106,9 @@ export class PartitionFiles {
       await Promise.all(files.slice(at, at + UPLOAD_CONCURRENCY).map((file) => this.#storeOne(file)))
     }
     this.#files.clear()
-    this.#count = 0
-    this.#dueAt = Number.POSITIVE_INFINITY
-    this.#stored = this.#nextOffset
+    this.#recordCount = 0
+    this.#rotateAtMs = Number.POSITIVE_INFINITY
+    this.#storedOffset = this.#nextOffset
   }
 
   async #storeOne({ name, content }: OpenFile): Promise<void> {
@@ -120,21 +122,21 @@ export class PartitionFiles {
   }
 
   #isFull(): boolean {
-    return this.#count >= this.#settings.config['flush.size']
+    return this.#recordCount >= this.#settings.config['flush.size']
   }
 
   /** Whether the record's time requires rotating the open files. */
   #shouldRotate(folder: string, time: number): boolean {
     const interval = this.#settings.config['rotate.interval.ms']
-    if (interval <= 0 || this.#count === 0) return false
+    if (interval <= 0 || this.#recordCount === 0) return false
     return time - this.#firstRecordMs >= interval || (this.#settings.partitioner.isTimeBased && folder !== this.#folder)
   }
 
   #hasSchemaChanged({ valueSchema }: SinkRecord): boolean {
-    return this.#settings.format.hasSchema && this.#count > 0 && !isSameSchema(this.#schema, valueSchema)
+    return this.#settings.format.hasSchema && this.#recordCount > 0 && !isSameSchema(this.#schema, valueSchema)
   }
 
-  #endByClock(): number {
+  #wallClockRotationMs(): number {
     const interval = this.#settings.config['rotate.interval.ms']
     return interval > 0 && this.#settings.partitioner.isWallClock
       ? this.#firstRecordMs + interval
@@ -142,7 +144,7 @@ export class PartitionFiles {
   }
 
   /** Schedules begin at midnight. */
-  #nextSchedule(): number {
+  #nextScheduledRotationMs(): number {
     const { now, config } = this.#settings
     const interval = config['rotate.schedule.interval.ms']
     if (interval <= 0) return Number.POSITIVE_INFINITY

@@ -68,8 +68,8 @@ export const s3Sink: Connector = sinkConnector({
         }
         return [...partitions.values()].flatMap(({ stored }) => stored)
       },
-      onPartitionsRevoked: (gone) => {
-        for (const { topic, partition } of gone) partitions.delete(`${topic}-${partition}`)
+      onPartitionsRevoked: (revoked) => {
+        for (const { topic, partition } of revoked) partitions.delete(`${topic}-${partition}`)
       },
     }
   },

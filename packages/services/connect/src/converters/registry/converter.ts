@@ -78,7 +78,8 @@ export class RegistryConverter implements Converter {
     }
     const write = this.#writers.get(schema)?.get(topic)
     return (
-      write?.(value) ?? this.#withFailover((client) => this.#writer(client, topic, schema)).then((made) => made(value))
+      write?.(value) ??
+      this.#withFailover((client) => this.#createWriter(client, topic, schema)).then((writeValue) => writeValue(value))
     )
   }
 
@@ -96,10 +97,10 @@ export class RegistryConverter implements Converter {
     this.hasSecrets ||= hasSecrets(known.ruleSet)
     const hasRules = known.ruleSet !== undefined || this.#config['use.latest.version']
     const value = hasRules ? await this.#withFailover((client) => this.#applyRules(client, topic, stored)) : stored
-    return this.#data(value)
+    return this.#toData(value)
   }
 
-  #data(value: Framed): Data {
+  #toData(value: Framed): Data {
     const key = value.message ?? value.known
     const read = this.#readers.get(key) ?? this.#format.reader(value)
     this.#readers.set(key, read)
@@ -124,7 +125,7 @@ export class RegistryConverter implements Converter {
     return { topic, part: this.#part, subject, sendDeadLetter: this.sendDeadLetter }
   }
 
-  async #writer(client: RegistryClient, topic: string, schema: Schema): Promise<Write> {
+  async #createWriter(client: RegistryClient, topic: string, schema: Schema): Promise<Write> {
     const subject = subjectOf(this.#config, this.#part, topic, schema)
     const id = await this.#idOf(client, subject, schema)
     const known = await schemaForWriter(client, subject, id)

@@ -79,7 +79,7 @@ class EventRouter {
     }
     const isStrict =
       config['table.field.additional.missing'] === 'error' && config['table.fields.additional.error.on.missing']
-    const placed = (placement: string): { key: string; data: Data }[] =>
+    const fieldsPlacedIn = (placement: string): { key: string; data: Data }[] =>
       this.#additionalFields
         .filter((one) => one.placement === placement && (isStrict || fieldOf(table, one.column) !== undefined))
         .map((one) => ({ key: one.name, data: column(one.column) }))
@@ -87,16 +87,16 @@ class EventRouter {
     if (typeof aggregate !== 'string') throw new DataError(`the column ${config['route.by.field']} must have a string`)
     const payload = this.#expand(column(config['table.field.event.payload']))
     const isEmpty = payload.value === null || (typeof payload.value === 'string' && payload.value.trim() === '')
-    const parts = [{ key: 'payload', data: payload }, ...placed('envelope')]
+    const parts = [{ key: 'payload', data: payload }, ...fieldsPlacedIn('envelope')]
     const hasEnvelope = this.#additionalFields.some(({ placement }) => placement === 'envelope')
     const value = hasEnvelope ? this.#envelope(parts, nameOf(table, aggregate), column) : payload
     const time = config['table.field.event.timestamp']
     return {
       topic: this.#topicOf(aggregate) ?? aggregate,
-      partition: integerOf(placed('partition').at(-1)?.data ?? NOTHING, 'the partition'),
+      partition: integerOf(fieldsPlacedIn('partition').at(-1)?.data ?? NOTHING, 'the partition'),
       key: column(config['table.field.event.key']),
       value: isEmpty && config['route.tombstone.on.empty.payload'] ? NOTHING : value,
-      headers: [...headers, { key: 'id', data: column(config['table.field.event.id']) }, ...placed('header')],
+      headers: [...headers, { key: 'id', data: column(config['table.field.event.id']) }, ...fieldsPlacedIn('header')],
       timestamp: (time === null ? null : millisOf(column(time))) ?? (changedAt as number | undefined) ?? null,
     }
   }

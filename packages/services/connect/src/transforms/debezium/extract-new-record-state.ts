@@ -42,7 +42,7 @@ const config = {
 } satisfies ConfigDef
 
 /** The fields of a record that are not in `source`. */
-const TOP: ReadonlySet<string> = new Set(['op', 'ts_ms', 'ts_us', 'ts_ns'])
+const TOP_LEVEL_FIELDS: ReadonlySet<string> = new Set(['op', 'ts_ms', 'ts_us', 'ts_ns'])
 
 const DELETED: Field = { name: '__deleted', schema: { type: 'string', optional: true } }
 
@@ -68,9 +68,11 @@ export const extractNewRecordState: TransformationType = {
     const headers = referencesOf(values['add.headers'], values['add.headers.prefix'])
     const route = values['route.by.field']
     const isMarked = mode.startsWith('rewrite')
-    const schemas = new Map(['before', 'after'].map((part) => [part, oncePerSchema((schema) => changed(schema, part))]))
+    const schemas = new Map(
+      ['before', 'after'].map((part) => [part, oncePerSchema((schema) => unwrapSchema(schema, part))]),
+    )
 
-    function changed(envelope: Schema, part: string): Schema {
+    function unwrapSchema(envelope: Schema, part: string): Schema {
       const { optional: _optional, ...row } = fieldOf(envelope, part)!.schema
       const added: Field[] = fields.map(({ path, name }) => ({ name, schema: schemaAt(envelope, path) }))
       return { ...row, fields: [...row.fields!, ...(isMarked ? [DELETED] : []), ...added] }
@@ -133,7 +135,7 @@ function referencesOf(texts: readonly string[], prefix: string): Reference[] {
   return texts.map((one) => {
     const [from, name] = one.split(':') as [string, string | undefined]
     const steps = from.split('.')
-    const path = steps.length > 1 || TOP.has(from) ? steps : ['source', from]
+    const path = steps.length > 1 || TOP_LEVEL_FIELDS.has(from) ? steps : ['source', from]
     return { path, name: prefix + (name ?? steps.join('_')) }
   })
 }

@@ -12,11 +12,11 @@ import { SqlMode } from './ddl/tokens.ts'
 import type { MySqlPosition } from './position.ts'
 import { endOfLog, type Server } from './server.ts'
 
-const BUILT_IN = ['mysql', 'information_schema', 'performance_schema', 'sys']
-const TABLES = `
+const SYSTEM_DATABASES = ['mysql', 'information_schema', 'performance_schema', 'sys']
+const TABLES_QUERY = `
 SELECT table_schema AS "database", table_name AS "table", table_type AS "type" FROM information_schema.tables
-WHERE table_type <> 'VIEW' AND table_schema NOT IN ('${BUILT_IN.join("', '")}') ORDER BY 1, 2`
-const DATABASES =
+WHERE table_type <> 'VIEW' AND table_schema NOT IN ('${SYSTEM_DATABASES.join("', '")}') ORDER BY 1, 2`
+const DATABASES_QUERY =
   'SELECT schema_name AS "name", default_character_set_name AS "charset" FROM information_schema.schemata'
 const NO_DATABASE = 1049
 const NO_TABLE = 1146
@@ -32,7 +32,7 @@ export class MySqlCatalog {
   readonly server: Server
   readonly #database: MySql
   readonly #filter: TableFilter
-  readonly #open: () => MySql
+  readonly #openConnection: () => MySql
   readonly #signal: AbortSignal
 
   /** `open` creates an additional connection, for reading the binary log. */
@@ -40,22 +40,22 @@ export class MySqlCatalog {
     this.server = server
     this.#database = database
     this.#filter = chosen
-    this.#open = open
+    this.#openConnection = open
     this.#signal = signal
   }
 
   isCaptured(name: TableId): boolean {
-    return !BUILT_IN.includes(name[0]) && this.#filter.has(name)
+    return !SYSTEM_DATABASES.includes(name[0]) && this.#filter.has(name)
   }
 
   /** The captured tables, in the order of `table.include.list`. */
   async names(): Promise<readonly TableId[]> {
-    const tables = (await this.#all()).filter(({ type }) => type === 'BASE TABLE')
+    const tables = (await this.#listTables()).filter(({ type }) => type === 'BASE TABLE')
     return this.#filter.among(tables, ({ name }) => name).map(({ name }) => name)
   }
 
-  async #all(): Promise<readonly { readonly name: TableId; readonly type: unknown }[]> {
-    const rows = await this.#database.query(TABLES)
+  async #listTables(): Promise<readonly { readonly name: TableId; readonly type: unknown }[]> {
+    const rows = await this.#database.query(TABLES_QUERY)
     return rows.map(({ database, table, type }) => ({ name: [String(database), String(table)], type }))
   }
 
@@ -90,10 +90,10 @@ export class MySqlCatalog {
   async complete(history: SchemaHistory, position: MySqlPosition, current?: readonly CurrentTable[]): Promise<void> {
     const isNew = history.isEmpty
     const found: (readonly [TableId, TableDefinition | null])[] = []
-    for (const { name, charset } of await this.#database.query(DATABASES)) {
+    for (const { name, charset } of await this.#database.query(DATABASES_QUERY)) {
       found.push([[String(name), ''], { ...SEQUENCE, charset: String(charset) }])
     }
-    for (const { name, type } of await this.#all()) found.push([name, type === 'SEQUENCE' ? SEQUENCE : null])
+    for (const { name, type } of await this.#listTables()) found.push([name, type === 'SEQUENCE' ? SEQUENCE : null])
     for (const { name, definition } of current ?? (await this.tables())) found.push([name, definition])
     const changed = await this.#changedAfter(position)
     for (const [name, definition] of found) {
@@ -109,7 +109,7 @@ export class MySqlCatalog {
     const scratch = new SchemaHistory(this.server)
     const start = this.server.resumesByGtid ? position : { ...position, gtids: '' }
     const request = { start, server: 0, isRead: () => false, includesQueries: false }
-    for await (const events of binlogEvents(this.#open(), request, this.#signal)) {
+    for await (const events of binlogEvents(this.#openConnection(), request, this.#signal)) {
       for (const { body } of events) {
         const changes = body?.kind === 'statement' ? scratch.apply(statementOf(body, this.server)) : []
         for (const { type, name, oldName = name } of changes) {

@@ -25,8 +25,8 @@ export function declaredType({ type, isUnsigned }: MySqlColumn): string {
   return isUnsigned === true && type !== 'year' ? `${type} unsigned` : type
 }
 
-const NUMBERS = /int$|^(?:boolean|float|double|decimal|year|enum|set)$/
-const DATES = /^(?:date|datetime|timestamp)$/
+const NUMERIC_TYPES = /int$|^(?:boolean|float|double|decimal|year|enum|set)$/
+const DATE_TYPES = /^(?:date|datetime|timestamp)$/
 
 /** null: no default. A default that the connector does not understand is omitted, because it could replace NULL. */
 function defaultOf(column: MySqlColumn, literal: Literal, { read, empty }: ColumnType): unknown {
@@ -47,7 +47,7 @@ function defaultOf(column: MySqlColumn, literal: Literal, { read, empty }: Colum
 
 /** Converts a literal to the form in which the log would carry the value. */
 function storedText({ type, length = 0, scale = 0 }: MySqlColumn, { kind, text }: Literal): string | null {
-  if (DATES.test(type)) return storedDate(type, length, { kind, text })
+  if (DATE_TYPES.test(type)) return storedDate(type, length, { kind, text })
   if (kind === 'now') return null
   if (type === 'time') return /^-?\d+:\d\d(?::[\d.]+)?$/.test(text) ? text : null
   if (type === 'bit' && kind === 'number')
@@ -57,7 +57,7 @@ function storedText({ type, length = 0, scale = 0 }: MySqlColumn, { kind, text }
         .padStart(length === 1 ? 2 : 16, '0'),
       'hex',
     ).toString('latin1')
-  if (!NUMBERS.test(type)) return kind === 'bytes' ? text : Buffer.from(text).toString('latin1')
+  if (!NUMERIC_TYPES.test(type)) return kind === 'bytes' ? text : Buffer.from(text).toString('latin1')
   const number = kind === 'bytes' ? String(BigInt(`0x0${Buffer.from(text, 'latin1').toString('hex')}`)) : text.trim()
   return type === 'float' || type === 'double' ? number : roundDecimal(number, type === 'decimal' ? scale : 0)
 }
@@ -102,7 +102,7 @@ export function literalOf({ type, charset, length = 0 }: MySqlColumn, text: stri
   if (binary !== undefined) return `'${binary.read(Buffer.from(text.padEnd(binary.size, '\0'), 'latin1'))}'`
   if (charset !== undefined) return `_${charset} ${hex(text)}`
   if (type === 'bit') return String(BigInt(`0x0${hex(text).slice(2, -1)}`))
-  if (NUMBERS.test(type) && /^[\d.e+-]+$/.test(text)) return text
+  if (NUMERIC_TYPES.test(type) && /^[\d.e+-]+$/.test(text)) return text
   if (/date|time/.test(type) && /^[\d.: -]+$/.test(text)) return `'${text}'`
   return hex(type === 'binary' ? text.padEnd(length, '\0') : text)
 }

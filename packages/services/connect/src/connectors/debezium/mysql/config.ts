@@ -21,7 +21,7 @@ export interface MySqlConfig extends CaptureConfig {
   readonly 'include.schema.changes': boolean
 }
 
-const RECOVERY = ['recovery', 'schema_only_recovery'] as const
+const RECOVERY_MODES = ['recovery', 'schema_only_recovery'] as const
 
 export const mySqlConfig: ConfigDefOf<MySqlConfig> = {
   ...captureConfig,
@@ -48,7 +48,7 @@ export const mySqlConfig: ConfigDefOf<MySqlConfig> = {
   'database.exclude.list': patterns('databases to leave out'),
   'snapshot.mode': mode(
     `${captureConfig['snapshot.mode'].doc} recovery: it takes the schema history from the server again.`,
-    [...SNAPSHOT_MODES, ...RECOVERY],
+    [...SNAPSHOT_MODES, ...RECOVERY_MODES],
   ),
   'snapshot.locking.mode': mode(
     'How long a snapshot blocks writers. minimal: while it reads the definitions. extended: until its end. none: never, so it may have changes that the log repeats.',
@@ -72,7 +72,7 @@ export const mySqlConfig: ConfigDefOf<MySqlConfig> = {
 }
 
 export function isRecovery(config: MySqlConfig): boolean {
-  return RECOVERY.some((name) => name === config['snapshot.mode'])
+  return RECOVERY_MODES.some((name) => name === config['snapshot.mode'])
 }
 
 export function validateMySqlConfig(config: MySqlConfig, props: Props): Readonly<Record<string, string>> {

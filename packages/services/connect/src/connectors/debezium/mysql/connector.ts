@@ -18,10 +18,10 @@ import { readMySqlSnapshot, snapshotDatabase } from './snapshot.ts'
 import { type ConnectorName, MYSQL_VERSION, sourceSchemaOf } from './source-info.ts'
 import { MySqlTables } from './tables.ts'
 
-export const mySqlChanges: Connector = changes('mysql', 'MySqlConnector')
-export const mariaDbChanges: Connector = changes('mariadb', 'MariaDbConnector')
+export const mySqlChanges: Connector = defineConnector('mysql', 'MySqlConnector')
+export const mariaDbChanges: Connector = defineConnector('mariadb', 'MariaDbConnector')
 
-function changes(connector: ConnectorName, name: string): Connector {
+function defineConnector(connector: ConnectorName, name: string): Connector {
   return sourceConnector({
     class: `io.debezium.connector.${connector}.${name}`,
     version: MYSQL_VERSION,
@@ -54,7 +54,7 @@ class Capture {
     this.#connector = connector
     this.#signal = context.signal
     this.#config = config
-    this.#database = open(config)
+    this.#database = openConnection(config)
     const databases = [config['database.include.list'], config['database.exclude.list']] as const
     this.#filter = new TableFilter(context, sourceSchemaOf(connector), ...databases)
     const stored = context.offsetOf({ server: config['topic.prefix'] })
@@ -77,7 +77,7 @@ class Capture {
     try {
       const server = await inspectServer(database)
       const isLost = await this.#checkPosition(server)
-      const catalog = new MySqlCatalog(database, server, this.#filter, () => open(config), this.#signal)
+      const catalog = new MySqlCatalog(database, server, this.#filter, () => openConnection(config), this.#signal)
       const tables = new MySqlTables(config, this.#connector, this.#filter, catalog, this.#position?.history ?? '')
       const { readsRows, followsLog } = snapshotPlan(config)
       this.#position ??= yield* readMySqlSnapshot(database, catalog, config, tables, readsRows || isLost)
@@ -115,7 +115,7 @@ class Capture {
       isRead: catalog.isCaptured.bind(catalog),
       includesQueries: this.#config['include.query'] && catalog.server.isMariaDb,
     }
-    for await (const events of binlogEvents(open(this.#config), request, this.#signal)) {
+    for await (const events of binlogEvents(openConnection(this.#config), request, this.#signal)) {
       const records: StreamItem[] = []
       try {
         for (const event of events) for (const record of await log.records(event)) records.push(record)
@@ -130,7 +130,7 @@ class Capture {
   }
 }
 
-function open(config: MySqlConfig): MySql {
+function openConnection(config: MySqlConfig): MySql {
   const url = new URL(`mysql://${config['database.hostname']}:${config['database.port']}/`)
   url.searchParams.set('sslMode', config['database.ssl.mode'])
   const statements = config['database.initial.statements'].split(/(?<!;);(?!;)/).map((one) => one.replaceAll(';;', ';'))

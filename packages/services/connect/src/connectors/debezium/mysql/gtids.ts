@@ -54,10 +54,11 @@ export class Gtids {
   }
 }
 
-export const NO_TAGS = 'the server has transactions whose GTIDs have tags, and the connector cannot read them'
+export const TAGGED_GTIDS_MESSAGE =
+  'the server has transactions whose GTIDs have tags, and the connector cannot read them'
 
 function rangeOf(text: string): Range {
   const [first, last = first] = text.split('-').map(Number) as [number, number?]
-  if (Number.isNaN(first)) throw new ConfigError(NO_TAGS)
+  if (Number.isNaN(first)) throw new ConfigError(TAGGED_GTIDS_MESSAGE)
   return [first, last]
 }

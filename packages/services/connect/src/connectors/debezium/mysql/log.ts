@@ -26,11 +26,11 @@ export class MySqlLog {
   /** The transactions before the current one. */
   readonly #gtids: Gtids
   #gtid: string | null = null
-  #micros: bigint | null = null
+  #commitUs: bigint | null = null
   #thread: number | null = null
   #query: string | null = null
   /** The number of the event in its transaction. */
-  #event = 0
+  #eventIndex = 0
   #position: MySqlPosition
 
   /** The schema history of `tables` must correspond to `start`. */
@@ -50,24 +50,24 @@ export class MySqlLog {
   async records(event: BinlogEvent): Promise<readonly StreamItem[]> {
     const { body, position, second } = event
     // MariaDB sends annotate-rows events only on request, so they must not affect event numbering.
-    if (body?.kind !== 'cause' || !this.#tables.catalog.server.isMariaDb) this.#event++
+    if (body?.kind !== 'cause' || !this.#tables.catalog.server.isMariaDb) this.#eventIndex++
     switch (body?.kind) {
       case undefined:
         return []
       case 'rotate':
         if (body.file === this.#position.file) return []
-        this.#end()
+        this.#endTransaction()
         this.#moveTo(body.file, FIRST_POSITION)
         // Report progress, because the server may purge the previous file before a captured table changes.
         return [this.#checkpoint(second)]
       case 'begin':
-        this.#begin(position, body.gtid)
-        this.#micros = body.micros ?? null
+        this.#beginTransaction(position, body.gtid)
+        this.#commitUs = body.micros ?? null
         return this.#config['heartbeat.interval.ms'] > 0 ? [this.#checkpoint(second)] : []
       case 'thread':
         this.#thread = body.thread
         // Debezium counts the events from here.
-        this.#event = 0
+        this.#eventIndex = 0
         return []
       case 'cause':
         if (this.#config['include.query']) this.#query = body.sql
@@ -84,17 +84,17 @@ export class MySqlLog {
     }
   }
 
-  #begin(position: number, gtid: string | null): void {
-    this.#end()
+  #beginTransaction(position: number, gtid: string | null): void {
+    this.#endTransaction()
     this.#gtid = gtid
-    this.#event = 0
+    this.#eventIndex = 0
     // A restart rereads the interrupted transaction, and skips the rows that were already sent.
     if (position === this.#position.position) return
     this.#moveTo(this.#position.file, position)
   }
 
   /** Completes the current transaction. */
-  #end(): void {
+  #endTransaction(): void {
     if (this.#gtid !== null) this.#gtids.add(this.#gtid)
     this.#gtid = null
     this.#query = null
@@ -111,18 +111,18 @@ export class MySqlLog {
   }
 
   /** Calls `records` for each part of the event that was not sent before a restart. */
-  #unsent<T>(
+  #emitUnsent<T>(
     { second, server, position }: BinlogEvent,
     parts: readonly T[],
-    records: (part: T, origin: MySqlOrigin, place: Checkpoint) => readonly StreamItem[],
+    records: (part: T, origin: MySqlOrigin, checkpoint: Checkpoint) => readonly StreamItem[],
   ): readonly StreamItem[] {
-    if (this.#event < this.#position.event) return []
-    const sent = this.#event === this.#position.event ? this.#position.row : 0
-    const micros = this.#micros ?? BigInt(second) * 1_000_000n
+    if (this.#eventIndex < this.#position.event) return []
+    const sent = this.#eventIndex === this.#position.event ? this.#position.row : 0
+    const micros = this.#commitUs ?? BigInt(second) * 1_000_000n
     const common = { snapshot: 'false', micros, server, thread: this.#thread, gtid: this.#gtid, query: this.#query }
     return parts.slice(sent).flatMap((part, at) => {
       const row = sent + at
-      this.#position = { ...this.#position, event: this.#event, row: row + 1 }
+      this.#position = { ...this.#position, event: this.#eventIndex, row: row + 1 }
       return records(part, { ...common, file: this.#position.file, position, row }, this.#checkpoint(second))
     })
   }
@@ -131,9 +131,9 @@ export class MySqlLog {
     const table = this.#tablesById.get(id)
     if (table === undefined) throw new Error('the binary log has a row event for an unknown table')
     if (table === null) return []
-    return this.#unsent(event, changes, ({ before, after }, origin, place) => {
+    return this.#emitUnsent(event, changes, ({ before, after }, origin, checkpoint) => {
       const source = this.#tables.source(table.layout.name, origin)
-      return table.logged({ op: OPERATIONS[kind], before, after, source }, place)
+      return table.logged({ op: OPERATIONS[kind], before, after, source }, checkpoint)
     })
   }
 
@@ -157,12 +157,12 @@ export class MySqlLog {
     const tables = this.#tables
     const statement = statementOf(body, tables.catalog.server)
     this.#checkFormat(statement)
-    return this.#unsent(event, tables.apply(statement), (change, origin, place) => {
-      const schemaChangeRecords = tables.schemaChangeRecords(change, statement.sql, origin, place)
-      if (change.type !== 'TRUNCATE') return [...schemaChangeRecords, place]
+    return this.#emitUnsent(event, tables.apply(statement), (change, origin, checkpoint) => {
+      const schemaChangeRecords = tables.schemaChangeRecords(change, statement.sql, origin, checkpoint)
+      if (change.type !== 'TRUNCATE') return [...schemaChangeRecords, checkpoint]
       const table = tables.captured(change.name, tables.history.get(change.name) ?? SEQUENCE)
       const source = tables.source(change.name, origin)
-      return [...schemaChangeRecords, ...table.logged({ op: 't', before: null, after: null, source }, place)]
+      return [...schemaChangeRecords, ...table.logged({ op: 't', before: null, after: null, source }, checkpoint)]
     })
   }
 }

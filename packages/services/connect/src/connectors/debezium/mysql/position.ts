@@ -18,15 +18,15 @@ export interface MySqlPosition {
  * The history is embedded in the offset, so both are committed atomically. It records its own log position, because
  * users can edit offsets. Debezium ignores the field.
  */
-const HISTORY = 'ottla_schema_history'
+const HISTORY_FIELD = 'ottla_schema_history'
 
 /** null if no snapshot was completed. */
 export function mySqlPositionOf(offset: Fields | null): MySqlPosition | null {
   if (offset === null || (offset['snapshot'] ?? null) !== null) return null
-  const place = `${String(offset['file'])}:${Number(offset['pos'])}:`
-  const history = (offset[HISTORY] as string | undefined) ?? ''
+  const positionPrefix = `${String(offset['file'])}:${Number(offset['pos'])}:`
+  const history = (offset[HISTORY_FIELD] as string | undefined) ?? ''
   return {
-    history: history.startsWith(place) ? history.slice(place.length) : '',
+    history: history.startsWith(positionPrefix) ? history.slice(positionPrefix.length) : '',
     file: String(offset['file']),
     position: Number(offset['pos']),
     gtids: (offset['gtids'] as string | undefined) ?? '',
@@ -42,6 +42,6 @@ export function mySqlOffsetOf({ file, position, gtids, event, row, history }: My
     pos: position,
     ...(gtids === '' ? {} : { gtids }),
     ...(event === 0 ? {} : { event, row }),
-    ...(history === '' ? {} : { [HISTORY]: `${file}:${position}:${history}` }),
+    ...(history === '' ? {} : { [HISTORY_FIELD]: `${file}:${position}:${history}` }),
   }
 }

@@ -20,9 +20,9 @@ export async function* readMySqlSnapshot(
   catalog: MySqlCatalog,
   config: MySqlConfig,
   tables: MySqlTables,
-  isRead: boolean,
+  readsRows: boolean,
 ): AsyncGenerator<Records, MySqlPosition> {
-  const locking = isRead ? config['snapshot.locking.mode'] : 'none'
+  const locking = readsRows ? config['snapshot.locking.mode'] : 'none'
   // Briefly blocks writers, so that the log position is exact.
   if (locking !== 'none') await lock(database)
   const end = await endOfLog(database, catalog.server)
@@ -41,7 +41,7 @@ export async function* readMySqlSnapshot(
   yield current.flatMap(({ name, sql }) =>
     tables.schemaChangeRecords({ type: 'CREATE', name }, sql, { ...origin, snapshot: 'true' }, during),
   )
-  for await (const rows of withSnapshotMarkers(readRows(database, config, tables, isRead ? current : []))) {
+  for await (const rows of withSnapshotMarkers(readRows(database, config, tables, readsRows ? current : []))) {
     yield rows.flatMap(({ row: { table, values }, mark }) => {
       const from = tables.source(table.layout.name, { ...origin, snapshot: mark })
       return table.records({ op: 'r', before: null, after: values, source: from }, mark === 'last' ? after : during)
@@ -76,15 +76,15 @@ async function* readRows(
   for (const { name, definition } of current) {
     if (!tables.chosen.isInSnapshot(name)) continue
     const table = tables.captured(name, definition)
-    const own = tables.chosen.snapshotQuery(name)
-    const from = own === null ? name.map(quoteIdentifier).join('.') : `(${own}) AS chosen`
-    const names = own === null ? table.layout.names : await queryColumnNames(database, from)
-    const toTableOrder = columnReorderer(
+    const customQuery = tables.chosen.snapshotQuery(name)
+    const from = customQuery === null ? name.map(quoteIdentifier).join('.') : `(${customQuery}) AS chosen`
+    const names = customQuery === null ? table.layout.names : await queryColumnNames(database, from)
+    const selectList = columnReorderer(
       table,
       names,
     )(names).map((one, at) => (one === null ? 'NULL' : selectExpression(definition.columns[at]!)))
     for await (const { rows } of database.pages(
-      `SELECT ${toTableOrder.join(', ')} FROM ${from}`,
+      `SELECT ${selectList.join(', ')} FROM ${from}`,
       config['snapshot.fetch.size'],
     )) {
       yield rows.map((row) => ({ table, values: textsOf(row) }))

@@ -1,7 +1,7 @@
 /** The field `source` of the records of MySQL and MariaDB. */
 import { type Schema, struct } from '../../../data/schema.ts'
 import type { Fields } from '../../../data/values.ts'
-import { COMMON_SOURCE, times } from '../envelope.ts'
+import { COMMON_SOURCE, timestampFields } from '../envelope.ts'
 import type { TableId } from '../table-filter.ts'
 import type { MySqlConfig } from './config.ts'
 
@@ -49,7 +49,7 @@ export function mySqlSource(
     version: MYSQL_VERSION,
     connector,
     name: config['topic.prefix'],
-    ...times(origin.micros),
+    ...timestampFields(origin.micros),
     snapshot: origin.snapshot,
     db,
     sequence: null,

@@ -28,7 +28,7 @@ export class MySqlTables {
   readonly #config: MySqlConfig
   readonly #connector: ConnectorName
   /** The latest table map event of each table. DDL on the table invalidates its entry. */
-  readonly #mapped = new Map<string, { readonly map: TableMap; readonly table: CapturedTable | null }>()
+  readonly #tableMaps = new Map<string, { readonly map: TableMap; readonly table: CapturedTable | null }>()
 
   /** `history` is the serialized schema history from an offset, or empty. */
   constructor(config: MySqlConfig, connector: ConnectorName, chosen: TableFilter, catalog: Catalog, history: string) {
@@ -50,7 +50,7 @@ export class MySqlTables {
   /** Returns the changes of the captured tables and their databases. */
   apply(statement: Statement): readonly SchemaChange[] {
     const changes = this.history.apply(statement)
-    for (const { name } of changes) this.#mapped.delete(this.history.keyOf(name))
+    for (const { name } of changes) this.#tableMaps.delete(this.history.keyOf(name))
     return changes.filter(({ name, oldName = name }) =>
       name[1] === ''
         ? this.chosen.hasOwner(name[0])
@@ -70,10 +70,10 @@ export class MySqlTables {
   /** Resolves to null if the rows after this table map are skipped. `position` is the start of its transaction. */
   async resolveTableMap(map: TableMap, position: MySqlPosition): Promise<CapturedTable | null> {
     const name: TableId = [map.schema, map.table]
-    const last = this.#mapped.get(this.history.keyOf(name))
+    const last = this.#tableMaps.get(this.history.keyOf(name))
     if (last?.map.metadata.equals(map.metadata) && isDeepStrictEqual(last.map.formats, map.formats)) return last.table
     const table = this.catalog.isCaptured(name) ? await this.#describe(name, map, position) : null
-    this.#mapped.set(this.history.keyOf(name), { map, table })
+    this.#tableMaps.set(this.history.keyOf(name), { map, table })
     return table
   }
 

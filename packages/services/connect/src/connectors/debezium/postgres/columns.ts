@@ -30,12 +30,12 @@ export function capturedColumn(column: PostgresColumn, type: ColumnType, placeho
     declared: declaredType(column),
     read: type.read,
     unavailable: isHstore ? type.read(column.type.element === null ? pair : `{${JSON.stringify(pair)}}`) : marker,
-    empty: 'empty' in type ? type.empty : EMPTY[schema.type],
+    empty: 'empty' in type ? type.empty : EMPTY_VALUES[schema.type],
     lacksOldValue: column.lacksOldValue,
   }
 }
 
-const EMPTY: Readonly<Partial<Record<SchemaType, unknown>>> = {
+const EMPTY_VALUES: Readonly<Partial<Record<SchemaType, unknown>>> = {
   string: '',
   boolean: false,
   bytes: Buffer.alloc(0),
@@ -48,7 +48,7 @@ const EMPTY: Readonly<Partial<Record<SchemaType, unknown>>> = {
 }
 
 /** Only the database can evaluate a function default, so it maps to zero. Debezium has no defaults for other types. */
-const ZEROS: ReadonlyMap<string, string> = new Map(
+const ZERO_LITERALS: ReadonlyMap<string, string> = new Map(
   Object.entries({
     '': 'bpchar varchar text xml',
     '0': 'int2 int4 int8 float4 float8 numeric bit varbit',
@@ -66,7 +66,7 @@ const FUNCTION = /^(?:\(?[\w.]+\(|(?:current_(?:date|time|timestamp)|localtime|l
 
 /** The value of an expression such as `'none'::text`. undefined: no default. */
 function defaultOf({ default: expression, type, typeName }: PostgresColumn, { schema, read }: ColumnType): unknown {
-  const zero = ZEROS.get(typeName)
+  const zero = ZERO_LITERALS.get(typeName)
   if (expression === null || schema.type === 'struct' || (zero === undefined && type.labels === null)) return undefined
   const [, quoted, number, boolean] = LITERAL.exec(expression) ?? []
   const literal = quoted?.replaceAll("''", "'") ?? number ?? boolean?.charAt(0)
@@ -115,7 +115,7 @@ function uuidOf(name: Buffer): string {
 }
 
 /** The length and scale that PostgreSQL's JDBC driver reports. */
-const SIZES: ReadonlyMap<string | null, readonly [length: number, scale: number]> = new Map([
+const JDBC_SIZES: ReadonlyMap<string | null, readonly [length: number, scale: number]> = new Map([
   ['bool', [1, 0]],
   ['char', [1, 0]],
   ['int2', [5, 0]],
@@ -154,5 +154,5 @@ function sizeOf({ name, modifier }: TypeName): readonly [length: number, scale: 
     return [digitsOfNumeric(modifier)?.precision ?? 131_089, digitsOfNumeric(modifier)?.scale ?? 0]
   if (modifier >= 0 && (name === 'varchar' || name === 'bpchar')) return [modifier - 4, 0]
   if (modifier >= 0 && (name === 'bit' || name === 'varbit')) return [modifier, 0]
-  return SIZES.get(name) ?? [2 ** 31 - 1, 0]
+  return JDBC_SIZES.get(name) ?? [2 ** 31 - 1, 0]
 }

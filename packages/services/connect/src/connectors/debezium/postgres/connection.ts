@@ -9,7 +9,7 @@ import type { PostgresConfig } from './config.ts'
 const CONNECT_TIMEOUT_MS = 10_000
 const TEXT_PARSERS = { getTypeParser: () => (text: string) => text }
 /** Ensures that the log and query results format values identically. */
-const SETTINGS = `SET TIME ZONE 'UTC'; SET DateStyle = 'ISO'; SET IntervalStyle = 'iso_8601'; SET bytea_output = 'hex'; SET extra_float_digits = 3; SET standard_conforming_strings = on`
+const SESSION_SETUP_SQL = `SET TIME ZONE 'UTC'; SET DateStyle = 'ISO'; SET IntervalStyle = 'iso_8601'; SET bytea_output = 'hex'; SET extra_float_digits = 3; SET standard_conforming_strings = on`
 
 export interface TextResult {
   readonly columns: readonly string[]
@@ -61,7 +61,7 @@ export class PostgresConnection {
     await client.connect()
     const initial = config['database.initial.statements'].match(/(?:[^;]|;;)+/g) ?? []
     try {
-      for (const sql of [...initial, SETTINGS]) await client.query(sql.replaceAll(';;', ';'))
+      for (const sql of [...initial, SESSION_SETUP_SQL]) await client.query(sql.replaceAll(';;', ';'))
     } catch (error) {
       await client.end().catch(() => {})
       throw error

@@ -44,8 +44,8 @@ class Capture {
   /** Where to resume after reconnecting, or null to start with a snapshot. */
   #position: Position | null
   /** The last offset passed to the worker, and the last one that it committed. */
-  #sent: Fields | null = null
-  #stored: Fields | null = null
+  #sentOffset: Fields | null = null
+  #committedOffset: Fields | null = null
   #replication: Replication | null = null
 
   constructor(context: Context) {
@@ -55,7 +55,7 @@ class Capture {
     this.#position = snapshotPlan(context.config).isRepeated ? null : positionOf(stored)
     this.#stream = new ChangeStream(context, stored)
     context.onStored((_source, offset) => {
-      this.#stored = offset
+      this.#committedOffset = offset
       const position = positionOf(offset)
       if (position !== null) this.#replication?.confirm(position.commit)
     })
@@ -69,7 +69,7 @@ class Capture {
       try {
         for await (const records of this.#records(connection, replication)) {
           if (records.length === 0) continue
-          this.#sent = records.at(-1)!.offset
+          this.#sentOffset = records.at(-1)!.offset
           yield records
         }
       } finally {
@@ -123,7 +123,13 @@ class Capture {
     const log = new PostgresLog(this.#config, tables, start)
     const [server] = await connection.query<{ server_version_num: string }>('SHOW server_version_num')
     const hasMessages = Number(server!.server_version_num) >= 140_000
-    this.#replication = new Replication(slot, publication, start.commit, hasMessages, () => this.#stored === this.#sent)
+    this.#replication = new Replication(
+      slot,
+      publication,
+      start.commit,
+      hasMessages,
+      () => this.#committedOffset === this.#sentOffset,
+    )
     for await (const entries of this.#replication.entries(connection.client, intervalMs, this.#context.signal)) {
       const records: StreamItem[] = []
       try {

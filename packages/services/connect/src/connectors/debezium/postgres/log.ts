@@ -31,7 +31,7 @@ export class PostgresLog {
   /** The end of the last transaction that this connection has read. */
   #lastCommit: bigint | null = null
   /** The index of the change among those with the same LSN. */
-  #row = 0
+  #rowIndex = 0
   #lsn = 0n
   #position: Position
 
@@ -90,7 +90,7 @@ export class PostgresLog {
 
   async #onRowChange(lsn: bigint, { kind, relation: id, before, after }: RowChange): Promise<readonly StreamItem[]> {
     const { relation, table, nullable } = this.#relationById(id)
-    const checkpoint = this.#next(lsn, kind)
+    const checkpoint = this.#advance(lsn, kind)
     if (table === null || checkpoint === null) return []
     // A column may have become NOT NULL after this change. Its NULL must not turn into a zero.
     const nulls = table.captured.layout.columns.flatMap((column, at) =>
@@ -102,14 +102,14 @@ export class PostgresLog {
   }
 
   #onTruncate(lsn: bigint, table: PostgresTable | null): readonly StreamItem[] {
-    const checkpoint = this.#next(lsn, 'truncate')
+    const checkpoint = this.#advance(lsn, 'truncate')
     if (table === null || checkpoint === null) return []
     return table.captured.logged({ op: 't', before: null, after: null, source: this.#source(table, lsn) }, checkpoint)
   }
 
   #onMessage(lsn: bigint, message: EmittedMessage): readonly StreamItem[] {
     if (message.isTransactional) {
-      const checkpoint = this.#next(lsn, 'message')
+      const checkpoint = this.#advance(lsn, 'message')
       return checkpoint === null ? [] : this.#messageRecords(message, this.#source(NO_TABLE, lsn), checkpoint)
     }
     // The message arrives between transactions. A partially sent transaction may still follow, so `change` is kept.
@@ -120,11 +120,14 @@ export class PostgresLog {
   }
 
   /** Advances past a change. Returns null if it was already sent before a restart. */
-  #next(lsn: bigint, kind: string): Checkpoint | null {
-    this.#row = lsn === this.#lsn ? this.#row + 1 : 0
+  #advance(lsn: bigint, kind: string): Checkpoint | null {
+    this.#rowIndex = lsn === this.#lsn ? this.#rowIndex + 1 : 0
     this.#lsn = lsn
-    if (isSent(this.#position, this.#transaction, lsn, this.#row)) return null
-    this.#position = { commit: this.#position.commit, change: { transaction: this.#transaction, lsn, row: this.#row } }
+    if (isSent(this.#position, this.#transaction, lsn, this.#rowIndex)) return null
+    this.#position = {
+      commit: this.#position.commit,
+      change: { transaction: this.#transaction, lsn, row: this.#rowIndex },
+    }
     return this.#checkpoint(kind)
   }
 

@@ -18,8 +18,8 @@ export type MessageRecords = (message: EmittedMessage, source: Fields, checkpoin
 
 export function messageRecords(config: PostgresConfig): MessageRecords {
   const included = config['message.prefix.include.list']
-  const isWanted = anyOf(included)
-  const isUnwanted = anyOf(config['message.prefix.exclude.list'])
+  const isIncluded = anyOf(included)
+  const isExcluded = anyOf(config['message.prefix.exclude.list'])
   const { schema, read } = binaryType((text) => Buffer.from(text, 'latin1'), config)
   const valueSchema = named('MessageValue', {
     op: { type: 'string' },
@@ -30,7 +30,7 @@ export function messageRecords(config: PostgresConfig): MessageRecords {
   })
   const topic = `${config['topic.prefix']}.message`
   return ({ prefix, content }, source, checkpoint) => {
-    if ((included.length > 0 && !isWanted(prefix)) || isUnwanted(prefix)) return []
+    if ((included.length > 0 && !isIncluded(prefix)) || isExcluded(prefix)) return []
     const value = { op: 'm', ts_ms: Date.now(), source, transaction: null, message: { prefix, content: read(content) } }
     return [{ topic, key: { prefix }, keySchema: KEY, value, valueSchema, ...checkpoint }]
   }

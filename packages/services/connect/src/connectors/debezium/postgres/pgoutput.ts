@@ -114,14 +114,14 @@ function change(kind: RowChange['kind'], cursor: Cursor): RowChange {
 
 class Cursor {
   readonly #bytes: Buffer
-  #at = 0
+  #position = 0
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes
   }
 
   get isAtEnd(): boolean {
-    return this.#at === this.#bytes.length
+    return this.#position === this.#bytes.length
   }
 
   letter(): string {
@@ -146,7 +146,7 @@ class Cursor {
 
   /** Reads a NUL-terminated string. */
   text(): string {
-    const text = this.#text(this.#bytes.indexOf(0, this.#at) - this.#at)
+    const text = this.#text(this.#bytes.indexOf(0, this.#position) - this.#position)
     this.#skip(1)
     return text
   }
@@ -169,8 +169,8 @@ class Cursor {
   }
 
   #skip(size: number): number {
-    const start = this.#at
-    this.#at += size
+    const start = this.#position
+    this.#position += size
     return start
   }
 }

@@ -9,7 +9,7 @@ import { type LogMessage, readMessage } from './pgoutput.ts'
 /** 2000-01-01 in epoch milliseconds. */
 const EPOCH_MS = 946_684_800_000
 /** The type byte of a replication message. */
-const DATA = 0x77
+const XLOG_DATA = 0x77
 
 export interface LogEntry {
   /** The position of the message in the log. */
@@ -26,17 +26,17 @@ interface DriverConnection {
 
 export class Replication {
   readonly #queue = new EventQueue<LogEntry>()
-  #wire: DriverConnection | null = null
+  #connection: DriverConnection | null = null
   /** The server has sent everything before this position. */
-  #received = 0n
+  #receivedLsn = 0n
   /** The server may discard WAL up to this LSN. */
-  #confirmed: bigint
+  #confirmedLsn: bigint
   readonly #command: string
   readonly #isStored: () => boolean
 
   /** `hasMessages` requests logical decoding messages. `isStored` reports whether all emitted records are committed. */
   constructor(slot: string, publication: string, start: bigint, hasMessages: boolean, isStored: () => boolean) {
-    this.#confirmed = start
+    this.#confirmedLsn = start
     this.#isStored = isStored
     const names = `proto_version '1', publication_names '${quoteIdentifier(publication).replaceAll("'", "''")}'`
     this.#command = `START_REPLICATION SLOT "${slot}" LOGICAL ${formatLsn(start)} (${names}${hasMessages ? `, messages 'true'` : ''})`
@@ -47,7 +47,10 @@ export class Replication {
     client.query(this as unknown as pg.Submittable)
     client.on('end', () => this.#queue.fail(new RetriableError('the database has closed the connection')))
     const timer = setInterval(() => this.#sendStatusUpdate(), intervalMs)
-    const flow: FlowControl = { pause: () => this.#wire?.stream.pause(), resume: () => this.#wire?.stream.resume() }
+    const flow: FlowControl = {
+      pause: () => this.#connection?.stream.pause(),
+      resume: () => this.#connection?.stream.resume(),
+    }
     try {
       yield* this.#queue.batches(flow, signal)
     } finally {
@@ -58,38 +61,38 @@ export class Replication {
 
   /** The next status update allows the server to discard WAL up to `lsn`. */
   confirm(lsn: bigint): void {
-    if (lsn > this.#confirmed) this.#confirmed = lsn
+    if (lsn > this.#confirmedLsn) this.#confirmedLsn = lsn
   }
 
   #sendStatusUpdate(): void {
     // Otherwise WAL from other tables would accumulate while the captured tables are idle.
-    if (this.#queue.isIdle && this.#isStored()) this.confirm(this.#received)
+    if (this.#queue.isIdle && this.#isStored()) this.confirm(this.#receivedLsn)
     const status = Buffer.alloc(34)
     status.write('r')
-    status.writeBigInt64BE(this.#confirmed, 1)
-    status.writeBigInt64BE(this.#confirmed, 9)
-    status.writeBigInt64BE(this.#confirmed, 17)
+    status.writeBigInt64BE(this.#confirmedLsn, 1)
+    status.writeBigInt64BE(this.#confirmedLsn, 9)
+    status.writeBigInt64BE(this.#confirmedLsn, 17)
     status.writeBigInt64BE(BigInt(Date.now() - EPOCH_MS) * 1000n, 25)
-    this.#wire?.sendCopyFromChunk(status)
+    this.#connection?.sendCopyFromChunk(status)
   }
 
   // `pg` calls the following methods.
 
   submit(wire: DriverConnection): void {
-    this.#wire = wire
+    this.#connection = wire
     wire.query(this.#command)
   }
 
   handleCopyData({ chunk }: { readonly chunk: Buffer }): void {
     const lsn = chunk.readBigInt64BE(1)
-    if (chunk[0] === DATA) {
+    if (chunk[0] === XLOG_DATA) {
       // `pg` reuses the buffer after this call.
       const message = readMessage(chunk.subarray(25))
-      if (message !== null) this.#queue.push({ lsn, message }, this.#wire!.stream)
+      if (message !== null) this.#queue.push({ lsn, message }, this.#connection!.stream)
       return
     }
     // A keepalive. Its last byte requests a reply.
-    this.#received = lsn
+    this.#receivedLsn = lsn
     if (chunk[17] === 1) this.#sendStatusUpdate()
   }
 

@@ -29,13 +29,14 @@ export async function createSlot(replication: PostgresConnection, name: string):
   return await create(replication, `"${name}"`)
 }
 
-const DROP = 'SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = $1 AND NOT active'
+const DROP_SLOT_SQL =
+  'SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = $1 AND NOT active'
 
 /** The server needs a moment to release the slot of a closed connection. */
 export async function dropSlot(connection: PostgresConnection, config: PostgresConfig): Promise<void> {
   for (let tries = 0; (await slotState(connection, config)) !== 'missing'; tries++) {
     if (tries === 100) throw new Error(`the slot ${config['slot.name']} is in use, and cannot be dropped`)
-    if ((await connection.query(DROP, [config['slot.name']])).length === 0) await pause(50)
+    if ((await connection.query(DROP_SLOT_SQL, [config['slot.name']])).length === 0) await pause(50)
   }
 }
 
@@ -54,8 +55,8 @@ function temporaryName(config: PostgresConfig): string {
 }
 
 async function create(replication: PostgresConnection, slot: string): Promise<SlotSnapshot> {
-  const [made] = await replication.query<{ consistent_point: string; snapshot_name: string }>(
+  const [created] = await replication.query<{ consistent_point: string; snapshot_name: string }>(
     `CREATE_REPLICATION_SLOT ${slot} LOGICAL pgoutput EXPORT_SNAPSHOT`,
   )
-  return { lsn: parseLsn(made!.consistent_point), snapshot: made!.snapshot_name }
+  return { lsn: parseLsn(created!.consistent_point), snapshot: created!.snapshot_name }
 }

@@ -74,15 +74,16 @@ async function* readRows(
     const { columns } = table.captured.layout
     // The user may lack permission to read excluded columns.
     const selected = table.columns.map((name, at) => (columns[at] === null ? 'NULL' : quoteIdentifier(name)))
-    const own = tables.chosen.snapshotQuery([table.schema, table.table])
+    const customQuery = tables.chosen.snapshotQuery([table.schema, table.table])
     await connection.query(
-      `DECLARE page NO SCROLL CURSOR FOR ${own ?? `SELECT ${selected.join(', ')} FROM ${fromClause(listed)}`}`,
+      `DECLARE page NO SCROLL CURSOR FOR ${customQuery ?? `SELECT ${selected.join(', ')} FROM ${fromClause(listed)}`}`,
     )
     for (let count = size; count === size; ) {
       const page = await connection.texts(`FETCH ${size} FROM page`)
-      const arranged = own === null ? (row: TextRow): TextRow => row : columnReorderer(table.captured, page.columns)
+      const reorder =
+        customQuery === null ? (row: TextRow): TextRow => row : columnReorderer(table.captured, page.columns)
       count = page.rows.length
-      if (count > 0) yield page.rows.map((row) => ({ table, values: arranged(row) }))
+      if (count > 0) yield page.rows.map((row) => ({ table, values: reorder(row) }))
     }
     await connection.query('CLOSE page')
   }

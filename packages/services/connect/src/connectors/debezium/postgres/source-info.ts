@@ -2,7 +2,7 @@
 import { exactNumber } from '../../../converters/simple.ts'
 import { type Schema, struct } from '../../../data/schema.ts'
 import type { Fields } from '../../../data/values.ts'
-import { COMMON_SOURCE, times } from '../envelope.ts'
+import { COMMON_SOURCE, timestampFields } from '../envelope.ts'
 import type { PostgresConfig } from './config.ts'
 import type { TableName } from './tables.ts'
 
@@ -40,7 +40,7 @@ export function sourceOf(config: PostgresConfig, { schema, table }: TableName, o
     version: VERSION,
     connector: 'postgresql',
     name: config['topic.prefix'],
-    ...times(commitUs),
+    ...timestampFields(commitUs),
     snapshot,
     db: config['database.dbname'],
     sequence: JSON.stringify([lastCommit === null ? null : String(lastCommit), String(lsn)]),

@@ -24,7 +24,7 @@ interface ColumnRow {
 }
 
 /** Without a primary key, a unique index takes its place. */
-const COLUMNS = `
+const COLUMNS_QUERY = `
 SELECT attname AS name, atttypid AS type, atttypmod AS modifier, attnotnull AS "isRequired",
   pg_get_expr(d.adbin, d.adrelid) AS default, array_position(k.columns, a.attnum) AS key
 FROM pg_attribute a
@@ -51,7 +51,7 @@ interface TypeRow {
 }
 
 /** Includes the base types of domains and the element types of arrays. */
-const TYPES = `
+const TYPES_QUERY = `
 WITH RECURSIVE used (id) AS (
   SELECT unnest($1::oid[]) UNION SELECT unnest(ARRAY[typbasetype, typelem]) FROM used JOIN pg_type ON oid = id
 )
@@ -61,7 +61,7 @@ SELECT id, typname AS name, typtype = 'b' OR typnamespace = 'pg_catalog'::regnam
   scale(0::money::numeric) AS "moneyScale"
 FROM used JOIN pg_type ON oid = id`
 
-const TABLES = `
+const TABLES_QUERY = `
 SELECT nspname AS schema, relname AS table, relkind = 'p' AS "isPartitioned", relreplident AS identity,
   (nspname, relname) IN (SELECT schemaname, tablename FROM pg_publication_tables WHERE pubname = $1) AS "isPublished",
   ARRAY(SELECT relid::oid FROM pg_partition_ancestors(c.oid) WHERE relid <> c.oid) AS ancestors, c.oid AS id
@@ -69,7 +69,7 @@ FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
 WHERE relkind IN ('r', 'p') AND relpersistence = 'p' AND nspname !~ '^pg_' AND nspname <> 'information_schema' ORDER BY 1, 2`
 
 /** A transaction holds this lock until other connections see its changes. */
-const IS_RUNNING = `SELECT 1 FROM pg_locks WHERE locktype = 'transactionid' AND granted AND transactionid::text = $1`
+const TRANSACTION_LOCK_QUERY = `SELECT 1 FROM pg_locks WHERE locktype = 'transactionid' AND granted AND transactionid::text = $1`
 const POLL_INTERVAL_MS = 20
 /** With synchronous replication, the transaction may be waiting for this connector, so polling is bounded. */
 const MAX_POLLS = 250
@@ -110,13 +110,13 @@ export class PostgresTables {
 
   /** The captured tables, in the order of `table.include.list`. */
   async list(): Promise<readonly ListedTable[]> {
-    const all = await this.#connection.query<ListedTable>(TABLES, [this.#config['publication.name']])
+    const all = await this.#connection.query<ListedTable>(TABLES_QUERY, [this.#config['publication.name']])
     return this.chosen.among(all, ({ schema, table }) => [schema, table])
   }
 
   /** A captured table as it is now. */
   async current(name: TableName): Promise<PostgresTable> {
-    const columns = await this.#connection.query<ColumnRow>(COLUMNS, [sqlName(name), null])
+    const columns = await this.#connection.query<ColumnRow>(COLUMNS_QUERY, [sqlName(name), null])
     return await this.#describe(name, columns, keyOf(columns))
   }
 
@@ -127,7 +127,7 @@ export class PostgresTables {
   async logged(relation: Relation, transaction: number, nullable: readonly string[]): Promise<PostgresTable | null> {
     if (!this.chosen.has([relation.schema, relation.table])) return null
     await this.#untilVisible(transaction)
-    const now = await this.#connection.query<ColumnRow>(COLUMNS, [null, relation.id])
+    const now = await this.#connection.query<ColumnRow>(COLUMNS_QUERY, [null, relation.id])
     const columns = relation.columns.map((column) => {
       const found = now.find(({ name }) => name === column.name)
       const isRequired = found?.isRequired ?? (column.isIdentity && relation.identity !== 'f')
@@ -146,7 +146,7 @@ export class PostgresTables {
     columns: readonly (Omit<ColumnRow, 'key'> & { readonly lacksOldValue?: boolean })[],
     key: readonly string[],
   ): Promise<PostgresTable> {
-    const rows = await this.#connection.query<TypeRow>(TYPES, [columns.map(({ type }) => type)])
+    const rows = await this.#connection.query<TypeRow>(TYPES_QUERY, [columns.map(({ type }) => type)])
     const types = new Map(rows.map((row) => [row.id, row]))
     const captured = this.chosen.capture([schema, table], columns, key, (column, isKey) => {
       const typeName = types.get(column.type)?.name ?? 'dropped'
@@ -174,7 +174,7 @@ export class PostgresTables {
   /** A transaction reaches the log just before it becomes visible. Until then, catalog queries would miss its DDL. */
   async #untilVisible(transaction: number): Promise<void> {
     for (let polls = 0; polls < MAX_POLLS; polls++) {
-      if ((await this.#connection.query(IS_RUNNING, [String(transaction)])).length === 0) return
+      if ((await this.#connection.query(TRANSACTION_LOCK_QUERY, [String(transaction)])).length === 0) return
       await pause(POLL_INTERVAL_MS)
     }
   }

@@ -41,8 +41,8 @@ export class ChunkReader {
   readonly #database: SnapshotDatabase
   readonly #table: SnapshotTable
   /** The columns that identify a row, and the indexes of the sort columns. */
-  readonly #identity: readonly string[]
-  readonly #order: readonly number[]
+  readonly #keyColumns: readonly string[]
+  readonly #sortColumns: readonly number[]
   readonly #filter: string
 
   /** `filter` is a condition in SQL, and `surrogateKey` is the column that orders the rows. Both may be empty. */
@@ -53,9 +53,9 @@ export class ChunkReader {
     if (identity === undefined) throw new ConfigError('the table has no key. Name a unique column in surrogate-key')
     this.#database = database
     this.#table = table
-    this.#identity = identity
+    this.#keyColumns = identity
     this.#filter = filter === '' ? 'true' : `(${filter})`
-    this.#order = [...new Set([...own, ...identity])].map((key) => {
+    this.#sortColumns = [...new Set([...own, ...identity])].map((key) => {
       const at = table.columns.findIndex(({ name }) => name === key)
       if (at < 0) throw new ConfigError(`the table has no column ${key}`)
       return at
@@ -65,10 +65,10 @@ export class ChunkReader {
   /** The highest key, or null if the table is empty. Rows beyond it are new, and arrive through the log. */
   async lastKey(): Promise<Key | null> {
     const { columns } = this.#table.captured.layout
-    for (const at of this.#order.filter((one) => columns[one]?.schema.optional ?? columns[one] === null)) {
-      const nulls = await this.#select(`${this.#name(at)} IS NULL`, '', 1)
+    for (const at of this.#sortColumns.filter((one) => columns[one]?.schema.optional ?? columns[one] === null)) {
+      const nulls = await this.#select(`${this.#quotedName(at)} IS NULL`, '', 1)
       if (nulls.length > 0)
-        throw new ConfigError(`the key column ${this.#name(at)} has NULL. Name another in surrogate-key`)
+        throw new ConfigError(`the key column ${this.#quotedName(at)} has NULL. Name another in surrogate-key`)
     }
     const [row] = await this.#select('true', ' DESC', 1)
     return row === undefined ? null : this.#keyOf(row)
@@ -78,17 +78,17 @@ export class ChunkReader {
     const range = `${after === null ? 'true' : this.#keyCondition(after, '>', '>')} AND ${this.#keyCondition(last, '<', '<=')}`
     // One extra row reveals whether more follow, and whether the last key is unique.
     const rows = await this.#select(range, '', size + 1)
-    const byIdentity = new Map(rows.map((row) => [identityOf(this.#table.captured, this.#identity, row), row]))
-    if (byIdentity.size < rows.length) throw new ConfigError(`two rows have the same ${this.#identity.join(', ')}`)
+    const byIdentity = new Map(rows.map((row) => [identityOf(this.#table.captured, this.#keyColumns, row), row]))
+    if (byIdentity.size < rows.length) throw new ConfigError(`two rows have the same ${this.#keyColumns.join(', ')}`)
     const end = rows.length > size ? this.#keyOf(rows[size - 1]!) : null
-    return new Chunk(this.#table, this.#identity, new Map([...byIdentity].slice(0, size)), end)
+    return new Chunk(this.#table, this.#keyColumns, new Map([...byIdentity].slice(0, size)), end)
   }
 
   async #select(condition: string, direction: string, limit: number): Promise<readonly TextRow[]> {
     const { columns, captured, from } = this.#table
-    const isNeeded = (at: number): boolean => captured.layout.columns[at] !== null || this.#order.includes(at)
+    const isNeeded = (at: number): boolean => captured.layout.columns[at] !== null || this.#sortColumns.includes(at)
     const selected = columns.map((column, at) => (isNeeded(at) ? column.selected : 'NULL')).join(', ')
-    const order = this.#order.map((at) => this.#name(at) + direction).join(', ')
+    const order = this.#sortColumns.map((at) => this.#quotedName(at) + direction).join(', ')
     return await this.#database.rows(
       `SELECT ${selected} FROM ${from} WHERE ${this.#filter} AND ${condition} ORDER BY ${order} LIMIT ${limit}`,
     )
@@ -96,9 +96,9 @@ export class ChunkReader {
 
   /** `strict` is the operator for all columns but the last. */
   #keyCondition(key: Key, strict: string, operator: string): string {
-    if (key.length !== this.#order.length) throw new ConfigError('the key of the table has changed')
-    const names = this.#order.map((at) => this.#name(at))
-    const values = this.#order.map((at, place) => this.#table.columns[at]!.literal(key[place]!))
+    if (key.length !== this.#sortColumns.length) throw new ConfigError('the key of the table has changed')
+    const names = this.#sortColumns.map((at) => this.#quotedName(at))
+    const values = this.#sortColumns.map((at, keyIndex) => this.#table.columns[at]!.literal(key[keyIndex]!))
     if (this.#database.comparesRows) return `(${names.join(', ')}) ${operator} (${values.join(', ')})`
     const from = (at: number): string =>
       at === names.length - 1
@@ -107,12 +107,12 @@ export class ChunkReader {
     return from(0)
   }
 
-  #name(at: number): string {
+  #quotedName(at: number): string {
     return quoteIdentifier(this.#table.columns[at]!.name)
   }
 
   #keyOf(row: TextRow): Key {
-    return this.#order.map((at) => row[at]!)
+    return this.#sortColumns.map((at) => row[at]!)
   }
 }
 
@@ -121,12 +121,12 @@ export class Chunk {
   /** The key of the last row. null: this is the last chunk. */
   readonly end: Key | null
   readonly #table: SnapshotTable
-  readonly #identity: readonly string[]
+  readonly #keyColumns: readonly string[]
   readonly #rows: Map<string, TextRow>
 
   constructor(table: SnapshotTable, identity: readonly string[], rows: Map<string, TextRow>, end: Key | null) {
     this.#table = table
-    this.#identity = identity
+    this.#keyColumns = identity
     this.#rows = rows
     this.end = end
   }
@@ -137,7 +137,7 @@ export class Chunk {
     if (name.join('.') !== this.#table.captured.layout.name.join('.')) return
     if (op === 't') return this.#rows.clear()
     const known = after?.map((text, at) => (text === undefined ? (before?.[at] ?? undefined) : text)) ?? null
-    const [from, to] = [before, known].map((row) => (row === null ? null : identityOf(table, this.#identity, row)))
+    const [from, to] = [before, known].map((row) => (row === null ? null : identityOf(table, this.#keyColumns, row)))
     const row = this.#rows.get(to ?? '') ?? this.#rows.get(from ?? '')
     if (from !== to) this.#rows.delete(from ?? '')
     if (row === undefined || known === null) return

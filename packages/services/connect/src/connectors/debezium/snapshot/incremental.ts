@@ -14,9 +14,9 @@ import { type Chunk, ChunkReader, type Key, type SnapshotDatabase } from './chun
 import { parseSnapshotRequest, type Signal } from './signals.ts'
 
 /** The offset field that lists pending tables. It is Debezium's, so either implementation can resume them. */
-const TABLES = 'incremental_snapshot_collections'
+const TABLES_FIELD = 'incremental_snapshot_collections'
 /** Debezium stores keys with Java serialization, so switching implementations restarts the current table. */
-const PROGRESS = 'ottla_incremental_snapshot'
+const PROGRESS_FIELD = 'ottla_incremental_snapshot'
 
 interface Job {
   readonly table: string
@@ -39,18 +39,18 @@ const IDLE: State = { jobs: [], signals: [], after: null, last: null, isPaused: 
 export class IncrementalSnapshots {
   readonly #context: CaptureContext
   #state: State = IDLE
-  #stored: Fields = {}
+  #offsetFields: Fields = {}
   /** The buffered chunk, and the id of the signal table row whose arrival in the log releases it. */
   #pending: { readonly chunk: Chunk; readonly watermark: string } | null = null
 
   constructor(context: CaptureContext, offset: Fields | null) {
     this.#context = context
-    if (offset !== null && context.config['signal.data.collection'] !== '') this.#set(parseState(offset))
+    if (offset !== null && context.config['signal.data.collection'] !== '') this.#updateState(parseState(offset))
   }
 
   /** The offset fields from which a restarted task resumes. */
   get stored(): Fields {
-    return this.#stored
+    return this.#offsetFields
   }
 
   /** A new connection may not see the watermark, so it reads the chunk again. */
@@ -72,11 +72,11 @@ export class IncrementalSnapshots {
       const { chunk } = this.#pending
       this.#pending = null
       if (chunk.end === null) this.#endJob('an incremental snapshot is complete')
-      else this.#set({ after: chunk.end })
+      else this.#updateState({ after: chunk.end })
       return chunk.records(seen)
     }
     if (op === 'c' && type?.startsWith('snapshot-window-') !== true) {
-      this.#set({ signals: [...this.#state.signals, { id: String(id), type: String(type), data }] })
+      this.#updateState({ signals: [...this.#state.signals, { id: String(id), type: String(type), data }] })
     }
     return []
   }
@@ -93,7 +93,7 @@ export class IncrementalSnapshots {
       await this.#executeSignal(signal, database).catch((error: unknown) =>
         this.#context.logger.log('error', 'a signal is ignored', { id: signal.id, reason: reasonOf(error) }),
       )
-      this.#set({ signals: this.#state.signals.slice(1) })
+      this.#updateState({ signals: this.#state.signals.slice(1) })
     }
     while (this.#pending === null && this.#state.jobs.length > 0 && !this.#state.isPaused) {
       await this.#readChunk(this.#state.jobs[0]!, database).catch((error: unknown) =>
@@ -111,19 +111,19 @@ export class IncrementalSnapshots {
         const tables = names.map((name) => name.join('.')).filter(has)
         if (tables.length === 0) throw new ConfigError('data-collections matches no table that the connector reads')
         const jobs = tables.map((table) => ({ table, filter: filterOf(table), surrogateKey }))
-        return this.#set({ jobs: [...this.#state.jobs, ...jobs] })
+        return this.#updateState({ jobs: [...this.#state.jobs, ...jobs] })
       }
       case 'stop-snapshot': {
         const { isEmpty, has } = parseSnapshotRequest(signal)
         const [first, ...later] = this.#state.jobs
         if (first === undefined) return
-        this.#set({ jobs: [first, ...later.filter(({ table }) => !isEmpty && !has(table))] })
+        this.#updateState({ jobs: [first, ...later.filter(({ table }) => !isEmpty && !has(table))] })
         if (isEmpty || has(first.table)) this.#endJob('an incremental snapshot is stopped')
         return
       }
       case 'pause-snapshot':
       case 'resume-snapshot':
-        return this.#set({ isPaused: signal.type === 'pause-snapshot' && this.#state.jobs.length > 0 })
+        return this.#updateState({ isPaused: signal.type === 'pause-snapshot' && this.#state.jobs.length > 0 })
       case 'log':
         return this.#context.logger.log('info', 'a signal has arrived', { id: signal.id, data: signal.data })
       default:
@@ -145,7 +145,7 @@ export class IncrementalSnapshots {
       database.execute(`INSERT INTO ${into} VALUES ('${id}-${edge}', 'snapshot-window-${edge}', '{}')`)
     const last = this.#state.last ?? (await chunks.lastKey())
     if (last === null) return this.#endJob('an incremental snapshot is complete')
-    if (last !== this.#state.last) this.#set({ last })
+    if (last !== this.#state.last) this.#updateState({ last })
     // A commit becomes visible shortly after it is logged. This extra commit lets earlier ones become visible.
     await writeWatermark('open')
     const chunk = await chunks.read(this.#state.after, last, config['incremental.snapshot.chunk.size'])
@@ -163,31 +163,31 @@ export class IncrementalSnapshots {
     const failure = reason === undefined ? {} : { reason }
     this.#context.logger.log(reason === undefined ? 'info' : 'error', message, { table: job!.table, ...failure })
     this.#pending = null
-    this.#set({ jobs, after: null, last: null, isPaused: this.#state.isPaused && jobs.length > 0 })
+    this.#updateState({ jobs, after: null, last: null, isPaused: this.#state.isPaused && jobs.length > 0 })
   }
 
-  #set(change: Partial<State>): void {
+  #updateState(change: Partial<State>): void {
     this.#state = { ...this.#state, ...change }
-    this.#stored = serializeState(this.#state)
+    this.#offsetFields = serializeState(this.#state)
   }
 }
 
 function serializeState({ jobs, ...progress }: State): Fields {
   if (jobs.length === 0 && progress.signals.length === 0) return {}
   const tables = jobs.map(({ table, filter, surrogateKey }) => ({
-    [`${TABLES}_id`]: table,
-    [`${TABLES}_additional_condition`]: filter,
-    [`${TABLES}_surrogate_key`]: surrogateKey,
+    [`${TABLES_FIELD}_id`]: table,
+    [`${TABLES_FIELD}_additional_condition`]: filter,
+    [`${TABLES_FIELD}_surrogate_key`]: surrogateKey,
   }))
-  return { [TABLES]: JSON.stringify(tables), [PROGRESS]: JSON.stringify(progress) }
+  return { [TABLES_FIELD]: JSON.stringify(tables), [PROGRESS_FIELD]: JSON.stringify(progress) }
 }
 
 function parseState(offset: Fields): State {
-  const tables = JSON.parse((offset[TABLES] as string | undefined) ?? '[]') as Record<string, string | null>[]
+  const tables = JSON.parse((offset[TABLES_FIELD] as string | undefined) ?? '[]') as Record<string, string | null>[]
   const jobs = tables.map((one) => ({
-    table: one[`${TABLES}_id`]!,
-    filter: one[`${TABLES}_additional_condition`] ?? '',
-    surrogateKey: one[`${TABLES}_surrogate_key`] ?? '',
+    table: one[`${TABLES_FIELD}_id`]!,
+    filter: one[`${TABLES_FIELD}_additional_condition`] ?? '',
+    surrogateKey: one[`${TABLES_FIELD}_surrogate_key`] ?? '',
   }))
-  return { ...IDLE, ...(JSON.parse((offset[PROGRESS] as string | undefined) ?? '{}') as Partial<State>), jobs }
+  return { ...IDLE, ...(JSON.parse((offset[PROGRESS_FIELD] as string | undefined) ?? '{}') as Partial<State>), jobs }
 }

@@ -43,8 +43,8 @@ export function columnReorderer({ layout }: CapturedTable, selected: readonly st
       `the query for the snapshot of ${layout.name.join('.')} must select the key column ${missing}`,
     )
   }
-  const places = layout.columns.map((column) => (column === null ? -1 : selected.indexOf(column.name)))
-  return (row) => places.map((at) => row[at] ?? null)
+  const indexes = layout.columns.map((column) => (column === null ? -1 : selected.indexOf(column.name)))
+  return (row) => indexes.map((at) => row[at] ?? null)
 }
 
 interface Row {

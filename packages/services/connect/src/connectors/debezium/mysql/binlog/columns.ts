@@ -10,7 +10,7 @@ import type { TableMap } from './events.ts'
 import { BINARY_TEXTS } from './mariadb-types.ts'
 import { type ColumnFormat, Type } from './values.ts'
 
-const NAMES: Readonly<Record<number, string>> = {
+const TYPE_NAMES: Readonly<Record<number, string>> = {
   [Type.tiny]: 'tinyint',
   [Type.short]: 'smallint',
   [Type.int24]: 'mediumint',
@@ -34,11 +34,11 @@ const NAMES: Readonly<Record<number, string>> = {
   [Type.geometry]: 'geometry',
   [Type.vector]: 'vector',
 }
-const TEXTS = ['tinytext', 'text', 'mediumtext', 'longtext']
+const TEXT_TYPES = ['tinytext', 'text', 'mediumtext', 'longtext']
 
 /** Without a character set, strings and bytes look the same. */
 function typeOf({ type, meta }: ColumnFormat): Omit<MySqlColumn, 'name'> {
-  const name = NAMES[type] ?? (type === Type.blob ? TEXTS[meta - 1]! : `type ${type}`)
+  const name = TYPE_NAMES[type] ?? (type === Type.blob ? TEXT_TYPES[meta - 1]! : `type ${type}`)
   if (name === 'decimal') return { type: name, length: meta & 0xff, scale: meta >> 8 }
   if (name === 'bit') return { type: name, length: (meta >> 8) * 8 + (meta & 0xff) }
   return /time|char/.test(name) ? { type: name, length: meta } : { type: name }
@@ -87,7 +87,7 @@ export function definitionAt(map: TableMap, known: TableDefinition | null, serve
   return { ...table, columns }
 }
 
-const Field = {
+const MetadataField = {
   signs: 1,
   defaultCharset: 2,
   charsets: 3,
@@ -106,7 +106,7 @@ function loggedTable({ formats, metadata }: TableMap, server: Server): TableDefi
   const fields = new Map<number, Buffer>()
   const from = new BinlogCursor(metadata.subarray(Math.ceil(formats.length / 8)))
   while (!from.isAtEnd) fields.set(from.uint(1), from.bytes(from.length()))
-  if (!fields.has(Field.names)) return null
+  if (!fields.has(MetadataField.names)) return null
   const listOf = <T>(field: number, read: (cursor: BinlogCursor) => T): T[] => {
     const cursor = new BinlogCursor(fields.get(field) ?? Buffer.alloc(0))
     const all: T[] = []
@@ -117,17 +117,24 @@ function loggedTable({ formats, metadata }: TableMap, server: Server): TableDefi
   const strings = (cursor: BinlogCursor): Buffer[] =>
     Array.from({ length: cursor.length() }, () => cursor.bytes(cursor.length()))
   // Each field has entries only for the columns of some types.
-  const textCharset = charsetReader(numbers(Field.defaultCharset), numbers(Field.charsets), server)
-  const labelCharset = charsetReader(numbers(Field.defaultLabelCharset), numbers(Field.labelCharsets), server)
-  const labels = { enum: listOf(Field.enums, strings), set: listOf(Field.sets, strings) }
-  const shapes = numbers(Field.geometries)
+  const textCharset = charsetReader(numbers(MetadataField.defaultCharset), numbers(MetadataField.charsets), server)
+  const labelCharset = charsetReader(
+    numbers(MetadataField.defaultLabelCharset),
+    numbers(MetadataField.labelCharsets),
+    server,
+  )
+  const labels = { enum: listOf(MetadataField.enums, strings), set: listOf(MetadataField.sets, strings) }
+  const shapes = numbers(MetadataField.geometries)
   let numeric = 0
-  const columns = listOf(Field.names, (cursor) => cursor.bytes(cursor.length()).toString()).map((name, at) => {
+  const columns = listOf(MetadataField.names, (cursor) => cursor.bytes(cursor.length()).toString()).map((name, at) => {
     const column: MySqlColumn = { name, ...typeOf(formats[at]!) }
     const { type } = column
     if (/int$|float|double|decimal|year/.test(type)) {
       const ordinal = numeric++
-      return { ...column, isUnsigned: ((fields.get(Field.signs)![ordinal >> 3]! << (ordinal & 7)) & 0x80) !== 0 }
+      return {
+        ...column,
+        isUnsigned: ((fields.get(MetadataField.signs)![ordinal >> 3]! << (ordinal & 7)) & 0x80) !== 0,
+      }
     }
     if (type === 'enum' || type === 'set') {
       const decode = decoderOf(labelCharset()) ?? String
@@ -137,7 +144,10 @@ function loggedTable({ formats, metadata }: TableMap, server: Server): TableDefi
     if (type === 'vector' || (type === 'geometry' && server.isMariaDb)) textCharset()
     return type === 'geometry' ? { ...column, type: GEOMETRIES[shapes.shift()!]! } : column
   })
-  const key = [...numbers(Field.key), ...numbers(Field.keyWithPrefixes).filter((_one, at) => at % 2 === 0)]
+  const key = [
+    ...numbers(MetadataField.key),
+    ...numbers(MetadataField.keyWithPrefixes).filter((_one, at) => at % 2 === 0),
+  ]
   const index = { name: PRIMARY, columns: key.map((at) => columns[at]!.name), isUnique: true }
   const shown = server.isMariaDb ? columns.filter(({ name }) => !/^DB_ROW_HASH_\d+$/.test(name)) : columns
   return { charset: 'binary', columns: shown, indexes: key.length === 0 ? [] : [index] }

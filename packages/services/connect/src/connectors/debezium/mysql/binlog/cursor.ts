@@ -1,32 +1,32 @@
 /** Reads the numbers and strings of MySQL's protocol. */
 export class BinlogCursor {
   readonly #bytes: Buffer
-  #at = 0
+  #position = 0
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes
   }
 
   get isAtEnd(): boolean {
-    return this.#at >= this.#bytes.length
+    return this.#position >= this.#bytes.length
   }
 
   skip(size: number): void {
-    this.#at += size
+    this.#position += size
   }
 
   /** A little-endian integer of 0 to 8 bytes. Loses precision above 2^53. */
   uint(size: number): number {
-    const start = this.#at
-    this.#at += size
+    const start = this.#position
+    this.#position += size
     if (size <= 6) return size === 0 ? 0 : this.#bytes.readUIntLE(start, size)
     return Number(this.#bytes.readBigUInt64LE(start))
   }
 
   /** Big-endian. */
   uintBE(size: number): number {
-    const start = this.#at
-    this.#at += size
+    const start = this.#position
+    this.#position += size
     return size === 0 ? 0 : this.#bytes.readUIntBE(start, size)
   }
 
@@ -45,12 +45,12 @@ export class BinlogCursor {
   }
 
   bytes(size: number): Buffer {
-    const start = this.#at
-    this.#at += size
-    return this.#bytes.subarray(start, this.#at)
+    const start = this.#position
+    this.#position += size
+    return this.#bytes.subarray(start, this.#position)
   }
 
   rest(): Buffer {
-    return this.bytes(this.#bytes.length - this.#at)
+    return this.bytes(this.#bytes.length - this.#position)
   }
 }

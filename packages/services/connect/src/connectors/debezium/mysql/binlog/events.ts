@@ -4,7 +4,7 @@ import { inflateSync } from 'node:zlib'
 import { ConfigError } from '../../../../errors.ts'
 import type { TextRow } from '../../envelope.ts'
 import type { TableId } from '../../table-filter.ts'
-import { NO_TAGS } from '../gtids.ts'
+import { TAGGED_GTIDS_MESSAGE } from '../gtids.ts'
 import { BinlogCursor } from './cursor.ts'
 import { type ColumnFormat, readFormats, readValue } from './values.ts'
 
@@ -59,7 +59,7 @@ export interface BinlogEvent {
   readonly body: BinlogBody | null
 }
 
-const ROWS: Readonly<Record<number, RowsEvent['kind']>> = {
+const ROW_EVENT_KINDS: Readonly<Record<number, RowsEvent['kind']>> = {
   23: 'insert',
   24: 'update',
   25: 'delete',
@@ -68,13 +68,13 @@ const ROWS: Readonly<Record<number, RowsEvent['kind']>> = {
   32: 'delete',
 }
 /** Row events from this type on (MySQL's version 2) start with extra data, which is skipped. */
-const FIRST_WITH_EXTRA = 30
+const FIRST_V2_ROW_EVENT = 30
 
 /** A MySQL session can enable these events regardless of global settings. They carry changes, so cannot be skipped. */
-const UNREADABLE: Readonly<Record<number, string>> = {
+const UNSUPPORTED_EVENTS: Readonly<Record<number, string>> = {
   39: 'the log has only a part of a JSON value, because a client has set binlog_row_value_options',
   40: 'the log has a compressed transaction, because a client has set binlog_transaction_compression',
-  42: NO_TAGS,
+  42: TAGGED_GTIDS_MESSAGE,
 }
 
 /** With `log_bin_compress`, large events have these types. */
@@ -91,12 +91,12 @@ const FORMAT_DESCRIPTION = 15
 export class BinlogReader {
   /** null if the rows are not needed. */
   readonly #formats = new Map<number, readonly ColumnFormat[] | null>()
-  readonly #isRead: (name: TableId) => boolean
+  readonly #isCaptured: (name: TableId) => boolean
   #hasChecksums: boolean
 
   /** Rows are decoded only for tables matching `isRead`, so other tables may use unsupported types. */
   constructor(hasChecksums: boolean, isRead: (name: TableId) => boolean = () => true) {
-    this.#isRead = isRead
+    this.#isCaptured = isRead
     this.#hasChecksums = hasChecksums
   }
 
@@ -110,19 +110,19 @@ export class BinlogReader {
     const size = cursor.uint(4)
     const next = cursor.uint(4)
     cursor.skip(2)
-    return { second, server, position: next - size, body: this.#body(type, server, cursor) }
+    return { second, server, position: next - size, body: this.#readBody(type, server, cursor) }
   }
 
-  #body(type: number, server: number, cursor: BinlogCursor): BinlogBody | null {
-    const kind = ROWS[type]
-    if (kind !== undefined) return this.#rows(kind, cursor, type >= FIRST_WITH_EXTRA ? 'extra' : 'plain')
+  #readBody(type: number, server: number, cursor: BinlogCursor): BinlogBody | null {
+    const kind = ROW_EVENT_KINDS[type]
+    if (kind !== undefined) return this.#readRows(kind, cursor, type >= FIRST_V2_ROW_EVENT ? 'extra' : 'plain')
     const compressed = COMPRESSED_ROWS[type]
-    if (compressed !== undefined) return this.#rows(compressed, cursor, 'compressed')
-    if (type in UNREADABLE) throw new ConfigError(UNREADABLE[type])
+    if (compressed !== undefined) return this.#readRows(compressed, cursor, 'compressed')
+    if (type in UNSUPPORTED_EVENTS) throw new ConfigError(UNSUPPORTED_EVENTS[type])
     switch (type) {
       case 2:
       case 165:
-        return query(cursor, type === 165)
+        return readQuery(cursor, type === 165)
       case 29:
       case 160:
         cursor.skip(type === 29 ? 1 : 0)
@@ -135,7 +135,7 @@ export class BinlogReader {
         cursor.skip(8)
         return { kind: 'rotate', file: cursor.rest().toString() }
       case 19:
-        return this.#table(cursor)
+        return this.#readTableMap(cursor)
       case 162: {
         const sequence = cursor.uint(8)
         const domain = cursor.uint(4)
@@ -146,18 +146,18 @@ export class BinlogReader {
     }
   }
 
-  #table(cursor: BinlogCursor): TableMap {
+  #readTableMap(cursor: BinlogCursor): TableMap {
     const id = cursor.uint(6)
     cursor.skip(2)
     const schema = cursor.name()
     const table = cursor.name()
     const types = cursor.bytes(cursor.length())
     const formats = readFormats(types, new BinlogCursor(cursor.bytes(cursor.length())))
-    this.#formats.set(id, this.#isRead([schema, table]) ? formats : null)
+    this.#formats.set(id, this.#isCaptured([schema, table]) ? formats : null)
     return { kind: 'table', id, schema, table, formats, metadata: Buffer.from(cursor.rest()) }
   }
 
-  #rows(kind: RowsEvent['kind'], cursor: BinlogCursor, form: 'plain' | 'extra' | 'compressed'): RowsEvent {
+  #readRows(kind: RowsEvent['kind'], cursor: BinlogCursor, form: 'plain' | 'extra' | 'compressed'): RowsEvent {
     const table = cursor.uint(6)
     cursor.skip(2)
     if (form === 'extra') cursor.skip(cursor.uint(2) - 2)
@@ -170,8 +170,8 @@ export class BinlogReader {
     const changes: RowsEvent['changes'][number][] = []
     const rows = form === 'compressed' ? new BinlogCursor(decompress(cursor)) : cursor
     while (!rows.isAtEnd) {
-      const first = row(formats, present, rows)
-      if (kind === 'update') changes.push({ before: first, after: row(formats, presentAfter, rows) })
+      const first = readRow(formats, present, rows)
+      if (kind === 'update') changes.push({ before: first, after: readRow(formats, presentAfter, rows) })
       else changes.push(kind === 'insert' ? { before: null, after: first } : { before: first, after: null })
     }
     return { kind, table, changes }
@@ -184,7 +184,7 @@ const SQL_MODE = 1
 const COLLATIONS = 4
 const CATALOG = 6
 
-function query(cursor: BinlogCursor, isCompressed: boolean): BinlogBody {
+function readQuery(cursor: BinlogCursor, isCompressed: boolean): BinlogBody {
   const [thread, , nameSize, error] = [cursor.uint(4), cursor.uint(4), cursor.uint(1), cursor.uint(2)]
   const status = new BinlogCursor(cursor.bytes(cursor.uint(2)))
   const database = cursor.bytes(nameSize).toString()
@@ -216,8 +216,8 @@ function mySqlGtid(cursor: BinlogCursor): BinlogBody {
   // MySQL 5.7 logs no commit timestamp. The highest bit indicates that the original commit timestamp follows.
   if (cursor.isAtEnd) return { kind: 'begin', gtid }
   const time = (): bigint => BigInt(cursor.uint(6)) + (BigInt(cursor.uint(1)) << 48n)
-  const here = time()
-  return { kind: 'begin', gtid, micros: here >> 55n === 0n ? here : time() }
+  const immediateCommitUs = time()
+  return { kind: 'begin', gtid, micros: immediateCommitUs >> 55n === 0n ? immediateCommitUs : time() }
 }
 
 /** The largest `max_allowed_packet` of a server. */
@@ -230,13 +230,13 @@ function decompress(cursor: BinlogCursor): Buffer {
 }
 
 /** Columns that are not in the log are undefined. */
-function row(formats: readonly ColumnFormat[], present: Buffer, cursor: BinlogCursor): TextRow {
+function readRow(formats: readonly ColumnFormat[], present: Buffer, cursor: BinlogCursor): TextRow {
   const isSet = (bits: Buffer, at: number): boolean => ((bits[at >> 3]! >> (at & 7)) & 1) === 1
-  const places = formats.map((_format, at) => isSet(present, at))
-  const nulls = cursor.bytes(Math.ceil(places.filter(Boolean).length / 8))
+  const isPresent = formats.map((_format, at) => isSet(present, at))
+  const nulls = cursor.bytes(Math.ceil(isPresent.filter(Boolean).length / 8))
   let ordinal = 0
   return formats.map((format, at) => {
-    if (!places[at]) return undefined
+    if (!isPresent[at]) return undefined
     return isSet(nulls, ordinal++) ? null : readValue(format, cursor)
   })
 }

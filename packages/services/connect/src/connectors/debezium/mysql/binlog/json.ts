@@ -72,9 +72,9 @@ function formatMembers(bytes: Buffer, size: number, hasKeys: boolean, opaque: Op
   })
   const texts = keys.map((key) => {
     const type = from.uint(1)
-    const place = from.bytes(size)
-    const isSmall = type >= LITERAL && type <= (size === 2 ? UINT16 : UINT32)
-    return key + textOf(type, isSmall ? place : bytes.subarray(place.readUIntLE(0, size)), opaque)
+    const valueOrOffset = from.bytes(size)
+    const isInlined = type >= LITERAL && type <= (size === 2 ? UINT16 : UINT32)
+    return key + textOf(type, isInlined ? valueOrOffset : bytes.subarray(valueOrOffset.readUIntLE(0, size)), opaque)
   })
   return texts.join(',')
 }

@@ -13,7 +13,7 @@ const BINLOG_DUMP_GTID = 0x1e
 const UNTIL_END = 1
 const SEND_ANNOTATE_ROWS = 2
 const THROUGH_GTID = 4
-const END = 0xfe
+const EOF_PACKET = 0xfe
 
 export interface BinlogPosition {
   readonly file: string
@@ -60,27 +60,27 @@ export async function* binlogEvents(
     const [row] = await database.query('SELECT @master_binlog_checksum AS checksum')
     yield* new BinlogStream(request, row!['checksum'] !== 'NONE').events(database, signal)
   } catch (error) {
-    if (error !== AT_END) throw error
+    if (error !== END_OF_LOG) throw error
   } finally {
     await database.close()
   }
 }
 
-const AT_END = new Error('the log has no more events')
+const END_OF_LOG = new Error('the log has no more events')
 
 class BinlogStream {
   readonly #queue = new EventQueue<BinlogEvent>()
   readonly #reader: BinlogReader
   readonly #start: BinlogPosition
-  readonly #server: number
+  readonly #serverId: number
   readonly #flags: number
-  #isSent = false
+  #isRequestSent = false
 
   constructor({ start, server, isRead, includesQueries }: BinlogRequest, hasChecksums: boolean) {
     this.#flags = (server === 0 ? UNTIL_END : 0) | (includesQueries ? SEND_ANNOTATE_ROWS : 0)
     this.#start = start
     this.#reader = new BinlogReader(hasChecksums, isRead)
-    this.#server = server
+    this.#serverId = server
   }
 
   async *events(database: MySql, signal: AbortSignal): AsyncIterable<readonly BinlogEvent[]> {
@@ -100,8 +100,8 @@ class BinlogStream {
 
   /** `mysql2` calls this first without a packet, and then with each packet. The command ends when it returns true. */
   execute(packet: Packet | undefined, wire: DriverConnection): boolean {
-    if (!this.#isSent) {
-      this.#isSent = true
+    if (!this.#isRequestSent) {
+      this.#isRequestSent = true
       wire._resetSequenceId()
       wire.writePacket(this.#request())
       return false
@@ -111,8 +111,8 @@ class BinlogStream {
       this.#queue.fail(packet.asError('utf8'))
       return true
     }
-    if (packet.buffer[packet.offset] === END) {
-      this.#queue.fail(this.#server === 0 ? AT_END : new RetriableError('the database has ended its log'))
+    if (packet.buffer[packet.offset] === EOF_PACKET) {
+      this.#queue.fail(this.#serverId === 0 ? END_OF_LOG : new RetriableError('the database has ended its log'))
       return true
     }
     try {
@@ -125,7 +125,7 @@ class BinlogStream {
   }
 
   #request(): object {
-    const buffer = this.#start.gtids === '' ? this.#fromFile() : this.#afterGtids()
+    const buffer = this.#start.gtids === '' ? this.#dumpRequest() : this.#dumpGtidRequest()
     return {
       buffer,
       length: () => buffer.length,
@@ -136,22 +136,22 @@ class BinlogStream {
     }
   }
 
-  #fromFile(): Buffer {
+  #dumpRequest(): Buffer {
     const head = Buffer.alloc(15)
     head.writeUInt8(BINLOG_DUMP, 4)
     head.writeUInt32LE(this.#start.position, 5)
     head.writeUInt16LE(this.#flags, 9)
-    head.writeUInt32LE(this.#server, 11)
+    head.writeUInt32LE(this.#serverId, 11)
     return Buffer.concat([head, Buffer.from(this.#start.file)])
   }
 
   /** The request carries an empty file name and the initial position. */
-  #afterGtids(): Buffer {
+  #dumpGtidRequest(): Buffer {
     const { bytes } = new Gtids(this.#start.gtids)
     const head = Buffer.alloc(27)
     head.writeUInt8(BINLOG_DUMP_GTID, 4)
     head.writeUInt16LE(THROUGH_GTID | this.#flags, 5)
-    head.writeUInt32LE(this.#server, 7)
+    head.writeUInt32LE(this.#serverId, 7)
     head.writeUInt32LE(4, 15)
     head.writeUInt32LE(bytes.length, 23)
     return Buffer.concat([head, bytes])

@@ -71,11 +71,16 @@ export function readFormats(types: Buffer, cursor: BinlogCursor): readonly Colum
   })
 }
 
-const INTEGERS: Readonly<Record<number, number>> = { [Type.tiny]: 1, [Type.short]: 2, [Type.int24]: 3, [Type.long]: 4 }
+const INTEGER_SIZES: Readonly<Record<number, number>> = {
+  [Type.tiny]: 1,
+  [Type.short]: 2,
+  [Type.int24]: 3,
+  [Type.long]: 4,
+}
 
 /** Integers are read as unsigned, because only the table definition has their signedness. */
 export function readValue({ type, meta }: ColumnFormat, cursor: BinlogCursor): string {
-  const size = INTEGERS[type]
+  const size = INTEGER_SIZES[type]
   if (size !== undefined) return String(cursor.uint(size))
   switch (type) {
     case Type.longLong:
@@ -93,16 +98,16 @@ export function readValue({ type, meta }: ColumnFormat, cursor: BinlogCursor): s
       return dateText(bits >> 9, (bits >> 5) & 15, bits & 31)
     }
     case Type.time2:
-      return time(meta, cursor)
+      return readTime(meta, cursor)
     case Type.dateTime2:
-      return dateTime(meta, cursor)
+      return readDateTime(meta, cursor)
     case Type.timestamp2: {
       const ms = cursor.uintBE(4) * 1000
       const second = ms === 0 ? '0000-00-00 00:00:00' : new Date(ms).toISOString().slice(0, 19).replace('T', ' ')
-      return second + fraction(meta, cursor)
+      return second + readFraction(meta, cursor)
     }
     case Type.decimal:
-      return decimal(meta & 0xff, meta >> 8, cursor)
+      return readDecimal(meta & 0xff, meta >> 8, cursor)
     case Type.enum:
       return String(cursor.uint(meta))
     case Type.set:
@@ -118,7 +123,7 @@ export function readValue({ type, meta }: ColumnFormat, cursor: BinlogCursor): s
     case Type.geometry:
       return cursor.bytes(cursor.uint(meta)).toString('latin1')
     case Type.json:
-      return Buffer.from(binaryJsonText(cursor.bytes(cursor.uint(meta)), opaque)).toString('latin1')
+      return Buffer.from(binaryJsonText(cursor.bytes(cursor.uint(meta)), formatOpaque)).toString('latin1')
     default:
       throw new DataError(
         `the binary log has a column of the type ${type}, which this connector cannot read: a compressed column, or a time in the format of MySQL 5.5`,
@@ -127,15 +132,15 @@ export function readValue({ type, meta }: ColumnFormat, cursor: BinlogCursor): s
 }
 
 /** Decimals and times inside JSON. A time is one number, with the microseconds in its lowest 24 bits. */
-function opaque(type: number, bytes: Buffer): string | null {
-  if (type === Type.decimal) return decimal(bytes[0]!, bytes[1]!, new BinlogCursor(bytes.subarray(2)))
+function formatOpaque(type: number, bytes: Buffer): string | null {
+  if (type === Type.decimal) return readDecimal(bytes[0]!, bytes[1]!, new BinlogCursor(bytes.subarray(2)))
   if (type !== Type.date && type !== Type.time && type !== Type.dateTime && type !== Type.timestamp) return null
   const packed = bytes.readBigInt64LE()
   const size = packed < 0n ? -packed : packed
   const bits = Number(size >> 24n)
   const micros = Number(size & 0xff_ffffn)
   const rest = micros === 0 ? '' : `.${pad(micros, 6).replace(/0+$/, '')}`
-  if (type === Type.time) return `"${packed < 0n ? '-' : ''}${clock(bits)}${rest}"`
+  if (type === Type.time) return `"${packed < 0n ? '-' : ''}${formatTime(bits)}${rest}"`
   return `"${type === Type.date ? dateTimeText(bits).slice(0, 10) : dateTimeText(bits) + rest}"`
 }
 
@@ -143,14 +148,14 @@ const pad = (number: number, digits: number = 2): string => String(number).padSt
 const dateText = (year: number, month: number, day: number): string => `${pad(year, 4)}-${pad(month)}-${pad(day)}`
 
 /** Fractional seconds, stored as one byte per two digits. */
-function fraction(digits: number, cursor: BinlogCursor): string {
+function readFraction(digits: number, cursor: BinlogCursor): string {
   if (digits === 0) return ''
   const size = Math.ceil(digits / 2)
   return `.${pad(cursor.uintBE(size), size * 2).slice(0, digits)}`
 }
 
-function dateTime(digits: number, cursor: BinlogCursor): string {
-  return dateTimeText(cursor.uintBE(5) - 0x80_0000_0000) + fraction(digits, cursor)
+function readDateTime(digits: number, cursor: BinlogCursor): string {
+  return dateTimeText(cursor.uintBE(5) - 0x80_0000_0000) + readFraction(digits, cursor)
 }
 
 function dateTimeText(bits: number): string {
@@ -158,30 +163,31 @@ function dateTimeText(bits: number): string {
   const seconds = bits % 2 ** 17
   const months = days >> 5
   const date = dateText(Math.floor(months / 13), months % 13, days & 31)
-  return `${date} ${clock(seconds)}`
+  return `${date} ${formatTime(seconds)}`
 }
 
 /** A negative time is stored as a complement, together with its fraction. */
-function time(digits: number, cursor: BinlogCursor): string {
+function readTime(digits: number, cursor: BinlogCursor): string {
   const size = Math.ceil(digits / 2)
   const bits = cursor.uintBE(3 + size) - 2 ** (23 + size * 8)
   const whole = Math.floor(Math.abs(bits) / 2 ** (size * 8))
   const rest = Math.abs(bits) % 2 ** (size * 8)
   const shown = digits === 0 ? '' : `.${pad(rest, size * 2).slice(0, digits)}`
-  return `${bits < 0 ? '-' : ''}${clock(whole)}${shown}`
+  return `${bits < 0 ? '-' : ''}${formatTime(whole)}${shown}`
 }
 
-const clock = (bits: number): string => `${pad(bits >> 12)}:${pad((bits >> 6) & 63)}:${pad(bits & 63)}`
+const formatTime = (bits: number): string => `${pad(bits >> 12)}:${pad((bits >> 6) & 63)}:${pad(bits & 63)}`
 
-const DIGITS = 9
+const DIGITS_PER_GROUP = 9
 /** The bytes for 0 to 9 digits. */
 const DECIMAL_SIZES = [0, 1, 1, 2, 2, 3, 3, 4, 4, 4]
 
 /** Groups of nine digits in four bytes. The first bit is the sign, and a negative number is inverted. */
-function decimal(precision: number, scale: number, cursor: BinlogCursor): string {
-  const groupsOf = (digits: number): number[] => Array.from({ length: Math.floor(digits / DIGITS) }, () => DIGITS)
+function readDecimal(precision: number, scale: number, cursor: BinlogCursor): string {
+  const groupsOf = (digits: number): number[] =>
+    Array.from({ length: Math.floor(digits / DIGITS_PER_GROUP) }, () => DIGITS_PER_GROUP)
   const whole = precision - scale
-  const groups = [whole % DIGITS, ...groupsOf(whole), ...groupsOf(scale), scale % DIGITS]
+  const groups = [whole % DIGITS_PER_GROUP, ...groupsOf(whole), ...groupsOf(scale), scale % DIGITS_PER_GROUP]
   const bytes = Buffer.from(cursor.bytes(groups.reduce((size, digits) => size + DECIMAL_SIZES[digits]!, 0)))
   const isNegative = bytes[0]! < 0x80
   bytes[0]! ^= 0x80

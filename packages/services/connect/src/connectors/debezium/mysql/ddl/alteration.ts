@@ -11,17 +11,27 @@ import {
 import { type Index, isSameName, type MySqlColumn, PRIMARY, type TableDefinition } from './table.ts'
 import type { Tokens } from './tokens.ts'
 
-const INDEXES = ['CONSTRAINT', 'PRIMARY', 'UNIQUE', 'KEY', 'INDEX', 'FULLTEXT', 'SPATIAL', 'VECTOR INDEX', 'VECTOR KEY']
+const INDEX_KEYWORDS = [
+  'CONSTRAINT',
+  'PRIMARY',
+  'UNIQUE',
+  'KEY',
+  'INDEX',
+  'FULLTEXT',
+  'SPATIAL',
+  'VECTOR INDEX',
+  'VECTOR KEY',
+]
 /** Clauses that affect neither columns nor keys. */
 const IGNORED_CLAUSES = ['FOREIGN', 'CHECK', 'PARTITION', 'PERIOD FOR']
 
 /** Clauses name the columns as they were before the statement, so nothing changes until `result`. */
 export class Alteration {
-  readonly #old: TableDefinition
+  readonly #oldTable: TableDefinition
   readonly #dialect: Dialect
   readonly #databaseCharset: () => string
   /** Maps old columns to new ones, or to null if dropped. */
-  readonly #changed = new Map<MySqlColumn, MySqlColumn | null>()
+  readonly #changedColumns = new Map<MySqlColumn, MySqlColumn | null>()
   /** New columns and those that move, in the order of their clauses. */
   readonly #positioned: Pick<ColumnClause, 'column' | 'after'>[] = []
   #oldIndexes: readonly Index[]
@@ -31,7 +41,7 @@ export class Alteration {
 
   /** `old.charset` is empty for a new table. */
   constructor(old: TableDefinition, dialect: Dialect, databaseCharset: () => string) {
-    this.#old = old
+    this.#oldTable = old
     this.#dialect = dialect
     this.#databaseCharset = databaseCharset
     this.#oldIndexes = old.indexes
@@ -50,7 +60,7 @@ export class Alteration {
     else if (tokens.take('CONVERT TO')) {
       const charset = parseCharset(tokens)!
       this.#convertedTo = charset === 'default' ? this.#databaseCharset() : charset
-      if (this.#charset === this.#old.charset) this.#charset = this.#convertedTo
+      if (this.#charset === this.#oldTable.charset) this.#charset = this.#convertedTo
     } else this.options(tokens)
   }
 
@@ -66,16 +76,16 @@ export class Alteration {
   /** Parses and adds a column, an index, or a parenthesized list of them. */
   add(tokens: Tokens): void {
     if (tokens.isAt(...IGNORED_CLAUSES)) return
-    if (tokens.isAt(...INDEXES)) return this.#addIndex(tokens)
+    if (tokens.isAt(...INDEX_KEYWORDS)) return this.#addIndex(tokens)
     tokens.take('COLUMN')
     const ifNotExists = tokens.take('IF NOT EXISTS')
     for (const item of tokens.group() ?? [tokens]) {
-      if (item !== tokens && item.isAt(...IGNORED_CLAUSES, ...INDEXES)) {
+      if (item !== tokens && item.isAt(...IGNORED_CLAUSES, ...INDEX_KEYWORDS)) {
         this.add(item)
         continue
       }
       const clause = parseColumnClause(item, this.#dialect)
-      const known = [...this.#old.columns, ...this.#positioned.map(({ column }) => column)]
+      const known = [...this.#oldTable.columns, ...this.#positioned.map(({ column }) => column)]
       if (ifNotExists && known.some(({ name }) => isSameName(name, clause.column.name))) continue
       this.#positioned.push(clause)
       this.#newIndexes.push(...clause.indexes)
@@ -93,7 +103,7 @@ export class Alteration {
   }
 
   #addIndex(tokens: Tokens): void {
-    const isNamed = tokens.take('CONSTRAINT') && !tokens.isAt(...INDEXES, ...IGNORED_CLAUSES)
+    const isNamed = tokens.take('CONSTRAINT') && !tokens.isAt(...INDEX_KEYWORDS, ...IGNORED_CLAUSES)
     let ifNotExists = tokens.take('IF NOT EXISTS')
     let name = isNamed ? tokens.name() : ''
     if (tokens.isAt(...IGNORED_CLAUSES)) return
@@ -115,14 +125,14 @@ export class Alteration {
       return this.dropIndex(tokens.name())
     }
     const old = this.#readExistingColumn(tokens)
-    if (old !== null) this.#changed.set(old, null)
+    if (old !== null) this.#changedColumns.set(old, null)
   }
 
   #replace(tokens: Tokens, hasOldName: boolean): void {
     const old = this.#readExistingColumn(tokens, hasOldName)
     if (old === null) return
     const clause = parseColumnClause(tokens, this.#dialect)
-    this.#changed.set(old, clause.column)
+    this.#changedColumns.set(old, clause.column)
     if (clause.after !== undefined) this.#positioned.push(clause)
     this.#newIndexes.push(...clause.indexes)
   }
@@ -136,15 +146,15 @@ export class Alteration {
     }
     const old = this.#readExistingColumn(tokens)
     tokens.take('TO')
-    if (old !== null) this.#changed.set(old, { ...old, name: tokens.name() })
+    if (old !== null) this.#changedColumns.set(old, { ...old, name: tokens.name() })
   }
 
   #setDefault(tokens: Tokens): void {
     if (tokens.isAt('INDEX', 'KEY', 'CHECK', 'CONSTRAINT')) return
     const old = this.#readExistingColumn(tokens)
     if (old === null || !tokens.isAt('SET DEFAULT', 'DROP DEFAULT')) return
-    if (this.#changed.has(old)) throw new DataError(`two clauses change the column ${old.name}`)
-    this.#changed.set(old, { ...old, default: tokens.take('SET DEFAULT') ? parseLiteral(tokens) : undefined })
+    if (this.#changedColumns.has(old)) throw new DataError(`two clauses change the column ${old.name}`)
+    this.#changedColumns.set(old, { ...old, default: tokens.take('SET DEFAULT') ? parseLiteral(tokens) : undefined })
   }
 
   /** Reads a name and returns that existing column, or null if it is missing and the clause has IF EXISTS. */
@@ -152,7 +162,7 @@ export class Alteration {
     tokens.take('COLUMN')
     const ifExists = tokens.take('IF EXISTS')
     const name = takesName ? tokens.name() : tokens.peek()!.text
-    const old = this.#old.columns.find((column) => isSameName(column.name, name)) ?? null
+    const old = this.#oldTable.columns.find((column) => isSameName(column.name, name)) ?? null
     if (old === null && !ifExists) throw new DataError(`there is no column ${name}`)
     return old
   }
@@ -160,7 +170,7 @@ export class Alteration {
   result(): TableDefinition {
     const charset = this.#charset === '' ? this.#databaseCharset() : this.#charset
     const moved = new Set(this.#positioned.map(({ column }) => column))
-    const all = this.#old.columns
+    const all = this.#oldTable.columns
       .flatMap((old) => this.#alteredColumn(old) ?? [])
       .filter((column) => !moved.has(column))
     for (const { column, after } of this.#positioned) {
@@ -180,13 +190,14 @@ export class Alteration {
   }
 
   #alteredColumn(old: MySqlColumn): MySqlColumn | null {
-    return this.#changed.has(old) ? this.#changed.get(old)! : old
+    return this.#changedColumns.has(old) ? this.#changedColumns.get(old)! : old
   }
 
   /** Removes dropped columns from indexes. An unnamed index is named after its first column. */
   #indexes(columns: ReadonlySet<string>): Index[] {
     const renamed = (name: string): string[] => {
-      const now = this.#alteredColumn(this.#old.columns.find((column) => isSameName(column.name, name))!)?.name ?? name
+      const now =
+        this.#alteredColumn(this.#oldTable.columns.find((column) => isSameName(column.name, name))!)?.name ?? name
       return columns.has(now.toLowerCase()) ? [now] : []
     }
     const all = this.#oldIndexes

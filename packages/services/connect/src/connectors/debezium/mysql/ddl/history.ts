@@ -35,7 +35,7 @@ export interface HistoryOptions {
 /** The log represents a MariaDB sequence as a table, but it holds no user data. */
 export const SEQUENCE: TableDefinition = { charset: 'binary', columns: [], indexes: [] }
 
-const FIRST_WORDS: ReadonlySet<string> = new Set(['CREATE', 'ALTER', 'DROP', 'RENAME', 'TRUNCATE', 'SET'])
+const DDL_KEYWORDS: ReadonlySet<string> = new Set(['CREATE', 'ALTER', 'DROP', 'RENAME', 'TRUNCATE', 'SET'])
 const MAX_JSON_BYTES = 256 * 1024 ** 2
 
 /** Definitions are exact or unknown: a statement that cannot be applied invalidates its table's definition. */
@@ -46,20 +46,20 @@ export class SchemaHistory {
    * columns, for its character set.
    */
   readonly #definitions: Map<string, TableDefinition | null>
-  #text: string | null
+  #serialized: string | null
 
   /** `text` is a serialized history, or empty. */
   constructor(options: HistoryOptions, text: string = '') {
     this.#options = options
-    this.#text = text
+    this.#serialized = text
     this.#definitions = new Map(text === '' ? [] : parseEntries(text))
   }
 
   /** All definitions, compressed, for an offset. */
   get text(): string {
     const params = { [constants.BROTLI_PARAM_QUALITY]: 4 }
-    this.#text ??= brotliCompressSync(JSON.stringify([...this.#definitions]), { params }).toString('base64')
-    return this.#text
+    this.#serialized ??= brotliCompressSync(JSON.stringify([...this.#definitions]), { params }).toString('base64')
+    return this.#serialized
   }
 
   get isEmpty(): boolean {
@@ -76,7 +76,7 @@ export class SchemaHistory {
   }
 
   set(name: TableId, table: TableDefinition | null | undefined): void {
-    this.#text = null
+    this.#serialized = null
     if (table === undefined) this.#definitions.delete(this.keyOf(name))
     else this.#definitions.set(this.keyOf(name), table)
   }
@@ -84,19 +84,19 @@ export class SchemaHistory {
   /** Returns the statement's changes, even for tables unknown to the history. */
   apply(statement: Statement): readonly SchemaChange[] {
     const [first] = flatTokens(statement.sql, statement.mode)
-    if (!FIRST_WORDS.has(first?.text.toUpperCase() ?? '')) return []
+    if (!DDL_KEYWORDS.has(first?.text.toUpperCase() ?? '')) return []
     const parts = Tokens.partsOf(statement.sql, statement.mode)
     // MariaDB's `SET STATEMENT a = 1, b = 2 FOR ...`
     if (parts[0]!.take('SET STATEMENT')) {
       while (parts.length > 0 && !parts[0]!.take('FOR')) if (parts[0]!.next() === undefined) parts.shift()
     }
-    const changes = parts.length === 0 ? [] : this.#changes(parts, statement)
+    const changes = parts.length === 0 ? [] : this.#applyDdl(parts, statement)
     const isDoubtful = statement.hasFailed === true || (statement.mode & SqlMode.oracle) !== 0
     if (isDoubtful) for (const { type, name } of changes) if (type !== 'TRUNCATE') this.set(name, null)
     return changes
   }
 
-  #changes(parts: readonly Tokens[], statement: Statement): readonly SchemaChange[] {
+  #applyDdl(parts: readonly Tokens[], statement: Statement): readonly SchemaChange[] {
     const tokens = parts[0]!
     const verb = tokens.next()?.text.toUpperCase()
     const isReplaced = tokens.take('OR REPLACE')
@@ -106,20 +106,20 @@ export class SchemaHistory {
       return [{ type: 'TRUNCATE', name: this.#parseName(tokens, statement) }]
     }
     if (tokens.take('DATABASE', 'SCHEMA'))
-      return [this.#database(verb as SchemaChange['type'], tokens, isReplaced, statement)]
+      return [this.#applyDatabaseDdl(verb as SchemaChange['type'], tokens, isReplaced, statement)]
     if (tokens.isAt('INDEX', 'UNIQUE', 'FULLTEXT', 'SPATIAL INDEX', 'VECTOR'))
-      return [this.#index(verb === 'DROP', tokens, statement)]
+      return [this.#applyIndexDdl(verb === 'DROP', tokens, statement)]
     const isSequence = tokens.take('SEQUENCE')
     if (!isSequence && !tokens.take('TABLE', 'TABLES')) return []
     if (verb === 'CREATE') return [this.#create(parts, isSequence, statement)]
-    const mayLack = tokens.take('IF EXISTS')
+    const ifExists = tokens.take('IF EXISTS')
     if (verb === 'ALTER') return isSequence ? [] : [this.#alter(parts, statement)]
     return parts.map((part) => {
       const name = this.#parseName(part, statement)
       if (verb === 'RENAME') {
         while (!part.isAtEnd && !part.take('TO')) part.next()
         const to = this.#parseName(part, statement)
-        return mayLack && this.get(name) === undefined
+        return ifExists && this.get(name) === undefined
           ? { type: 'ALTER', name: to, oldName: name }
           : this.#rename(name, to)
       }
@@ -128,7 +128,12 @@ export class SchemaHistory {
     })
   }
 
-  #database(type: SchemaChange['type'], tokens: Tokens, isReplaced: boolean, statement: Statement): SchemaChange {
+  #applyDatabaseDdl(
+    type: SchemaChange['type'],
+    tokens: Tokens,
+    isReplaced: boolean,
+    statement: Statement,
+  ): SchemaChange {
     const ifNotExists = tokens.take('IF NOT EXISTS')
     tokens.take('IF EXISTS')
     const isNamed = type !== 'ALTER' || !tokens.isAt('DEFAULT', 'CHARACTER', 'CHARSET', 'COLLATE', 'READ', 'ENCRYPTION')
@@ -182,7 +187,7 @@ export class SchemaHistory {
     return this.#rename(name, this.#parseName(last, statement))
   }
 
-  #index(isDropped: boolean, tokens: Tokens, statement: Statement): SchemaChange {
+  #applyIndexDdl(isDropped: boolean, tokens: Tokens, statement: Statement): SchemaChange {
     const isUnique = tokens.isAt('UNIQUE')
     while (!tokens.isAtEnd && !tokens.take('INDEX')) tokens.next()
     const ifNotExists = tokens.take('IF NOT EXISTS')

@@ -70,11 +70,11 @@ function bytesOf(literal: string): string {
 
 /** A cursor over a list of tokens. */
 export class Tokens {
-  readonly #all: readonly Token[]
-  #at = 0
+  readonly #tokens: readonly Token[]
+  #position = 0
 
   constructor(all: readonly Token[]) {
-    this.#all = all
+    this.#tokens = all
   }
 
   /** Splits a statement at its top-level commas. */
@@ -93,22 +93,22 @@ export class Tokens {
   }
 
   get isAtEnd(): boolean {
-    return this.#at >= this.#all.length
+    return this.#position >= this.#tokens.length
   }
 
   peek(): Token | undefined {
-    return this.#all[this.#at]
+    return this.#tokens[this.#position]
   }
 
   next(): Token | undefined {
-    return this.#all[this.#at++]
+    return this.#tokens[this.#position++]
   }
 
   /** Tests whether the next tokens match a phrase: space-separated, upper-case keywords or symbols. */
   isAt(...phrases: readonly string[]): boolean {
     return phrases.some((phrase) =>
       phrase.split(' ').every((word, at) => {
-        const token = this.#all[this.#at + at]
+        const token = this.#tokens[this.#position + at]
         return (token?.kind === 'word' || token?.kind === 'symbol') && token.text.toUpperCase() === word
       }),
     )
@@ -117,7 +117,7 @@ export class Tokens {
   /** Consumes the first phrase that matches the next tokens. */
   take(...phrases: readonly string[]): boolean {
     const found = phrases.find((phrase) => this.isAt(phrase))
-    this.#at += found?.split(' ').length ?? 0
+    this.#position += found?.split(' ').length ?? 0
     return found !== undefined
   }
 

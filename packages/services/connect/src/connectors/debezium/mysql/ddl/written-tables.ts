@@ -3,7 +3,7 @@ import type { Statement } from './history.ts'
 import { flatTokens } from './tokens.ts'
 
 /** Keyed by the first word of a statement: the token that ends the list of its tables. */
-const ENDS: ReadonlyMap<string, RegExp> = new Map([
+const TABLE_LIST_TERMINATORS: ReadonlyMap<string, RegExp> = new Map([
   ['INSERT', /^(?:\(|VALUES?|SELECT|SET)$/],
   ['REPLACE', /^(?:\(|VALUES?|SELECT|SET)$/],
   ['UPDATE', /^SET$/],
@@ -19,7 +19,7 @@ export function writtenTables({ sql, mode, database }: Statement): readonly Tabl
   for (const { kind, text } of flatTokens(sql, mode)) {
     const keyword = kind === 'name' || isQualified ? '' : text.toUpperCase()
     if (end === undefined) {
-      end = ENDS.get(keyword)
+      end = TABLE_LIST_TERMINATORS.get(keyword)
       if (end === undefined) break
     } else if (end.test(keyword)) break
     else if ((kind === 'word' || kind === 'name') && !KEYWORDS.has(keyword)) {
