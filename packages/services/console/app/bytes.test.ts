@@ -14,7 +14,7 @@ it('reads numbers and UUIDs where the length fits', () => {
   expect(fixedFormats(bytes('000000'))).toEqual({})
 })
 
-it('drops half a character only at the end of bytes that are cut', () => {
+it('drops an incomplete character only at the end of truncated bytes', () => {
   expect(textOf(bytes('61c3'), true)).toBe('a')
   expect(textOf(bytes('61c3'))).toBeNull()
 })

@@ -74,7 +74,7 @@ export function ago(time: number | null, now: number): string {
 /** True if the pages show times in UTC. Otherwise they use the zone of the browser. */
 export const isUtc: Signal<boolean> = signal(false)
 
-/** How far the chosen zone is ahead of UTC at this time. */
+/** The selected time zone's offset from UTC at this time. */
 export function zoneOffsetMs(time: number): number {
   return isUtc.value ? 0 : -new Date(time).getTimezoneOffset() * MINUTE
 }
@@ -124,7 +124,7 @@ export function plural(amount: number, one: string, many: string = `${one}s`): s
   return `${count(amount)} ${amount === 1 ? one : many}`
 }
 
-/** Three digits: `1.71`, `86.1`, `248`. */
+/** Rounds to three significant digits: `1.71`, `86.1`, `248`. */
 function threeDigits(value: number): string {
   const digits = value < 9.995 ? (value < 1 ? 1 : 2) : value < 99.95 ? 1 : 0
   return value

@@ -6,11 +6,11 @@ export type Int64 = string
 export interface Overview {
   readonly time: number
   readonly clusterId: string
-  /** An address for clients. */
+  /** The bootstrap address for clients. */
   readonly bootstrap: string
-  /** `ottla` as the user types it. */
+  /** How the user invokes the CLI, such as `npx ottla`. */
   readonly command: string
-  /** The person who has logged in, for example `User:alice`. null if the console has no login. */
+  /** The logged-in principal, such as `User:alice`. null without authentication. */
   readonly user: string | null
   readonly isDemoRunning: boolean
   readonly brokers: number
@@ -107,7 +107,7 @@ export interface TopicRow {
   /** Records per second. */
   readonly written: number | null
   readonly recent: TimeSeries
-  /** When the console saw the topic grow. Before that, the newest timestamp of its records. */
+  /** When the console last saw an end offset advance. Until it has, the newest record timestamp. */
   readonly lastWrite: number | null
   /** `delete`, `compact` or both. */
   readonly cleanup: string | null
@@ -172,7 +172,7 @@ export interface LastBackup {
   readonly atMs: number
 }
 
-/** How much a topic is written and read. */
+/** A topic's produce and consume rates. */
 export interface TopicLoad {
   /** Records per second over the last ten minutes, in 120 buckets. `read` sums the commits of all groups. */
   readonly written: TimeSeries
@@ -192,7 +192,7 @@ export interface PartitionRow {
   /** The first offset, and the offset of the next record. null if the leader does not respond. */
   readonly start: Int64 | null
   readonly end: Int64 | null
-  /** On the disk of a broker. */
+  /** The size on the broker's local disk. */
   readonly bytes: Int64 | null
   /**
    * The bytes in the object store, and the records that are not there yet. null without tiered storage, or without READ
@@ -225,7 +225,7 @@ export interface GroupPage {
   /** The group state as Kafka reports it. */
   readonly state: string
   readonly assignor: string
-  /** The id of a broker. */
+  /** The broker id of the group coordinator. */
   readonly coordinator: number
   readonly members: readonly MemberRow[]
   readonly parts: readonly GroupPartition[]
@@ -247,7 +247,7 @@ export interface GroupPage {
 
 /** The processor nodes of a Streams application, with metrics summed over its threads. */
 export interface Topology {
-  /** 0 if the application does not run. Then the steps are those of its last report. */
+  /** 0 if the application is not running, in which case `steps` comes from its last report. */
   readonly threads: number
   readonly tasks: number
   /** Parents come before their children. */
@@ -263,7 +263,7 @@ export interface Step {
   /** What a source reads, or a sink writes. */
   readonly topics: readonly string[]
   readonly stores: readonly string[]
-  /** Records that it has received since the threads began, and per second. */
+  /** Records received since the threads started. `rate` is per second. */
   readonly records: number
   readonly rate: number
   /** Late or failed records. */
@@ -293,7 +293,7 @@ export interface AssignedPartitions {
 /** The rebalances of a group that this console has seen. Brokers keep no such list. */
 export interface RebalanceList {
   readonly time: number
-  /** The list has nothing from before this time. null if the coordinator has not described the group yet. */
+  /** The start of the observed period. null if the coordinator has not described the group yet. */
   readonly since: number | null
   /** Newest first. */
   readonly rebalances: readonly Rebalance[]
@@ -308,7 +308,7 @@ export interface Rebalance {
   readonly atMostMs: number | null
   readonly joined: MemberSample
   readonly left: MemberSample
-  /** The number of members after it. */
+  /** The number of members after the rebalance. */
   readonly members: number
   /** The number of reassigned partitions. null unless the console observed both ends. */
   readonly moved: number | null
@@ -316,7 +316,7 @@ export interface Rebalance {
 
 export interface MemberSample {
   readonly count: number
-  /** The first ones, each with its `group.instance.id` or else its client id. */
+  /** The first few members, identified by `group.instance.id` or else by client id. */
   readonly names: readonly string[]
 }
 
@@ -436,13 +436,13 @@ export interface OpenConnection {
   readonly since: number
   /** Names of the topics that it has written. */
   readonly writes: readonly string[]
-  /** The average since the last call. null if this call was more than 30 s ago, or if the connection is new. */
+  /** The average rates since the previous request. null if that was over 30 s ago, or if the connection is new. */
   readonly rates: readonly WriteRate[] | null
 }
 
 export interface WriteRate {
   readonly topic: string
-  /** Written records. */
+  /** Records produced per second. */
   readonly perSecond: number
 }
 
@@ -527,7 +527,7 @@ export interface ConnectorKind {
   readonly type: 'source' | 'sink'
 }
 
-/** The settings of a new connector, and what is wrong with them. */
+/** The fields of a new connector, with their validation errors. */
 export interface ConnectorForm {
   readonly fields: readonly FormField[]
 }
@@ -539,7 +539,7 @@ export interface FormField {
   readonly isImportant: boolean
   readonly byDefault: string | null
   readonly explanation: string
-  /** The only possible values. Empty if all are possible. */
+  /** The allowed values. Empty if unrestricted. */
   readonly choices: readonly string[]
   readonly errors: readonly string[]
   /** Why the setting has no effect. null if the worker knows it. */
@@ -612,7 +612,7 @@ export interface FlowProducer {
   readonly writes: readonly string[]
 }
 
-/** Who may do what. */
+/** The cluster's ACLs. */
 export interface AclList {
   /** null if the cluster has no authorizer, so that everybody may do everything. */
   readonly acls: readonly AclRow[] | null
@@ -660,7 +660,7 @@ export interface UserAccess {
   readonly write: Verdict
   readonly changeSettings: Verdict
   readonly addPartitions: Verdict
-  /** For the topic and for its records. */
+  /** Covers deleting the topic and deleting its records. */
   readonly delete: Verdict
 }
 
@@ -684,7 +684,7 @@ export interface UserRow {
 export interface MoveList {
   readonly time: number
   readonly moves: readonly MovingPartition[]
-  /** The newest plan that was started here. */
+  /** The latest reassignment started through this console. */
   readonly job: MoveJob | null
 }
 
@@ -718,7 +718,7 @@ export interface PlannedMove {
   readonly partition: number
   /** The broker that leads now. null if there is none. */
   readonly leader: number | null
-  /** The brokers now and after the move. The first one of `target` will lead. */
+  /** The current replicas. `target` lists the new ones, with the future leader first. */
   readonly replicas: readonly number[]
   readonly target: readonly number[]
 }

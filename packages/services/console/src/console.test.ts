@@ -28,7 +28,7 @@ it('shows topics, groups and how far they are behind', async () => {
   expect(overview).toMatchObject({ brokers: 1, topics: 2, partitions: 3, groups: 1, problems: [], outage: null })
 })
 
-it('shows the old numbers and the reason when the brokers do not answer any more', { tags: 'long' }, async () => {
+it('serves the last snapshot and the error when the brokers stop responding', { tags: 'long' }, async () => {
   const server = await startKafka({ topics: ['orders'] })
   const base = await serveConsole(server.bootstrapServers)
   await get(`${base}/api/overview`)
@@ -47,7 +47,7 @@ it('S57: refuses requests that another website has made', async () => {
   expect(await status({ 'sec-fetch-site': 'cross-site' })).toBe(403)
 })
 
-it('says what is wrong with a request', async () => {
+it('explains why a request is invalid', async () => {
   await using server = await startKafka()
   const base = await serveConsole(server.bootstrapServers)
   expect(await get(`${base}/api/nothing`)).toMatchObject({ error: { code: 'NOT_FOUND' } })
@@ -100,7 +100,7 @@ it('deletes the old records of one partition, and nothing after a wrong request'
   expect(await get(path)).toMatchObject({ parts: [{ start: '2' }, { start: '0' }] })
 })
 
-it('says at once that there is no such broker', async () => {
+it('fails immediately for an unknown broker', async () => {
   await using server = await startKafka()
   const result = await fetch(`${await serveConsole(server.bootstrapServers)}/api/brokers/9/settings`)
   expect(result.status).toBe(404)
@@ -182,7 +182,7 @@ it('shows the state of a share group, and moves its positions', async () => {
   expect(await get(`${base}/api/groups/workers`)).toMatchObject({ parts: [{ committed: '1', unread: '0' }] })
 })
 
-it('knows the flow of records, and says so when it cannot know the clients', async () => {
+it('builds the data flow, and reports when clients are unknown', async () => {
   await using server = await startKafka({ topics: ['orders'] })
   await using kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
   await kafka.admin().groups.commit('billing', { topic: 'orders', partition: 0, offset: 0 })

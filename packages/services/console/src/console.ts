@@ -31,7 +31,7 @@ export interface ConsoleOptions {
   readonly logger: Logger
   /** `host:port` for the examples on the pages. */
   readonly bootstrap: string
-  /** `ottla` as the user types it. */
+  /** How the user invokes the CLI, such as `npx ottla`. */
   readonly command: string
   /** The URL of the schema registry that has the schemas of the records. null: the cluster has none. */
   readonly registry: string | null
@@ -41,7 +41,7 @@ export interface ConsoleOptions {
   readonly sql?: string | null
   /** Shared by all consoles of one cluster in this process. */
   readonly searchLimit: SearchLimit
-  /** The person who has logged in. Missing if the console has no login. */
+  /** The logged-in principal. Absent without authentication. */
   readonly user?: string
   /** The broker's authorizer settings. Available only to an embedded console. */
   readonly authorizer?: AuthorizerSettings

@@ -11,18 +11,18 @@ export interface MirrorProgress {
   readonly lag: number | null
   /** The time since the mirror was last caught up. null if it never was. */
   readonly lagMs: number | null
-  /** The last response of the source. */
+  /** When the source cluster last responded. */
   readonly lastContactMs: number | null
 }
 
 export interface MirrorRow extends MirrorProgress {
   readonly name: string
-  /** Brokers of the source. */
+  /** The source cluster's bootstrap servers. */
   readonly from: string
   /** A regular expression. */
   readonly topics: string
   readonly state: 'mirroring' | 'paused' | 'promoting' | 'stopping' | 'stopped'
-  /** What the mirror should copy, and does not. */
+  /** Describes anything that the mirror should copy but cannot. */
   readonly problems: readonly string[]
   readonly warnings: readonly string[]
   /** What a promotion or a stop waits for. */

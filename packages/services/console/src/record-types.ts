@@ -37,7 +37,7 @@ export interface RecordOutcome {
 
 /** One line of a search response. The counts are cumulative. */
 export interface FoundRecords {
-  /** Only the new ones. */
+  /** Only the records found since the previous line. */
   readonly records: readonly RecordRow[]
   /** Only in a live search. */
   readonly decided?: readonly RecordOutcome[]
@@ -51,12 +51,9 @@ export interface FoundRecords {
   readonly reached: number | null
   /** Records that a live search left out, because there were too many. */
   readonly skipped: number
-  /** Partitions that could not be read, or not to their end. `next` does not have them. */
+  /** Partitions that could not be read completely. `next` omits them. */
   readonly leftOut: readonly SkippedPartition[]
-  /**
-   * Not null if the filter saw only the bytes of values that name a schema, so that matches may be missing. The text
-   * gives the reason for one of them.
-   */
+  /** Set if some values with a schema id could not be decoded, so matches may be missing. Gives one of the reasons. */
   readonly undecoded: string | null
   /** True if the search has met records with masked fields. The filter sees only the masks. */
   readonly isMasked?: boolean
@@ -126,7 +123,7 @@ export interface TopicSchema {
   /** null if the topic has none. */
   readonly id: number | null
   readonly text: string
-  /** Why there is none. */
+  /** Why no schema is available. */
   readonly problem: string | null
 }
 

@@ -67,7 +67,7 @@ export interface SchemaProblem {
   readonly message: string
   /** For example READER_FIELD_MISSING_DEFAULT_VALUE. null if only the message has it, as with Confluent's registry. */
   readonly rule: string | null
-  /** The place in the schema: a JSON pointer, or the name of a message and field. null like `rule`. */
+  /** The location in the schema: a JSON pointer, or a message and field name. null whenever `rule` is. */
   readonly path: string | null
 }
 

@@ -11,9 +11,9 @@ export interface SqlPage {
 export interface SqlQueryRow {
   readonly id: string
   readonly statement: string
-  /** Why it does not run. null if it does. */
+  /** Why the query has failed. null while it is running. */
   readonly failure: string | null
-  /** The last record that it has skipped, or expression that has failed. */
+  /** Describes the last skipped record or failed expression. */
   readonly problem: string | null
   readonly reads: readonly string[]
   readonly writes: readonly string[]

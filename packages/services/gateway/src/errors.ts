@@ -20,7 +20,6 @@ export class GatewayError extends Error {
   }
 }
 
-/** Converts any error to a GatewayError. */
 export function gatewayError(error: unknown): GatewayError {
   if (error instanceof GatewayError) return error
   return new GatewayError(errorCodeOf(error), error instanceof Error ? error.message : String(error))

@@ -183,5 +183,5 @@ function normalizeRules(value: unknown, depth = 0): unknown {
   return entries.length === 0 ? null : entries.sort(([a], [b]) => (a < b ? -1 : 1))
 }
 
-/** The set, a list, a rule, and its params. */
+/** The nesting levels are rule set, rule list, rule and params. */
 const MAX_RULE_DEPTH = 3

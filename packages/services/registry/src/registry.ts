@@ -24,7 +24,7 @@ import { Schemas } from './schemas.ts'
 import type { State } from './state.ts'
 import { parseSubject } from './subject-name.ts'
 
-/** The topic, seen by the registry. */
+/** The registry's view of the schemas topic. */
 export interface Log {
   catchUp(): Promise<void>
   /** Resolves once the records are applied to the state. */

@@ -94,12 +94,12 @@ export class SchemaRules {
     checkEnforcement((JSON.parse(value) as Version).metadata)
   }
 
-  /** True also if only an older version has a rule, because it applies again if the newer ones are deleted. */
+  /** Also true if only an older version has a rule, which applies again once the newer versions are deleted. */
   hasRule(topic: string): boolean {
     return PARTS.some((part) => this.#versionsOf(`${topic}-${part}`).some(ruleOf))
   }
 
-  /** The topics that have a check. */
+  /** The topics whose records are validated. */
   checkedTopics(): string[] {
     for (const subject of this.#enforced) if (!this.#state.subjects.has(subject)) this.#enforced.delete(subject)
     const topics = new Set([...this.#enforced].flatMap((subject) => topicOf(subject) ?? []))

@@ -10,6 +10,6 @@ export interface Call {
   readonly environment: Environment
   /** Aborts when the client disconnects, its credentials become invalid, or the server stops. */
   readonly signal: AbortSignal
-  /** For the audit log. */
+  /** Records a catalog change in the audit log. */
   readonly onChange: (statementType: string, commandId: string) => void
 }

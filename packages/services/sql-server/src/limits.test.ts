@@ -50,7 +50,7 @@ it('cuts off a client that does not read', async () => {
   await vi.waitFor(() => rowsOf(sql, 'select * from orders'), SOON)
 })
 
-it('answers a small query while a heavy one runs', async () => {
+it('serves a small query while a heavy one runs', async () => {
   const { sql, kafka } = await setUp({ topics: ['many'] })
   await sql.execute(ORDERS + inserts('EU'))
   await kafka.producer().sendBatch(

@@ -10,7 +10,7 @@ interface ChoiceProps {
   readonly options: readonly { readonly id: string; readonly label: string; readonly amount?: number | null }[]
 }
 
-/** A row of links, of which one is chosen. */
+/** A row of links that selects one option. */
 export function Choice({ label, name, options }: ChoiceProps): VNode {
   const chosen = options.some(({ id }) => id === query(name)) ? query(name) : ''
   return (

@@ -136,7 +136,7 @@ const SETTLE_MS = 150
 interface VisibleRange {
   readonly from: number
   readonly to: number
-  /** True if the table draws only a part of its rows. */
+  /** True if only the visible rows are rendered. */
   readonly isLong: boolean
   /** Maps a row to the recycled element that shows it. */
   readonly slotOf: (row: number) => number
@@ -147,7 +147,7 @@ interface VisibleRange {
  * overscan and fills its elements from the top, so that the browser need not reorder them.
  */
 function useVisibleRange(table: { readonly current: HTMLElement | null }, count: number, rowPx: number): VisibleRange {
-  // It is negative while the table begins below the top of the window.
+  // `first` is negative while the table starts below the top of the viewport.
   const [first, setFirst] = useState(0)
   const [jump, setJump] = useState({ to: 0, isOver: true })
   const isLong = count > VIRTUALIZE_THRESHOLD

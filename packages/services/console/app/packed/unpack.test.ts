@@ -21,11 +21,11 @@ it.each([
     '[0x00ff, extension 5: 0x01, 1970-01-01T00:00:01.000000001Z]',
   ],
   ['CBOR', 'bf 02 4200ff 01 9f c101 f93e00 f7 ff ff', '{2: 0x00ff, 1: [{tag 1: 1}, 1.5, undefined]}'],
-])('shows what JSON does not have: %s %s', (format, hex, text) => {
+])('decodes types that JSON lacks: %s %s', (format, hex, text) => {
   expect(nameOf(from(hex).values[format]!)).toBe(text)
 })
 
-it('is not certain about a single value, or if both formats fit', () => {
+it('does not guess the format of a scalar, or if both formats decode', () => {
   expect(from('cd0100')).toMatchObject({ certain: null, values: { MessagePack: { text: '256' } } })
   expect(from('81 18 20')).toMatchObject({ certain: null, problems: [] })
 })

@@ -19,7 +19,7 @@ export function leafOf(value: unknown): Json {
   return { kind: typeof value === 'number' || typeof value === 'bigint' ? 'number' : 'word', text: String(value) }
 }
 
-/** Both formats allow each kind of value as the key of a map. */
+/** Both formats allow any value as a map key. */
 export function nameOf(key: Json): string {
   if ('text' in key) return key.text
   const parts = key.entries.map(([name, value]) => (key.kind === 'array' ? nameOf(value) : `${name}: ${nameOf(value)}`))

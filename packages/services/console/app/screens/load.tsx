@@ -8,7 +8,7 @@ interface Tile {
   readonly values: (load: Load) => TimeSeries
   /** The number and its unit. */
   readonly format: (value: number) => string
-  /** The text on hover, if `format` may round the number. */
+  /** The tooltip with the exact value, if `format` rounds it. */
   readonly title?: (value: number) => string
 }
 

@@ -47,7 +47,7 @@ export function pageItem({ title, path }: { readonly title: string; readonly pat
   return { name: title, kind: 'page', href: path, words: PAGE_WORDS[path] ?? '' }
 }
 
-/** `list` is the page that lists such things. */
+/** `list` is the path of the page that lists this kind of resource. */
 export function resourceItem(kind: string, list: string, name: string): PaletteItem {
   return { name, kind, href: hrefOf(`${list}/`, name), words: ` ${kind}` }
 }

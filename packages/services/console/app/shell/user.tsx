@@ -2,7 +2,6 @@ import type { VNode } from 'preact'
 import { overview } from '../state/overview.ts'
 import { logOut } from '../state/session.ts'
 
-/** The person who has logged in. */
 export function User(): VNode | null {
   const user = overview.value.data?.user ?? null
   if (user === null) return null

@@ -20,7 +20,7 @@ export function errorCodeOf(error: unknown): string {
   return error instanceof CallError ? error.code : ''
 }
 
-/** True while the pages cannot show anything, because nobody has logged in. */
+/** True while the API requires a login. */
 export const needsLogin: Signal<boolean> = signal(false)
 
 /** Fires after each call that may have changed the cluster. */

@@ -1,4 +1,4 @@
-/** The state of the cluster. The frame shows it on every page, so it is loaded all the time. */
+/** The cluster overview. It is polled continuously, because every page shows parts of it. */
 import { type Signal, signal } from '@preact/signals'
 import type { Overview } from '../../src/api-types.ts'
 import { type Live, poll } from './live.ts'

@@ -27,7 +27,7 @@ const OPERATIONS: readonly Acl['operation'][] = [
   'two-phase-commit',
 ]
 
-/** A rule in a request. */
+/** An ACL in a request body. */
 export const AclBody: v.GenericSchema<unknown, Acl> = jsonObject({
   principal: v.pipe(v.string(), v.regex(/^\w+:./, 'must be like User:alice. User:* means all users')),
   host: v.nullish(v.string(), '*'),
@@ -38,7 +38,6 @@ export const AclBody: v.GenericSchema<unknown, Acl> = jsonObject({
   name: v.string(),
 })
 
-/** For the log. */
 export function formatAcl({ permission, principal, operation, resource, pattern, name }: Acl): string {
   return `${permission} ${principal} ${operation} ${resource} ${name}${pattern === 'prefixed' ? '*' : ''}`
 }

@@ -39,7 +39,7 @@ it('combines prefixes, wildcards, denies, addresses and super users', () => {
   expect(access.rules).toHaveLength(5)
 })
 
-it('opens a topic for everybody only while no rule is about it', () => {
+it('allows everyone to use a topic only while it has no ACL', () => {
   const acls: Acl[] = [{ ...RULE, principal: 'User:alice', operation: 'describe' }]
   expect(lines(topicAccess(acls, SETTINGS, 'orders')).at(-1)).toBe('User:* *')
   expect(topicAccess(acls, SETTINGS, 'payments').users.at(-1)!.write).toMatchObject({

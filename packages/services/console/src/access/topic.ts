@@ -1,4 +1,4 @@
-/** Answers "who may use this topic?". */
+/** Computes each principal's permissions on a topic. */
 import type { Acl } from '@ottla/client'
 import { type AuthorizerSettings } from '@ottla/protocol'
 import type { TopicAccess, UserAccess, Verdict } from '../api-types.ts'

@@ -71,7 +71,7 @@ function newestOfEach(all: readonly AuditEntry[]): AuditEntry[] {
     .sort(newestFirst)
 }
 
-/** The log names topics and users that the sender may not know otherwise. */
+/** The audit log reveals topics and principals that the caller may not be authorized to see. */
 function checkRights({ isAdministrator }: Call): void {
   if (isAdministrator) return
   throw new ApiError(403, 'CLUSTER_AUTHORIZATION_FAILED', 'the audit log needs the permission ALTER for the cluster')

@@ -8,7 +8,9 @@ import { sum } from '../watch/watcher.ts'
 
 /** After this timeout, the page is served without the controllers' data. */
 const WAIT_MS = 3000
-/** Brokers forward these requests to the controller. If it hangs, they must not block the shared connection. */
+/**
+ * Brokers forward these requests to the controller. If the controller hangs, they must not block the shared connection.
+ */
 export const TO_CONTROLLER = { lane: 'console-controller' } as const
 
 export const clusterRoutes: readonly Route[] = [

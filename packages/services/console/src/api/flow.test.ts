@@ -6,7 +6,7 @@ import { startKafka } from '@ottla/testing'
 import { expect, it } from 'vitest'
 import { serveConsole } from '../console.test-support.ts'
 
-it('has the arrows of connectors, topologies, retry topics and dead letters', async () => {
+it('includes edges for connectors, topologies, retry topics and dead letters', async () => {
   const topics = [
     'orders',
     'old',

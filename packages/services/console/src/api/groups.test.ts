@@ -7,7 +7,7 @@ async function post(url: string, body: object, method = 'POST'): Promise<unknown
   return await (await fetch(url, { method, headers, body: JSON.stringify(body) })).json()
 }
 
-it('refuses an offset that it could only round', async () => {
+it('rejects an offset that would lose precision', async () => {
   const { url, kafka } = await openConsole(['orders'])
   const offsets = [{ topic: 'orders', partition: 0, offset: '9007199254740993' }]
   expect(await post(`${url}/api/groups/billing/offsets`, { offsets })).toMatchObject({

@@ -8,7 +8,7 @@ it.each([
   [0, 5000, 'steady', 'keeps up'],
   [10, 5000, 'grows', 'not late yet'],
   [10, 20_000, 'grows', 'behind'],
-])('a lag that changes by %i in each round and is %i ms old %s, and the group is: %s', (step, lagMs, trend, status) => {
+])('lag that changes by %i per poll and is %i ms old has trend %s and status %s', (step, lagMs, trend, status) => {
   const history = new History()
   for (let snapshot = 0; snapshot <= 20; snapshot++) {
     history.begin(snapshot * 2000)

@@ -41,7 +41,7 @@ it('shows the remote bytes and the upload lag of a tiered topic', async () => {
   await expect.poll(parts, { timeout: 50_000 }).toMatchObject([{ remoteBytes: '71', uploadLag: '0' }])
 })
 
-it('tells who has used a topic, or that the brokers do not record it', async () => {
+it('reports who used a topic, or that auditing is disabled', async () => {
   await using server = await startKafka({ config: { 'ottla.audit.topic': 'audit', 'ottla.audit.interval.ms': '200' } })
   await using kafka = new Kafka({ brokers: server.brokers, clientId: 'shop' })
   await kafka.producer().send('orders', { value: 'a' })

@@ -6,7 +6,7 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { AllBrokers } from './all-brokers.ts'
 import type { OwnBroker } from './own-broker.ts'
 
-it('sends the password only to addresses from the files of the brokers', async () => {
+it('sends the password only to addresses from static broker configs', async () => {
   const received: (string | undefined)[] = []
   const server = createServer(({ headers }, response) => {
     received.push(headers.authorization)

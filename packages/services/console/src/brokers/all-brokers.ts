@@ -40,7 +40,7 @@ export class AllBrokers {
   #addresses: ReadonlyMap<number, string> = new Map()
   #readAtMs = -Infinity
   #lookup: Promise<void> = Promise.resolve()
-  /** When each broker got its first request since it was last missing. */
+  /** When each broker was first queried after being unreachable. */
   readonly #firstRequestMs = new Map<number, number>()
   /** The last responses, by the id of the broker and the path. */
   readonly #last = new Map<string, { readonly localState: BrokerIdentity; readonly atMs: number }>()

@@ -56,7 +56,7 @@ function overallStatus({ connector, tasks }: ConnectorStatus): ConnectorStatusWo
 
 /** `io.confluent.connect.jdbc.JdbcSourceConnector` is `JdbcSource`. */
 export function shortName(type: string): string {
-  // Its class has the same name as that of Confluent's sink.
+  // Debezium's sink has the same simple class name as Confluent's.
   if (type === 'io.debezium.connector.jdbc.JdbcSinkConnector') return 'DebeziumJdbcSink'
   return type.slice(type.lastIndexOf('.') + 1).replace(/Connector$/, '')
 }
@@ -77,7 +77,7 @@ export function formField({ definition, value }: ConfigInfo): FormField {
   }
 }
 
-/** A worker of Ottla describes each unknown setting in this group. */
+/** Ottla workers report unknown configs in the `Warnings` group. */
 export function warningOf({ group, documentation }: ConfigInfo['definition']): string | null {
   return group === 'Warnings' ? documentation : null
 }

@@ -84,7 +84,7 @@ export class Reviews {
     return [TOPIC]
   }
 
-  /** Says why the demo must not use the registry, or resolves to null. */
+  /** Resolves to the reason why the demo cannot use the registry, or null. */
   async #unavailableReason(): Promise<string | null> {
     try {
       const { schema } = await this.#registry.call<StoredVersion>('GET', `/subjects/${SUBJECT}/versions/latest`)

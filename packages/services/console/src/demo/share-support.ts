@@ -3,8 +3,8 @@ import { type Admin, partial } from '@ottla/client'
 const REPLICATION_FACTOR = 'share.coordinator.state.topic.replication.factor'
 
 /**
- * Says why the demo must not start a share group, or returns null. With too few brokers for the state of share groups,
- * Apache Kafka creates the group, gives it no records, and cannot delete it.
+ * Resolves to the reason why the demo cannot use a share group, or null. With too few brokers for the share state
+ * topic, Apache Kafka creates the group, delivers no records to it, and cannot delete it.
  */
 export async function shareGroupsUnavailableReason(admin: Admin): Promise<string | null> {
   const { brokers } = await admin.cluster.describe()

@@ -61,7 +61,7 @@ export class Fields implements Row {
   }
 }
 
-/** The JSON value, or the text if the bytes are not JSON. Throws `TooLarge`. */
+/** The JSON value, or the text if the bytes are not JSON. Throws `TooLargeError`. */
 function decodeValue(bytes: Buffer | null, isExact: boolean): unknown {
   if (bytes === null) return null
   checkJson(bytes)

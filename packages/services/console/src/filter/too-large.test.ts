@@ -17,7 +17,7 @@ function search(values: readonly string[], filter: string, columns: readonly str
   return searchBatches({ bytes: builder.build(), outcomes: 'open', filter, columns, ...place, ...flags }, null).records
 }
 
-it('shows a record with too many parts in its place, and filters the others', () => {
+it('shows an error row for a record with too many JSON values, and filters the others', () => {
   const commas = JSON.stringify({ total: 1, note: '",{'.repeat(200_000) })
   expect(search([MANY_OBJECTS, commas, 'a,'.repeat(300_000)], 'total = 1')).toMatchObject([
     { offset: '0', problem: TOO_LARGE },

@@ -29,7 +29,6 @@ export function checkJson(bytes: Buffer): void {
   if (isJsonTooLarge(bytes)) throw new TooLargeError()
 }
 
-/** Throws `TooLargeError` if the JSON of the value would be too long. */
 export function checkText(value: unknown): void {
   if (exceedsJsonLength(value, MAX_DECODED)) throw new TooLargeError()
 }

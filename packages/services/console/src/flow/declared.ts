@@ -32,7 +32,7 @@ export class DeclaredTopics {
   /** By topic id. A topic is read again only after it has grown. */
   readonly #read = new Map<string, Read>()
 
-  /** `unread` has the topics that cannot be read at the moment. */
+  /** `unread` lists the topics that could not be read. */
   async of({ snapshot, isDeadLetter, newest }: Sources): Promise<{ uses: Use[]; unread: string[] }> {
     const ids = new Set(Array.from(snapshot.topics.values(), ({ info }) => info.id))
     for (const id of this.#read.keys()) if (!ids.has(id)) this.#read.delete(id)

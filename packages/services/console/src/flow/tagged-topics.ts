@@ -7,7 +7,7 @@ export class TaggedTopics {
   /** By subject. A schema is parsed again only if its id has changed. */
   readonly #parsed = new Map<string, { readonly id: number; readonly fields: readonly ClassifiedField[] }>()
 
-  /** `unread` has the subjects whose fields cannot be listed. Rejects with SchemaError. */
+  /** `unread` lists the subjects whose schemas could not be loaded. Rejects with SchemaError. */
   async of(
     url: string,
     topics: ReadonlySet<string>,

@@ -4,7 +4,7 @@ import { startKafka } from '@ottla/testing'
 import { expect, it } from 'vitest'
 import { serveConsole } from '../console.test-support.ts'
 
-it('knows the readers of a tagged topic, and calls everything behind them only possible', async () => {
+it('confirms the consumers of a tagged topic, and marks downstream nodes as possible', async () => {
   await using server = await startKafka({ registry: true, topics: ['people', 'adults', 'other'] })
   await using kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
   const reads = { 'sql-adults-0123abcd': ['people', 'adults'], mail: ['adults'], unrelated: ['other'] }

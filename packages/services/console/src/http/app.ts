@@ -23,9 +23,9 @@ export type ConsoleContext = Omit<Call, 'path' | 'query' | 'body' | 'signal'>
 
 /** Permissions for operations that are not Kafka requests, and that no broker therefore authorizes. */
 export interface Rights {
-  /** For the clients and the metrics of the brokers. */
+  /** Allows viewing the brokers' clients and metrics. */
   readonly maySeeCluster: boolean
-  /** For the audit log and for connectors. An administrator may also read and change all schemas. */
+  /** Allows reading the audit log, managing connectors, and reading and changing all schemas. */
   readonly isAdministrator: boolean
 }
 

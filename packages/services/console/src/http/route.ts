@@ -38,7 +38,7 @@ export interface Call {
   /** null if this console does not manage connectors. */
   readonly connectWorker: ConnectWorker | null
   readonly failedConnectors: FailedConnectors | null
-  /** The person who has logged in. null if the console has no login. */
+  /** The logged-in principal. null without authentication. */
   readonly user: string | null
   /** True without a login, and if the sender of this request has the permission ALTER for the cluster. */
   readonly isAdministrator: boolean
@@ -51,7 +51,7 @@ export interface Call {
   readonly logger: Logger
   /** `host:port` for clients. */
   readonly bootstrap: string
-  /** `ottla` as the user types it. */
+  /** How the user invokes the CLI, such as `npx ottla`. */
   readonly command: string
   /** The URL of the schema registry. null if the cluster has none. */
   readonly registry: string | null

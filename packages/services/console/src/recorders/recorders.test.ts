@@ -54,7 +54,7 @@ it('keeps rates as means and times as peaks, and forgets them after a day', () =
   expect(new Set(history.last(DAY).recordsIn)).toEqual(new Set([0]))
 })
 
-it('counts a repeated refusal as one entry, and nobody pushes out the entries of another', () => {
+it('merges repeated denials, and keeps one sender from evicting the entries of another', () => {
   const audit = new RecentAudit()
   const add = (principal: string, time: number, event: 'change' | 'refused', name: string, details = {}): void => {
     const rest = { host: '10.0.0.7', api: 'CreateTopics', errors: [], count: 1 }

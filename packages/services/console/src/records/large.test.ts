@@ -38,7 +38,7 @@ it.each([
   expect(scan.found.length).toBeLessThan(count / 2)
 })
 
-it('shows a record with too many headers in its place', async () => {
+it('shows an error row for a record with too many headers', async () => {
   const { url, kafka } = await openConsole(['orders'])
   for (const count of [1000, 1001, 0]) {
     const headers = Object.fromEntries(Array.from({ length: count }, (_, n) => [`h${n}`, '']))

@@ -1,4 +1,4 @@
-/** Keeps a search from waiting for partitions whose leader is gone or hangs. */
+/** Keeps a search from waiting for partitions whose leader is offline or unresponsive. */
 import type { Uuid } from '@ottla/base'
 import { type Kafka, KafkaError, type OffsetPosition, partial } from '@ottla/client'
 import { ErrorCode } from '@ottla/protocol'

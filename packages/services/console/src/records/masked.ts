@@ -1,2 +1,2 @@
-/** The mask of `@ottla/schema`. The pages and most requests must not load that package. */
+/** Duplicates the constant of `@ottla/schema`, so that the pages and most requests need not load that package. */
 export const MASKED = '<MASKED>'

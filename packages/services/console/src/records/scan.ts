@@ -44,7 +44,7 @@ export class PartitionScan {
   reached: number | null = null
   /** Contains this partition if the scan ended early because the leader was lost. */
   leftOut: readonly SkippedPartition[] = []
-  /** Why the filter saw only the bytes of a value that names a schema. */
+  /** Why a value with a schema id was filtered as raw bytes. */
   undecoded: string | null = null
   /** True if a searched record has masked fields. */
   isMasked = false

@@ -79,7 +79,7 @@ it('shows, filters and writes records with a schema as JSON, and also shows thos
   expect(JSON.parse(value)).toMatchObject({ offset: 2 })
 })
 
-it('lists records while the registry is silent, says so in their place, and decodes them when it answers', async () => {
+it('lists error rows while the registry is unresponsive, and decodes the records once it responds', async () => {
   const broker = await startKafka({ topics: ['orders'] })
   const kafka = new Kafka({ brokers: broker.brokers, logger: 'error' })
   onTestFinished(async () => {

@@ -6,7 +6,7 @@ async function recordAt(url: string, offset: number): Promise<WholeRecord> {
   return (await (await fetch(`${url}/api/topics/orders/records/0/${offset}`)).json()) as WholeRecord
 }
 
-it('does not take a small 64-bit number for the name of a schema', async () => {
+it('does not mistake a small int64 for a schema id', async () => {
   const { url, kafka } = await openConsole(['orders'])
   await kafka.producer().send('orders', { key: Buffer.from('000000000000002a', 'hex'), value: 'a', partition: 0 })
   expect(await recordAt(url, 0)).toMatchObject({ key: { size: 8, problem: null }, transaction: null })

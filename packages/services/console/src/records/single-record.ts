@@ -15,7 +15,7 @@ interface RecordPosition {
 /** The preview size. The rest is loaded on request. */
 const PREVIEW_BYTES = 64 * 1024
 
-/** Throws `Unreadable` as soon as the partition has no leader that responds. */
+/** Throws `UnreadableError` as soon as the partition has no responsive leader. */
 export async function wholeRecord(call: Call, location: RecordPosition, isWhole: boolean): Promise<WholeRecord> {
   const { leaders, thread, watcher } = call
   const masking = await maskingOf(call)

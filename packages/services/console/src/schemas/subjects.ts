@@ -89,7 +89,7 @@ export class Subjects {
     return { from: old.version, to: now.version, lines: lineDiff(old.text, now.text), backward, forward }
   }
 
-  /** The registry decides, because it also decides about the registration. */
+  /** Delegates to the registry, so that the result matches an actual registration. */
   async check(subject: string, schema: NewSchema): Promise<SchemaVerdict> {
     try {
       const same = await this.#find<StoredVersion>('POST', pathOf(subject), schema)
@@ -160,7 +160,6 @@ export class Subjects {
   }
 }
 
-/** Turns a failure of the registry into one of the API. */
 export function asApiError(error: unknown): unknown {
   if (!(error instanceof SchemaError)) return error
   if (error.retriable)

@@ -51,7 +51,7 @@ export interface SearchResult {
   readonly newest: number | null
   /** True if the result depends on `outcomes`: a found or skipped record belongs to a transaction. */
   readonly hasTransactions: boolean
-  /** Why the filter saw only the bytes of a value that names a schema. */
+  /** Why a value with a schema id was filtered as raw bytes. */
   readonly undecoded: string | null
   /** True if a searched record has masked fields. */
   readonly isMasked: boolean

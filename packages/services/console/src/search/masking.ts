@@ -19,7 +19,7 @@ const MAX_SOURCES = 100
 export interface MaskedPart {
   readonly bytes: Buffer
   readonly decoded: SchemaText | null
-  /** Why all of it is masked. */
+  /** Why the whole key or value is masked. */
   readonly undecoded: Undecoded | null
 }
 

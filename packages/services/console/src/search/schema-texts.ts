@@ -142,7 +142,7 @@ export function isUndecoded(result: SchemaText | Undecoded | null): result is Un
   return result !== null && 'problem' in result
 }
 
-/** Returns the header with the name of a schema. */
+/** Returns the header that identifies the schema of the key or value. */
 export function schemaHeader(
   headers: readonly { readonly key: string; readonly value: Buffer | null }[],
   part: 'key' | 'value',

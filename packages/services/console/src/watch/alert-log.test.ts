@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { SettledAlerts } from './alert-log.ts'
 
-it('has only problems that stayed long enough, with their newest text and the time when they ended', () => {
+it('lists only problems that lasted long enough, with their latest text and end time', () => {
   const log = new SettledAlerts(30)
   const behind = (subject: string, text: string) => ({ kind: 'behind', subject, text, since: 0 }) as const
   log.update([behind('billing', '15 s'), behind('short', '15 s')], 0)

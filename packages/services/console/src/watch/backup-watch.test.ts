@@ -2,7 +2,7 @@ import { reportBackup } from '@ottla/platform'
 import { expect, it } from 'vitest'
 import { openConsole } from '../console.test-support.ts'
 
-it('the page of a topic has the newest backup that has the topic', async () => {
+it('the topic page shows the latest backup that contains the topic', async () => {
   const { url, kafka } = await openConsole(['orders', 'other'])
   const backupOf = async (topic: string) =>
     ((await (await fetch(`${url}/api/topics/${topic}`)).json()) as { backup?: unknown }).backup

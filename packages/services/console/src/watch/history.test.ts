@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { History } from './history.ts'
 
-it('knows how fast a counter grows, and nothing about the time before', () => {
+it('computes the rate of a counter, and null before its first sample', () => {
   const history = new History()
   for (let second = 0; second <= 40; second += 2) {
     history.begin(second * 1000)
@@ -14,7 +14,7 @@ it('knows how fast a counter grows, and nothing about the time before', () => {
   expect(history.speed('other', 40_000)).toBeNull()
 })
 
-it('says since when a value is high', () => {
+it('reports since when a value has exceeded a threshold', () => {
   const history = new History()
   for (const [time, value] of [1, 9, 2, 8, 9].entries()) {
     history.begin(time)
@@ -24,7 +24,7 @@ it('says since when a value is high', () => {
   expect(history.aboveSince('behind', 10)).toBeNull()
 })
 
-it('forgets what is older than its rounds', () => {
+it('discards samples beyond its capacity', () => {
   const history = new History()
   history.begin(0)
   history.set('old', 1)
@@ -32,7 +32,7 @@ it('forgets what is older than its rounds', () => {
   expect(history.levels('old', 600).every((value) => value === null)).toBe(true)
 })
 
-it('has the highest value of earlier parts, and ends with the newest value', () => {
+it('keeps the maximum of earlier buckets, and the latest value in the last one', () => {
   const history = new History()
   for (const [time, value] of [9, 2, 8, 1].entries()) {
     history.begin(time * 10_000)

@@ -81,7 +81,7 @@ export class History {
     return values.length === 0 ? 0 : values.at(-1)! - values[0]!
   }
 
-  /** The time since when the value has been at least `limit` without a break. null if it is lower now. */
+  /** Since when the value has continuously been at least `limit`. null if it is lower now. */
   aboveSince(name: string, limit: number): number | null {
     let since: number | null = null
     for (const { time, value } of this.#samples(name)) since = value < limit ? null : (since ?? time)

@@ -93,7 +93,7 @@ export async function takeSnapshot(
   forceRefresh: boolean,
 ): Promise<ClusterSnapshot> {
   const admin = kafka.admin()
-  // After this, the client avoids a broker that has begun to hang.
+  // Probe first, so that the following requests avoid a broker that has just become unresponsive.
   if (before !== null) await probe.findUnresponsive(unfencedBrokers(before.cluster))
   const begin = clock.monotonic()
   const cluster = await admin.cluster.describe(POLL_OPTIONS)

@@ -200,7 +200,7 @@ export class Watcher {
   }
 }
 
-/** From 0 to 1. null if the brokers are too old to know it. */
+/** The highest disk usage, from 0 to 1. null if the brokers are too old to report it. */
 export function fullestDisk({ slow }: ClusterSnapshot): number | null {
   const shares = slow.directories.flatMap(({ totalBytes, usableBytes }) =>
     totalBytes === null || usableBytes === null || totalBytes === 0 ? [] : [1 - usableBytes / totalBytes],

@@ -43,7 +43,7 @@ it('refuses links, frames and images of other websites, which have no origin', a
   expect(await statusOf('/openapi.json', 'cross-site', 'navigate')).toBe(200)
 })
 
-it('has HTTPS', async () => {
+it('serves HTTPS', async () => {
   const pem = (name: string): Buffer =>
     readFileSync(new URL(`../../../../cluster/server/testdata/tls/${name}.pem`, import.meta.url))
   const { url: plain, another } = await setUp({ topics: ['a'], config: SECURED })
@@ -61,7 +61,7 @@ it('has HTTPS', async () => {
   expect(events).toContain('"value":"one"')
 })
 
-it('has metrics', async () => {
+it('exposes metrics', async () => {
   const { url } = await setUp({ topics: ['a'] })
   const stream = await listen(`${url}/topics/a/events`)
   await ask(`POST ${url}/topics/a/records`, { records: [{ value: 1 }, { value: 2 }] })

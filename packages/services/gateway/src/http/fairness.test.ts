@@ -106,7 +106,7 @@ it('answers pipelined requests in order, and ends a connection with too many', a
   await expect.poll(() => flood.closed, WAIT).toBe(true)
 })
 
-it('a token cannot fill the brokers with producers', async () => {
+it('limits the producer ids that a token can create', async () => {
   const { url } = await setUp({ topics: [{ name: 'a', partitions: 100 }] })
   const { token } = (await ask(`POST ${url}/tokens`, { write: ['a'] })).json
   const records = Array.from({ length: 100 }, (_, partition) => ({ value: 1, partition }))
@@ -131,7 +131,7 @@ it('a token gets one more producer each second', async () => {
   producers.take(grant, 2, 2000)
 })
 
-it('wrong passwords for the maker of a token do not lock out its holders', async () => {
+it('failed logins for the issuer of a token do not lock out its holders', async () => {
   const { url } = await setUp({ topics: ['a'], config: SECURED })
   const { token } = (await ask(`POST ${url}/tokens`, { write: ['a'] }, basic('admin'))).json
   const guess = head('GET /topics', `Authorization: ${basic('admin', 'wrong').authorization}\r\n`)

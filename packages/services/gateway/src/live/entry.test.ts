@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { FORMATS } from '../records/to-json.ts'
 import { Entry } from './entry.ts'
 
-it('keeps no more JSON than a few times its size, however many views ask', async () => {
+it('bounds cached JSON by the record size, regardless of the number of views', async () => {
   const value = Buffer.alloc(10_000, 1)
   const entry = new Entry({
     topic: 'a',

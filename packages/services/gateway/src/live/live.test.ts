@@ -98,7 +98,7 @@ describe('server-sent events', () => {
     expect(valuesOf(await resumed.take(4))).toEqual([4, null, null, 'ready'])
   })
 
-  it('has one fetch for all listeners, and a slow one holds up nobody and misses nothing', async () => {
+  it('shares one fetch among listeners, and a slow listener neither blocks others nor misses records', async () => {
     const { kafka, cluster, url } = await setUp({ topics: ['a'] })
     const sent = (): number =>
       [...cluster.metrics.samples()].find(({ id }) => id.name === 'BytesOutPerSec' && id.tags?.['topic'] === 'a')
@@ -144,7 +144,7 @@ describe('server-sent events', () => {
     expect(valuesOf(await guest.take(2))).toEqual(['end'])
   })
 
-  it('ends a stream when its password ends', async () => {
+  it('ends a stream when its password becomes invalid', async () => {
     const { kafka, cluster, another } = await setUp({ topics: ['a'], config: SECURED })
     await kafka.admin().acls.create({ resource: 'topic', name: 'a', principal: 'User:eve', operation: 'read' })
     await kafka.admin().users.setPassword('eve', { password: 'secret', mechanism: 'scram-sha-256' })

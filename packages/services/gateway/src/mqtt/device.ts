@@ -43,7 +43,7 @@ export interface DeviceHost {
   readonly routes: Routes
   readonly maxPacketBytes: number
   readonly warnings: Warnings
-  /** Ends an older connection of this user with the same client id. Returns the budgets of the user. Throws Refusal. */
+  /** Closes the user's older connection with this client id, and returns the user's limits. Throws MqttError. */
   readonly enter: (device: Device, caller: Caller, clientId: string) => ByteLimits
 }
 
@@ -142,7 +142,7 @@ export class Device {
     return budgets
   }
 
-  /** Handles one packet. Resolves to false after DISCONNECT. While the budget is used up, no further one is read. */
+  /** Handles one packet, and waits while the byte limits are exhausted. Resolves to false after DISCONNECT. */
   async #next({ unacknowledged, arriving }: ByteLimits, silenceMs: number): Promise<boolean> {
     const { maxPacketBytes } = this.#host
     const size = await this.#within(silenceMs, this.#wire.nextSize())

@@ -134,7 +134,7 @@ it('loses nothing and keeps the order while the leader is killed', async () => {
   expect((await read(cluster, ids.length, { logger: 'error' })).map(({ value }) => Number(value))).toEqual(ids)
 })
 
-it('refuses what it cannot do, and says why', async () => {
+it('rejects unsupported features with a reason', async () => {
   await using cluster = await startKafka({ mqtt: true, topics: ['heat'] })
   const device = new Probe(cluster.mqttUrl)
   await device.connect()
@@ -287,7 +287,7 @@ it('at the connection limit, only unauthenticated connections are evicted', asyn
   await expect(gatewayOf(cluster, { host: '0.0.0.0' })).rejects.toThrow('only on loopback')
 })
 
-it('takes a thousand devices of one user that connect at once', { tags: 'long' }, async () => {
+it('accepts a thousand concurrent connections from one user', { tags: 'long' }, async () => {
   await using cluster = await startKafka({ config: SECURED, topics: ['heat'] })
   const url = await gatewayOf(cluster, {}, { sasl: ALICE })
   const login = { username: 'alice', password: Buffer.from('secret') }

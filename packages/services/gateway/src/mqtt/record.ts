@@ -15,7 +15,7 @@ const HEADERS = [
 export type Message = Pick<IPublishPacket, 'topic' | 'payload' | 'properties'> &
   Partial<Pick<IPublishPacket, 'qos' | 'retain' | 'dup'>>
 
-/** The key, the value and the first three headers are those of the MQTT source connector. Throws a Refusal. */
+/** The key, the value and the first three headers are those of the MQTT source connector. Throws MqttError. */
 export function recordOf(message: Message, clientId: string): ProducerRecord {
   const { topic, payload, qos = 0, retain = false, dup = false, properties = {} } = message
   const own = Object.entries(properties.userProperties ?? {})

@@ -20,7 +20,7 @@ export class Routes {
     })
   }
 
-  /** The first route that matches decides. Without routes, the first level of the name does. Throws a Refusal. */
+  /** The first matching route wins. Without routes, the first level names the Kafka topic. Throws MqttError. */
   topicOf(name: string): string {
     // U+FFFD indicates invalid UTF-8.
     if (name === '' || /[+#\uFFFD]/.test(name) || name.includes('\0')) {

@@ -22,7 +22,7 @@ import { type Format, type KeyOrValue, reasonOf } from './to-json.ts'
 
 const MAX_SCHEMA_LENGTH = 256 * 1024
 
-/** A schema with which a caller may write. */
+/** A writer schema, resolved for a subject. */
 export interface Writer {
   readonly subject: string
   readonly id: number
@@ -107,7 +107,7 @@ export async function encodeWith(
   return await bytesToSend(registryOf(caller), unsent, { topic, part, subject, sendDeadLetter })
 }
 
-/** The opposite of `partJson` for a part without a schema. `name` is for the error. Throws GatewayError. */
+/** The inverse of `partJson` for a key or value without a schema. `name` appears in errors. Throws GatewayError. */
 export function plainBytes(value: unknown, format: Format, name: string): Buffer {
   if (format === 'json') return jsonBytes(value)
   if (isObject(value) && Object.keys(value).length === 1 && 'base64' in value) return base64Bytes(value['base64'], name)

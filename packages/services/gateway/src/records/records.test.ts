@@ -58,7 +58,7 @@ it('does not decode a small record whose schema makes it huge', async () => {
   expect((await ask(`GET ${consumer}/records?timeout=30000`)).status).toBe(422)
 })
 
-it('takes the same idempotency key and body in another format for another request', async () => {
+it('treats the same idempotency key and body in another format as a new request', async () => {
   const { url } = await setUp({ topics: ['a'] })
   const post = async (format: string): Promise<unknown> =>
     (

@@ -69,7 +69,7 @@ export async function write(
   )
 }
 
-/** As for each producer, the broker decides whether a missing topic is created. */
+/** As with any producer, the broker decides whether to auto-create a missing topic. */
 export async function ensureTopic({ kafka: { engine } }: Caller, topic: string): Promise<void> {
   await engine.topics([topic], { create: true }).catch(async (error: unknown) => {
     if (gatewayError(error).code !== 40_401) throw error

@@ -33,7 +33,7 @@ export class Instance {
   #consumer: Consumer | null = null
   #subscription: Subscription | null = null
   #failure: Error | null = null
-  /** At most one batch of each partition. The partition is paused until it is taken. */
+  /** At most one prefetched batch per partition. The partition stays paused until its batch is consumed. */
   readonly #waiting = new Map<string, { readonly records: readonly ConsumerRecord[]; at: number; size: number }>()
   /** Offsets that have been delivered but not committed. */
   readonly #delivered = new Map<string, OffsetAndMetadata>()

@@ -1,4 +1,4 @@
-/** The media types of the REST Proxy. Those for records name their format. */
+/** The REST Proxy's media types. Those for records include the embedded format. */
 import { GatewayError } from '../errors.ts'
 import type { Exchange } from '../http/exchange.ts'
 import type { Route } from '../http/route.ts'
@@ -21,7 +21,7 @@ export function typeOf(format: EmbeddedFormat): string {
   return `application/vnd.kafka.${format}.v2+json`
 }
 
-/** Without a format, it is `binary`. Throws GatewayError 415. */
+/** Defaults to `binary`. Throws GatewayError 415. */
 export function sentFormat({ incoming }: Exchange): EmbeddedFormat {
   const type = stripParameters(incoming.headers['content-type'] ?? 'application/json')
   if (type === 'application/json' || type === 'application/octet-stream') return 'binary'

@@ -122,7 +122,7 @@ describe('version 2', () => {
     expect((await read(base)).json).toMatchObject([{ offset: 0 }])
   })
 
-  it('commits no record whose response has not left, and delivers it again', async () => {
+  it('redelivers a record whose response was not sent, and does not commit it', async () => {
     const { kafka, url } = await setUp({ topics: ['a'] })
     const base = await consumer(url, { 'fetch.min.bytes': 4 })
     await kafka.producer().send('a', { value: 'ab' })

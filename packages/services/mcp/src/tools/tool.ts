@@ -1,4 +1,3 @@
-/** How a tool is declared. */
 import type { Console, OperationResult, Operations } from '@ottla/console'
 import * as v from 'valibot'
 

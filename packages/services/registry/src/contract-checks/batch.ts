@@ -12,7 +12,7 @@ const MAX_HEAP_MB = 512
 const MAX_BATCH_MS = 2000
 /** Work budgets only estimate a rule's duration. After this timeout, the thread is replaced. */
 const WATCHDOG_TIMEOUT_MS = 5000
-/** The time is counted in ticks, so that a pause of the whole process does not count. */
+/** Time is counted in ticks, so that a pause of the whole process does not trigger the watchdog. */
 const TICK_MS = 250
 const MAX_VALUES = 200_000
 

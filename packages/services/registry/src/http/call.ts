@@ -9,16 +9,16 @@ export interface Call {
   readonly path: Readonly<Record<string, string>>
   readonly query: URLSearchParams
   readonly body: unknown
-  /** What the user may do with the enforcement of the subject. */
+  /** How the user may change the subject's enforcement. */
   readonly enforcing: EnforcementPermission
 }
 
 export interface Route extends RouteSpec {
   /** True for writes, which only the primary may handle. */
   readonly changes?: boolean
-  /** Permissions for one of these subjects are enough. Missing: the user needs those for all subjects. */
+  /** Permission on any of these subjects suffices. If absent, the user needs permission on all subjects. */
   readonly subjects?: (call: Call) => readonly string[]
-  /** True if each user who is authenticated may call it. */
+  /** True if any authenticated user may call the route. */
   readonly isForAllUsers?: boolean
   /** True if `subjects` needs the body. Otherwise the body of a user without permissions is not read. */
   readonly hasSubjectInBody?: boolean

@@ -92,7 +92,7 @@ export class DataKeys {
     })
   }
 
-  /** `find` returns the keys, also deleted ones. */
+  /** Changes the deletion state of the keys that `find` returns, which must include soft-deleted ones. */
   async mark(find: () => readonly Stored<Kek | Dek>[], requested: 'live' | 'deleted' | 'destroyed'): Promise<void> {
     await this.topic.change(async (append) => {
       const keys = find()

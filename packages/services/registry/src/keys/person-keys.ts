@@ -62,7 +62,7 @@ export class PersonKeys {
 
   /** Returns the stored key. If the person has one already, it stays. Rejects with RegistryError. */
   async create(name: PersonKeyName, encryptedKeyMaterial: string): Promise<PersonKey> {
-    // With invented names, one person could get any number of keys.
+    // The KEK must exist. Otherwise arbitrary KEK names would allow unlimited keys per person.
     await this.#dataKeys.topic.catchUp()
     this.#dataKeys.kek(name.kekName, false)
     return await this.topic.change(async (append) => {

@@ -14,7 +14,7 @@ type Select = Extract<Statement, { type: 'select' }>
 /** The minimum interval between snapshots of a changing table. */
 const TABLE_INTERVAL_MS = 250
 
-/** A format of the response. */
+/** Writes query results in one response format. */
 export interface Output {
   readonly begin: (queryId: string, columns: readonly Column[], ends: boolean) => Promise<void>
   readonly rows: (rows: readonly JsonObject[]) => Promise<void>

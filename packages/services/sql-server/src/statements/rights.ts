@@ -11,7 +11,7 @@ export class Rights {
     this.#byTopic = byTopic
   }
 
-  /** All other topics are forbidden. Rejects with KafkaError. */
+  /** Topics that are not in `topics` count as denied. Rejects with KafkaError. */
   static async of(kafka: Kafka, topics: Iterable<string>): Promise<Rights> {
     const names = [...new Set(topics)]
     const rights = names.length === 0 ? [] : await rightsOfTopics(kafka.engine, names)

@@ -1,4 +1,4 @@
-/** "May this user do that?", with the rule that decides. */
+/** Checks whether a user may perform an operation, and shows the deciding ACL. */
 import type { VNode } from 'preact'
 import type { AccessResponse } from '../../../src/api-types.ts'
 import { useLive } from '../../state/live.ts'

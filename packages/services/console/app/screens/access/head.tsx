@@ -8,7 +8,6 @@ const TABS = [
   { title: 'Check', href: '/access/check' },
 ]
 
-/** Says why the page cannot show anything. */
 export function AccessFailure({ text, code }: FailedCall): VNode {
   if (code !== 'CLUSTER_AUTHORIZATION_FAILED') return <Failure text={text} />
   return (
@@ -19,7 +18,7 @@ export function AccessFailure({ text, code }: FailedCall): VNode {
   )
 }
 
-/** The children are its buttons. */
+/** `children` are the header's buttons. */
 export function AccessHead({ children }: { readonly children?: ComponentChildren }): VNode {
   return (
     <>

@@ -1,4 +1,3 @@
-/** The chart definitions. */
 import type { Load } from '../../../src/api-types.ts'
 import type { BrokerSeries } from '../../../src/operation-types.ts'
 import { bytes, count, rate } from '../../format.ts'
@@ -10,7 +9,7 @@ export interface Panel<T> {
   readonly format: (value: number) => string
   /** The minimum upper bound of the y-axis. */
   readonly minScale: number
-  /** True if each value above 0 needs attention. */
+  /** True if any value above 0 indicates a problem. */
   readonly isTrouble?: boolean
 }
 

@@ -4,7 +4,7 @@ import { type FailedCall, Failure } from '../../components/notice.tsx'
 import { capitalize } from '../../format.ts'
 import { overview } from '../../state/overview.ts'
 
-/** Without a worker, the page says how to start one. */
+/** If no worker responds, explains how to start one. */
 export function ConnectFailure({ text, code }: FailedCall): VNode {
   const { command = 'ottla', bootstrap = '' } = overview.value.data ?? {}
   if (code === 'NO_CONNECT') {

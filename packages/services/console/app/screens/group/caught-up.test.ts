@@ -7,9 +7,6 @@ it.each([
   ['80', 'grows', null, 'never at this rate'],
   ['80', 'steady', null, 'stays about 12 s behind'],
   ['80', null, null, 'not measured yet'],
-] as const)(
-  'tells when a group that is not late has read %s records, if the trend is %s',
-  (unread, trend, inMs, words) => {
-    expect(describeCatchUp({ unread, members: 1, lagMs: 12_000, trend }, inMs)).toBe(words)
-  },
-)
+] as const)('estimates the catch-up time of a healthy group with lag %s and trend %s', (unread, trend, inMs, words) => {
+  expect(describeCatchUp({ unread, members: 1, lagMs: 12_000, trend }, inMs)).toBe(words)
+})

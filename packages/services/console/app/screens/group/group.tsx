@@ -1,4 +1,4 @@
-/** The tabs of a group. Their code is loaded together, when somebody opens the first one. */
+/** A group's tabs, which are lazy-loaded as one bundle. */
 import type { VNode } from 'preact'
 import { GroupFrame } from './head.tsx'
 import { isShareGroup } from './is-shared.ts'
@@ -14,7 +14,7 @@ interface TabProps {
   readonly name: string
 }
 
-/** How far the group is behind, since when, and which member is the reason. */
+/** The group's lag, its history, and the members responsible for it. */
 export function Group({ name }: TabProps): VNode {
   return (
     <GroupFrame id={name}>

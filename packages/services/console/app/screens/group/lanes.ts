@@ -18,7 +18,8 @@ export function orderByBranch<T extends Pick<Step, 'name' | 'parents'>>(steps: r
 }
 
 /**
- * Returns the lane of each step. The last child stays in the lane of its parent, and all others turn off to the right.
+ * Returns the lane of each step. The last child stays in the lane of its parent, and the others branch off to the
+ * right.
  */
 export function assignLanes(steps: readonly Pick<Step, 'name' | 'parents'>[]): number[] {
   const lastChild = new Map(steps.flatMap(({ parents }, row) => parents.map((parent) => [parent, row] as const)))

@@ -25,6 +25,6 @@ it.each([
   [true, 4020, 8040, '4 s to 9 s'],
   [true, 4020, null, 'over 4 s'],
   [false, 4020, null, 'Running for 4 s'],
-])('gives only limits for a duration: %s %s %s', (isOver, atLeastMs, atMostMs, text) => {
+])('reports a duration as bounds: %s %s %s', (isOver, atLeastMs, atMostMs, text) => {
   expect(describeDuration({ isOver, atLeastMs, atMostMs })).toBe(text)
 })

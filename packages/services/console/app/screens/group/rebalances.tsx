@@ -9,7 +9,7 @@ import { count, formatTimestamp, plural } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
 import { describeChange, describeDuration } from './member-labels.ts'
 
-/** The console does not know the milliseconds. */
+/** Omits milliseconds, because polling is not that precise. */
 function second(time: number): string {
   return formatTimestamp(time).replace(/\.\d+$/, '')
 }

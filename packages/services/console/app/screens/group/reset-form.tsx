@@ -16,7 +16,7 @@ function target(): string {
   return query('to') === '' ? 'start' : query('to')
 }
 
-/** False while a value is missing. */
+/** False until the reset target has a valid value. */
 export function isComplete(): boolean {
   const to = target()
   const value = query('value')
@@ -25,7 +25,7 @@ export function isComplete(): boolean {
   return to === 'time' ? !Number.isNaN(parseDateTimeInput(value)) : /^-?\d+$/.test(value)
 }
 
-/** The new position as a part of the request. */
+/** The request fields for the reset target. */
 export function targetOf(): object {
   const to = target()
   const value = query('value')
@@ -33,7 +33,7 @@ export function targetOf(): object {
   return to === 'offset' || to === 'shift' || to === 'group' ? { [to]: value } : { to }
 }
 
-/** The new position as an option of `ottla group reset`. null if the command has none for it. */
+/** The reset target as the `--to` value of `ottla group reset`. null if the command does not support it. */
 export function toOption(): string | null {
   const to = target()
   const value = query('value')

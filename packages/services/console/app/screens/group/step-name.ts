@@ -1,6 +1,6 @@
 /** Human-readable labels for the processor nodes of a Streams topology. */
 
-/** By the middle part of the name that Kafka Streams generates. */
+/** Keyed by the middle part of the node name that Kafka Streams generates. */
 const WORDS: Readonly<Record<string, string>> = {
   'KSTREAM-SOURCE': 'Read',
   'KTABLE-SOURCE': 'Keep the latest value of each key',

@@ -1,4 +1,4 @@
-/** One record, with everything that is known about it. */
+/** The detail panel of the selected record. */
 
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'

@@ -69,7 +69,7 @@ phone.addEventListener('change', () => {
 const PHONE_ROW_PX = 48
 
 const NARROWEST_LETTER_PX = 7
-/** The least space that the frame and the other columns take, on a phone and on a wider screen. */
+/** The minimum width of the page frame and the other columns, on narrow and wide screens. */
 const OTHER_PX = { narrow: 32, wide: 620 }
 
 /** Browsers also lay out clipped text, which slows scrolling, so values are truncated to about the cell width. */
@@ -136,7 +136,7 @@ interface RecordTableProps {
 }
 
 function RecordTable({ records, isLive, chosen }: RecordTableProps): VNode {
-  // The record that came first decides, so that the columns keep their width.
+  // Based on the first record received, so that column widths stay stable.
   const hasJsonKeys = records?.at(isLive ? -1 : 0)?.key?.startsWith('{') === true
   return (
     <Table

@@ -10,7 +10,6 @@ import { navigate, query, withQuery } from '../../state/route.ts'
 import { chosenColumns, withColumn } from './columns.ts'
 import { useUnpacked } from './unpacked.ts'
 
-/** True if the payload is truncated. */
 export function isTruncated({ base64, size }: Payload): boolean {
   return atob(base64).length < size
 }

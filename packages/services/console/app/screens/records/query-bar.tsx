@@ -13,7 +13,7 @@ const STARTS = [
   ['group', 'Where a group reads'],
 ] as const
 
-/** The records come first, so the chart appears only on request, or to choose a time in it. */
+/** Records take priority, so the histogram appears only on request, or for selecting a start time. */
 export function hasChart(): boolean {
   return query('chart') === '' ? query('start') === 'time' : query('chart') === 'on'
 }

@@ -6,9 +6,7 @@ function emptyResult(...problems: string[]): Unpacked {
   return { values: {}, certain: null, problems }
 }
 
-/**
- * The bytes as MessagePack and CBOR. null while the decoders are loading. For `bytes` that are null, nothing is loaded.
- */
+/** Decodes the bytes as MessagePack and CBOR. Returns null while the decoders load. Null `bytes` load nothing. */
 export function useUnpacked(bytes: Uint8Array | null, isTruncated: boolean): Unpacked | null {
   const done = useSignal<{ readonly bytes: Uint8Array; readonly unpacked: Unpacked } | null>(null)
   useEffect(() => {

@@ -25,7 +25,7 @@ export function Problems({ problems }: { readonly problems: readonly SchemaProbl
   )
 }
 
-/** Without a registry, the page says how to start one. */
+/** If no registry responds, explains how to start one. */
 export function RegistryFailure({ text, code }: FailedCall): VNode {
   const { command = 'ottla', bootstrap = '' } = overview.value.data ?? {}
   if (code === 'NO_SCHEMAS') {

@@ -5,7 +5,7 @@ import { useLive } from '../../state/live.ts'
 import { currentUrl } from '../../state/route.ts'
 import { SettingsTable } from './table.tsx'
 
-/** Without a name, the page shows the first broker that runs. */
+/** Without a name, the page shows the first live broker. */
 export function BrokerSettings({ name }: { readonly name: string }): VNode {
   const { data, error } = useLive<ClusterPage>('/api/cluster').value
   const ids = data?.brokers.map(({ id }) => String(id)) ?? []

@@ -25,7 +25,7 @@ it('reads one setting from each line', () => {
   expect(() => parseSettings('compact')).toThrow('name=value')
 })
 
-it('puts each setting into one area, also one that it does not know', () => {
+it('assigns every config to one category, including unknown configs', () => {
   const names = ['new.thing', 'offsets.retention.minutes', 'delete.retention.ms', 'ssl.protocol', 'retention.ms']
   expect(groupByCategory(names.map((name) => ({ name }))).map(([area, [one]]) => `${area}: ${one!.name}`)).toEqual([
     'Retention: retention.ms',

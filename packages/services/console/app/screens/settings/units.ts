@@ -2,7 +2,7 @@
 import { configValueOf } from '@ottla/base/units'
 import { bytes, duration } from '../../format.ts'
 
-/** Says which units a setting takes. null if it takes none. */
+/** Describes the units that a config accepts. null if it accepts none. */
 export function unitsHint(name: string): string | null {
   if (name.endsWith('.ms')) return 'Milliseconds, or a time such as 30 s, 12 h or 3 days.'
   return name.endsWith('.bytes') ? 'Bytes, or a size such as 500 KB, 10 MiB or 2 GB.' : null

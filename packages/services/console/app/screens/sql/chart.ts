@@ -18,7 +18,7 @@ export function measuresOf({ columns }: SqlResult): string[] {
     .map(({ name }) => name)
 }
 
-/** The rows of a stream, and rows that differ only in a time, are a line. */
+/** Uses a line chart for streams and for rows keyed only by time, and a bar chart otherwise. */
 export function chartOf(result: SqlResult, measure: string): Chart {
   const { columns, rows, kind } = result
   const measures = measuresOf(result)

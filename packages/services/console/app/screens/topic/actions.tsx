@@ -6,7 +6,6 @@ import { call } from '../../state/api.ts'
 import { navigate } from '../../state/route.ts'
 import { PurgeTopic } from './purge.tsx'
 
-/** What can be done with a whole topic. */
 export function TopicActions({ topic }: { readonly topic: TopicRow }): VNode | null {
   const { name, partitions, records, isInternal, groups, mirror } = topic
   // Kafka itself uses internal topics.

@@ -1,4 +1,4 @@
-/** A topic at a glance: how fast it is written and read, which partitions do the work, and who uses it. */
+/** A topic's throughput, partition load, producers and consumers. */
 import type { VNode } from 'preact'
 import type { TopicPage } from '../../../src/api-types.ts'
 import { Ago } from '../../components/duration.tsx'

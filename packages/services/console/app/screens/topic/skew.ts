@@ -7,7 +7,7 @@ const HOT_FACTOR = 2
 
 interface Skew {
   readonly text: string
-  /** The partition that has much more than the others. */
+  /** The partition with a disproportionate load, if any. */
   readonly hot: number | null
 }
 
