@@ -23,23 +23,23 @@ export function hexOf(bytes: Uint8Array): string {
 }
 
 /** Decodes the bytes in every fixed-width format of their length. Big-endian, like Kafka's serializers. */
-export function fixedFormats(bytes: Uint8Array): Readonly<Record<string, string>> {
+export function decodeFixedWidth(bytes: Uint8Array): Readonly<Record<string, string>> {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   if (bytes.length === 4) return { Int32: String(view.getInt32(0)), Float: String(view.getFloat32(0)) }
   if (bytes.length === 8) return { Int64: String(view.getBigInt64(0)), Double: String(view.getFloat64(0)) }
   return bytes.length === 16 ? { UUID: hexOf(bytes).replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-') } : {}
 }
 
-const ROW = 16
+const BYTES_PER_ROW = 16
 
 /** Rows as in `hexdump -C`: the offset, 16 bytes, and their ASCII characters. */
 export function hexRows(bytes: Uint8Array): string {
   const rows: string[] = []
-  for (let at = 0; at < bytes.length; at += ROW) {
-    const part = [...bytes.subarray(at, at + ROW)]
+  for (let at = 0; at < bytes.length; at += BYTES_PER_ROW) {
+    const part = [...bytes.subarray(at, at + BYTES_PER_ROW)]
     const hex = part.map((byte) => byte.toString(16).padStart(2, '0')).join(' ')
     const letters = part.map((byte) => (byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : '.')).join('')
-    rows.push(`${at.toString(16).padStart(6, '0')}  ${hex.padEnd(ROW * 3 - 1)}  ${letters}`)
+    rows.push(`${at.toString(16).padStart(6, '0')}  ${hex.padEnd(BYTES_PER_ROW * 3 - 1)}  ${letters}`)
   }
   return rows.join('\n')
 }

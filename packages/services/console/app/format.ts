@@ -2,7 +2,7 @@
 import { type Signal, signal } from '@preact/signals'
 import type { Int64 } from '../src/api-types.ts'
 
-const WHOLE = new Intl.NumberFormat('en', { maximumFractionDigits: 0 })
+const INTEGER_FORMAT = new Intl.NumberFormat('en', { maximumFractionDigits: 0 })
 const SECOND = 1000
 const MINUTE = 60 * SECOND
 const HOUR = 60 * MINUTE
@@ -14,13 +14,13 @@ const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', '
 export function count(value: Int64 | number | null): string {
   if (value === null) return UNKNOWN
   const number = Number(value)
-  if (number < 1e6) return WHOLE.format(number)
+  if (number < 1e6) return INTEGER_FORMAT.format(number)
   const [size, unit] = number < 1e9 ? [1e6, 'M'] : number < 1e12 ? [1e9, 'B'] : [1e12, 'T']
   return `${threeDigits(number / size)} ${unit}`
 }
 
 export function exact(value: Int64 | number | null): string {
-  return value === null ? 'unknown' : WHOLE.format(typeof value === 'number' ? value : BigInt(value))
+  return value === null ? 'unknown' : INTEGER_FORMAT.format(typeof value === 'number' ? value : BigInt(value))
 }
 
 export function exactBytes(value: Int64 | number | null): string {
@@ -54,7 +54,7 @@ export function duration(ms: number | null): string {
   if (ms < 2 * MINUTE) return `${Math.round(ms / SECOND)} s`
   if (ms < 2 * HOUR) return `${Math.round(ms / MINUTE)} min`
   if (ms < 2 * DAY) return `${Math.round(ms / HOUR)} h`
-  return `${WHOLE.format(Math.round(ms / DAY))} days`
+  return `${INTEGER_FORMAT.format(Math.round(ms / DAY))} days`
 }
 
 /** `9 min 12.31 s`, `1 day 2 h` */

@@ -53,8 +53,8 @@ export class SubscriptionError extends Error {
  */
 export class Subscriptions {
   readonly #caller: Caller
-  readonly #live = new FeedManager(REVALIDATION_MS)
-  readonly #open = new Set<() => void>()
+  readonly #feeds = new FeedManager(REVALIDATION_MS)
+  readonly #activeSubscriptions = new Set<() => void>()
   #isClosed = false
 
   /** All subscribers have the permissions of this client. So your resolver must decide who may see what. */
@@ -64,7 +64,7 @@ export class Subscriptions {
 
   /** The number of active subscriptions. */
   get size(): number {
-    return this.#open.size
+    return this.#activeSubscriptions.size
   }
 
   /**
@@ -98,7 +98,7 @@ export class Subscriptions {
   /** Ends all subscriptions with the code UNAVAILABLE. The client stays open. */
   close(): void {
     this.#isClosed = true
-    for (const end of this.#open) end()
+    for (const end of this.#activeSubscriptions) end()
   }
 
   [Symbol.dispose](): void {
@@ -118,23 +118,23 @@ export class Subscriptions {
       value: 'binary',
       keys: null,
     } as const
-    const listener = await this.#live.listen(this.#caller, listenerView).catch((error: unknown) => {
+    const listener = await this.#feeds.listen(this.#caller, listenerView).catch((error: unknown) => {
       throw errorOf(gatewayError(error), after !== null)
     })
     let reason = STOPPING
     const end = (): void => listener.end(STOPPING)
     listener.onEnd = (why): void => {
       reason = why
-      this.#open.delete(end)
+      this.#activeSubscriptions.delete(end)
     }
-    this.#open.add(end)
+    this.#activeSubscriptions.add(end)
     signal.addEventListener('abort', end)
     if (signal.aborted || this.#isClosed) end()
     try {
       for await (const { type, json, cursor } of withCursors(listener)) {
         if (signal.aborted) return
         if (type === 'gap') throw new SubscriptionError(`Records are missing: ${json}`, { code: 'GAP', cursor })
-        const event = await this.#decoded(topic, json, cursor)
+        const event = await this.#decode(topic, json, cursor)
         if (event !== null && (filter === undefined || (await filter(event)))) yield event
       }
       if (!signal.aborted) throw errorOf(reason, false)
@@ -143,7 +143,7 @@ export class Subscriptions {
     }
   }
 
-  async #decoded<K, V>(topic: Topic<K, V>, json: string, cursor: string): Promise<TopicEvent<K, V> | null> {
+  async #decode<K, V>(topic: Topic<K, V>, json: string, cursor: string): Promise<TopicEvent<K, V> | null> {
     const { options, world } = this.#caller.kafka.engine
     const { records, error } = await deserialize(topic as Topic<unknown, unknown>, [recordOf(json)], options.registry)
     if (error === null) return { ...(records[0] as ConsumerRecord<K, V>), cursor }

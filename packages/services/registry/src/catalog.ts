@@ -74,7 +74,11 @@ export class Catalog {
   }
 
   /** Finds a version with the same content. A request without metadata also matches a version that has some. */
-  same(subject: string, content: Content, options: DeletedFilter & { readonly normalize: boolean }): Version | null {
+  findByContent(
+    subject: string,
+    content: Content,
+    options: DeletedFilter & { readonly normalize: boolean },
+  ): Version | null {
     const parsed = this.schemas.parse(content, subject)
     const text = options.normalize ? parsed.normalized : parsed.identity
     const versions = this.versions(subject, options).toReversed()

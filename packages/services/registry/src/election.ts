@@ -38,7 +38,7 @@ const Member = v.object({
 const Assignment = v.object({ master: v.nullish(v.string()), master_identity: v.nullish(Member) })
 
 const PROTOCOL = 'v0'
-const MEMBER = {
+const MEMBER_CONFIG = {
   groupInstanceId: null,
   clientRack: '',
   lane: 'registry',
@@ -58,9 +58,9 @@ export class Election implements RebalanceHandler {
   readonly #group: PeerGroup
   /** null during an election. */
   #primary: Primary | null = null
-  #waiting: (() => void)[] = []
+  #electionWaiters: (() => void)[] = []
   /** This registry's in-flight writes as the primary. */
-  readonly #changes = new Set<Promise<unknown>>()
+  readonly #inFlightWrites = new Set<Promise<unknown>>()
   #isClosed = false
 
   constructor(
@@ -71,7 +71,7 @@ export class Election implements RebalanceHandler {
   ) {
     this.#kafka = kafka
     this.#self = { version: 1, host: self.host, port: self.port, master_eligibility: true, scheme: self.scheme }
-    this.#group = new PeerGroup(kafka.engine, { ...MEMBER, groupId }, this, proofs)
+    this.#group = new PeerGroup(kafka.engine, { ...MEMBER_CONFIG, groupId }, this, proofs)
   }
 
   get memberId(): string {
@@ -95,7 +95,7 @@ export class Election implements RebalanceHandler {
       }
       await new Promise<void>((resolve) => {
         const timer = clock.schedule(leftMs, resolve)
-        this.#waiting.push(() => {
+        this.#electionWaiters.push(() => {
           timer.cancel()
           resolve()
         })
@@ -103,8 +103,8 @@ export class Election implements RebalanceHandler {
     }
     if (this.#primary.url !== null) return await forward(this.#primary)
     const change = runLocally()
-    this.#changes.add(change)
-    return await change.finally(() => this.#changes.delete(change))
+    this.#inFlightWrites.add(change)
+    return await change.finally(() => this.#inFlightWrites.delete(change))
   }
 
   async close(): Promise<void> {
@@ -116,7 +116,7 @@ export class Election implements RebalanceHandler {
   /** Delays the rebalance until in-flight writes finish. Otherwise the next primary could assign the same ids. */
   async prepare(): Promise<void> {
     this.#setPrimary(null)
-    await Promise.allSettled(this.#changes)
+    await Promise.allSettled(this.#inFlightWrites)
   }
 
   protocols(): ReturnType<RebalanceHandler['protocols']> {
@@ -149,7 +149,7 @@ export class Election implements RebalanceHandler {
 
   #setPrimary(chosen: Primary | null): void {
     this.#primary = chosen
-    for (const resolve of this.#waiting.splice(0)) resolve()
+    for (const resolve of this.#electionWaiters.splice(0)) resolve()
   }
 }
 

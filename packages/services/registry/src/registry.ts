@@ -67,7 +67,7 @@ export class Registry {
       const isImport = mode === 'IMPORT'
       if (!isImport && request.id !== null) throw notPermitted(`Subject ${subject} is not in import mode`)
       this.#checkEnforceable(request)
-      const existing = request.version === null ? this.catalog.same(subject, content, options) : null
+      const existing = request.version === null ? this.catalog.findByContent(subject, content, options) : null
       if (existing !== null && (request.id === null || request.id === existing.id)) return existing
       // Inherited metadata is checked only for a new version, so that producers can still re-register an existing one.
       this.#checkEnforceable(content)
@@ -96,7 +96,7 @@ export class Registry {
   lookUp(subject: string, request: SchemaRequest, options: { normalize: boolean; deleted: boolean }): Version {
     if (this.catalog.versions(subject, options).length === 0) throw noSubject(subject)
     const normalize = options.normalize || this.catalog.settings(subject).normalize === true
-    const found = this.catalog.same(
+    const found = this.catalog.findByContent(
       subject,
       { ...request, references: this.#resolveReferences(request, subject) },
       { ...options, normalize },
@@ -112,7 +112,7 @@ export class Registry {
     const schema = this.#schemas.parse({ ...request, references }, subject)
     const versions =
       version === null
-        ? this.#comparable(subject, request.metadata, compatibilityGroup)
+        ? this.#compatibilityGroupVersions(subject, request.metadata, compatibilityGroup)
         : this.#versionsToCompare(subject, version)
     return incompatibilities({ schemaType: request.schemaType, schema }, versions, compatibilityLevel, (one) =>
       this.#schemas.stored(one),
@@ -127,7 +127,7 @@ export class Registry {
       const all = this.catalog.versions(subject, { deleted: true })
       const live = all.filter(({ deleted }) => !deleted)
       if (all.length === 0) throw noSubject(subject)
-      for (const one of isPermanent ? all : live) this.#checkUnused(one, isPermanent)
+      for (const one of isPermanent ? all : live) this.#checkUnreferenced(one, isPermanent)
       if (isPermanent) {
         if (live.length > 0) {
           throw new RegistryError(40405, `Subject '${subject}' was not deleted first before being permanently deleted`)
@@ -135,7 +135,7 @@ export class Registry {
         await this.#log.append([
           ...all.map(({ version }) => ({ key: schemaKey(subject, version), value: null })),
           deleteSubjectRecord(subject, null),
-          ...this.#withoutSettings(subject),
+          ...this.#settingTombstones(subject),
         ])
         return all.map(({ version }) => version)
       }
@@ -145,7 +145,7 @@ export class Registry {
           `Subject '${subject}' was soft deleted. Set permanent=true to delete permanently`,
         )
       }
-      await this.#log.append([deleteSubjectRecord(subject, live.at(-1)!.version), ...this.#withoutSettings(subject)])
+      await this.#log.append([deleteSubjectRecord(subject, live.at(-1)!.version), ...this.#settingTombstones(subject)])
       return live.map(({ version }) => version)
     })
   }
@@ -175,7 +175,7 @@ export class Registry {
           `Subject '${subject}' Version ${version} was soft deleted. Set permanent=true to delete permanently`,
         )
       }
-      this.#checkUnused(found, isPermanent)
+      this.#checkUnreferenced(found, isPermanent)
       await this.#log.append([
         isPermanent ? { key: schemaKey(subject, version), value: null } : schemaRecord({ ...found, deleted: true }),
       ])
@@ -299,7 +299,7 @@ export class Registry {
     return references.map((one) => ({ ...one, version: this.#schemas.target(one, subject).version }))
   }
 
-  #comparable(subject: string, metadata: Metadata | null, group: string | undefined): Version[] {
+  #compatibilityGroupVersions(subject: string, metadata: Metadata | null, group: string | undefined): Version[] {
     const versions = this.catalog.versions(subject).toReversed()
     if (group === undefined) return versions
     const own = metadata?.properties?.[group]
@@ -343,7 +343,7 @@ export class Registry {
   /**
    * Consumers can still get a deleted version by its id. So its references must stay until it is deleted permanently.
    */
-  #checkUnused(version: Version, isPermanent: boolean): void {
+  #checkUnreferenced(version: Version, isPermanent: boolean): void {
     const [user] = this.catalog.referencing(version, { deleted: isPermanent })
     if (user === undefined) return
     throw new RegistryError(
@@ -352,7 +352,7 @@ export class Registry {
     )
   }
 
-  #withoutSettings(subject: string): SchemaRecord[] {
+  #settingTombstones(subject: string): SchemaRecord[] {
     return [
       ...(this.#state.settingsOf(subject) === null ? [] : [configRecord(subject, null)]),
       ...(this.#state.modeOf(subject) === null ? [] : [modeRecord(subject, null)]),

@@ -7,7 +7,7 @@ import { TICKET_PREFIX } from './enforcement.ts'
 import { parseProofKey, proofKey, type SchemaRecord } from './records.ts'
 import type { State } from './state.ts'
 
-const MEMBERS = 'ottla.member.'
+const MEMBER_PREFIX = 'ottla.member.'
 
 export class SchemaLog {
   /** Ottla brokers require a higher permission to write a ticket. */
@@ -28,12 +28,12 @@ export class SchemaLog {
         write: (hashes) => log.append(hashes.map((hash) => [proofKey(kind, hash), null])),
         catchUp: () => log.catchUp(),
       })
-    const proofs = { members: proofsOf(MEMBERS), tickets: proofsOf(TICKET_PREFIX) }
+    const proofs = { members: proofsOf(MEMBER_PREFIX), tickets: proofsOf(TICKET_PREFIX) }
     const log: TopicLog = await TopicLog.open(kafka, {
       topic,
       apply: (key, value, { timestamp }) => {
         const [kind, hash] = parseProofKey(key)
-        if (kind === MEMBERS) proofs.members.add(hash!)
+        if (kind === MEMBER_PREFIX) proofs.members.add(hash!)
         if (kind === TICKET_PREFIX) proofs.tickets.add(hash!)
         state.apply(key, value, timestamp)
       },

@@ -72,17 +72,17 @@ export class Schemas {
     references: readonly Reference[],
     from: string,
     into: Map<string, NamedSchema>,
-    above: ReadonlySet<Version>,
+    ancestors: ReadonlySet<Version>,
   ): void {
     for (const reference of references) {
       if (into.has(reference.name)) continue
       const found = this.target(reference, from)
       // Registries reject cycles, but the topic may contain anything.
-      if (above.has(found)) throw invalidSchema(`"${found.subject}" refers to itself`)
-      if (above.size >= MAX_DEPTH || into.size >= MAX_REFERENCES) {
+      if (ancestors.has(found)) throw invalidSchema(`"${found.subject}" refers to itself`)
+      if (ancestors.size >= MAX_DEPTH || into.size >= MAX_REFERENCES) {
         throw invalidSchema(`it has more than ${MAX_REFERENCES} references, or more than ${MAX_DEPTH} levels of them`)
       }
-      this.#collect(found.references, found.subject, into, new Set([...above, found]))
+      this.#collect(found.references, found.subject, into, new Set([...ancestors, found]))
       into.set(reference.name, { name: reference.name, schema: found.schema })
     }
   }

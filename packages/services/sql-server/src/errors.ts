@@ -30,8 +30,9 @@ export const FORBIDDEN = 40_301
 export function serverError(error: unknown, statementText?: string, entities: readonly unknown[] = []): ServerError {
   const status = statusOfCode(errorCodeOf(error))
   const message = error instanceof Error ? error.message : String(error)
-  const isWrong = error instanceof SqlError || (statementText !== undefined && [400, 404, 409, 422].includes(status))
-  const code = isWrong ? BAD_STATEMENT : status === 403 ? FORBIDDEN : status * 100
+  const isStatementError =
+    error instanceof SqlError || (statementText !== undefined && [400, 404, 409, 422].includes(status))
+  const code = isStatementError ? BAD_STATEMENT : status === 403 ? FORBIDDEN : status * 100
   const found = error instanceof ServerError ? error : new ServerError(code, message)
   if (statementText !== undefined) found.details ??= { statementText, entities }
   return found

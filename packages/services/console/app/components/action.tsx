@@ -2,7 +2,7 @@
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren, VNode } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import { handFocusTo } from './focus.ts'
+import { restoreFocus } from './focus.ts'
 
 interface ActionProps {
   readonly label: string
@@ -58,7 +58,7 @@ function ConfirmDialog({ label, title, children, typed, run, opener, close }: Co
   // A passive effect would run too late, and the first keystrokes would go to the page.
   useLayoutEffect(() => {
     dialog.current!.showModal()
-    return () => handFocusTo(() => opener.current)
+    return () => restoreFocus(() => opener.current)
   }, [])
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()

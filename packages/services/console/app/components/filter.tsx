@@ -17,7 +17,7 @@ export function Filter({ placeholder }: { readonly placeholder: string }): VNode
 }
 
 /** Returns a predicate: every word of the page's filter must occur in one of the texts. */
-export function filterOfPage(): (...texts: readonly string[]) => boolean {
+export function pageFilter(): (...texts: readonly string[]) => boolean {
   const words = query('filter').toLowerCase().split(/\s+/).filter(Boolean)
   if (words.length === 0) return () => true
   // Words contain no spaces, so a match cannot span two texts.

@@ -21,18 +21,19 @@ interface Row {
 /** Further rows are shown on request. */
 const MAX_ROWS = 300
 const COLOURS = { text: 'syntax-string', number: 'syntax-number', word: 'syntax-keyword' } as const
-const OPEN_DEPTH = 2
-const OPEN_ENTRIES = 20
+const AUTO_EXPAND_DEPTH = 2
+const AUTO_EXPAND_MAX_ENTRIES = 20
 
 export function JsonTree({ json, actions }: TreeProps): VNode {
-  const changed = useSignal<ReadonlySet<string>>(new Set())
+  const toggledPaths = useSignal<ReadonlySet<string>>(new Set())
   const limit = useSignal(MAX_ROWS)
   const isOpen = ({ depth, path, value }: Row): boolean =>
-    'entries' in value && (depth < OPEN_DEPTH && value.entries.length <= OPEN_ENTRIES) !== changed.value.has(path)
+    'entries' in value &&
+    (depth < AUTO_EXPAND_DEPTH && value.entries.length <= AUTO_EXPAND_MAX_ENTRIES) !== toggledPaths.value.has(path)
   const toggle = (path: string): void => {
-    const next = new Set(changed.value)
+    const next = new Set(toggledPaths.value)
     if (!next.delete(path)) next.add(path)
-    changed.value = next
+    toggledPaths.value = next
   }
   const rows = rowsOf(json, isOpen, limit.value + 1)
   return (
@@ -77,8 +78,8 @@ function Value({ value }: { readonly value: Json }): VNode {
 
 function rowsOf(json: Json, isOpen: (row: Row) => boolean, limit: number): Row[] {
   const rows: Row[] = []
-  const left: Row[] = [{ name: '', path: '', depth: -1, value: json }]
-  for (let row = left.pop(); row !== undefined && rows.length < limit; row = left.pop()) {
+  const stack: Row[] = [{ name: '', path: '', depth: -1, value: json }]
+  for (let row = stack.pop(); row !== undefined && rows.length < limit; row = stack.pop()) {
     const { value, path, depth } = row
     if (depth >= 0) rows.push(row)
     if (!('entries' in value) || (depth >= 0 && !isOpen(row))) continue
@@ -90,7 +91,7 @@ function rowsOf(json: Json, isOpen: (row: Row) => boolean, limit: number): Row[]
       depth: depth + 1,
       value: child,
     }))
-    for (const child of children.reverse()) left.push(child)
+    for (const child of children.reverse()) stack.push(child)
   }
   return rows
 }

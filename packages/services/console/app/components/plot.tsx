@@ -27,7 +27,7 @@ const WIDTH = 1000
 const MAX_GAP = 8
 
 export function Plot({ label, lines, height, format, minScale = 1, marked = null }: PlotProps): VNode {
-  const top = niceTop(Math.max(minScale, ...lines.flatMap(({ values }) => values.map((value) => value ?? 0))))
+  const top = roundUpScale(Math.max(minScale, ...lines.flatMap(({ values }) => values.map((value) => value ?? 0))))
   return (
     <div class="plot">
       <svg height={height} viewBox={`0 0 ${WIDTH} ${height}`} preserveAspectRatio="none" role="img" aria-label={label}>
@@ -65,7 +65,7 @@ function pathOf(values: TimeSeries, top: number, height: number): string {
 }
 
 /** Rounds the maximum up, so that the scale rarely changes. */
-function niceTop(highest: number): number {
+function roundUpScale(highest: number): number {
   const power = 10 ** Math.floor(Math.log10(highest))
   return [1, 2, 3, 4, 6, 8, 10].map((factor) => factor * power).find((top) => top >= highest)!
 }

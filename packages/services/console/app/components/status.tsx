@@ -1,7 +1,7 @@
 import type { VNode } from 'preact'
 import type { ConnectorRow, ConnectorStatusWord, GroupStatus } from '../../src/api-types.ts'
 
-const GROUP: Readonly<Record<GroupStatus, readonly [string, string]>> = {
+const GROUP_BADGES: Readonly<Record<GroupStatus, readonly [string, string]>> = {
   'keeps up': ['ok', 'Keeps up'],
   'not late yet': ['idle', 'Lag grows'],
   behind: ['warn', 'Falling behind'],
@@ -12,11 +12,11 @@ const GROUP: Readonly<Record<GroupStatus, readonly [string, string]>> = {
 }
 
 export function GroupState({ status }: { readonly status: GroupStatus }): VNode {
-  const [shape, word] = GROUP[status]
+  const [shape, word] = GROUP_BADGES[status]
   return <span class={`is ${shape}`}>{word}</span>
 }
 
-const CONNECTOR: Readonly<Record<ConnectorStatusWord, readonly [string, string]>> = {
+const CONNECTOR_BADGES: Readonly<Record<ConnectorStatusWord, readonly [string, string]>> = {
   running: ['ok', 'Running'],
   paused: ['idle', 'Paused'],
   stopped: ['idle', 'Stopped'],
@@ -25,7 +25,7 @@ const CONNECTOR: Readonly<Record<ConnectorStatusWord, readonly [string, string]>
 }
 
 export function ConnectorState({ of: { status, tasks, failedTasks } }: { readonly of: ConnectorRow }): VNode {
-  const [shape, word] = CONNECTOR[status]
-  const isPartly = failedTasks > 0 && failedTasks < tasks
-  return <span class={`is ${shape}`}>{isPartly ? `${failedTasks} of ${tasks} tasks failed` : word}</span>
+  const [shape, word] = CONNECTOR_BADGES[status]
+  const isPartlyFailed = failedTasks > 0 && failedTasks < tasks
+  return <span class={`is ${shape}`}>{isPartlyFailed ? `${failedTasks} of ${tasks} tasks failed` : word}</span>
 }

@@ -72,11 +72,11 @@ export function Table<T>(props: TableProps<T>): VNode {
 function Head<T>({ column: { id, head, kind = '', by } }: { readonly column: Column<T> }): VNode {
   const classes = kind.replace('dist', 'axis').replace(/soft|data/g, '')
   if (by === undefined) return <th class={classes}>{head}</th>
-  const now = query('sort')
-  const direction = now === id ? { 'aria-sort': 'ascending' as const } : { 'aria-sort': 'descending' as const }
+  const currentSort = query('sort')
+  const direction = currentSort === id ? { 'aria-sort': 'ascending' as const } : { 'aria-sort': 'descending' as const }
   return (
-    <th class={classes} {...(now.replace('-', '') === id ? direction : {})}>
-      <a href={withQuery({ sort: now === `-${id}` ? id : `-${id}` })}>{head}</a>
+    <th class={classes} {...(currentSort.replace('-', '') === id ? direction : {})}>
+      <a href={withQuery({ sort: currentSort === `-${id}` ? id : `-${id}` })}>{head}</a>
     </th>
   )
 }
@@ -116,11 +116,11 @@ function stickyStyle(from: number, to: number, rowPx: number): Record<string, st
 function sortRows<T>(rows: readonly T[], columns: readonly Column<T>[], sort: string): readonly T[] {
   const by = columns.find(({ id }) => id === sort.replace('-', ''))?.by
   if (by === undefined) return rows
-  const sign = sort.startsWith('-') ? -1 : 1
+  const sortDirection = sort.startsWith('-') ? -1 : 1
   const keyed = rows.map((row) => ({ row, key: by(row) }))
   keyed.sort((a, b) => {
     if (a.key === null || b.key === null) return Number(a.key === null) - Number(b.key === null)
-    return a.key === b.key ? 0 : a.key < b.key ? -sign : sign
+    return a.key === b.key ? 0 : a.key < b.key ? -sortDirection : sortDirection
   })
   return keyed.map(({ row }) => row)
 }
@@ -174,9 +174,9 @@ function useVisibleRange(table: { readonly current: HTMLElement | null }, count:
     }
   }, [isLong, rowPx])
   if (!isLong) return { from: 0, to: count, isLong, slotOf: (row) => row }
-  const most = rowsInWindow() + 3 * OVERSCAN_ROWS
+  const slotCount = rowsInWindow() + 3 * OVERSCAN_ROWS
   const from = jump.isOver ? Math.max(0, first - OVERSCAN_ROWS) : jump.to
-  const to = jump.isOver ? Math.max(first, -OVERSCAN_ROWS) - OVERSCAN_ROWS + most : from + rowsInWindow() + 1
-  const slotOf = (row: number): number => (((row - jump.to) % most) + most) % most
+  const to = jump.isOver ? Math.max(first, -OVERSCAN_ROWS) - OVERSCAN_ROWS + slotCount : from + rowsInWindow() + 1
+  const slotOf = (row: number): number => (((row - jump.to) % slotCount) + slotCount) % slotCount
   return { from: Math.min(from, count), to: Math.min(to, count), isLong, slotOf }
 }

@@ -9,11 +9,11 @@ interface SparklineProps {
 
 /** A sparkline that highlights its newest bar. It is decorative: the page also gives the values as text. */
 export function Sparkline({ values, width, height }: SparklineProps): VNode {
-  const most = Math.max(...values.map((value) => value ?? 0))
+  const maxValue = Math.max(...values.map((value) => value ?? 0))
   const step = width / values.length
   const bar = (value: number | null, at: number): string => {
     if (value === null) return ''
-    const top = most === 0 ? 1 : Math.max(1, Math.round((value / most) * height))
+    const top = maxValue === 0 ? 1 : Math.max(1, Math.round((value / maxValue) * height))
     return `M${at * step} ${height}v-${top}h${step - 1}V${height}z`
   }
   return (
@@ -29,7 +29,7 @@ export function Sparkline({ values, width, height }: SparklineProps): VNode {
 export function downsample(values: TimeSeries, buckets: number): TimeSeries {
   const size = values.length / buckets
   return Array.from({ length: buckets }, (_, at) => {
-    const some = values.slice(at * size, (at + 1) * size).filter((value) => value !== null)
-    return some.length === 0 ? null : some.reduce((total, value) => total + value, 0) / some.length
+    const samples = values.slice(at * size, (at + 1) * size).filter((value) => value !== null)
+    return samples.length === 0 ? null : samples.reduce((total, value) => total + value, 0) / samples.length
   })
 }

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact'
 import type { ClientList, ClientRow } from '../../src/api-types.ts'
 import { Ago } from '../components/duration.tsx'
-import { Filter, filterOfPage } from '../components/filter.tsx'
+import { Filter, pageFilter } from '../components/filter.tsx'
 import { Failure } from '../components/notice.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { plural, rate, UNKNOWN } from '../format.ts'
@@ -68,16 +68,16 @@ export function Clients(): VNode {
   const { data, error } = useLive<ClientList>('/api/clients').value
   const clients = data?.clients ?? null
   const areNodesShown = query('nodes') !== ''
-  const wanted = clients?.filter((client) => areNodesShown || !isNode(client)) ?? null
-  const isSelected = filterOfPage()
-  const shown = wanted?.filter(({ id, software, host }) => isSelected(id, software, host)) ?? null
+  const listedClients = clients?.filter((client) => areNodesShown || !isNode(client)) ?? null
+  const isSelected = pageFilter()
+  const shown = listedClients?.filter(({ id, software, host }) => isSelected(id, software, host)) ?? null
   return (
     <>
       <div class="head">
         <h1>Clients</h1>
       </div>
       <p class="facts">
-        {wanted !== null && <span>{plural(wanted.length, 'client')}</span>}
+        {listedClients !== null && <span>{plural(listedClients.length, 'client')}</span>}
         <UnresponsiveBrokers brokers={data?.silent ?? []} />
       </p>
       {error !== null && <Failure text={error} />}

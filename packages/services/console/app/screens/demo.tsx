@@ -5,12 +5,12 @@ import { Action } from '../components/action.tsx'
 import { call } from '../state/api.ts'
 import { overview } from '../state/overview.ts'
 
-interface SwitchProps {
+interface StartButtonProps {
   readonly label: string
   readonly kind: string
 }
 
-function Switch({ label, kind }: SwitchProps): VNode {
+function StartButton({ label, kind }: StartButtonProps): VNode {
   const isBusy = useSignal(false)
   const error = useSignal('')
   const run = async (): Promise<void> => {
@@ -38,7 +38,7 @@ function Switch({ label, kind }: SwitchProps): VNode {
 }
 
 export function StartDemo(): VNode {
-  return <Switch label="Start the demo" kind="main" />
+  return <StartButton label="Start the demo" kind="main" />
 }
 
 /** The palette links here. A stray keystroke must not create topics, so only the button starts the demo. */
@@ -51,7 +51,7 @@ export function DemoPage(): VNode {
       <p class="facts">
         A small shop writes and reads topics whose names begin with “demo-”. It does not touch other topics.
       </p>
-      {overview.value.data?.isDemoRunning === true ? <DemoRuns /> : <OfferDemo />}
+      {overview.value.data?.isDemoRunning === true ? <DemoRunningBanner /> : <OfferDemo />}
     </>
   )
 }
@@ -60,12 +60,12 @@ export function OfferDemo(): VNode {
   return (
     <p class="bar demo">
       <span class="soft">A demo shop shows what these pages can do.</span>
-      <Switch label="Start the demo" kind="small" />
+      <StartButton label="Start the demo" kind="small" />
     </p>
   )
 }
 
-export function DemoRuns(): VNode {
+export function DemoRunningBanner(): VNode {
   const stop = async (): Promise<void> => {
     await call('/api/demo', { method: 'DELETE', body: {} })
   }

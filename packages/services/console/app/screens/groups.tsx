@@ -2,7 +2,7 @@ import type { VNode } from 'preact'
 import type { GroupList, GroupRow } from '../../src/api-types.ts'
 import { encodeGroupSegment } from '../../src/http/group-path.ts'
 import { Count } from '../components/amount.tsx'
-import { Filter, filterOfPage } from '../components/filter.tsx'
+import { Filter, pageFilter } from '../components/filter.tsx'
 import { Axis, LagBar, TimeLag } from '../components/lag.tsx'
 import { Failure } from '../components/notice.tsx'
 import { GroupState } from '../components/status.tsx'
@@ -80,7 +80,7 @@ export function Groups(): VNode {
   const { data, error } = useLive<GroupList>('/api/groups').value
   const groups = data?.groups ?? null
   const hasAll = overview.value.data?.hasAllGroups !== false
-  const isSelected = filterOfPage()
+  const isSelected = pageFilter()
   const shown = groups?.filter(({ id, type, topics }) => isSelected(id, type, ...topics)) ?? null
   return (
     <>

@@ -119,9 +119,8 @@ export function screenAt(pathname: string): { screen: Screen; name: string } | n
   const parts = pathname.split('/')
   for (const screen of screens) {
     const pattern = screen.path.split('/')
-    const isFitting =
-      pattern.length === parts.length && pattern.every((one, at) => one === '{name}' || one === parts[at])
-    if (!isFitting) continue
+    const isMatch = pattern.length === parts.length && pattern.every((one, at) => one === '{name}' || one === parts[at])
+    if (!isMatch) continue
     try {
       const name = decodeURIComponent(parts[pattern.indexOf('{name}')] ?? '')
       return { screen, name: parts[1] === 'groups' ? decodeGroupSegment(name) : name }

@@ -9,7 +9,7 @@ import { Failure } from '../components/notice.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { count, plural, timeOfDay } from '../format.ts'
 import { overview } from '../state/overview.ts'
-import { DemoRuns, OfferDemo } from './demo.tsx'
+import { DemoRunningBanner, OfferDemo } from './demo.tsx'
 import { GettingStarted } from './getting-started.tsx'
 import { LoadTiles } from './load.tsx'
 import { KINDS } from './problem-kinds.ts'
@@ -33,7 +33,7 @@ function Sections({ data }: { readonly data: OverviewData }): VNode {
   const offersDemo = data.topics > 0 && !data.isDemoRunning && data.hasAllGroups
   return (
     <>
-      {data.isDemoRunning && <DemoRuns />}
+      {data.isDemoRunning && <DemoRunningBanner />}
       {offersDemo && data.topics < FEW_TOPICS && <OfferDemo />}
       {data.problems.length > 0 && <ProblemList data={data} />}
       {data.topics === 0 ? (

@@ -5,7 +5,7 @@ import type { Catalog, TopicEntry } from '../../src/team-types.ts'
 import { Count, Size } from '../components/amount.tsx'
 import { Choice } from '../components/choice.tsx'
 import { Ago } from '../components/duration.tsx'
-import { Filter, filterOfPage } from '../components/filter.tsx'
+import { Filter, pageFilter } from '../components/filter.tsx'
 import { Axis, LagBar, TimeLag } from '../components/lag.tsx'
 import { Failure } from '../components/notice.tsx'
 import { isStarred, Star } from '../components/star.tsx'
@@ -172,7 +172,7 @@ export function Topics(): VNode {
   const summary = useMemo(() => <Summary topics={topics} />, [topics])
   const kinds = useMemo(() => <Kinds topics={topics} />, [topics])
   const choice = choices.find(({ id }) => id === query('show')) ?? choices[0]!
-  const isSelected = filterOfPage()
+  const isSelected = pageFilter()
   const shown =
     topics?.filter((topic) => choice.fits(topic) && isSelected(topic.name, ...textsOf(entries.get(topic.name)))) ?? null
   return (

@@ -7,7 +7,7 @@ import { openPalette } from './palette.tsx'
 const KEY_SEQUENCE_TIMEOUT_MS = 1000
 
 export function listenToKeys(): void {
-  let wentAt = Number.NEGATIVE_INFINITY
+  let prefixKeyPressedAt = Number.NEGATIVE_INFINITY
   document.addEventListener('keydown', (event) => {
     if ((event.metaKey || event.ctrlKey) && event.key.toLowerCase() === 'k') {
       event.preventDefault()
@@ -23,8 +23,10 @@ export function listenToKeys(): void {
     const isTyping = (event.target as Element).closest('input, textarea, select, dialog') !== null
     if (isTyping || event.metaKey || event.ctrlKey || event.altKey) return
     const page =
-      event.timeStamp - wentAt < KEY_SEQUENCE_TIMEOUT_MS ? screens.find(({ key }) => key === event.key) : undefined
-    wentAt = event.key === 'g' ? event.timeStamp : Number.NEGATIVE_INFINITY
+      event.timeStamp - prefixKeyPressedAt < KEY_SEQUENCE_TIMEOUT_MS
+        ? screens.find(({ key }) => key === event.key)
+        : undefined
+    prefixKeyPressedAt = event.key === 'g' ? event.timeStamp : Number.NEGATIVE_INFINITY
     const button = buttonFor(event)
     if (page !== undefined) navigate(page.path)
     else if (button !== undefined) button.click()

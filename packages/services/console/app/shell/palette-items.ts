@@ -116,8 +116,8 @@ export function searchItems(
 ): PaletteItem[] {
   const typed = text.trim().toLowerCase()
   const kinds = PREFIXES[typed.charAt(0)]
-  const wanted = kinds === undefined ? typed : typed.slice(1).trim()
-  const words = wanted.split(/\s+/).map((word) => ({ word, other: ` ${word}` }))
+  const searchText = kinds === undefined ? typed : typed.slice(1).trim()
+  const words = searchText.split(/\s+/).map((word) => ({ word, other: ` ${word}` }))
   const chosen = new Set(recent)
   const ranks: PaletteItem[][] = [[], [], [], [], [], []]
   let original = ''
@@ -133,9 +133,9 @@ export function searchItems(
     }
     if (!others.every(({ other }) => item.words.includes(other))) continue
     let rank: number
-    if (item.subject === undefined && name === wanted) rank = 0
+    if (item.subject === undefined && name === searchText) rank = 0
     else if (chosen.has(item.href)) rank = 1
-    else if (item.subject === undefined) rank = others.length > 0 ? 4 : name.startsWith(wanted) ? 2 : 3
+    else if (item.subject === undefined) rank = others.length > 0 ? 4 : name.startsWith(searchText) ? 2 : 3
     else if (kinds !== undefined || others.some(({ word }) => word !== 'topic' && word !== 'group')) rank = 5
     else continue
     if (ranks[rank]!.length < MAX_RESULTS) ranks[rank]!.push(item)
@@ -144,7 +144,7 @@ export function searchItems(
   const found = ranks.flat()
   if (found.length > 0) return found.slice(0, MAX_RESULTS)
   const named = items.filter(({ kind, subject }) => subject === undefined && kinds?.includes(kind) !== false)
-  return fuzzyMatches(named, wanted.replace(/\s/g, ''))
+  return fuzzyMatches(named, searchText.replace(/\s/g, ''))
 }
 
 /** Finds names that contain the letters as a subsequence, tightest match first. */

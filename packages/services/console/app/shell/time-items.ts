@@ -3,14 +3,14 @@ import { isUtc, parseDateTimeInput, toDateTimeInput } from '../format.ts'
 import type { PaletteItem } from './palette-items.ts'
 
 /** As ms, a smaller number would be a time before 1973. So it counts as seconds. */
-const MAX_SECONDS = 1e11
+const MAX_TIMESTAMP_SECONDS = 1e11
 /** The year 10000. */
-const MAX_MS = 253_402_300_800_000
+const MAX_TIMESTAMP_MS = 253_402_300_800_000
 
 /** NaN for invalid input. A time without a zone uses the console's selected zone. */
 function timeOf(text: string, now: number): number {
   if (text === '' || text === 'now') return now
-  if (/^\d+$/.test(text)) return Number(text) < MAX_SECONDS ? Number(text) * 1000 : Number(text)
+  if (/^\d+$/.test(text)) return Number(text) < MAX_TIMESTAMP_SECONDS ? Number(text) * 1000 : Number(text)
   const found = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[+-]\d\d:\d\d)?)?$/.exec(text)
   if (found === null) return Number.NaN
   const [, date, clock = '00:00', zone] = found
@@ -22,7 +22,7 @@ function timeOf(text: string, now: number): number {
 /** `topic` is the topic of the open page. */
 export function timeItems(text: string, now: number, topic: string | null): PaletteItem[] {
   const time = timeOf(text.trim(), now)
-  if (!(time >= 0 && time < MAX_MS)) return []
+  if (!(time >= 0 && time < MAX_TIMESTAMP_MS)) return []
   const copy = (name: string, kind: string): PaletteItem => ({
     name,
     kind,

@@ -18,12 +18,12 @@ export function fullUrl({ origin, pathname, search, hash }: URL = currentUrl.val
 
 /** Updating the browser history is slower than rendering, so it is debounced while the user types. */
 const DEBOUNCE_MS = 300
-let waiting: ReturnType<typeof setTimeout> | undefined
+let historyTimer: ReturnType<typeof setTimeout> | undefined
 
 function writeHistory(): void {
-  clearTimeout(waiting)
-  if (waiting !== undefined) window.history.replaceState(null, '', fullUrl())
-  waiting = undefined
+  clearTimeout(historyTimer)
+  if (historyTimer !== undefined) window.history.replaceState(null, '', fullUrl())
+  historyTimer = undefined
 }
 
 /** Navigates within the console. `replace` avoids a new history entry, for example while the user types. */
@@ -32,8 +32,8 @@ export function navigate(href: string, replace = false): void {
   if (next.href === currentUrl.value.href) return
   const isNewPage = next.pathname !== currentUrl.value.pathname
   if (replace && !isNewPage) {
-    clearTimeout(waiting)
-    waiting = setTimeout(writeHistory, DEBOUNCE_MS)
+    clearTimeout(historyTimer)
+    historyTimer = setTimeout(writeHistory, DEBOUNCE_MS)
   } else {
     writeHistory()
     window.history[replace ? 'replaceState' : 'pushState'](null, '', fullUrl(next))

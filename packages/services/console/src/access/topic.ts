@@ -37,13 +37,13 @@ export function topicAccess(
         delete: may('delete'),
       }
     }
-    const usual = from('*')
-    const special = [...new Set(own.map(({ host }) => host))].sort().map(from)
-    return [...special.filter((one) => responsesOf(one) !== responsesOf(usual)), usual]
+    const anyHostAccess = from('*')
+    const hostAccess = [...new Set(own.map(({ host }) => host))].sort().map(from)
+    return [...hostAccess.filter((one) => decisionsKey(one) !== decisionsKey(anyHostAccess)), anyHostAccess]
   })
   return { rules, users, knowsSuperUsers }
 }
 
-function responsesOf({ read, write, changeSettings, addPartitions, delete: remove }: UserAccess): string {
+function decisionsKey({ read, write, changeSettings, addPartitions, delete: remove }: UserAccess): string {
   return [read, write, changeSettings, addPartitions, remove].map(({ isAllowed }) => isAllowed).join()
 }

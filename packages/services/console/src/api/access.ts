@@ -134,17 +134,17 @@ async function aclsOf({ kafka, signal }: Pick<Call, 'kafka' | 'signal'>): Promis
 async function check(call: Call): Promise<AccessResponse> {
   const { query, authorizer } = call
   const { principal, operation, resource, name } = validateInput(AclBody, Object.fromEntries(query))
-  const question: AccessRequest = { principal, operation, resource, name, host: query.get('host') }
+  const accessRequest: AccessRequest = { principal, operation, resource, name, host: query.get('host') }
   const acls = await aclsOf(call)
   const knowsSuperUsers = authorizer !== null
   if (acls === null) return { isAllowed: true, reason: 'no authorizer', rule: null, knowsSuperUsers }
-  const decide = (asked: AccessRequest): AccessResponse => ({
-    ...explainDecision(acls, authorizer, asked),
+  const decide = (request: AccessRequest): AccessResponse => ({
+    ...explainDecision(acls, authorizer, request),
     knowsSuperUsers,
   })
-  const own = decide(question)
-  if (own.isAllowed || resource !== 'topic' || operation !== 'create') return own
+  const resourceDecision = decide(accessRequest)
+  if (resourceDecision.isAllowed || resource !== 'topic' || operation !== 'create') return resourceDecision
   // CREATE on the cluster allows creating any topic, even if a topic ACL denies it.
-  const wider = decide({ ...question, resource: 'cluster', name: 'kafka-cluster' })
-  return wider.isAllowed ? wider : own
+  const clusterDecision = decide({ ...accessRequest, resource: 'cluster', name: 'kafka-cluster' })
+  return clusterDecision.isAllowed ? clusterDecision : resourceDecision
 }

@@ -26,7 +26,7 @@ export const auditRoutes: readonly Route[] = [
         await ownAudit(brokers, cluster.clusterId),
         signal,
       )
-      const entries = newestOfEach(known.flatMap((one) => one.entries))
+      const entries = newestPerPrincipal(known.flatMap((one) => one.entries))
       return { time: clock.now(), entries, topic: brokers.self.auditTopic, silent }
     },
   },
@@ -60,7 +60,7 @@ export const auditRoutes: readonly Route[] = [
 ]
 
 /** If there are too many entries, the principal with the most loses its oldest. */
-function newestOfEach(all: readonly AuditEntry[]): AuditEntry[] {
+function newestPerPrincipal(all: readonly AuditEntry[]): AuditEntry[] {
   const newestFirst = (a: AuditEntry, b: AuditEntry): number => b.time - a.time || b.id - a.id
   const shares = Map.groupBy(all.toSorted(newestFirst), ({ result, principal }) => `${result} ${principal}`)
   const ranked = [...shares.values()].flatMap((entries) => entries.map((entry, rank) => ({ entry, rank })))

@@ -7,7 +7,7 @@ import type { ClusterSnapshot } from '../watch/snapshot.ts'
 import { sum } from '../watch/watcher.ts'
 
 /** After this timeout, the page is served without the controllers' data. */
-const WAIT_MS = 3000
+const CONTROLLER_TIMEOUT_MS = 3000
 /**
  * Brokers forward these requests to the controller. If the controller hangs, they must not block the shared connection.
  */
@@ -27,13 +27,13 @@ export const clusterRoutes: readonly Route[] = [
 async function clusterPage({ watcher, kafka, signal, clock }: Call): Promise<ClusterPage> {
   const snapshot = await watcher.latest()
   const admin = kafka.admin()
-  const options = { signal, totalTimeoutMs: WAIT_MS }
+  const options = { signal, totalTimeoutMs: CONTROLLER_TIMEOUT_MS }
   const [quorum, features] = await Promise.all([
     admin.cluster
       .quorum({ ...options, ...TO_CONTROLLER })
-      .catch(notAvailable)
-      .catch(noResponse),
-    admin.cluster.features(options).catch(notAvailable).catch(noResponse),
+      .catch(nullIfUnavailable)
+      .catch(catchRetriable),
+    admin.cluster.features(options).catch(nullIfUnavailable).catch(catchRetriable),
   ])
   return {
     time: snapshot.time,
@@ -51,12 +51,12 @@ async function clusterPage({ watcher, kafka, signal, clock }: Call): Promise<Clu
 }
 
 /** The cluster is too old, or the user is not authorized. The rest of the page is still useful. */
-export function notAvailable(error: unknown): null {
+export function nullIfUnavailable(error: unknown): null {
   if (error instanceof KafkaError && /UNSUPPORTED_VERSION|AUTHORIZATION_FAILED/.test(error.code)) return null
   throw error
 }
 
-function noResponse(error: unknown): KafkaError {
+function catchRetriable(error: unknown): KafkaError {
   if (error instanceof KafkaError && error.retriable) return error
   throw error
 }

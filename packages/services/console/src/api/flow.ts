@@ -5,7 +5,7 @@ import { ledgerTopicOf } from '@ottla/client/dead-letter-headers'
 import type { Flow, FlowGroup } from '../api-types.ts'
 import { sinkGroup } from '../connect/rows.ts'
 import type { ExpandedConnector } from '../connect/worker.ts'
-import type { Use } from '../flow/declared.ts'
+import type { TopicUse } from '../flow/declared.ts'
 import { inferProducers, type Writer } from '../flow/producers.ts'
 import { tagPaths } from '../flow/tags.ts'
 import type { TagFlow } from '../flow-types.ts'
@@ -22,7 +22,7 @@ import { groupRow } from './rows.ts'
 /** The group id of a persistent SQL query consists of its sink topic and a checksum. */
 const SQL_GROUP_ID = /^sql-(.+)-[0-9a-f]{8}$/
 /** After this timeout, the graph is returned without the slow worker or topic. */
-const WAIT_MS = 10_000
+const LOOKUP_TIMEOUT_MS = 10_000
 
 export const flowRoutes: readonly Route[] = [
   {
@@ -44,7 +44,7 @@ export const flowRoutes: readonly Route[] = [
 async function tagFlow(call: Call): Promise<TagFlow> {
   if (call.registry === null) throw new ApiError(404, 'NO_REGISTRY', NO_REGISTRY)
   const found = await flow(call)
-  const signal = AbortSignal.any([call.signal, AbortSignal.timeout(WAIT_MS)])
+  const signal = AbortSignal.any([call.signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
   const { fields, unread } = await call.tagged
     .of(call.registry, new Set(found.topics.map(({ name }) => name)), signal)
     .catch((error: unknown) => {
@@ -57,7 +57,7 @@ async function tagFlow(call: Call): Promise<TagFlow> {
 async function flow(given: Call): Promise<Flow> {
   const { watcher, brokers, declared } = given
   const snapshot = await watcher.latest()
-  const call = { ...given, signal: AbortSignal.any([given.signal, AbortSignal.timeout(WAIT_MS)]) }
+  const call = { ...given, signal: AbortSignal.any([given.signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)]) }
   const [localState, connect, found] = await Promise.all([
     brokers?.gatherState(snapshot.cluster, given.signal),
     connectorsOf(call, snapshot),
@@ -69,7 +69,7 @@ async function flow(given: Call): Promise<Flow> {
     }),
   ])
   const uses = Map.groupBy([...found.uses, ...connect.uses], ({ group, does }) => `${does} ${group}`)
-  const used = (does: Use['does'], group: string): string[] =>
+  const used = (does: TopicUse['does'], group: string): string[] =>
     (uses.get(`${does} ${group}`) ?? []).map(({ topic }) => topic)
   const groups = Array.from(snapshot.groups.values(), (group) => ({
     id: group.groupId,
@@ -138,7 +138,7 @@ interface Connectors {
   readonly sources: Writer[]
   /** The name of each sink, by its group. */
   readonly sinks: Map<string, string>
-  readonly uses: Use[]
+  readonly uses: TopicUse[]
   readonly gaps: string[]
 }
 

@@ -10,7 +10,7 @@ import { totalLag } from '../watch/group-status.ts'
 import { CHART_BUCKETS } from '../watch/history.ts'
 import type { ClusterSnapshot, GroupState } from '../watch/snapshot.ts'
 import { sum, type Watcher } from '../watch/watcher.ts'
-import { notAvailable } from './cluster.ts'
+import { nullIfUnavailable } from './cluster.ts'
 import { groupRow, groupRows, groupTrend } from './rows.ts'
 import { byCount, deliveriesOf, withRecordsInFlight } from './share-work.ts'
 import { completeChange } from './topics.ts'
@@ -47,7 +47,7 @@ export const groupRoutes: readonly Route[] = [
     responseType: 'GroupPage',
     run: async (call) => {
       const snapshot = await call.watcher.latest()
-      const group = find(snapshot, decodeGroupSegment(call.path['group']!))
+      const group = requireGroup(snapshot, decodeGroupSegment(call.path['group']!))
       return groupPage(
         group,
         snapshot,
@@ -65,7 +65,7 @@ export const groupRoutes: readonly Route[] = [
       const snapshot = await watcher.latest()
       return {
         time: snapshot.time,
-        ...watcher.rebalances.of(find(snapshot, decodeGroupSegment(path['group']!)).groupId),
+        ...watcher.rebalances.of(requireGroup(snapshot, decodeGroupSegment(path['group']!)).groupId),
       }
     },
   },
@@ -137,8 +137,8 @@ async function fetchShareState({ brokers, kafka, path, signal }: Call, snapshot:
     brokers?.gatherState(snapshot.cluster, signal),
     kafka
       .admin()
-      .configs.describe({ type: 'group', name: group }, { keys: [DEAD_LETTERS], signal })
-      .catch(notAvailable),
+      .configs.describe({ type: 'group', name: group }, { keys: [DEAD_LETTER_TOPIC_CONFIG], signal })
+      .catch(nullIfUnavailable),
   ])
   const inFlight = localState?.known.flatMap((one) => one.inFlight.filter((part) => part.group === group)) ?? null
   // Only partition leaders know the in-flight records, so one unresponsive broker makes the counts incomplete.
@@ -148,9 +148,9 @@ async function fetchShareState({ brokers, kafka, path, signal }: Call, snapshot:
   }
 }
 
-const DEAD_LETTERS = 'errors.deadletterqueue.topic.name'
+const DEAD_LETTER_TOPIC_CONFIG = 'errors.deadletterqueue.topic.name'
 
-function find(snapshot: ClusterSnapshot, id: string): GroupState {
+function requireGroup(snapshot: ClusterSnapshot, id: string): GroupState {
   const group = snapshot.groups.get(id)
   if (group !== undefined) return group
   if (snapshot.hasAllGroups) throw new ApiError(404, 'GROUP_ID_NOT_FOUND', `there is no group "${id}"`)
@@ -180,7 +180,7 @@ function groupPage(
   const { groupId: id, members, lag } = group
   const { time } = snapshot
   const { history } = watcher
-  const gain = -groupTrend(group, time, history).perSecond
+  const catchUpRate = -groupTrend(group, time, history).perSecond
   const unread = totalLag(group)
   return {
     time,
@@ -212,7 +212,7 @@ function groupPage(
     deadLetters: share?.deadLetters ?? null,
     deliveries: share?.inFlight == null ? null : byCount(share.inFlight),
     hasTopology: snapshot.topics.has(reportTopic(id)),
-    caughtUpInMs: unread === null || gain <= 0 ? null : (unread / gain) * 1000,
+    caughtUpInMs: unread === null || catchUpRate <= 0 ? null : (unread / catchUpRate) * 1000,
     expiresInMs: expiry(group, snapshot),
     behind: history.levels(`behind ${id}`, time, CHART_BUCKETS),
     written: history.rates(`written for ${id}`, time, undefined, CHART_BUCKETS),

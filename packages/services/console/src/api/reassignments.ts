@@ -8,7 +8,7 @@ import type { MoveList, MovePlan } from '../api-types.ts'
 import { integer, integers, optionalInteger } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { summarizePlan } from '../reassignments/plan.ts'
-import { notAvailable, TO_CONTROLLER } from './cluster.ts'
+import { nullIfUnavailable, TO_CONTROLLER } from './cluster.ts'
 import { completeChange } from './topics.ts'
 
 const NewMoves = jsonObject({
@@ -85,7 +85,7 @@ export const moveRoutes: readonly Route[] = [
 
 async function list({ kafka, reassigner, clock, signal }: Call): Promise<MoveList> {
   const { replicas, cluster } = kafka.admin()
-  const moving = (await replicas.reassignments({ signal, ...TO_CONTROLLER }).catch(notAvailable)) ?? []
+  const moving = (await replicas.reassignments({ signal, ...TO_CONTROLLER }).catch(nullIfUnavailable)) ?? []
   const brokers = [...new Set(moving.flatMap(({ replicas: all }) => all))]
   const directories = brokers.length === 0 ? [] : await cluster.logDirectories(brokers).catch(() => [])
   const sizes = new Map(

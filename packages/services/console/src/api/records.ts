@@ -89,9 +89,9 @@ export function unmaskedRecords(call: Call): AsyncGenerator<RecordRow> {
   return wholeRecords(call, true)
 }
 
-async function* wholeRecords(call: Call, isOwn = false): AsyncGenerator<RecordRow> {
+async function* wholeRecords(call: Call, isInternalUse = false): AsyncGenerator<RecordRow> {
   const accepted = (call.query.get('without') ?? '').split(',')
-  for await (const { records, leftOut } of search(call, true, isOwn)) {
+  for await (const { records, leftOut } of search(call, true, isInternalUse)) {
     if (leftOut.some(({ partition }) => !accepted.includes(String(partition)))) {
       const numbers = leftOut.map(({ partition }) => partition).join(',')
       throw new UnreadableError(leftOut, `An export with \`without=${numbers}\` has the other partitions.`)
@@ -100,11 +100,11 @@ async function* wholeRecords(call: Call, isOwn = false): AsyncGenerator<RecordRo
   }
 }
 
-function search(call: Call, isWhole: boolean, isOwn = false): AsyncGenerator<FoundRecords> {
-  return call.leaders.whileSameTopic(call.path['topic']!, searchByName(call, isWhole, isOwn))
+function search(call: Call, isWhole: boolean, isInternalUse = false): AsyncGenerator<FoundRecords> {
+  return call.leaders.whileSameTopic(call.path['topic']!, searchByName(call, isWhole, isInternalUse))
 }
 
-async function* searchByName(call: Call, isWhole: boolean, isOwn: boolean): AsyncGenerator<FoundRecords> {
+async function* searchByName(call: Call, isWhole: boolean, isInternalUse: boolean): AsyncGenerator<FoundRecords> {
   const { kafka, clock, watcher, leaders, thread, searchLimit, path, query, signal } = call
   const topic = path['topic']!
   const filter = query.get('filter') ?? ''
@@ -121,7 +121,7 @@ async function* searchByName(call: Call, isWhole: boolean, isOwn: boolean): Asyn
     throw new ApiError(400, 'INVALID_REQUEST', `\`limit\` must be from 1 to ${MAX_LIMIT}`)
   const isBackwards = start === 'newest'
   const isCommitted = wantsCommitted(call)
-  const masking = isOwn ? { isUnmasked: true } : await maskingOf(call)
+  const masking = isInternalUse ? { isUnmasked: true } : await maskingOf(call)
   const admin = kafka.admin()
   const options = {
     engine: kafka.engine,

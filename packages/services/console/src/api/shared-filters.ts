@@ -5,7 +5,7 @@ import { TopicStore, topicRights } from '@ottla/client/internal'
 import { jsonObject, validateInput, verbatim } from '@ottla/http'
 import * as v from 'valibot'
 import { ApiError, type Call, type Route } from '../http/route.ts'
-import { MAX_FILTER, MAX_FILTERS, MAX_NAME } from '../team/filter-limits.ts'
+import { MAX_FILTER_LENGTH, MAX_FILTERS, MAX_NAME_LENGTH } from '../team/filter-limits.ts'
 import { storeCall } from '../team/store-call.ts'
 import type { NamedFilter, SharedFilters } from '../team-types.ts'
 import { checkFilter } from './records.ts'
@@ -18,15 +18,15 @@ const FilterBody = jsonObject({
     v.string(),
     v.trim(),
     v.check(
-      (name) => name !== '' && name.length <= MAX_NAME && !/[\p{Cc}\p{Cs}]/u.test(name),
-      verbatim(`The name must be one line with 1 to ${MAX_NAME} characters.`),
+      (name) => name !== '' && name.length <= MAX_NAME_LENGTH && !/[\p{Cc}\p{Cs}]/u.test(name),
+      verbatim(`The name must be one line with 1 to ${MAX_NAME_LENGTH} characters.`),
     ),
   ),
   filter: v.pipe(
     v.string(),
     v.check(
-      (filter) => filter !== '' && filter.length <= MAX_FILTER,
-      verbatim(`A shared filter must have 1 to ${MAX_FILTER} characters.`),
+      (filter) => filter !== '' && filter.length <= MAX_FILTER_LENGTH,
+      verbatim(`A shared filter must have 1 to ${MAX_FILTER_LENGTH} characters.`),
     ),
   ),
 })

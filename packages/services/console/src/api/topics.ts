@@ -98,7 +98,7 @@ export const topicRoutes: readonly Route[] = [
       if (given.partition !== null || given.before !== null) return await deleteOldRecords(call, topic)
       // The latest snapshot may lack new partitions.
       await call.watcher.refresh()
-      const { info } = find(await call.watcher.latest(), topic)
+      const { info } = requireTopic(await call.watcher.latest(), topic)
       const all = info.partitions.map(({ index: partition }) => ({ topic, partition, offset: -1 }))
       await call.kafka.admin().topics.deleteRecords(all)
       return await completeChange(call, 'records deleted', { topic })
@@ -139,10 +139,10 @@ async function withNewOffsets(
   topic: TopicState,
 ): Promise<TopicState> {
   if (watcher.outage !== null || snapshot.silent.size > 0) return topic
-  const asked = fetchOffsets(kafka.admin(), [topic.info], ({ partition }) => topic.ends.has(partition))
+  const offsetsRequest = fetchOffsets(kafka.admin(), [topic.info], ({ partition }) => topic.ends.has(partition))
   const fetched = await kafka.engine
     .deadline(OFFSETS_TIMEOUT_MS)
-    .within(asked)
+    .within(offsetsRequest)
     .catch(() => null)
   return { ...topic, ...fetched?.(topic.info.name) }
 }
@@ -150,7 +150,7 @@ async function withNewOffsets(
 async function topicPage(call: Call): Promise<TopicPage> {
   const { watcher, path } = call
   const snapshot = await watcher.latest()
-  const topic = await withNewOffsets(call, snapshot, find(snapshot, path['topic']!))
+  const topic = await withNewOffsets(call, snapshot, requireTopic(snapshot, path['topic']!))
   const { name } = topic.info
   const readers = [...snapshot.groups.values()].flatMap((group) => {
     if (!group.topics.includes(name)) return []
@@ -176,7 +176,7 @@ function loadOf(topic: TopicState, { time }: ClusterSnapshot, { history, partiti
   return { written: rates('written'), read: rates('consumed'), ...partitionWrites.of(topic) }
 }
 
-export function find(snapshot: ClusterSnapshot, name: string): TopicState {
+export function requireTopic(snapshot: ClusterSnapshot, name: string): TopicState {
   const topic = snapshot.topics.get(name)
   if (topic === undefined) throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `there is no topic "${name}"`)
   return topic

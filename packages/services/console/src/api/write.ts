@@ -13,7 +13,7 @@ const MAX_RECORDS = 10_000
 /** Bounds memory: all copies are built before the cluster checks any permission. */
 const MAX_BYTES = 32 * 1024 * 1024
 /** The total number of headers and placeholders. Each blocks the event loop for about a microsecond. */
-const MAX_PARTS = 200_000
+const MAX_HEADERS_AND_PLACEHOLDERS = 200_000
 
 const WriteBody = jsonObject({
   key: optionalString,
@@ -117,17 +117,20 @@ function valuesOf(body: Body, size: number): ValueRequest[] {
   const values = body.eachLine ? linesOf(text ?? '') : [{ text, name: 'The value' }]
   // Each line gets its own copy of the key and the headers.
   const sizeOfCopy = size + (values.length - 1) * (size - JSON.stringify(text).length)
-  const parts = partsOfCopy(body, values.length)
-  if (parts > MAX_PARTS) throw invalid(`One write can have at most ${MAX_PARTS} headers and placeholders`)
-  const fitting = Math.floor(Math.min(MAX_BYTES / sizeOfCopy, MAX_RECORDS / values.length, MAX_PARTS / parts))
-  if (fitting === 0) throw invalid('the key and the headers are too large for so many lines')
-  if (copies > fitting) {
-    throw invalid(`${values.length > 1 ? 'these lines' : 'a record of this size'} can have at most ${fitting} copies`)
+  const parts = countHeadersAndPlaceholders(body, values.length)
+  if (parts > MAX_HEADERS_AND_PLACEHOLDERS)
+    throw invalid(`One write can have at most ${MAX_HEADERS_AND_PLACEHOLDERS} headers and placeholders`)
+  const maxCopies = Math.floor(
+    Math.min(MAX_BYTES / sizeOfCopy, MAX_RECORDS / values.length, MAX_HEADERS_AND_PLACEHOLDERS / parts),
+  )
+  if (maxCopies === 0) throw invalid('the key and the headers are too large for so many lines')
+  if (copies > maxCopies) {
+    throw invalid(`${values.length > 1 ? 'these lines' : 'a record of this size'} can have at most ${maxCopies} copies`)
   }
   return Array.from({ length: copies }, () => values).flat()
 }
 
-function partsOfCopy(body: Body, lines: number): number {
+function countHeadersAndPlaceholders(body: Body, lines: number): number {
   const count = body.fillIn ? placeholdersIn : () => 0
   let ofLine = count(body.key)
   for (const header of body.headers) ofLine += 1 + count(header.value)

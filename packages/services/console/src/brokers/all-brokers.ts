@@ -15,10 +15,10 @@ const ADDRESS_TIMEOUT_MS = 2000
 /** Addresses change only when a broker restarts. */
 const ADDRESS_TTL_MS = 30_000
 /** The minimum interval between address lookups for an unreachable broker. */
-const LOOKUP_MS = 1000
+const MIN_LOOKUP_INTERVAL_MS = 1000
 /** A busy broker may miss a poll. Its last response is reused this long, so that its clients do not vanish. */
 const STALE_RESPONSE_TTL_MS = 10_000
-const ADDRESS = 'ottla.http.address'
+const ADDRESS_CONFIG = 'ottla.http.address'
 const LOOPBACK = /^(?:127\.\d+\.\d+\.\d+|localhost|\[::1\]|)$/
 
 /** Identifies the sender of a response. */
@@ -38,12 +38,12 @@ export class AllBrokers {
   readonly self: OwnBroker
   /** Addresses of consoles, by the id of the broker. */
   #addresses: ReadonlyMap<number, string> = new Map()
-  #readAtMs = -Infinity
+  #lastLookupMs = -Infinity
   #lookup: Promise<void> = Promise.resolve()
   /** When each broker was first queried after being unreachable. */
   readonly #firstRequestMs = new Map<number, number>()
   /** The last responses, by the id of the broker and the path. */
-  readonly #last = new Map<string, { readonly localState: BrokerIdentity; readonly atMs: number }>()
+  readonly #lastResponses = new Map<string, { readonly localState: BrokerIdentity; readonly atMs: number }>()
 
   constructor(admin: Admin, clock: Clock, own: OwnBroker) {
     this.#admin = admin
@@ -67,7 +67,7 @@ export class AllBrokers {
     signal: AbortSignal,
   ): Promise<AllResponses<T>> {
     const { brokers } = cluster
-    await this.#lookUp(brokers, ADDRESS_TTL_MS)
+    await this.#refreshAddresses(brokers, ADDRESS_TTL_MS)
     for (const { id, isFenced } of brokers) if (isFenced) this.#firstRequestMs.delete(id)
     const others = brokers.filter(({ id, isFenced }) => id !== this.self.id && !isFenced)
     const responses = await Promise.all(
@@ -110,13 +110,13 @@ export class AllBrokers {
     if (localState === 'missing') {
       this.#firstRequestMs.delete(id)
       // After a restart, the broker may have another port.
-      await this.#lookUp(cluster.brokers, LOOKUP_MS)
+      await this.#refreshAddresses(cluster.brokers, MIN_LOOKUP_INTERVAL_MS)
       if (this.#addresses.get(id) !== address) localState = await this.#request(id, path, cluster.clusterId, signal)
     }
     const key = `${id} ${path}`
     const atMs = this.#clock.monotonic()
-    if (typeof localState !== 'string') this.#last.set(key, { localState, atMs })
-    const last = this.#last.get(key)
+    if (typeof localState !== 'string') this.#lastResponses.set(key, { localState, atMs })
+    const last = this.#lastResponses.get(key)
     return last !== undefined && atMs - last.atMs < STALE_RESPONSE_TTL_MS ? last.localState : null
   }
 
@@ -149,16 +149,16 @@ export class AllBrokers {
   }
 
   /** Concurrent requests wait for the same lookup. */
-  #lookUp(brokers: Brokers, maxAgeMs: number): Promise<void> {
-    if (this.#clock.monotonic() - this.#readAtMs > maxAgeMs) this.#lookup = this.#findAddresses(brokers)
+  #refreshAddresses(brokers: Brokers, maxAgeMs: number): Promise<void> {
+    if (this.#clock.monotonic() - this.#lastLookupMs > maxAgeMs) this.#lookup = this.#findAddresses(brokers)
     return this.#lookup
   }
 
   async #findAddresses(brokers: Brokers): Promise<void> {
-    this.#readAtMs = this.#clock.monotonic()
+    this.#lastLookupMs = this.#clock.monotonic()
     const own = brokers.find(({ id }) => id === this.self.id)
     const others = brokers.filter(({ id, isFenced }) => id !== this.self.id && !isFenced)
-    const options = { keys: [ADDRESS], totalTimeoutMs: ADDRESS_TIMEOUT_MS }
+    const options = { keys: [ADDRESS_CONFIG], totalTimeoutMs: ADDRESS_TIMEOUT_MS }
     const responses = await Promise.all(
       others.map(({ id }) =>
         this.#admin.configs.describe({ type: 'broker', name: String(id) }, options).catch(() => null),

@@ -9,7 +9,7 @@ const DISCONNECT_TIMEOUT_MS = 200
 /** For this long after a failed probe, callers do not wait for the next probe. */
 const FAILURE_TTL_MS = 10_000
 /** When an operation takes longer than this, its brokers are probed. */
-const SLOW_MS = 500
+const PROBE_AFTER_MS = 500
 
 export interface ProbeFailure {
   /** In ms since 1970. */
@@ -20,7 +20,7 @@ export interface ProbeFailure {
 export class LivenessProbe {
   readonly #engine: Engine
   readonly #clock: Clock
-  readonly #silent = new Map<number, ProbeFailure & { readonly failedAt: number }>()
+  readonly #failures = new Map<number, ProbeFailure & { readonly failedAt: number }>()
   readonly #inFlight = new Map<number, Promise<void>>()
 
   constructor(engine: Engine, clock: Clock) {
@@ -30,7 +30,7 @@ export class LivenessProbe {
 
   /** True if the broker failed its last probe. */
   isSilent(id: number): boolean {
-    return this.#silent.has(id)
+    return this.#failures.has(id)
   }
 
   /**
@@ -40,19 +40,19 @@ export class LivenessProbe {
     const now = this.#clock.monotonic()
     await Promise.all(
       ids.map(async (id) => {
-        const asked = this.#inFlight.get(id) ?? this.#probe(id).finally(() => this.#inFlight.delete(id))
-        this.#inFlight.set(id, asked)
-        if (waitsForFailed || now - (this.#silent.get(id)?.failedAt ?? -Infinity) > FAILURE_TTL_MS) await asked
+        const pendingProbe = this.#inFlight.get(id) ?? this.#probe(id).finally(() => this.#inFlight.delete(id))
+        this.#inFlight.set(id, pendingProbe)
+        if (waitsForFailed || now - (this.#failures.get(id)?.failedAt ?? -Infinity) > FAILURE_TTL_MS) await pendingProbe
       }),
     )
-    return new Map([...this.#silent].filter(([id]) => ids.includes(id)))
+    return new Map([...this.#failures].filter(([id]) => ids.includes(id)))
   }
 
   /** Waits for `work`. Resolves to null as soon as one of these brokers stops responding. */
   async whileResponsive<T>(ids: readonly number[], work: Promise<T>): Promise<T | null> {
     const lost = new Error('a broker does not respond')
     try {
-      return await this.checking(work, async () => {
+      return await this.withPeriodicCheck(work, async () => {
         if ((await this.findUnresponsive(ids)).size > 0) throw lost
       })
     } catch (error) {
@@ -62,40 +62,40 @@ export class LivenessProbe {
   }
 
   /** Calls `check` periodically until `work` settles. Rejects if `check` does. */
-  checking<T>(work: Promise<T>, check: () => Promise<void>): Promise<T> {
+  withPeriodicCheck<T>(work: Promise<T>, check: () => Promise<void>): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>()
-    let isOver = false
+    let isSettled = false
     const onSlow = (): void => {
       check().then(() => {
-        if (!isOver) timer = this.#clock.schedule(SLOW_MS, onSlow)
+        if (!isSettled) timer = this.#clock.schedule(PROBE_AFTER_MS, onSlow)
       }, reject)
     }
-    let timer = this.#clock.schedule(SLOW_MS, onSlow)
+    let timer = this.#clock.schedule(PROBE_AFTER_MS, onSlow)
     work.then(resolve, reject)
     return promise.finally(() => {
-      isOver = true
+      isSettled = true
       timer.cancel()
     })
   }
 
   /** Clears the state of a fenced broker, so that old failures do not count when it returns. */
   forget(id: number): void {
-    this.#silent.delete(id)
+    this.#failures.delete(id)
   }
 
   async #probe(id: number): Promise<void> {
     const type = ApiVersionsRequestType
     const body = type.create({ clientSoftwareName: 'ottla', clientSoftwareVersion: '0' })
-    const since = this.#silent.get(id)?.since ?? this.#clock.now()
+    const since = this.#failures.get(id)?.since ?? this.#clock.now()
     try {
       await this.#engine.call(type, body, broker(id), PROBE_OPTIONS)
-      this.#silent.delete(id)
+      this.#failures.delete(id)
     } catch (error) {
-      if (!this.#silent.has(id)) {
+      if (!this.#failures.has(id)) {
         // Timing out closes the main connection, so its queued requests fail over to other brokers where possible.
         this.#engine.attempt(type, body, broker(id), { timeoutMs: DISCONNECT_TIMEOUT_MS }).catch(() => {})
       }
-      this.#silent.set(id, { since, error: error as Error, failedAt: this.#clock.monotonic() })
+      this.#failures.set(id, { since, error: error as Error, failedAt: this.#clock.monotonic() })
     }
   }
 }

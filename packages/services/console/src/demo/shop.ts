@@ -25,18 +25,18 @@ interface Payment {
 const orders = topic('demo-orders', { key: string(), value: json<Order>() })
 const payments = topic('demo-payments', { key: string(), value: json<Payment>() })
 const shipments = topic('demo-shipments', { key: string(), value: json<{ readonly order: string }>() })
-const FAILED = 'demo-payments-dlq'
+const DEAD_LETTER_TOPIC = 'demo-payments-dlq'
 const PARTITIONS = 6
 
-const START = { autoOffsetReset: 'latest', autoCommitIntervalMs: 1000 } as const
+const CONSUMER_OPTIONS = { autoOffsetReset: 'latest', autoCommitIntervalMs: 1000 } as const
 
 const ORDER_EVERY_MS = 60
 /** Billing alternates between slow and fast phases, so it falls behind and catches up. */
-const SLOW_MS = 90
+const SLOW_BILLING_DELAY_MS = 90
 const SLOW_PHASE_MS = 120_000
 const FAST_PHASE_MS = 40_000
 const FAILURE_RATE = 0.01
-const REDRIVE_TOPICS = [ledgerTopicOf(FAILED), ...Object.values(GROUPS).map(redriveTopicOf)]
+const REDRIVE_TOPICS = [ledgerTopicOf(DEAD_LETTER_TOPIC), ...Object.values(GROUPS).map(redriveTopicOf)]
 /** The example filter searches for failed orders with a total over 1000. The first order matches it. */
 const FAILED_EVERY = 20
 const MACHINE_EVERY = 7
@@ -49,10 +49,10 @@ export class Shop {
   readonly #clock: Clock
   readonly #logger: Logger
   readonly #connect: (clientId: string) => Kafka
-  readonly #end = new AbortController()
+  readonly #shutdown = new AbortController()
   readonly #clients: Kafka[] = []
   #reviews: Reviews | null = null
-  #count = 0
+  #orderCount = 0
 
   private constructor(connect: (clientId: string) => Kafka, clock: Clock, logger: Logger) {
     this.#connect = connect
@@ -71,7 +71,7 @@ export class Shop {
     const admin = shop.#client('demo-shop').admin()
     const unavailableReason = await shareGroupsUnavailableReason(admin)
     const names = [orders.name, payments.name, shipments.name].map((name) => ({ name, partitions: PARTITIONS }))
-    const { failed } = await partial(admin.topics.create([...names, { name: FAILED, partitions: 1 }]))
+    const { failed } = await partial(admin.topics.create([...names, { name: DEAD_LETTER_TOPIC, partitions: 1 }]))
     for (const error of failed.values()) if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
     shop.#sell()
     shop.#bill()
@@ -86,7 +86,7 @@ export class Shop {
 
   /** Stops everything, and deletes the topics, the groups and the schema. */
   async close(): Promise<void> {
-    this.#end.abort()
+    this.#shutdown.abort()
     const withSchema = (await this.#reviews?.remove()) ?? []
     const [first, ...others] = this.#clients
     await Promise.all(others.map((client) => client.close()))
@@ -94,7 +94,14 @@ export class Shop {
     // Apache Kafka may fail to delete a share group while it still cleans up after the deletion of its topic.
     const groups = await partial(admin.groups.delete(Object.values(GROUPS)))
     const topics = await partial(
-      admin.topics.delete([orders.name, payments.name, shipments.name, FAILED, ...REDRIVE_TOPICS, ...withSchema]),
+      admin.topics.delete([
+        orders.name,
+        payments.name,
+        shipments.name,
+        DEAD_LETTER_TOPIC,
+        ...REDRIVE_TOPICS,
+        ...withSchema,
+      ]),
     )
     for (const [name, { code, message }] of [...topics.failed, ...groups.failed]) {
       if (code === 'GROUP_ID_NOT_FOUND' || code === 'UNKNOWN_TOPIC_OR_PARTITION') continue
@@ -113,7 +120,7 @@ export class Shop {
     // The first client stays open to delete the topics. A producer must close before that, or it waits for its topic.
     const producer = this.#client('demo-shop').producer({ compression: 'gzip' })
     const sell = async (): Promise<void> => {
-      while (!this.#end.signal.aborted) {
+      while (!this.#shutdown.signal.aborted) {
         const customer = `customer-${Math.floor(Math.random() * 500)}`
         await producer.send(orders, { key: customer, value: this.#order(customer) })
         await sleep(this.#clock, ORDER_EVERY_MS * 2 * Math.random())
@@ -128,7 +135,7 @@ export class Shop {
       count: 1 + Math.floor(Math.random() * 4),
     }))
     let price = items.reduce((sum, { count }) => sum + count * (5 + Math.random() * 60), 0)
-    const number = this.#count++
+    const number = this.#orderCount++
     if (number % MACHINE_EVERY === 0) {
       items.push({ product: 'espresso machine', count: 1 })
       price += MACHINE_PRICE
@@ -150,12 +157,12 @@ export class Shop {
     const consumer = client.consumer({
       groupId: GROUPS.billing,
       topics: [orders],
-      ...START,
-      retry: { deadLetterTopic: FAILED },
+      ...CONSUMER_OPTIONS,
+      retry: { deadLetterTopic: DEAD_LETTER_TOPIC },
     })
     const eachRecord = async ({ value }: { readonly value: Order | null }): Promise<void> => {
       const isSlow = this.#clock.now() % (SLOW_PHASE_MS + FAST_PHASE_MS) < SLOW_PHASE_MS
-      if (isSlow) await sleep(this.#clock, SLOW_MS)
+      if (isSlow) await sleep(this.#clock, SLOW_BILLING_DELAY_MS)
       if (value?.status === 'failed') return
       if (Math.random() < FAILURE_RATE) throw new Error('the bank refused the card: limit exceeded')
       const method = Math.random() < 0.8 ? 'card' : 'invoice'
@@ -167,7 +174,7 @@ export class Shop {
   #ship(): void {
     const client = this.#client('demo-shipping')
     const producer = client.producer()
-    const consumer = client.consumer({ groupId: GROUPS.shipping, topics: [payments.name], ...START })
+    const consumer = client.consumer({ groupId: GROUPS.shipping, topics: [payments.name], ...CONSUMER_OPTIONS })
     const eachRecord = async (record: ConsumerRecord): Promise<void> => {
       const order = this.#paidOrder(record)
       if (order !== null) await producer.send(shipments, { key: order, value: { order } })
@@ -195,7 +202,7 @@ export class Shop {
     const consumer: Consumer = this.#client('demo-analytics').consumer({
       groupId: GROUPS.analytics,
       topics: [orders.name, payments.name, shipments.name],
-      ...START,
+      ...CONSUMER_OPTIONS,
     })
     this.#run(consumer.run({ eachBatch: () => undefined }))
   }
@@ -217,13 +224,13 @@ export class Shop {
   #review(registry: string): void {
     const client = this.#client('demo-reviews')
     this.#reviews = new Reviews(registry, this.#clock, this.#logger)
-    this.#run(this.#reviews.run(client.admin(), client.producer(), this.#end.signal))
+    this.#run(this.#reviews.run(client.admin(), client.producer(), this.#shutdown.signal))
   }
 
   /** Runs a background task, which ends if the cluster stops or its topics are deleted. */
   #run(work: Promise<unknown>): void {
     work.catch((error: unknown) => {
-      if (this.#end.signal.aborted) return
+      if (this.#shutdown.signal.aborted) return
       const reason = error instanceof Error ? error.message : String(error)
       this.#logger.log('warn', 'console: a demo task has stopped', { error: reason })
     })

@@ -16,7 +16,7 @@ interface RedriveRequest {
   readonly delete: boolean
 }
 
-const REPORT_MS = 200
+const PROGRESS_INTERVAL_MS = 200
 
 export async function* redrive(call: Call, topic: string, choice: RedriveRequest): AsyncGenerator<RedriveProgress> {
   const { kafka, clock, logger, signal } = call
@@ -47,7 +47,7 @@ export async function* redrive(call: Call, topic: string, choice: RedriveRequest
       call.watcher.invalidate()
     })
   while (isRunning) {
-    await settledWithin(clock, REPORT_MS, work)
+    await settledWithin(clock, PROGRESS_INTERVAL_MS, work)
     yield { redriven: result.redriven, skipped: result.skipped, deleted: false, isDone: false }
   }
   const { redriven, skipped } = await work

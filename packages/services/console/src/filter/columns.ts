@@ -2,7 +2,7 @@
 import { jsonNumber } from '@ottla/base'
 import { compileFilterExpression } from './expression.ts'
 import { type Candidate, Fields } from './fields.ts'
-import { MAX_DECODED, TooLargeError } from './too-large.ts'
+import { MAX_DECODED_SIZE, TooLargeError } from './too-large.ts'
 
 /** Returns the fields of a record as strings. null if the record does not have the field. Throws `TooLargeError`. */
 export type Columns = (record: Candidate) => readonly (string | null)[]
@@ -18,7 +18,7 @@ export function compileColumns(columns: readonly string[]): Columns {
       const text = textOf(read(fields))
       // Many columns can name the same large field.
       characters += text?.length ?? 0
-      if (characters > MAX_DECODED) throw new TooLargeError()
+      if (characters > MAX_DECODED_SIZE) throw new TooLargeError()
       return text
     })
   }

@@ -29,7 +29,7 @@ const FORBIDDEN_FUNCTIONS =
   'lambda generate_series lpad rpad replace regexp_replace to_json_string encode from_bytes array map struct'.split(' ')
 const COMPARISONS = ['=', '<>', '<', '<=', '>', '>=', 'in', 'like', 'ilike', 'is distinct']
 /** Only strings that JSON does not escape. Timestamps are excluded, because they have several spellings. */
-const PLAIN = /^(?!\d{4}-)[\w .:@+-]{3,}$/
+const SAFE_NEEDLE = /^(?!\d{4}-)[\w .:@+-]{3,}$/
 
 /** Throws a FilterError. */
 export function compileFilterExpression(text: string, isCondition: boolean): CompiledExpression {
@@ -88,9 +88,9 @@ function check(part: Expression): void {
 function needlesOf(tree: Expression): string[] {
   if (tree.type !== 'call') return []
   if (tree.name === 'and') return tree.args.flatMap(needlesOf)
-  const [field, fixed, sign] = tree.args
+  const [field, fixed, escapeChar] = tree.args
   const isField = field?.type === 'column' && !/^(?:_|row)/i.test(field.path[0])
-  if (!isField || fixed?.type !== 'value' || typeof fixed.value !== 'string' || sign !== undefined) return []
+  if (!isField || fixed?.type !== 'value' || typeof fixed.value !== 'string' || escapeChar !== undefined) return []
   const texts = tree.name === '=' ? [fixed.value] : tree.name === 'like' ? fixed.value.split(/[%_]/) : []
-  return texts.filter((text) => PLAIN.test(text))
+  return texts.filter((text) => SAFE_NEEDLE.test(text))
 }

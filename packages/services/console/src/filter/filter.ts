@@ -9,10 +9,10 @@ export type Filter = (record: Candidate) => boolean
 /** Throws FilterError for an invalid condition. */
 export function compileFilter(filter: string): Filter {
   const { text, condition } = splitFilter(filter)
-  const has = text === '' ? () => true : substringFilter(text)
-  if (condition === '') return has
-  const fits = compileCondition(condition)
-  return (record) => has(record) && fits(record)
+  const containsText = text === '' ? () => true : substringFilter(text)
+  if (condition === '') return containsText
+  const matchesCondition = compileCondition(condition)
+  return (record) => containsText(record) && matchesCondition(record)
 }
 
 function compileCondition(condition: string): Filter {

@@ -6,7 +6,7 @@
 import { exceedsJsonLength, hasMoreJsonValues } from '@ottla/base'
 
 /** In bytes or characters. */
-export const MAX_DECODED: number = 16 * 1024 * 1024
+export const MAX_DECODED_SIZE: number = 16 * 1024 * 1024
 /** Counts objects, arrays and their entries. */
 const MAX_VALUES = 250_000
 
@@ -21,7 +21,7 @@ export class TooLargeError extends Error {
 /** True if parsing the bytes as JSON may need too much memory. */
 export function isJsonTooLarge(bytes: Buffer): boolean {
   if (bytes.length <= MAX_VALUES) return false
-  if (bytes.length > MAX_DECODED) return true
+  if (bytes.length > MAX_DECODED_SIZE) return true
   return BEGINS_WITH_BRACKET.test(bytes.toString('latin1', 0, 100)) && hasMoreJsonValues(bytes, MAX_VALUES)
 }
 
@@ -29,6 +29,6 @@ export function checkJson(bytes: Buffer): void {
   if (isJsonTooLarge(bytes)) throw new TooLargeError()
 }
 
-export function checkText(value: unknown): void {
-  if (exceedsJsonLength(value, MAX_DECODED)) throw new TooLargeError()
+export function checkJsonLength(value: unknown): void {
+  if (exceedsJsonLength(value, MAX_DECODED_SIZE)) throw new TooLargeError()
 }

@@ -15,11 +15,11 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "bootstrap": {
         "type": "string",
-        "description": "An address for clients."
+        "description": "The bootstrap address for clients."
       },
       "command": {
         "type": "string",
-        "description": "`ottla` as the user types it."
+        "description": "How the user invokes the CLI, such as `npx ottla`."
       },
       "user": {
         "anyOf": [
@@ -30,7 +30,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The person who has logged in, for example `User:alice`. null if the console has no login."
+        "description": "The logged-in principal, such as `User:alice`. null without authentication."
       },
       "isDemoRunning": {
         "type": "boolean"
@@ -371,7 +371,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "When the console saw the topic grow. Before that, the newest timestamp of its records."
+        "description": "When the console last saw an end offset advance. Until it has, the newest record timestamp."
       },
       "cleanup": {
         "anyOf": [
@@ -723,7 +723,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "byPartition",
       "since"
     ],
-    "description": "How much a topic is written and read."
+    "description": "A topic's produce and consume rates."
   },
   "PartitionRow": {
     "type": "object",
@@ -785,7 +785,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "On the disk of a broker."
+        "description": "The size on the broker's local disk."
       },
       "remoteBytes": {
         "anyOf": [
@@ -904,7 +904,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "coordinator": {
         "type": "number",
-        "description": "The id of a broker."
+        "description": "The broker id of the group coordinator."
       },
       "members": {
         "type": "array",
@@ -1003,7 +1003,7 @@ export const schemas: Readonly<Record<string, object>> = {
     "properties": {
       "threads": {
         "type": "number",
-        "description": "0 if the application does not run. Then the steps are those of its last report."
+        "description": "0 if the application is not running, in which case `steps` comes from its last report."
       },
       "tasks": {
         "type": "number"
@@ -1067,7 +1067,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "records": {
         "type": "number",
-        "description": "Records that it has received since the threads began, and per second."
+        "description": "Records received since the threads started. `rate` is per second."
       },
       "rate": {
         "type": "number"
@@ -1169,7 +1169,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The list has nothing from before this time. null if the coordinator has not described the group yet."
+        "description": "The start of the observed period. null if the coordinator has not described the group yet."
       },
       "rebalances": {
         "type": "array",
@@ -1218,7 +1218,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "members": {
         "type": "number",
-        "description": "The number of members after it."
+        "description": "The number of members after the rebalance."
       },
       "moved": {
         "anyOf": [
@@ -1254,7 +1254,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "type": "string"
         },
-        "description": "The first ones, each with its `group.instance.id` or else its client id."
+        "description": "The first few members, identified by `group.instance.id` or else by client id."
       }
     },
     "required": [
@@ -1734,7 +1734,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The average since the last call. null if this call was more than 30 s ago, or if the connection is new."
+        "description": "The average rates since the previous request. null if that was over 30 s ago, or if the connection is new."
       }
     },
     "required": [
@@ -1756,7 +1756,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "perSecond": {
         "type": "number",
-        "description": "Written records."
+        "description": "Records produced per second."
       }
     },
     "required": [
@@ -2117,7 +2117,7 @@ export const schemas: Readonly<Record<string, object>> = {
     "required": [
       "fields"
     ],
-    "description": "The settings of a new connector, and what is wrong with them."
+    "description": "The fields of a new connector, with their validation errors."
   },
   "FormField": {
     "type": "object",
@@ -2162,7 +2162,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "type": "string"
         },
-        "description": "The only possible values. Empty if all are possible."
+        "description": "The allowed values. Empty if unrestricted."
       },
       "errors": {
         "type": "array",
@@ -2492,7 +2492,7 @@ export const schemas: Readonly<Record<string, object>> = {
     "required": [
       "acls"
     ],
-    "description": "Who may do what."
+    "description": "The cluster's ACLs."
   },
   "AclRow": {
     "type": "object",
@@ -2656,7 +2656,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "delete": {
         "$ref": "#/components/schemas/Verdict",
-        "description": "For the topic and for its records."
+        "description": "Covers deleting the topic and deleting its records."
       }
     },
     "required": [
@@ -2763,7 +2763,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The newest plan that was started here."
+        "description": "The latest reassignment started through this console."
       }
     },
     "required": [
@@ -2912,7 +2912,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "type": "number"
         },
-        "description": "The brokers now and after the move. The first one of `target` will lead."
+        "description": "The current replicas. `target` lists the new ones, with the future leader first."
       },
       "target": {
         "type": "array",
@@ -3140,7 +3140,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "$ref": "#/components/schemas/RecordRow"
         },
-        "description": "Only the new ones."
+        "description": "Only the records found since the previous line."
       },
       "decided": {
         "type": "array",
@@ -3176,7 +3176,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "$ref": "#/components/schemas/SkippedPartition"
         },
-        "description": "Partitions that could not be read, or not to their end. `next` does not have them."
+        "description": "Partitions that could not be read completely. `next` omits them."
       },
       "undecoded": {
         "anyOf": [
@@ -3187,7 +3187,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "Not null if the filter saw only the bytes of values that name a schema, so that matches may be missing. The text gives the reason for one of them."
+        "description": "Set if some values with a schema id could not be decoded, so matches may be missing. Gives one of the reasons."
       },
       "isMasked": {
         "type": "boolean",
@@ -3457,7 +3457,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "Why there is none."
+        "description": "Why no schema is available."
       }
     },
     "required": [
@@ -4445,7 +4445,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The place in the schema: a JSON pointer, or the name of a message and field. null like `rule`."
+        "description": "The location in the schema: a JSON pointer, or a message and field name. null whenever `rule` is."
       }
     },
     "required": [
@@ -4814,7 +4814,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The last response of the source."
+        "description": "When the source cluster last responded."
       }
     },
     "required": [
@@ -4831,7 +4831,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "from": {
         "type": "string",
-        "description": "Brokers of the source."
+        "description": "The source cluster's bootstrap servers."
       },
       "topics": {
         "type": "string",
@@ -4861,7 +4861,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "type": "string"
         },
-        "description": "What the mirror should copy, and does not."
+        "description": "Describes anything that the mirror should copy but cannot."
       },
       "warnings": {
         "type": "array",
@@ -5002,7 +5002,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "Why it does not run. null if it does."
+        "description": "Why the query has failed. null while it is running."
       },
       "problem": {
         "anyOf": [
@@ -5013,7 +5013,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The last record that it has skipped, or expression that has failed."
+        "description": "Describes the last skipped record or failed expression."
       },
       "reads": {
         "type": "array",

@@ -24,7 +24,7 @@ export class MetricHistory {
   #series: readonly (readonly [name: string, series: Series])[] = []
   /** For each ring buffer slot, the number of its sampling interval since 1970. */
   readonly #steps = new Uint32Array(MAX_SAMPLES)
-  #newest = 0
+  #newestStep = 0
   #readAtMs = 0
   #timer: Timer | null = null
 
@@ -47,8 +47,8 @@ export class MetricHistory {
   /** The last `spanMs` in `BUCKETS` buckets. Their boundaries are fixed, so a chart keeps its shape as it scrolls. */
   last(spanMs: number): BrokerSeries {
     const width = Math.max(1, Math.round(spanMs / BUCKETS / SAMPLE_INTERVAL_MS))
-    const first = (Math.floor(this.#newest / width) - BUCKETS + 1) * width
-    const partsOf = ({ values, shows }: Series): TimeSeries =>
+    const first = (Math.floor(this.#newestStep / width) - BUCKETS + 1) * width
+    const toBuckets = ({ values, shows }: Series): TimeSeries =>
       Array.from({ length: BUCKETS }, (_, part) => {
         let sum = 0
         let peak = 0
@@ -62,7 +62,9 @@ export class MetricHistory {
         }
         return known === 0 ? null : Number((shows === 'peak' ? peak : sum / known).toPrecision(4))
       })
-    return Object.fromEntries(this.#series.map(([name, series]) => [name, partsOf(series)])) as unknown as BrokerSeries
+    return Object.fromEntries(
+      this.#series.map(([name, series]) => [name, toBuckets(series)]),
+    ) as unknown as BrokerSeries
   }
 
   /** Sampling is aligned to the wall clock, so that the values of all brokers can be summed. */
@@ -71,16 +73,16 @@ export class MetricHistory {
     // Round, because a timer may fire slightly before the boundary.
     const step = Math.round(now / SAMPLE_INTERVAL_MS) + 1
     this.#timer = this.#clock.schedule(step * SAMPLE_INTERVAL_MS - now, () => {
-      this.#read(step)
+      this.#sample(step)
       this.#schedule()
     })
   }
 
-  #read(step: number): void {
+  #sample(step: number): void {
     const now = this.#clock.monotonic()
     const seconds = (now - this.#readAtMs) / 1000
     this.#readAtMs = now
-    this.#newest = step
+    this.#newestStep = step
     this.#steps[step % MAX_SAMPLES] = step
     for (const [, { read, values }] of this.#series) values[step % MAX_SAMPLES] = read(seconds) ?? Number.NaN
   }

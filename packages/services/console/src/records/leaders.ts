@@ -7,7 +7,7 @@ import { ApiError } from '../http/route.ts'
 import type { FoundRecords, SkippedPartition } from '../record-types.ts'
 import { describeSkipped } from './left-out.ts'
 
-const METADATA_MS = 1000
+const METADATA_TIMEOUT_MS = 1000
 
 export class UnreadableError extends ApiError {
   readonly leftOut: readonly SkippedPartition[]
@@ -49,21 +49,21 @@ export class Leaders {
     const isolation = isCommitted ? 'committed' : 'uncommitted'
     const leftOut: SkippedPartition[] = []
     for (;;) {
-      const asked = requested.filter((one) => !leftOut.some((left) => left.partition === one))
-      const locations = asked.map((one) => ({ topic, partition: one }))
-      const end = new AbortController()
+      const remaining = requested.filter((one) => !leftOut.some((left) => left.partition === one))
+      const locations = remaining.map((one) => ({ topic, partition: one }))
+      const controller = new AbortController()
       try {
-        const { succeeded, failed } = await this.guard(topic, asked, () =>
-          partial(this.#kafka.admin().offsets.list(locations, position, { isolation, signal: end.signal })),
+        const { succeeded, failed } = await this.guard(topic, remaining, () =>
+          partial(this.#kafka.admin().offsets.list(locations, position, { isolation, signal: controller.signal })),
         )
         if (succeeded.length === 0 && failed.size > 0) throw [...failed.values()][0]!
-        for (const one of asked) {
+        for (const one of remaining) {
           const error = failed.get(`${topic}-${one}`)
           if (error !== undefined) leftOut.push({ partition: one, reason: `the leader responds with ${error.code}` })
         }
         return { offsets: new Map(succeeded.map((one) => [one.partition, one.offset])), leftOut }
       } catch (error) {
-        end.abort()
+        controller.abort()
         if (!(error instanceof UnreadableError)) throw error
         leftOut.push(...error.leftOut)
       }
@@ -75,9 +75,9 @@ export class Leaders {
    * `ApiError` if the topic is deleted.
    */
   async guard<T>(topic: string, partitions: readonly number[], work: () => Promise<T>): Promise<T> {
-    const isDoubtful = (id: number | undefined): boolean => id !== undefined && (id < 0 || this.#probe.isSilent(id))
-    if (this.#leadersOf(topic, partitions).some(isDoubtful)) await this.#check(topic, partitions)
-    return await this.#probe.checking(work(), () => this.#check(topic, partitions))
+    const isSuspect = (id: number | undefined): boolean => id !== undefined && (id < 0 || this.#probe.isSilent(id))
+    if (this.#leadersOf(topic, partitions).some(isSuspect)) await this.#checkLeaders(topic, partitions)
+    return await this.#probe.withPeriodicCheck(work(), () => this.#checkLeaders(topic, partitions))
   }
 
   /** Relays search results. Throws `ApiError` if the topic is recreated, which invalidates the offsets. */
@@ -118,12 +118,12 @@ export class Leaders {
   async #refresh(topic: string): Promise<void> {
     const { engine } = this.#kafka
     await engine
-      .deadline(METADATA_MS)
+      .deadline(METADATA_TIMEOUT_MS)
       .within(engine.refresh([topic]))
       .catch(() => {})
   }
 
-  async #check(topic: string, partitions: readonly number[]): Promise<void> {
+  async #checkLeaders(topic: string, partitions: readonly number[]): Promise<void> {
     const { engine } = this.#kafka
     const ids = new Set(this.#leadersOf(topic, partitions).filter((id): id is number => id !== undefined && id >= 0))
     const silent = await this.#probe.findUnresponsive([...ids])

@@ -5,7 +5,7 @@ import { mergeSkipped } from './left-out.ts'
 import type { PartitionScan } from './scan.ts'
 
 const CONCURRENCY = 6
-const REPORT_MS = 250
+const PROGRESS_INTERVAL_MS = 250
 
 /** Ends after `limit` records, or when all scans are done. `leftOut` lists the partitions without a scan. */
 export async function* merge(
@@ -15,33 +15,33 @@ export async function* merge(
   limit: number,
   clock: Clock,
 ): AsyncGenerator<FoundRecords> {
-  const sign = isBackwards ? -1 : 1
+  const direction = isBackwards ? -1 : 1
   /** The sort key of a timestamp in the scan direction. */
-  const rank = (time: number | null): number => (time === null ? -Infinity : time * sign)
+  const rank = (time: number | null): number => (time === null ? -Infinity : time * direction)
   const records: RecordRow[] = []
-  let left = limit
+  let remaining = limit
   let reported = clock.monotonic()
   for (;;) {
-    const open = scans.filter(({ isDone }) => !isDone).sort((a, b) => rank(a.reached) - rank(b.reached))
+    const activeScans = scans.filter(({ isDone }) => !isDone).sort((a, b) => rank(a.reached) - rank(b.reached))
     // Records can be emitted only up to the position of the slowest scan.
-    const safe = open[0] === undefined ? Infinity : rank(open[0].reached)
-    for (; left > 0; left--) {
+    const safeRank = activeScans[0] === undefined ? Infinity : rank(activeScans[0].reached)
+    for (; remaining > 0; remaining--) {
       const first = firstOf(scans, rank)
-      if (first === null || (rank(first.found[0]!.time) > safe && open.length > 0)) break
+      if (first === null || (rank(first.found[0]!.time) > safeRank && activeScans.length > 0)) break
       records.push(first.found.shift()!)
     }
-    const isEnd = left === 0 || open.length === 0
-    if (isEnd || records.length > 0 || clock.monotonic() - reported > REPORT_MS) {
+    const isEnd = remaining === 0 || activeScans.length === 0
+    if (isEnd || records.length > 0 || clock.monotonic() - reported > PROGRESS_INTERVAL_MS) {
       reported = clock.monotonic()
       // The scans may have passed the limit, but the user sees no match after the last record.
-      const isTruncated = left === 0 && scans.some(({ next }) => next !== null)
-      const reached = isTruncated ? records.at(-1)!.time : (open[0]?.reached ?? null)
+      const isTruncated = remaining === 0 && scans.some(({ next }) => next !== null)
+      const reached = isTruncated ? records.at(-1)!.time : (activeScans[0]?.reached ?? null)
       yield report(scans, leftOut, records.splice(0), reached)
     }
     if (isEnd) return
     // Advance only the slower half. Otherwise a small partition would be scanned years ahead of a large one.
-    const behind = Math.min(CONCURRENCY, Math.ceil(open.length / 2))
-    await Promise.all(open.slice(0, behind).map((scan) => scan.read()))
+    const behind = Math.min(CONCURRENCY, Math.ceil(activeScans.length / 2))
+    await Promise.all(activeScans.slice(0, behind).map((scan) => scan.read()))
   }
 }
 

@@ -43,9 +43,9 @@ export class PendingOutcomes {
     const rest = offsets.filter((offset) => offset >= end)
     if (rest.length === 0) this.#offsets.delete(partition)
     else this.#offsets.set(partition, rest)
-    const asked = new Set(offsets.slice(0, offsets.length - rest.length))
+    const resolvedOffsets = new Set(offsets.slice(0, offsets.length - rest.length))
     return records.flatMap(({ offset, transaction }) =>
-      transaction !== undefined && asked.has(Number(offset)) ? [{ partition, offset, transaction }] : [],
+      transaction !== undefined && resolvedOffsets.has(Number(offset)) ? [{ partition, offset, transaction }] : [],
     )
   }
 }

@@ -30,8 +30,8 @@ const FIRST_READ_BYTES = 32 * 1024
 const MAX_READ_BYTES = 512 * 1024
 const FIRST_WINDOW = 16
 const MAX_GROWTH = 8
-const WINDOW_SHARE = 0.85
-const NEW_LEADER_MS = 200
+const WINDOW_FILL_RATIO = 0.85
+const NEW_LEADER_BACKOFF_MS = 200
 const LANE = 'console-records'
 
 export class PartitionScan {
@@ -152,7 +152,7 @@ export class PartitionScan {
     if (oldest !== Infinity) this.reached = oldest
     this.#position = begin
     // Keep the window slightly smaller than a fetch, or its last records would often need a second fetch.
-    const requested = (WINDOW_SHARE * this.#readBytes * (to - begin)) / Math.max(1, usedBytes)
+    const requested = (WINDOW_FILL_RATIO * this.#readBytes * (to - begin)) / Math.max(1, usedBytes)
     this.#window = Math.max(1, Math.min(Math.round(requested), this.#window * MAX_GROWTH))
   }
 
@@ -160,7 +160,7 @@ export class PartitionScan {
     const { engine, search, topic, filter, columns, isWhole, isCommitted } = this.#options
     const { partition } = this
     for (;;) {
-      const hasAsked = this.#hasTransactions
+      const hasRequestedOutcomes = this.#hasTransactions
       const { bytes, outcomes } = await this.#readAt(offset)
       const result = await search({
         topic,
@@ -176,10 +176,10 @@ export class PartitionScan {
       })
       this.bytes += bytes.length
       this.#hasTransactions = result.hasTransactions
-      if (result.hasTransactions && !hasAsked) continue
+      if (result.hasTransactions && !hasRequestedOutcomes) continue
       if (result.hasTransactions && isCommitted && outcomes === 'open') {
         // A new leader does not know yet that these transactions have ended.
-        await sleep(engine.world.clock, NEW_LEADER_MS)
+        await sleep(engine.world.clock, NEW_LEADER_BACKOFF_MS)
         continue
       }
       for (const [at, row] of result.records.entries()) this.#ranks.set(row, this.searched + result.ranks[at]!)

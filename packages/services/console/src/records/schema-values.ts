@@ -22,8 +22,8 @@ export interface ValuesResult {
 }
 
 /** A job ends early after this time or size, so that searches can use the thread too. */
-const JOB_MS = 200
-const JOB_BYTES = 4 * 1024 * 1024
+const MAX_JOB_DURATION_MS = 200
+const MAX_JOB_BYTES = 4 * 1024 * 1024
 
 export async function schemaValues(job: ValuesJob, registry: string | null): Promise<ValuesResult> {
   if (registry === null) throw new Error(NO_REGISTRY)
@@ -34,7 +34,7 @@ export async function schemaValues(job: ValuesJob, registry: string | null): Pro
   const client = new RegistryClient(registry, REGISTRY_TIMEOUT_MS)
   const known = await client.byId(schemaId)
   const generate = sampleGenerator(schemaId, known)
-  const end = performance.now() + JOB_MS
+  const end = performance.now() + MAX_JOB_DURATION_MS
   const values: Uint8Array[] = []
   let text = ''
   let size = 0
@@ -51,7 +51,7 @@ export async function schemaValues(job: ValuesJob, registry: string | null): Pro
       values.push(new Uint8Array(bytes))
       text = value.text
       size += bytes.length
-      if (size > JOB_BYTES || performance.now() > end) break
+      if (size > MAX_JOB_BYTES || performance.now() > end) break
     }
   } catch (error) {
     return { values, text, problem: (error as Error).message }

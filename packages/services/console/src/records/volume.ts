@@ -33,40 +33,42 @@ export class Volumes {
   /** Selects a bar duration that covers `since`, or else most of the records. */
   async of(topic: string, now: number, since: number | null): Promise<Volume> {
     const ends = await this.#listOffsets(topic, 'end')
-    const barMs = since === null ? await this.#usefulSize(topic, now, ends) : sizeFor(now - since)
+    const barMs = since === null ? await this.#defaultBarDuration(topic, now, ends) : barDurationFor(now - since)
     const to = Math.ceil(now / barMs) * barMs
     const from = to - BARS * barMs
     const times = Array.from({ length: BARS }, (_, at) => from + at * barMs)
     const offsets: ReadonlyMap<number, number>[] = []
     for (let at = 0; at < times.length; at += CONCURRENCY) {
-      offsets.push(...(await Promise.all(times.slice(at, at + CONCURRENCY).map((time) => this.#at(topic, time)))))
+      offsets.push(
+        ...(await Promise.all(times.slice(at, at + CONCURRENCY).map((time) => this.#offsetsForTime(topic, time)))),
+      )
     }
     offsets.push(ends)
-    return { from, barMs, bars: times.map((_, at) => between(offsets[at]!, offsets[at + 1]!)) }
+    return { from, barMs, bars: times.map((_, at) => recordsBetween(offsets[at]!, offsets[at + 1]!)) }
   }
 
   /** The shortest time span that contains a tenth of the records. */
-  async #usefulSize(topic: string, now: number, ends: ReadonlyMap<number, number>): Promise<number> {
-    const all = between(await this.#listOffsets(topic, 'start'), ends)
+  async #defaultBarDuration(topic: string, now: number, ends: ReadonlyMap<number, number>): Promise<number> {
+    const all = recordsBetween(await this.#listOffsets(topic, 'start'), ends)
     for (const size of BAR_DURATIONS_MS) {
       const begin = Math.ceil(now / size) * size - BARS * size
-      if (between(await this.#at(topic, begin), ends) >= all / 10) return size
+      if (recordsBetween(await this.#offsetsForTime(topic, begin), ends) >= all / 10) return size
     }
     return BAR_DURATIONS_MS.at(-1)!
   }
 
-  #at(topic: string, time: number): Promise<ReadonlyMap<number, number>> {
+  #offsetsForTime(topic: string, time: number): Promise<ReadonlyMap<number, number>> {
     const name = `${time} ${topic}`
     const known = this.#cache.get(name)
     if (known !== undefined) return known
-    const asked = this.#leaders.offsets(topic, null, new Date(time)).then(({ offsets, leftOut }) => {
+    const lookup = this.#leaders.offsets(topic, null, new Date(time)).then(({ offsets, leftOut }) => {
       // Do not cache an incomplete result.
       if (leftOut.length > 0) this.#cache.delete(name)
       return offsets
     })
-    this.#cache.set(name, asked)
-    asked.catch(() => this.#cache.delete(name))
-    return asked
+    this.#cache.set(name, lookup)
+    lookup.catch(() => this.#cache.delete(name))
+    return lookup
   }
 
   async #listOffsets(topic: string, position: 'start' | 'end'): Promise<ReadonlyMap<number, number>> {
@@ -74,11 +76,11 @@ export class Volumes {
   }
 }
 
-function sizeFor(ms: number): number {
+function barDurationFor(ms: number): number {
   return BAR_DURATIONS_MS.find((size) => size * (BARS - 1) >= ms) ?? BAR_DURATIONS_MS.at(-1)!
 }
 
 /** Unavailable partitions count as empty. */
-function between(from: ReadonlyMap<number, number>, to: ReadonlyMap<number, number>): number {
+function recordsBetween(from: ReadonlyMap<number, number>, to: ReadonlyMap<number, number>): number {
   return sum(Array.from(to, ([partition, end]) => Math.max(0, end - (from.get(partition) ?? end))))
 }

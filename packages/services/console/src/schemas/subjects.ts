@@ -57,7 +57,7 @@ export class Subjects {
 
   async page(subject: string): Promise<Omit<SubjectPage, 'mayChange'>> {
     const [newest, versions, own, defaultLevel] = await Promise.all([
-      this.#stored(subject, 'latest'),
+      this.#fetchVersion(subject, 'latest'),
       this.#versions(subject),
       this.#find<{ compatibilityLevel?: string }>('GET', `/config/${encodeURIComponent(subject)}`),
       this.defaultLevel(),
@@ -67,7 +67,7 @@ export class Subjects {
 
   /** `requested` is a number or `latest`. */
   async version(subject: string, requested: string): Promise<SchemaVersion> {
-    return versionOf(await this.#stored(subject, requested))
+    return versionOf(await this.#fetchVersion(subject, requested))
   }
 
   /** Resolves to null if the registry has no such subject. */
@@ -85,7 +85,10 @@ export class Subjects {
     const now = await this.version(subject, to)
     const before = from ?? (await this.#versions(subject)).findLast((one) => one < now.version) ?? now.version
     const old = await this.version(subject, String(before))
-    const [backward, forward] = await Promise.all([this.#reading(subject, now, old), this.#reading(subject, old, now)])
+    const [backward, forward] = await Promise.all([
+      this.#incompatibilities(subject, now, old),
+      this.#incompatibilities(subject, old, now),
+    ])
     return { from: old.version, to: now.version, lines: lineDiff(old.text, now.text), backward, forward }
   }
 
@@ -123,13 +126,17 @@ export class Subjects {
     await this.#registry.call('DELETE', pathOf(subject))
   }
 
-  async #reading(subject: string, reader: SchemaVersion, writer: SchemaVersion): Promise<readonly SchemaProblem[]> {
+  async #incompatibilities(
+    subject: string,
+    reader: SchemaVersion,
+    writer: SchemaVersion,
+  ): Promise<readonly SchemaProblem[]> {
     if (reader.type !== writer.type) return [problemOf(`${reader.type} cannot read ${writer.type}`)]
     const parsed = async ({ version }: SchemaVersion) => (await this.#registry.byVersion(subject, version)).schema
     return (await parsed(reader)).problemsReading(await parsed(writer))
   }
 
-  async #stored(subject: string, version: string): Promise<StoredVersion> {
+  async #fetchVersion(subject: string, version: string): Promise<StoredVersion> {
     return await this.#registry.call('GET', `${pathOf(subject)}/versions/${encodeURIComponent(version)}`)
   }
 

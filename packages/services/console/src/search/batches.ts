@@ -68,7 +68,7 @@ const OBJECT_BYTES = 200
 export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking: Masking | null = null): SearchResult {
   const { bytes, topic, partition, from, to, filter, isCommitted, deadLetters } = job
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-  const rowIfFitting = rowMaker(job)
+  const rowIfMatching = createRowMapper(job)
   const records: RecordRow[] = []
   const ranks: number[] = []
   const letters = deadLetters === undefined ? null : new DeadLetters(deadLetters)
@@ -107,7 +107,7 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
     if (filter !== '') undecoded ??= record.undecoded ?? null
     oldest = Math.min(oldest, record.timestamp)
     newest = Math.max(newest, record.timestamp)
-    const row = rowIfFitting(raw, record)
+    const row = rowIfMatching(raw, record)
     if (row === null) return true
     keep(row, searched - 1)
     rowBytes += bytesOf(row)
@@ -136,15 +136,19 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
 }
 
 /** The returned function returns null for a record that does not match the filter. */
-function rowMaker({ filter, columns, isWhole }: SearchJob): (raw: ReadRecord, record: Decoded) => RecordRow | null {
-  const fits = compileFilter(filter)
+function createRowMapper({
+  filter,
+  columns,
+  isWhole,
+}: SearchJob): (raw: ReadRecord, record: Decoded) => RecordRow | null {
+  const matches = compileFilter(filter)
   const fieldsOf = columns.length === 0 ? null : compileColumns(columns)
   return (raw, record) => {
     let problem = headerProblem(raw) ?? record.problem ?? null
     let fields: readonly (string | null)[] | undefined
     try {
       // An unreadable record cannot be filtered, so every search shows it.
-      if (problem === null && !fits(record)) return null
+      if (problem === null && !matches(record)) return null
       fields = fieldsOf?.(record)
     } catch (error) {
       if (!(error instanceof TooLargeError)) throw error

@@ -79,31 +79,34 @@ export class Masking {
   /** Returns null if no tag applies to the record. */
   of(record: Candidate): MaskedRecord | null {
     const origin = record.headers.length === 0 ? null : originOf(record.headers)
-    const key = this.#part(record, 'key', origin)
-    const value = this.#part(record, 'value', origin)
+    const key = this.#maskPart(record, 'key', origin)
+    const value = this.#maskPart(record, 'value', origin)
     if (key === null && value === null) return null
     const masked = Buffer.from(this.#tools.library.MASKED)
     return { key, value, headers: record.headers.map((one) => (quotesRecord(one) ? { ...one, value: masked } : one)) }
   }
 
-  #part(record: Candidate, part: 'key' | 'value', origin: string | null): MaskedPart | null {
+  #maskPart(record: Candidate, part: 'key' | 'value', origin: string | null): MaskedPart | null {
     const bytes = record[part]
     if (bytes === null) return null
     const header = schemaHeader(record.headers, part)
     const named = detectSchema(bytes, header)
     const known = named === null ? null : this.#texts.schemaOf(named, part === 'key')
     const mask = this.#maskOf(part, origin, named !== null && typeof known === 'object' && known ? named : null)
-    if (mask === null) return this.#whole(part, 'these records name too many schemas and topics')
-    if (mask.problem !== null) return this.#whole(part, `its tags are not known: ${mask.problem}`)
+    if (mask === null) return this.#maskEntirely(part, 'these records name too many schemas and topics')
+    if (mask.problem !== null) return this.#maskEntirely(part, `its tags are not known: ${mask.problem}`)
     // The schema may have tags that the topic does not have.
     if (typeof known === 'string' && isLikelySchema(named!))
-      return { ...this.#whole(part, known), undecoded: this.#texts.read(bytes, header, part === 'key') as Undecoded }
+      return {
+        ...this.#maskEntirely(part, known),
+        undecoded: this.#texts.read(bytes, header, part === 'key') as Undecoded,
+      }
     if (!mask.isNeeded) return null
     const decoded = named && this.#texts.read(bytes, header, part === 'key', (value, by) => mask.apply(value, by))
     if (decoded !== null && !isUndecoded(decoded)) return { bytes: Buffer.from(decoded.text), decoded, undecoded: null }
     // The reason may quote the bytes.
     const text = named === null ? this.#plainText(bytes, mask) : null
-    if (text === null) return this.#whole(part, 'it may have tagged fields, and cannot be decoded')
+    if (text === null) return this.#maskEntirely(part, 'it may have tagged fields, and cannot be decoded')
     return { bytes: Buffer.from(text), decoded: null, undecoded: null }
   }
 
@@ -116,7 +119,7 @@ export class Masking {
     }
   }
 
-  #whole(part: 'key' | 'value', reason: string): MaskedPart {
+  #maskEntirely(part: 'key' | 'value', reason: string): MaskedPart {
     const bytes = Buffer.from(this.#tools.library.MASKED)
     const problem = `The whole ${part} is masked, because ${reason}.`
     return { bytes, decoded: null, undecoded: { problem, replacesRecord: false } }

@@ -4,7 +4,7 @@ import { setTimeout } from 'node:timers/promises'
 import type * as Library from '@ottla/schema'
 import type { DecodeResult, Framed, KnownSchema, RecordDecoder, SchemaError, SchemaPayload } from '@ottla/schema'
 import { detectSchema, headerName, mayBeLong, schemaKey } from '@ottla/schema/frame'
-import { checkText, isJsonTooLarge, MAX_DECODED, TooLargeError } from '../filter/too-large.ts'
+import { checkJsonLength, isJsonTooLarge, MAX_DECODED_SIZE, TooLargeError } from '../filter/too-large.ts'
 import type { SchemaText } from '../record-types.ts'
 import { NO_REGISTRY } from '../schemas/no-registry.ts'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
@@ -12,11 +12,11 @@ import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 /** Arbitrary bytes can resemble a schema id, so the number of registry lookups is bounded. */
 const MAX_LOOKUPS = 20
 /** After this timeout, the search continues without the schemas. */
-const WAIT_MS = 2000
-const SILENT = 'the schema registry does not respond'
+const LOOKUP_TIMEOUT_MS = 2000
+const REGISTRY_UNRESPONSIVE = 'the schema registry does not respond'
 const TOO_LARGE = 'the record is too large to decode'
 
-const NAMES: Readonly<Record<string, string>> = { AVRO: 'Avro', JSON: 'JSON', PROTOBUF: 'Protobuf' }
+const SCHEMA_TYPE_LABELS: Readonly<Record<string, string>> = { AVRO: 'Avro', JSON: 'JSON', PROTOBUF: 'Protobuf' }
 
 /** Why a key or value is not decoded. */
 export interface Undecoded {
@@ -33,8 +33,8 @@ export class SchemaTexts {
   readonly #queued = new Map<string, { readonly named: SchemaPayload; readonly mayBeBinary: boolean }>()
   /** The last failure of the registry, which also explains the schemas that were not requested. */
   #failure: string | null = null
-  /** Batches of lookups that have exceeded `WAIT_MS` and are still in flight. */
-  #overdue = 0
+  /** Batches of lookups that have exceeded `LOOKUP_TIMEOUT_MS` and are still in flight. */
+  #overdueBatches = 0
 
   constructor(url: string | null) {
     this.#url = url
@@ -58,11 +58,11 @@ export class SchemaTexts {
       replacesRecord,
     })
     const known = this.#lookup(named, mayBeBinary)
-    if (known === undefined) return failed(this.#whyUnknown(), this.#overdue > 0)
+    if (known === undefined) return failed(this.#whyUnknown(), this.#overdueBatches > 0)
     if (!(known instanceof Error) && isTooLarge(named, known)) return failed(TOO_LARGE, true)
     const read = (writer: Framed): string => {
       const value = this.#library!.decodeValue(writer)
-      checkText(value)
+      checkJsonLength(value)
       return this.#library!.readableText(shown(value, writer))
     }
     // With its own keys, the console would show secrets to users who have none.
@@ -70,14 +70,14 @@ export class SchemaTexts {
     const result = this.#decoder!.decodeWith(known, named, options) as DecodeResult<string>
     if (result.kind === 'plain') return null
     if (result.kind === 'decoded')
-      return { schema: `${NAMES[result.writer.known.schemaType]} schema ${id}`, text: result.value }
+      return { schema: `${SCHEMA_TYPE_LABELS[result.writer.known.schemaType]} schema ${id}`, text: result.value }
     const { kind, error } = result
     if (error instanceof TooLargeError) return failed(TOO_LARGE, true)
     if (kind === 'malformed') return failed(`do not fit it: ${error.message}`)
     if (kind === 'rule-failed') return failed(error.message)
     return error.status === 404
       ? failed('the schema registry does not have it')
-      : failed(error.message, this.#overdue > 0)
+      : failed(error.message, this.#overdueBatches > 0)
   }
 
   /** Returns null if the registry does not have the schema, and the reason if that is not known. */
@@ -92,7 +92,7 @@ export class SchemaTexts {
     const queued = [...this.#queued.values()]
     this.#queued.clear()
     // Otherwise each job of a search would wait again.
-    if (queued.length === 0 || this.#overdue > 0 || this.#url === null) return false
+    if (queued.length === 0 || this.#overdueBatches > 0 || this.#url === null) return false
     const library = (this.#library ??= await import('@ottla/schema'))
     const decoder = (this.#decoder ??= new library.RecordDecoder(
       new library.RegistryClient(this.#url, REGISTRY_TIMEOUT_MS),
@@ -110,10 +110,10 @@ export class SchemaTexts {
         return isFirstFailure
       }),
     )
-    const changes = await Promise.race([lookups, setTimeout(WAIT_MS, null, { ref: false })])
+    const changes = await Promise.race([lookups, setTimeout(LOOKUP_TIMEOUT_MS, null, { ref: false })])
     if (changes !== null) return changes.includes(true)
-    this.#overdue++
-    void lookups.then(() => this.#overdue--)
+    this.#overdueBatches++
+    void lookups.then(() => this.#overdueBatches--)
     return true
   }
 
@@ -128,13 +128,13 @@ export class SchemaTexts {
 
   #whyUnknown(): string {
     if (this.#url === null) return NO_REGISTRY
-    return this.#overdue > 0 ? SILENT : (this.#failure ?? 'the schema registry was not asked yet')
+    return this.#overdueBatches > 0 ? REGISTRY_UNRESPONSIVE : (this.#failure ?? 'the schema registry was not asked yet')
   }
 }
 
 /** Rules parse the data too, so this check precedes the decoder. */
 function isTooLarge({ bytes, frame, isInHeader }: SchemaPayload, { schemaType }: KnownSchema): boolean {
-  if (schemaType !== 'JSON') return bytes.length > MAX_DECODED
+  if (schemaType !== 'JSON') return bytes.length > MAX_DECODED_SIZE
   return isJsonTooLarge(isInHeader ? bytes : bytes.subarray(frame.rest().position))
 }
 

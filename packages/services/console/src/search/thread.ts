@@ -17,7 +17,7 @@ interface PendingJob {
 export class SearchThread {
   readonly #clock: Clock
   readonly #registry: string | null
-  readonly #waiting = new Map<number, PendingJob>()
+  readonly #pendingJobs = new Map<number, PendingJob>()
   #worker: Worker | null = null
   #lastId = 0
   #isClosed = false
@@ -48,7 +48,7 @@ export class SearchThread {
       const timer = this.#clock.schedule(JOB_TIMEOUT_MS, () =>
         this.#stop('The search needs too long for these records'),
       )
-      this.#waiting.set(id, { resolve, reject, timer })
+      this.#pendingJobs.set(id, { resolve, reject, timer })
       const message: WorkerRequest = { id, job, registry: this.#registry }
       worker.postMessage(message, 'bytes' in job ? [job.bytes.buffer as ArrayBuffer] : [])
     })
@@ -63,9 +63,9 @@ export class SearchThread {
     const worker = new Worker(WORKER_CODE, { resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB } })
     worker.unref()
     worker.on('message', (response: WorkerResponse) => {
-      const waiting = this.#waiting.get(response.id)
+      const waiting = this.#pendingJobs.get(response.id)
       if (waiting === undefined) return
-      this.#waiting.delete(response.id)
+      this.#pendingJobs.delete(response.id)
       waiting.timer.cancel()
       if ('result' in response) waiting.resolve(response.result)
       else waiting.reject(new Error(response.error))
@@ -80,10 +80,10 @@ export class SearchThread {
   #stop(reason: string): void {
     void this.#worker?.terminate()
     this.#worker = null
-    for (const { reject, timer } of this.#waiting.values()) {
+    for (const { reject, timer } of this.#pendingJobs.values()) {
       timer.cancel()
       reject(new Error(reason))
     }
-    this.#waiting.clear()
+    this.#pendingJobs.clear()
   }
 }

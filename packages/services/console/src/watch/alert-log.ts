@@ -1,14 +1,14 @@
 /** The alerts that `ottla watch` would have sent since monitoring began, for several values of `--after`. */
 import type { AlertKind, AlertList, AlertRow } from '../operation-types.ts'
-import { AlertChanges, type Finding, findingsOf } from './alerts.ts'
+import { AlertDebouncer, type Finding, findingsOf } from './alerts.ts'
 import { CONDITIONS } from './problems.ts'
 import type { Watcher } from './watcher.ts'
 
-export const AFTER_MS: readonly number[] = [0, 30_000, 300_000]
+export const ALERT_DELAYS_MS: readonly number[] = [0, 30_000, 300_000]
 const MAX_RESOLVED = 200
 
 export class AlertLog {
-  readonly #logs = new Map(AFTER_MS.map((ms) => [ms, new SettledAlerts(ms)]))
+  readonly #logs = new Map(ALERT_DELAYS_MS.map((ms) => [ms, new SettledAlerts(ms)]))
   #since: number | null = null
 
   /** Call this after each poll. */
@@ -18,21 +18,21 @@ export class AlertLog {
     for (const log of this.#logs.values()) log.update(findings, now)
   }
 
-  /** `afterMs` is one of `AFTER_MS`. */
+  /** `afterMs` is one of `ALERT_DELAYS_MS`. */
   list(afterMs: number, now: number): AlertList {
     return { time: now, since: this.#since ?? now, afterMs, ...this.#logs.get(afterMs)!.list() }
   }
 }
 
 export class SettledAlerts {
-  readonly #changes: AlertChanges
+  readonly #changes: AlertDebouncer
   readonly #active = new Map<string, { row: AlertRow; lastSeen: number }>()
   /** Newest first. */
   readonly #resolved: AlertRow[] = []
   readonly #fired = new Map<AlertKind, number>()
 
   constructor(afterMs: number) {
-    this.#changes = new AlertChanges(afterMs)
+    this.#changes = new AlertDebouncer(afterMs)
   }
 
   update(findings: readonly Finding[], now: number): void {

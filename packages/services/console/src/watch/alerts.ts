@@ -25,7 +25,7 @@ interface TrackedProblem extends Finding {
   isReported: boolean
 }
 
-const NOUNS: Readonly<Record<ClusterProblem['kind'], string>> = {
+const SUBJECT_PREFIXES: Readonly<Record<ClusterProblem['kind'], string>> = {
   broker: 'Broker ',
   offline: 'Topic ',
   replicas: 'Topic ',
@@ -45,13 +45,13 @@ const NOUNS: Readonly<Record<ClusterProblem['kind'], string>> = {
 export class Alerts {
   readonly #watcher: Watcher
   readonly #clock: Clock
-  readonly #changes: AlertChanges
+  readonly #changes: AlertDebouncer
 
   /** An alert fires after a problem has lasted `settleMs`, and resolves after it has been absent as long. */
   constructor(kafka: Kafka, clock: Clock, settleMs: number) {
     this.#watcher = new Watcher(kafka, clock)
     this.#clock = clock
-    this.#changes = new AlertChanges(settleMs)
+    this.#changes = new AlertDebouncer(settleMs)
   }
 
   /** Polls the cluster, and returns the alerts that have fired or resolved since the last poll. */
@@ -76,14 +76,14 @@ export function findingsOf(watcher: Watcher, now: number): Finding[] {
     kind,
     subject,
     since: since ?? now,
-    text: `${NOUNS[kind]}${subject} ${text}`.trim(),
+    text: `${SUBJECT_PREFIXES[kind]}${subject} ${text}`.trim(),
   }))
 }
 
 /** Debounces problems into alerts. */
-export class AlertChanges {
+export class AlertDebouncer {
   readonly #settleMs: number
-  readonly #known = new Map<string, TrackedProblem>()
+  readonly #trackedProblems = new Map<string, TrackedProblem>()
 
   constructor(settleMs: number) {
     this.#settleMs = settleMs
@@ -97,12 +97,12 @@ export class AlertChanges {
 
   #observe(found: Finding, now: number): void {
     const key = `${found.kind} ${found.subject}`
-    const { since, isReported } = this.#known.get(key) ?? { since: found.since, isReported: false }
-    this.#known.set(key, { ...found, since, isReported, lastSeen: now })
+    const { since, isReported } = this.#trackedProblems.get(key) ?? { since: found.since, isReported: false }
+    this.#trackedProblems.set(key, { ...found, since, isReported, lastSeen: now })
   }
 
   *#changes(now: number, isOutage: boolean): Generator<Alert> {
-    for (const [key, known] of this.#known) {
+    for (const [key, known] of this.#trackedProblems) {
       const { lastSeen, isReported, ...alert } = known
       if (lastSeen === now) {
         if (isReported || now - known.since < this.#settleMs) continue
@@ -112,7 +112,7 @@ export class AlertChanges {
         // During an outage, it is unknown whether the problem persists.
         known.lastSeen = Math.max(lastSeen, now - 1)
       } else if (now - lastSeen >= this.#settleMs || !isReported) {
-        this.#known.delete(key)
+        this.#trackedProblems.delete(key)
         if (isReported) yield { ...alert, isOver: true }
       }
     }

@@ -8,7 +8,7 @@ export class BackupWatch {
   readonly #kafka: Kafka
   #backupsOf: (topic: TopicInfo) => BackupReport[] = () => []
   /** The topic's end offset at the last read. */
-  #end: number | undefined
+  #lastEndOffset: number | undefined
   #isRefreshing = false
 
   constructor(kafka: Kafka) {
@@ -22,11 +22,11 @@ export class BackupWatch {
   /** Never rejects. After a failure, the previous reports remain. */
   async refresh({ topics }: ClusterSnapshot): Promise<void> {
     const end = topics.get(BACKUPS_TOPIC)?.ends.get(0)
-    if (this.#isRefreshing || end === undefined || end === this.#end) return
+    if (this.#isRefreshing || end === undefined || end === this.#lastEndOffset) return
     this.#isRefreshing = true
     try {
       this.#backupsOf = await readBackups(this.#kafka)
-      this.#end = end
+      this.#lastEndOffset = end
     } catch {
       // The next poll retries.
     }

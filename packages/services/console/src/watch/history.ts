@@ -3,7 +3,7 @@ import type { TimeSeries } from '../api-types.ts'
 
 /** Ten minutes at one poll every two seconds. */
 const MAX_SAMPLES = 300
-const RECENT_MS = 600_000
+const HISTORY_SPAN_MS = 600_000
 const BUCKETS = 30
 /** Full-size charts have more buckets than sparklines. */
 export const CHART_BUCKETS = 120
@@ -41,7 +41,7 @@ export class History {
   levels(name: string, now: number, buckets: number = BUCKETS): TimeSeries {
     const highest = Array.from({ length: buckets }, (): number | null => null)
     for (const { time, value } of this.#samples(name)) {
-      const at = buckets - 1 - Math.floor((now - time) / (RECENT_MS / buckets))
+      const at = buckets - 1 - Math.floor((now - time) / (HISTORY_SPAN_MS / buckets))
       if (at >= 0 && at < buckets) highest[at] = at === buckets - 1 ? value : Math.max(highest[at] ?? value, value)
     }
     if (Number.isNaN(this.#series.get(name)?.[this.#sampleIndex % MAX_SAMPLES])) highest[buckets - 1] = null
@@ -49,7 +49,7 @@ export class History {
   }
 
   /** A counter's rate per second in each bucket of the last ten minutes. */
-  rates(name: string, now: number, spanMs: number = RECENT_MS, buckets: number = BUCKETS): TimeSeries {
+  rates(name: string, now: number, spanMs: number = HISTORY_SPAN_MS, buckets: number = BUCKETS): TimeSeries {
     const width = spanMs / buckets
     const grown = new Float64Array(buckets)
     const known = new Float64Array(buckets)
@@ -72,7 +72,7 @@ export class History {
 
   /** A counter's current rate per second. null before the second sample. */
   speed(name: string, now: number): number | null {
-    return this.rates(name, now, SPEED_MS, 1)[0]!
+    return this.rates(name, now, RATE_WINDOW_MS, 1)[0]!
   }
 
   /** How much a counter has grown in the last ten minutes. */
@@ -98,7 +98,7 @@ export class History {
   }
 }
 
-const SPEED_MS = 10_000
+const RATE_WINDOW_MS = 10_000
 
 interface Sample {
   readonly time: number

@@ -4,7 +4,7 @@ import { type HealthProblem, NO_CONTROLLER, quorumProblems } from '@ottla/client
 import type { ClusterSnapshot } from './snapshot.ts'
 
 /** Longer than an election. The lane keeps the request off the connection that all pages use. */
-const CALL = { totalTimeoutMs: 5000, lane: 'console-quorum' } as const
+const REQUEST_OPTIONS = { totalTimeoutMs: 5000, lane: 'console-quorum' } as const
 
 export class QuorumWatch {
   /** From the last response. Empty if the cluster has no KRaft, or if the user may not see the quorum. */
@@ -15,7 +15,7 @@ export class QuorumWatch {
     if (this.#isRefreshing) return
     this.#isRefreshing = true
     try {
-      const quorum = await kafka.admin().cluster.quorum(CALL)
+      const quorum = await kafka.admin().cluster.quorum(REQUEST_OPTIONS)
       this.problems = quorumProblems(quorum, (nodeId) => cluster.brokers.every(({ id }) => id !== nodeId))
     } catch (error) {
       this.problems = error instanceof KafkaError && error.retriable ? [NO_CONTROLLER] : []

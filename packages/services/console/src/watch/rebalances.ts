@@ -8,7 +8,7 @@ const MAX_PER_GROUP = 100
 const MAX_TOTAL = 2000
 const MAX_NAMES = 10
 /** While its coordinator changes, a group can be missing in the list. */
-const FORGET_MS = 60_000
+const MISSING_GROUP_TTL_MS = 60_000
 const NO_MEMBERS: MemberSample = { count: 0, names: [] }
 
 type Members = readonly GroupMember[]
@@ -38,10 +38,10 @@ export class RebalanceLog {
     groups,
     silent,
   }: Pick<ClusterSnapshot, 'time' | 'silent'> & { groups: ReadonlyMap<string, ObservedGroup> }): void {
-    for (const [id, watched] of this.#groups) {
-      watched.missingSince = groups.has(id) ? null : (watched.missingSince ?? time)
-      if (time - (watched.missingSince ?? time) < FORGET_MS) continue
-      for (const rebalance of watched.over) this.#owners.delete(rebalance)
+    for (const [id, history] of this.#groups) {
+      history.missingSince = groups.has(id) ? null : (history.missingSince ?? time)
+      if (time - (history.missingSince ?? time) < MISSING_GROUP_TTL_MS) continue
+      for (const rebalance of history.over) this.#owners.delete(rebalance)
       this.#groups.delete(id)
     }
     let isComplete = silent.size === 0
@@ -61,17 +61,17 @@ export class RebalanceLog {
   #begin(id: string, group: ObservedGroup, now: number): GroupHistory {
     const [time, members] = this.#listedAt === null ? [now, group.members] : [this.#listedAt, []]
     const lastStable = this.#listedAt === null && isRebalancing(group) ? null : { members, time }
-    const watched: GroupHistory = { since: time, members, lastStable, running: null, over: [], missingSince: null }
-    this.#groups.set(id, watched)
-    return watched
+    const history: GroupHistory = { since: time, members, lastStable, running: null, over: [], missingSince: null }
+    this.#groups.set(id, history)
+    return history
   }
 
-  #compare(watched: GroupHistory, group: ObservedGroup, time: number): void {
+  #compare(history: GroupHistory, group: ObservedGroup, time: number): void {
     const { members } = group
-    const { lastStable, running, members: before } = watched
+    const { lastStable, running, members: before } = history
     const isOver = !isRebalancing(group)
-    watched.members = members
-    if (isOver) watched.lastStable = { members, time }
+    history.members = members
+    if (isOver) history.lastStable = { members, time }
     if (isOver && running === null && isSame(before, members)) return
     const soFar = running ?? { time, atLeastMs: 0, joined: NO_MEMBERS, left: NO_MEMBERS }
     const seen: Rebalance = {
@@ -79,27 +79,28 @@ export class RebalanceLog {
       atLeastMs: isOver ? soFar.atLeastMs : time - soFar.time,
       isOver,
       atMostMs: isOver && lastStable !== null ? time - lastStable.time : null,
-      joined: withMore(soFar.joined, onlyIn(members, before)),
-      left: withMore(soFar.left, onlyIn(before, members)),
+      joined: addMembers(soFar.joined, onlyIn(members, before)),
+      left: addMembers(soFar.left, onlyIn(before, members)),
       members: members.length,
       moved: isOver && lastStable !== null ? movedBetween(lastStable.members, members) : null,
     }
-    watched.running = isOver ? null : seen
+    history.running = isOver ? null : seen
     // Without a change, the coordinator has only listed the members or partitions in another order.
-    if (isOver && (running !== null || seen.joined.count + seen.left.count + seen.moved! > 0)) this.#keep(watched, seen)
+    if (isOver && (running !== null || seen.joined.count + seen.left.count + seen.moved! > 0))
+      this.#recordCompleted(history, seen)
   }
 
-  #keep(watched: GroupHistory, rebalance: Rebalance): void {
-    watched.over.push(rebalance)
-    this.#owners.set(rebalance, watched)
-    if (watched.over.length > MAX_PER_GROUP) this.#dropOldest(watched)
+  #recordCompleted(history: GroupHistory, rebalance: Rebalance): void {
+    history.over.push(rebalance)
+    this.#owners.set(rebalance, history)
+    if (history.over.length > MAX_PER_GROUP) this.#dropOldest(history)
     if (this.#owners.size > MAX_TOTAL) this.#dropOldest(this.#owners.values().next().value!)
   }
 
-  #dropOldest(watched: GroupHistory): void {
-    const oldest = watched.over.shift()!
+  #dropOldest(history: GroupHistory): void {
+    const oldest = history.over.shift()!
     this.#owners.delete(oldest)
-    watched.since = oldest.time + oldest.atLeastMs
+    history.since = oldest.time + oldest.atLeastMs
   }
 }
 
@@ -125,7 +126,7 @@ function onlyIn(these: Members, others: Members): Members {
   return these.filter((member) => !ids.has(idOf(member)))
 }
 
-function withMore({ count, names }: MemberSample, more: Members): MemberSample {
+function addMembers({ count, names }: MemberSample, more: Members): MemberSample {
   const all = [...names, ...more.map(({ instanceId, clientId }) => instanceId ?? clientId)]
   return { count: count + more.length, names: all.slice(0, MAX_NAMES) }
 }

@@ -73,9 +73,9 @@ export interface TopicConfigs {
 
 export const POLL_OPTIONS = { totalTimeoutMs: 10_000 } as const
 /** A coordinator may wait for its commits to replicate, which must not block the shared connection. */
-const GROUP_CALL = { ...POLL_OPTIONS, lane: 'console-groups' } as const
+const GROUP_REQUEST_OPTIONS = { ...POLL_OPTIONS, lane: 'console-groups' } as const
 /** A share group's coordinator queries another broker. If that broker hangs, other groups must not wait. */
-const SHARE_CALL = { ...POLL_OPTIONS, lane: 'console-share-groups' } as const
+const SHARE_REQUEST_OPTIONS = { ...POLL_OPTIONS, lane: 'console-share-groups' } as const
 /** The timeout for group requests while a broker is unresponsive. */
 const DEGRADED_GROUPS_TIMEOUT_MS = 1000
 const STORAGE_REFRESH_MS = 10_000
@@ -145,20 +145,20 @@ async function fetchState(
   await kafka.engine.refresh()
   const infos = listed.map((info) => (topicPolicy(info.name).isHidden ? { ...info, isInternal: true } : info))
   const byName = new Map(infos.map((info) => [info.name, info]))
-  const isLed = ({ topic, partition }: TopicPartition): boolean =>
+  const hasLiveLeader = ({ topic, partition }: TopicPartition): boolean =>
     brokers.includes(byName.get(topic)?.partitions[partition]?.leader ?? -1)
   const isFresh =
     !forceRefresh &&
     before?.topics.size === infos.length &&
     before.slow.brokers.join() === brokers.join() &&
     clock.now() - before.slow.time < STORAGE_REFRESH_MS
-  const groupsRequest = fetchGroups(admin, brokers, isLed).catch((error: unknown) => {
+  const groupsRequest = fetchGroups(admin, brokers, hasLiveLeader).catch((error: unknown) => {
     // A slow coordinator must not look like a cluster outage. Known groups remain, with unknown lag.
     if (before !== null && error instanceof KafkaError && error.retriable) return null
     throw error
   })
   const [offsets, groupsResponse, slow] = await Promise.all([
-    fetchOffsets(admin, infos, isLed),
+    fetchOffsets(admin, infos, hasLiveLeader),
     silent.size === 0
       ? groupsRequest
       : kafka.engine
@@ -226,10 +226,10 @@ type HasLiveLeader = (partition: TopicPartition) => boolean
 export async function fetchOffsets(
   admin: Admin,
   infos: readonly TopicInfo[],
-  isLed: HasLiveLeader,
+  hasLiveLeader: HasLiveLeader,
 ): Promise<(topic: string) => Offsets> {
   const led = infos.flatMap(({ name: topic, partitions }) =>
-    partitions.map(({ index: partition }) => ({ topic, partition })).filter(isLed),
+    partitions.map(({ index: partition }) => ({ topic, partition })).filter(hasLiveLeader),
   )
   const [starts, ends] = await Promise.all([
     partial(admin.offsets.list(led, 'start', POLL_OPTIONS)),
@@ -248,29 +248,29 @@ export async function fetchOffsets(
 async function fetchGroups(
   admin: Admin,
   brokers: readonly number[],
-  isLed: HasLiveLeader,
+  hasLiveLeader: HasLiveLeader,
 ): Promise<{ groups: Map<string, GroupState>; hasConnect: boolean }> {
-  const all = await admin.groups.list({ brokers, ...GROUP_CALL })
+  const all = await admin.groups.list({ brokers, ...GROUP_REQUEST_OPTIONS })
   const listed = all.filter(({ protocolType }) => !SERVICE_GROUPS.has(protocolType))
   const groups = new Map<string, GroupState>()
   for (let at = 0; at < listed.length; at += GROUP_CONCURRENCY) {
     const some = await Promise.all(
-      listed.slice(at, at + GROUP_CONCURRENCY).map((group) => fetchGroupState(admin, group, isLed)),
+      listed.slice(at, at + GROUP_CONCURRENCY).map((group) => fetchGroupState(admin, group, hasLiveLeader)),
     )
     for (const group of some) groups.set(group.groupId, group)
   }
   return { groups, hasConnect: all.some(({ protocolType }) => protocolType === 'connect') }
 }
 
-async function fetchGroupState(admin: Admin, listed: ListedGroup, isLed: HasLiveLeader): Promise<GroupState> {
+async function fetchGroupState(admin: Admin, listed: ListedGroup, hasLiveLeader: HasLiveLeader): Promise<GroupState> {
   const leftOut: TopicPartition[] = []
   const only = (partition: TopicPartition): boolean => {
-    if (!isLed(partition)) leftOut.push(partition)
-    return isLed(partition)
+    if (!hasLiveLeader(partition)) leftOut.push(partition)
+    return hasLiveLeader(partition)
   }
-  const lagCall = listed.type === 'share' ? SHARE_CALL : GROUP_CALL
+  const lagCall = listed.type === 'share' ? SHARE_REQUEST_OPTIONS : GROUP_REQUEST_OPTIONS
   const [described, lag] = await Promise.all([
-    partial(admin.groups.describe(listed.groupId, GROUP_CALL)),
+    partial(admin.groups.describe(listed.groupId, GROUP_REQUEST_OPTIONS)),
     // The group may have been deleted a moment ago.
     partial(admin.groups.lag(listed.groupId, { time: true, only, ...lagCall })).catch(() => null),
   ])

@@ -4,7 +4,7 @@ import type { GroupRow, TimeSeries } from '../api-types.ts'
 /** The time between two values of `unread`. */
 export const TREND_STEP_MS = 2000
 /** A late group may change so slowly that only a comparison over this time shows it. */
-const LONG_MS = 120_000
+const LONG_WINDOW_MS = 120_000
 /** With fewer samples per window, a single commit would decide the trend. */
 const MIN_STEPS = 3
 
@@ -39,5 +39,5 @@ export function trendOf(unread: TimeSeries, writtenPerSecond: number, lateMs: nu
   }
   const short = compare(steps)
   if (short.word !== 'steady' || !isLate) return short
-  return compare(Math.min(LONG_MS / TREND_STEP_MS, unread.length - first - steps))
+  return compare(Math.min(LONG_WINDOW_MS / TREND_STEP_MS, unread.length - first - steps))
 }

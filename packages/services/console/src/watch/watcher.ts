@@ -53,14 +53,14 @@ export class Watcher {
   readonly #clock: Clock
   readonly #onPoll: () => void
   #latest: ClusterSnapshot | null = null
-  #running: Promise<void> | null = null
+  #currentPoll: Promise<void> | null = null
   #timer: Timer | null = null
-  #lastReader = 0
+  #lastReadAtMs = 0
   #lastWorkMs = Infinity
   /** The number of upcoming polls that must refresh configs, even if they are fresh. */
   #forcedRefreshes = 0
   /** The number of `invalidate` calls, and how many of them preceded the last poll. */
-  readonly #outdated = { calls: 0, seen: 0 }
+  readonly #invalidations = { calls: 0, seen: 0 }
   #isClosed = false
 
   /** `onPoll` is called after each poll, even if no broker responded. */
@@ -81,9 +81,9 @@ export class Watcher {
 
   /** Resolves to the latest snapshot. The first call starts polling. Rejects if no broker has ever responded. */
   async latest(): Promise<ClusterSnapshot> {
-    const wasIdle = this.#clock.now() - this.#lastReader > IDLE_AFTER_MS
-    this.#lastReader = this.#clock.now()
-    if (this.#latest === null || wasIdle || this.#outdated.seen < this.#outdated.calls) await this.refresh()
+    const wasIdle = this.#clock.now() - this.#lastReadAtMs > IDLE_AFTER_MS
+    this.#lastReadAtMs = this.#clock.now()
+    if (this.#latest === null || wasIdle || this.#invalidations.seen < this.#invalidations.calls) await this.refresh()
     if (this.#latest === null) throw new Error(this.outage?.message ?? 'no broker has responded yet')
     return this.#latest
   }
@@ -91,11 +91,11 @@ export class Watcher {
   /** Polls immediately, for example after a change. */
   async refresh(): Promise<void> {
     // A poll in progress may have missed the change.
-    await this.#running
-    this.#running ??= this.#poll().finally(() => {
-      this.#running = null
+    await this.#currentPoll
+    this.#currentPoll ??= this.#poll().finally(() => {
+      this.#currentPoll = null
     })
-    await this.#running
+    await this.#currentPoll
   }
 
   /** Call this after altering configs. Two polls refresh them, because the first may reach a stale broker. */
@@ -105,7 +105,7 @@ export class Watcher {
 
   /** Call this after producing. The next reader triggers a fresh snapshot, so the producer need not wait for one. */
   invalidate(): void {
-    this.#outdated.calls++
+    this.#invalidations.calls++
     this.#forcedRefreshes = Math.max(1, this.#forcedRefreshes)
   }
 
@@ -117,7 +117,7 @@ export class Watcher {
   async #poll(): Promise<void> {
     this.#timer?.cancel()
     let workMs = 0
-    const { calls } = this.#outdated
+    const { calls } = this.#invalidations
     const forceRefresh = this.#forcedRefreshes > 0
     if (forceRefresh) this.#forcedRefreshes--
     try {
@@ -141,10 +141,10 @@ export class Watcher {
       const message = error instanceof Error ? error.message : String(error)
       this.outage = { since: this.outage?.since ?? this.#clock.now(), message }
     }
-    this.#outdated.seen = calls
+    this.#invalidations.seen = calls
     if (this.#isClosed) return
     this.#onPoll()
-    const isRead = this.#clock.now() - this.#lastReader < IDLE_AFTER_MS
+    const isRead = this.#clock.now() - this.#lastReadAtMs < IDLE_AFTER_MS
     // One slow poll does not imply a large cluster: it may have waited for a broker.
     const rest = Math.min(workMs, this.#lastWorkMs) * (1 / MAX_DUTY_CYCLE - 1)
     this.#lastWorkMs = workMs
@@ -161,8 +161,8 @@ export class Watcher {
     this.rebalances.update(snapshot)
     for (const [name, topic] of snapshot.topics) {
       const growth = writtenSince(before, topic)
-      this.#count(`written ${name}`, growth)
-      if (!topic.info.isInternal) this.#count('written', growth)
+      this.#incrementCounter(`written ${name}`, growth)
+      if (!topic.info.isInternal) this.#incrementCounter('written', growth)
       if (before?.topics.get(name)?.info.id !== topic.info.id) this.lastWrites.delete(name)
       if (growth > 0) this.lastWrites.set(name, snapshot.time)
     }
@@ -175,14 +175,14 @@ export class Watcher {
       history.set(`unread ${id}`, totalLag(group))
       const { read, written, readByTopic } = progressSince(before, group)
       const share = this.moving.has(id) ? 0 : 1
-      for (const [topic, records] of readByTopic) this.#count(`consumed ${topic}`, share * records)
-      this.#count(`read ${id}`, share * read)
-      this.#count(`written for ${id}`, written)
+      for (const [topic, records] of readByTopic) this.#incrementCounter(`consumed ${topic}`, share * records)
+      this.#incrementCounter(`read ${id}`, share * read)
+      this.#incrementCounter(`written for ${id}`, written)
       readByAll += share * read
     }
     // If a group's lag is missing, the totals would be too low, so they stay unknown.
     if (!hasUnknownLag(snapshot)) {
-      this.#count('read', readByAll)
+      this.#incrementCounter('read', readByAll)
       history.set('unread', sum(Array.from(snapshot.groups.values(), (group) => totalLag(group) ?? 0)))
     }
     const sizes = snapshot.slow.directories.flatMap(({ replicas }) => replicas.map(({ bytes }) => bytes))
@@ -193,7 +193,7 @@ export class Watcher {
     this.events.length = Math.min(this.events.length, MAX_EVENTS)
   }
 
-  #count(name: string, growth: number): void {
+  #incrementCounter(name: string, growth: number): void {
     const total = (this.#totals.get(name) ?? 0) + growth
     this.#totals.set(name, total)
     this.history.set(name, total)

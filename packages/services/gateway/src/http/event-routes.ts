@@ -16,7 +16,7 @@ import { fields, integerRange, list, type Reply, type Route, reply, topicField }
 /** Proxies close idle connections. */
 const HEARTBEAT_MS = 15_000
 /** A client that reads nothing for this many heartbeats is disconnected. */
-const MAX_STALLED = 4
+const MAX_STALLED_HEARTBEATS = 4
 const STREAM_HEADERS = {
   ...SAFE_HEADERS,
   'content-type': 'text/event-stream',
@@ -110,7 +110,7 @@ async function send(
   const beat = (): void => {
     stalled = outgoing.writableNeedDrain ? stalled + 1 : 0
     heartbeat = clock.schedule(HEARTBEAT_MS, beat)
-    if (stalled >= MAX_STALLED) outgoing.destroy()
+    if (stalled >= MAX_STALLED_HEARTBEATS) outgoing.destroy()
     // With a filter, the cursor moves on without events.
     else if (stalled === 0) outgoing.write(`: still here\nid: ${listener.cursor}\n\n`)
   }

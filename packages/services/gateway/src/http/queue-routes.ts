@@ -8,7 +8,7 @@ import { FORMAT_QUERY, formatsOf, RECORD_EXAMPLE } from './formats.ts'
 import { fields, int32, integerRange, list, MAX_RECORDS, type Reply, type Route, topicField } from './route.ts'
 
 /** Once a response has this many characters, the remaining records are not decoded. */
-const MAX_LENGTH = 32 * 1024 * 1024
+const MAX_RESPONSE_CHARS = 32 * 1024 * 1024
 const AS_BYTES = { key: 'binary', value: 'binary', decrypts: false } as const
 
 const action = v.picklist(['accept', 'release', 'reject'])
@@ -65,8 +65,9 @@ async function receive(exchange: Exchange, queues: Queues): Promise<Reply | null
     let length = 0
     for (const { record, deliveryCount } of received.records) {
       // As bytes, the rest cannot be much larger than it is in Kafka.
-      const shown = length > MAX_LENGTH ? AS_BYTES : view
-      const error = length > MAX_LENGTH ? ',"error":"the response is too large to decode it. Lower maxRecords"' : ''
+      const shown = length > MAX_RESPONSE_CHARS ? AS_BYTES : view
+      const error =
+        length > MAX_RESPONSE_CHARS ? ',"error":"the response is too large to decode it. Lower maxRecords"' : ''
       const { json } = await recordJson(caller, record, shown, `,"deliveryCount":${deliveryCount}${error}`)
       records.push(json)
       length += json.length

@@ -17,8 +17,8 @@ import { fields, IDEMPOTENCY, int32, integerRange, list, MAX_RECORDS, type Reply
 
 const FETCH_BYTES = 1024 * 1024
 /** A response accepts no further records after this many characters. */
-const MAX_LENGTH = 4 * 1024 * 1024
-const POLL_MS = 200
+const MAX_RESPONSE_CHARS = 4 * 1024 * 1024
+const POLL_INTERVAL_MS = 200
 
 const NewRecords = fields({
   records: list(
@@ -127,7 +127,7 @@ async function read(exchange: Exchange): Promise<Reply> {
             .offsets.list(location, from === 'latest' ? 'end' : 'start', { isolation: 'committed' })
         )[0]!.offset
       : integerParameter(query, 'offset', 0, [0, Number.MAX_SAFE_INTEGER])
-  const shown: string[] = []
+  const rendered: string[] = []
   for (let length = 0; ; ) {
     const offset = next
     const found = await readAt(caller.kafka, location, offset, FETCH_BYTES)
@@ -137,17 +137,17 @@ async function read(exchange: Exchange): Promise<Reply> {
       return { json: JSON.stringify({ records: [], next, gap: { from: offset, to: next, reason: found.gap } }) }
     }
     for (const record of found.records) {
-      if (shown.length === limit || length > MAX_LENGTH) {
+      if (rendered.length === limit || length > MAX_RESPONSE_CHARS) {
         next = record.offset
         break
       }
       if (keys !== null && !keys.has((await partJson(caller, record, 'key', { ...view, key: 'auto' })).json)) continue
       const { json } = await recordJson(caller, record, view)
-      shown.push(json)
+      rendered.push(json)
       length += json.length
     }
-    if (shown.length > 0 || clock.monotonic() >= untilMs || exchange.isDisconnected) break
-    if (next === offset) await sleep(clock, Math.min(POLL_MS, untilMs - clock.monotonic()))
+    if (rendered.length > 0 || clock.monotonic() >= untilMs || exchange.isDisconnected) break
+    if (next === offset) await sleep(clock, Math.min(POLL_INTERVAL_MS, untilMs - clock.monotonic()))
   }
-  return { json: `{"records":[${shown.join()}],"next":${next}}` }
+  return { json: `{"records":[${rendered.join()}],"next":${next}}` }
 }

@@ -34,18 +34,18 @@ export class Backlog {
   #size = 0
   readonly #semaphores = new WeakMap<Caller, Semaphore>()
 
-  /** Call `drop` after use. The chunk is empty if `isWanted` returns false when the read is dequeued. */
+  /** Call `drop` after use. The chunk is empty if `isStillNeeded` returns false when the read is dequeued. */
   read(
     caller: Caller,
     location: TopicPartition & { readonly offset: number },
     state: SnapshotRange | null,
-    isWanted: () => boolean,
+    isStillNeeded: () => boolean,
   ): Promise<Chunk> {
     const semaphore = this.#semaphores.get(caller) ?? new Semaphore(READS_PER_CALLER)
     this.#semaphores.set(caller, semaphore)
     return semaphore.runExclusive(async () => {
-      if (!isWanted()) return { entries: null, next: location.offset, gap: null, size: 0 }
-      return this.#keep(await (state === null ? readChunk(caller, location) : readSnapshot(caller, location, state)))
+      if (!isStillNeeded()) return { entries: null, next: location.offset, gap: null, size: 0 }
+      return this.#retain(await (state === null ? readChunk(caller, location) : readSnapshot(caller, location, state)))
     })
   }
 
@@ -54,7 +54,7 @@ export class Backlog {
     chunk.entries = null
   }
 
-  #keep(chunk: Chunk): Chunk {
+  #retain(chunk: Chunk): Chunk {
     for (const oldest of this.#chunks) {
       if (this.#size + chunk.size <= MAX_BYTES) break
       this.drop(oldest)

@@ -11,7 +11,7 @@ export class Entry {
   readonly record: ConsumerRecord
   /** The estimated memory with one encoding, in bytes. */
   readonly size: number
-  #length = 0
+  #cachedChars = 0
   readonly #rendered = new Map<string, Rendered | Promise<Rendered>>()
 
   constructor(record: ConsumerRecord) {
@@ -21,30 +21,30 @@ export class Entry {
 
   /** Rejects if the registry is unavailable. */
   json(caller: Caller, view: View): string | Promise<string> {
-    return this.#shared(`${view.key} ${view.value} ${view.decrypts}`, () => recordJson(caller, this.record, view))
+    return this.#renderCached(`${view.key} ${view.value} ${view.decrypts}`, () => recordJson(caller, this.record, view))
   }
 
   /** The JSON of the key in the format `auto`. Filters compare it. */
   key(caller: Caller, { decrypts }: View): string | Promise<string> {
-    return this.#shared(decrypts ? 'plain key' : 'key', () =>
+    return this.#renderCached(decrypts ? 'plain key' : 'key', () =>
       partJson(caller, this.record, 'key', { key: 'auto', value: 'auto', decrypts }),
     )
   }
 
-  #shared(name: string, show: () => Promise<Rendered>): string | Promise<string> {
+  #renderCached(name: string, render: () => Promise<Rendered>): string | Promise<string> {
     const known = this.#rendered.get(name)
     if (known === undefined) {
-      const showing = show()
-      this.#rendered.set(name, showing)
-      return showing.then(
-        (shown) => {
-          const length = this.#length + shown.json.length
-          if (shown.isCallerSpecific === true || length > MAX_GROWTH * this.size) this.#rendered.delete(name)
+      const rendering = render()
+      this.#rendered.set(name, rendering)
+      return rendering.then(
+        (rendered) => {
+          const length = this.#cachedChars + rendered.json.length
+          if (rendered.isCallerSpecific === true || length > MAX_GROWTH * this.size) this.#rendered.delete(name)
           else {
-            this.#rendered.set(name, shown)
-            this.#length = length
+            this.#rendered.set(name, rendered)
+            this.#cachedChars = length
           }
-          return shown.json
+          return rendered.json
         },
         (error: unknown) => {
           this.#rendered.delete(name)
@@ -53,6 +53,6 @@ export class Entry {
       )
     }
     if (!(known instanceof Promise)) return known.json
-    return known.then(async (shown) => (shown.isCallerSpecific === true ? await show() : shown).json)
+    return known.then(async (rendered) => (rendered.isCallerSpecific === true ? await render() : rendered).json)
   }
 }

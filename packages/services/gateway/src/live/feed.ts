@@ -48,14 +48,14 @@ export class Feed {
   readonly #onEmpty: () => void
   readonly #groups = new Map<Caller, SubscriberGroup>()
   /** The batches of all tails, oldest first. */
-  readonly #order: { readonly tail: Tail; readonly size: number }[] = []
+  readonly #evictionQueue: { readonly tail: Tail; readonly size: number }[] = []
   #size = 0
   #waking: Subscriber[] | null = null
   #wakeAgain = false
   /** The gateway has no permissions of its own, so the consumer uses one listener's credentials. */
   #reader: { readonly caller: Caller; readonly consumer: Consumer } | null = null
   #timer: Timer | null = null
-  #checkAtMs: number | null = null
+  #revalidateAtMs: number | null = null
 
   constructor(topic: TopicInfo, ends: readonly number[], revalidationMs: number, onEmpty: () => void) {
     this.tails = ends.map((end) => ({ from: end, to: end, batches: [] }))
@@ -74,8 +74,8 @@ export class Feed {
     this.#groups.set(subscriber.caller, group)
     group.decrypts = decrypts
     group.subscribers.add(subscriber)
-    if (this.#reader === null) this.#read(subscriber.caller)
-    this.#grow(partitionCount)
+    if (this.#reader === null) this.#startConsumer(subscriber.caller)
+    this.#addPartitions(partitionCount)
   }
 
   leave(subscriber: Subscriber): void {
@@ -89,14 +89,14 @@ export class Feed {
     this.#timer?.cancel()
     const [other] = this.#groups.keys()
     if (other === undefined) this.#onEmpty()
-    else this.#read(other)
+    else this.#startConsumer(other)
   }
 
   decrypts(caller: Caller): boolean {
     return this.#groups.get(caller)?.decrypts === true
   }
 
-  #read(caller: Caller): void {
+  #startConsumer(caller: Caller): void {
     const consumer = caller.kafka.consumer({
       isolationLevel: 'read_committed',
       autoOffsetReset: 'none',
@@ -114,14 +114,14 @@ export class Feed {
         if (this.#reader?.consumer !== consumer) return
         // On reconnecting, each listener validates its own offsets.
         const isLost = error instanceof KafkaError && error.code === 'OFFSET_OUT_OF_RANGE'
-        this.#end(caller, isLost ? new GatewayError(503, error.message) : gatewayError(error))
+        this.#endSubscribers(caller, isLost ? new GatewayError(503, error.message) : gatewayError(error))
       })
-    this.#checkLater(caller)
+    this.#scheduleRevalidation(caller)
   }
 
   #add(records: readonly ConsumerRecord[]): void {
     while (this.#size > TAIL_BYTES) {
-      const { tail, size } = this.#order.shift()!
+      const { tail, size } = this.#evictionQueue.shift()!
       tail.from = Math.max(tail.from, tail.batches.shift()!.at(-1)!.record.offset + 1)
       this.#size -= size
     }
@@ -131,7 +131,7 @@ export class Feed {
     const size = entries.reduce((sum, entry) => sum + entry.size, 0)
     tail.batches.push(entries)
     tail.to = Math.max(tail.to, offset + 1)
-    this.#order.push({ tail, size })
+    this.#evictionQueue.push({ tail, size })
     this.#size += size
     this.#wake()
   }
@@ -157,7 +157,7 @@ export class Feed {
     slice()
   }
 
-  #grow(partitionCount: number): void {
+  #addPartitions(partitionCount: number): void {
     if (partitionCount <= this.tails.length || this.#reader === null) return
     const known = this.tails.length
     while (this.tails.length < partitionCount) this.tails.push({ from: 0, to: 0, batches: [] })
@@ -168,31 +168,31 @@ export class Feed {
   }
 
   /** The interval runs from the last check, even if the consumer has been replaced since. */
-  #checkLater({ kafka }: Caller): void {
+  #scheduleRevalidation({ kafka }: Caller): void {
     const { clock } = kafka.engine.world
-    this.#checkAtMs ??= clock.monotonic() + this.#revalidationMs
-    this.#timer = clock.schedule(Math.max(0, this.#checkAtMs - clock.monotonic()), () => {
-      this.#checkAtMs = null
-      this.#checkLater(this.#reader!.caller)
-      for (const [caller, group] of this.#groups) void this.#check(caller, group)
+    this.#revalidateAtMs ??= clock.monotonic() + this.#revalidationMs
+    this.#timer = clock.schedule(Math.max(0, this.#revalidateAtMs - clock.monotonic()), () => {
+      this.#revalidateAtMs = null
+      this.#scheduleRevalidation(this.#reader!.caller)
+      for (const [caller, group] of this.#groups) void this.#revalidate(caller, group)
     })
   }
 
-  async #check(caller: Caller, group: SubscriberGroup): Promise<void> {
+  async #revalidate(caller: Caller, group: SubscriberGroup): Promise<void> {
     const { name, id } = this.#topic
     try {
       group.decrypts = await checkReader(caller, name)
       if (caller !== this.#reader?.caller) return
       const now = await fetchTopic(caller.kafka, name)
-      if (now.id === id) return this.#grow(now.partitions.length)
-      for (const one of this.#groups.keys()) this.#end(one, topicRecreatedError(name))
+      if (now.id === id) return this.#addPartitions(now.partitions.length)
+      for (const one of this.#groups.keys()) this.#endSubscribers(one, topicRecreatedError(name))
     } catch (error) {
       // Fail closed, even if no broker responds: a caller with unknown permissions must receive no records.
-      this.#end(caller, gatewayError(error))
+      this.#endSubscribers(caller, gatewayError(error))
     }
   }
 
-  #end(caller: Caller, reason: GatewayError): void {
+  #endSubscribers(caller: Caller, reason: GatewayError): void {
     for (const subscriber of this.#groups.get(caller)?.subscribers ?? []) subscriber.end(reason)
   }
 }

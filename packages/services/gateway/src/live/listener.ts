@@ -48,7 +48,7 @@ export class Listener implements Subscriber {
   /** The round-robin position among the partitions. */
   #roundRobin = 0
   #wake: (() => void) | null = null
-  #reason: GatewayError | null = null
+  #endReason: GatewayError | null = null
 
   constructor(
     caller: Caller,
@@ -73,9 +73,9 @@ export class Listener implements Subscriber {
   /** Resolves to one or more events, or to null after the end. Calls must not overlap. */
   async next(): Promise<LiveEvent[] | null> {
     try {
-      while (this.#reason === null) {
+      while (this.#endReason === null) {
         const events = await this.#step()
-        if (events.length > 0 && this.#reason === null) return events
+        if (events.length > 0 && this.#endReason === null) return events
       }
     } catch (error) {
       this.end(gatewayError(error))
@@ -89,9 +89,9 @@ export class Listener implements Subscriber {
   }
 
   readonly end = (cause: Error = CLOSED): void => {
-    if (this.#reason !== null) return
+    if (this.#endReason !== null) return
     const reason = gatewayError(cause)
-    this.#reason = reason
+    this.#endReason = reason
     this.caller.onEnd.delete(this.end)
     for (const { feed } of this.#topics) feed.leave(this)
     this.#dropChunk()
@@ -115,7 +115,7 @@ export class Listener implements Subscriber {
       while (topic.offsets.length <= partition) topic.offsets.push(0)
       const offset = topic.offsets[partition]!
       if (offset < (this.#isInSnapshot ? (topic.snapshotEnds[partition] ?? 0) : tail.from))
-        return this.#read(topic, partition)
+        return this.#readBacklog(topic, partition)
       if (!this.#isInSnapshot && offset < tail.to) return this.#render(topic, partition, batchAt(tail, offset), null)
     }
     if (!this.#isInSnapshot) return new Promise((resolve) => (this.#wake = () => resolve([])))
@@ -123,14 +123,14 @@ export class Listener implements Subscriber {
     return Promise.resolve([{ type: 'ready', json: '{}', cursor: this.cursor }])
   }
 
-  async #read(topic: TopicSubscription, partition: number): Promise<LiveEvent[]> {
+  async #readBacklog(topic: TopicSubscription, partition: number): Promise<LiveEvent[]> {
     const offset = topic.offsets[partition]!
     const needsTombstones = offset !== topic.starts[partition]
     const state = this.#isInSnapshot ? { until: topic.snapshotEnds[partition]!, needsTombstones } : null
     const location = { topic: topic.name, partition, offset }
-    const chunk = await this.#backlog.read(this.caller, location, state, () => this.#reason === null)
+    const chunk = await this.#backlog.read(this.caller, location, state, () => this.#endReason === null)
     this.#chunk = { chunk, topic, partition }
-    if (this.#reason !== null) this.#dropChunk()
+    if (this.#endReason !== null) this.#dropChunk()
     // A new leader's high watermark may still lag.
     else if (chunk.next === offset) await sleep(this.caller.kafka.engine.world.clock, RETRY_MS)
     return this.#chunk === null ? [] : await this.#fromChunk()
@@ -160,8 +160,8 @@ export class Listener implements Subscriber {
     const { caller } = this
     const { key, value, keys } = this.#view
     const view = { key, value, decrypts: topic.feed.decrypts(caller) }
-    const first = firstAt(entries, topic.offsets[partition]!, (entry) => entry)
-    const shown: (readonly [offset: number, json: string])[] = []
+    const first = lowerBound(entries, topic.offsets[partition]!, (entry) => entry)
+    const rendered: (readonly [offset: number, json: string])[] = []
     let at = first
     for (let length = 0; at < entries.length && at < first + MAX_BATCH_RECORDS && length < MAX_BATCH_CHARS; at++) {
       const entry = entries[at]!
@@ -169,15 +169,15 @@ export class Listener implements Subscriber {
         const name = entry.key(caller, view)
         if (!keys.has(typeof name === 'string' ? name : await name)) continue
       }
-      const made = entry.json(caller, view)
-      const json = typeof made === 'string' ? made : await made
-      shown.push([entry.record.offset, json])
+      const rendering = entry.json(caller, view)
+      const json = typeof rendering === 'string' ? rendering : await rendering
+      rendered.push([entry.record.offset, json])
       length += json.length
     }
     const isShort = this.#topics.reduce((sum, { offsets }) => sum + offsets.length, 0) <= FEW_PARTITIONS
-    const events = shown.map(([offset, json], index): LiveEvent => {
+    const events = rendered.map(([offset, json], index): LiveEvent => {
       topic.offsets[partition] = offset + 1
-      return { type: 'record', json, cursor: isShort || index === shown.length - 1 ? this.cursor : null }
+      return { type: 'record', json, cursor: isShort || index === rendered.length - 1 ? this.cursor : null }
     })
     topic.offsets[partition] = entries[at]?.record.offset ?? next ?? entries.at(-1)!.record.offset + 1
     return events
@@ -192,11 +192,11 @@ export class Listener implements Subscriber {
 const CLOSED: GatewayError = new GatewayError(499, 'The listener has disconnected')
 
 function batchAt({ batches }: Tail, offset: number): readonly Entry[] {
-  return batches[firstAt(batches, offset, (batch) => batch.at(-1)!)]!
+  return batches[lowerBound(batches, offset, (batch) => batch.at(-1)!)]!
 }
 
 /** The index of the first item at or after an offset. */
-function firstAt<T>(items: readonly T[], offset: number, entryOf: (item: T) => Entry): number {
+function lowerBound<T>(items: readonly T[], offset: number, entryOf: (item: T) => Entry): number {
   let low = 0
   let high = items.length
   while (low < high) {

@@ -73,11 +73,11 @@ export class Device {
   async run(address: string): Promise<void> {
     let refusal: MqttError | null = null
     try {
-      const connect = await this.#within(CONNECT_TIMEOUT_MS, this.#readConnect())
+      const connect = await this.#withTimeout(CONNECT_TIMEOUT_MS, this.#readConnect())
       const { unacknowledged, arriving } = await this.#accept(connect, address)
       const budgets = { unacknowledged: new ByteSemaphore(DEVICE_BYTES, unacknowledged), arriving }
-      const silenceMs = (connect.keepalive ?? 0) * 1500
-      for (let count = 1; !this.#isEnded && (await this.#next(budgets, silenceMs)); count++) {
+      const keepAliveTimeoutMs = (connect.keepalive ?? 0) * 1500
+      for (let count = 1; !this.#isEnded && (await this.#handleNextPacket(budgets, keepAliveTimeoutMs)); count++) {
         if (count % PACKETS_PER_YIELD === 0) await new Promise<void>((resolve) => this.#host.clock.defer(resolve))
       }
     } catch (error) {
@@ -130,10 +130,10 @@ export class Device {
     })
     this.#caller = caller
     caller.onEnd.add(this.#onCallerEnd)
-    const last = will === undefined ? null : await this.#outgoing(will)
+    const willRecord = will === undefined ? null : await this.#toRecord(will)
     if (this.#isEnded) throw new ConnectionClosedError()
     const budgets = this.#host.enter(this, caller, this.#clientId)
-    this.#will = last
+    this.#will = willRecord
     this.#isAccepted = true
     const limits = { maximumQoS: 1, maximumPacketSize: this.#host.maxPacketBytes, sessionExpiryInterval: 0 }
     const assigned = clientId === '' && { assignedClientIdentifier: this.#clientId }
@@ -143,15 +143,15 @@ export class Device {
   }
 
   /** Handles one packet, and waits while the byte limits are exhausted. Resolves to false after DISCONNECT. */
-  async #next({ unacknowledged, arriving }: ByteLimits, silenceMs: number): Promise<boolean> {
+  async #handleNextPacket({ unacknowledged, arriving }: ByteLimits, keepAliveTimeoutMs: number): Promise<boolean> {
     const { maxPacketBytes } = this.#host
-    const size = await this.#within(silenceMs, this.#wire.nextSize())
+    const size = await this.#withTimeout(keepAliveTimeoutMs, this.#wire.nextSize())
     if (size > maxPacketBytes) throw new MqttError(Reason.tooLarge, `A packet has at most ${maxPacketBytes} bytes`)
     const isLarge = size > SMALL_BYTES
     if (isLarge) await arriving.acquire(size)
     let packet: Packet
     try {
-      packet = await this.#within(PACKET_TIMEOUT_MS, this.#wire.packet(size))
+      packet = await this.#withTimeout(PACKET_TIMEOUT_MS, this.#wire.packet(size))
       // A ping must not wait for the messages of others.
       if (packet.cmd !== 'publish') return this.#respond(packet)
       await unacknowledged.acquire(size + OVERHEAD_BYTES)
@@ -195,7 +195,7 @@ export class Device {
     // A PUBACK makes the device discard the message, so it is sent only for non-retriable errors.
     const getsPuback = ({ reason }: MqttError): boolean =>
       qos === 1 && this.#wire.version === 5 && reason !== Reason.busy
-    const outgoing = await this.#outgoing(packet).catch(toMqttError)
+    const outgoing = await this.#toRecord(packet).catch(toMqttError)
     if (this.#isEnded) return
     if (outgoing instanceof MqttError && !getsPuback(outgoing)) throw outgoing
     const written = outgoing instanceof MqttError ? outgoing : this.#write(outgoing)
@@ -210,7 +210,7 @@ export class Device {
   }
 
   /** The topic must exist. Otherwise every typo in a device would create one. */
-  async #outgoing(message: Message): Promise<Outgoing> {
+  async #toRecord(message: Message): Promise<Outgoing> {
     const topic = this.#host.routes.topicOf(message.topic)
     const { engine } = this.#caller!.kafka
     if (engine.metadata.topic(topic) === null) await engine.topics([topic])
@@ -230,10 +230,10 @@ export class Device {
 
   #sendReason(refusal: MqttError): void {
     const { reason: reasonCode, returnCode, message } = refusal
-    const told = { reasonCode, properties: this.#reasonOf(message) }
+    const reasonFields = { reasonCode, properties: this.#reasonOf(message) }
     if (this.#wire.version === null) return
-    if (!this.#isAccepted) this.#wire.send({ cmd: 'connack', sessionPresent: false, returnCode, ...told })
-    else if (this.#wire.version === 5) this.#wire.send({ cmd: 'disconnect', ...told })
+    if (!this.#isAccepted) this.#wire.send({ cmd: 'connack', sessionPresent: false, returnCode, ...reasonFields })
+    else if (this.#wire.version === 5) this.#wire.send({ cmd: 'disconnect', ...reasonFields })
     // MQTT 3.1.1 cannot convey the reason, so log it.
     if (reasonCode !== Reason.stopping) this.#log('the gateway ends the connection of a device', refusal)
   }
@@ -249,9 +249,9 @@ export class Device {
   }
 
   /** Ends the connection if a read takes longer than `ms`. 0: no limit. */
-  async #within<T>(ms: number, read: Promise<T>): Promise<T> {
-    const late = (): void => this.end(new MqttError(Reason.keepAlive, `No packet has arrived for ${ms} ms`))
-    const timer = ms === 0 ? null : this.#host.clock.schedule(ms, late)
+  async #withTimeout<T>(ms: number, read: Promise<T>): Promise<T> {
+    const onTimeout = (): void => this.end(new MqttError(Reason.keepAlive, `No packet has arrived for ${ms} ms`))
+    const timer = ms === 0 ? null : this.#host.clock.schedule(ms, onTimeout)
     try {
       return await read
     } finally {

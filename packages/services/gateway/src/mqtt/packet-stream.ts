@@ -16,7 +16,7 @@ export class PacketStream {
   readonly #clock: Clock
   readonly #parser = parser()
   #parsed: Packet | Error | null = null
-  #rest: Buffer = Buffer.alloc(0)
+  #buffered: Buffer = Buffer.alloc(0)
   #wake: () => void = () => {}
   #isClosed = false
 
@@ -35,9 +35,9 @@ export class PacketStream {
   async nextSize(): Promise<number> {
     let length = 0
     for (let at = 1; at <= 4; at++) {
-      while (this.#rest.length <= at) this.#rest = Buffer.concat([this.#rest, await this.#chunk()])
-      length += (this.#rest[at]! & 0x7f) * 128 ** (at - 1)
-      if (this.#rest[at]! < 0x80) return 1 + at + length
+      while (this.#buffered.length <= at) this.#buffered = Buffer.concat([this.#buffered, await this.#readChunk()])
+      length += (this.#buffered[at]! & 0x7f) * 128 ** (at - 1)
+      if (this.#buffered[at]! < 0x80) return 1 + at + length
     }
     throw new MqttError(Reason.malformed, 'The length of a packet has more than four bytes')
   }
@@ -46,9 +46,9 @@ export class PacketStream {
   async packet(size: number): Promise<Packet> {
     const bytes = Buffer.allocUnsafeSlow(size)
     for (let filled = 0; filled < size; ) {
-      if (this.#rest.length === 0) this.#rest = await this.#chunk()
-      const copied = this.#rest.copy(bytes, filled)
-      this.#rest = this.#rest.subarray(copied)
+      if (this.#buffered.length === 0) this.#buffered = await this.#readChunk()
+      const copied = this.#buffered.copy(bytes, filled)
+      this.#buffered = this.#buffered.subarray(copied)
       filled += copied
     }
     const packet = this.#parse(bytes)
@@ -84,7 +84,7 @@ export class PacketStream {
     }
   }
 
-  async #chunk(): Promise<Buffer> {
+  async #readChunk(): Promise<Buffer> {
     while (!this.#isClosed) {
       const chunk = this.#socket.read() as Buffer | null
       if (chunk !== null) return chunk

@@ -21,7 +21,7 @@ const MAX_BYTES = 4 * 1024 * 1024
 /** How long to wait at one broker before trying the next. */
 const BROKER_WAIT_MS = 250
 /** How often to check whether another gateway has closed a session. */
-const WATCH_MS = 1000
+const SESSION_CHECK_INTERVAL_MS = 1000
 const FIRST_EPOCH = 0
 /** An epoch that no session reaches. The broker's error reveals whether the session exists, without side effects. */
 const PROBE_EPOCH = 1_000_000
@@ -51,27 +51,27 @@ interface Membership {
 
 export class Queues {
   readonly #memberships = new Map<Caller, Map<string, Membership>>()
-  readonly #members = new Quota({ resource: 'queues', capacity: MAX_MEMBERS })
-  readonly #sessions = new Quota({ resource: 'open receives', capacity: MAX_SESSIONS })
+  readonly #memberQuota = new Quota({ resource: 'queues', capacity: MAX_MEMBERS })
+  readonly #sessionQuota = new Quota({ resource: 'open receives', capacity: MAX_SESSIONS })
   /** By member: ends the wait for its acknowledgement. */
-  readonly #watched = new Map<string, () => void>()
+  readonly #ackWaiters = new Map<string, () => void>()
   #roundRobin = 0
 
   /** Resolves to null if there is no record within `waitMs`. Rejects with GatewayError or a KafkaError. */
   async receive(caller: Caller, options: ReceiveOptions): Promise<Received | null> {
     const { engine } = caller.kafka
-    this.#sessions.acquire(caller)
+    this.#sessionQuota.acquire(caller)
     const memberId = randomUuid(engine.world.random)
     const end = (): void => {
       engine.closeLane(memberId)
-      this.#sessions.release(caller)
+      this.#sessionQuota.release(caller)
       caller.release()
     }
     caller.hold()
     try {
       const received = await this.#poll(caller, memberId, options)
       if (received === null) end()
-      else void this.#watch(caller, options.group, received).finally(end)
+      else void this.#awaitSessionEnd(caller, options.group, received).finally(end)
       return received
     } catch (error) {
       end()
@@ -83,9 +83,9 @@ export class Queues {
   async acknowledge({ kafka: { engine } }: Caller, groupId: string, receipt: Receipt): Promise<void> {
     try {
       await endSession(engine, groupId, receipt)
-      this.#watched.get(receipt.memberId)?.()
+      this.#ackWaiters.get(receipt.memberId)?.()
     } catch (error) {
-      if (!(error instanceof KafkaError) || !TOO_LATE.includes(error.errorCode)) throw error
+      if (!(error instanceof KafkaError) || !EXPIRED_RECEIPT_ERRORS.includes(error.errorCode)) throw error
       const message = 'The receipt is used or has expired. Records that were not acknowledged are delivered again'
       throw new GatewayError(40_904, message)
     }
@@ -122,14 +122,14 @@ export class Queues {
     let membership = all.get(key)
     if (membership === undefined) {
       if (caller.endReason !== null) throw caller.endReason
-      this.#members.check(caller)
+      this.#memberQuota.check(caller)
       const member = new ShareMember(engine, group, [topic], () => {})
       const leave = (): void => {
         if (!caller.onEnd.delete(leave)) return
         joined.idle?.cancel()
         all.delete(key)
         if (all.size === 0) this.#memberships.delete(caller)
-        this.#members.release(caller)
+        this.#memberQuota.release(caller)
         void member.leave()
       }
       const joined: Membership = { error: null, idle: null, leave }
@@ -138,7 +138,7 @@ export class Queues {
         leave()
       })
       caller.onEnd.add(leave)
-      this.#members.acquire(caller)
+      this.#memberQuota.acquire(caller)
       this.#memberships.set(caller, all.set(key, joined))
       membership = joined
     }
@@ -148,7 +148,7 @@ export class Queues {
   }
 
   /** Resolves when the session is closed or its locks expire. */
-  async #watch(caller: Caller, groupId: string, { receipt, lockMs }: Received): Promise<void> {
+  async #awaitSessionEnd(caller: Caller, groupId: string, { receipt, lockMs }: Received): Promise<void> {
     const { engine } = caller.kafka
     const { clock } = engine.world
     const { memberId, brokerId } = receipt
@@ -161,18 +161,18 @@ export class Queues {
     const untilMs = clock.monotonic() + lockMs
     const isAcknowledgedHere = (): Promise<boolean> =>
       new Promise((resolve) => {
-        const timer = clock.schedule(WATCH_MS, () => resolve(false))
-        this.#watched.set(memberId, () => {
+        const timer = clock.schedule(SESSION_CHECK_INTERVAL_MS, () => resolve(false))
+        this.#ackWaiters.set(memberId, () => {
           timer.cancel()
           resolve(true)
         })
       })
     while (!(await isAcknowledgedHere()) && clock.monotonic() < untilMs && (await exists()));
-    this.#watched.delete(memberId)
+    this.#ackWaiters.delete(memberId)
   }
 }
 
-const TOO_LATE: readonly number[] = [
+const EXPIRED_RECEIPT_ERRORS: readonly number[] = [
   ErrorCode.SHARE_SESSION_NOT_FOUND,
   ErrorCode.INVALID_RECORD_STATE,
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
@@ -220,8 +220,8 @@ async function fetchFrom(
     }
     for (const one of errorCode === ErrorCode.NONE ? acquiredIn(topic.name, data) : []) {
       if (typeof one.found !== 'number') records.push({ record: one.found, deliveryCount: one.deliveryCount })
-      const how = typeof one.found === 'number' ? one.found : Acknowledge.accept
-      addOffset(ranges, partition, one.offset, how)
+      const acknowledgeType = typeof one.found === 'number' ? one.found : Acknowledge.accept
+      addOffset(ranges, partition, one.offset, acknowledgeType)
     }
   }
   const receipt = { brokerId, memberId, topicId: topic.id, ranges }

@@ -14,7 +14,7 @@ export interface Receipt {
   readonly memberId: Uuid
   readonly topicId: Uuid
   /** The offsets that the member has acquired. Those with a record begin as `accept`. */
-  readonly ranges: [partition: number, first: number, last: number, how: Acknowledge][]
+  readonly ranges: [partition: number, first: number, last: number, acknowledgeType: Acknowledge][]
 }
 
 const offset = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
@@ -53,24 +53,29 @@ export function applyAcknowledgements(
   action: AcknowledgeType,
   exceptions: readonly RecordAcknowledgement[],
 ): Receipt {
-  const left = new Map(exceptions.map((one) => [`${one.partition}-${one.offset}`, one.action]))
+  const overrides = new Map(exceptions.map((one) => [`${one.partition}-${one.offset}`, one.action]))
   const ranges: Receipt['ranges'] = []
-  for (const [partition, first, last, how] of receipt.ranges) {
-    if (how !== Acknowledge.accept) ranges.push([partition, first, last, how])
-    for (let at = first; at <= last && how === Acknowledge.accept; at++) {
-      addOffset(ranges, partition, at, Acknowledge[left.get(`${partition}-${at}`) ?? action])
-      left.delete(`${partition}-${at}`)
+  for (const [partition, first, last, acknowledgeType] of receipt.ranges) {
+    if (acknowledgeType !== Acknowledge.accept) ranges.push([partition, first, last, acknowledgeType])
+    for (let at = first; at <= last && acknowledgeType === Acknowledge.accept; at++) {
+      addOffset(ranges, partition, at, Acknowledge[overrides.get(`${partition}-${at}`) ?? action])
+      overrides.delete(`${partition}-${at}`)
     }
   }
-  const [unknown] = left.keys()
+  const [unknown] = overrides.keys()
   if (unknown !== undefined) throw new GatewayError(400, `The receipt has no record at partition and offset ${unknown}`)
   return { ...receipt, ranges }
 }
 
-export function addOffset(ranges: Receipt['ranges'], partition: number, at: number, how: Acknowledge): void {
+export function addOffset(
+  ranges: Receipt['ranges'],
+  partition: number,
+  at: number,
+  acknowledgeType: Acknowledge,
+): void {
   const last = ranges.at(-1)
-  if (last?.[0] === partition && last[2] === at - 1 && last[3] === how) last[2] = at
-  else ranges.push([partition, at, at, how])
+  if (last?.[0] === partition && last[2] === at - 1 && last[3] === acknowledgeType) last[2] = at
+  else ranges.push([partition, at, at, acknowledgeType])
 }
 
 /** Sends the acknowledgements of a receipt, and ends its session. Rejects with a KafkaError. */
@@ -79,8 +84,8 @@ export async function endSession(engine: Engine, groupId: string, receipt: Recei
   const byPartition = Map.groupBy(receipt.ranges, ([partition]) => partition)
   const partitions = Array.from(byPartition, ([partitionIndex, ranges]) => ({
     partitionIndex,
-    acknowledgementBatches: ranges.map(([, firstOffset, lastOffset, how]) => {
-      return { firstOffset, lastOffset, acknowledgeTypes: [how], unknownTags: null }
+    acknowledgementBatches: ranges.map(([, firstOffset, lastOffset, acknowledgeType]) => {
+      return { firstOffset, lastOffset, acknowledgeTypes: [acknowledgeType], unknownTags: null }
     }),
     unknownTags: null,
   }))

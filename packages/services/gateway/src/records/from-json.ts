@@ -43,8 +43,8 @@ export interface SchemaChoice {
 export async function resolveWriter(caller: Caller, choice: SchemaChoice): Promise<Writer> {
   const { subject, type, text, id, version } = choice
   const registry = registryOf(caller)
-  const question = `${id} ${version} ${JSON.stringify(subject)} ${text && hash('sha256', type + text)}`
-  const writer = await cachedLookup(caller, question, async (): Promise<Writer> => {
+  const cacheKey = `${id} ${version} ${JSON.stringify(subject)} ${text && hash('sha256', type + text)}`
+  const writer = await cachedLookup(caller, cacheKey, async (): Promise<Writer> => {
     if (text !== undefined) {
       const own = { schemaType: type!, schema: parseSchemaText(type!, text) }
       return { ...(await writerVersion(registry, subject, own, true)), subject }

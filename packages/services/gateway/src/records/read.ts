@@ -5,9 +5,9 @@ import { GatewayError } from '../errors.ts'
 
 const MAX_RECORDS = 10_000
 /** The estimated overhead per record. */
-const RECORD_BYTES = 200
+const RECORD_OVERHEAD_BYTES = 200
 
-export interface Read {
+export interface ReadResult {
   readonly records: readonly ConsumerRecord[]
   /** The next offset to read. */
   readonly next: number
@@ -19,7 +19,12 @@ export interface Read {
  * Returns committed records from `offset` on. It does not wait for new ones. Rejects with GatewayError 416 for an
  * offset after the end, or with a KafkaError.
  */
-export async function readAt(kafka: Kafka, location: TopicPartition, offset: number, maxBytes: number): Promise<Read> {
+export async function readAt(
+  kafka: Kafka,
+  location: TopicPartition,
+  offset: number,
+  maxBytes: number,
+): Promise<ReadResult> {
   const { topic, partition } = location
   const fetched = await fetchBatches(kafka.engine, location, offset, maxBytes, { isCommitted: true }).catch(
     (error: unknown) => {
@@ -61,9 +66,9 @@ export async function requirePartition(kafka: Kafka, name: string, partition: nu
 
 /** Estimates the memory of a record, in bytes. */
 export function sizeOf({ key, value, headers }: ConsumerRecord): number {
-  let size = RECORD_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
+  let size = RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
   for (const name in headers) {
-    for (const one of [headers[name]].flat()) size += RECORD_BYTES + name.length + (one?.length ?? 0)
+    for (const one of [headers[name]].flat()) size += RECORD_OVERHEAD_BYTES + name.length + (one?.length ?? 0)
   }
   return size
 }

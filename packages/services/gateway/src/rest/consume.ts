@@ -15,7 +15,7 @@ import { checkAccept, type EmbeddedFormat, SCHEMA_TYPES, typeOf } from './media-
 
 export const MAX_TIMEOUT_MS = 60_000
 /** A response accepts no further records after this many characters. */
-const MAX_LENGTH = 16 * 1024 * 1024
+const MAX_RESPONSE_CHARS = 16 * 1024 * 1024
 
 /** Records count as delivered only once their response has been sent. */
 export async function consume(exchange: Exchange, instance: Instance): Promise<null> {
@@ -69,7 +69,7 @@ async function renderRecords(
     const json = `{"topic":"${topic}","key":${keyJson},"value":${value},"partition":${partition},"offset":${offset},"timestamp":${timestamp}}`
     shown.push(json)
     length += json.length
-    if (length > MAX_LENGTH) break
+    if (length > MAX_RESPONSE_CHARS) break
   }
   return { shown, error: null }
 }

@@ -6,7 +6,7 @@ import { GatewayError } from '../errors.ts'
 import type { Exchange } from '../http/exchange.ts'
 import { fields, int32, integerRange, list, type Reply, type Route, reply, topicField } from '../http/route.ts'
 import { consume, MAX_TIMEOUT_MS } from './consume.ts'
-import { exclusive, type Instance } from './instance.ts'
+import { type Instance, subscriptionConflictError } from './instance.ts'
 import type { Instances } from './instances.ts'
 import { EMBEDDED } from './media-types.ts'
 
@@ -67,7 +67,7 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
     body: Subscribe,
     handle: async (exchange, instance) => {
       const { topics, topic_pattern: pattern } = await exchange.json(Subscribe)
-      if (topics != null && pattern != null) throw exclusive()
+      if (topics != null && pattern != null) throw subscriptionConflictError()
       if (topics == null && pattern == null) throw new GatewayError(422, 'Send `topics` or `topic_pattern`')
       await instance.subscribe(topics == null ? { pattern: pattern! } : { topics })
     },

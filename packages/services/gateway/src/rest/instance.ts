@@ -9,9 +9,9 @@ import type { EmbeddedFormat } from './media-types.ts'
 
 const MIB = 1024 * 1024
 /** The memory limit for prefetched records. */
-const WAITING_BYTES = 4 * MIB
+const MAX_PREFETCH_BYTES = 4 * MIB
 /** How long `subscribe` waits for the first assignment, so that the first read is not empty. */
-const JOIN_MS = 10_000
+const JOIN_TIMEOUT_MS = 10_000
 
 export interface InstanceSettings {
   readonly format: EmbeddedFormat
@@ -34,7 +34,7 @@ export class Instance {
   #subscription: Subscription | null = null
   #failure: Error | null = null
   /** At most one prefetched batch per partition. The partition stays paused until its batch is consumed. */
-  readonly #waiting = new Map<string, { readonly records: readonly ConsumerRecord[]; at: number; size: number }>()
+  readonly #prefetched = new Map<string, { readonly records: readonly ConsumerRecord[]; at: number; size: number }>()
   /** Offsets that have been delivered but not committed. */
   readonly #delivered = new Map<string, OffsetAndMetadata>()
   #wake: (() => void) | null = null
@@ -64,13 +64,13 @@ export class Instance {
   }
 
   async subscribe(subscription: Subscription): Promise<void> {
-    if (this.#subscription === null && this.assignment.length > 0) throw exclusive()
+    if (this.#subscription === null && this.assignment.length > 0) throw subscriptionConflictError()
     const topics = 'topics' in subscription ? subscription.topics : [new LinearRegExp(subscription.pattern)]
     await this.stop()
     this.#subscription = subscription
     const joined = Promise.withResolvers<void>()
     const running = this.#start(topics, () => joined.resolve())
-    await settledWithin(this.#clock, JOIN_MS, Promise.race([joined.promise, running]))
+    await settledWithin(this.#clock, JOIN_TIMEOUT_MS, Promise.race([joined.promise, running]))
     const failure = this.#failure
     if (failure === null) return
     await this.stop()
@@ -78,7 +78,7 @@ export class Instance {
   }
 
   async assign(partitions: readonly TopicPartition[]): Promise<void> {
-    if (this.#subscription !== null) throw exclusive()
+    if (this.#subscription !== null) throw subscriptionConflictError()
     for (const { topic, partition } of partitions) await requirePartition(this.caller.kafka, topic, partition)
     await this.stop()
     void this.#start([], () => {})
@@ -95,7 +95,7 @@ export class Instance {
     if (!this.#isAssigned(location)) {
       throw new GatewayError(40_903, `This consumer does not have partition ${location.partition} of ${location.topic}`)
     }
-    this.#waiting.delete(keyOf(location))
+    this.#prefetched.delete(keyOf(location))
     this.#delivered.delete(keyOf(location))
     this.#consumer!.seek(location, to)
   }
@@ -114,15 +114,15 @@ export class Instance {
     let bytes = 0
     let memory = 0
     for (;;) {
-      for (const [key, batch] of this.#waiting) {
+      for (const [key, batch] of this.#prefetched) {
         for (; batch.at < batch.records.length; batch.at++) {
           const record = batch.records[batch.at]!
           bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0)
           memory += sizeOf(record)
-          if (taken.length > 0 && (bytes > maxBytes || memory > 2 * WAITING_BYTES)) return taken
+          if (taken.length > 0 && (bytes > maxBytes || memory > 2 * MAX_PREFETCH_BYTES)) return taken
           taken.push(record)
         }
-        this.#waiting.delete(key)
+        this.#prefetched.delete(key)
       }
       if (this.#failure !== null && taken.length === 0) throw this.#failure
       this.#consumer.resume(this.assignment)
@@ -141,7 +141,7 @@ export class Instance {
       if (at < count) this.#delivered.set(key, { topic, partition, offset: offset + 1 })
       else {
         assigned.delete(key)
-        this.#waiting.delete(key)
+        this.#prefetched.delete(key)
         this.#consumer!.seek({ topic, partition }, offset)
       }
     }
@@ -171,7 +171,7 @@ export class Instance {
       this.#consumer = null
       this.#subscription = null
       this.#failure = null
-      this.#waiting.clear()
+      this.#prefetched.clear()
       this.#delivered.clear()
       await consumer?.close()
     }
@@ -180,7 +180,7 @@ export class Instance {
   #start(topics: readonly (string | RegExp)[], onPartitionsAssigned: () => void): Promise<void> {
     const forget = (locations: readonly TopicPartition[]): void => {
       for (const location of locations) {
-        this.#waiting.delete(keyOf(location))
+        this.#prefetched.delete(keyOf(location))
         this.#delivered.delete(keyOf(location))
       }
     }
@@ -203,11 +203,12 @@ export class Instance {
           if (this.#consumer !== consumer) return
           const { records } = batch
           const key = keyOf(batch)
-          const held = [...this.#waiting.values()].reduce((sum, { size }) => sum + size, 0)
+          const prefetchedBytes = [...this.#prefetched.values()].reduce((sum, { size }) => sum + size, 0)
           batch.resolve(records.at(-1)!)
           consumer.pause([batch])
-          if (held > WAITING_BYTES || this.#waiting.has(key)) consumer.seek(batch, records[0]!.offset)
-          else this.#waiting.set(key, { records, at: 0, size: records.reduce((sum, one) => sum + sizeOf(one), 0) })
+          if (prefetchedBytes > MAX_PREFETCH_BYTES || this.#prefetched.has(key))
+            consumer.seek(batch, records[0]!.offset)
+          else this.#prefetched.set(key, { records, at: 0, size: records.reduce((sum, one) => sum + sizeOf(one), 0) })
           this.#wake?.()
         },
       })
@@ -244,6 +245,6 @@ function keyOf({ topic, partition }: TopicPartition): string {
   return `${partition} ${topic}`
 }
 
-export function exclusive(): GatewayError {
+export function subscriptionConflictError(): GatewayError {
   return new GatewayError(40_903, 'A consumer has only one of topics, a pattern and assigned partitions')
 }

@@ -6,7 +6,7 @@ import type { Caller } from '@ottla/service-kit'
 import { GatewayError } from '../errors.ts'
 import { Instance, type InstanceSettings } from './instance.ts'
 
-const IDLE_MS = 5 * 60_000
+const IDLE_TIMEOUT_MS = 5 * 60_000
 const MAX_WAITING_CALLS = 16
 
 interface InstanceEntry {
@@ -40,7 +40,7 @@ export class Instances {
     const entry: InstanceEntry = {
       instance,
       drop,
-      idle: caller.kafka.engine.world.clock.schedule(IDLE_MS, drop),
+      idle: caller.kafka.engine.world.clock.schedule(IDLE_TIMEOUT_MS, drop),
       calls: 0,
     }
     caller.onEnd.add(drop)
@@ -63,7 +63,7 @@ export class Instances {
       })
     } finally {
       const isIdle = --entry.calls === 0 && this.#entries.get(key) === entry
-      if (isIdle) entry.idle = caller.kafka.engine.world.clock.schedule(IDLE_MS, entry.drop)
+      if (isIdle) entry.idle = caller.kafka.engine.world.clock.schedule(IDLE_TIMEOUT_MS, entry.drop)
     }
   }
 

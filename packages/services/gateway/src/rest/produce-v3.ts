@@ -25,12 +25,12 @@ import { JsonObjectSplitter } from './json-stream.ts'
 import { SCHEMA_TYPES } from './media-types.ts'
 
 /** Backpressure: reading pauses while this many records or bytes await their results. */
-const MAX_WAITING = 1000
-const MAX_WAITING_BYTES = 4 * 1024 * 1024
+const MAX_IN_FLIGHT_RECORDS = 1000
+const MAX_IN_FLIGHT_BYTES = 4 * 1024 * 1024
 /** A stream is closed after this long without a complete record. */
-const IDLE_MS = 60_000
+const IDLE_TIMEOUT_MS = 60_000
 
-const Data = fields({
+const RecordData = fields({
   type: v.nullish(v.picklist(['BINARY', 'JSON', 'STRING', 'AVRO', 'JSONSCHEMA', 'PROTOBUF'])),
   data: v.optional(v.unknown()),
   subject: v.nullish(v.string()),
@@ -39,12 +39,12 @@ const Data = fields({
   schema_version: v.nullish(int32),
   schema: v.nullish(v.string()),
 })
-type Data = v.InferOutput<typeof Data>
+type RecordData = v.InferOutput<typeof RecordData>
 const Produce = fields({
   partition_id: v.nullish(int32),
   headers: v.nullish(list(fields({ name: v.string(), value: v.nullish(v.string()) }), 0, 10_000)),
-  key: v.nullish(Data),
-  value: v.nullish(Data),
+  key: v.nullish(RecordData),
+  value: v.nullish(RecordData),
   timestamp: v.nullish(v.pipe(v.string(), v.isoTimestamp('must be like 2026-01-31T12:00:00Z'))),
 })
 
@@ -85,7 +85,7 @@ async function stream(exchange: Exchange): Promise<null> {
   let waitingBytes = 0
   // Results are sent in the order of their records.
   const responses = new Mutex()
-  let idle = clock.schedule(IDLE_MS, () => outgoing.destroy())
+  let idle = clock.schedule(IDLE_TIMEOUT_MS, () => outgoing.destroy())
   try {
     for await (const chunk of incoming.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
       const before = objects.size
@@ -93,7 +93,7 @@ async function stream(exchange: Exchange): Promise<null> {
       let inRecords = 0
       for (const bytes of objects.add(chunk)) {
         idle.cancel()
-        idle = clock.schedule(IDLE_MS, () => outgoing.destroy())
+        idle = clock.schedule(IDLE_TIMEOUT_MS, () => outgoing.destroy())
         const fingerprint = idempotencyFingerprint(exchange, bytes, count++)
         const { result, size } = await send(exchange, bytes, fingerprint).catch((error: unknown) => ({
           result: gatewayError(error).json,
@@ -109,7 +109,7 @@ async function stream(exchange: Exchange): Promise<null> {
           exchange.memory.reserve(-size)
         })
         // With an idempotency key, each record is a separate producer, so only waiting preserves the order.
-        if (fingerprint !== null || waiting >= MAX_WAITING || waitingBytes >= MAX_WAITING_BYTES)
+        if (fingerprint !== null || waiting >= MAX_IN_FLIGHT_RECORDS || waitingBytes >= MAX_IN_FLIGHT_BYTES)
           await drained(responses)
         await waitForDrain(outgoing)
       }
@@ -161,7 +161,7 @@ async function send(
 
 async function encode(
   { caller, topic }: Exchange,
-  given: Data | null | undefined,
+  given: RecordData | null | undefined,
   part: KeyOrValue,
 ): Promise<{ readonly bytes: Buffer | null; readonly metadata?: object }> {
   if (given == null) return { bytes: null }
@@ -181,7 +181,7 @@ async function encode(
   return { bytes, metadata: { ...metadata, size: bytes?.length ?? 0 } }
 }
 
-function validateSchemaFields(given: Data, schemaType: string | undefined): void {
+function validateSchemaFields(given: RecordData, schemaType: string | undefined): void {
   const { type = null, schema = null } = given
   const named = [schema, given.schema_id, given.schema_version].filter((field) => field != null).length
   const refersToSchema = named > 0 || (given.subject ?? given.subject_name_strategy) != null
@@ -192,7 +192,7 @@ function validateSchemaFields(given: Data, schemaType: string | undefined): void
 
 async function subjectOf(
   { caller, topic }: Pick<Exchange, 'caller' | 'topic'>,
-  { subject_name_strategy: strategy, schema, schema_id: id }: Data,
+  { subject_name_strategy: strategy, schema, schema_id: id }: RecordData,
   part: KeyOrValue,
   schemaType: string | undefined,
 ): Promise<string> {

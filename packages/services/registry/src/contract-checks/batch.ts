@@ -84,14 +84,14 @@ function startThread(): Thread {
   const worker = new Worker(WORKER_ENTRY, { name: 'contracts', execArgv: [], resourceLimits })
   const waiting: Thread['waiting'] = []
   let failure: unknown = new Error('the thread has ended')
-  let watch: NodeJS.Timeout | undefined
+  let watchdog: NodeJS.Timeout | undefined
   const end = (): void => {
-    clearInterval(watch)
+    clearInterval(watchdog)
     if (thread?.worker === worker) thread = null
     for (const { reject } of waiting.splice(0)) reject(failure)
   }
   worker.on('message', (message: JobResult | 'begun') => {
-    clearInterval(watch)
+    clearInterval(watchdog)
     if (waiting.length === 0) return
     if (message !== 'begun') {
       waiting.shift()!.resolve(message)
@@ -100,7 +100,7 @@ function startThread(): Thread {
       return
     }
     let ticks = 0
-    watch = setInterval(() => {
+    watchdog = setInterval(() => {
       if (++ticks * TICK_MS < WATCHDOG_TIMEOUT_MS) return
       waiting.shift()!.resolve({ errors: [], isComplete: false, spentMs: WATCHDOG_TIMEOUT_MS })
       end()

@@ -156,7 +156,7 @@ function search(call: Call): object {
   const references = registry.catalog.versions(subject).at(-1)?.references
   const request = schemaRequest({ schema: body, schemaType: query.get('artifactType'), references })
   const options = { normalize: flag(call, 'canonical'), deleted: false }
-  const found = registry.catalog.same(subject, request, options)
+  const found = registry.catalog.findByContent(subject, request, options)
   const versions = found === null ? [] : [versionMetadata(found, group, artifact)]
   return { count: versions.length, versions }
 }

@@ -59,12 +59,12 @@ export function registryApp(
     await next()
   })
   // Identifies the cluster that scopes this registry's ids.
-  const about: Route = {
+  const metadataRoute: Route = {
     method: 'GET',
     path: '/v1/metadata/id',
     run: async () => ({ scope: { path: [], clusters: { 'kafka-cluster': await clusterId() } } }),
   }
-  const all = [...routes, ...keyRoutes, about]
+  const all = [...routes, ...keyRoutes, metadataRoute]
   app.get('/openapi.json', async () =>
     jsonResponse(200, await openApiDocument(all, { title: 'Ottla Schema Registry' })),
   )
@@ -89,13 +89,13 @@ export function registryApp(
       if (route.hasSubjectInBody !== true) enforcing ??= await check(Buffer.alloc(0))
       const bytes = route.method === 'GET' ? Buffer.alloc(0) : await readBody(c.env)
       enforcing ??= await check(bytes)
-      const here = async (): Promise<Response> => {
+      const runLocally = async (): Promise<Response> => {
         const result = await route.run({ ...callOf(c, registry, route, bytes), enforcing })
         if (result === undefined) return new Response(null, { status: 204 })
         return respond(200, type, result instanceof PlainText ? result.text : JSON.stringify(result))
       }
-      if (route.changes !== true) return await here()
-      return await peers.election.change(here, async (primary) => {
+      if (route.changes !== true) return await runLocally()
+      return await peers.election.change(runLocally, async (primary) => {
         const { status, text } = await forwardToPrimary(peers, primary, c.req.raw, bytes, enforcing)
         // Read-your-writes: the client may query this registry next.
         await registry.catchUp()

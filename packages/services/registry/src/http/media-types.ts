@@ -1,12 +1,12 @@
 /** Content negotiation. */
 import { RegistryError } from '../errors.ts'
 
-const OWN = [
+const RESPONSE_TYPES = [
   'application/vnd.schemaregistry.v1+json',
   'application/vnd.schemaregistry+json',
   'application/json',
 ] as const
-const READABLE: ReadonlySet<string> = new Set([...OWN, 'application/octet-stream'])
+const REQUEST_TYPES: ReadonlySet<string> = new Set([...RESPONSE_TYPES, 'application/octet-stream'])
 
 /** Returns the type of the response. Throws RegistryError if the client accepts none. */
 export function responseType(accept: string | undefined): string {
@@ -19,17 +19,19 @@ export function responseType(accept: string | undefined): string {
     })
     .sort((a, b) => b.weight - a.weight)
   for (const { type } of requested) {
-    const found = OWN.find((one) => one === type)
+    const found = RESPONSE_TYPES.find((one) => one === type)
     if (found !== undefined) return found
-    if (type === '*' || type.startsWith('*/') || type === 'application/*') return OWN[0]
+    if (type === '*' || type.startsWith('*/') || type === 'application/*') return RESPONSE_TYPES[0]
   }
   throw new RegistryError(406, 'HTTP 406 Not Acceptable')
 }
 
 /** Returns the text of a body. Throws RegistryError if its type is not JSON. */
 export function bodyText(bytes: Buffer, contentType: string | undefined): string {
-  const [type = '', ...parameters] = (contentType ?? OWN[2]).split(';').map((text) => text.trim().toLowerCase())
-  if (!READABLE.has(type)) throw new RegistryError(415, 'HTTP 415 Unsupported Media Type')
+  const [type = '', ...parameters] = (contentType ?? RESPONSE_TYPES[2])
+    .split(';')
+    .map((text) => text.trim().toLowerCase())
+  if (!REQUEST_TYPES.has(type)) throw new RegistryError(415, 'HTTP 415 Unsupported Media Type')
   const charset = parameters.find((one) => one.startsWith('charset='))?.slice('charset='.length) ?? 'utf-8'
   try {
     return new TextDecoder(charset.replaceAll('"', '')).decode(bytes)

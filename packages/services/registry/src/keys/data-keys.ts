@@ -43,7 +43,7 @@ export class DataKeys {
   /** Every producer can add keys, so each subject gets a fair share. */
   readonly #quota: Quota
   readonly #now: () => number
-  readonly #all = new Map<string, Stored<Kek | Dek>>()
+  readonly #keys = new Map<string, Stored<Kek | Dek>>()
   /** Compaction compares the text of keys, and another registry may have written its properties in another order. */
   readonly #writtenKeys = new Map<string, string>()
 
@@ -58,12 +58,12 @@ export class DataKeys {
   }
 
   keks(deleted: boolean): Stored<Kek>[] {
-    return [...this.#all.values()].filter((one): one is Stored<Kek> => 'name' in one && (deleted || !one.deleted))
+    return [...this.#keys.values()].filter((one): one is Stored<Kek> => 'name' in one && (deleted || !one.deleted))
   }
 
   /** Throws RegistryError. */
   kek(name: string, deleted: boolean): Stored<Kek> {
-    const found = this.#all.get(kekKey(name))
+    const found = this.#keys.get(kekKey(name))
     if (found === undefined || (found.deleted && !deleted)) throw noKey(name)
     return found as Stored<Kek>
   }
@@ -71,7 +71,7 @@ export class DataKeys {
   /** The matching DEKs, sorted by version. */
   deks(requested: Partial<DekName>, deleted: boolean): Stored<Dek>[] {
     const parts = Object.entries(requested) as [keyof DekName, unknown][]
-    return [...this.#all.values()]
+    return [...this.#keys.values()]
       .filter((one): one is Stored<Dek> => !('name' in one) && parts.every(([name, value]) => one[name] === value))
       .filter((one) => deleted || !one.deleted)
       .sort((a, b) => a.version - b.version)
@@ -82,7 +82,7 @@ export class DataKeys {
     return await this.topic.change(async (append) => {
       const given: Kek | Dek = key
       if (!('name' in given)) this.kek(given.kekName, false)
-      if (this.#all.has(keyOf(key)))
+      if (this.#keys.has(keyOf(key)))
         throw new RegistryError(40971, `Key '${'name' in given ? given.name : given.subject}' already exists`)
       const owner = 'name' in given ? KEKS : given.subject
       if (this.#quota.violation({ principal: owner }) !== null) throw tooManyKeys(owner, 'Delete old keys permanently')
@@ -128,14 +128,14 @@ export class DataKeys {
     if (type !== 'KEK' && type !== 'DEK') return
     const key = type === 'KEK' ? kekKey(name.name) : dekKey({ ...name, version: name.version ?? 1 })
     if (text !== key) this.#writtenKeys.set(key, text)
-    const before = this.#all.size
-    if (value === null) this.#all.delete(key)
+    const before = this.#keys.size
+    if (value === null) this.#keys.delete(key)
     else {
       const { type: _type, offset: _offset, ...stored } = JSON.parse(value) as Readonly<Record<string, unknown>>
-      this.#all.set(key, { ...(type === 'DEK' && { version: 1 }), deleted: false, ...stored } as unknown as Stored<
+      this.#keys.set(key, { ...(type === 'DEK' && { version: 1 }), deleted: false, ...stored } as unknown as Stored<
         Kek | Dek
       >)
     }
-    this.#quota.charge({ principal: type === 'KEK' ? KEKS : name.subject }, this.#all.size - before)
+    this.#quota.charge({ principal: type === 'KEK' ? KEKS : name.subject }, this.#keys.size - before)
   }
 }

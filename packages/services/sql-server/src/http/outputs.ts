@@ -27,8 +27,8 @@ export function typeFor(path: '/query' | '/query-stream', accept: string): strin
 }
 
 export function outputFor(path: '/query' | '/query-stream', type: string, writer: BodyWriter): FailingOutput {
-  if (type === EVENTS_TYPE) return events(writer)
-  return ksql(
+  if (type === EVENTS_TYPE) return eventOutput(writer)
+  return ksqlOutput(
     writer,
     path === '/query' || type === V1_TYPE ? QUERY_FORMAT : QUERY_STREAM_FORMAT,
     type !== DELIMITED_TYPE,
@@ -66,10 +66,10 @@ const QUERY_STREAM_FORMAT: MessageFormat = {
   error: (body) => body,
 }
 
-function ksql(writer: BodyWriter, shapes: MessageFormat, isArray: boolean): FailingOutput {
+function ksqlOutput(writer: BodyWriter, format: MessageFormat, isArray: boolean): FailingOutput {
   let columns: readonly Column[] = []
   // Clients parse the array line by line, so each line must be written together with its comma.
-  const endsLines = !isArray || shapes === QUERY_FORMAT
+  const endsLines = !isArray || format === QUERY_FORMAT
   const item = (value: object): string =>
     endsLines ? `${ksqlText(value)}${isArray ? ',' : ''}\n` : `,\n${ksqlText(value)}`
   const end = (last: object | null): Promise<void> => {
@@ -82,31 +82,31 @@ function ksql(writer: BodyWriter, shapes: MessageFormat, isArray: boolean): Fail
       const value = isDeleted && role !== 'key' ? null : (row[name] ?? null)
       return type.kind === 'TIMESTAMP' && typeof value === 'string' ? value.replace(/Z$/, '') : value
     })
-    return item(shapes.row(values, isDeleted))
+    return item(format.row(values, isDeleted))
   }
   return {
     begin: (queryId, given, ends) => {
       columns = given
-      const header = shapes.header(queryId, columns, ends)
+      const header = format.header(queryId, columns, ends)
       return writer.write((isArray ? '[' : '') + (endsLines ? item(header) : ksqlText(header)))
     },
     rows: async (rows) => {
       for (const part of toChunks(rows, textOf, CHUNK_LENGTH)) await writer.write(part.join(''))
     },
-    end: (isAtLimit) => end(shapes.last(isAtLimit)),
-    fail: ({ body }) => end(shapes.error(body)),
+    end: (isAtLimit) => end(format.last(isAtLimit)),
+    fail: ({ body }) => end(format.error(body)),
   }
 }
 
-function events(writer: BodyWriter): FailingOutput {
+function eventOutput(writer: BodyWriter): FailingOutput {
   const send = (event: QueryEvent): Promise<void> => writer.write(`${JSON.stringify(event)}\n`)
-  const early: string[] = []
+  const pendingNotes: string[] = []
   let notes = 0
   return {
     begin: async (queryId, all, ends) => {
       const columns = all.map(({ name, type, role }) => ({ name, type: typeText(type), role }))
       await send({ type: 'columns', queryId, columns, ends })
-      for (const message of early) await send({ type: 'note', message })
+      for (const message of pendingNotes) await send({ type: 'note', message })
     },
     rows: async (rows) => {
       for (const part of toChunks(rows, jsonText, CHUNK_LENGTH))
@@ -121,7 +121,7 @@ function events(writer: BodyWriter): FailingOutput {
       if (++notes > MAX_NOTES + 1) return
       const message = notes > MAX_NOTES ? 'There are more such problems' : text
       if (writer.hasBegun) void send({ type: 'note', message })
-      else early.push(message)
+      else pendingNotes.push(message)
     },
     end: () => writer.end(''),
     fail: ({ body }) => writer.end(`${JSON.stringify(body)}\n`),

@@ -6,7 +6,7 @@ import type { Peers } from './peers.ts'
 
 const INITIAL_BACKOFF_MS = 1000
 const MAX_BACKOFF_MS = 60_000
-const CLEAN_PAUSE_MS = 200
+const CLEANUP_BACKOFF_MS = 200
 const MAX_PROBLEMS = 10
 const MAX_MESSAGE_LENGTH = 2000
 
@@ -130,13 +130,13 @@ export class Runners {
 
   /**
    * Deletes the state of terminated queries. This fails until every server has stopped them, so it retries for
-   * `limitMs`, and again before the next change.
+   * `timeoutMs`, and again before the next change.
    */
-  async cleanUp(limitMs: number): Promise<void> {
+  async cleanUp(timeoutMs: number): Promise<void> {
     const { environment, log } = this.#options
     const { kafka } = environment()
     const { clock, logger } = kafka.engine.world
-    const end = clock.monotonic() + limitMs
+    const end = clock.monotonic() + timeoutMs
     await Promise.all(this.#stopping)
     for (const applicationId of log.leftovers) {
       while (log.leftovers.has(applicationId) && !this.#isClosed) {
@@ -151,7 +151,7 @@ export class Runners {
             })
             break
           }
-          await sleep(clock, CLEAN_PAUSE_MS)
+          await sleep(clock, CLEANUP_BACKOFF_MS)
         }
       }
     }

@@ -26,7 +26,7 @@ export interface Output {
   readonly end: (isAtLimit: boolean) => Promise<void>
 }
 
-interface Running {
+interface ActiveQuery {
   readonly user: string
   readonly stop: AbortController
   bytes: number
@@ -35,7 +35,7 @@ interface Running {
 export class TransientQueries {
   readonly #limits: Limits
   readonly #quota: Quota
-  readonly #running = new Map<string, Running>()
+  readonly #running = new Map<string, ActiveQuery>()
   #bytes = 0
 
   constructor(limits: Limits) {
@@ -53,7 +53,7 @@ export class TransientQueries {
   async run(statement: Select, given: Call, output: Output): Promise<void> {
     using _permit = { [Symbol.dispose]: this.#quota.acquire(given.caller) }
     const queryId = `transient_${randomUuid(given.caller.kafka.engine.world.random)}`
-    const running: Running = { user: given.caller.id, stop: new AbortController(), bytes: 0 }
+    const running: ActiveQuery = { user: given.caller.id, stop: new AbortController(), bytes: 0 }
     const signal = AbortSignal.any([given.signal, running.stop.signal])
     const call = { ...given, signal, environment: { ...given.environment, ...notesFor(output) } }
     this.#running.set(queryId, running)
@@ -66,7 +66,7 @@ export class TransientQueries {
       }
       const query = await Query.open(statement, call.server.log.catalog, call.environment, {
         allChanges: output.table === undefined,
-        onMemory: (bytes) => this.#count(running, bytes),
+        onMemory: (bytes) => this.#trackMemory(running, bytes),
       })
       if (!query.ends && query.table !== null && output.table === undefined)
         throw new SqlError('"order by" is not possible with "emit changes" here, because rows cannot be taken back')
@@ -80,7 +80,7 @@ export class TransientQueries {
     }
   }
 
-  #count(running: Running, bytes: number): void {
+  #trackMemory(running: ActiveQuery, bytes: number): void {
     const { queryBytes, allQueriesBytes } = this.#limits
     if (!running.stop.signal.aborted) {
       this.#bytes += bytes - running.bytes
@@ -94,7 +94,7 @@ export class TransientQueries {
     if (running.stop.signal.reason instanceof SqlError) throw running.stop.signal.reason
   }
 
-  #evict(running: Running, reason: string): void {
+  #evict(running: ActiveQuery, reason: string): void {
     this.#bytes -= running.bytes
     running.bytes = 0
     running.stop.abort(new SqlError(`${reason}. Read fewer records, or make it persistent with "create table ... as"`))

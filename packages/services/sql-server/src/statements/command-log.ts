@@ -37,14 +37,14 @@ export class CommandLog {
   /** The servers that have run queries, by `host:port`. */
   readonly peers: Map<string, Peer> = new Map()
   readonly authenticator: PeerAuthenticator = new PeerAuthenticator({
-    write: async (hashes) => await (await this.#open()).append(hashes.map((hash) => [PROOF_PREFIX + hash, null])),
+    write: async (hashes) => await (await this.#openLog()).append(hashes.map((hash) => [PROOF_PREFIX + hash, null])),
     catchUp: () => this.catchUp(),
   })
   /** Called after catalog changes, except during the initial replay. */
   onChange: () => void = () => {}
   readonly #kafka: Kafka
   /** This server's in-flight commands, with their offsets once they are applied. */
-  readonly #sent = new Map<string, number | null>()
+  readonly #inFlight = new Map<string, number | null>()
   #log: Promise<TopicLog> | null = null
   #isOpen = false
   #isClosed = false
@@ -62,18 +62,18 @@ export class CommandLog {
   /** Resolves when the catalog has all commands of all servers. Only the first command creates the topic. */
   async catchUp(): Promise<void> {
     if (this.#log === null && (await topicRights(this.#kafka.engine, SQL_COMMANDS_TOPIC)).isMissing) return
-    await (await this.#open()).catchUp()
+    await (await this.#openLog()).catchUp()
   }
 
   /** Resolves to the command's offset, or to null if a conflicting command was applied first. */
   async append(entry: Entry): Promise<number | null> {
     const key = `command ${randomUuid(this.#kafka.engine.world.random)}`
-    this.#sent.set(key, null)
+    this.#inFlight.set(key, null)
     try {
       await this.#write(key, entry)
-      return this.#sent.get(key) ?? null
+      return this.#inFlight.get(key) ?? null
     } finally {
-      this.#sent.delete(key)
+      this.#inFlight.delete(key)
     }
   }
 
@@ -92,10 +92,10 @@ export class CommandLog {
   }
 
   async #write(key: string, value: object): Promise<void> {
-    await (await this.#open()).append([[key, JSON.stringify(value)]])
+    await (await this.#openLog()).append([[key, JSON.stringify(value)]])
   }
 
-  #open(): Promise<TopicLog> {
+  #openLog(): Promise<TopicLog> {
     if (this.#isClosed) return Promise.reject(new Error('this server is shutting down'))
     const apply = (key: string, value: string | null, { offset }: { offset: number }): void => {
       if (key.startsWith(PROOF_PREFIX)) this.authenticator.add(key.slice(PROOF_PREFIX.length))
@@ -131,7 +131,7 @@ export class CommandLog {
     if (kind === 'cleaned') this.leftovers.delete(name)
     else if (kind === 'server') this.peers.set(name, value as Peer)
     else if (kind !== 'command') throw new Error(`the key ${key.slice(0, 100)} is unknown`)
-    else if (this.#applyCommand(value as Entry) && this.#sent.has(key)) this.#sent.set(key, offset)
+    else if (this.#applyCommand(value as Entry) && this.#inFlight.has(key)) this.#inFlight.set(key, offset)
   }
 
   #applyCommand({ command, commandId, author, version }: Entry): boolean {

@@ -5,7 +5,7 @@ import type { AclRow } from '../../../src/api-types.ts'
 import { Failure } from '../../components/notice.tsx'
 import { call } from '../../state/api.ts'
 import { navigate, query, withQuery } from '../../state/route.ts'
-import { changeKind, describeAcl, kind, OPERATIONS } from './labels.ts'
+import { describeAcl, kind, OPERATIONS, onResourceTypeChange } from './labels.ts'
 
 interface Preset {
   readonly id: string
@@ -109,7 +109,7 @@ function CustomAclFields({ resource }: { readonly resource: string }): VNode {
     <>
       <label class="line">
         Kind
-        <select value={resource} onChange={changeKind}>
+        <select value={resource} onChange={onResourceTypeChange}>
           {Object.keys(OPERATIONS).map((one) => (
             <option key={one} value={one}>
               {kind(one)}

@@ -5,12 +5,12 @@ import { useLive } from '../../state/live.ts'
 import { navigate, query, withQuery } from '../../state/route.ts'
 import { AccessFailure, AccessHead } from './head.tsx'
 import {
-  changeKind,
   describeAcl,
   describePermission,
   describeResource,
   kind,
   OPERATIONS,
+  onResourceTypeChange,
   user as userOf,
 } from './labels.ts'
 
@@ -37,7 +37,7 @@ export function CheckAccess(): VNode {
             </option>
           ))}
         </select>
-        <select aria-label="Kind" value={resource} onChange={changeKind}>
+        <select aria-label="Kind" value={resource} onChange={onResourceTypeChange}>
           {Object.keys(OPERATIONS).map((one) => (
             <option key={one} value={one}>
               the {kind(one)}

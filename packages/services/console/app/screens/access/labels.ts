@@ -4,7 +4,7 @@ import { navigate, query, withQuery } from '../../state/route.ts'
 
 type OperationLabels = readonly (readonly [operation: string, words: string])[]
 
-const COMMON: OperationLabels = [
+const COMMON_OPERATIONS: OperationLabels = [
   ['describe', 'see'],
   ['describe-configs', 'see the settings of'],
   ['alter-configs', 'change the settings of'],
@@ -19,15 +19,15 @@ export const OPERATIONS: Readonly<Record<string, OperationLabels>> = {
     ['create', 'create'],
     ['delete', 'delete'],
     ['alter', 'change'],
-    ...COMMON,
+    ...COMMON_OPERATIONS,
   ],
-  group: [['read', 'be a member of'], ['delete', 'delete'], ...COMMON],
+  group: [['read', 'be a member of'], ['delete', 'delete'], ...COMMON_OPERATIONS],
   cluster: [
     ['create', 'create topics in'],
     ['alter', 'change'],
     ['idempotent-write', 'write idempotently to'],
     ['cluster-action', 'be a broker of'],
-    ...COMMON,
+    ...COMMON_OPERATIONS,
   ],
   'transactional-id': [
     ['write', 'use'],
@@ -36,14 +36,21 @@ export const OPERATIONS: Readonly<Record<string, OperationLabels>> = {
   ],
 }
 
-const KINDS: Readonly<Record<string, string>> = { group: 'consumer group', 'transactional-id': 'transactional id' }
+const RESOURCE_LABELS: Readonly<Record<string, string>> = {
+  group: 'consumer group',
+  'transactional-id': 'transactional id',
+}
 
 export function kind(resource: string): string {
-  return KINDS[resource] ?? resource
+  return RESOURCE_LABELS[resource] ?? resource
 }
 
 /** Keeps the selected operation if the new resource type supports it. */
-export function changeKind({ currentTarget: { value } }: { readonly currentTarget: HTMLSelectElement }): void {
+export function onResourceTypeChange({
+  currentTarget: { value },
+}: {
+  readonly currentTarget: HTMLSelectElement
+}): void {
   const operation = query('operation')
   const isKept = OPERATIONS[value]!.some(([one]) => one === operation)
   navigate(withQuery({ resource: value, operation: isKept ? operation : '' }), true)

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact'
 import type { AclList, AclRow } from '../../../src/api-types.ts'
 import { Action } from '../../components/action.tsx'
-import { Filter, filterOfPage } from '../../components/filter.tsx'
+import { Filter, pageFilter } from '../../components/filter.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { call } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
@@ -43,7 +43,7 @@ const keyOf = (acl: AclRow): string => Object.values(acl).join(' ')
 export function Rules(): VNode {
   const { data, error, errorCode } = useLive<AclList>('/api/acls').value
   const acls = data?.acls ?? null
-  const isSelected = filterOfPage()
+  const isSelected = pageFilter()
   const matching = acls?.filter((acl) => isSelected(describeAcl(acl))) ?? null
   // Group the ACLs by user.
   const shown =

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact'
 import type { UserList, UserRow } from '../../../src/api-types.ts'
 import { Action } from '../../components/action.tsx'
-import { Filter, filterOfPage } from '../../components/filter.tsx'
+import { Filter, pageFilter } from '../../components/filter.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { call } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
@@ -57,7 +57,7 @@ function Password(): VNode {
 
 export function Users(): VNode {
   const { data, error, errorCode } = useLive<UserList>('/api/users').value
-  const isSelected = filterOfPage()
+  const isSelected = pageFilter()
   const users = data?.users.filter(({ name }) => isSelected(name)) ?? null
   return (
     <>

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact'
 import type { AuditEntry, AuditList } from '../../../src/operation-types.ts'
 import { Choice } from '../../components/choice.tsx'
-import { Filter, filterOfPage } from '../../components/filter.tsx'
+import { Filter, pageFilter } from '../../components/filter.tsx'
 import { Failure } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { count, formatTimestamp, plural, UNKNOWN } from '../../format.ts'
@@ -116,7 +116,7 @@ function Summary({ data }: { readonly data: AuditList | null }): VNode {
 }
 
 function Entries({ all }: { readonly all: readonly AuditEntry[] | null }): VNode {
-  const isSelected = filterOfPage()
+  const isSelected = pageFilter()
   const found =
     all?.filter(
       (entry) =>

@@ -33,12 +33,12 @@ export function Charts(): VNode {
       <div class="head">
         <h1>Charts</h1>
       </div>
-      {data?.series === null ? <FromOutside /> : <FromBrokers data={data} error={error} />}
+      {data?.series === null ? <ClientCharts /> : <BrokerCharts data={data} error={error} />}
     </>
   )
 }
 
-function FromBrokers({ data, error }: { readonly data: ChartsData | null; readonly error: string | null }): VNode {
+function BrokerCharts({ data, error }: { readonly data: ChartsData | null; readonly error: string | null }): VNode {
   const brokers = (data?.brokers ?? []).map((id) => ({ id: String(id), label: `Broker ${id}` }))
   return (
     <>
@@ -69,7 +69,7 @@ function FromBrokers({ data, error }: { readonly data: ChartsData | null; readon
   )
 }
 
-function FromOutside(): VNode {
+function ClientCharts(): VNode {
   const { data, error } = overview.value
   const user = data?.user ?? null
   return (

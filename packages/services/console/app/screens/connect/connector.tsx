@@ -166,20 +166,20 @@ function Summary({
 
 function Actions({ of: { name, status } }: { readonly of: ConnectorRow }): VNode {
   const path = `/api/connectors/${encodeURIComponent(name)}`
-  const change = (wish: string) => async (): Promise<void> => {
-    await call(path, { method: 'POST', body: { do: wish } })
+  const change = (action: string) => async (): Promise<void> => {
+    await call(path, { method: 'POST', body: { do: action } })
   }
   const remove = async (): Promise<void> => {
     await call(path, { method: 'DELETE', body: {} })
     navigate('/connectors')
   }
-  const isResting = status === 'paused' || status === 'stopped'
+  const isPausedOrStopped = status === 'paused' || status === 'stopped'
   return (
     <span class="bar">
       <Action label="Delete" title={`Delete the connector ${name}`} run={remove}>
         <p>Its topics and their records stay. A new connector with the same name goes on at the same position.</p>
       </Action>
-      {isResting ? (
+      {isPausedOrStopped ? (
         <Action label="Resume" title={`Resume ${name}`} run={change('resume')}>
           <p>It goes on where it has stopped.</p>
         </Action>

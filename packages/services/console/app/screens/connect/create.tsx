@@ -1,7 +1,7 @@
 /** Creates a connector: the user selects a plugin, then fills in a form that the worker defines and validates. */
 import type { VNode } from 'preact'
 import type { ConnectorKind, ConnectorKinds } from '../../../src/api-types.ts'
-import { Filter, filterOfPage } from '../../components/filter.tsx'
+import { Filter, pageFilter } from '../../components/filter.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { useLive } from '../../state/live.ts'
 import { query, withQuery } from '../../state/route.ts'
@@ -36,7 +36,7 @@ export function CreateConnector(): VNode {
 
 function Kinds(): VNode {
   const { data, error, errorCode } = useLive<ConnectorKinds>('/api/connector-kinds').value
-  const isSelected = filterOfPage()
+  const isSelected = pageFilter()
   const shown = data?.kinds.filter((one) => isSelected(one.name, one.type, explanationOf(one.name))) ?? null
   return (
     <>

@@ -1,7 +1,7 @@
 /** All connectors, with their status and lag. */
 import type { VNode } from 'preact'
 import type { ConnectorList, ConnectorRow } from '../../../src/api-types.ts'
-import { Filter, filterOfPage } from '../../components/filter.tsx'
+import { Filter, pageFilter } from '../../components/filter.tsx'
 import { TimeLag } from '../../components/lag.tsx'
 import { ConnectorState } from '../../components/status.tsx'
 import { type Column, Table } from '../../components/table.tsx'
@@ -51,7 +51,7 @@ const columns: readonly Column<ConnectorRow>[] = [
 export function Connectors(): VNode {
   const { data, error, errorCode } = useLive<ConnectorList>('/api/connectors').value
   const connectors = data?.connectors ?? null
-  const isSelected = filterOfPage()
+  const isSelected = pageFilter()
   const shown = connectors?.filter(({ name, kind, topics }) => isSelected(name, kind, ...topics)) ?? null
   const failed = connectors?.filter(({ status }) => status === 'failed') ?? []
   return (
@@ -90,14 +90,14 @@ export function Connectors(): VNode {
   )
 }
 
-const SHOWN = 5
+const MAX_SHOWN_FAILURES = 5
 
 function Failed({ connectors }: { readonly connectors: readonly ConnectorRow[] }): VNode {
   return (
     <section aria-labelledby="failed">
       <h2 id="failed">Needs attention</h2>
       <ul class="todo">
-        {connectors.slice(0, SHOWN).map(({ name, kind, reason }) => (
+        {connectors.slice(0, MAX_SHOWN_FAILURES).map(({ name, kind, reason }) => (
           <li key={name}>
             <span class="is bad">Failed</span>
             <span>

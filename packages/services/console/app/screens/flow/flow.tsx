@@ -4,7 +4,7 @@ import type { VNode } from 'preact'
 import type { Flow as FlowData } from '../../../src/api-types.ts'
 import { hrefOf } from '../../../src/http/group-path.ts'
 import { Choice } from '../../components/choice.tsx'
-import { Filter, filterOfPage } from '../../components/filter.tsx'
+import { Filter, pageFilter } from '../../components/filter.tsx'
 import { Failure } from '../../components/notice.tsx'
 import { plural } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
@@ -76,7 +76,7 @@ function Records(): VNode {
 
 function FilteredGraph({ graph }: { readonly graph: Graph }): VNode {
   const focus = query('focus')
-  const isSelected = filterOfPage()
+  const isSelected = pageFilter()
   const part = selectSubgraph(graph, ({ key, name }) => (focus === '' ? isSelected(name) : key === focus), MAX_NODES)
   const isList = query('view') === 'list'
   return (

@@ -83,22 +83,23 @@ export function selectSubgraph(graph: Graph, isSelected: (node: FlowNode) => boo
   // Weighting by the exact rate would make the selection flicker.
   const weight = ({ key, kind, isBad, speed }: FlowNode): number =>
     (isBad ? 8 : 0) + (linked.has(key) ? 4 : 0) + (kind === 'topic' ? 0 : 2) + (speed > 0 ? 1 : 0)
-  const heavyFirst = (keys: readonly string[]): string[] =>
+  const sortByWeight = (keys: readonly string[]): string[] =>
     keys.toSorted((a, b) => weight(byKey.get(b)!) - weight(byKey.get(a)!))
   const sides = (['from', 'to'] as const).map((side) => {
     const groups = Map.groupBy(graph.edges, (edge) => edge[side])
     return new Map(
       Array.from(groups, ([key, edges]) => [
         key,
-        heavyFirst(edges.map((edge) => edge[side === 'from' ? 'to' : 'from'])),
+        sortByWeight(edges.map((edge) => edge[side === 'from' ? 'to' : 'from'])),
       ]),
     )
   })
-  const around = (keys: readonly string[]): string[] => interleave(sides.map((side) => reachableFrom(keys, side)))
-  const wanted = heavyFirst(graph.nodes.filter(isSelected).map(({ key }) => key))
+  const withReachable = (keys: readonly string[]): string[] =>
+    interleave(sides.map((side) => reachableFrom(keys, side)))
+  const matches = sortByWeight(graph.nodes.filter(isSelected).map(({ key }) => key))
   // Leave room for the neighbours of the first matches.
-  const first = wanted.slice(0, Math.ceil(limit / 3))
-  const all = [...new Set([...around(first), ...around(wanted)])]
+  const first = matches.slice(0, Math.ceil(limit / 3))
+  const all = [...new Set([...withReachable(first), ...withReachable(matches)])]
   const shown = new Set(all.slice(0, limit))
   return {
     nodes: graph.nodes.filter(({ key }) => shown.has(key)),
@@ -119,9 +120,9 @@ function reachableFrom(keys: readonly string[], next: ReadonlyMap<string, readon
 
 /** Interleaves the lists round-robin, so that one long list cannot exhaust the limit. */
 function interleave(lists: readonly (readonly string[])[]): string[] {
-  const turns: string[][] = []
-  for (const list of lists) for (const [at, key] of list.entries()) (turns[at] ??= []).push(key)
-  return turns.flat()
+  const byPosition: string[][] = []
+  for (const list of lists) for (const [at, key] of list.entries()) (byPosition[at] ??= []).push(key)
+  return byPosition.flat()
 }
 
 /** Splits a graph into connected components: those with the most applications first, isolated nodes last. */
@@ -133,9 +134,12 @@ export function connectedComponents({ nodes, edges }: Graph): Graph[] {
   const components = Map.groupBy(nodes, ({ key }) =>
     next.get(key)!.length === 0 ? '' : reachableFrom([key], next).sort()[0]!,
   )
-  const size = ([name, some]: [string, FlowNode[]]): number =>
-    name === '' ? 0 : some.filter(({ kind }) => kind !== 'topic').length
+  const size = ([name, members]: [string, FlowNode[]]): number =>
+    name === '' ? 0 : members.filter(({ kind }) => kind !== 'topic').length
   return [...components]
     .sort((a, b) => size(b) - size(a))
-    .map(([, some]) => ({ nodes: some, edges: edges.filter(({ from }) => some.some(({ key }) => key === from)) }))
+    .map(([, members]) => ({
+      nodes: members,
+      edges: edges.filter(({ from }) => members.some(({ key }) => key === from)),
+    }))
 }

@@ -56,15 +56,15 @@ export function computeLayout(graph: Graph, widthOf: (node: FlowNode) => number,
     return slot
   }
   const slots = new Map(graph.nodes.map((node) => [node.key, add(node, columnOf.get(node.key)!)]))
-  const ways = graph.edges.map(({ from, to }) => {
+  const paths = graph.edges.map(({ from, to }) => {
     const [first, last] = [slots.get(from)!, slots.get(to)!].sort((a, b) => a.column - b.column) as [Slot, Slot]
     const lanes = Array.from({ length: last.column - first.column - 1 }, (_, at) => add(null, first.column + 1 + at))
-    const way = [first, ...lanes, last]
-    for (const [at, slot] of way.slice(1).entries()) {
-      slot.left.push(way[at]!)
-      way[at]!.right.push(slot)
+    const path = [first, ...lanes, last]
+    for (const [at, slot] of path.slice(1).entries()) {
+      slot.left.push(path[at]!)
+      path[at]!.right.push(slot)
     }
-    return way
+    return path
   })
   for (const column of columns) stack(column, 'left')
   for (const column of columns.toReversed()) stack(column, 'right')
@@ -76,11 +76,11 @@ export function computeLayout(graph: Graph, widthOf: (node: FlowNode) => number,
   const gap = Math.max(MIN_GAP, Math.min(MAX_GAP, free))
   const xOf = (column: number): number => before(column) + column * gap
   const links = graph.edges.map((edge, index) => {
-    const way = ways[index]!
-    const isBack = way[0]!.node!.key !== edge.from
+    const path = paths[index]!
+    const isBack = path[0]!.node!.key !== edge.from
     const yOf = ({ node, middle }: Slot): number => middle + (isBack && node !== null ? BACK_EDGE_OFFSET : 0)
-    const points = way.slice(1).flatMap((slot, at): Point[] => [
-      [xOf(slot.column) - gap, yOf(way[at]!)],
+    const points = path.slice(1).flatMap((slot, at): Point[] => [
+      [xOf(slot.column) - gap, yOf(path[at]!)],
       [xOf(slot.column), yOf(slot)],
     ])
     return { ...edge, points: isBack ? points.reverse() : points }
@@ -108,8 +108,8 @@ function stack(column: Slot[], side: 'left' | 'right'): void {
   for (const slot of column) {
     const half = (slot.node === null ? LANE_HEIGHT : NODE_HEIGHT) / 2
     // A node with many neighbours stays beside the first, where it is visible without scrolling.
-    const wanted = slot[side].length === 0 ? 0 : Math.min(...slot[side].map(({ middle }) => middle))
-    slot.middle = Math.max(wanted, top + half)
+    const preferredMiddle = slot[side].length === 0 ? 0 : Math.min(...slot[side].map(({ middle }) => middle))
+    slot.middle = Math.max(preferredMiddle, top + half)
     top = slot.middle + half + ROW_GAP
   }
 }

@@ -41,9 +41,13 @@ export function describeDuration({
   atLeastMs,
   atMostMs,
 }: Pick<Rebalance, 'isOver' | 'atLeastMs' | 'atMostMs'>): string {
-  const least = atLeastMs < 1000 ? null : duration(Math.floor(atLeastMs / 1000) * 1000)
-  if (!isOver) return least === null ? 'Running' : `Running for ${least}`
-  if (atMostMs === null) return least === null ? UNKNOWN : `over ${least}`
-  const most = duration(Math.ceil(atMostMs / 1000) * 1000)
-  return least === null ? `under ${most}` : least === most ? most : `${least} to ${most}`
+  const lowerBound = atLeastMs < 1000 ? null : duration(Math.floor(atLeastMs / 1000) * 1000)
+  if (!isOver) return lowerBound === null ? 'Running' : `Running for ${lowerBound}`
+  if (atMostMs === null) return lowerBound === null ? UNKNOWN : `over ${lowerBound}`
+  const upperBound = duration(Math.ceil(atMostMs / 1000) * 1000)
+  return lowerBound === null
+    ? `under ${upperBound}`
+    : lowerBound === upperBound
+      ? upperBound
+      : `${lowerBound} to ${upperBound}`
 }

@@ -1,7 +1,7 @@
 /** The members of a group, with their client libraries and assignments. */
 import type { VNode } from 'preact'
 import type { ClientList, ClientRow, GroupPage, MemberRow } from '../../../src/api-types.ts'
-import { Filter, filterOfPage } from '../../components/filter.tsx'
+import { Filter, pageFilter } from '../../components/filter.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { UNKNOWN } from '../../format.ts'
 import { UnresponsiveBrokers } from '../../parts/unresponsive-brokers.tsx'
@@ -58,7 +58,7 @@ export function Members({ data: { members, group } }: { readonly data: GroupPage
     )
   }
   const isRebalancing = group.status === 'rebalancing'
-  const isSelected = filterOfPage()
+  const isSelected = pageFilter()
   const shown = members
     .filter((member) => isSelected(member.clientId, member.instanceId ?? '', member.host, assignedOf(member)))
     .sort((a, b) => (`${a.clientId} ${a.id}` < `${b.clientId} ${b.id}` ? -1 : 1))

@@ -35,13 +35,13 @@ interface TopicProps {
 function Topic({ topic, data }: TopicProps): VNode {
   const { parts, members } = data
   const { lateMs } = data.group
-  const here = parts.filter((part) => part.topic === topic)
-  const readers = [...new Set(here.map(({ memberId }) => memberId))]
+  const topicPartitions = parts.filter((part) => part.topic === topic)
+  const readers = [...new Set(topicPartitions.map(({ memberId }) => memberId))]
   return (
     <section aria-label={topic}>
       <div class="bar">
         <h2>{topic}</h2>
-        <span class="soft">{summary(here, members, lateMs)}</span>
+        <span class="soft">{summary(topicPartitions, members, lateMs)}</span>
         <NextRecords group={data.group.id} topic={topic} />
       </div>
       <table class="parts">
@@ -59,12 +59,12 @@ function Topic({ topic, data }: TopicProps): VNode {
           </tr>
         </thead>
         {readers.map((id) => (
-          <Reader
+          <MemberRows
             key={id}
             lateMs={lateMs}
             isGrowing={data.group.trend === 'grows'}
             member={members.find((one) => one.id === id) ?? null}
-            parts={here.filter(({ memberId }) => memberId === id)}
+            parts={topicPartitions.filter(({ memberId }) => memberId === id)}
           />
         ))}
       </table>
@@ -77,15 +77,15 @@ function summary(parts: readonly GroupPartition[], members: readonly MemberRow[]
   const late = parts.filter(({ lagMs }) => lagMs !== null && lagMs >= lateMs)
   const unread = parts.reduce((sum, one) => sum + Number(one.unread), 0)
   if (late.length === 0) return `${plural(parts.length, 'partition')}, a lag of ${plural(unread, 'record')}`
-  const guilty = new Set(late.map(({ memberId }) => memberId))
-  const name = members.find(({ id }) => guilty.has(id))?.clientId
-  if (guilty.size === 1 && members.length > 1 && name !== undefined) {
+  const laggingMemberIds = new Set(late.map(({ memberId }) => memberId))
+  const name = members.find(({ id }) => laggingMemberIds.has(id))?.clientId
+  if (laggingMemberIds.size === 1 && members.length > 1 && name !== undefined) {
     return `All of the lag is in ${plural(late.length, 'partition')} of ${name}.`
   }
   return `${late.length} of ${plural(parts.length, 'partition')} ${late.length === 1 ? 'lags' : 'lag'} behind.`
 }
 
-interface ReaderProps {
+interface MemberRowsProps {
   readonly lateMs: number
   /** True if the lag of the group grows. The console does not know the trend of each member. */
   readonly isGrowing: boolean
@@ -94,7 +94,7 @@ interface ReaderProps {
 }
 
 /** A member's status for its partitions of one topic. */
-function MemberState({ parts, lateMs, isGrowing }: Omit<ReaderProps, 'member'>): VNode {
+function MemberState({ parts, lateMs, isGrowing }: Omit<MemberRowsProps, 'member'>): VNode {
   const hasLag = parts.some(({ unread }) => Number(unread) > 0)
   const isLate = parts.some(({ lagMs }) => lagMs !== null && lagMs >= lateMs)
   return (
@@ -104,7 +104,7 @@ function MemberState({ parts, lateMs, isGrowing }: Omit<ReaderProps, 'member'>):
   )
 }
 
-function Reader({ member, parts, lateMs, isGrowing }: ReaderProps): VNode {
+function MemberRows({ member, parts, lateMs, isGrowing }: MemberRowsProps): VNode {
   return (
     <tbody>
       {parts.map(({ partition, committed, end, unread, lagMs }, at) => (

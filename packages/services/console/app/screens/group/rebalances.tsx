@@ -10,12 +10,12 @@ import { useLive } from '../../state/live.ts'
 import { describeChange, describeDuration } from './member-labels.ts'
 
 /** Omits milliseconds, because polling is not that precise. */
-function second(time: number): string {
+function formatToSecond(time: number): string {
   return formatTimestamp(time).replace(/\.\d+$/, '')
 }
 
 const columns: readonly Column<Rebalance>[] = [
-  { id: 'time', head: 'Seen at', kind: 'time', cell: ({ time }) => second(time) },
+  { id: 'time', head: 'Seen at', kind: 'time', cell: ({ time }) => formatToSecond(time) },
   { id: 'change', head: 'Change', cell: (one) => <span title={describeChange(one)}>{describeChange(one)}</span> },
   { id: 'members', head: 'Members after', kind: 'n wide', cell: ({ members }) => count(members) },
   { id: 'moved', head: 'Partitions moved', kind: 'n wide', cell: ({ moved }) => count(moved) },
@@ -44,7 +44,8 @@ export function Rebalances({ id }: { readonly id: string }): VNode | null {
   return (
     <section aria-labelledby="rebalances">
       <h2 id="rebalances">
-        {rebalances.length === 0 ? 'No rebalance' : plural(rebalances.length, 'rebalance')} seen since {second(since)}
+        {rebalances.length === 0 ? 'No rebalance' : plural(rebalances.length, 'rebalance')} seen since{' '}
+        {formatToSecond(since)}
       </h2>
       <p class="soft">
         Brokers keep no list, so this console looks at the group every 2 to 30 seconds. It misses a short rebalance that
@@ -54,7 +55,7 @@ export function Rebalances({ id }: { readonly id: string }): VNode | null {
         {rebalances.map((one) => (
           <i key={one.time} style={{ '--at': share(one.time - since), '--for': share(one.atLeastMs) }} />
         ))}
-        <span>{second(since)}</span>
+        <span>{formatToSecond(since)}</span>
         <b>now</b>
       </div>
       {rebalances.length > 0 && (

@@ -16,7 +16,7 @@ import { currentUrl, navigate, query } from '../../state/route.ts'
 import { isComplete, ResetForm, targetOf, toOption } from './reset-form.tsx'
 
 const DEBOUNCE_MS = 200
-const NAMED_MEMBERS = 5
+const MAX_LISTED_MEMBERS = 5
 
 const columns: readonly Column<PlannedPosition>[] = [
   { id: 'topic', head: 'Topic', cell: ({ topic }) => <span class="name">{topic}</span> },
@@ -44,21 +44,25 @@ export function ResetOffsets({ name: id }: { readonly name: string }): VNode {
     // The button submits the plan, so a stale plan must be cleared.
     plan.value = null
     if (!isReady) return undefined
-    const end = new AbortController()
+    const controller = new AbortController()
     const preview = async (): Promise<void> => {
       const body = { topics: topics.split(' '), ...targetOf() }
-      plan.value = await call<ResetPlan>(`/api/groups/${path}/plan`, { method: 'POST', body, signal: end.signal })
+      plan.value = await call<ResetPlan>(`/api/groups/${path}/plan`, {
+        method: 'POST',
+        body,
+        signal: controller.signal,
+      })
       failure.value = null
     }
     // Debounce the input.
     const timer = setTimeout(() => {
       preview().catch((error: Error) => {
-        if (!end.signal.aborted) failure.value = error.message
+        if (!controller.signal.aborted) failure.value = error.message
       })
     }, DEBOUNCE_MS)
     return () => {
       clearTimeout(timer)
-      end.abort()
+      controller.abort()
     }
   }, [isReady, topics, currentUrl.value.search])
   const move = async (): Promise<void> => {
@@ -94,9 +98,9 @@ interface PreviewProps {
 /** Many members have the same client id, so each one also gets its address. */
 function describeMembers(members: GroupPage['members']): string {
   const names = members
-    .slice(0, NAMED_MEMBERS)
+    .slice(0, MAX_LISTED_MEMBERS)
     .map(({ id, clientId, instanceId, host }) => `${instanceId ?? (clientId || id)} at ${host}`)
-  const more = members.length > NAMED_MEMBERS ? ` and ${count(members.length - NAMED_MEMBERS)} more` : ''
+  const more = members.length > MAX_LISTED_MEMBERS ? ` and ${count(members.length - MAX_LISTED_MEMBERS)} more` : ''
   return `The ${members.length === 1 ? 'member' : 'members'} ${names.join(', ')}${more}`
 }
 

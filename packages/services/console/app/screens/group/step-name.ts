@@ -1,7 +1,7 @@
 /** Human-readable labels for the processor nodes of a Streams topology. */
 
 /** Keyed by the middle part of the node name that Kafka Streams generates. */
-const WORDS: Readonly<Record<string, string>> = {
+const STEP_LABELS: Readonly<Record<string, string>> = {
   'KSTREAM-SOURCE': 'Read',
   'KTABLE-SOURCE': 'Keep the latest value of each key',
   'KSTREAM-MERGE': 'Merge',
@@ -45,10 +45,10 @@ const REPARTITION: Readonly<Record<string, string>> = {
 
 /** `KSTREAM-KEY-SELECT-0000000001` becomes `Choose a new key`. User-defined names are unchanged. */
 export function stepName(name: string): string {
-  const around = /-repartition-(filter|sink|source)$/.exec(name)?.[1]
-  if (around !== undefined) return REPARTITION[around]!
+  const repartitionStep = /-repartition-(filter|sink|source)$/.exec(name)?.[1]
+  if (repartitionStep !== undefined) return REPARTITION[repartitionStep]!
   const [, family, kind = '', rest] = /^((?:COGROUP)?KSTREAM|KTABLE)-([A-Z-]+)-\d{10}(.*)$/.exec(name) ?? []
   if (family === undefined) return name
   if (kind === 'BRANCH' && rest !== '') return `Branch ${rest!}`
-  return WORDS[`${family}-${kind}`] ?? WORDS[kind] ?? kind.toLowerCase().replaceAll('-', ' ')
+  return STEP_LABELS[`${family}-${kind}`] ?? STEP_LABELS[kind] ?? kind.toLowerCase().replaceAll('-', ' ')
 }

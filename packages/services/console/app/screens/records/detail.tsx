@@ -7,7 +7,7 @@ import { sqlString } from '../../../src/filter/syntax.ts'
 import type { Payload, RecordRow, WholeRecord } from '../../../src/record-types.ts'
 import { Close } from '../../components/close.tsx'
 import { Copy } from '../../components/copy.tsx'
-import { handFocusTo } from '../../components/focus.ts'
+import { restoreFocus } from '../../components/focus.ts'
 import { unmaskParameter } from '../../components/masked.tsx'
 import { Failure } from '../../components/notice.tsx'
 import { bytes, count, formatTimestamp } from '../../format.ts'
@@ -44,7 +44,7 @@ export function RecordDetail({ path, place, records }: DetailProps): VNode {
   useLayoutEffect(() => {
     panel.current!.focus({ preventScroll: true })
     linkOf(place)?.scrollIntoView({ block: 'nearest' })
-    return () => handFocusTo(() => linkOf(place))
+    return () => restoreFocus(() => linkOf(place))
   }, [])
   const at = records.findIndex((one) => recordPosition(one) === place)
   const neighbour = (step: number): string | undefined => {

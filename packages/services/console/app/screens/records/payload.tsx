@@ -2,7 +2,7 @@ import type { VNode } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { addCondition, sqlString } from '../../../src/filter/syntax.ts'
 import type { Payload } from '../../../src/record-types.ts'
-import { bytesOf, fixedFormats, hexOf, hexRows, textOf } from '../../bytes.ts'
+import { bytesOf, decodeFixedWidth, hexOf, hexRows, textOf } from '../../bytes.ts'
 import { JsonTree } from '../../components/json-tree.tsx'
 import { bytes as sizeInWords } from '../../format.ts'
 import { type Json, parseJson } from '../../json.ts'
@@ -58,7 +58,7 @@ export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode | 
     )
   }
   if (unpacked === null) return null
-  const fixed = payload.isMasked === true ? {} : fixedFormats(bytes)
+  const fixed = payload.isMasked === true ? {} : decodeFixedWidth(bytes)
   // A number or a UUID can look like a short map by chance.
   const certain = Object.keys(fixed).length === 0 ? unpacked.certain : null
   const decodings = { ...content, ...unpacked, payload, fixed, certain }

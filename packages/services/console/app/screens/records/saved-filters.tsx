@@ -2,7 +2,7 @@
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
-import { MAX_NAME } from '../../../src/team/filter-limits.ts'
+import { MAX_NAME_LENGTH } from '../../../src/team/filter-limits.ts'
 import type { NamedFilter, SharedFilters } from '../../../src/team-types.ts'
 import { Action } from '../../components/action.tsx'
 import { call } from '../../state/api.ts'
@@ -97,7 +97,7 @@ function Save({ filter, name, save }: SaveProps): VNode {
           defaultValue={name ?? ''}
           required
           pattern=".*\S.*"
-          maxLength={MAX_NAME}
+          maxLength={MAX_NAME_LENGTH}
           autocomplete="off"
         />
       </label>

@@ -63,38 +63,42 @@ const PAGE_SIZE = 5000
  */
 export function useSearch(path: string | null, isLive: boolean, isReading: () => boolean): SearchControl {
   const search = useSignal<Search>(INITIAL_STATE)
-  const end = useRef(new AbortController())
+  const activeController = useRef(new AbortController())
 
   const run = async (after: string): Promise<void> => {
-    const mine = new AbortController()
-    end.current.abort()
-    end.current = mine
+    const controller = new AbortController()
+    activeController.current.abort()
+    activeController.current = controller
     const before = after === '' ? INITIAL_STATE : search.value
     const begin = performance.now()
     const change = (part: Partial<Search>): void => {
-      if (end.current === mine) search.value = { ...search.value, ...part }
+      if (activeController.current === controller) search.value = { ...search.value, ...part }
     }
     search.value = { ...before, isRunning: true, error: null }
     try {
       const limit = after === '' ? FIRST_PAGE_SIZE : PAGE_SIZE
-      await readLines<FoundRecords>(`${path!}&limit=${limit}&after=${after}`, { signal: mine.signal }, (found) => {
-        const { searched, reached, skipped, next } = found
-        const perSecond = (searched / Math.max(1, performance.now() - begin)) * 1000
-        change({
-          ...(isLive
-            ? withNewest(applyOutcomes(search.value, found.decided ?? []), found.records, isReading())
-            : { records: [...search.value.records, ...found.records] }),
-          searched: before.searched + searched,
-          perSecond,
-          reached,
-          skipped,
-          leftOut: mergeSkipped(before.leftOut, found.leftOut),
-          undecoded: before.undecoded ?? found.undecoded,
-          isMasked: search.value.isMasked || found.isMasked === true,
-          hasTransactions: search.value.hasTransactions || found.records.some((one) => one.transaction !== undefined),
-          next,
-        })
-      })
+      await readLines<FoundRecords>(
+        `${path!}&limit=${limit}&after=${after}`,
+        { signal: controller.signal },
+        (found) => {
+          const { searched, reached, skipped, next } = found
+          const perSecond = (searched / Math.max(1, performance.now() - begin)) * 1000
+          change({
+            ...(isLive
+              ? withNewest(applyOutcomes(search.value, found.decided ?? []), found.records, isReading())
+              : { records: [...search.value.records, ...found.records] }),
+            searched: before.searched + searched,
+            perSecond,
+            reached,
+            skipped,
+            leftOut: mergeSkipped(before.leftOut, found.leftOut),
+            undecoded: before.undecoded ?? found.undecoded,
+            isMasked: search.value.isMasked || found.isMasked === true,
+            hasTransactions: search.value.hasTransactions || found.records.some((one) => one.transaction !== undefined),
+            next,
+          })
+        },
+      )
       change({ isRunning: false })
     } catch (error) {
       change({ isRunning: false, error: error as CallError })
@@ -104,13 +108,13 @@ export function useSearch(path: string | null, isLive: boolean, isReading: () =>
   useEffect(() => {
     if (path === null) search.value = { ...INITIAL_STATE, isRunning: false }
     else void run('')
-    return () => end.current.abort()
+    return () => activeController.current.abort()
   }, [path])
 
   return {
     search,
     stop: () => {
-      end.current.abort()
+      activeController.current.abort()
       search.value = { ...search.value, isRunning: false }
     },
     loadMore: () => {

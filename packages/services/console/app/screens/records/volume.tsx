@@ -15,7 +15,7 @@ interface VolumeProps {
 }
 
 const HEIGHT = 56
-const BAR = 20
+const BAR_WIDTH = 20
 const TICKS = 5
 const MAX_MARKS = 5
 const DAY_MS = 86_400_000
@@ -31,19 +31,19 @@ export function VolumeChart({ path, records, reached, chosen }: VolumeProps): VN
   if (data === null) return <figure class="volume" />
   const { from, barMs, bars } = data
   const end = from + bars.length * barMs
-  const most = Math.max(1, ...bars)
+  const maxCount = Math.max(1, ...bars)
   const barAt = (time: number): number => Math.floor((time - from) / barMs)
   const bar = (value: number, at: number): string =>
     value === 0
       ? ''
-      : `M${at * BAR + 2} ${HEIGHT}v-${Math.max(1, (value / most) * (HEIGHT - 8)).toFixed(1)}h${BAR - 4}V${HEIGHT}z`
+      : `M${at * BAR_WIDTH + 2} ${HEIGHT}v-${Math.max(1, (value / maxCount) * (HEIGHT - 8)).toFixed(1)}h${BAR_WIDTH - 4}V${HEIGHT}z`
   const isFiltered = query('filter') !== ''
   // Only a backward search from the newest record shows an unsearched region.
   const isSearching = isFiltered && reached !== null && query('start') === ''
   const seenFrom = isSearching ? barAt(reached) : 0
   const record = chosen === '' ? undefined : records.find((one) => `${one.partition}:${one.offset}` === chosen)
   const time = record?.time ?? null
-  const here = time === null ? -1 : barAt(time)
+  const selectedBar = time === null ? -1 : barAt(time)
   const draw = (fits: (at: number) => boolean): string =>
     bars.map((value, at) => (fits(at) ? bar(value, at) : '')).join('')
   const openAt = (at: number): void => navigate(withQuery({ start: 'time', at: String(at), record: '' }))
@@ -53,17 +53,17 @@ export function VolumeChart({ path, records, reached, chosen }: VolumeProps): VN
         ≈ records per {duration(barMs)}, at most {count(Math.max(...bars))}
       </span>
       <svg
-        viewBox={`0 0 ${bars.length * BAR} 84`}
+        viewBox={`0 0 ${bars.length * BAR_WIDTH} 84`}
         preserveAspectRatio="none"
         role="img"
-        aria-label={`Records per ${duration(barMs)} since ${formatTimestamp(from)}. The most are ${most}.`}
+        aria-label={`Records per ${duration(barMs)} since ${formatTimestamp(from)}. The most are ${maxCount}.`}
       >
         <path class="unseen" d={draw((at) => at < seenFrom)} />
-        <path class="seen" d={draw((at) => at >= seenFrom && at !== here)} />
-        <path class="here" d={draw((at) => at === here)} />
+        <path class="seen" d={draw((at) => at >= seenFrom && at !== selectedBar)} />
+        <path class="here" d={draw((at) => at === selectedBar)} />
         {isFiltered && <path class="hits" d={marks(records, barAt, bars.length)} />}
         {bars.map((value, at) => (
-          <rect key={at} x={at * BAR} width={BAR} height={84} onClick={() => openAt(from + at * barMs)}>
+          <rect key={at} x={at * BAR_WIDTH} width={BAR_WIDTH} height={84} onClick={() => openAt(from + at * barMs)}>
             <title>{`≈ ${plural(Math.round(value), 'record')} from ${formatTimestamp(from + at * barMs)}. Click to read from there on.`}</title>
           </rect>
         ))}
@@ -83,9 +83,9 @@ export function VolumeChart({ path, records, reached, chosen }: VolumeProps): VN
 /** The text is on the side of the line that has more room. */
 function Reached({ time, percent }: { readonly time: number; readonly percent: number }): VNode {
   const isBefore = percent > 50
-  const place = isBefore ? { right: `${Math.max(0, 100 - percent)}%` } : { left: `${percent}%` }
+  const position = isBefore ? { right: `${Math.max(0, 100 - percent)}%` } : { left: `${percent}%` }
   return (
-    <span class={isBefore ? 'reached before' : 'reached'} style={place}>
+    <span class={isBefore ? 'reached before' : 'reached'} style={position}>
       searched back to {timeOfDay(time, true)}
     </span>
   )
@@ -101,7 +101,7 @@ function marks(records: readonly RecordRow[], barAt: (time: number) => number, b
     .flatMap((amount, at) =>
       Array.from(
         { length: Math.min(amount, MAX_MARKS) },
-        (_, n) => `M${at * BAR + 2} ${60 + 4 * n}h${BAR - 4}v3h-${BAR - 4}z`,
+        (_, n) => `M${at * BAR_WIDTH + 2} ${60 + 4 * n}h${BAR_WIDTH - 4}v3h-${BAR_WIDTH - 4}z`,
       ),
     )
     .join('')

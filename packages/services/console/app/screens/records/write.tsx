@@ -352,12 +352,12 @@ function Result({ topic, result }: { readonly topic: string; readonly result: Wr
     )
   }
   const { partition, offset, records, ms, notStored } = result
-  const place = `${partition}:${offset}`
+  const position = `${partition}:${offset}`
   return (
     <span role="status" ref={shown}>
       {records === 1 ? 'Written to ' : `${count(records)} records written, the first one to `}
-      <a class="link data" href={`/topics/${encodeURIComponent(topic)}?record=${place}`}>
-        {place}
+      <a class="link data" href={`/topics/${encodeURIComponent(topic)}?record=${position}`}>
+        {position}
       </a>{' '}
       <span class="soft">in {ms < 1000 ? `${Math.ceil(ms)} ms` : duration(ms)}</span>
       {notStored !== undefined && (

@@ -1,7 +1,7 @@
 /** All subjects of the registry. */
 import type { VNode } from 'preact'
 import type { SubjectList, SubjectRow } from '../../../src/schema-types.ts'
-import { Filter, filterOfPage } from '../../components/filter.tsx'
+import { Filter, pageFilter } from '../../components/filter.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { plural } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
@@ -38,7 +38,7 @@ const columns: readonly Column<SubjectRow>[] = [
 
 export function Subjects(): VNode {
   const { data, error, errorCode } = useLive<SubjectList>('/api/schemas').value
-  const isSelected = filterOfPage()
+  const isSelected = pageFilter()
   const shown = data?.subjects.filter(({ name, type }) => isSelected(name, TYPES[type])) ?? null
   const hasTable = data === null ? error === null : data.subjects.length > 0
   return (

@@ -5,7 +5,7 @@ import { useEffect } from 'preact/hooks'
 import type { Setting, Settings } from '../../../src/api-types.ts'
 import { Action } from '../../components/action.tsx'
 import { Choice } from '../../components/choice.tsx'
-import { Filter, filterOfPage } from '../../components/filter.tsx'
+import { Filter, pageFilter } from '../../components/filter.tsx'
 import { Failure } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { UNKNOWN } from '../../format.ts'
@@ -42,7 +42,7 @@ export function SettingsTable({ path, hasCategories = false, only }: SettingsPro
   }
   const all = settings.value?.entries.filter(({ name }) => only?.test(name) ?? true) ?? null
   const onlyChanged = query('show') === 'changed'
-  const isSelected = filterOfPage()
+  const isSelected = pageFilter()
   const shown =
     all?.filter(
       (one) => (!onlyChanged || isChanged(one)) && isSelected(one.name, hasCategories ? categoryOf(one.name) : ''),
@@ -118,11 +118,11 @@ function Name({ setting }: { readonly setting: Setting }): VNode {
 function Value({ setting: { name, value, isSecret } }: { readonly setting: Setting }): VNode {
   if (isSecret) return <span class="dim">secret</span>
   if (value === null || value === '') return <span class="dim">{UNKNOWN}</span>
-  const people = formatWithUnit(name, value)
+  const humanReadable = formatWithUnit(name, value)
   return (
     <span title={value}>
       <code>{value}</code>
-      {people !== null && <small>{people}</small>}
+      {humanReadable !== null && <small>{humanReadable}</small>}
     </span>
   )
 }

@@ -14,8 +14,8 @@ import { Queries, Sources } from './catalog.tsx'
 import { Result } from './result.tsx'
 
 /** A longer URL would exceed the server's request limit. */
-const MAX_ADDRESS_CHARS = 2000
-const NOTES = 8
+const MAX_URL_QUERY_CHARS = 2000
+const MAX_NOTES = 8
 
 interface Run {
   readonly isRunning: boolean
@@ -45,7 +45,7 @@ function useExecution(text: ReadonlySignal<string>, unmask: ReadonlySignal<boole
       if (running.current === controller) run.value = { ...run.value, ...change }
     }
     update({ ...NO_RUN, isRunning: true })
-    navigate(withQuery({ q: text.value.length > MAX_ADDRESS_CHARS ? '' : text.value, sort: '' }), true)
+    navigate(withQuery({ q: text.value.length > MAX_URL_QUERY_CHARS ? '' : text.value, sort: '' }), true)
     const body = { statements: text.value, unmask: unmask.value, mayDelete }
     try {
       await readLines<SqlProgress>(
@@ -53,7 +53,7 @@ function useExecution(text: ReadonlySignal<string>, unmask: ReadonlySignal<boole
         { method: 'POST', body, signal: controller.signal },
         ({ result, note }) => {
           if (result !== undefined) update({ result })
-          if (note !== undefined) update({ notes: [...run.value.notes, note].slice(-NOTES) })
+          if (note !== undefined) update({ notes: [...run.value.notes, note].slice(-MAX_NOTES) })
         },
       )
     } catch (failure) {

@@ -8,7 +8,7 @@ import { describeAcl, user } from '../access/labels.ts'
 import { NoAuthorizer } from '../access/rules.tsx'
 import { TopicFrame } from './head.tsx'
 
-const QUESTIONS = [
+const OPERATION_COLUMNS = [
   ['read', 'Read', ''],
   ['write', 'Write', ''],
   ['changeSettings', 'Change settings', ''],
@@ -101,6 +101,11 @@ function columnsOf(users: readonly UserAccess[], rules: readonly AclRow[]): Colu
         </>
       ),
     },
-    ...QUESTIONS.map(([id, head, kind]) => ({ id, head, kind, cell: (row: UserAccess) => renderVerdict(row[id]) })),
+    ...OPERATION_COLUMNS.map(([id, head, kind]) => ({
+      id,
+      head,
+      kind,
+      cell: (row: UserAccess) => renderVerdict(row[id]),
+    })),
   ]
 }

@@ -18,10 +18,10 @@ export function skewOf(values: readonly (number | null)[]): Skew {
   if (known.length === 0) return { text: 'The numbers are unknown.', hot: null }
   if (total === 0) return { text: 'There are none.', hot: null }
   if (known.length === 1) return { text: '', hot: null }
-  const most = known.reduce((a, b) => Math.max(a, b))
-  const at = values.indexOf(most)
-  const isHot = most >= MIN_SAMPLE_SIZE && most >= (HOT_FACTOR * (total - most)) / (known.length - 1)
+  const maxValue = known.reduce((a, b) => Math.max(a, b))
+  const at = values.indexOf(maxValue)
+  const isHot = maxValue >= MIN_SAMPLE_SIZE && maxValue >= (HOT_FACTOR * (total - maxValue)) / (known.length - 1)
   const percent = (share: number): string => `${Number((share * 100).toPrecision(2))}\u00a0%`
-  const text = `Partition ${at} has the most: ${percent(most / total)}. An even share is ${percent(1 / known.length)}.`
+  const text = `Partition ${at} has the most: ${percent(maxValue / total)}. An even share is ${percent(1 / known.length)}.`
   return { text, hot: isHot ? at : null }
 }

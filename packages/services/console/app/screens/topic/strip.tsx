@@ -39,7 +39,7 @@ function measure({ parts, load }: StripProps): Measured {
 export function PartitionStrip(props: StripProps): VNode {
   const { title, values, format } = measure(props)
   const { text, hot } = skewOf(values)
-  const most = values.reduce((high: number, value) => Math.max(high, value ?? 0), 1)
+  const maxValue = values.reduce((high: number, value) => Math.max(high, value ?? 0), 1)
   const isDense = values.length > MAX_LABELS
   return (
     <section aria-labelledby="load">
@@ -58,7 +58,7 @@ export function PartitionStrip(props: StripProps): VNode {
             class={at === hot ? 'hot' : ''}
             title={`Partition ${at}: ${(format === bytes ? exactBytes : exact)(value)}`}
           >
-            <i class={value === null ? 'unknown' : ''} style={{ '--at': `${((value ?? 0) / most) * 100}%` }} />
+            <i class={value === null ? 'unknown' : ''} style={{ '--at': `${((value ?? 0) / maxValue) * 100}%` }} />
             <span class={isDense ? 'hidden' : ''}>
               <small>#{at}</small> {format(value)}
             </span>

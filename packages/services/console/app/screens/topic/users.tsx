@@ -11,7 +11,7 @@ import { UnresponsiveBrokers } from '../../parts/unresponsive-brokers.tsx'
 import { useLive } from '../../state/live.ts'
 import { clientKey } from '../clients.tsx'
 
-const SHOWN = 5
+const MAX_PREVIEW_ROWS = 5
 
 export function Writers({ topic, path }: { readonly topic: string; readonly path: string }): VNode {
   const { data, error } = useLive<ClientList>('/api/clients').value
@@ -71,13 +71,13 @@ function PreviewList({ title, rows, all, emptyText, children }: PreviewListProps
     <section aria-label={title}>
       <div class="bar">
         <h2>{title}</h2>
-        {rows.length > SHOWN && (
+        {rows.length > MAX_PREVIEW_ROWS && (
           <a class="link end" href={all}>
             Show all {count(rows.length)}
           </a>
         )}
       </div>
-      <ul class="some">{rows.length === 0 ? <li class="soft">{emptyText}</li> : rows.slice(0, SHOWN)}</ul>
+      <ul class="some">{rows.length === 0 ? <li class="soft">{emptyText}</li> : rows.slice(0, MAX_PREVIEW_ROWS)}</ul>
       {children}
     </section>
   )
