@@ -40,6 +40,6 @@ export interface Snapshot {
   readonly programs: Readonly<Record<ProgramName, ProgramView>>
   /** Cluster events, newest first. `atMs` is relative to startup. */
   readonly events: readonly { readonly atMs: number; readonly text: string }[]
-  /** The records that were committed in each of the last intervals of 250 ms, the newest last. */
+  /** Committed record counts per poll interval, oldest first. */
   readonly committed: readonly number[]
 }

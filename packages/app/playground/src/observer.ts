@@ -6,7 +6,7 @@ import type { BrokerView, ReplicaView, Snapshot } from './messages.ts'
 export const POLL_INTERVAL_MS = 250
 const MAX_EVENTS = 50
 const MAX_INTERVALS = 120
-/** User code can create many more. */
+/** Caps the display, because user code can create any number of partitions. */
 const SHOWN_PARTITIONS = 12
 
 interface PartitionState {

@@ -78,7 +78,7 @@ export class Canary {
     this.#reader.kill()
   }
 
-  /** A node may still be recovering from the fault before. If the topic stays missing, the first records fail. */
+  /** Retries, because a node may still be recovering from the previous fault. A missing topic fails the first sends. */
   async #create(create: () => Promise<unknown>): Promise<void> {
     const { clock } = this.#world
     for (const deadline = clock.monotonic() + LIMIT_MS; clock.monotonic() < deadline; await sleep(clock, 1_000)) {

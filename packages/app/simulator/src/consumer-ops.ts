@@ -1,6 +1,6 @@
 /** Operations of the members of a group with the consumer protocol (KIP-848). */
 
-/** The group removes a member that is silent for longer, or keeps partitions for longer that it must give up. */
+/** The session timeout, which also serves as the rebalance timeout. */
 export const CONSUMER_SESSION_MS = 3_000
 
 /** One ConsumerGroupHeartbeat. */

@@ -14,7 +14,7 @@ import type { ReplicaChecks } from './replication/replica-checks.ts'
 import type { Disaster } from './swarm.ts'
 import type { World } from './world.ts'
 
-/** The checksum of a batch and all that it covers begin at this byte. */
+/** The position of the CRC within a batch. Corruption from here on is detectable. */
 const CHECKSUM_AT = 17
 const SEGMENT = /^\/kafka\/(?!__cluster_metadata)([^/]+-\d+)\/\d{20}\.log$/
 

@@ -28,12 +28,12 @@ export class Excuses {
     return excuse !== this.#withheld
   }
 
-  /** For checks during the run. Call it only if a rule is broken without the excuse. */
+  /** Counts an excuse for a live check. Call it only if the rule would otherwise be violated. */
   use(excuse: Excuse, count = 1): void {
     this.counts.set(excuse, (this.counts.get(excuse) ?? 0) + count)
   }
 
-  /** Returns the violations of a checker. Runs it again without each excuse that it has asked for, and counts. */
+  /** Returns a checker's violations. Reruns it without each excuse it requested, to count what that excuse hides. */
   measure(check: () => string[]): string[] {
     this.#asked.clear()
     const found = check()

@@ -157,7 +157,7 @@ export class Nemesis {
     this.#history.end(op, 'ok')
   }
 
-  /** Mostly one node. Sometimes several, or all of them. */
+  /** Usually picks one node, and occasionally several or all. */
   #victims(): NodeProcess[] {
     const { nodes } = this.#cluster
     const first = this.#random.pick(nodes)

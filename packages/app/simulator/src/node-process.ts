@@ -82,7 +82,7 @@ export class NodeProcess {
     return this.#node
   }
 
-  /** Increases with each end of a process. */
+  /** Incremented whenever the process exits. */
   get incarnation(): number {
     return this.#incarnation
   }

@@ -94,7 +94,6 @@ const FAILOVERS: Partial<Swarm> = {
   faultEveryMs: 700,
 }
 
-/** Brokers are away for so long that the ISR becomes too small. */
 const LOST_DISK: Partial<Swarm> = { ...FAILOVERS, faults: new Set(['outage-lost-disk']) }
 const OUTAGES: Partial<Swarm> = { ...FAILOVERS, faults: new Set(['pause', 'cut-off']), faultEveryMs: 200, thinkMs: 200 }
 

@@ -6,7 +6,7 @@ import { CANARY_TOPIC } from './canary.ts'
 import { ClientProcess } from './client/client-process.ts'
 import type { World } from './world.ts'
 
-/** Gives a partition other replicas several times, or cancels a move. It always keeps two replicas, or gets them. */
+/** Reassigns a random partition up to three times, sometimes cancelling. Every target has at least two replicas. */
 export async function reassign(world: World, image: MetadataImage, random: SimRandom, life: number): Promise<void> {
   const { name: topic, partitions } = random.pick(
     [...image.topics.topicsById.values()].filter(({ name }) => name !== CANARY_TOPIC),

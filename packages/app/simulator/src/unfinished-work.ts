@@ -5,7 +5,7 @@ import type { WorkOp } from './share-ops.ts'
 /** `share.delivery.count.limit` */
 export const MAX_DELIVERIES = 5
 
-/** The acknowledged records that no worker may have finished, and that the group may not have given up. */
+/** Produced records that were certainly not accepted or rejected, and have not reached the delivery limit. */
 export function unfinished(history: History, { sent }: WorkOp): string[] {
   const left = new Set(sent)
   const values = new Map<string, string>()

@@ -21,7 +21,7 @@ const EARLY_STOPS_MS = [60_000, 900_000, 3_600_000]
 const EQUAL_STEPS = 8
 /** The clock also stops at client timers. After this many stops, each step at least doubles. */
 const EXACT_ALARMS = 8
-/** Event loop turns without a request until clients count as idle, and the most turns to wait for that. */
+/** Clients count as idle after `quiet` event loop turns without a request. Waiting ends after `maxWait` turns. */
 const IDLE_TICKS = { quiet: 3, maxWait: 50 }
 /** How long a step waits for coordinator writes, which may never commit during a network partition. */
 const COMMIT_LIMIT_MS = { whole: 10_000, cut: 50 }

@@ -10,7 +10,7 @@ const LOG_MS = 10_000
 const UNITS = ['', 'k', 'M', 'G']
 
 export class Progress {
-  /** The finished part of `total`. */
+  /** Completed units of work, out of `total`. */
   done = 0
   readonly #label: string
   readonly #total: number

@@ -15,7 +15,7 @@ export interface GroupReadOptions extends ReadOptions {
   readonly exit: boolean
 }
 
-/** Reads as a member of a group. The group commits the records that `each` has used. */
+/** Consumes as a group member, and commits the offsets of the records that the handler has processed. */
 export async function readAsGroup(
   kafka: Kafka,
   topics: readonly string[],

@@ -21,7 +21,7 @@ type KeyOrValue = 'key' | 'value'
 /** The limits for one topic. */
 const SAMPLE_TIMEOUT_MS = 30_000
 const MAX_BYTES = 64 * 1024 * 1024
-/** Binary keys can resemble any number of schema ids. After so many misses, only likely ids are looked up. */
+/** Binary keys can look like arbitrary schema ids. After this many misses, only likely ids are looked up. */
 const MAX_MISSING_SCHEMAS = 20
 /** A larger key or value is omitted. */
 const MAX_PAYLOAD_BYTES = 1024 * 1024

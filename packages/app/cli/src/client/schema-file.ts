@@ -1,4 +1,3 @@
-/** Reads the file of a schema. */
 import { readFile } from 'node:fs/promises'
 import { extname } from 'node:path'
 import { CliError } from '@ottla/host/process'

@@ -5,7 +5,7 @@ import { type Columns, duration, note } from './print.ts'
 
 /** A value is null if the user may not see it. */
 export interface Tiers {
-  /** On the leader. */
+  /** The size of the leader's local log. */
   readonly localBytes: number | null
   readonly remoteBytes: number | null
   /** The number of records not yet in remote storage. */

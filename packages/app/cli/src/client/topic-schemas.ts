@@ -39,7 +39,7 @@ const RAW = 'To send the bytes as they are, add --raw'
 export interface TopicSchemas {
   /** For example `orders-value`. */
   readonly subjects: readonly string[]
-  /** Throws CliError if a key or value does not fit. */
+  /** Throws CliError if a key or value does not match its schema. */
   encode(record: ProducerRecord): ProducerRecord | Promise<ProducerRecord>
 }
 
@@ -135,7 +135,7 @@ async function encoderOf(
   }
 }
 
-/** `ottla consume` prints JSON, but a single string has no quotes. */
+/** Encodes text in the output format of `ottla consume`: JSON, except that a top-level string is unquoted. */
 function encodePrintedText(text: string, id: number, known: KnownSchema, message: string | undefined): PendingWrite {
   const asString = JSON.stringify(text)
   let failure: unknown

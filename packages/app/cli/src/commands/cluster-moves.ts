@@ -163,7 +163,6 @@ function showPlan(
   })
 }
 
-/** A broker that does not run cannot copy anything. */
 function liveBrokers(brokers: Brokers): Brokers {
   return brokers.filter(({ isFenced }) => !isFenced)
 }

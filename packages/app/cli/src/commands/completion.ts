@@ -88,7 +88,7 @@ function argumentAt(command: Command, index: number): string {
   return argument?.name() ?? ''
 }
 
-/** The user cannot type while the shell waits for the names, so give up after this time. */
+/** Kept short, because the shell blocks input while it waits for completions. */
 const TIMEOUT_MS = 300
 
 /** Returns the names of topics or groups. The options in `words` name the cluster. */

@@ -202,7 +202,7 @@ function setting(text: string): [string, string] {
   return [text.slice(0, at), text.slice(at + 1)]
 }
 
-/** The file has the settings, or an object with `name` and `config`. */
+/** Accepts a flat settings object or `{ name, config }`. */
 async function readSettingsFile(file: string): Promise<object> {
   try {
     const json = JSON.parse(await readFile(file, 'utf8')) as { config?: object }

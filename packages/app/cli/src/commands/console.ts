@@ -98,7 +98,7 @@ async function show(options: ConsoleOptions): Promise<void> {
 interface ClusterConsole {
   readonly name: string
   readonly title: string
-  /** '' for the only cluster. */
+  /** The URL path prefix. Empty if the console serves a single cluster. */
   readonly path: string
   readonly shown: Console
   readonly access: ReturnType<typeof ServiceLogin.forConsole> | null

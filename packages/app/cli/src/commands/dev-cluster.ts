@@ -111,7 +111,7 @@ interface Ready {
   readonly leader: LocalBroker
 }
 
-/** Creates the topics that are missing. */
+/** Creates any missing topics, and resolves to the leader of the first topic's partition 0. */
 async function leaderOfFirst(
   brokers: readonly LocalBroker[],
   topics: readonly { readonly name: string }[],

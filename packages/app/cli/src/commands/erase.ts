@@ -16,9 +16,9 @@ interface Options extends ClusterOptions, RegistryOption, OutputOptions, Confirm
 
 interface Row extends Pick<Step, 'kind' | 'place' | 'remains'> {
   readonly action: string | null
-  /** null: there is no action. */
+  /** null if the step requires no action. */
   readonly state: 'planned' | 'done' | 'failed' | null
-  /** ISO 8601. null: there is no bound. */
+  /** When the remaining copies expire, in ISO 8601. null if they may remain indefinitely. */
   readonly until: string | null
 }
 

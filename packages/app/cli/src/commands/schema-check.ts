@@ -15,7 +15,7 @@ interface CheckOptions extends ClusterOptions, RegistryOption {
   readonly strict?: boolean
 }
 
-/** A string says why the groups are unknown. */
+/** Consumer groups by topic, or the error message if they could not be listed. */
 type Readers = ReadonlyMap<string, readonly Reader[]> | string
 
 export function addCheck(command: Command): void {

@@ -46,7 +46,7 @@ export async function runSqlServer(options: SqlServerOptions): Promise<void> {
   })
   const stop = new ShutdownSignal()
   try {
-    // Without this, a wrong address would be tried for a minute.
+    // Fail fast on a wrong bootstrap address.
     await withKafka(options, async () => {})
     await server.open()
     const [bootstrap] = cluster.brokers as readonly [string]

@@ -90,7 +90,7 @@ it('runs a script from a file, and names the statement that fails', async () => 
   expect(await output('sql', 'show all topics')).not.toMatch(/parts/i)
 }, 60_000)
 
-it('deletes only what a query has made', async () => {
+it('deletes only topics that a query created', async () => {
   expect((await run('sql', 'drop table web-orders delete topic')).err).toContain('add --yes if you are sure')
   expect((await run('sql', '--yes', 'drop table web-orders')).err).toContain('no query has made web-orders')
 })

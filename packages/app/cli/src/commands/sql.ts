@@ -254,7 +254,7 @@ async function printTopology(topology: string, options: SqlOptions): Promise<voi
   await (isHumanReadable(options) ? writeOut(Buffer.from(`\n${topology}`)) : rowWriter(false)([{ topology }]))
 }
 
-/** One note for each topic. */
+/** Returns a callback that prints the masking notice once per topic. */
 function maskNotes(): (topic: string, mask: Mask) => void {
   const noted = new Set<string>()
   return (topic, { fields }) => {

@@ -28,7 +28,7 @@ const MAX_BESIDE_HEX = 16 * 1024 * 1024
 const MAX_OUTPUT = 400 * 1024 * 1024
 /** The maximum decompressed size of all batches in a line. */
 const MAX_DECOMPRESSED = 64 * 1024 * 1024
-/** Keys that the output itself uses. */
+/** Output keys, which are never copied from the input line. */
 const OWN_KEYS: ReadonlySet<string> = new Set(['sizeInBytes', 'batches', 'hex', 'error'])
 
 /** Writes one line for each line that is not blank. Throws only errors of `lines` and `write`. */

@@ -1,4 +1,4 @@
-/** The rows of one SELECT as a list, for `ottla mcp`. */
+/** Collects the rows of a single SELECT for `ottla mcp`. */
 import type { Kafka } from '@ottla/client'
 import type { McpOptions } from '@ottla/mcp'
 import type { RegistryClient } from '@ottla/schema'

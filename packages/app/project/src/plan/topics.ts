@@ -47,7 +47,7 @@ export async function planTopics({ topics, sections }: Project, draft: Draft): P
   return kept
 }
 
-/** The name of the mirror of each read-only topic. A mirror would undo changes, and a deletion would lose its copy. */
+/** Maps each read-only mirror topic to its mirror, which would undo any changes to the topic. */
 async function mirrorTopics({ kafka, notes }: Draft): Promise<Map<string, string>> {
   try {
     const { marks } = await kafka.admin().mirrors.stored()

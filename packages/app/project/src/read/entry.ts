@@ -75,7 +75,7 @@ export class Entry {
     })
   }
 
-  /** The entries of a map that has only these keys. */
+  /** Reads a map, and rejects any key that is not in `keys`. */
   fields<const K extends string>(keys: readonly K[]): Partial<Record<K, Entry>> {
     const entries = this.entries()
     for (const entry of entries) {

@@ -104,7 +104,7 @@ export interface Observed {
   readonly mustReachFloor: boolean
 }
 
-/** The same for a partition. */
+/** An observed value that belongs to a partition. */
 export interface Observation extends Observed {
   readonly at: PartitionRef
 }

@@ -1,4 +1,4 @@
-/** After the last fault, the members of a group soon share all its partitions. */
+/** After the last fault, every group converges on an assignment that covers all its partitions. */
 import type { Checker } from './checker.ts'
 
 export const groupsStabilize: Checker = {

@@ -6,7 +6,7 @@ import type { Checker } from './checker.ts'
 
 const FINAL: ReadonlySet<AcknowledgeType> = new Set<AcknowledgeType>(['accept', 'reject'])
 
-/** By partition and offset: everything that happened to one record. */
+/** The deliveries and acknowledgements of one record. */
 interface RecordHistory {
   readonly deliveries: { readonly op: Op<DeliverOp>; readonly count: number }[]
   /** The verdicts that the broker has accepted. */
@@ -59,7 +59,7 @@ const isFinishedOnce = checker('finished-records-stay-finished', ({ deliveries, 
 
 const hasOneWorker = checker('one-worker-per-record', ({ deliveries, verdicts, endings }, record) =>
   verdicts.flatMap(({ op, verdict }) => {
-    // As in Kafka, a verdict about a record that the group has left behind has no effect and gets no error.
+    // As in Kafka, acknowledging a record below the share-partition start offset succeeds without effect.
     if (endings.some((ending) => ending !== op && ending.invoked < op.completed)) return []
     if (deliveries.some(({ count }) => count === MAX_DELIVERIES)) return []
     const own = deliveries.filter((delivery) => delivery.op.client === op.client && delivery.op.completed < op.invoked)

@@ -12,7 +12,7 @@ export function subscriptionOf(topics: readonly string[]): Buffer {
   return encodeConsumerMessage(ConsumerProtocolSubscriptionType, message, 0)
 }
 
-/** Gives each partition to one of the members, in turn. */
+/** Assigns the partitions round-robin. */
 export function assign(
   members: readonly { readonly memberId: string }[],
   partitions: readonly PartitionRef[],

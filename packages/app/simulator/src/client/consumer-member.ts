@@ -127,7 +127,7 @@ export class ConsumerMember {
     this.#memberId = randomUuid(this.#client.random)
   }
 
-  /** A process that should be dead commits once more. */
+  /** Commits with the identity of the crashed process, which the coordinator must fence. */
   async haunt(): Promise<void> {
     if (this.#former === null) return
     const { at, committer } = this.#former
@@ -164,7 +164,7 @@ export class ConsumerMember {
     return null
   }
 
-  /** Gives up and takes partitions as the coordinator says. */
+  /** Revokes and acquires partitions to match the coordinator's assignment. */
   #follow({ response, invokedMs }: MemberResponse, wasUnsure: boolean): void {
     const before = this.owned.join()
     const isNew = response.memberEpoch !== this.#epoch

@@ -157,7 +157,7 @@ export class Member {
     this.#forgetIdentity()
   }
 
-  /** A process that should be dead sends one more heartbeat. */
+  /** Sends a heartbeat with the identity of the crashed process. */
   async haunt(): Promise<void> {
     if (this.#former !== null) await this.#heartbeat(this.#former)
   }

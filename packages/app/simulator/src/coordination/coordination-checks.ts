@@ -43,7 +43,7 @@ export class CoordinationChecks {
     return this.#rules.violations
   }
 
-  /** Watches all brokers of this process. Returns the function that ends it. */
+  /** Instruments all brokers in this process. Returns a function that removes the instrumentation. */
   watch(): () => void {
     return restoreAll(this.#watchLogs(), this.#watchElections(), this.#watchShards())
   }

@@ -1,6 +1,5 @@
 /**
- * No run is long enough to use up the 32767 epochs of a producer id. So every second transactional id begins shortly
- * before its last epoch.
+ * No run is long enough to exhaust the 32767 producer epochs, so half of the transactional ids start near the limit.
  */
 import { TransactionShard } from '@ottla/coordinator/simulation'
 import type { SimRandom } from '@ottla/io-sim'

@@ -46,7 +46,7 @@ export class TransactionRules {
     this.#rules = rules
   }
 
-  /** A replica has committed all batches that `written` has got for its partition. */
+  /** Checks the last stable offset of a replica whose high watermark covers every committed batch seen so far. */
   shown(name: string, { lastStableOffset, highWatermark, endOffset }: Ends): void {
     const expected = this.#partitions.get(name)?.open.values().next().value?.baseOffset ?? highWatermark
     // After a restart, a marker above the high watermark counts at once, as in Kafka. Its decision is stored, so this
@@ -56,7 +56,6 @@ export class TransactionRules {
     this.#rules.must('T1', isRight, () => `${name} has ${lastStableOffset} instead of ${expected}`)
   }
 
-  /** A record of the coordinator is committed. */
   stored(id: string, next: Step | null): void {
     const before = this.#steps.get(id)
     const text = (): string => `${id} goes from ${textOf(before)} to ${textOf(next)}`
@@ -68,7 +67,6 @@ export class TransactionRules {
     if (isPrepared(next)) this.#decisions.set(identityOf(next), { step: next, marked: new Set() })
   }
 
-  /** A batch of a transaction is committed in a partition. */
   written(name: string, batch: Written): void {
     const { producerId, producerEpoch, marker } = batch
     const partition: Partition = this.#partitions.get(name) ?? { writers: new Map(), open: new Map() }
@@ -132,7 +130,7 @@ export class TransactionRules {
     }
     const rise = next.producerEpoch - before.producerEpoch
     rules.must('T5', rise >= 0, text)
-    // A producer that repeats its start gets the same epoch again.
+    // A retried InitProducerId returns the same epoch.
     const allowed = isPrepared(next) ? [1] : next.status === 'Empty' ? [0, 1] : [0]
     rules.must('T9', allowed.includes(rise), text)
   }

@@ -91,7 +91,7 @@ export class MetadataRules {
     this.#rules.must('I14', isRight, text)
   }
 
-  /** Looks into the leader's memory. It must have heard from the follower since the follower's last registration. */
+  /** A follower may join the ISR only if the leader has seen a fetch with its current broker epoch. */
   #checkJoins(image: MetadataImage, { topicId, name, index, before, after }: Change): void {
     if (after.leaderEpoch !== before.leaderEpoch) return
     const { running } = this.#cluster.brokers.find(({ id }) => id === after.leader) ?? {}

@@ -28,7 +28,7 @@ import { RoleChecks } from './role-checks.ts'
 
 /** Time between two comparisons, in ms. */
 const CHECK_INTERVAL_MS = 500
-/** The metadata of the brokers is large, so it is compared only every few times. */
+/** Broker metadata is expensive to compare, so only every nth check includes it. */
 const METADATA_EVERY = 4
 /** After the last fault, all replicas must be in the ISR within this time in ms. */
 const HEAL_LIMIT_MS = 60_000
@@ -72,7 +72,7 @@ export class ReplicaChecks {
     this.#metadata.changed(before, after)
   }
 
-  /** Watches the leaders and followers in the memory of all brokers. Returns the function that ends it. */
+  /** Instruments the leaders and followers of all brokers. Returns a function that removes the instrumentation. */
   watch(): () => void {
     return this.#history.isReplicated ? this.#roles.watch() : () => {}
   }

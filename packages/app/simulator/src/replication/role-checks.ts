@@ -39,7 +39,7 @@ export class RoleChecks {
     this.#excuses = excuses
   }
 
-  /** Watches all brokers of this process. Returns the function that ends it. */
+  /** Instruments all brokers in this process. Returns a function that removes the instrumentation. */
   watch(): () => void {
     const committedMore = (log: PartitionLog): void => this.#onHighWatermark(log)
     const truncating = (log: PartitionLog, offset: number): void => this.#truncating(log, offset)

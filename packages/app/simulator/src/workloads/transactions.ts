@@ -28,7 +28,7 @@ export class Transactions implements ExtraLoad {
   readonly #world: World
   readonly #history: History
   readonly #thinkMs: number
-  /** Ends the reading of the consumer that reads during the whole run. */
+  /** The result of the consumer that reads throughout the run. */
   #reading: Promise<Op<LedgerOp>> | null = null
   #over = false
   /** The readers wait for these records. A long fault can delay them by minutes after the last transaction. */
@@ -68,7 +68,7 @@ export class Transactions implements ExtraLoad {
     for (const op of [witness, auditor]) this.#history.end(op, 'ok')
   }
 
-  /** Waits until no decision is on its way to the partitions. Returns the transactional ids that are left. */
+  /** Waits until all transaction markers are written. Returns the ids that are still in a Prepare state. */
   async #undelivered(): Promise<string[]> {
     const { clock } = this.#world
     const { kafka } = new ClientProcess(this.#world, 'inspector')

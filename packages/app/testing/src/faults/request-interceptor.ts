@@ -34,7 +34,6 @@ export interface InterceptorOptions {
   readonly brokers: () => readonly TestBroker[]
 }
 
-/** The connection of a client. */
 interface Link {
   readonly connection: Connection
   readonly brokerId: number

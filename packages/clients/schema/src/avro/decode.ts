@@ -61,7 +61,7 @@ class Decoder {
   #depth = 0
   #valuesLeft: number
 
-  /** With `isCheck`, the values may be incomplete. */
+  /** A validation-only decoder may return incomplete values. */
   constructor(input: ByteReader, isCheck: boolean, time?: MakeTime) {
     this.#time = time
     this.#in = input

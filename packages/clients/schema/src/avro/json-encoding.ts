@@ -14,7 +14,7 @@ import { unwrapUnion, wrapUnion } from './unions.ts'
 /** Returns the JSON text of encoded data, or null for another kind of schema. Throws RangeError. */
 export function toAvroJson(schema: Schema, data: Buffer): string | null {
   if (!isAvro(schema)) return null
-  // The decoder has the limits for hostile data.
+  // Decode first, because only the decoder enforces the limits on untrusted data.
   decodeAvroRecord(data, schema.type, schema.type)
   return schema.type.kind === 'bytes'
     ? JSON.stringify(data.toString('latin1'))

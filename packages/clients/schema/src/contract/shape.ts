@@ -17,7 +17,6 @@ export type FieldType =
   | 'BOOLEAN'
   | 'NULL'
 
-/** The logical type of a value. */
 export type LogicalType =
   | { readonly kind: 'decimal' | 'unsigned' }
   | { readonly kind: 'timestamp'; readonly nanosOf: (value: unknown) => bigint }

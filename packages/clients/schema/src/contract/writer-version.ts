@@ -29,7 +29,7 @@ export async function schemaForWriter(client: RegistryClient, subject: string, i
   return known
 }
 
-/** With `registers` false, the subject must have the schema. Rejects with SchemaError. */
+/** Without `autoRegister`, the schema must already be registered under the subject. Rejects with SchemaError. */
 export async function writerVersion(
   client: RegistryClient,
   subject: string,

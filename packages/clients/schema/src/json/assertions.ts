@@ -4,7 +4,7 @@ import { isObject, type JsonObject, numberOf } from '../json-text.ts'
 import { STEP, spend } from '../work.ts'
 import { matches } from './pattern.ts'
 
-/** Returns what is wrong, as the end of a sentence about the value, or null. */
+/** Returns the first violation as a predicate, such as "does not match ...", or null. */
 export function failedAssertion(keywords: JsonObject, value: unknown): string | null {
   for (const name in keywords) {
     const broken = ASSERTIONS.get(name)?.(value, keywords[name] as never, keywords) ?? null

@@ -18,7 +18,7 @@ export function itemsOf({ keywords, inner }: TypedView): { readonly first: reado
   return { first: first.map(inner), rest: inner((hasList ? additionalItems : items) ?? unevaluatedItems ?? true) }
 }
 
-/** The properties that a schema does not name: allowed, forbidden, or with a schema. */
+/** How a schema treats undeclared properties: allowed, forbidden, or constrained by a subschema. */
 export type ContentModel = 'open' | 'closed' | View
 
 /** The constraint on an undeclared property. */

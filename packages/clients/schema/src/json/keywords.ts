@@ -12,7 +12,7 @@ const DRAFTS: Readonly<Record<string, number>> = {
   'draft/2020-12': 2020,
 }
 
-/** null even if `$schema` names another meta-schema. */
+/** Returns null for an unknown meta-schema. */
 export function draftOf(uri: string): Draft {
   const [, name = ''] = /^https?:\/\/json-schema\.org\/(draft[-/][\d-]+)\/schema#?$/.exec(uri) ?? []
   return DRAFTS[name] ?? null

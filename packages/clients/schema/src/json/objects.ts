@@ -1,4 +1,4 @@
-/** Objects: which properties each side allows, and with which values. */
+/** Compatibility checks for object schemas. */
 
 import type { Problem } from '../format.ts'
 import { isObject, type JsonObject, sortedJson } from '../json-text.ts'

@@ -6,7 +6,7 @@ import { compileLookahead, hasLookahead } from './lookahead.ts'
 
 type Compiled = Pick<Pattern, 'instructions' | 'isFoundIn'>
 
-/** For one pattern, and for all known patterns together. */
+/** Limits both a single pattern and the whole cache. */
 const MAX_INSTRUCTIONS = 100_000
 /** The work for compiling one instruction. */
 const COMPILE_WORK = 2 * STEP

@@ -19,7 +19,7 @@ const TOO_MUCH_WORK =
   'the check takes too long, because the schema has too many alternatives. Use fewer anyOf and oneOf inside each other'
 const MAX_DEPTH = 1000
 
-/** Returns the first broken condition with its place, or null. Throws RangeError or SchemaError. */
+/** Returns the first violation with its path, or null. Throws RangeError or SchemaError. */
 export function violation(
   { document, schema }: ResolvedSchema,
   value: unknown,

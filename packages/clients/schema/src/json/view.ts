@@ -78,7 +78,7 @@ export const NOTHING: View = { kind: 'nothing' }
 /** The schema equivalent to each view. */
 const schemas = new WeakMap<View, ResolvedSchema>()
 
-/** As `violation`, for a part of the tree. */
+/** Validates a value against a single view. */
 export function viewViolation(view: View, value: unknown, path: string, work: { left: number }): string | null {
   if (view.kind === 'anything') return null
   return view.kind === 'nothing'

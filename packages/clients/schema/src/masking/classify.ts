@@ -13,7 +13,7 @@ const INTERNATIONAL = /^\+[1-9][\d ()./-]{7,22}$/
 const NORTH_AMERICAN = /^(?:\([2-9]\d\d\) ?|[2-9]\d\d-)[2-9]\d\d-\d{4}$/
 const PHONE_NAME = /(?:^|[^a-z])(?:(?:tele|cell)?phones?|mobile|tel|fax|msisdn)(?:[^a-z]?(?:number|no|nr))?$/
 
-/** `name` is the name of the field. Only with it do digits without a country code count as a phone number. */
+/** Bare digits without a country code count as a phone number only if the field `name` suggests one. */
 export function kindOfValue(value: unknown, name: string): DataKind | null {
   const isWhole = typeof value === 'bigint' || Number.isInteger(value)
   if (typeof value !== 'string' && !isWhole) return null

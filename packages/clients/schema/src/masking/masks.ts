@@ -153,7 +153,7 @@ export class Masks {
     return versions
   }
 
-  /** The list is empty after the status 404 or `accepted`. */
+  /** Treats 404 and `ignoredStatus` as an empty list. */
   async #list<T>(path: string, accepted = 404): Promise<T[]> {
     const list = await this.#client.call<T[]>('GET', path).catch((error: unknown) => {
       if (error instanceof SchemaError && (error.status === 404 || error.status === accepted)) return []

@@ -20,7 +20,7 @@ export function logicalValue(typeName: string, message: Readonly<Record<string, 
   return typeName === '.google.type.Decimal' && typeof value === 'string' ? Decimal.of(value || '0') : message
 }
 
-/** The message for a valid `Date` in a Timestamp, or in a Date, which gets its day in UTC. Other values stay. */
+/** Converts a valid `Date` to a Timestamp or (in UTC) Date message. Returns other values unchanged. */
 export function storedMessage(typeName: string, value: unknown): unknown {
   if (!(value instanceof Date) || Number.isNaN(value.getTime())) return value
   const seconds = Math.floor(value.getTime() / 1000)

@@ -66,7 +66,7 @@ describe('Protobuf', () => {
     expect(text).toContain('google.type.Money price = 1;')
   })
 
-  it('keeps everything that counts in the descriptor', () => {
+  it('preserves all significant information in the descriptor', () => {
     const text = file(
       'import "google/protobuf/timestamp.proto";',
       '',

@@ -15,7 +15,7 @@ import {
   type Sampler,
 } from './sampler.ts'
 
-/** The number of parts in the smallest value of each record. A record that must always contain itself has no entry. */
+/** The minimum number of nodes in a value of each record type. Infinitely recursive records have no entry. */
 type Sizes = ReadonlyMap<RecordType, number>
 
 export function avroGenerator(type: Avro): (sampler: Sampler) => unknown {
@@ -99,7 +99,7 @@ function bytesFor(sampler: Sampler, type: Primitive | Fixed, logical: string, po
   }
   if (logical === 'uuid' && size === 16)
     return Buffer.from(plausibleText(sampler, position, 'uuid').replaceAll('-', ''), 'hex')
-  // Months, days and ms, each in four bytes with the lowest byte first.
+  // Months, days and milliseconds, each a little-endian 32-bit integer.
   if (logical === 'duration' && size === 12) return Buffer.alloc(12).fill(sampler.between(1, 30), 4, 5)
   if (logical !== 'big-decimal' || size !== undefined) return sampler.bytes(size ?? 6)
   const out = new ByteWriter()

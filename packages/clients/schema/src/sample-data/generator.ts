@@ -13,7 +13,7 @@ import { ROOT, SampleDataError, type SampleOptions, Sampler } from './sampler.ts
 const MAX_ATTEMPTS = 10
 
 export interface SampleValue {
-  /** JSON for `encodeJsonText`. A complete example has lines and indentation. */
+  /** Input for `encodeJsonText`. Pretty-printed if `isComplete` is set. */
   readonly text: string
   /** For `bytesToSend`. */
   readonly unsent: PendingWrite

@@ -105,7 +105,7 @@ function candidate(attempt: Attempt): unknown {
   }
 }
 
-/** Returns undefined if there is no value for a part that may be missing. */
+/** Generates an optional value. Returns undefined if its constraints cannot be satisfied. */
 function optional(sampler: Sampler, views: readonly View[], position: Position): unknown {
   try {
     return generate(sampler, views, position)

@@ -57,6 +57,6 @@ function character(sampler: Sampler, token: string): Fragment {
   if (!/^[[.\\]/.test(token)) return () => token
   const groups = ALPHABETS.map((alphabet) => alphabet.split('').filter((one) => matches(token, one)))
   const fitting = groups.find((found) => found.length > 0)
-  // A class without such characters usually begins with one of its own: `[äöü]`.
+  // A class outside both alphabets, such as `[äöü]`, falls back to its first character.
   return () => sampler.oneOf(fitting ?? [token.charAt(1)])
 }

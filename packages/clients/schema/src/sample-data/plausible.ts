@@ -132,7 +132,7 @@ export function plausibleNumber(sampler: Sampler, position: Position, isWhole: b
   return isWhole ? sampler.between(low, high) : sampler.between(low * 100, high * 100) / 100
 }
 
-/** An integer for 64 bits. A time is in ms. */
+/** A value for a 64-bit integer field. Timestamps are in epoch ms. */
 export function plausibleLong(sampler: Sampler, position: Position): number {
   const isTime = TIME.test(position.words.replace(/ (ms|millis)$/, ''))
   return isTime ? plausibleTime(sampler, position) : plausibleNumber(sampler, position, true)

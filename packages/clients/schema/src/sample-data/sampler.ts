@@ -15,14 +15,14 @@ export interface Position {
   readonly path: string
   /** The field name as lower-case words: `unit price`. */
   readonly words: string
-  /** The same for the enclosing field or type. */
+  /** The name of the enclosing field or type, as lower-case words. */
   readonly owner: string
   /** Shared by an object's fields to select one person and town, so that a name matches its email. */
   readonly personaSeed: number
   readonly depth: number
   /** The types of the enclosing objects. */
   readonly ancestors: readonly object[]
-  /** The number of recursive occurrences among them. */
+  /** The recursion depth: how often an ancestor type has recurred. */
   readonly repeats: number
 }
 
@@ -39,7 +39,7 @@ export class SampleDataError extends Error {
 
 /** Beyond these limits, only required fields are generated. */
 const SOFT_LIMITS = { parts: 500, depth: 10, repeats: 2 }
-/** A value that needs more is rejected. */
+/** Hard limit on the number of nodes in a generated value. */
 export const MAX_PARTS = 20_000
 const MAX_DEPTH = 60
 /** For the names, symbols and constants of the schema. A small schema can repeat a long one thousands of times. */
@@ -64,7 +64,7 @@ export class Sampler {
     return this.#parts > MAX_PARTS || this.#copied > MAX_COPIED_CHARACTERS
   }
 
-  /** Counts a part, which may have a size in bytes. Throws SampleDataError if the value gets too large or too deep. */
+  /** Charges one node, plus its size in bytes, to the budget. Throws SampleDataError if a hard limit is exceeded. */
   count(position: Position, bytes = 0): void {
     this.#parts += 1 + Math.floor(bytes / BYTES_PER_PART)
     if (position.depth > MAX_DEPTH) throw new SampleDataError(position, `needs more than ${MAX_DEPTH} levels`)
@@ -78,7 +78,7 @@ export class Sampler {
     return part
   }
 
-  /** True if the value should not grow any more at this place. */
+  /** True once a soft limit is reached, after which only required content is generated. */
   isFull({ depth, repeats }: Position): boolean {
     return repeats >= SOFT_LIMITS.repeats || depth > SOFT_LIMITS.depth || (depth > 1 && this.#parts > SOFT_LIMITS.parts)
   }
@@ -123,7 +123,7 @@ export function fieldOf(position: Position, name: string): Position {
   return { ...position, path, words: wordsOf(name), owner: position.words, depth: position.depth + 1 }
 }
 
-/** An entry of `emails` is an email. Each entry is about another person. */
+/** Singularizes the field name (`emails` to `email`), and gives each entry a different persona. */
 export function entryOf(position: Position, at: number): Position {
   const words = position.words.replace(/ies$/, 'y').replace(/(?<=ss)es$|(?<![su])s$/, '')
   return {

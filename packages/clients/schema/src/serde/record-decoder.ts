@@ -9,7 +9,7 @@ import type { KnownSchema, RegistryClient } from './registry-client.ts'
 export type DecodeFailure =
   /** The registry has not provided the schema, or a key service has failed. */
   | { readonly kind: 'lookup-failed'; readonly error: SchemaError }
-  /** The messages of these two may quote the record. */
+  /** Messages of `rule-failed` and `malformed` errors may contain record data. */
   | { readonly kind: 'rule-failed'; readonly error: RuleError }
   | { readonly kind: 'malformed'; readonly error: Error }
 

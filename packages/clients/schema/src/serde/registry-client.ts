@@ -52,7 +52,7 @@ export class RegistryClient {
     this.contracts = new Contracts(this, this.#connection)
   }
 
-  /** Registers a schema unless the subject has it. If `isNew` is false, only looks it up. */
+  /** Registers a schema idempotently. Without `autoRegister`, only looks it up. */
   async register(subject: string, schemaType: string, schema: string, isNew: boolean): Promise<Registered> {
     const path = `/subjects/${encodeURIComponent(subject)}${isNew ? '/versions' : ''}`
     return await this.#once(`${path} ${schema}`, () => this.call<Registered>('POST', path, { schemaType, schema }))
@@ -63,7 +63,7 @@ export class RegistryClient {
     return await this.#once(`latest ${subject}`, () => this.#latest(subject))
   }
 
-  /** It is not cached. null if the subject has no version. */
+  /** Bypasses the cache. Resolves to null if the subject has no version. */
   async latestVersion(subject: string): Promise<StoredVersion | null> {
     return await this.call<StoredVersion>('GET', `/subjects/${encodeURIComponent(subject)}/versions/latest`).catch(
       nullOnStatus(404),

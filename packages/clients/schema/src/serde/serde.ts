@@ -87,7 +87,7 @@ export interface Format extends KnownSchema {
   readonly decode: (framed: Framed) => unknown
 }
 
-/** Waits only if the result is a promise. */
+/** Like `Promise.then`, but stays synchronous if `result` is not a promise. */
 export function after<A, B>(result: A | Promise<A>, next: (result: A) => B | Promise<B>): B | Promise<B> {
   return result instanceof Promise ? result.then(next) : next(result)
 }

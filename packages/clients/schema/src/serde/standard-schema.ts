@@ -49,8 +49,8 @@ function convertSchema(schema: StandardSchema, side: Side): object {
 }
 
 /**
- * The JSON Schema of the records. That of the output says which unknown properties are removed, and the registry needs
- * this to accept a new optional property. But with a transformation, records have the form of the input.
+ * Prefers the output schema, which declares that unknown properties are stripped: the registry needs that to accept a
+ * new optional property. If the schema transforms values, records match the input schema instead.
  */
 export function jsonSchemaOf(schema: StandardSchema): object {
   let input: object
