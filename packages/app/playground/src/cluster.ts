@@ -8,9 +8,9 @@ import { BrokerConfig } from '@ottla/metadata'
 import { formatStorage } from '@ottla/raft'
 import { formatRecords, KafkaNode } from '@ottla/server/portable'
 
-const DATA = '/data'
-const IDS = [1, 2, 3]
-export const BOOTSTRAP: readonly string[] = IDS.map((id) => `broker-${id}:9092`)
+const DATA_DIR = '/data'
+const NODE_IDS = [1, 2, 3]
+export const BOOTSTRAP: readonly string[] = NODE_IDS.map((id) => `broker-${id}:9092`)
 
 function configOf(id: number): BrokerConfig {
   const properties = {
@@ -18,8 +18,8 @@ function configOf(id: number): BrokerConfig {
     'process.roles': 'broker,controller',
     listeners: `PLAINTEXT://broker-${id}:9092,CONTROLLER://broker-${id}:9093`,
     'controller.listener.names': 'CONTROLLER',
-    'controller.quorum.voters': IDS.map((one) => `${one}@broker-${one}:9093`).join(','),
-    'log.dirs': DATA,
+    'controller.quorum.voters': NODE_IDS.map((one) => `${one}@broker-${one}:9093`).join(','),
+    'log.dirs': DATA_DIR,
     'ottla.allow.remote.plaintext': true,
     'default.replication.factor': 3,
     'min.insync.replicas': 2,
@@ -64,8 +64,8 @@ export class PlaygroundBroker {
       disk: this.#disk,
       clock: new NodeClock(),
       random: new NodeRandom(),
-      logDirs: [DATA],
-      metadataLogDir: DATA,
+      logDirs: [DATA_DIR],
+      metadataLogDir: DATA_DIR,
       nodeId: this.id,
       clusterId: this.#cluster.id,
       controllerEndpoints: null,
@@ -76,19 +76,22 @@ export class PlaygroundBroker {
   /** Resolves when the broker serves clients, which needs a majority of the controllers. */
   async start(): Promise<void> {
     if (this.#process !== null) return
-    const own = { clock: new NodeClock(), network: new ProcessNetwork(this.#cluster.network.host(`broker-${this.id}`)) }
-    this.#process = own
+    const incarnation = {
+      clock: new NodeClock(),
+      network: new ProcessNetwork(this.#cluster.network.host(`broker-${this.id}`)),
+    }
+    this.#process = incarnation
     this.#disk.releaseLocks()
     try {
       const node = await KafkaNode.start({
         config: configOf(this.id),
-        world: { ...own, disk: this.#disk, random: new NodeRandom(), logger: silentLogger },
+        world: { ...incarnation, disk: this.#disk, random: new NodeRandom(), logger: silentLogger },
         metrics: new MetricRegistry(),
         recordRules: NO_RULES,
       })
-      if (this.#process === own) this.node = node
+      if (this.#process === incarnation) this.node = node
     } catch (error) {
-      if (this.#process === own) this.kill()
+      if (this.#process === incarnation) this.kill()
       throw error
     }
   }
@@ -105,5 +108,5 @@ export class PlaygroundBroker {
 export class Cluster {
   readonly id: string = randomUuid(new NodeRandom())
   readonly network: SimNetwork = new SimNetwork({ clock: new NodeClock() })
-  readonly brokers: readonly PlaygroundBroker[] = IDS.map((id) => new PlaygroundBroker(id, this))
+  readonly brokers: readonly PlaygroundBroker[] = NODE_IDS.map((id) => new PlaygroundBroker(id, this))
 }

@@ -44,13 +44,13 @@ export class Observer {
     if (controller !== this.#controller)
       this.note(controller === null ? 'No controller is active' : `Broker ${controller} is the active controller`)
     this.#controller = controller
-    for (const { node } of brokers) if (node !== null) this.#follow(node.metadataImage)
+    for (const { node } of brokers) if (node !== null) this.#applyMetadata(node.metadataImage)
     this.#committed.push(0)
     this.#committed.shift()
     return { brokers: brokers.map((one) => this.#viewOf(one)), events: this.#events, committed: this.#committed }
   }
 
-  #follow(image: MetadataImage): void {
+  #applyMetadata(image: MetadataImage): void {
     if (image.provenance.lastContainedOffset <= this.#metadataOffset) return
     this.#metadataOffset = image.provenance.lastContainedOffset
     const all = image.topics
@@ -80,10 +80,10 @@ export class Observer {
       const local = node?.broker.replicas.findByName(topic, index)
       if (typeof local === 'object') {
         this.#endOffsets.set(`${id} ${name}`, local.log?.endOffset ?? 0)
-        const more = local.highWatermark - (this.#highWatermarks.get(name) ?? 0)
-        if (more > 0) {
+        const newlyCommitted = local.highWatermark - (this.#highWatermarks.get(name) ?? 0)
+        if (newlyCommitted > 0) {
           this.#highWatermarks.set(name, local.highWatermark)
-          this.#committed[MAX_INTERVALS - 1]! += more
+          this.#committed[MAX_INTERVALS - 1]! += newlyCommitted
         }
       }
       const role = leader === id ? 'leader' : isr.includes(id) ? 'in sync' : 'out of sync'

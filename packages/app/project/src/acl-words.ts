@@ -3,13 +3,13 @@ import type { Acl } from '@ottla/client'
 
 type Resource = 'topic' | 'group' | 'cluster' | 'transactional-id'
 
-const COMMON = ['describe', 'describe-configs', 'alter-configs', 'all'] as const
+const COMMON_OPERATIONS = ['describe', 'describe-configs', 'alter-configs', 'all'] as const
 
 /** What an ACL can allow for each kind of resource. */
 export const ACL_OPERATIONS: Readonly<Record<Resource, readonly Acl['operation'][]>> = {
-  topic: ['read', 'write', 'create', 'delete', 'alter', ...COMMON],
-  group: ['read', 'delete', ...COMMON],
-  cluster: ['create', 'alter', 'cluster-action', 'idempotent-write', ...COMMON],
+  topic: ['read', 'write', 'create', 'delete', 'alter', ...COMMON_OPERATIONS],
+  group: ['read', 'delete', ...COMMON_OPERATIONS],
+  cluster: ['create', 'alter', 'cluster-action', 'idempotent-write', ...COMMON_OPERATIONS],
   'transactional-id': ['write', 'describe', 'two-phase-commit', 'all'],
 }
 

@@ -2,18 +2,21 @@
 import type { Violation } from './checkers/index.ts'
 
 export class BrokenRules<Rule extends string> {
-  readonly #meanings: Readonly<Record<Rule, string>>
-  readonly #first = new Map<Rule, string>()
+  readonly #descriptions: Readonly<Record<Rule, string>>
+  readonly #firstViolations = new Map<Rule, string>()
 
-  constructor(meanings: Readonly<Record<Rule, string>>) {
-    this.#meanings = meanings
+  constructor(descriptions: Readonly<Record<Rule, string>>) {
+    this.#descriptions = descriptions
   }
 
-  must(rule: Rule, isKept: boolean, text: () => string): void {
-    if (!isKept && !this.#first.has(rule)) this.#first.set(rule, text())
+  must(rule: Rule, holds: boolean, text: () => string): void {
+    if (!holds && !this.#firstViolations.has(rule)) this.#firstViolations.set(rule, text())
   }
 
   get violations(): Violation[] {
-    return [...this.#first].map(([invariant, text]) => ({ invariant, text: `${this.#meanings[invariant]}: ${text}` }))
+    return [...this.#firstViolations].map(([invariant, text]) => ({
+      invariant,
+      text: `${this.#descriptions[invariant]}: ${text}`,
+    }))
   }
 }

@@ -22,23 +22,23 @@ const WORKER_V8_FLAGS = [
 export type OnOutcome = (outcome: SeedOutcome) => void
 
 /** Hands out the seeds of the command until the time is up. */
-class Seeds {
+class SeedQueue {
   readonly #command: CommandLine
   readonly #passed: ReadonlySet<number>
-  readonly #end: number
+  readonly #deadline: number
   #next: number
 
   constructor(command: CommandLine, passed: ReadonlySet<number>) {
     this.#command = command
     this.#passed = passed
     this.#next = command.first
-    this.#end = performance.now() + command.minutes * 60_000
+    this.#deadline = performance.now() + command.minutes * 60_000
   }
 
   /** null if there are no more seeds. */
   take(): number | null {
     const { first, last, replicated } = this.#command
-    if (this.#next > first && performance.now() >= this.#end) return null
+    if (this.#next > first && performance.now() >= this.#deadline) return null
     while (this.#next <= last) {
       const seed = this.#next++
       if (!this.#passed.has(seed) && (!replicated || swarmOf(seed).copies > 1)) return seed
@@ -48,10 +48,10 @@ class Seeds {
 }
 
 /** The seed that this process runs now, for the message about an unexpected error. */
-let underWay = -1
+let runningSeed = -1
 
 export function currentSeed(): number {
-  return underWay
+  return runningSeed
 }
 
 /** Runs the seeds of the command, except those that have `passed` before. */
@@ -61,7 +61,7 @@ export async function campaign(
   onOutcome: OnOutcome,
   passed: ReadonlySet<number> = new Set(),
 ): Promise<void> {
-  const seeds = new Seeds(command, passed)
+  const seeds = new SeedQueue(command, passed)
   if (command.jobs === 1) {
     await runInProcess(command, seeds, onOutcome)
     return
@@ -69,10 +69,10 @@ export async function campaign(
   await Promise.all(Array.from({ length: command.jobs }, () => runInWorker(command, args, seeds, onOutcome)))
 }
 
-async function runInProcess(command: CommandLine, seeds: Seeds, onOutcome: OnOutcome): Promise<void> {
+async function runInProcess(command: CommandLine, seeds: SeedQueue, onOutcome: OnOutcome): Promise<void> {
   const onLine = command.alone ? (line: string): void => console.log(`    ${line}`) : undefined
   for (let seed = seeds.take(); seed !== null; seed = seeds.take()) {
-    underWay = seed
+    runningSeed = seed
     onOutcome(await outcomeOf(seed, command, onLine))
   }
 }
@@ -81,7 +81,7 @@ async function runInProcess(command: CommandLine, seeds: Seeds, onOutcome: OnOut
 async function runInWorker(
   command: CommandLine,
   args: readonly string[],
-  seeds: Seeds,
+  seeds: SeedQueue,
   onOutcome: OnOutcome,
 ): Promise<void> {
   let worker: ChildProcess | null = null
@@ -89,14 +89,14 @@ async function runInWorker(
     worker ??= fork(fileURLToPath(new URL('./main.ts', import.meta.url)), [WORKER_FLAG, ...args], {
       execArgv: [...WORKER_V8_FLAGS, ...process.execArgv],
     })
-    const outcome = await responseOf(worker, seed)
+    const outcome = await runSeedInWorker(worker, seed)
     if (outcome === null) worker = null
-    onOutcome(outcome ?? died(seed, command))
+    onOutcome(outcome ?? workerCrashOutcome(seed, command))
   }
   worker?.disconnect()
 }
 
-function responseOf(worker: ChildProcess, seed: number): Promise<SeedOutcome | null> {
+function runSeedInWorker(worker: ChildProcess, seed: number): Promise<SeedOutcome | null> {
   return new Promise((resolve) => {
     const done = (outcome: SeedOutcome | null): void => {
       worker.removeAllListeners()
@@ -108,7 +108,7 @@ function responseOf(worker: ChildProcess, seed: number): Promise<SeedOutcome | n
   })
 }
 
-function died(seed: number, command: CommandLine): SeedOutcome {
+function workerCrashOutcome(seed: number, command: CommandLine): SeedOutcome {
   const text = 'the process of the simulation died; its output is above'
   const lines = [`seed ${seed} FAILED`, `  the-node-lives: ${text}`, `  repeat: ${repeatCommand(seed, command)}`]
   const violations = [{ invariant: 'the-node-lives', text }]
@@ -116,7 +116,7 @@ function died(seed: number, command: CommandLine): SeedOutcome {
 }
 
 /** The worker's side. It receives seeds as messages, one at a time, until the channel closes. */
-export function work(command: CommandLine): void {
+export function runWorker(command: CommandLine): void {
   process.on('message', (seed) => {
     void outcomeOf(seed as number, command).then((outcome) => process.send!(outcome))
   })

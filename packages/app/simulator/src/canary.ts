@@ -9,7 +9,7 @@ import type { World } from './world.ts'
 
 export const CANARY_TOPIC = 'canary'
 /** The deadline for a new leader: twice the sum of the longest session, disk and replica lag timeouts. */
-const LIMIT_MS = 120_000
+const RECOVERY_TIMEOUT_MS = 120_000
 
 /** The cluster does not serve its clients, although a majority of the nodes is healthy. */
 export class UnavailableError extends Error {
@@ -23,15 +23,15 @@ export class Canary {
   /** A process of its own, so that it does not learn new leaders from the producer. */
   readonly #reader: ClientProcess
   readonly #producer: Producer
-  readonly #read = new Set<string>()
-  #problem = ''
+  readonly #consumedValues = new Set<string>()
+  #lastErrorSuffix = ''
 
   private constructor(world: World, brokers: readonly number[]) {
     this.#world = world
     this.#brokers = brokers
     this.#writer = new ClientProcess(world, 'canary-writer')
     this.#reader = new ClientProcess(world, 'canary-reader')
-    this.#producer = this.#writer.kafka.producer({ deliveryTimeoutMs: LIMIT_MS })
+    this.#producer = this.#writer.kafka.producer({ deliveryTimeoutMs: RECOVERY_TIMEOUT_MS })
   }
 
   /** Call this once per run. Throws UnavailableError. */
@@ -40,33 +40,33 @@ export class Canary {
     const { kafka } = canary.#reader
     const assignments = brokers.map((_, at) => [...brokers.slice(at), ...brokers.slice(0, at)])
     const configs = { 'min.insync.replicas': String(world.minIsr) }
-    await canary.#create(() => kafka.admin().topics.create({ name: CANARY_TOPIC, assignments, configs }))
+    await canary.#createWithRetry(() => kafka.admin().topics.create({ name: CANARY_TOPIC, assignments, configs }))
     kafka
       .consumer({ topics: [CANARY_TOPIC], autoOffsetReset: 'earliest' })
-      .run({ eachRecord: ({ value }) => void canary.#read.add(String(value)) })
-      .catch(canary.#note)
-    await canary.mustWork('before the fault')
+      .run({ eachRecord: ({ value }) => void canary.#consumedValues.add(String(value)) })
+      .catch(canary.#recordError)
+    await canary.assertAvailable('before the fault')
     return canary
   }
 
   /**
    * Resolves when each partition has acknowledged a new record, and the consumer has got it. Throws UnavailableError.
    */
-  async mustWork(when: string): Promise<void> {
+  async assertAvailable(when: string): Promise<void> {
     const { clock } = this.#world
-    const deadline = clock.monotonic() + LIMIT_MS
+    const deadline = clock.monotonic() + RECOVERY_TIMEOUT_MS
     const acknowledged = new Set<string>()
     const values = this.#brokers.map((_, partition) => `${partition} ${when}`)
     for (const [partition, value] of values.entries()) {
-      this.#producer.send(CANARY_TOPIC, { partition, value }).then(() => acknowledged.add(value), this.#note)
+      this.#producer.send(CANARY_TOPIC, { partition, value }).then(() => acknowledged.add(value), this.#recordError)
     }
     for (;;) {
-      const missing = values.findIndex((value) => !acknowledged.has(value) || !this.#read.has(value))
+      const missing = values.findIndex((value) => !acknowledged.has(value) || !this.#consumedValues.has(value))
       if (missing < 0) return
       if (clock.monotonic() > deadline) {
         const what = acknowledged.has(values[missing]!) ? 'delivers' : 'accepts'
         throw new UnavailableError(
-          `${CANARY_TOPIC}-${missing} ${what} no record for ${LIMIT_MS} ms ${when}${this.#problem}`,
+          `${CANARY_TOPIC}-${missing} ${what} no record for ${RECOVERY_TIMEOUT_MS} ms ${when}${this.#lastErrorSuffix}`,
         )
       }
       await sleep(clock, 100)
@@ -79,20 +79,24 @@ export class Canary {
   }
 
   /** Retries, because a node may still be recovering from the previous fault. A missing topic fails the first sends. */
-  async #create(create: () => Promise<unknown>): Promise<void> {
+  async #createWithRetry(create: () => Promise<unknown>): Promise<void> {
     const { clock } = this.#world
-    for (const deadline = clock.monotonic() + LIMIT_MS; clock.monotonic() < deadline; await sleep(clock, 1_000)) {
+    for (
+      const deadline = clock.monotonic() + RECOVERY_TIMEOUT_MS;
+      clock.monotonic() < deadline;
+      await sleep(clock, 1_000)
+    ) {
       try {
         await create()
         return
       } catch (error) {
         if ((error as KafkaError).code === 'TOPIC_ALREADY_EXISTS') return
-        this.#note(error as Error)
+        this.#recordError(error as Error)
       }
     }
   }
 
-  readonly #note = (error: Error): void => {
-    this.#problem = ` (${error.message})`
+  readonly #recordError = (error: Error): void => {
+    this.#lastErrorSuffix = ` (${error.message})`
   }
 }

@@ -15,7 +15,7 @@ import type { Disaster } from './swarm.ts'
 import type { World } from './world.ts'
 
 /** The position of the CRC within a batch. Corruption from here on is detectable. */
-const CHECKSUM_AT = 17
+const CRC_POSITION = 17
 const SEGMENT = /^\/kafka\/(?!__cluster_metadata)([^/]+-\d+)\/\d{20}\.log$/
 
 export interface DisasterOptions {
@@ -43,7 +43,7 @@ export async function inflictDisaster(
     await replicas.healed(world)
     if (disaster.startsWith('outage')) await outage(disaster, canary, options)
     else await longFault(disaster, victim, canary, options)
-    await canary.mustWork('after the fault')
+    await canary.assertAvailable('after the fault')
   } finally {
     canary.close()
   }
@@ -51,17 +51,17 @@ export async function inflictDisaster(
 
 async function longFault(disaster: Disaster, victim: NodeProcess, canary: Canary, options: DisasterOptions) {
   const { world, random } = options
-  const heal = begin(disaster, victim, options)
-  await canary.mustWork(`during ${disaster} of node ${victim.id}`)
+  const heal = startFault(disaster, victim, options)
+  await canary.assertAvailable(`during ${disaster} of node ${victim.id}`)
   if (random.chance(0.2)) {
     await sleep(world.clock, 60_000 + random.float() * 90_000)
-    await canary.mustWork(`after minutes of ${disaster} of node ${victim.id}`)
+    await canary.assertAvailable(`after minutes of ${disaster} of node ${victim.id}`)
   }
   heal()
 }
 
 /** Returns the function that ends the fault. */
-function begin(
+function startFault(
   disaster: Disaster,
   { disk, host }: NodeProcess,
   { world, cluster, random }: DisasterOptions,
@@ -80,22 +80,23 @@ function begin(
 /** All nodes crash. One broker may lose its disk or a bit, and one broker comes back late. */
 async function outage(disaster: Disaster, canary: Canary, options: DisasterOptions): Promise<void> {
   const { world, cluster, quorum, replicas, random, comeBack } = options
-  const [harmed, late] = [random.pick(cluster.brokers), random.pick(cluster.brokers)]
+  const [damagedBroker, lateBroker] = [random.pick(cluster.brokers), random.pick(cluster.brokers)]
   await options.untilVoters(cluster.controllers)
   for (const node of cluster.nodes) options.crash(node)
   if (disaster === 'outage-lost-disk') {
-    quorum.diskLost(harmed)
-    replicas.harm.diskLost(harmed)
-    await cluster.replaceDisk(harmed)
+    quorum.diskLost(damagedBroker)
+    replicas.harm.diskLost(damagedBroker)
+    await cluster.replaceDisk(damagedBroker)
   } else if (disaster === 'outage-flipped-bit') {
-    flipBit(harmed, options)
+    flipBit(damagedBroker, options)
   }
-  const early = Promise.all(cluster.nodes.filter((node) => node !== late).map(comeBack))
+  const early = Promise.all(cluster.nodes.filter((node) => node !== lateBroker).map(comeBack))
   const lateStart = async (): Promise<void> => {
     // If the late broker has the only whole replica that the others may trust, they must wait for it.
-    if (disaster === 'outage' || late === harmed) await early.then(() => canary.mustWork(`without node ${late.id}`))
+    if (disaster === 'outage' || lateBroker === damagedBroker)
+      await early.then(() => canary.assertAvailable(`without node ${lateBroker.id}`))
     else await sleep(world.clock, random.float() * random.pick([0, 15_000]))
-    await comeBack(late)
+    await comeBack(lateBroker)
   }
   await Promise.all([early, lateStart()])
   await options.untilVoters(cluster.controllers)
@@ -104,7 +105,7 @@ async function outage(disaster: Disaster, canary: Canary, options: DisasterOptio
 /** Damages one flushed batch of one partition, in its segment or in the write-ahead log. */
 function flipBit(node: NodeProcess, { random, replicas }: DisasterOptions): void {
   const { partition, path, at, size } = random.pick([...batchesInSegments(node.disk), ...batchesInWal(node.disk)])
-  const position = at + CHECKSUM_AT + random.below(size - CHECKSUM_AT)
+  const position = at + CRC_POSITION + random.below(size - CRC_POSITION)
   node.disk.flipBit(path, 8 * position + random.below(8))
   replicas.harm.bitFlipped(node, partition, path, position)
 }

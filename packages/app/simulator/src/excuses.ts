@@ -19,12 +19,12 @@ export type Excuse = keyof typeof EXCUSES
 export class Excuses {
   /** The number of violations that each excuse has hidden. */
   readonly counts: Map<Excuse, number> = new Map()
-  readonly #asked = new Set<Excuse>()
+  readonly #requested = new Set<Excuse>()
   #withheld: Excuse | null = null
 
   /** For checkers of the history. True, unless `measure` tries the checker without this excuse. */
   allow(excuse: Excuse): boolean {
-    this.#asked.add(excuse)
+    this.#requested.add(excuse)
     return excuse !== this.#withheld
   }
 
@@ -35,9 +35,9 @@ export class Excuses {
 
   /** Returns a checker's violations. Reruns it without each excuse it requested, to count what that excuse hides. */
   measure(check: () => string[]): string[] {
-    this.#asked.clear()
+    this.#requested.clear()
     const found = check()
-    for (const excuse of Array.from(this.#asked)) {
+    for (const excuse of Array.from(this.#requested)) {
       this.#withheld = excuse
       const hidden = check().length - found.length
       this.#withheld = null

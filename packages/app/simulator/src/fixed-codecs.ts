@@ -50,8 +50,8 @@ export function storedZstd(bytes: Buffer): Buffer {
   return Buffer.concat(parts)
 }
 
-function* blocks(bytes: Buffer, most: number): Generator<{ readonly block: Buffer; readonly last: boolean }> {
-  for (let at = 0; at === 0 || at < bytes.length; at += most) {
-    yield { block: bytes.subarray(at, at + most), last: at + most >= bytes.length }
+function* blocks(bytes: Buffer, maxBytes: number): Generator<{ readonly block: Buffer; readonly last: boolean }> {
+  for (let at = 0; at === 0 || at < bytes.length; at += maxBytes) {
+    yield { block: bytes.subarray(at, at + maxBytes), last: at + maxBytes >= bytes.length }
   }
 }

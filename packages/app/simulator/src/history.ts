@@ -257,7 +257,7 @@ export class History {
   readonly #nowMs: () => number
   readonly #leadershipOf: (op: OpBody) => Leadership | null
   readonly #byKind = new Map<OpBody['kind'], Op[]>()
-  #places = 0
+  #nextIndex = 0
 
   constructor(nowMs: () => number, trace: Trace | null = null, cluster: ClusterView = { brokers: 1, copies: 1 }) {
     this.#nowMs = nowMs
@@ -271,7 +271,7 @@ export class History {
     const invokedMs = this.#nowMs()
     const times: OpTimes = {
       client,
-      invoked: this.#places++,
+      invoked: this.#nextIndex++,
       completed: Infinity,
       invokedMs,
       completedMs: Infinity,
@@ -291,7 +291,7 @@ export class History {
   }
 
   end(op: Op, outcome: Outcome, error: string | null = null): void {
-    op.completed = this.#places++
+    op.completed = this.#nextIndex++
     op.completedMs = this.#nowMs()
     op.outcome = outcome
     op.error = error

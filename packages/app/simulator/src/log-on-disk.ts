@@ -16,8 +16,8 @@ export class LogOnDisk {
   #endOffset = 0
   /** The current segment, and the position of its last batch. */
   #segment: string | null = null
-  #lastAt = 0
-  #last: Buffer = Buffer.alloc(0)
+  #lastBatchPosition = 0
+  #lastBatch: Buffer = Buffer.alloc(0)
   /** The version of the disk at the last call. */
   #version = -1
 
@@ -41,20 +41,20 @@ export class LogOnDisk {
     const { version } = this.#disk.durability
     if (version === this.#version) return this.#batches
     this.#version = version
-    if (this.#segment === null && !this.#begin()) return this.#batches
+    if (this.#segment === null && !this.#rewind()) return this.#batches
     for (;;) {
-      const bytes = this.#durableBytes(this.#segment!, this.#lastAt)
-      if (bytes === null || !bytes.subarray(0, this.#last.length).equals(this.#last)) {
+      const bytes = this.#durableBytes(this.#segment!, this.#lastBatchPosition)
+      if (bytes === null || !bytes.subarray(0, this.#lastBatch.length).equals(this.#lastBatch)) {
         // The log was truncated, or it begins somewhere else.
-        if (!this.#begin()) return this.#batches
+        if (!this.#rewind()) return this.#batches
         continue
       }
-      this.#take(bytes)
+      this.#appendBatches(bytes)
       const next = `${String(this.#endOffset).padStart(20, '0')}.log`
       const more = next === this.#segment ? null : this.#durableBytes(next, 0)
       // Only the last batch shows a truncation. So stay with it until the next segment has a batch.
       if (more === null || nextBatch(more, 0) <= 0) return this.#batches
-      this.#enter(next)
+      this.#openSegment(next)
     }
   }
 
@@ -63,34 +63,34 @@ export class LogOnDisk {
     return flushed === null || this.#wal === null ? flushed : this.#wal.extend(this.#dir, segment, position, flushed)
   }
 
-  #begin(): boolean {
+  #rewind(): boolean {
     this.#batches = []
     this.#segment = null
     const first = namesIn(this.#disk, this.#dir).find((name) => SEGMENT.test(name))
     this.#startOffset = first === undefined ? 0 : Number(SEGMENT.exec(first)![1])
     this.#endOffset = this.#startOffset
     if (first === undefined) return false
-    this.#enter(first)
+    this.#openSegment(first)
     return true
   }
 
-  #enter(segment: string): void {
+  #openSegment(segment: string): void {
     this.#segment = segment
-    this.#lastAt = 0
-    this.#last = Buffer.alloc(0)
+    this.#lastBatchPosition = 0
+    this.#lastBatch = Buffer.alloc(0)
   }
 
   /** Adds the new batches in `bytes`. The first batch in `bytes` is the last one that is already known. */
-  #take(bytes: Buffer): void {
-    for (let at = this.#last.length; ; ) {
+  #appendBatches(bytes: Buffer): void {
+    for (let at = this.#lastBatch.length; ; ) {
       const size = nextBatch(bytes, at)
       if (size <= 0 || batchError(bytes, at) !== null || batchBaseOffset(bytes, at) !== this.#endOffset) return
       const batch = bytes.subarray(at, at + size)
       const [baseOffset, endOffset] = [this.#endOffset, batchNextOffset(bytes, at)]
       this.#batches.push({ baseOffset, endOffset, epoch: batchLeaderEpoch(bytes, at), bytes: batch })
       this.#endOffset = endOffset
-      this.#lastAt += this.#last.length
-      this.#last = batch
+      this.#lastBatchPosition += this.#lastBatch.length
+      this.#lastBatch = batch
       at += size
     }
   }

@@ -7,7 +7,7 @@
  *     node packages/app/simulator/src/main.ts --seeds 1..500 --jobs 2 --report docs/simulation.md
  */
 import { writeFileSync } from 'node:fs'
-import { campaign, currentSeed, type OnOutcome, WORKER_FLAG, work } from './campaign.ts'
+import { campaign, currentSeed, type OnOutcome, runWorker, WORKER_FLAG } from './campaign.ts'
 import { type CommandLine, parseCommandLine, repeatCommand, USAGE, UsageError } from './command-line.ts'
 import { addToJournal, readJournal } from './journal.ts'
 import { CampaignStats } from './report.ts'
@@ -31,28 +31,28 @@ if (!command.alone) Error.stackTraceLimit = 0
 if (command.help) {
   console.log(USAGE)
 } else if (isWorker) {
-  work(command)
+  runWorker(command)
 } else {
-  const figures = new CampaignStats()
+  const stats = new CampaignStats()
   process.on('unhandledRejection', (error) => {
     console.error(`seed ${currentSeed()}: unexpected error`, error)
     console.error(`  repeat: ${repeatCommand(currentSeed(), command)}`)
-    console.log(`${figures.passed} passed, ${figures.failed + 1} failed`)
+    console.log(`${stats.passed} passed, ${stats.failed + 1} failed`)
     process.exit(1)
   })
   const { journal } = command
   const earlier = journal === null ? [] : readJournal(journal)
   // Seeds that failed run again. The report names them in any case.
   const passed = earlier.filter(({ violations }) => violations.length === 0)
-  for (const outcome of passed) figures.add(outcome)
-  for (const outcome of earlier) figures.noteFailure(outcome)
+  for (const outcome of passed) stats.add(outcome)
+  for (const outcome of earlier) stats.noteFailure(outcome)
   const onOutcome: OnOutcome = (outcome) => {
-    figures.add(outcome)
+    stats.add(outcome)
     if (journal !== null) addToJournal(journal, outcome)
     console.log(outcome.lines.join('\n'))
   }
   await campaign(command, args, onOutcome, new Set(passed.map(({ seed }) => seed)))
-  if (command.report !== null) writeFileSync(command.report, figures.page(command))
-  console.log(`${figures.passed} passed, ${figures.failed} failed`)
-  process.exitCode = figures.failed === 0 ? 0 : 1
+  if (command.report !== null) writeFileSync(command.report, stats.page(command))
+  console.log(`${stats.passed} passed, ${stats.failed} failed`)
+  process.exitCode = stats.failed === 0 ? 0 : 1
 }

@@ -26,18 +26,21 @@ export function topicsOf(history: History, op: Op<PartitionOp>): ReadonlySet<str
 }
 
 /** All operations of this kind that certainly reached their own partition. */
-export function certain<K extends PartitionOp['kind']>(history: History, kind: K): Op<Extract<OpBody, { kind: K }>>[] {
+export function unambiguousOps<K extends PartitionOp['kind']>(
+  history: History,
+  kind: K,
+): Op<Extract<OpBody, { kind: K }>>[] {
   return history.of(kind).filter((op) => {
-    const placed = op as unknown as Op<PartitionOp>
-    const topics = topicsOf(history, placed)
-    return topics.size === 1 && topics.has(placed.at.topicId)
+    const partitionOp = op as unknown as Op<PartitionOp>
+    const topics = topicsOf(history, partitionOp)
+    return topics.size === 1 && topics.has(partitionOp.at.topicId)
   })
 }
 
-const known = new WeakMap<History, { readonly ops: number; readonly lives: ReadonlyMap<string, Lifetime[]> }>()
+const lifetimeCache = new WeakMap<History, { readonly ops: number; readonly lives: ReadonlyMap<string, Lifetime[]> }>()
 
 function lifetimes(history: History): ReadonlyMap<string, Lifetime[]> {
-  const before = known.get(history)
+  const before = lifetimeCache.get(history)
   if (before?.ops === history.ops.length) return before.lives
   const lives = new Map<string, Lifetime[]>()
   const creations = history.of('create-topic').filter(({ topicId }) => topicId !== '')
@@ -48,11 +51,11 @@ function lifetimes(history: History): ReadonlyMap<string, Lifetime[]> {
       lifetime(
         history,
         topicId,
-        creations.filter((made) => made.topic === topic),
+        creations.filter((creation) => creation.topic === topic),
       ),
     )
   }
-  known.set(history, { ops: history.ops.length, lives })
+  lifetimeCache.set(history, { ops: history.ops.length, lives })
   return lives
 }
 
@@ -62,13 +65,13 @@ function lifetimes(history: History): ReadonlyMap<string, Lifetime[]> {
  */
 function lifetime(history: History, topicId: string, sameName: readonly CreateTopicOp[]): Lifetime {
   const deletions = history.of('delete-topic')
-  const index = sameName.findIndex((made) => made.topicId === topicId)
+  const index = sameName.findIndex((creation) => creation.topicId === topicId)
   const previous = sameName[index - 1]
-  const isDeleting = deletions.find((op) => op.topicId === topicId && op.outcome === 'ok')
+  const deletion = deletions.find((op) => op.topicId === topicId && op.outcome === 'ok')
   return {
     topicId,
     from: deletions.find((op) => op.topicId === previous?.topicId)?.invoked ?? -1,
     // Another broker may learn of the deletion at any later time.
-    to: history.hasSeveralBrokers ? Infinity : (isDeleting?.completed ?? Infinity),
+    to: history.hasSeveralBrokers ? Infinity : (deletion?.completed ?? Infinity),
   }
 }

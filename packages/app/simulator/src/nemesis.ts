@@ -18,7 +18,7 @@ import type { World } from './world.ts'
 
 const HOUR_MS = 3_600_000
 /** The deadline, in virtual ms, for a removed or reformatted controller to become a voter again. */
-const JOIN_LIMIT_MS = 120_000
+const REJOIN_TIMEOUT_MS = 120_000
 
 /** A node did not start, did not stop, or gave up. */
 export class NodeFailure extends Error {
@@ -41,7 +41,7 @@ export class Nemesis {
   readonly #faults: readonly Exclude<Fault, Disaster>[]
   /** The disaster of this run, until it has happened. */
   #disaster: Disaster | null
-  #over = false
+  #isFinished = false
 
   constructor(world: World, cluster: Cluster, { quorum, replicas }: Checks, history: History, swarm: Swarm) {
     this.#world = world
@@ -62,13 +62,13 @@ export class Nemesis {
    * NodeFailure and UnavailableError.
    */
   async run(): Promise<void> {
-    while (!this.#over && this.#faults.length > 0) {
+    while (!this.#isFinished && this.#faults.length > 0) {
       await sleep(this.#world.clock, this.#random.float() * this.#swarm.faultEveryMs)
       for (const { id, fatal } of this.#cluster.nodes) {
         if (fatal !== null) throw new NodeFailure(`node ${id} gave up: ${fatal.message}`)
       }
       if (this.#disaster !== null && this.#random.chance(0.3)) await this.#inflictDisaster()
-      else if (!this.#over) await this.inflict(this.#random.pick(this.#faults), this.#victims())
+      else if (!this.#isFinished) await this.inflict(this.#random.pick(this.#faults), this.#pickVictims())
     }
     await this.#inflictDisaster()
   }
@@ -86,7 +86,7 @@ export class Nemesis {
       quorum: this.#quorum,
       replicas: this.#replicas,
       random: this.#random,
-      crash: (node) => (this.#random.chance(0.5) ? node.kill() : node.powerCut(this.#cutOptions())),
+      crash: (node) => (this.#random.chance(0.5) ? node.kill() : node.powerCut(this.#powerCutOptions())),
       comeBack: (node) => this.#restart(node),
       untilVoters: (voters) => this.#untilVoters(voters),
     })
@@ -94,38 +94,38 @@ export class Nemesis {
   }
 
   finish(): void {
-    this.#over = true
+    this.#isFinished = true
   }
 
   /** Causes one fault and ends it. Network faults hit only the first victim. Some faults choose a node themselves. */
   async inflict(fault: Exclude<Fault, Disaster>, victims: readonly NodeProcess[]): Promise<void> {
     const op = this.#history.begin('nemesis', { kind: 'fault', fault, nodes: victims.map(({ id }) => id) })
-    const each = async (harm: (node: NodeProcess) => Promise<void>): Promise<void> =>
+    const forEachVictim = async (harm: (node: NodeProcess) => Promise<void>): Promise<void> =>
       void (await Promise.all(victims.map(harm)))
     switch (fault) {
       case 'crash':
         for (const node of victims) node.kill()
-        await each((node) => this.#restart(node))
+        await forEachVictim((node) => this.#restart(node))
         break
       case 'power-cut':
-        for (const node of victims) node.powerCut(this.#cutOptions())
-        await each((node) => this.#restart(node))
+        for (const node of victims) node.powerCut(this.#powerCutOptions())
+        await forEachVictim((node) => this.#restart(node))
         break
       case 'clean-restart':
-        await each((node) => this.#stopCleanly(node))
-        await each((node) => this.#restart(node))
+        await forEachVictim((node) => this.#stopCleanly(node))
+        await forEachVictim((node) => this.#restart(node))
         break
       case 'slow-disk':
-        await each((node) => this.#slowDisk(node))
+        await forEachVictim((node) => this.#slowDisk(node))
         break
       case 'full-disk':
-        await each((node) => this.#fullDisk(node))
+        await forEachVictim((node) => this.#fullDisk(node))
         break
       case 'failing-flush':
-        await each((node) => this.#failingFlush(node))
+        await forEachVictim((node) => this.#failingFlush(node))
         break
       case 'pause':
-        await each((node) => this.#pause(node))
+        await forEachVictim((node) => this.#pause(node))
         break
       case 'reset':
         this.#reset(victims[0]!)
@@ -158,7 +158,7 @@ export class Nemesis {
   }
 
   /** Usually picks one node, and occasionally several or all. */
-  #victims(): NodeProcess[] {
+  #pickVictims(): NodeProcess[] {
     const { nodes } = this.#cluster
     const first = this.#random.pick(nodes)
     if (nodes.length === 1 || this.#random.chance(0.75)) return [first]
@@ -166,7 +166,7 @@ export class Nemesis {
     return [first, ...nodes.filter((node) => node !== first && this.#random.chance(share))]
   }
 
-  #cutOptions(): PowerCutOptions {
+  #powerCutOptions(): PowerCutOptions {
     return {
       writes: this.#random.pick(['none', 'prefix', 'any', 'any', 'all'] as const),
       names: this.#random.pick(['none', 'prefix', 'any', 'any', 'all'] as const),
@@ -182,7 +182,7 @@ export class Nemesis {
       const dies = this.#random.chance(this.#swarm.crashWhileStarting)
       if (dies) {
         clock.schedule(this.#random.float() * 200, () => {
-          if (this.#swarm.faults.has('power-cut') && this.#random.chance(0.5)) node.powerCut(this.#cutOptions())
+          if (this.#swarm.faults.has('power-cut') && this.#random.chance(0.5)) node.powerCut(this.#powerCutOptions())
           else node.kill()
         })
       }
@@ -212,8 +212,8 @@ export class Nemesis {
   async #slowDisk({ disk }: NodeProcess): Promise<void> {
     const { latency } = disk
     const factor = this.#random.pick([5, 50, 500])
-    const mostMs = this.#random.pick([50, 500, 3_000])
-    disk.latency = (operation, bytes) => Math.min(mostMs, factor * latency(operation, bytes))
+    const maxMs = this.#random.pick([50, 500, 3_000])
+    disk.latency = (operation, bytes) => Math.min(maxMs, factor * latency(operation, bytes))
     await sleep(this.#world.clock, this.#random.float() * 2_000)
     disk.latency = latency
   }
@@ -243,7 +243,7 @@ export class Nemesis {
     })
     await sleep(this.#world.clock, this.#random.float() * 1_000)
     heal()
-    node.powerCut(this.#cutOptions())
+    node.powerCut(this.#powerCutOptions())
     await this.#restart(node)
   }
 
@@ -276,7 +276,7 @@ export class Nemesis {
 
   async #untilVoters(nodes: readonly NodeProcess[]): Promise<void> {
     const { clock } = this.#world
-    const deadline = clock.monotonic() + JOIN_LIMIT_MS
+    const deadline = clock.monotonic() + REJOIN_TIMEOUT_MS
     while (!nodes.every((node) => this.#quorum.votes(node))) {
       const ids = nodes.map(({ id }) => id).join(', ')
       if (clock.monotonic() > deadline) throw new NodeFailure(`controllers ${ids} do not vote again`)
@@ -317,18 +317,18 @@ export class Nemesis {
   /** Isolates one node from all others, in one or both directions. Clients may still reach it. */
   async #cutOff({ host }: NodeProcess): Promise<void> {
     const hosts = new Set(this.#cluster.nodes.map((node) => node.host))
-    const way = this.#random.pick(['in', 'out', 'both', 'both'] as const)
+    const direction = this.#random.pick(['in', 'out', 'both', 'both'] as const)
     const withClients = this.#random.chance(0.3)
     const isCut = (from: string, to: string): boolean => {
       if (from === to || (!withClients && !(hosts.has(from) && hosts.has(to)))) return false
-      return (way !== 'out' && to === host) || (way !== 'in' && from === host)
+      return (direction !== 'out' && to === host) || (direction !== 'in' && from === host)
     }
     await this.#cut(isCut, this.#random.pick([1_000, 4_000, 15_000]))
   }
 
-  async #cut(isCut: (from: string, to: string) => boolean, mostMs: number): Promise<void> {
+  async #cut(isCut: (from: string, to: string) => boolean, maxMs: number): Promise<void> {
     const heal = this.#world.network.partition(isCut)
-    await sleep(this.#world.clock, this.#random.float() * mostMs)
+    await sleep(this.#world.clock, this.#random.float() * maxMs)
     heal()
   }
 
@@ -336,9 +336,9 @@ export class Nemesis {
   async #slowNetwork({ host }: NodeProcess): Promise<void> {
     const { network, clock } = this.#world
     const { latency } = network
-    const lost = this.#random.pick([0.02, 0.1, 0.4])
+    const lossRate = this.#random.pick([0.02, 0.1, 0.4])
     network.latency = (from, to, bytes) => {
-      const isLost = (from === host || to === host) && this.#random.chance(lost)
+      const isLost = (from === host || to === host) && this.#random.chance(lossRate)
       return latency(from, to, bytes) + (isLost ? 200 * 2 ** this.#random.below(4) : 0)
     }
     await sleep(clock, this.#random.float() * 5_000)

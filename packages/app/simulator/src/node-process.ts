@@ -18,8 +18,8 @@ import type { World } from './world.ts'
 export const LOG_DIR = '/kafka'
 
 /** Virtual ms that a start or a clean stop may take with a working disk and enough other nodes. */
-const START_LIMIT_MS = 60_000
-const STOP_LIMIT_MS = 60_000
+const START_TIMEOUT_MS = 60_000
+const STOP_TIMEOUT_MS = 60_000
 
 export interface NodeProcessOptions {
   readonly id: number
@@ -61,7 +61,7 @@ export class NodeProcess {
   #clock: ProcessClock | null = null
   #node: KafkaNode | null = null
   #incarnation = 0
-  #killed: (() => void) | null = null
+  #onKilled: (() => void) | null = null
 
   constructor(world: World, options: NodeProcessOptions) {
     this.#world = world
@@ -96,14 +96,14 @@ export class NodeProcess {
     process.wallSkewMs = this.wallSkewMs
     this.#clock = process
     const killed = new Promise<'killed'>((resolve) => {
-      this.#killed = () => resolve('killed')
+      this.#onKilled = () => resolve('killed')
     })
-    const late = new Promise<never>((_, reject) => {
-      process.schedule(START_LIMIT_MS, () =>
-        reject(new Error(`node ${this.id} did not start within ${START_LIMIT_MS} ms`)),
+    const timeout = new Promise<never>((_, reject) => {
+      process.schedule(START_TIMEOUT_MS, () =>
+        reject(new Error(`node ${this.id} did not start within ${START_TIMEOUT_MS} ms`)),
       )
     })
-    const started = await Promise.race([this.#launch(process), killed, late])
+    const started = await Promise.race([this.#launch(process), killed, timeout])
     if (started === 'killed') return 'killed'
     this.#node = started
     this.#options.onUp?.(started)
@@ -147,8 +147,8 @@ export class NodeProcess {
     this.stops++
     const stopped = node.stop()
     await new Promise<void>((resolve, reject) => {
-      this.#world.clock.schedule(STOP_LIMIT_MS, () =>
-        reject(new Error(`node ${this.id} did not stop within ${STOP_LIMIT_MS} ms`)),
+      this.#world.clock.schedule(STOP_TIMEOUT_MS, () =>
+        reject(new Error(`node ${this.id} did not stop within ${STOP_TIMEOUT_MS} ms`)),
       )
       stopped.then(resolve, reject)
     })
@@ -166,8 +166,8 @@ export class NodeProcess {
     this.#clock = null
     this.#node = null
     this.#network.kill()
-    this.#killed?.()
-    this.#killed = null
+    this.#onKilled?.()
+    this.#onKilled = null
   }
 
   async #launch(clock: ProcessClock): Promise<KafkaNode> {

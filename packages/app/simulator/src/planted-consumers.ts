@@ -5,7 +5,7 @@ import { type ConsumerGroupHeartbeatResponse, ErrorCode } from '@ottla/protocol'
 import type { KafkaNode } from '@ottla/server'
 import { replaceMethod } from './replace-method.ts'
 
-const HEARTBEATS_HEARD = 20
+const HEARTBEATS_PER_EVICTION = 20
 
 export function ignoresOwners({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
@@ -22,10 +22,12 @@ export function ignoresOwners({ broker }: KafkaNode): void {
 export function evictsConsumers({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const heartbeat = groups.consumerGroupHeartbeat.bind(groups)
-  let onErrorCode = 0
+  let heartbeatCount = 0
   groups.consumerGroupHeartbeat = async (call) => {
     const response = await heartbeat(call)
-    return ++onErrorCode % HEARTBEATS_HEARD === 0 ? { ...response, errorCode: ErrorCode.FENCED_MEMBER_EPOCH } : response
+    return ++heartbeatCount % HEARTBEATS_PER_EVICTION === 0
+      ? { ...response, errorCode: ErrorCode.FENCED_MEMBER_EPOCH }
+      : response
   }
 }
 

@@ -8,8 +8,8 @@ import type { KafkaNode } from '@ottla/server'
 import { override } from './override.ts'
 import { wrapMethod } from './replace-method.ts'
 
-const HEARTBEATS_HEARD = 20
-const JOINS_TAKEN = 6
+const HEARTBEATS_PER_EVICTION = 20
+const MAX_ACCEPTED_JOINS = 6
 
 export function duplicatesAssignments({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
@@ -39,10 +39,12 @@ export function acceptsOldGenerations({ broker }: KafkaNode): void {
 export function evictsMembers({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const heartbeat = groups.heartbeat.bind(groups)
-  let onErrorCode = 0
+  let heartbeatCount = 0
   groups.heartbeat = async (request) => {
     const response = await heartbeat(request)
-    return ++onErrorCode % HEARTBEATS_HEARD === 0 ? { ...response, errorCode: ErrorCode.UNKNOWN_MEMBER_ID } : response
+    return ++heartbeatCount % HEARTBEATS_PER_EVICTION === 0
+      ? { ...response, errorCode: ErrorCode.UNKNOWN_MEMBER_ID }
+      : response
   }
 }
 
@@ -52,7 +54,7 @@ export function rejectsNewMembers({ broker }: KafkaNode): void {
   let joins = 0
   groups.joinGroup = async (request, context) => {
     const response = await join(request, context)
-    return ++joins > JOINS_TAKEN ? { ...response, errorCode: ErrorCode.REBALANCE_IN_PROGRESS } : response
+    return ++joins > MAX_ACCEPTED_JOINS ? { ...response, errorCode: ErrorCode.REBALANCE_IN_PROGRESS } : response
   }
 }
 
@@ -65,13 +67,13 @@ export function dropsTopicIdsOfOffsets(): () => void {
   return wrapMethod(
     GroupState.prototype,
     'replay',
-    (sound) =>
+    (original) =>
       function (this: GroupState, offset, record, producerId) {
         const broken =
           record.kind === 'offset' && record.value !== null
             ? { ...record, value: { ...record.value, topicId: ZERO_UUID } }
             : record
-        sound.call(this, offset, broken, producerId)
+        original.call(this, offset, broken, producerId)
       },
   )
 }

@@ -115,11 +115,11 @@ export function trustsEmptyReplicas(): () => void {
       PartitionControl.prototype,
       'change',
       (change) =>
-        function (this: PartitionControl, topic, id, wish, brokers) {
+        function (this: PartitionControl, topic, id, request, brokers) {
           const { replicas } = topic.partitions.get(id)!
           const targetDirectories = new Map(replicas.map((broker) => [broker, DIRECTORY_UNASSIGNED]))
-          const isReport = wish.targetDirectories !== undefined
-          const blind = { ...wish, targetDirectories, isOnline: () => false }
+          const isReport = request.targetDirectories !== undefined
+          const blind = { ...request, targetDirectories, isOnline: () => false }
           return isReport ? null : change.call(this, topic, id, blind, brokers)
         },
     ),

@@ -95,6 +95,7 @@ const FAILOVERS: Partial<Swarm> = {
 }
 
 const LOST_DISK: Partial<Swarm> = { ...FAILOVERS, faults: new Set(['outage-lost-disk']) }
+/** Brokers stay unreachable long enough for the ISR to fall below its minimum. */
 const OUTAGES: Partial<Swarm> = { ...FAILOVERS, faults: new Set(['pause', 'cut-off']), faultEveryMs: 200, thinkMs: 200 }
 
 const TRANSACTIONS: Partial<Swarm> = { ...RESETS, extraLoad: 'transactions', thinkMs: 20 }

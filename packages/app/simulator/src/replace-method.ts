@@ -7,12 +7,12 @@ export function replaceMethod<T extends object, K extends keyof T>(target: T, na
 export function wrapMethod<T extends object, K extends keyof T>(
   target: T,
   name: K,
-  wrap: (sound: T[K]) => T[K],
+  wrap: (original: T[K]) => T[K],
 ): () => void {
-  const sound = target[name]
-  target[name] = wrap(sound)
+  const original = target[name]
+  target[name] = wrap(original)
   return () => {
-    target[name] = sound
+    target[name] = original
   }
 }
 
@@ -22,9 +22,9 @@ export function replaceGetter<T extends object, K extends keyof T & string>(
   name: K,
   getter: () => T[K],
 ): () => void {
-  const sound = Object.getOwnPropertyDescriptor(target, name)!
+  const original = Object.getOwnPropertyDescriptor(target, name)!
   Object.defineProperty(target, name, { configurable: true, get: getter })
-  return () => void Object.defineProperty(target, name, sound)
+  return () => void Object.defineProperty(target, name, original)
 }
 
 /** Combines restore functions in reverse order, because two of them may wrap the same method. */

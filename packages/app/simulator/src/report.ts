@@ -39,7 +39,7 @@ export class CampaignStats {
   #starts = 0
   #traceEvents = 0
   readonly #counts = new Map<string, number>()
-  readonly #breaches = new Map<string, number>()
+  readonly #violationCounts = new Map<string, number>()
   /** The broken invariants of each seed that has ever failed. */
   readonly #failures = new Map<number, string>()
   readonly #passedSeeds = new Set<number>()
@@ -63,7 +63,7 @@ export class CampaignStats {
     this.#traceEvents += traceEvents
     for (const [key, count] of counts) add(this.#counts, key, count)
     for (const invariant of new Set(violations.map((violation) => violation.invariant)))
-      add(this.#breaches, invariant, 1)
+      add(this.#violationCounts, invariant, 1)
   }
 
   page(command: CommandLine): string {
@@ -75,7 +75,7 @@ export class CampaignStats {
       ...this.#invariants(),
       ...this.#excuses(),
       ...NOT_CHECKED,
-      ...bank(),
+      ...plantedBugsSection(),
     ].join('\n')
   }
 
@@ -152,7 +152,7 @@ export class CampaignStats {
       ...Object.keys(REPLICA_RULES),
       ...Object.keys(COORDINATION_RULES),
     ]
-    const rows = [...new Set(names)].map((name) => `| ${name} | ${this.#breaches.get(name) ?? 0} |`)
+    const rows = [...new Set(names)].map((name) => `| ${name} | ${this.#violationCounts.get(name) ?? 0} |`)
     return ['## Invariants', '', '| invariant | seeds that broke it |', '| --- | ---: |', ...rows, '']
   }
 
@@ -161,7 +161,7 @@ export class CampaignStats {
   }
 }
 
-function bank(): string[] {
+function plantedBugsSection(): string[] {
   const rows = plantedSeeds().map(({ plant, seed, invariant }) => `| ${plant} | ${invariant} | ${seed} |`)
   return ['## Planted bugs', '', '| bug | found by | seed |', '| --- | --- | ---: |', ...rows, '']
 }

@@ -27,10 +27,10 @@ export async function outcomeOf(
 ): Promise<SeedOutcome> {
   const { result, violations } = await runTwice(seed, command, command.once, onLine)
   const { virtualMs, starts, traceEvents } = result
-  const lines = [headline(result, violations), ...breaches(violations)]
+  const lines = [headline(result, violations), ...formatViolations(violations)]
   if (violations.length > 0) {
     lines.push(`  repeat: ${repeatCommand(seed, command)}`)
-    if (command.shrink) lines.push(...(await smaller(seed, command, violations, result)))
+    if (command.shrink) lines.push(...(await shrinkAndDescribe(seed, command, violations, result)))
   }
   return { seed, violations, virtualMs, starts, traceEvents, counts: [...countsOf(result)], lines }
 }
@@ -50,7 +50,7 @@ async function runTwice(
   return { result, violations: [...result.violations, { invariant: 'same-seed-same-trace', text }] }
 }
 
-async function smaller(
+async function shrinkAndDescribe(
   seed: number,
   command: CommandLine,
   violations: readonly Violation[],
@@ -77,7 +77,7 @@ function headline(
   return `seed ${seed} ${verdict} ${hash} cluster ${swarm.shape} ${history.ops.length} operations ${seconds} s ${starts} starts: ${faults}`
 }
 
-function breaches(violations: readonly Violation[]): string[] {
+function formatViolations(violations: readonly Violation[]): string[] {
   const lines = violations.slice(0, SHOWN_VIOLATIONS).map(({ invariant, text }) => `  ${invariant}: ${text}`)
   if (violations.length > SHOWN_VIOLATIONS) lines.push(`  and ${violations.length - SHOWN_VIOLATIONS} more`)
   return lines

@@ -24,7 +24,7 @@ const EXACT_ALARMS = 8
 /** Clients count as idle after `quiet` event loop turns without a request. Waiting ends after `maxWait` turns. */
 const IDLE_TICKS = { quiet: 3, maxWait: 50 }
 /** How long a step waits for coordinator writes, which may never commit during a network partition. */
-const COMMIT_LIMIT_MS = { whole: 10_000, cut: 50 }
+const COMMIT_TIMEOUT_MS = { whole: 10_000, cut: 50 }
 
 export class ClusterClock implements TestClock {
   readonly #cluster: TestCluster
@@ -53,16 +53,19 @@ export class ClusterClock implements TestClock {
 
   async #advance(totalMs: number): Promise<void> {
     const { alarms } = this.#cluster.time
-    const equal = Array.from({ length: EQUAL_STEPS }, (_, at) => Math.ceil((totalMs * (at + 1)) / EQUAL_STEPS))
-    const stops = [...EARLY_STOPS_MS, ...(totalMs > EARLY_STOPS_MS[0]! ? equal : []), totalMs]
+    const evenStops = Array.from({ length: EQUAL_STEPS }, (_, at) => Math.ceil((totalMs * (at + 1)) / EQUAL_STEPS))
+    const stops = [...EARLY_STOPS_MS, ...(totalMs > EARLY_STOPS_MS[0]! ? evenStops : []), totalMs]
     await this.#waitForIdleClients()
-    let [doneMs, rung] = [0, 0]
+    let [doneMs, firedAlarms] = [0, 0]
     do {
       const stopMs = Math.min(...stops.filter((ms) => ms > doneMs), totalMs)
       const nowMs = this.now()
       const untilAlarmMs = Math.min(...Array.from(alarms, ({ timeMs }) => timeMs - nowMs).filter((ms) => ms > 0))
-      const stepMs = Math.min(stopMs - doneMs, Math.max(Math.ceil(untilAlarmMs), rung < EXACT_ALARMS ? 0 : doneMs))
-      if (stepMs >= untilAlarmMs) rung++
+      const stepMs = Math.min(
+        stopMs - doneMs,
+        Math.max(Math.ceil(untilAlarmMs), firedAlarms < EXACT_ALARMS ? 0 : doneMs),
+      )
+      if (stepMs >= untilAlarmMs) firedAlarms++
       await this.#step(stepMs)
       doneMs += stepMs
     } while (doneMs < totalMs)
@@ -72,12 +75,12 @@ export class ClusterClock implements TestClock {
     const cluster = this.#cluster
     const { time, cuts, interceptor } = cluster
     time.offsetMs += ms
-    const isRinging = Array.from(time.alarms).some(({ timeMs }) => timeMs <= this.now())
+    const isAlarmDue = Array.from(time.alarms).some(({ timeMs }) => timeMs <= this.now())
     for (const alarm of time.alarms) alarm.clockMoved()
-    if (isRinging) await this.#waitForIdleClients()
+    if (isAlarmDue) await this.#waitForIdleClients()
     await cuts.fenceOverdue()
     const disconnectedMembers = interceptor.disconnectedMembers()
-    const commitTimeoutMs = cuts.hasCutNodes ? COMMIT_LIMIT_MS.cut : COMMIT_LIMIT_MS.whole
+    const commitTimeoutMs = cuts.hasCutNodes ? COMMIT_TIMEOUT_MS.cut : COMMIT_TIMEOUT_MS.whole
     const skips = cluster.running.map(async ({ id, node }) => {
       const disconnectedFollowers = cluster.brokers.map((other) => other.id).filter((other) => cuts.isCut(id, other))
       await skipTime(node.broker, { ms, disconnectedMembers, disconnectedFollowers, commitTimeoutMs })

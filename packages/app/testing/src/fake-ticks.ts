@@ -2,7 +2,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { Timer } from '@ottla/base'
 import { NodeClock } from '@ottla/io-node'
 
-const CHECK_MS = 10
+const CHECK_INTERVAL_MS = 10
 /** Restore before each HTTP request, or the server would hang on a fake timer. */
 const HTTP_REQUEST = 'http.server.request.start'
 
@@ -18,11 +18,11 @@ interface Fake {
 export function keepTicksReal(): Timer {
   const clock = new NodeClock({ unref: true })
   const check = (): void => {
-    clock.schedule(CHECK_MS, check)
-    repair()
+    clock.schedule(CHECK_INTERVAL_MS, check)
+    restoreRealTicks()
   }
   // A distinct listener per call, so that each cluster unsubscribes only its own.
-  const onRequest = (): void => repair()
+  const onRequest = (): void => restoreRealTicks()
   if ('__vitest_worker__' in globalThis) {
     subscribe(HTTP_REQUEST, onRequest)
     check()
@@ -35,7 +35,7 @@ export function keepTicksReal(): Timer {
   }
 }
 
-function repair(): void {
+function restoreRealTicks(): void {
   for (const [owner, name] of [
     [globalThis, 'queueMicrotask'],
     [process, 'nextTick'],

@@ -11,7 +11,7 @@ export const INTERNAL_PRINCIPAL = 'User:ottla-testing'
 
 const MAX_REPLICAS = 3
 /** Never reached, even when a test is paused in a debugger. */
-const SESSION_MS = 86_400_000
+const BROKER_SESSION_TIMEOUT_MS = 86_400_000
 const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'].map((name) => `${name}:${name}`).join(',')
 
 export class ClusterProperties {
@@ -32,15 +32,16 @@ export class ClusterProperties {
 
   /** `port` is that of the first listener. With 0, the listener stays as `listeners` names it. */
   ofBroker(id: number, port: number): Map<string, string> {
-    const isAlone = this.#brokers === 1
+    const isSingleBroker = this.#brokers === 1
     const listeners = (this.#config['listeners'] ?? 'PLAINTEXT://127.0.0.1:0')
       .split(',')
       .map((one, at) => (at === 0 && port !== 0 ? one.replace(/\d+\s*$/, String(port)) : one))
       .filter((one) => !one.trim().startsWith('CONTROLLER:'))
     if (this.hasPeers) listeners.push(`${PEERS}://${hostOf(id)}:${PEERS_PORT}`)
-    if (isAlone) listeners.push(`CONTROLLER://127.0.0.1:${port === CONTROLLER.port ? port + 1 : CONTROLLER.port}`)
+    if (isSingleBroker)
+      listeners.push(`CONTROLLER://127.0.0.1:${port === CONTROLLER.port ? port + 1 : CONTROLLER.port}`)
     return this.#properties(port, {
-      ...(isAlone ? {} : { 'process.roles': 'broker', 'node.id': String(id) }),
+      ...(isSingleBroker ? {} : { 'process.roles': 'broker', 'node.id': String(id) }),
       ...this.#config,
       listeners: listeners.join(','),
       ...(this.hasPeers && { 'inter.broker.listener.name': PEERS }),
@@ -52,7 +53,7 @@ export class ClusterProperties {
     return this.#properties(0, {
       'process.roles': 'controller',
       'node.id': '1000',
-      'broker.session.timeout.ms': String(SESSION_MS),
+      'broker.session.timeout.ms': String(BROKER_SESSION_TIMEOUT_MS),
       ...config,
       listeners: `CONTROLLER://${CONTROLLER.host}:${CONTROLLER.port}`,
     })

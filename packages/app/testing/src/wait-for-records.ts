@@ -13,9 +13,9 @@ export interface WaitOptions<K = Buffer, V = Buffer> {
   readonly timeout?: Duration
 }
 
-const TIMEOUT_MS = 4000
-const POLL_MS = 10
-const SHOWN = 5
+const DEFAULT_TIMEOUT_MS = 4000
+const POLL_INTERVAL_MS = 10
+const MAX_RECORDS_IN_ERROR = 5
 
 /** See `RunningKafka.waitForRecords`. */
 export async function waitForRecords<K, V>(
@@ -28,7 +28,7 @@ export async function waitForRecords<K, V>(
     where: option.function,
     timeout: option.anyOf(option.number, option.string),
   })
-  const { count = 1, where = () => true, timeout = TIMEOUT_MS } = options
+  const { count = 1, where = () => true, timeout = DEFAULT_TIMEOUT_MS } = options
   const { clock } = kafka.engine.world
   const name = typeof topic === 'string' ? topic : topic.name
   const limit = new AbortController()
@@ -43,7 +43,7 @@ export async function waitForRecords<K, V>(
       if (!limit.signal.aborted) problem = typeof found === 'string' ? found : null
       const matching = read.filter(where)
       if (problem === null && matching.length >= count) return matching.sort((a, b) => a.timestamp - b.timestamp)
-      await sleep(clock, POLL_MS)
+      await sleep(clock, POLL_INTERVAL_MS)
     }
   } finally {
     timer.cancel()
@@ -51,8 +51,9 @@ export async function waitForRecords<K, V>(
   const matching = read.filter(where).length
   const filtered = matching === read.length ? '' : ` that match \`where\`, of ${read.length} in the topic`
   const expected = `expected ${count} record${count === 1 ? '' : 's'} in "${name}" within ${msOf(timeout)} ms`
-  const details = problem === null ? read.slice(-SHOWN).map(lineOf) : [problem]
-  if (problem === null && read.length > SHOWN) details.unshift(`... ${read.length - SHOWN} earlier records`)
+  const details = problem === null ? read.slice(-MAX_RECORDS_IN_ERROR).map(lineOf) : [problem]
+  if (problem === null && read.length > MAX_RECORDS_IN_ERROR)
+    details.unshift(`... ${read.length - MAX_RECORDS_IN_ERROR} earlier records`)
   throw new Error([`${expected}, but found ${matching}${filtered}`, ...details].join('\n  '))
 }
 

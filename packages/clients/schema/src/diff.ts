@@ -19,15 +19,15 @@ export function readableSchema(schemaType: string, text: string): string {
  * as replaced.
  */
 export function lineDiff(before: string, after: string): DiffLine[] {
-  const [old, now] = [before.split('\n'), after.split('\n')]
-  const shorter = Math.min(old.length, now.length)
+  const [oldLines, newLines] = [before.split('\n'), after.split('\n')]
+  const shorter = Math.min(oldLines.length, newLines.length)
   let [start, end] = [0, 0]
-  while (start < shorter && old[start] === now[start]) start++
-  while (start + end < shorter && old.at(-1 - end) === now.at(-1 - end)) end++
+  while (start < shorter && oldLines[start] === newLines[start]) start++
+  while (start + end < shorter && oldLines.at(-1 - end) === newLines.at(-1 - end)) end++
   return [
-    ...markLines('same', old.slice(0, start)),
-    ...diffByLcs(old.slice(start, old.length - end), now.slice(start, now.length - end)),
-    ...markLines('same', old.slice(old.length - end)),
+    ...markLines('same', oldLines.slice(0, start)),
+    ...diffByLcs(oldLines.slice(start, oldLines.length - end), newLines.slice(start, newLines.length - end)),
+    ...markLines('same', oldLines.slice(oldLines.length - end)),
   ]
 }
 
@@ -35,23 +35,25 @@ function markLines(change: DiffLine['change'], lines: readonly string[]): DiffLi
   return lines.map((text) => ({ change, text }))
 }
 
-function diffByLcs(old: readonly string[], now: readonly string[]): DiffLine[] {
-  if (old.length * now.length > MAX_PAIRS) return [...markLines('removed', old), ...markLines('added', now)]
+function diffByLcs(oldLines: readonly string[], newLines: readonly string[]): DiffLine[] {
+  if (oldLines.length * newLines.length > MAX_PAIRS)
+    return [...markLines('removed', oldLines), ...markLines('added', newLines)]
   // common[i][j] is the length of the longest common subsequence of old[i..] and now[j..].
-  const common = Array.from({ length: old.length + 1 }, () => new Uint32Array(now.length + 1))
-  for (let i = old.length - 1; i >= 0; i--) {
-    for (let j = now.length - 1; j >= 0; j--) {
-      common[i]![j] = old[i] === now[j] ? common[i + 1]![j + 1]! + 1 : Math.max(common[i + 1]![j]!, common[i]![j + 1]!)
+  const common = Array.from({ length: oldLines.length + 1 }, () => new Uint32Array(newLines.length + 1))
+  for (let i = oldLines.length - 1; i >= 0; i--) {
+    for (let j = newLines.length - 1; j >= 0; j--) {
+      common[i]![j] =
+        oldLines[i] === newLines[j] ? common[i + 1]![j + 1]! + 1 : Math.max(common[i + 1]![j]!, common[i]![j + 1]!)
     }
   }
   const lines: DiffLine[] = []
-  for (let i = 0, j = 0; i < old.length || j < now.length; ) {
-    if (i < old.length && j < now.length && old[i] === now[j]) {
-      lines.push({ change: 'same', text: old[i++]! })
+  for (let i = 0, j = 0; i < oldLines.length || j < newLines.length; ) {
+    if (i < oldLines.length && j < newLines.length && oldLines[i] === newLines[j]) {
+      lines.push({ change: 'same', text: oldLines[i++]! })
       j++
-    } else if (i < old.length && (j === now.length || common[i + 1]![j]! >= common[i]![j + 1]!))
-      lines.push({ change: 'removed', text: old[i++]! })
-    else lines.push({ change: 'added', text: now[j++]! })
+    } else if (i < oldLines.length && (j === newLines.length || common[i + 1]![j]! >= common[i]![j + 1]!))
+      lines.push({ change: 'removed', text: oldLines[i++]! })
+    else lines.push({ change: 'added', text: newLines[j++]! })
   }
   return lines
 }

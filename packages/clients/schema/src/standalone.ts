@@ -8,11 +8,11 @@ import { isObject, type JsonObject } from './json-text.ts'
 import { withBudget } from './work.ts'
 
 /** Rewritten references need none of these, and an id would change their base URI. */
-const DROPPED = ['$id', 'id', '$anchor', 'definitions', '$defs']
+const DROPPED_KEYWORDS = ['$id', 'id', '$anchor', 'definitions', '$defs']
 /** The values of these keywords are data. */
-const DATA = ['const', 'enum', 'default', 'examples']
+const DATA_KEYWORDS = ['const', 'enum', 'default', 'examples']
 /** The keys under these keywords are property names, not keywords. */
-const MAPS = ['properties', 'patternProperties', 'dependentSchemas', 'dependencies']
+const PROPERTY_MAP_KEYWORDS = ['properties', 'patternProperties', 'dependentSchemas', 'dependencies']
 
 /**
  * Returns JSON for Avro and JSON Schema. Protobuf cannot contain its imports, so the result is its text. `pointer` is
@@ -41,11 +41,11 @@ function bundleReferences(main: JsonDocument, pointer: string): unknown {
   const copy = (json: unknown, document: JsonDocument): unknown => {
     if (Array.isArray(json)) return json.map((one) => copy(one, document))
     if (!isObject(json)) return json
-    const kept = Object.entries(json).filter(([key]) => !DROPPED.includes(key))
+    const kept = Object.entries(json).filter(([key]) => !DROPPED_KEYWORDS.includes(key))
     const valueOf = (key: string, value: unknown): unknown => {
       if (key === '$ref' && typeof value === 'string') return referenceTo(value, json, document)
-      if (DATA.includes(key)) return value
-      if (!MAPS.includes(key) || !isObject(value)) return copy(value, document)
+      if (DATA_KEYWORDS.includes(key)) return value
+      if (!PROPERTY_MAP_KEYWORDS.includes(key) || !isObject(value)) return copy(value, document)
       return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, copy(one, document)]))
     }
     return Object.fromEntries(kept.map(([key, value]) => [key, valueOf(key, value)]))

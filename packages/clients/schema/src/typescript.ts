@@ -39,7 +39,7 @@ function listOf(type: string): string {
   return / [|&] /.test(type) ? `(${type})[]` : `${type}[]`
 }
 
-const AVRO: Readonly<Record<string, string>> = {
+const AVRO_TYPES: Readonly<Record<string, string>> = {
   null: 'null',
   boolean: 'boolean',
   bytes: 'Buffer',
@@ -58,7 +58,7 @@ function avroTypes(root: Avro, name: string): string {
     }
     if (type.kind === 'array') return listOf(text(type.items))
     if (type.kind === 'map') return `Record<string, ${text(type.values)}>`
-    if (!isNamed(type) || type.kind === 'fixed') return AVRO[type.kind] ?? 'number'
+    if (!isNamed(type) || type.kind === 'fixed') return AVRO_TYPES[type.kind] ?? 'number'
     if (!written.has(type)) {
       written.set(type, '')
       written.set(type, definition(type))
@@ -88,12 +88,12 @@ const JSON_TYPES: Readonly<Record<string, string>> = { integer: 'number', anythi
 
 function jsonTypes(schema: JsonSchema, name: string): string {
   /** A recursive reference becomes `unknown`, because the type is anonymous. */
-  const above = new Set<View>()
+  const ancestors = new Set<View>()
   const text = (view: View): string => {
-    if (above.has(view)) return 'unknown'
-    above.add(view)
+    if (ancestors.has(view)) return 'unknown'
+    ancestors.add(view)
     const found = inner(view)
-    above.delete(view)
+    ancestors.delete(view)
     spend(2 * STEP + found.length)
     return found
   }
@@ -113,7 +113,7 @@ function jsonTypes(schema: JsonSchema, name: string): string {
   }
   const { view } = schema
   if (view.kind !== 'object') return `export type ${name} = ${text(view)}\n`
-  above.add(view)
+  ancestors.add(view)
   return interfaceText(name, null, membersOf(view, text))
 }
 
@@ -127,7 +127,7 @@ function membersOf({ keywords, inner }: TypedView, text: (view: View) => string)
   return hasOthers ? [`[name: string]: ${text(inner(additionalProperties ?? true))}`] : members
 }
 
-const PROTO: Readonly<Record<string, string>> = { string: 'string', bytes: 'Buffer', bool: 'boolean' }
+const PROTOBUF_TYPES: Readonly<Record<string, string>> = { string: 'string', bytes: 'Buffer', bool: 'boolean' }
 
 function protoTypes({ parsed }: ProtobufSchema): string {
   const { file } = parsed
@@ -138,7 +138,8 @@ function protoTypes({ parsed }: ProtobufSchema): string {
   const typeOf = (message: ProtoMessage, field: ProtoField): string => {
     const entry = mapEntry(message, field)
     if (entry !== null) return `Record<string, ${typeOf(entry, entry.field[1]!)}>`
-    const simple = field.typeName === undefined ? (PROTO[TYPES[field.type]!] ?? 'number') : named(field.typeName)
+    const simple =
+      field.typeName === undefined ? (PROTOBUF_TYPES[TYPES[field.type]!] ?? 'number') : named(field.typeName)
     return field.label === LABEL.repeated ? listOf(simple) : simple
   }
   const named = (full: string): string => {
@@ -157,8 +158,8 @@ function protoTypes({ parsed }: ProtobufSchema): string {
       null,
       message.field.map((field) => {
         const isSimple = field.typeName === undefined || field.label === LABEL.repeated
-        const isAlways = isSimple && field.proto3Optional !== true && oneofOf(message, field) === null
-        return `${field.name}${isAlways ? '' : '?'}: ${typeOf(message, field)}`
+        const isAlwaysPresent = isSimple && field.proto3Optional !== true && oneofOf(message, field) === null
+        return `${field.name}${isAlwaysPresent ? '' : '?'}: ${typeOf(message, field)}`
       }),
     )
   for (const { name } of file.messageType) named(`${scope}${name}`)

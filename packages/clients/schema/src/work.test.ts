@@ -20,7 +20,7 @@ function record(schemaType: string, text: unknown, data: Buffer): Framed {
   }
 }
 
-it('rejects to parse huge schemas', () => {
+it('refuses to parse huge schemas', () => {
   const symbols = many(200_000, (n) => `s${n}`)
   expect(() => parse('AVRO', { type: 'enum', name: 'A', symbols })).toThrow(/too large/)
   expect(() => parse('JSON', { enum: symbols })).toThrow(/too large/)

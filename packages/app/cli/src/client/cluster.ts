@@ -5,7 +5,7 @@ import { CliError } from '@ottla/host/process'
 import { resolveOwnReferences } from '@ottla/io-node/config-providers'
 import { MetadataRequestType } from '@ottla/protocol'
 import type { Command } from 'commander'
-import { keyValues } from '../input/key-values.ts'
+import { parseKeyValues } from '../input/key-values.ts'
 import { DEFAULT_CLUSTER } from './default-cluster.ts'
 import { kafkaOptionsOf } from './properties.ts'
 
@@ -35,10 +35,10 @@ export function collect(value: string, before: readonly string[] = []): string[]
 export async function withKafka<T>(
   options: ClusterOptions,
   work: (kafka: Kafka) => Promise<T>,
-  more: Partial<KafkaOptions> = {},
+  overrides: Partial<KafkaOptions> = {},
 ): Promise<T> {
   const { given, ...found } = await resolveCluster(options)
-  const kafka = new Kafka({ ...found.options, ...more })
+  const kafka = new Kafka({ ...found.options, ...overrides })
   try {
     await probeBrokers(kafka, given)
     return await work(kafka)
@@ -68,14 +68,14 @@ export async function resolveCluster(options: ClusterOptions): Promise<{ options
 }
 
 /** Tries each address once, so that a wrong one fails fast. The client alone would retry for several seconds. */
-export async function probeBrokers({ engine }: Kafka, addresses: number): Promise<void> {
+export async function probeBrokers({ engine }: Kafka, addressCount: number): Promise<void> {
   const body = MetadataRequestType.create({ topics: [] })
-  for (let left = addresses; ; left--) {
+  for (let attemptsLeft = addressCount; ; attemptsLeft--) {
     try {
       await engine.attempt(MetadataRequestType, body, anyBroker)
       return
     } catch (error) {
-      if (left <= 1) throw error
+      if (attemptsLeft <= 1) throw error
     }
   }
 }
@@ -94,14 +94,16 @@ export async function unresolvedPropertiesOf({
 }: ClusterOptions): Promise<Map<string, string>> {
   const fromEnvironment = process.env['OTTLA_BROKERS']
   // The current profile does not apply to an explicitly specified cluster.
-  const isNamed = brokers !== undefined || config !== undefined || fromEnvironment !== undefined
-  const properties = new Map(profile === undefined && isNamed ? [] : Object.entries(await profileProperties(profile)))
+  const hasExplicitCluster = brokers !== undefined || config !== undefined || fromEnvironment !== undefined
+  const properties = new Map(
+    profile === undefined && hasExplicitCluster ? [] : Object.entries(await profileProperties(profile)),
+  )
   if (fromEnvironment !== undefined && profile === undefined) properties.set('bootstrap.servers', fromEnvironment)
   if (config !== undefined) {
     const { readProperties } = await import('../node/config-file.ts')
     for (const [key, value] of await readProperties(config)) properties.set(key, value)
   }
-  for (const [key, value] of keyValues('-X', X)) properties.set(key, value)
+  for (const [key, value] of parseKeyValues('-X', X)) properties.set(key, value)
   if (brokers !== undefined) properties.set('bootstrap.servers', brokers)
   return properties
 }

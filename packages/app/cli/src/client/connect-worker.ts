@@ -17,7 +17,7 @@ export function withWorker(command: Command): Command {
 }
 
 /** A copyable command line for the same worker, without the password. */
-export function hint({ url }: WorkerOptions, words: string): string {
+export function connectCommandLine({ url }: WorkerOptions, words: string): string {
   return `ottla connect ${words}${url === undefined ? '' : ` -u ${url.replace(/\/\/.*@/, '//NAME:PASSWORD@')}`}`
 }
 

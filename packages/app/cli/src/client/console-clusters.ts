@@ -25,11 +25,11 @@ export interface ChosenCluster {
 export async function selectClusters(choice: ClusterChoice): Promise<ChosenCluster[]> {
   const clusters = clustersOf(choice)
   const names = clusters.map(({ name }) => name)
-  const isOne = clusters.length === 1
+  const isSingleCluster = clusters.length === 1
   const registries = urlsOf('registry', choice, names)
   const workers = urlsOf('connect', choice, names)
   const sqlServers = urlsOf('sql', choice, names)
-  if (!isOne) checkSeveral(names, choice)
+  if (!isSingleCluster) validateMultiClusterOptions(names, choice)
   return await Promise.all(
     clusters.map(async ({ name, options }) => {
       const properties = await propertiesOf(options)
@@ -38,9 +38,9 @@ export async function selectClusters(choice: ClusterChoice): Promise<ChosenClust
       return {
         name,
         options,
-        registry: registry ?? (isOne ? defaultRegistry() : null),
-        worker: worker ?? (isOne ? defaultConnect() : null),
-        sql: sqlServers.get(name) ?? properties.get(CONSOLE_URLS.sql) ?? (isOne ? defaultSql() : null),
+        registry: registry ?? (isSingleCluster ? defaultRegistry() : null),
+        worker: worker ?? (isSingleCluster ? defaultConnect() : null),
+        sql: sqlServers.get(name) ?? properties.get(CONSOLE_URLS.sql) ?? (isSingleCluster ? defaultSql() : null),
       }
     }),
   )
@@ -73,7 +73,7 @@ function clustersOf({
   return all.length === 0 ? [{ name: 'default', options: shared }] : all
 }
 
-function checkSeveral(names: readonly string[], { X, config }: ClusterChoice): void {
+function validateMultiClusterOptions(names: readonly string[], { X, config }: ClusterChoice): void {
   if (X.length > 0 || config !== undefined) {
     throw usageError(
       '-X and --config work with one cluster only. Give each cluster its properties with `ottla profile create`',

@@ -3,7 +3,7 @@
 import { parseDuration } from '@ottla/base'
 import type { OffsetPosition } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
-import { asUsage } from '../input/key-values.ts'
+import { withUsageErrors } from '../input/key-values.ts'
 
 export const POSITION_HELP =
   'start, end, an offset, or a time: @-1h, @2026-02-14, @2026-02-14T08:00:00Z, @1700000000000'
@@ -37,5 +37,5 @@ export function parseTime(text: string, now: number): Date {
 
 /** Converts a text like `90s`, `1h30m` or `2d` to ms. Throws CliError. */
 export function durationOf(text: string): number {
-  return asUsage(() => parseDuration(text))
+  return withUsageErrors(() => parseDuration(text))
 }

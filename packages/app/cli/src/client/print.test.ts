@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { duration } from './print.ts'
+import { formatDuration } from './print.ts'
 
 it.each([
   [850, '850ms'],
@@ -9,5 +9,5 @@ it.each([
   [4 * 86_400_000 + 3 * 3_600_000 + 60_000, '4d 3h'],
   [4 * 86_400_000 + 300_000, '4d'],
 ])('%i ms are shown as %s', (ms, text) => {
-  expect(duration(ms)).toBe(text)
+  expect(formatDuration(ms)).toBe(text)
 })

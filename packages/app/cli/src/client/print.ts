@@ -84,7 +84,7 @@ export function pluralize(count: number, what: string): string {
 }
 
 /** Formats a duration with at most two units: `850ms`, `12s`, `3m 20s`, `2h 5m`, `4d 3h`. */
-export function duration(ms: number | null): string | null {
+export function formatDuration(ms: number | null): string | null {
   if (ms === null) return null
   if (ms < 1000) return `${Math.round(ms)}ms`
   const units: [number, string][] = [

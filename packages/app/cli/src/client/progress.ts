@@ -2,11 +2,11 @@
  * Shows the progress of long work on standard error. A terminal shows a bar. Log files get a new line every ten
  * seconds.
  */
-import { duration } from './print.ts'
+import { formatDuration } from './print.ts'
 
-const WIDTH = 24
-const TERMINAL_MS = 100
-const LOG_MS = 10_000
+const BAR_WIDTH = 24
+const TERMINAL_REFRESH_MS = 100
+const LOG_INTERVAL_MS = 10_000
 const UNITS = ['', 'k', 'M', 'G']
 
 export class Progress {
@@ -22,7 +22,7 @@ export class Progress {
   constructor(label: string, total: number) {
     this.#label = label
     this.#total = total
-    this.#timer = setInterval(() => this.#show(), this.#isTerminal ? TERMINAL_MS : LOG_MS)
+    this.#timer = setInterval(() => this.#render(), this.#isTerminal ? TERMINAL_REFRESH_MS : LOG_INTERVAL_MS)
   }
 
   /** Removes the bar. */
@@ -31,7 +31,7 @@ export class Progress {
     if (this.#isTerminal) process.stderr.write('\r\u001b[K')
   }
 
-  #show(): void {
+  #render(): void {
     const text = progressText(this.#label, this.done, this.#total, Date.now() - this.#startedAt)
     process.stderr.write(this.#isTerminal ? `\r\u001b[K${text}` : `${text}\n`)
   }
@@ -40,11 +40,11 @@ export class Progress {
 export function progressText(label: string, done: number, total: number, elapsedMs: number): string {
   const rate = elapsedMs === 0 ? 0 : (done * 1000) / elapsedMs
   if (!Number.isFinite(total)) return `${label}  ${formatCompact(done)}  ${formatCompact(rate)}/s`
-  const share = total === 0 ? 1 : Math.min(done / total, 1)
-  const full = Math.round(share * WIDTH)
-  const left = rate === 0 ? '' : `  ${duration(((total - done) * 1000) / rate)} left`
-  const bar = `${'█'.repeat(full)}${'░'.repeat(WIDTH - full)}`
-  return `${label}  ${bar}  ${Math.floor(share * 100)}%  ${formatCompact(done)} of ${formatCompact(total)}  ${formatCompact(rate)}/s${left}`
+  const fraction = total === 0 ? 1 : Math.min(done / total, 1)
+  const filledWidth = Math.round(fraction * BAR_WIDTH)
+  const left = rate === 0 ? '' : `  ${formatDuration(((total - done) * 1000) / rate)} left`
+  const bar = `${'█'.repeat(filledWidth)}${'░'.repeat(BAR_WIDTH - filledWidth)}`
+  return `${label}  ${bar}  ${Math.floor(fraction * 100)}%  ${formatCompact(done)} of ${formatCompact(total)}  ${formatCompact(rate)}/s${left}`
 }
 
 /** Formats 1234567 as `1.23M`. */

@@ -19,7 +19,7 @@ export interface GroupReadOptions extends ReadOptions {
 export async function readAsGroup(
   kafka: Kafka,
   topics: readonly string[],
-  each: RecordHandler,
+  handler: RecordHandler,
   { exit, ...options }: GroupReadOptions,
 ): Promise<void> {
   await using consumer = kafka.consumer({ ...options, topics })
@@ -30,7 +30,7 @@ export async function readAsGroup(
   try {
     await consumer.run({
       eachBatch: async (batch) => {
-        const last = await each(batch.records)
+        const last = await handler(batch.records)
         if (last === null) return
         batch.resolve(last)
         consumer.stop()

@@ -30,15 +30,15 @@ const VERBS: Verbs<ConsumerRecord> = {
     () =>
     ({ topic }) =>
       topic,
-  T: (modifier) => number(modifier, ({ topic }) => Buffer.byteLength(topic)),
-  k: (modifier) => bytes(modifier, ({ key }) => key),
-  K: (modifier) => number(modifier, ({ key }) => key?.length ?? 0),
-  v: (modifier) => bytes(modifier, ({ value }) => value),
-  V: (modifier) => number(modifier, ({ value }) => value?.length ?? 0),
-  p: (modifier) => number(modifier, ({ partition }) => partition),
-  o: (modifier) => number(modifier, ({ offset }) => offset),
-  e: (modifier) => number(modifier, ({ leaderEpoch }) => leaderEpoch),
-  H: (modifier) => number(modifier, (record) => headersOf(record).length),
+  T: (modifier) => numberFormatter(modifier, ({ topic }) => Buffer.byteLength(topic)),
+  k: (modifier) => bytesFormatter(modifier, ({ key }) => key),
+  K: (modifier) => numberFormatter(modifier, ({ key }) => key?.length ?? 0),
+  v: (modifier) => bytesFormatter(modifier, ({ value }) => value),
+  V: (modifier) => numberFormatter(modifier, ({ value }) => value?.length ?? 0),
+  p: (modifier) => numberFormatter(modifier, ({ partition }) => partition),
+  o: (modifier) => numberFormatter(modifier, ({ offset }) => offset),
+  e: (modifier) => numberFormatter(modifier, ({ leaderEpoch }) => leaderEpoch),
+  H: (modifier) => numberFormatter(modifier, (record) => headersOf(record).length),
   h: (modifier) => {
     const segments = parse(modifier === '' ? '%k=%v ' : modifier, HEADER_VERBS)
     return (record) =>
@@ -48,7 +48,7 @@ const VERBS: Verbs<ConsumerRecord> = {
     const pattern = /^strftime\[(.*)\]$/s.exec(modifier)?.[1]
     if (pattern !== undefined) return ({ timestamp }) => strftime(pattern, new Date(timestamp))
     if (modifier === 'iso') return ({ timestamp }) => new Date(timestamp).toISOString()
-    return number(modifier, ({ timestamp }) => timestamp)
+    return numberFormatter(modifier, ({ timestamp }) => timestamp)
   },
 }
 
@@ -62,9 +62,9 @@ const HEADER_VERBS: Verbs<Header> = {
     () =>
     ({ key }) =>
       key,
-  K: (modifier) => number(modifier, ({ key }) => Buffer.byteLength(key)),
-  v: (modifier) => bytes(modifier, ({ value }) => value),
-  V: (modifier) => number(modifier, ({ value }) => value?.length ?? 0),
+  K: (modifier) => numberFormatter(modifier, ({ key }) => Buffer.byteLength(key)),
+  v: (modifier) => bytesFormatter(modifier, ({ value }) => value),
+  V: (modifier) => numberFormatter(modifier, ({ value }) => value?.length ?? 0),
 }
 
 /** Returns one entry for each header. A record can have several headers with the same key. */
@@ -129,13 +129,13 @@ function modifierAt(format: string, start: number): string | null {
   throw new CliError(`the format "${format}" has no closing brace`, { exitCode: 2 })
 }
 
-function bytes<T>(modifier: string, get: (subject: T) => Buffer | null): (subject: T) => Buffer | string {
+function bytesFormatter<T>(modifier: string, get: (subject: T) => Buffer | null): (subject: T) => Buffer | string {
   if (modifier === '') return (subject) => get(subject) ?? ''
   if (modifier !== 'hex' && modifier !== 'base64') throw invalidModifier(modifier, 'hex, base64')
   return (subject) => get(subject)?.toString(modifier) ?? ''
 }
 
-function number<T>(modifier: string, get: (subject: T) => number): (subject: T) => Buffer | string {
+function numberFormatter<T>(modifier: string, get: (subject: T) => number): (subject: T) => Buffer | string {
   if (modifier === '' || modifier === 'ascii') return (subject) => String(get(subject))
   const binary = /^(big|little)(8|16|32|64)$/.exec(modifier)
   if (binary === null) throw invalidModifier(modifier, 'ascii, big8, big16, big32, big64, little16, little32, little64')

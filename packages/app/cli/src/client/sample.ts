@@ -20,7 +20,7 @@ type KeyOrValue = 'key' | 'value'
 
 /** The limits for one topic. */
 const SAMPLE_TIMEOUT_MS = 30_000
-const MAX_BYTES = 64 * 1024 * 1024
+const MAX_SAMPLE_BYTES = 64 * 1024 * 1024
 /** Binary keys can look like arbitrary schema ids. After this many misses, only likely ids are looked up. */
 const MAX_MISSING_SCHEMAS = 20
 /** A larger key or value is omitted. */
@@ -44,9 +44,9 @@ export async function sampleTopic(
   const signal = AbortSignal.timeout(SAMPLE_TIMEOUT_MS)
   let [records, bytes] = [0, 0]
   let failure: string | null = null
-  const take = async (batch: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
+  const scanBatch = async (batch: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
     for (const record of batch) {
-      if (bytes >= MAX_BYTES || signal.aborted) return record
+      if (bytes >= MAX_SAMPLE_BYTES || signal.aborted) return record
       records++
       bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0)
       await reader.add(record, 'key')
@@ -55,7 +55,7 @@ export async function sampleTopic(
     return null
   }
   try {
-    await readRanges(kafka, await newestRanges(kafka, topic, sampleSize), take, {
+    await readRanges(kafka, await newestRanges(kafka, topic, sampleSize), scanBatch, {
       signal,
       isolationLevel: 'read_uncommitted',
     })
@@ -65,7 +65,7 @@ export async function sampleTopic(
   }
   const { scans, undecoded } = reader
   const warnings = [
-    ...(signal.aborted || bytes >= MAX_BYTES
+    ...(signal.aborted || bytes >= MAX_SAMPLE_BYTES
       ? [`the limit of 30 s or 64 MiB was reached after ${pluralize(records, 'record')}`]
       : []),
     ...(undecoded > 0 ? [`left out ${pluralize(undecoded, 'value')} that cannot be decoded, or above 1 MiB`] : []),
@@ -113,24 +113,24 @@ class RecordScanner {
   }
 
   async #read({ topic, headers }: ConsumerRecord, part: KeyOrValue, bytes: Buffer): Promise<boolean> {
-    const named = detectSchema(bytes, headers[headerName(part)])
-    if (named === null) {
+    const schemaRef = detectSchema(bytes, headers[headerName(part)])
+    if (schemaRef === null) {
       if (!isUtf8(bytes) || bytes[0] === 0) return false
       const text = bytes.toString()
       this.scans[part].add(/^\s*[[{"]/.test(text) ? parseJson(text) : text, null)
       return true
     }
     if (this.failure !== null) return false
-    let known = this.#decoder.cached(named)?.result
+    let known = this.#decoder.cached(schemaRef)?.result
     if (known === undefined) {
-      if (this.#misses >= MAX_MISSING_SCHEMAS && !isLikelySchema(named)) return false
-      known = await this.#decoder.lookup(named)
+      if (this.#misses >= MAX_MISSING_SCHEMAS && !isLikelySchema(schemaRef)) return false
+      known = await this.#decoder.lookup(schemaRef)
       if (known instanceof Error) this.#misses++
     }
     const options = { topic, part, keepsCiphertext: true, read: decodeValue }
-    const result = await this.#decoder.decodeWith(known, named, options)
+    const result = await this.#decoder.decodeWith(known, schemaRef, options)
     if (result.kind === 'decoded') this.scans[part].add(result.value, result.writer)
-    if (result.kind === 'lookup-failed' && isLikelySchema(named)) {
+    if (result.kind === 'lookup-failed' && isLikelySchema(schemaRef)) {
       const { status, retriable, message } = result.error
       if (retriable || (status !== null && status !== 404))
         this.failure = `${message}. Name the registry with --registry URL`

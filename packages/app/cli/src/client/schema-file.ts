@@ -4,7 +4,7 @@ import { CliError } from '@ottla/host/process'
 import type { StoredVersion } from '@ottla/schema'
 
 /** Schema types by file extension. */
-const TYPES: Readonly<Record<string, StoredVersion['schemaType']>> = {
+const SCHEMA_TYPE_BY_EXTENSION: Readonly<Record<string, StoredVersion['schemaType']>> = {
   '.avsc': 'AVRO',
   '.json': 'JSON',
   '.proto': 'PROTOBUF',
@@ -12,7 +12,7 @@ const TYPES: Readonly<Record<string, StoredVersion['schemaType']>> = {
 export const FILE_HELP = 'a file that ends with .avsc (Avro), .json (JSON Schema) or .proto'
 
 export async function readSchemaFile(file: string): Promise<Required<Pick<StoredVersion, 'schema' | 'schemaType'>>> {
-  const schemaType = TYPES[extname(file)]
+  const schemaType = SCHEMA_TYPE_BY_EXTENSION[extname(file)]
   if (schemaType === undefined) throw new CliError(`${file}: write ${FILE_HELP}`, { exitCode: 2 })
   const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
     throw new CliError(`${file}: ${error.code === 'ENOENT' ? 'there is no such file' : error.message}`, {

@@ -10,7 +10,7 @@ export class SchemaRecords {
   readonly #options: RegistryOption
   /** Loaded with the first record that names a schema. */
   #decoder: RecordDecoder | null = null
-  readonly #reported = new Set<string>()
+  readonly #reportedCauses = new Set<string>()
 
   constructor(options: RegistryOption) {
     this.#options = options
@@ -18,8 +18,8 @@ export class SchemaRecords {
 
   /** Converts schema-encoded keys and values to JSON. Other records are returned unchanged. */
   async readable(record: ConsumerRecord): Promise<ConsumerRecord> {
-    const key = await this.#text(record, 'key')
-    const value = await this.#text(record, 'value')
+    const key = await this.#decodePart(record, 'key')
+    const value = await this.#decodePart(record, 'value')
     if (key === record.key && value === record.value) return record
     // Drop the schema headers, which would mark the JSON as still encoded.
     const decoded = [key !== record.key && headerName('key'), value !== record.value && headerName('value')]
@@ -27,17 +27,17 @@ export class SchemaRecords {
     return { ...record, key, value, headers: Object.fromEntries(headers) }
   }
 
-  async #text(record: ConsumerRecord, part: 'key' | 'value'): Promise<Buffer | null> {
+  async #decodePart(record: ConsumerRecord, part: 'key' | 'value'): Promise<Buffer | null> {
     const bytes = record[part]
-    const named = bytes && detectSchema(bytes, record.headers[headerName(part)])
-    if (named === null) return bytes
+    const schemaRef = bytes && detectSchema(bytes, record.headers[headerName(part)])
+    if (schemaRef === null) return bytes
     const { decodeValue, readableText, RecordDecoder: Decoder } = await import('@ottla/schema')
     this.#decoder ??= new Decoder((await import('./registry-options.ts')).registryOf(this.#options), {
       monotonic: () => performance.now(),
     })
     // A user without the key still sees the fields that are not encrypted.
     for (const keepsCiphertext of [false, true]) {
-      const result = await this.#decoder.decode(named, {
+      const result = await this.#decoder.decode(schemaRef, {
         topic: record.topic,
         part,
         keepsCiphertext,
@@ -53,8 +53,8 @@ export class SchemaRecords {
   /** Prints one note per cause. */
   #report({ kind, error }: DecodeFailure): void {
     const cause = `${kind} ${'rule' in error ? error.rule : 'status' in error && error.status}`
-    if (this.#reported.has(cause)) return
-    this.#reported.add(cause)
+    if (this.#reportedCauses.has(cause)) return
+    this.#reportedCauses.add(cause)
     if (kind === 'rule-failed') note(`Some records are shown as they are stored, because ${error.message}`)
     else if (kind === 'malformed')
       note(`Some records are shown as bytes, because they do not match their schema: ${error.message}`)

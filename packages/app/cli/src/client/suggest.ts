@@ -6,7 +6,7 @@ import { CliError, errorText } from '@ottla/host/process'
 import { exitCodeOf } from '../exit-codes.ts'
 
 /** Runs `work`. If it fails because a topic does not exist, the error names similar topics. */
-export async function suggestingTopics<T>(kafka: Kafka, work: () => Promise<T>): Promise<T> {
+export async function withTopicSuggestions<T>(kafka: Kafka, work: () => Promise<T>): Promise<T> {
   try {
     return await work()
   } catch (error) {
@@ -24,8 +24,8 @@ export async function suggestingTopics<T>(kafka: Kafka, work: () => Promise<T>):
   }
 }
 
-/** Like `suggestingTopics`, for groups. */
-export async function suggestingGroups<T>(kafka: Kafka, groupId: string, work: () => Promise<T>): Promise<T> {
+/** Like `withTopicSuggestions`, for groups. */
+export async function withGroupSuggestions<T>(kafka: Kafka, groupId: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work()
   } catch (error) {
@@ -41,8 +41,8 @@ export async function suggestingGroups<T>(kafka: Kafka, groupId: string, work: (
   }
 }
 
-/** Like `suggestingTopics`, for transactional ids. */
-export async function suggestingTransactions<T>(kafka: Kafka, id: string, work: () => Promise<T>): Promise<T> {
+/** Like `withTopicSuggestions`, for transactional ids. */
+export async function withTransactionSuggestions<T>(kafka: Kafka, id: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work()
   } catch (error) {
@@ -52,7 +52,13 @@ export async function suggestingTransactions<T>(kafka: Kafka, id: string, work: 
   }
 }
 
-function notFoundError(error: unknown, what: string, wrong: string, names: readonly string[], list: string): CliError {
-  const advice = didYouMean(wrong, names) ?? `\`ottla ${list}\` lists all of them.`
+function notFoundError(
+  error: unknown,
+  what: string,
+  unknownName: string,
+  names: readonly string[],
+  list: string,
+): CliError {
+  const advice = didYouMean(unknownName, names) ?? `\`ottla ${list}\` lists all of them.`
   return new CliError(`${what}. ${advice}`, { cause: errorText(error), exitCode: exitCodeOf(error) })
 }

@@ -1,10 +1,10 @@
 /** Local and remote storage usage of a tiered topic, for `ottla topic describe`. */
 import type { Kafka } from '@ottla/client'
 import { RemoteUsage } from '@ottla/platform'
-import { type Columns, duration, note } from './print.ts'
+import { type Columns, formatDuration, note } from './print.ts'
 
 /** A value is null if the user may not see it. */
-export interface Tiers {
+export interface TierUsage {
   /** The size of the leader's local log. */
   readonly localBytes: number | null
   readonly remoteBytes: number | null
@@ -24,7 +24,7 @@ interface PartitionBounds {
 export async function readTiers(
   kafka: Kafka,
   leaders: readonly number[],
-): Promise<(topic: { readonly name: string; readonly id: string }, place: PartitionBounds) => Tiers> {
+): Promise<(topic: { readonly name: string; readonly id: string }, bounds: PartitionBounds) => TierUsage> {
   const usage = new RemoteUsage(kafka)
   const brokers = [...new Set(leaders)].filter((id) => id >= 0)
   const [isAllowed, directories] = await Promise.all([
@@ -48,9 +48,9 @@ export async function readTiers(
 
 const megabytes = (bytes: number | null): number | null => (bytes === null ? null : Number((bytes / 1e6).toFixed(3)))
 
-export const TIER_COLUMNS: Columns<Partial<Tiers>> = {
+export const TIER_COLUMNS: Columns<Partial<TierUsage>> = {
   'LOCAL MB': (row) => megabytes(row.localBytes ?? null),
   'REMOTE MB': (row) => megabytes(row.remoteBytes ?? null),
   'UPLOAD LAG': (row) => row.uploadLag ?? null,
-  'UPLOADING FOR': ({ uploadingSinceMs: ms }) => duration(ms == null ? null : Math.max(0, Date.now() - ms)),
+  'UPLOADING FOR': ({ uploadingSinceMs: ms }) => formatDuration(ms == null ? null : Math.max(0, Date.now() - ms)),
 }

@@ -7,30 +7,32 @@ import { callWorker, type WorkerOptions } from './connect-worker.ts'
 import type { RegistryOption } from './registry-options.ts'
 
 type Options = ClusterOptions & WorkerOptions & RegistryOption
-type Expanded = Readonly<Record<string, { readonly info: { readonly config: Readonly<Record<string, string>> } }>>
+type ExpandedConnectors = Readonly<
+  Record<string, { readonly info: { readonly config: Readonly<Record<string, string>> } }>
+>
 
 /** Topics whose format cannot be detected are omitted, with a warning. */
 export async function formatsOf(topics: readonly string[], options: Options): Promise<Map<string, TopicFormat>> {
   // Ignore failures: --dry-run needs no worker, and otherwise the next request reports them.
-  const [about, all] = (await Promise.all(
+  const [workerInfo, all] = (await Promise.all(
     ['/', '/connectors?expand=info'].map((path) => callWorker(options, 'GET', path).catch(() => ({}))),
-  )) as [{ readonly kafka_cluster_id?: string }, Expanded]
+  )) as [{ readonly kafka_cluster_id?: string }, ExpandedConnectors]
   const cluster = await resolveCluster(options)
   await using kafka = new Kafka(cluster.options)
   const id = await probeBrokers(kafka, cluster.given)
     .then(async () => (await kafka.admin().cluster.describe()).clusterId)
     .catch(() => null)
   // Another cluster can have a topic with the same name.
-  const isCluster = id !== null && id === (about.kafka_cluster_id ?? id)
+  const isWorkerCluster = id !== null && id === (workerInfo.kafka_cluster_id ?? id)
   const sources = {
-    kafka: isCluster ? kafka : null,
+    kafka: isWorkerCluster ? kafka : null,
     registryUrl: options.registry ?? defaultRegistry(),
     connectors: Object.values(all).map(({ info }) => info.config),
   }
   const formats = new Map<string, TopicFormat>()
   for (const topic of topics) {
     const format = await formatOf(topic, sources)
-    const why = isCluster ? 'it has no records that you may read' : 'name the brokers of the worker with -b'
+    const why = isWorkerCluster ? 'it has no records that you may read' : 'name the brokers of the worker with -b'
     if (format !== null) formats.set(topic, format)
     else
       process.stderr.write(`warning: the format of ${topic} is unknown, so the sink expects JSON or strings: ${why}\n`)

@@ -9,12 +9,12 @@ export interface Reader {
 
 const DESCRIBE_CONCURRENCY = 20
 /** Consumer protocol types, which excludes the groups of registries and Connect workers. */
-const CONSUMERS: ReadonlySet<string> = new Set(['', 'consumer', 'streams', 'share'])
+const CONSUMER_PROTOCOL_TYPES: ReadonlySet<string> = new Set(['', 'consumer', 'streams', 'share'])
 
 /** The groups that the user may describe, by topic and sorted by id. Rejects with KafkaError. */
 export async function readersOfTopics(kafka: Kafka): Promise<Map<string, Reader[]>> {
   const { groups } = kafka.admin()
-  const usesOf = async (group: string): Promise<(Reader & { topic: string })[]> => {
+  const fetchSubscriptions = async (group: string): Promise<(Reader & { topic: string })[]> => {
     const { succeeded, failed } = await partial(groups.describe(group))
     for (const error of failed.values()) if (!isHidden(error)) throw error
     if (succeeded.length === 0) return []
@@ -28,11 +28,13 @@ export async function readersOfTopics(kafka: Kafka): Promise<Map<string, Reader[
       return { topic, group, clientIds: [...new Set(clientIds)].sort() }
     })
   }
-  const ids = (await groups.list()).filter(({ protocolType }) => CONSUMERS.has(protocolType)).map((one) => one.groupId)
-  const uses = []
+  const ids = (await groups.list())
+    .filter(({ protocolType }) => CONSUMER_PROTOCOL_TYPES.has(protocolType))
+    .map((one) => one.groupId)
+  const subscriptions = []
   for (let at = 0; at < ids.length; at += DESCRIBE_CONCURRENCY)
-    uses.push(...(await Promise.all(ids.slice(at, at + DESCRIBE_CONCURRENCY).map(usesOf))).flat())
-  return Map.groupBy(uses, ({ topic }) => topic)
+    subscriptions.push(...(await Promise.all(ids.slice(at, at + DESCRIBE_CONCURRENCY).map(fetchSubscriptions))).flat())
+  return Map.groupBy(subscriptions, ({ topic }) => topic)
 }
 
 /** A user with DESCRIBE for the cluster can list groups without the permission to describe them. */

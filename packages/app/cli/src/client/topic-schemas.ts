@@ -32,9 +32,9 @@ type Encode = (text: string) => Promise<Buffer>
 
 const PARTS = ['key', 'value'] as const
 /** A short timeout, because the user has not asked for the default registry. */
-const DEFAULT_TIMEOUT_MS = 2000
-const READ_MS = 2000
-const RAW = 'To send the bytes as they are, add --raw'
+const REGISTRY_PROBE_TIMEOUT_MS = 2000
+const READ_TIMEOUT_MS = 2000
+const RAW_FLAG_HINT = 'To send the bytes as they are, add --raw'
 
 export interface TopicSchemas {
   /** For example `orders-value`. */
@@ -53,14 +53,14 @@ export async function schemasOf(
   const encoders = new Map<KeyOrValue, Encode>()
   if (registry === null) {
     const last = await lastRecord(kafka, topic)
-    if (last !== null && hasSchemaId(last)) encoders.set('value', () => withoutRegistry(topic))
+    if (last !== null && hasSchemaId(last)) encoders.set('value', () => throwMissingRegistry(topic))
   } else {
     for (const part of PARTS) {
       const encode = await encoderOf(kafka, registry, topic, part, part === 'value' ? options.message : undefined)
       if (encode !== null) encoders.set(part, encode)
     }
   }
-  const encoded = (record: ProducerRecord, part: KeyOrValue): Encoded | null | Promise<Encoded> => {
+  const encodePart = (record: ProducerRecord, part: KeyOrValue): Encoded | null | Promise<Encoded> => {
     const given = record[part] ?? null
     const encode = encoders.get(part)
     if (given === null || encode === undefined) return given
@@ -74,7 +74,11 @@ export async function schemasOf(
     encode:
       encoders.size === 0
         ? (record) => record
-        : async (record) => ({ ...record, key: await encoded(record, 'key'), value: await encoded(record, 'value') }),
+        : async (record) => ({
+            ...record,
+            key: await encodePart(record, 'key'),
+            value: await encodePart(record, 'value'),
+          }),
   }
 }
 
@@ -82,7 +86,7 @@ export async function schemasOf(
 async function registryFor(kafka: Kafka, options: RegistryOption): Promise<RegistryClient | null> {
   const named = options.registry ?? process.env['OTTLA_REGISTRY']
   if (named !== undefined) return new RegistryClient(named)
-  const about = await new RegistryClient(defaultRegistry(), DEFAULT_TIMEOUT_MS)
+  const about = await new RegistryClient(defaultRegistry(), REGISTRY_PROBE_TIMEOUT_MS)
     .call<{ readonly scope?: { readonly clusters?: Readonly<Record<string, string>> } } | null>(
       'GET',
       '/v1/metadata/id',
@@ -107,13 +111,13 @@ async function encoderOf(
   } catch (error) {
     if (!(error instanceof SchemaError)) throw error
     if (error.status === 404) return null
-    throw new CliError(`${error.message}, so the schema of ${topic} is unknown. ${RAW}`, { cause: error })
+    throw new CliError(`${error.message}, so the schema of ${topic} is unknown. ${RAW_FLAG_HINT}`, { cause: error })
   }
   const known = await registry.byId(id)
   const isProtobuf = known.schemaType === 'PROTOBUF'
-  const message = isProtobuf ? (named ?? (await lastMessage(kafka, registry, topic, part))) : undefined
+  const message = isProtobuf ? (named ?? (await lastMessageType(kafka, registry, topic, part))) : undefined
   // With --raw, a secret would be sent as plain text.
-  const raw = known.ruleSet === undefined ? RAW : `To see the schema, run: ottla schema get ${subject}`
+  const raw = known.ruleSet === undefined ? RAW_FLAG_HINT : `To see the schema, run: ottla schema get ${subject}`
   const remedy = isProtobuf && part === 'value' ? `For another message of the file, add --message NAME. ${raw}` : raw
   let deadLetters: Producer | undefined
   const sendDeadLetter: RuleContext['sendDeadLetter'] = ({ topic: to, ...letter }) => {
@@ -154,7 +158,7 @@ function isQuoted(text: string): boolean {
 }
 
 /** A Protobuf file can define several messages, so the topic's last record decides. */
-async function lastMessage(
+async function lastMessageType(
   kafka: Kafka,
   registry: RegistryClient,
   topic: string,
@@ -171,10 +175,13 @@ function hasSchemaId({ value, headers }: ConsumerRecord): boolean {
   return named !== null && hasPlausibleId(named)
 }
 
-function withoutRegistry(topic: string): never {
-  throw new CliError(`the records of ${topic} seem to have a schema. Name its registry with --registry URL. ${RAW}`, {
-    exitCode: 2,
-  })
+function throwMissingRegistry(topic: string): never {
+  throw new CliError(
+    `the records of ${topic} seem to have a schema. Name its registry with --registry URL. ${RAW_FLAG_HINT}`,
+    {
+      exitCode: 2,
+    },
+  )
 }
 
 /** One of the last records with a value. null if there is none, or if the user may only write. */
@@ -182,7 +189,7 @@ async function lastRecord(kafka: Kafka, topic: string): Promise<ConsumerRecord |
   let found: ConsumerRecord | null = null
   try {
     const { offsets, topics } = kafka.admin()
-    const call = { totalTimeoutMs: READ_MS }
+    const call = { totalTimeoutMs: READ_TIMEOUT_MS }
     // `describe` fails fast for a missing topic, whereas `list` would wait for its creation.
     await topics.describe(topic, call)
     const [starts, ends] = await Promise.all([offsets.list(topic, 'start', call), offsets.list(topic, 'end', call)])
@@ -196,7 +203,10 @@ async function lastRecord(kafka: Kafka, topic: string): Promise<ConsumerRecord |
       if (last !== undefined) found = last
       return null
     }
-    await readRanges(kafka, [range], keep, { isolationLevel: 'read_uncommitted', signal: AbortSignal.timeout(READ_MS) })
+    await readRanges(kafka, [range], keep, {
+      isolationLevel: 'read_uncommitted',
+      signal: AbortSignal.timeout(READ_TIMEOUT_MS),
+    })
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error
   }

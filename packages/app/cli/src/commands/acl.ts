@@ -56,7 +56,7 @@ Examples:
         HOST: ({ host }) => host,
       })
     })
-  forAcl(command.command('add').description('allows operations, or denies them'))
+  withAclOptions(command.command('add').description('allows operations, or denies them'))
     .argument('<operation...>', 'for example read')
     .action(async (operations: string[], options: AclOptions) => {
       const requested = aclsOf(operations, options)
@@ -64,13 +64,13 @@ Examples:
       const added = await withKafka(options, async (kafka) => await kafka.admin().acls.create(requested))
       for (const one of added) print(`added: ${formatAcl(one)}\n`)
     })
-  forAcl(command.command('delete').description('deletes ACLs'))
+  withAclOptions(command.command('delete').description('deletes ACLs'))
     .option(...YES_IS_ACCEPTED)
     .argument('<operation...>', 'for example read')
     .action(async (operations: string[], options: AclOptions) => {
-      const unwanted = aclsOf(operations, options)
+      const aclsToDelete = aclsOf(operations, options)
       await withKafka(options, async (kafka) => {
-        for (const one of unwanted) {
+        for (const one of aclsToDelete) {
           const deleted = await kafka.admin().acls.delete(one)
           if (deleted.length === 0) throw new CliError(`There is no ACL "${formatAcl(one)}".`, { exitCode: 3 })
           print(`deleted: ${formatAcl(one)}\n`)
@@ -79,7 +79,7 @@ Examples:
     })
 }
 
-function forAcl(command: Command): Command {
+function withAclOptions(command: Command): Command {
   return withCluster(command)
     .requiredOption('--user <name>', 'the user')
     .option('--topic <name>', 'the topic')

@@ -10,7 +10,7 @@ import type { Contract } from '../asyncapi/message.ts'
 import { type ClusterOptions, resolveCluster, withCluster, withKafka } from '../client/cluster.ts'
 import { writeOut } from '../client/read-range.ts'
 import { type RegistryOption, withRegistry } from '../client/registry-options.ts'
-import { suggestingTopics } from '../client/suggest.ts'
+import { withTopicSuggestions } from '../client/suggest.ts'
 import { readersOfTopics } from '../client/topic-readers.ts'
 
 interface ExportOptions extends ClusterOptions, RegistryOption {
@@ -36,14 +36,14 @@ export function asyncapi(command: Command): void {
         version: options.apiVersion,
         broker: (brokers as readonly string[])[0]!,
         hasTls: Boolean(tls),
-        registryUrl: url === null ? null : withoutLogin(url),
+        registryUrl: url === null ? null : stripCredentials(url),
         channels: await withKafka(options, (kafka) => channelsOf(kafka, registry, names)),
       })
       await writeOut(Buffer.from(`${JSON.stringify(document, null, 2)}\n`))
     })
 }
 
-function withoutLogin(urls: string): string {
+function stripCredentials(urls: string): string {
   const { origin, pathname } = new URL(urls.split(',')[0]!)
   return `${origin}${pathname}`.replace(/\/$/, '')
 }
@@ -53,7 +53,7 @@ async function channelsOf(kafka: Kafka, registry: RegistryClient | null, names: 
   const infos =
     names.length === 0
       ? (await topics.list()).filter(({ name }) => !isManagedTopic(name))
-      : await suggestingTopics(kafka, () => topics.describe(names))
+      : await withTopicSuggestions(kafka, () => topics.describe(names))
   if (infos.length === 0) return []
   const [entries, readers, described] = await Promise.all([
     readCatalog(kafka),

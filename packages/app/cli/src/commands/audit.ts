@@ -7,7 +7,7 @@ import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { parseTime } from '../client/offset-position.ts'
 import { note, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
-import { suggestingTopics } from '../client/suggest.ts'
+import { withTopicSuggestions } from '../client/suggest.ts'
 
 const SHOWN_PARTITIONS = 3
 
@@ -42,14 +42,14 @@ Examples:
 
 async function run(kafka: Kafka, options: Options): Promise<void> {
   const { topic, user, since, until } = options
-  const times = { sinceMs: msOf(since), untilMs: until === undefined ? undefined : msOf(until) }
-  const auditTopic = options.auditTopic ?? (await auditTopicOf(kafka).catch(withAdvice))
+  const times = { sinceMs: parseTimestampMs(since), untilMs: until === undefined ? undefined : parseTimestampMs(until) }
+  const auditTopic = options.auditTopic ?? (await auditTopicOf(kafka).catch(rethrowWithHint))
   if (auditTopic === null) {
     throw new CliError('the brokers keep no audit log in a topic. Set ottla.audit.topic, or run `ottla dev --audit`')
   }
   const principal = user === undefined || /^\w+:/.test(user) ? user : `User:${user}`
   const query: AuditQuery = { auditTopic, topic, principal, ...times }
-  const warnings = await suggestingTopics(kafka, async () => {
+  const warnings = await withTopicSuggestions(kafka, async () => {
     if (options.events === true) return await readAudit(kafka, query, (event) => print(`${JSON.stringify(event)}\n`))
     const report = await readUses(kafka, query)
     printRows(report.uses, options.output, {
@@ -69,14 +69,14 @@ async function run(kafka: Kafka, options: Options): Promise<void> {
   for (const warning of warnings) note(warning)
 }
 
-function withAdvice(error: unknown): never {
+function rethrowWithHint(error: unknown): never {
   if (!(error instanceof KafkaError) || error.code !== 'CLUSTER_AUTHORIZATION_FAILED') throw error
   throw new CliError('finding the audit topic needs DESCRIBE_CONFIGS for the cluster. Name it with --audit-topic', {
     exitCode: 4,
   })
 }
 
-function msOf(text: string): number {
+function parseTimestampMs(text: string): number {
   try {
     return Date.now() - parseDuration(/^\d+$/.test(text) ? '' : text)
   } catch {

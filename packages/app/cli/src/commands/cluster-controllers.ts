@@ -14,8 +14,8 @@ interface Options extends ClusterOptions, ConfirmOptions {
 }
 
 /** How long a new controller may take to start and catch up. */
-const START_MS = 30_000
-const POLL_MS = 500
+const CATCH_UP_TIMEOUT_MS = 30_000
+const POLL_INTERVAL_MS = 500
 
 export function addControllerCommands(command: Command): void {
   const add = (name: string, description: string, run: typeof addController): Command =>
@@ -38,24 +38,24 @@ export function addControllerCommands(command: Command): void {
 async function addController(kafka: Kafka, id: number, options: Options): Promise<void> {
   const { cluster } = kafka.admin()
   const quorum = await waitForController(kafka, id)
-  const old = quorum.voters.find(({ nodeId }) => nodeId === id)
-  if (old !== undefined && isCaughtUp(quorum, old)) {
+  const existingVoter = quorum.voters.find(({ nodeId }) => nodeId === id)
+  if (existingVoter !== undefined && isCaughtUp(quorum, existingVoter)) {
     note(`Controller ${id} is a voter already.`)
     return
   }
   const added = quorum.observers.find((one) => one.nodeId === id && isCaughtUp(quorum, one))!
-  if (old === undefined) await refuseBroker(kafka, id)
+  if (existingVoter === undefined) await rejectBrokerOnlyNode(kafka, id)
   const address: Address | undefined =
-    options.endpoint === undefined ? old?.endpoints[0] : parseAddress(options.endpoint)
+    options.endpoint === undefined ? existingVoter?.endpoints[0] : parseAddress(options.endpoint)
   if (address === undefined) {
     throw new CliError(`add --endpoint HOST:PORT, the controller listener of node ${id}`, { exitCode: 2 })
   }
-  if (old !== undefined)
-    print(`The voter ${id} with the directory ${old.directoryId} will be removed. It never votes again.\n`)
+  if (existingVoter !== undefined)
+    print(`The voter ${id} with the directory ${existingVoter.directoryId} will be removed. It never votes again.\n`)
   print(`Controller ${id} at ${formatAddress(address)} with the directory ${added.directoryId} will be a voter.\n`)
-  showVoters(quorum, [...quorum.voters.filter((voter) => voter !== old), added])
+  showVoters(quorum, [...quorum.voters.filter((voter) => voter !== existingVoter), added])
   if (!(await confirmChange(`controller ${id} will vote`, options))) return
-  if (old !== undefined) await cluster.removeVoter(old)
+  if (existingVoter !== undefined) await cluster.removeVoter(existingVoter)
   // If the controller has more listeners, it reports them itself as soon as it is a voter.
   const names = quorum.voters.find(({ nodeId }) => nodeId === quorum.leaderId)?.endpoints ?? []
   const endpoints = names.map(({ name }) => ({ name, host: address.host, port: address.port }))
@@ -85,15 +85,15 @@ async function removeController(kafka: Kafka, id: number, options: Options): Pro
 function showVoters(quorum: Quorum, voters: readonly QuorumReplica[]): void {
   const ids = (some: readonly QuorumReplica[]): string => some.map(({ nodeId }) => nodeId).join(', ') || 'none'
   const working = voters.filter((voter) => isCaughtUp(quorum, voter))
-  const spare = working.length - Math.floor(voters.length / 2) - 1
+  const toleratedFailures = working.length - Math.floor(voters.length / 2) - 1
   const state = `${ids(voters)}. Caught up: ${ids(working)}`
-  if (spare < 0) {
+  if (toleratedFailures < 0) {
     throw new CliError(`the quorum would lose its majority. The voters would be ${state}. Repair the others first`)
   }
   const risk =
-    spare === 0
+    toleratedFailures === 0
       ? 'If one more fails, the cluster has no controller'
-      : `It tolerates ${pluralize(spare, 'more failure')}`
+      : `It tolerates ${pluralize(toleratedFailures, 'more failure')}`
   print(`The voters will be ${state}. ${risk}. No metadata is lost.\n`)
 }
 
@@ -111,13 +111,13 @@ export async function describeQuorum(kafka: Kafka): Promise<Quorum> {
 
 /** Waits until node `id` has caught up, because the operator has usually just started it. */
 async function waitForController(kafka: Kafka, id: number): Promise<Quorum> {
-  const end = performance.now() + START_MS
-  for (let isFirst = true; performance.now() < end; isFirst = false) {
+  const deadline = performance.now() + CATCH_UP_TIMEOUT_MS
+  for (let isFirst = true; performance.now() < deadline; isFirst = false) {
     const quorum = await dynamicQuorum(kafka)
     if ([...quorum.voters, ...quorum.observers].some((one) => one.nodeId === id && isCaughtUp(quorum, one)))
       return quorum
-    if (isFirst) note(`Waiting up to ${START_MS / 1000} s for controller ${id} to start and to catch up.`)
-    await sleep(POLL_MS)
+    if (isFirst) note(`Waiting up to ${CATCH_UP_TIMEOUT_MS / 1000} s for controller ${id} to start and to catch up.`)
+    await sleep(POLL_INTERVAL_MS)
   }
   const advice = 'Start it, and read its log. A new disk must be formatted with --no-initial-controllers'
   throw new CliError(`controller ${id} does not run, or has not caught up yet. ${advice}`, { exitCode: 3 })
@@ -132,7 +132,7 @@ async function dynamicQuorum(kafka: Kafka): Promise<Quorum> {
 }
 
 /** Brokers are observers of the quorum too. */
-async function refuseBroker(kafka: Kafka, id: number): Promise<void> {
+async function rejectBrokerOnlyNode(kafka: Kafka, id: number): Promise<void> {
   const { brokers } = await kafka.admin().cluster.describe()
   if (brokers.every((broker) => broker.id !== id) || (await controllersAmong(kafka.admin(), [id])).length > 0) return
   throw new CliError(`node ${id} is only a broker, or you may not read its process.roles (DESCRIBE_CONFIGS)`)

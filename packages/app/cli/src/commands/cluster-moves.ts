@@ -32,7 +32,7 @@ const DEFAULT_MB_PER_SECOND = 50
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 export function addRebalance(command: Command): void {
-  withMoves(command.command('rebalance').description('moves partitions until all brokers have the same load'))
+  withMoveOptions(command.command('rebalance').description('moves partitions until all brokers have the same load'))
     .addHelpText('after', '\nExample:\n  ottla cluster rebalance --throttle 20')
     .action(async (options: MoveOptions) => {
       await planAndMove(options, (brokers, partitions) => planRebalance(liveBrokers(brokers), partitions))
@@ -41,7 +41,7 @@ export function addRebalance(command: Command): void {
 
 export function addDrain(command: Command): void {
   const drain = command.command('drain').description('moves all partitions away from a broker, before it is removed')
-  withMoves(drain.argument('<broker>', 'its node.id'))
+  withMoveOptions(drain.argument('<broker>', 'its node.id'))
     .addHelpText('after', '\nExample:\n  ottla cluster drain 3')
     .action(async (text: string, options: MoveOptions) => {
       const id = Number(text)
@@ -55,7 +55,7 @@ export function addDrain(command: Command): void {
     })
 }
 
-function withMoves(command: Command): Command {
+function withMoveOptions(command: Command): Command {
   return withOutput(withCluster(command))
     .option(
       '--throttle <MB/s>',
@@ -67,7 +67,7 @@ function withMoves(command: Command): Command {
 }
 
 async function planAndMove(options: MoveOptions, plan: Planner): Promise<void> {
-  const bytesPerSecond = throttleOf(options.throttle)
+  const bytesPerSecond = parseThrottle(options.throttle)
   await withKafka(options, async (kafka) => {
     const { brokers } = await kafka.admin().cluster.describe()
     const partitions = await placedPartitions(kafka.admin())
@@ -107,9 +107,9 @@ async function run(kafka: Kafka, moves: readonly Move[], bytes: number, bytesPer
   // A second signal ends the command immediately.
   for (const signal of SIGNALS) process.once(signal, stop)
   const progress = new Progress('moving', bytes)
-  let arrived: number
+  let movedCount: number
   try {
-    arrived = await runMoves(kafka.admin(), moves, {
+    movedCount = await runMoves(kafka.admin(), moves, {
       bytesPerSecond,
       progress: (done) => {
         progress.done = done
@@ -123,9 +123,9 @@ async function run(kafka: Kafka, moves: readonly Move[], bytes: number, bytesPer
   }
   if (interrupted.signal.aborted) {
     const rest = 'The others stay where they were. Run the command again to continue'
-    throw new CliError(`stopped: ${arrived} of ${pluralize(moves.length, 'partition')} moved. ${rest}`)
+    throw new CliError(`stopped: ${movedCount} of ${pluralize(moves.length, 'partition')} moved. ${rest}`)
   }
-  note(`Done: ${pluralize(arrived, 'partition')}.`)
+  note(`Done: ${pluralize(movedCount, 'partition')}.`)
 }
 
 /** The table shows each broker's load before and after. Machine-readable formats list the moves. */
@@ -167,7 +167,7 @@ function liveBrokers(brokers: Brokers): Brokers {
   return brokers.filter(({ isFenced }) => !isFenced)
 }
 
-function throttleOf(text: string): number | null {
+function parseThrottle(text: string): number | null {
   const megabytes = Number(text)
   if (text.trim() === '' || !(megabytes >= 0)) {
     throw new CliError(`--throttle ${text}: write a number of megabytes per second`, { exitCode: 2 })

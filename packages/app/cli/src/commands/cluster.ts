@@ -5,7 +5,7 @@ import { checkHealth, type HealthProblem } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
-import { duration, type OutputOptions, pluralize, print, printRows, withOutput } from '../client/print.ts'
+import { formatDuration, type OutputOptions, pluralize, print, printRows, withOutput } from '../client/print.ts'
 import { addControllerCommands, describeQuorum } from './cluster-controllers.ts'
 import { addElectUnclean } from './cluster-elect.ts'
 import { addDrain, addRebalance } from './cluster-moves.ts'
@@ -24,11 +24,13 @@ Examples:
     name: string,
     description: string,
     run: (kafka: Kafka, options: Options) => Promise<void>,
-    more: Partial<KafkaOptions> = {},
+    overrides: Partial<KafkaOptions> = {},
   ): void => {
     withOutput(withCluster(command.command(name).description(description)))
       .addHelpText('after', `\nExample:\n  ottla cluster ${name} -o json`)
-      .action(async (options: Options) => await withKafka(options, async (kafka) => await run(kafka, options), more))
+      .action(
+        async (options: Options) => await withKafka(options, async (kafka) => await run(kafka, options), overrides),
+      )
   }
   add('info', 'the brokers and what they store', info)
   add('health', 'asks the quorum and each broker; exit code 10 if there is a problem', health, SHORT_TIMEOUT)
@@ -46,7 +48,9 @@ async function info(kafka: Kafka, { output }: Options): Promise<void> {
     admin.cluster.describe(),
     admin.topics.list({ internal: true }),
   ])
-  const sizes = await Promise.all(brokers.map(async ({ id, isFenced }) => (isFenced ? null : await bytesOf(kafka, id))))
+  const sizes = await Promise.all(
+    brokers.map(async ({ id, isFenced }) => (isFenced ? null : await fetchLogBytes(kafka, id))),
+  )
   const partitions = topics.flatMap((topic) => topic.partitions)
   const rows = brokers.map((broker, at) => ({
     ...broker,
@@ -73,7 +77,7 @@ async function info(kafka: Kafka, { output }: Options): Promise<void> {
 }
 
 /** null if the broker does not respond. Without a controller, a dead broker is not fenced. */
-async function bytesOf(kafka: Kafka, brokerId: number): Promise<number | null> {
+async function fetchLogBytes(kafka: Kafka, brokerId: number): Promise<number | null> {
   try {
     const directories = await kafka.admin().cluster.logDirectories(brokerId, { totalTimeoutMs: 5000 })
     return directories.flatMap(({ replicas }) => replicas).reduce((sum, { bytes }) => sum + bytes, 0)
@@ -83,7 +87,7 @@ async function bytesOf(kafka: Kafka, brokerId: number): Promise<number | null> {
   }
 }
 
-const UNHEALTHY = 10
+const UNHEALTHY_EXIT_CODE = 10
 
 /** A broker that hangs must not hold up the check for the usual 30 s. */
 const SHORT_TIMEOUT = { requestTimeoutMs: 5000, connectTimeoutMs: 3000 } as const
@@ -100,7 +104,7 @@ async function health(kafka: Kafka, { output }: Options): Promise<void> {
     DETAILS: (row) => row.details,
   })
   if (problems.length > 0) {
-    throw new CliError(`not healthy: ${pluralize(problems.length, 'problem')}`, { exitCode: UNHEALTHY })
+    throw new CliError(`not healthy: ${pluralize(problems.length, 'problem')}`, { exitCode: UNHEALTHY_EXIT_CODE })
   }
 }
 
@@ -139,6 +143,7 @@ async function quorum(kafka: Kafka, { output }: Options): Promise<void> {
     NODE: (row) => row.nodeId,
     ROLE: (row) => row.role,
     'LOG END': (row) => row.endOffset,
-    'CAUGHT UP': (row) => (row.lastCaughtUp === null ? null : `${duration(Math.max(0, now - row.lastCaughtUp))} ago`),
+    'CAUGHT UP': (row) =>
+      row.lastCaughtUp === null ? null : `${formatDuration(Math.max(0, now - row.lastCaughtUp))} ago`,
   })
 }

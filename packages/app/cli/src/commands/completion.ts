@@ -52,24 +52,24 @@ async function candidates(root: Command, words: readonly string[]): Promise<stri
   const last = words.at(-1) ?? ''
   const options: string[] = []
   let command = root
-  let arguments_ = 0
+  let argumentIndex = 0
   for (const [index, word] of words.slice(0, -1).entries()) {
     const lazy = command === root ? lazyCommands.find(({ name }) => name === word) : undefined
     const next = command.commands.find((one) => one.name() === word || one.aliases().includes(word))
     if (lazy !== undefined) command = await loadCommand(lazy, root)
     else if (next !== undefined) command = next
     else if (word.startsWith('-')) options.push(word)
-    else if (!takesValue(command, words[index - 1])) arguments_++
+    else if (!takesValue(command, words[index - 1])) argumentIndex++
   }
   const before = words.at(-2)
   const found = last.startsWith('-')
     ? command.options.flatMap(({ long, short }) => long ?? short ?? [])
     : takesValue(command, before)
       ? (command.options.find((option) => isNamed(option, before!))!.argChoices ??
-        (await names(before === '--topic' ? 'topic' : '', words)))
+        (await fetchNames(before === '--topic' ? 'topic' : '', words)))
       : command.commands.length > 0
         ? command.commands.map((one) => one.name())
-        : await names(argumentAt(command, arguments_), words)
+        : await fetchNames(argumentAt(command, argumentIndex), words)
   return found.filter((word) => word.startsWith(last))
 }
 
@@ -92,22 +92,22 @@ function argumentAt(command: Command, index: number): string {
 const TIMEOUT_MS = 300
 
 /** Returns the names of topics or groups. The options in `words` name the cluster. */
-async function names(kind: string, words: readonly string[]): Promise<string[]> {
+async function fetchNames(kind: string, words: readonly string[]): Promise<string[]> {
   if (kind !== 'topic' && kind !== 'group') return []
-  const after = (...options: string[]): string | undefined =>
+  const optionValue = (...options: string[]): string | undefined =>
     words[words.findIndex((word) => options.includes(word)) + 1]
   const has = (...options: string[]): boolean => words.some((word) => options.includes(word))
   const cluster = {
     X: words.filter((_, index) => words[index - 1] === '-X'),
-    ...(has('-b', '--brokers') && { brokers: after('-b', '--brokers')! }),
-    ...(has('--config') && { config: after('--config')! }),
-    ...(has('--profile') && { profile: after('--profile')! }),
+    ...(has('-b', '--brokers') && { brokers: optionValue('-b', '--brokers')! }),
+    ...(has('--config') && { config: optionValue('--config')! }),
+    ...(has('--profile') && { profile: optionValue('--profile')! }),
   }
   const list = async (kafka: Kafka): Promise<string[]> => {
     const admin = kafka.admin()
     if (kind === 'topic') return (await admin.topics.list()).map(({ name }) => name)
     return (await admin.groups.list()).map(({ groupId }) => groupId)
   }
-  const late = new Promise<string[]>((resolve) => setTimeout(resolve, TIMEOUT_MS, []).unref())
-  return await Promise.race([withKafka(cluster, list).catch(() => []), late])
+  const timeout = new Promise<string[]>((resolve) => setTimeout(resolve, TIMEOUT_MS, []).unref())
+  return await Promise.race([withKafka(cluster, list).catch(() => []), timeout])
 }

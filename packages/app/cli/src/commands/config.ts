@@ -6,8 +6,8 @@ import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
-import { suggestingTopics } from '../client/suggest.ts'
-import { keyValues, withoutUnits } from '../input/key-values.ts'
+import { withTopicSuggestions } from '../client/suggest.ts'
+import { parseKeyValues, resolveUnits } from '../input/key-values.ts'
 
 export function config(command: Command): void {
   command.description('configs of topics, brokers and groups').addHelpText(
@@ -48,7 +48,7 @@ export function addConfig(command: Command, type: 'topic' | 'broker' | 'group'):
           await (changes.length + options.reset.length === 0
             ? show(kafka, resource, options)
             : change(kafka, resource, changes, options))
-        await suggestingTopics(kafka, work)
+        await withTopicSuggestions(kafka, work)
       })
     })
 }
@@ -70,7 +70,7 @@ async function change(
   { reset, dryRun }: ConfigOptions,
 ): Promise<void> {
   const { configs } = kafka.admin()
-  const set = withoutUnits(keyValues('', changes))
+  const set = resolveUnits(parseKeyValues('', changes))
   const [before] = await configs.describe(resource)
   const values = new Map(before!.entries.map(({ name, value }) => [name, value]))
   const keys = [...set.keys(), ...reset]

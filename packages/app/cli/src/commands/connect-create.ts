@@ -8,7 +8,7 @@ import type { Plan } from '@ottla/connect'
 import { asTyped, CliError, helpAsTyped } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster } from '../client/cluster.ts'
-import { callWorker, hint, type WorkerOptions, withWorker } from '../client/connect-worker.ts'
+import { callWorker, connectCommandLine, type WorkerOptions, withWorker } from '../client/connect-worker.ts'
 import { print } from '../client/print.ts'
 import type { RegistryOption } from '../client/registry-options.ts'
 
@@ -30,9 +30,9 @@ interface Validation {
   }[]
 }
 
-const START_MS = 15_000
+const START_TIMEOUT_MS = 15_000
 /** How long the status may still show a failure of the previous config. */
-const RESTART_MS = 5000
+const STALE_FAILURE_WINDOW_MS = 5000
 const POLL_INTERVAL_MS = 100
 
 export function addCreate(parent: Command): void {
@@ -43,8 +43,13 @@ export function addCreate(parent: Command): void {
     )
     .argument('<address or name>', 'a database, a web address or a file; or the name of a connector with your settings')
     .argument('[key=value...]', 'settings of the connector')
-    .option('--tables <names>', 'tables of the database, with commas between them; * means all', names, [])
-    .option('--topics <names>', 'topics to send to the address; without them, the connector reads from it', names, [])
+    .option('--tables <names>', 'tables of the database, with commas between them; * means all', parseNameList, [])
+    .option(
+      '--topics <names>',
+      'topics to send to the address; without them, the connector reads from it',
+      parseNameList,
+      [],
+    )
     .option('--changes', 'follow the log of the database, which also has deleted rows (PostgreSQL, MySQL, MariaDB)')
     .option('--name <name>', 'the name of the connector, if the address should not decide it')
     .option('--dry-run', 'print the configuration as JSON, and create nothing')
@@ -66,8 +71,8 @@ Examples:
   ottla connect create orders -f orders.json`,
     )
     .action(async (target: string, words: readonly string[], options: CreateOptions) => {
-      const settings = Object.fromEntries(words.map(setting))
-      if (isAddress(target, settings, options)) await createFor(target, settings, options)
+      const settings = Object.fromEntries(words.map(parseSetting))
+      if (isAddress(target, settings, options)) await createFromAddress(target, settings, options)
       else await createNamed(target, settings, options)
     })
 }
@@ -89,15 +94,15 @@ async function createNamed(name: string, settings: Settings, options: CreateOpti
     print(json([{ name, config }]))
     return
   }
-  await put(name, config, options)
-  print(asTyped(`created ${name}. \`${hint(options, `status ${name}`)}\` shows whether it works\n`))
+  await putConnectorConfig(name, config, options)
+  print(asTyped(`created ${name}. \`${connectCommandLine(options, `status ${name}`)}\` shows whether it works\n`))
 }
 
-async function createFor(address: string, settings: Settings, options: CreateOptions): Promise<void> {
+async function createFromAddress(address: string, settings: Settings, options: CreateOptions): Promise<void> {
   const { plansFor } = await import('@ottla/connect')
   const { formatsOf } = await import('../client/topic-formats.ts')
-  const isChosen = options.topics.length === 0 || settings['value.converter'] !== undefined
-  const formats = isChosen ? new Map() : await formatsOf(options.topics, options)
+  const skipFormatDetection = options.topics.length === 0 || settings['value.converter'] !== undefined
+  const formats = skipFormatDetection ? new Map() : await formatsOf(options.topics, options)
   const found = await plansFor(address, { ...options, changes: options.changes === true, formats })
   // Overriding a converter also discards its derived settings.
   const isKept = ([name]: [string, string]): boolean => settings[/^\w+\.converter/.exec(name)?.[0] ?? ''] === undefined
@@ -112,8 +117,8 @@ async function createFor(address: string, settings: Settings, options: CreateOpt
   }
   for (const plan of plans) print(describePlan(plan))
   const before = await Promise.all(plans.map(({ name }) => fetchStatuses(name, options)))
-  for (const { name, config } of plans) await put(name, config, options)
-  for (const [at, { name }] of plans.entries()) await untilStarted(name, before[at]!.find(hasFailed), options)
+  for (const { name, config } of plans) await putConnectorConfig(name, config, options)
+  for (const [at, { name }] of plans.entries()) await waitUntilRunning(name, before[at]!.find(hasFailed), options)
   print(helpAsTyped(nextSteps(plans, options)))
 }
 
@@ -130,11 +135,11 @@ function nextSteps(plans: readonly Plan[], options: WorkerOptions): string {
   const isOne = plans.length === 1
   const lines = [
     isOne
-      ? [hint(options, `status ${name}`), 'shows whether it works']
-      : [hint(options, 'ls'), 'shows whether they work'],
+      ? [connectCommandLine(options, `status ${name}`), 'shows whether it works']
+      : [connectCommandLine(options, 'ls'), 'shows whether they work'],
     ...topics.slice(0, 1).map((topic) => [`ottla consume ${topic}`, 'shows the records']),
     [
-      hint(options, `delete ${name}`),
+      connectCommandLine(options, `delete ${name}`),
       `ends ${isOne ? 'it' : 'the first one'}${topics.length === 0 ? '' : '. The topic stays'}`,
     ],
   ]
@@ -156,26 +161,33 @@ async function fetchStatuses(name: string, options: WorkerOptions): Promise<read
 }
 
 /** The worker may run on another machine, which cannot reach the other system. Then the task fails immediately. */
-async function untilStarted(name: string, earlier: InstanceStatus | undefined, options: WorkerOptions): Promise<void> {
-  for (const start = performance.now(); performance.now() - start < START_MS; ) {
+async function waitUntilRunning(
+  name: string,
+  previousFailure: InstanceStatus | undefined,
+  options: WorkerOptions,
+): Promise<void> {
+  for (const start = performance.now(); performance.now() - start < START_TIMEOUT_MS; ) {
     const statuses = await fetchStatuses(name, options)
     const failed = statuses.find(hasFailed)
-    const mayBeOld = earlier !== undefined && failed?.trace === earlier.trace && performance.now() - start < RESTART_MS
-    if (failed !== undefined && !mayBeOld) {
+    const mayBeStale =
+      previousFailure !== undefined &&
+      failed?.trace === previousFailure.trace &&
+      performance.now() - start < STALE_FAILURE_WINDOW_MS
+    if (failed !== undefined && !mayBeStale) {
       throw new CliError(
-        `${name} was created, but it has failed: ${failed.trace?.split('\n')[0] ?? 'no reason'}. Correct this, and run \`${hint(options, `restart ${name}`)}\``,
+        `${name} was created, but it has failed: ${failed.trace?.split('\n')[0] ?? 'no reason'}. Correct this, and run \`${connectCommandLine(options, `restart ${name}`)}\``,
       )
     }
     if (statuses.length > 1 && statuses.every(({ state }) => state === 'RUNNING')) return
     await sleep(POLL_INTERVAL_MS)
   }
   throw new CliError(
-    `${name} was created, but it does not run yet. \`${hint(options, `status ${name}`)}\` shows its state`,
+    `${name} was created, but it does not run yet. \`${connectCommandLine(options, `status ${name}`)}\` shows its state`,
   )
 }
 
 /** The warnings come first, because a misspelled name can be the reason for an error. */
-async function put(name: string, given: object, options: WorkerOptions): Promise<void> {
+async function putConnectorConfig(name: string, given: object, options: WorkerOptions): Promise<void> {
   const config: Settings = { ...given, name }
   const path = `/connector-plugins/${encodeURIComponent(config['connector.class'] ?? '')}/config/validate`
   // The next request fails for the same reason, and reports it.
@@ -192,11 +204,11 @@ function json(plans: readonly { readonly name: string; readonly config: object }
   return `${JSON.stringify(shown.length === 1 ? shown[0] : shown, null, 2)}\n`
 }
 
-function names(text: string): readonly string[] {
+function parseNameList(text: string): readonly string[] {
   return text.split(',').filter((name) => name !== '')
 }
 
-function setting(text: string): [string, string] {
+function parseSetting(text: string): [string, string] {
   const at = text.indexOf('=')
   if (at < 1) throw new CliError(`"${text}" is not a setting. Write key=value`, { exitCode: 2 })
   return [text.slice(0, at), text.slice(at + 1)]

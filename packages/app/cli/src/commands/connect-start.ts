@@ -31,8 +31,8 @@ export async function connectStart(options: ConnectStartOptions): Promise<void> 
   const { brokers, ...client } = await kafkaOptionsOf(clientProperties)
   const addresses = brokers as readonly string[]
   const cluster = { ...client, brokers: addresses.length === 0 ? [DEFAULT_CLUSTER] : addresses }
-  const listener = listenerOf(all.get('listeners'))
-  const { host = listener.host, port: wanted = listener.port } = options
+  const listener = parseListener(all.get('listeners'))
+  const { host = listener.host, port: requestedPort = listener.port } = options
   const tls = await serviceTls(host, options)
   if (listener.hasTls && tls === undefined) {
     throw new CliError('`listeners` has https: name a certificate with --certificate', { exitCode: 2 })
@@ -48,9 +48,9 @@ export async function connectStart(options: ConnectStartOptions): Promise<void> 
   const service = await startConnect({
     host,
     advertisedHost: all.get('rest.advertised.host.name'),
-    advertisedPort: portOf(all.get('rest.advertised.port')),
+    advertisedPort: parsePort(all.get('rest.advertised.port')),
     tls,
-    port: wanted,
+    port: requestedPort,
     connect: async () => new Kafka({ clientId: 'ottla-connect', logger: 'info', ...cluster }),
     login,
     connectors: options.connector,
@@ -68,14 +68,14 @@ export async function connectStart(options: ConnectStartOptions): Promise<void> 
   }
 }
 
-function portOf(text = ''): number | undefined {
+function parsePort(text = ''): number | undefined {
   if (/^[1-9]\d{0,4}$/.test(text)) return Number(text)
   if (text === '') return undefined
   throw new CliError(`rest.advertised.port=${text}: write the number of a port`, { exitCode: 2 })
 }
 
 /** Parses the first entry of `listeners`, such as `http://:8083`. An empty host means loopback. */
-function listenerOf(listeners = `http://:${CONNECT_PORT}`): { host: string; port: number; hasTls: boolean } {
+function parseListener(listeners = `http://:${CONNECT_PORT}`): { host: string; port: number; hasTls: boolean } {
   const [, scheme, host, port] = /^\s*(https?):\/\/(\[[^\]]*\]|[^:,]*):(\d+)\s*(?:,|$)/i.exec(listeners) ?? []
   if (port === undefined) throw new CliError(`listeners=${listeners}: write it as http://HOST:PORT`, { exitCode: 2 })
   return { host: host!.replace(/^\[|\]$/g, '') || HOST, port: Number(port), hasTls: scheme!.toLowerCase() === 'https' }

@@ -54,23 +54,25 @@ Examples:
   ottla console --profile prod --profile test --registry prod=https://schemas.example.com
   ottla console -b eu=kafka-eu:9092 -b us=kafka-us:9092`,
     )
-    .action(show)
+    .action(serveConsole)
   for (const option of command.options)
     if (option.long === '--brokers' || option.long === '--profile') option.argParser(collect)
 }
 
 /** The demo uses its topics right after creating them, when Apache Kafka may still report them as unknown. */
-const FOR_DEMO = { missingTopicTimeoutMs: 10_000 }
+const DEMO_CLIENT_OPTIONS = { missingTopicTimeoutMs: 10_000 }
 
-async function show(options: ConsoleOptions): Promise<void> {
+async function serveConsole(options: ConsoleOptions): Promise<void> {
   const bytesPerSecond = searchLimitOf('--search-bytes-per-second', options.searchBytesPerSecond)
   const chosen = await selectClusters(options)
-  const isOne = chosen.length === 1
+  const isSingleCluster = chosen.length === 1
   // Fail fast on a wrong bootstrap address.
-  if (isOne) await withKafka(chosen[0]!.options, async () => {})
+  if (isSingleCluster) await withKafka(chosen[0]!.options, async () => {})
   const clients = await Promise.all(chosen.map(async (one) => (await resolveCluster(one.options)).options))
-  const all = chosen.map((one, at) => open(one, clients[at]!, isOne ? '' : clusterPath(one.name), bytesPerSecond))
-  const app = isOne ? all[0]!.app : clustersApp(new Map(all.map((one) => [one.name, one.app])))
+  const all = chosen.map((one, at) =>
+    createClusterConsole(one, clients[at]!, isSingleCluster ? '' : clusterPath(one.name), bytesPerSecond),
+  )
+  const app = isSingleCluster ? all[0]!.app : clustersApp(new Map(all.map((one) => [one.name, one.app])))
   const http = await startHttp({
     host: HOST,
     port: options.port,
@@ -106,7 +108,7 @@ interface ClusterConsole {
 }
 
 /** Connects lazily, so that an unavailable cluster does not delay the others. */
-function open(
+function createClusterConsole(
   { name, registry, worker, sql }: ChosenCluster,
   client: KafkaOptions,
   path: string,
@@ -117,7 +119,8 @@ function open(
   const logger = lineLogger(clock, 'info', (line) => process.stderr.write(line))
   const access = hasCredentials(client) ? ServiceLogin.forConsole(client, path || '/') : null
   const shown = new Console({
-    connect: (clientId) => new Kafka({ ...client, clientId, ...(clientId.startsWith('demo-') ? FOR_DEMO : {}) }),
+    connect: (clientId) =>
+      new Kafka({ ...client, clientId, ...(clientId.startsWith('demo-') ? DEMO_CLIENT_OPTIONS : {}) }),
     clock,
     logger: path === '' ? logger : logger.child(name),
     bootstrap,

@@ -10,7 +10,7 @@ import { readAsGroup, writeOut } from '../client/read-range.ts'
 import { FORMAT_HELP, recordFormat } from '../client/record-format.ts'
 import { recordToJson } from '../client/record-json.ts'
 import { SchemaRecords } from '../client/schema-records.ts'
-import { suggestingTopics } from '../client/suggest.ts'
+import { withTopicSuggestions } from '../client/suggest.ts'
 
 interface ConsumeOptions extends ClusterOptions {
   readonly offset: string
@@ -59,8 +59,8 @@ async function run(topics: string[], options: ConsumeOptions): Promise<void> {
   // Custom formats receive the raw bytes, unless a registry is specified.
   const isHumanReadable = options.format === undefined && options.json !== true
   const schemas = isHumanReadable || options.registry !== undefined ? new SchemaRecords(options) : null
-  let left = options.count === undefined ? Number.POSITIVE_INFINITY : Number(options.count)
-  if (!(left > 0)) throw new CliError(`--count ${options.count}: write a positive number`, { exitCode: 2 })
+  let remaining = options.count === undefined ? Number.POSITIVE_INFINITY : Number(options.count)
+  if (!(remaining > 0)) throw new CliError(`--count ${options.count}: write a positive number`, { exitCode: 2 })
   const selection = topics.flatMap((topic): (string | TopicPartition)[] =>
     options.partition.length === 0
       ? [topic]
@@ -70,26 +70,26 @@ async function run(topics: string[], options: ConsumeOptions): Promise<void> {
   const interrupted = new AbortController()
   void stop.requested.then(() => interrupted.abort())
   await withKafka(options, async (kafka) => {
-    const each = async (records: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
+    const printBatch = async (records: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
       const readable =
         schemas === null ? records : await mapSequentially(records, async (one) => await schemas.readable(one))
-      const selected = readable.filter(matches).slice(0, left)
-      left -= selected.length
+      const selected = readable.filter(matches).slice(0, remaining)
+      remaining -= selected.length
       if (selected.length > 0) await writeOut(Buffer.concat(selected.map(show)))
-      return left > 0 ? null : selected.at(-1)!
+      return remaining > 0 ? null : selected.at(-1)!
     }
     const isolationLevel = options.uncommitted === true ? 'read_uncommitted' : 'read_committed'
     const reading = { isolationLevel, signal: interrupted.signal } as const
     if (options.group !== undefined) {
-      await suggestingTopics(kafka, async () => await kafka.admin().topics.describe(topics))
-      const begin = groupStart(options)
+      await withTopicSuggestions(kafka, async () => await kafka.admin().topics.describe(topics))
+      const begin = offsetResetPolicy(options)
       const group = { groupId: options.group, exit: options.exit === true, autoOffsetReset: begin }
-      await readAsGroup(kafka, topics, each, { ...reading, ...group })
+      await readAsGroup(kafka, topics, printBatch, { ...reading, ...group })
       return
     }
     const selected = { ...range, to: end }
-    const ranges = await suggestingTopics(kafka, async () => resolveRange(kafka.admin(), selection, selected))
-    await readRanges(kafka, ranges, each, reading)
+    const ranges = await withTopicSuggestions(kafka, async () => resolveRange(kafka.admin(), selection, selected))
+    await readRanges(kafka, ranges, printBatch, reading)
   })
 }
 
@@ -100,7 +100,7 @@ async function mapSequentially<T>(values: readonly T[], change: (value: T) => Pr
 }
 
 /** The reset policy for a group without committed offsets. */
-function groupStart({ offset, partition }: ConsumeOptions): 'earliest' | 'latest' {
+function offsetResetPolicy({ offset, partition }: ConsumeOptions): 'earliest' | 'latest' {
   if (partition.length > 0 || (offset !== 'start' && offset !== 'end')) {
     throw new CliError(
       'with --group, -o can only be start or end, and -p is not possible because the group chooses the partitions',

@@ -10,22 +10,22 @@ import { readConfig } from '../node/config-file.ts'
 import { start } from './start.ts'
 import { storageFormat } from './storage-format.ts'
 
-const MOUNTED = '/mnt/shared/config/server.properties'
-const CONFIG = '/opt/kafka/config/server.properties'
+const MOUNTED_CONFIG_PATH = '/mnt/shared/config/server.properties'
+const CONFIG_PATH = '/opt/kafka/config/server.properties'
 /** Used if CLUSTER_ID is unset. It matches Apache Kafka's image, so both can use the same volume. */
 const DEFAULT_CLUSTER_ID = '5L6g3nShT-eMCtK--X86sw'
 
 export function container(command: Command): void {
   command.description('the steps of the container image')
-  command.command('configure').description(`writes ${CONFIG}`).action(configure)
+  command.command('configure').description(`writes ${CONFIG_PATH}`).action(configure)
   command.command('start').description('formats the directories if they are empty, and starts the node').action(run)
 }
 
 function configure(): void {
-  writeFileSync(CONFIG, serverProperties(process.env, fileText(MOUNTED), secret), { mode: 0o600 })
+  writeFileSync(CONFIG_PATH, serverProperties(process.env, fileText(MOUNTED_CONFIG_PATH), readSecret), { mode: 0o600 })
 }
 
-function secret(name: string): string {
+function readSecret(name: string): string {
   const path = join(SECRETS_DIR, name)
   const text = fileText(path)
   if (text === null) throw new CliError(`${path} does not exist. Mount it, or correct the variable that names it`)
@@ -43,18 +43,18 @@ function fileText(path: string): string | null {
 }
 
 async function run(): Promise<void> {
-  const config = await readConfig(CONFIG)
+  const config = await readConfig(CONFIG_PATH)
   const clusterId = process.env['CLUSTER_ID'] || DEFAULT_CLUSTER_ID
   const logger = lineLogger(new NodeClock(), 'info', (line) => process.stderr.write(line))
   await storageFormat({
-    config: CONFIG,
+    config: CONFIG_PATH,
     clusterId,
     ignoreFormatted: true,
     feature: [],
     addScram: [],
     ...(await quorumFormatOf(config, clusterId, logger)),
   })
-  await start({ config: CONFIG, override: [] }, (nodeId) => {
+  await start({ config: CONFIG_PATH, override: [] }, (nodeId) => {
     if (config.isBroker)
       log(`[BrokerLifecycleManager id=${nodeId}] The broker has been unfenced. Transitioning from RECOVERY to RUNNING.`)
     log(`[KafkaRaftServer nodeId=${nodeId}] Kafka Server started`)

@@ -6,7 +6,7 @@ import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.t
 import { parseRange, RANGE_HELP, resolveRange } from '../client/offset-range.ts'
 import { pluralize, print } from '../client/print.ts'
 import { Progress } from '../client/progress.ts'
-import { suggestingTopics } from '../client/suggest.ts'
+import { withTopicSuggestions } from '../client/suggest.ts'
 
 interface CopyOptions extends ClusterOptions {
   readonly offset: string
@@ -45,7 +45,7 @@ Examples:
 
 async function run(source: Kafka, target: Kafka, from: string, to: string, options: CopyOptions): Promise<void> {
   const range = parseRange(options.offset, Date.now())
-  const ranges = await suggestingTopics(source, async () => resolveRange(source.admin(), [from], range))
+  const ranges = await withTopicSuggestions(source, async () => resolveRange(source.admin(), [from], range))
   const { topics } = target.admin()
   if (!(await topics.list({ internal: true })).some(({ name }) => name === to)) {
     await topics.create({ name: to, partitions: ranges.length })

@@ -17,7 +17,7 @@ import {
   otherPort,
   parseTopicSpec,
 } from '../dev/dev-options.ts'
-import { LocalBroker, RESTART_MS } from '../dev/local-broker.ts'
+import { LocalBroker, RESTART_DELAY_MS } from '../dev/local-broker.ts'
 import { prepareLocalCluster } from '../dev/local-cluster.ts'
 import { devProject } from '../project/dev-project.ts'
 
@@ -50,7 +50,7 @@ export async function devCluster(options: DevOptions): Promise<void> {
     (node) =>
       new LocalBroker(node, {
         died: ({ id }, how) =>
-          print(`  ${now()} broker ${id} has died (${how}); it starts again in ${RESTART_MS / 1000} s\n`),
+          print(`  ${now()} broker ${id} has died (${how}); it starts again in ${RESTART_DELAY_MS / 1000} s\n`),
         returned: ({ id, pid, http }) => print(`  ${now()} broker ${id} is back, as process ${pid}, ${http}\n`),
       }),
   )
@@ -72,7 +72,7 @@ export async function devCluster(options: DevOptions): Promise<void> {
       if (options.connector.length > 0) await connect.open()
       const applied = await applyProject?.(addresses(), { registry, connect })
       if (applied !== undefined) process[options.json === true ? 'stderr' : 'stdout'].write(applied)
-      const leader = await leaderOfFirst(brokers, topics)
+      const leader = await createTopicsAndFindLeader(brokers, topics)
       const ready = {
         brokers,
         registry: registry.url,
@@ -85,7 +85,7 @@ export async function devCluster(options: DevOptions): Promise<void> {
         leader,
       }
       process.stdout.write(options.json === true ? json(ready) : banner(ready, styleFor(process.stdout, process.env)))
-      await runStored(addresses(), options, { connect, sql })
+      await resumeConnectorsAndQueries(addresses(), options, { connect, sql })
     }
     print(`  stopping (${await stop.requested})\n`)
   } finally {
@@ -94,7 +94,7 @@ export async function devCluster(options: DevOptions): Promise<void> {
   }
 }
 
-interface Ready {
+interface ClusterBannerInfo {
   readonly brokers: readonly LocalBroker[]
   /** The URL of the schema registry. */
   readonly registry: string
@@ -112,7 +112,7 @@ interface Ready {
 }
 
 /** Creates any missing topics, and resolves to the leader of the first topic's partition 0. */
-async function leaderOfFirst(
+async function createTopicsAndFindLeader(
   brokers: readonly LocalBroker[],
   topics: readonly { readonly name: string }[],
 ): Promise<LocalBroker> {
@@ -129,7 +129,7 @@ async function leaderOfFirst(
   }
 }
 
-async function runStored(
+async function resumeConnectorsAndQueries(
   brokers: readonly string[],
   { connectors }: DevOptions,
   { connect, sql }: Pick<DevServices, 'connect' | 'sql'>,
@@ -140,7 +140,7 @@ async function runStored(
   if (topics.includes(SQL_COMMANDS_TOPIC)) runQueries(sql)
 }
 
-function json({ brokers, registry, gateway, connect, sql, dir, readyMs }: Ready): string {
+function json({ brokers, registry, gateway, connect, sql, dir, readyMs }: ClusterBannerInfo): string {
   const line = {
     kafka: brokers.map(({ kafka }) => kafka).join(','),
     brokers: brokers.map(({ id, kafka, http, pid }) => ({ id, kafka, http, pid })),
@@ -156,7 +156,7 @@ function json({ brokers, registry, gateway, connect, sql, dir, readyMs }: Ready)
 }
 
 function banner(
-  { brokers, registry, gateway, connect, sql, dir, readyMs, topic, leader }: Ready,
+  { brokers, registry, gateway, connect, sql, dir, readyMs, topic, leader }: ClusterBannerInfo,
   style: Style,
 ): string {
   const command = ottlaCommand()
@@ -174,7 +174,7 @@ function banner(
     `  ${style('cyan', '➜')} connect   ${style('bold', connect)}\n`,
     `  ${style('cyan', '➜')} sql       ${style('bold', sql)}\n`,
     '\n',
-    `  try   kill broker ${leader.id}, which leads ${topic}, and read its records from another one. It starts again after ${RESTART_MS / 1000} s:\n\n`,
+    `  try   kill broker ${leader.id}, which leads ${topic}, and read its records from another one. It starts again after ${RESTART_DELAY_MS / 1000} s:\n\n`,
     `        export OTTLA_BROKERS=${brokers.map(({ kafka }) => kafka).join(',')}\n`,
     `        echo before | ${command} produce ${topic}\n`,
     `        kill -9 ${leader.pid}\n`,

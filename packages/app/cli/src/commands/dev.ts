@@ -68,11 +68,11 @@ export async function dev(options: DevOptions): Promise<void> {
     http: { host: HOST, port: options.httpPort },
     mayUseOtherHttpPort: true,
     remedies: {
-      port: (port) => `Stop that process, or start a second node: ${secondNode(options, otherPort(port))}`,
-      directory: `Stop that process, or start a second node: ${secondNode(options, options.kafkaPort)}`,
+      port: (port) => `Stop that process, or start a second node: ${secondNodeCommand(options, otherPort(port))}`,
+      directory: `Stop that process, or start a second node: ${secondNodeCommand(options, options.kafkaPort)}`,
     },
     node: { formatIfEmpty: true, bindControllerListeners: false },
-  }).catch((error: Error) => explain(error, options, dataDir))
+  }).catch((error: Error) => rethrowStartupError(error, options, dataDir))
   let services: DevServices
   let applied: string | undefined
   try {
@@ -95,11 +95,11 @@ export async function dev(options: DevOptions): Promise<void> {
   })
 }
 
-async function explain(error: Error, options: DevOptions, dataDir: string | null): Promise<never> {
+async function rethrowStartupError(error: Error, options: DevOptions, dataDir: string | null): Promise<never> {
   const isPortBusy = error.cause instanceof ListenError && error.cause.code === 'EADDRINUSE'
   if (!isPortBusy || dataDir === null || !(await isInUse(dataDir))) throw error
   throw new CliError(
-    `Ottla already runs here: port ${options.kafkaPort} and the data in ${displayPath(dataDir)} are in use. Use it, stop it, or start a second node: ${secondNode(options, otherPort(options.kafkaPort))}`,
+    `Ottla already runs here: port ${options.kafkaPort} and the data in ${displayPath(dataDir)} are in use. Use it, stop it, or start a second node: ${secondNodeCommand(options, otherPort(options.kafkaPort))}`,
   )
 }
 
@@ -115,7 +115,7 @@ async function isInUse(dataDir: string): Promise<boolean> {
 }
 
 /** A command that works while another node runs with the default port and directory. */
-function secondNode(options: DevOptions, port: number): string {
+function secondNodeCommand(options: DevOptions, port: number): string {
   const where = options.memory === true ? '--memory' : `--data ${DEFAULT_DIR}/${port}`
   return `${devCommand()} --kafka-port ${port} ${where}`
 }

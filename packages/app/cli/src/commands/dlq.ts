@@ -5,8 +5,8 @@ import { type Command, InvalidArgumentError } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
 import {
-  duration,
   escapeControls,
+  formatDuration,
   note,
   type OutputOptions,
   pluralize,
@@ -16,7 +16,7 @@ import {
 } from '../client/print.ts'
 import { type RegistryOption, withRegistry } from '../client/registry-options.ts'
 import { SchemaRecords } from '../client/schema-records.ts'
-import { suggestingTopics } from '../client/suggest.ts'
+import { withTopicSuggestions } from '../client/suggest.ts'
 
 type Options = ClusterOptions & OutputOptions
 
@@ -81,10 +81,10 @@ function addShow(command: Command): void {
     .argument('<topic>')
     .option('-g, --group <id>', 'only the records of this group')
     .option('--all', 'also the records that are redriven')
-    .option('-n, --max <count>', 'at most so many records', positive, 100)
+    .option('-n, --max <count>', 'at most so many records', parsePositiveInt, 100)
     .addHelpText('after', '\nExample:\n  ottla dlq show payment.dead -o json')
     .action(async (topic: string, options: ShowOptions) => {
-      await withKafka(options, (kafka) => suggestingTopics(kafka, () => show(kafka, topic, options)))
+      await withKafka(options, (kafka) => withTopicSuggestions(kafka, () => show(kafka, topic, options)))
     })
 }
 
@@ -110,7 +110,7 @@ async function show(kafka: Kafka, topic: string, options: ShowOptions): Promise<
       ...(await contentOf(topic, letter, schemas)),
     })
   }
-  const cut = (text: string | null): string | null =>
+  const truncate = (text: string | null): string | null =>
     options.output === 'table' && text !== null && text.length > SHOWN_CHARACTERS
       ? `${text.slice(0, SHOWN_CHARACTERS)}…`
       : text
@@ -120,9 +120,9 @@ async function show(kafka: Kafka, topic: string, options: ShowOptions): Promise<
     ...(options.all === true ? { STATE: (row) => (row.isRedriven ? 'redriven' : 'waiting') } : {}),
     GROUP: (row) => row.group,
     FROM: (row) => row.origin,
-    REASON: (row) => cut(row.reason),
-    KEY: (row) => cut(row.key),
-    VALUE: (row) => cut(row.value),
+    REASON: (row) => truncate(row.reason),
+    KEY: (row) => truncate(row.key),
+    VALUE: (row) => truncate(row.value),
   })
 }
 
@@ -153,7 +153,7 @@ function addRedrive(command: Command): void {
       '--to-original <topic>',
       'write the records of this original topic to it instead: all its groups get them again',
     )
-    .option('--per-second <records>', 'at most so many records per second', positive)
+    .option('--per-second <records>', 'at most so many records per second', parsePositiveInt)
     .option('--dry-run', 'only show what would happen')
     .option('-y, --yes', 'do not ask')
     .addHelpText(
@@ -166,7 +166,7 @@ Examples:
   ottla dlq redrive connect-dlq --to-original orders`,
     )
     .action(async (topic: string, options: RedriveCommandOptions) => {
-      await withKafka(options, (kafka) => suggestingTopics(kafka, () => redrive(kafka, topic, options)))
+      await withKafka(options, (kafka) => withTopicSuggestions(kafka, () => redrive(kafka, topic, options)))
     })
 }
 
@@ -210,10 +210,10 @@ function describeRedrive({ targets }: RedriveResult): string {
 }
 
 function ageOf(time: number | null): string | null {
-  return time === null ? null : duration(Math.max(0, Date.now() - time))
+  return time === null ? null : formatDuration(Math.max(0, Date.now() - time))
 }
 
-function positive(text: string): number {
+function parsePositiveInt(text: string): number {
   if (/^[1-9]\d*$/.test(text)) return Number(text)
   throw new InvalidArgumentError('It must be a whole number above 0.')
 }

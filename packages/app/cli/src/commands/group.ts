@@ -5,8 +5,8 @@ import type { Command } from 'commander'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
 import { durationOf, POSITION_HELP, parsePosition } from '../client/offset-position.ts'
-import { duration, note, type OutputOptions, print, printRows, table, withOutput } from '../client/print.ts'
-import { suggestingGroups, suggestingTopics } from '../client/suggest.ts'
+import { formatDuration, note, type OutputOptions, print, printRows, table, withOutput } from '../client/print.ts'
+import { withGroupSuggestions, withTopicSuggestions } from '../client/suggest.ts'
 
 export function group(command: Command): void {
   command.description('consumer groups: members, lag and offsets').addHelpText('after', EXAMPLES)
@@ -48,7 +48,7 @@ function addDescribe(command: Command): void {
     .action(async (groupId: string, options: ClusterOptions & OutputOptions) => {
       await withKafka(options, async (kafka) => {
         const { groups } = kafka.admin()
-        const [[description], lag] = await suggestingGroups(kafka, groupId, async () =>
+        const [[description], lag] = await withGroupSuggestions(kafka, groupId, async () =>
           Promise.all([groups.describe(groupId), partial(groups.lag(groupId, { time: true }))]),
         )
         const { state, type, assignor, members } = description!
@@ -88,7 +88,7 @@ const PARTITION_COLUMNS = {
   COMMITTED: (row: PartitionRow) => row.committed,
   END: (row: PartitionRow) => row.end,
   LAG: (row: PartitionRow) => row.lag,
-  TIME_LAG: (row: PartitionRow) => duration(row.lagMs),
+  TIME_LAG: (row: PartitionRow) => formatDuration(row.lagMs),
   CLIENT: (row: PartitionRow) => row.clientId,
   HOST: (row: PartitionRow) => row.host,
 }
@@ -100,7 +100,7 @@ const SHARE_COLUMNS = {
   START: (row: PartitionRow) => row.committed,
   END: (row: PartitionRow) => row.end,
   LAG: (row: PartitionRow) => row.lag,
-  TIME_LAG: (row: PartitionRow) => duration(row.lagMs),
+  TIME_LAG: (row: PartitionRow) => formatDuration(row.lagMs),
 }
 
 const MEMBER_COLUMNS = {
@@ -122,16 +122,19 @@ interface GroupLag {
 }
 
 /** The exit code of a check that finds a problem. Other tools for Kafka use the same one. */
-const UNHEALTHY = 10
+const UNHEALTHY_EXIT_CODE = 10
 
 /** Defines `ottla group lag` and its short form `ottla lag`. */
 export function addLag(command: Command): void {
   withOutput(withCluster(command.description('the consumer lag of groups, in records and in time')))
     .argument('[group...]', 'default: all')
-    .option('--max-time-lag <duration>', `exit code ${UNHEALTHY} if the time lag of a group is larger, for example 60s`)
+    .option(
+      '--max-time-lag <duration>',
+      `exit code ${UNHEALTHY_EXIT_CODE} if the time lag of a group is larger, for example 60s`,
+    )
     .addHelpText('after', '\nExample:\n  ottla group lag billing --max-time-lag 5m || echo "billing is late"')
     .action(async (groupIds: string[], options: LagOptions) => {
-      const maxMs = options.maxTimeLag === undefined ? null : durationOf(options.maxTimeLag)
+      const maxLagMs = options.maxTimeLag === undefined ? null : durationOf(options.maxTimeLag)
       await withKafka(options, async (kafka) => {
         const rows = await lagOfGroups(kafka, groupIds)
         printRows(rows, options.output, {
@@ -139,12 +142,12 @@ export function addLag(command: Command): void {
           STATE: (row) => row.state,
           TOPICS: (row) => row.topics,
           LAG: (row) => row.lag,
-          TIME_LAG: (row) => duration(row.lagMs),
+          TIME_LAG: (row) => formatDuration(row.lagMs),
         })
-        const late = rows.filter(({ lagMs }) => maxMs !== null && lagMs !== null && lagMs > maxMs)
-        if (late.length === 0) return
-        const names = late.map((row) => row.group).join(', ')
-        throw new CliError(`a time lag of more than ${options.maxTimeLag}: ${names}`, { exitCode: UNHEALTHY })
+        const laggingGroups = rows.filter(({ lagMs }) => maxLagMs !== null && lagMs !== null && lagMs > maxLagMs)
+        if (laggingGroups.length === 0) return
+        const names = laggingGroups.map((row) => row.group).join(', ')
+        throw new CliError(`a time lag of more than ${options.maxTimeLag}: ${names}`, { exitCode: UNHEALTHY_EXIT_CODE })
       })
     })
 }
@@ -155,7 +158,7 @@ async function lagOfGroups(kafka: Kafka, requested: readonly string[]): Promise<
     requested.length > 0 ? requested : (await groups.list()).filter(isConsumerGroup).map(({ groupId }) => groupId)
   return await Promise.all(
     listed.map(async (groupId) =>
-      suggestingGroups(kafka, groupId, async () => {
+      withGroupSuggestions(kafka, groupId, async () => {
         const [[description], { succeeded: partitions }] = await Promise.all([
           groups.describe(groupId),
           partial(groups.lag(groupId, { time: true })),
@@ -217,7 +220,7 @@ async function reset(
   const committed = named.length > 0 ? [] : await groups.committed(groupId)
   const topics = named.length > 0 ? named : [...new Set(committed.map((one) => one.topic))]
   if (topics.length === 0) throw new CliError(`group "${groupId}" has read no topic yet. Name one with --topic`)
-  const plan = await suggestingTopics(kafka, async () => await groups.planReset(groupId, topics, target))
+  const plan = await withTopicSuggestions(kafka, async () => await groups.planReset(groupId, topics, target))
   print(
     table(plan, {
       TOPIC: (row) => row.topic,
@@ -244,7 +247,7 @@ function addDelete(command: Command): void {
       await withKafka(options, async (kafka) => {
         const { groups } = kafka.admin()
         for (const groupId of groupIds) {
-          await suggestingGroups(kafka, groupId, async () => await groups.describe(groupId))
+          await withGroupSuggestions(kafka, groupId, async () => await groups.describe(groupId))
         }
         await confirm(`This deletes ${groupIds.join(', ')} with the committed offsets`, options.yes)
         for (const groupId of await groups.delete(groupIds)) print(`deleted ${groupId}\n`)

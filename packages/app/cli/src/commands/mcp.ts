@@ -84,7 +84,7 @@ async function serve(options: Options): Promise<void> {
   // The server starts even if the cluster is down. Each tool call then reports the failure.
   const clock = new NodeClock()
   await using kafka = new Kafka({ ...client, clientId: 'ottla-mcp' })
-  const shown = new Console({
+  const webConsole = new Console({
     connect: () => kafka,
     clock,
     logger: lineLogger(clock, 'info', (line) => process.stderr.write(line)),
@@ -101,7 +101,7 @@ async function serve(options: Options): Promise<void> {
     return (await Promise.all(all)).some(({ isNeeded }) => isNeeded)
   }
   const server: McpOptions = {
-    console: shown,
+    console: webConsole,
     sql: (text, call) => selectedRows(kafka, new RegistryClient(registry!), options, text, call),
     hasTags,
     version: VERSION,
@@ -113,7 +113,7 @@ async function serve(options: Options): Promise<void> {
   try {
     await (options.port === undefined ? serveStdio(server, stop) : serveHttp(server, stop, options.port, token))
   } finally {
-    await shown.close()
+    await webConsole.close()
   }
 }
 

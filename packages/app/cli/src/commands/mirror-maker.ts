@@ -3,7 +3,7 @@ import { ConfigError, list } from '@ottla/connect'
 import { type Backlog, mirrorMakerStatus, startMirrorMaker } from '@ottla/connect/mirror-maker'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { duration, print } from '../client/print.ts'
+import { formatDuration, print } from '../client/print.ts'
 import { readProperties } from '../node/config-file.ts'
 
 interface Options {
@@ -58,13 +58,13 @@ async function run(file: string, options: Options): Promise<void> {
 }
 
 function textOf({ flow, records, bytesPerSecond, diskLastsMs, retentionLastsMs, lost }: Backlog): string {
-  const disk = diskLastsMs === null ? 'does not fill, or its size is unknown' : `lasts ${duration(diskLastsMs)}`
+  const disk = diskLastsMs === null ? 'does not fill, or its size is unknown' : `lasts ${formatDuration(diskLastsMs)}`
   return [
     flow,
     `  waiting    ${records} records`,
     `  rate       ${bytesPerSecond === null ? 'unknown' : `${Math.round(bytesPerSecond)} bytes/s`}`,
     `  disk       ${disk}`,
-    `  retention  ${retentionLastsMs === null ? 'deletes nothing' : `lasts ${duration(retentionLastsMs)}`}`,
+    `  retention  ${retentionLastsMs === null ? 'deletes nothing' : `lasts ${formatDuration(retentionLastsMs)}`}`,
     ...lost.map(
       (one) =>
         `  LOST       ${one.topic}-${one.partition}: ${one.count} records, offsets ${one.firstOffset} to ${one.lastOffset}`,

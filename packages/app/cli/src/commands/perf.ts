@@ -10,7 +10,7 @@ import { Latencies, type LatencySummary } from '../client/latencies.ts'
 import { resolveRange } from '../client/offset-range.ts'
 import { type OutputOptions, printRows, withOutput } from '../client/print.ts'
 import { Progress } from '../client/progress.ts'
-import { suggestingTopics } from '../client/suggest.ts'
+import { withTopicSuggestions } from '../client/suggest.ts'
 
 export function perf(command: Command): void {
   command.description('measures how fast a cluster stores and returns records')
@@ -36,7 +36,7 @@ function resultOf(records: number, bytes: number, ms: number, latencies: Latency
   }
 }
 
-const RATES = {
+const THROUGHPUT_COLUMNS = {
   RECORDS: (row: Result) => row.records,
   SECONDS: (row: Result) => row.seconds,
   'RECORDS/S': (row: Result) => row.recordsPerSecond,
@@ -69,9 +69,9 @@ function addProduce(command: Command): void {
     )
     .action(async (topic: string, options: ProduceOptions) => {
       await withKafka(options, async (kafka) => {
-        await suggestingTopics(kafka, async () => await kafka.admin().topics.describe(topic))
+        await withTopicSuggestions(kafka, async () => await kafka.admin().topics.describe(topic))
         printRows([await measureProduce(kafka, topic, options)], options.output, {
-          ...RATES,
+          ...THROUGHPUT_COLUMNS,
           MEAN: (row) => row.mean ?? null,
           P50: (row) => row.p50 ?? null,
           P95: (row) => row.p95 ?? null,
@@ -87,19 +87,19 @@ function addProduce(command: Command): void {
  * The maximum number of unacknowledged records: enough to fill batches, without client-side queueing dominating the
  * latencies.
  */
-const IN_FLIGHT = 10_000
+const MAX_IN_FLIGHT = 10_000
 
 async function measureProduce(kafka: Kafka, topic: string, options: ProduceOptions): Promise<Result> {
-  const count = positive('--records', options.records)
-  const value = randomBytes(positive('--size', options.size))
-  const rate = options.rate === undefined ? Number.POSITIVE_INFINITY : positive('--rate', options.rate)
+  const count = parsePositiveInt('--records', options.records)
+  const value = randomBytes(parsePositiveInt('--size', options.size))
+  const rate = options.rate === undefined ? Number.POSITIVE_INFINITY : parsePositiveInt('--rate', options.rate)
   const acks = options.acks === 'all' ? 'all' : options.acks === '1' ? 1 : 0
   const producer = kafka.producer({ acks, compression: options.compression, lingerMs: Number(options.lingerMs) })
   const latencies = new Latencies()
   const progress = new Progress(`sending to ${topic}`, count)
   const failures: Error[] = []
   let wake = (): void => {}
-  const begun = performance.now()
+  const startedAt = performance.now()
   const sendOne = async (): Promise<void> => {
     const at = performance.now()
     try {
@@ -113,10 +113,10 @@ async function measureProduce(kafka: Kafka, topic: string, options: ProduceOptio
   }
   try {
     for (let sent = 0; sent < count && failures.length === 0; sent++) {
-      const early = begun + (sent * 1000) / rate - performance.now()
-      if (early > 1) await sleep(early)
+      const aheadOfScheduleMs = startedAt + (sent * 1000) / rate - performance.now()
+      if (aheadOfScheduleMs > 1) await sleep(aheadOfScheduleMs)
       void sendOne()
-      while (sent - progress.done >= IN_FLIGHT) {
+      while (sent - progress.done >= MAX_IN_FLIGHT) {
         await new Promise<void>((resolve) => {
           wake = resolve
         })
@@ -127,7 +127,7 @@ async function measureProduce(kafka: Kafka, topic: string, options: ProduceOptio
     progress.end()
   }
   if (failures.length > 0) throw failures[0]!
-  return resultOf(count, count * value.length, performance.now() - begun, latencies.summary())
+  return resultOf(count, count * value.length, performance.now() - startedAt, latencies.summary())
 }
 
 function addConsume(command: Command): void {
@@ -136,19 +136,20 @@ function addConsume(command: Command): void {
     .addHelpText('after', '\nExample:\n  ottla perf consume orders')
     .action(async (topic: string, options: ClusterOptions & OutputOptions & { readonly records?: string }) => {
       await withKafka(options, async (kafka) => {
-        const limit = options.records === undefined ? Number.POSITIVE_INFINITY : positive('--records', options.records)
-        printRows([await measureConsume(kafka, topic, limit)], options.output, RATES)
+        const limit =
+          options.records === undefined ? Number.POSITIVE_INFINITY : parsePositiveInt('--records', options.records)
+        printRows([await measureConsume(kafka, topic, limit)], options.output, THROUGHPUT_COLUMNS)
       })
     })
 }
 
 async function measureConsume(kafka: Kafka, topic: string, limit: number): Promise<Result> {
   const all = { from: { at: 'start', shift: 0 }, to: { at: 'end', shift: 0 } } as const
-  const ranges = await suggestingTopics(kafka, async () => resolveRange(kafka.admin(), [topic], all))
-  const there = ranges.reduce((sum, { from, to }) => sum + to! - from, 0)
-  const progress = new Progress(`reading ${topic}`, Math.min(there, limit))
+  const ranges = await withTopicSuggestions(kafka, async () => resolveRange(kafka.admin(), [topic], all))
+  const availableRecords = ranges.reduce((sum, { from, to }) => sum + to! - from, 0)
+  const progress = new Progress(`reading ${topic}`, Math.min(availableRecords, limit))
   let bytes = 0
-  const begun = performance.now()
+  const startedAt = performance.now()
   try {
     await readRanges(kafka, ranges, async (records) => {
       progress.done += records.length
@@ -158,10 +159,10 @@ async function measureConsume(kafka: Kafka, topic: string, limit: number): Promi
   } finally {
     progress.end()
   }
-  return resultOf(progress.done, bytes, performance.now() - begun, null)
+  return resultOf(progress.done, bytes, performance.now() - startedAt, null)
 }
 
-function positive(option: string, text: string): number {
+function parsePositiveInt(option: string, text: string): number {
   const value = Number(text)
   if (Number.isSafeInteger(value) && value > 0) return value
   throw new CliError(`${option} ${text}: write a number greater than 0`, { exitCode: 2 })

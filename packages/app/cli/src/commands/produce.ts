@@ -5,9 +5,9 @@ import { type Command, Option } from 'commander'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { note, pluralize } from '../client/print.ts'
 import { recordFromJson } from '../client/record-json.ts'
-import { suggestingTopics } from '../client/suggest.ts'
+import { withTopicSuggestions } from '../client/suggest.ts'
 import type { TopicSchemas } from '../client/topic-schemas.ts'
-import { keyValues } from '../input/key-values.ts'
+import { parseKeyValues } from '../input/key-values.ts'
 import { linesOf } from '../input/lines.ts'
 
 interface ProduceOptions extends ClusterOptions {
@@ -59,21 +59,21 @@ Examples:
       const work = async (kafka: Kafka): Promise<void> => {
         const schemas =
           options.raw === true
-            ? RAW
+            ? NO_SCHEMAS
             : await (await import('../client/topic-schemas.ts')).schemasOf(kafka, topic, options)
         const encode = (line: string): ProducerRecord | Promise<ProducerRecord> => schemas.encode(makeRecord(line))
-        const sent = await suggestingTopics(kafka, async () => await send(kafka, topic, encode, options))
+        const sent = await withTopicSuggestions(kafka, async () => await send(kafka, topic, encode, options))
         const how = schemas.subjects.length === 0 ? '' : `, with the schema of ${schemas.subjects.join(' and ')}`
         if (options.quiet !== true) note(`sent ${pluralize(sent, 'record')} to ${topic}${how}`)
       }
-      await withKafka(options, work, { missingTopicTimeoutMs: CREATION_MS })
+      await withKafka(options, work, { missingTopicTimeoutMs: TOPIC_CREATION_TIMEOUT_MS })
     })
 }
 
-const RAW: TopicSchemas = { subjects: [], encode: (record) => record }
+const NO_SCHEMAS: TopicSchemas = { subjects: [], encode: (record) => record }
 
 /** Apache Kafka reports a topic as unknown while auto-creating it. */
-const CREATION_MS = 3000
+const TOPIC_CREATION_TIMEOUT_MS = 3000
 
 /** The number of unacknowledged records at which reading input pauses. */
 const MAX_IN_FLIGHT = 10_000
@@ -86,46 +86,51 @@ async function send(
 ): Promise<number> {
   const producer = kafka.producer({ compression })
   const failures: unknown[] = []
-  let window: Promise<unknown>[] = []
+  let inFlight: Promise<unknown>[] = []
   let sent = 0
   for await (const line of linesOf(process.stdin)) {
     let record: ProducerRecord
     try {
-      const made = makeRecord(line)
-      record = made instanceof Promise ? await made : made
+      const encoded = makeRecord(line)
+      record = encoded instanceof Promise ? await encoded : encoded
     } catch (error) {
-      await Promise.all(window)
+      await Promise.all(inFlight)
       if (sent > 0 && failures.length === 0)
         note(`sent ${pluralize(sent, 'record')} to ${topic}, and stopped at the next line`)
       throw error
     }
-    window.push(producer.send(topic, record).catch((error: unknown) => failures.push(error)))
+    inFlight.push(producer.send(topic, record).catch((error: unknown) => failures.push(error)))
     sent++
     if (failures.length > 0) break
-    if (window.length < MAX_IN_FLIGHT) continue
-    await Promise.all(window)
-    window = []
+    if (inFlight.length < MAX_IN_FLIGHT) continue
+    await Promise.all(inFlight)
+    inFlight = []
   }
-  await Promise.all(window)
+  await Promise.all(inFlight)
   if (failures.length > 0) throw failures[0]
   return sent
 }
 
 function lineParser(options: ProduceOptions): (line: string) => ProducerRecord {
   const { key = null, keyDelimiter, json, tombstone, partition } = options
-  const headers = Object.fromEntries(keyValues('-H', options.header))
-  const place = partition === undefined ? {} : { partition: Number(partition) }
+  const headers = Object.fromEntries(parseKeyValues('-H', options.header))
+  const partitionOverride = partition === undefined ? {} : { partition: Number(partition) }
   if (json === true) {
     return (line) => {
       const record = recordFromJson(line)
-      return { ...record, ...place, headers: { ...record.headers, ...headers } }
+      return { ...record, ...partitionOverride, headers: { ...record.headers, ...headers } }
     }
   }
   const valueOf = (text: string): string | null => (text === '' && tombstone === true ? null : text)
-  if (keyDelimiter === undefined) return (line) => ({ key, value: valueOf(line), headers, ...place })
+  if (keyDelimiter === undefined) return (line) => ({ key, value: valueOf(line), headers, ...partitionOverride })
   return (line) => {
     const at = line.indexOf(keyDelimiter)
     if (at < 0) throw new CliError(`the line "${line.slice(0, 80)}" has no "${keyDelimiter}" between key and value`)
-    return { key: line.slice(0, at), value: valueOf(line.slice(at + keyDelimiter.length)), headers, ...place }
+    return {
+      key: line.slice(0, at),
+      value: valueOf(line.slice(at + keyDelimiter.length)),
+      headers,
+      ...partitionOverride,
+    }
   }
 }

@@ -8,10 +8,10 @@ import { type Command, Option } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { YES_IS_ACCEPTED } from '../client/confirm.ts'
 import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
-import { keyValues } from '../input/key-values.ts'
+import { parseKeyValues } from '../input/key-values.ts'
 
 /** Short aliases for Kafka's quota keys. */
-const KEYS = {
+const QUOTA_KEY_ALIASES = {
   producer_byte_rate: 'produce',
   consumer_byte_rate: 'consume',
   request_percentage: 'requests',
@@ -19,7 +19,7 @@ const KEYS = {
   connection_creation_rate: 'connections',
 } as const
 
-const DEFAULT = 'default'
+const DEFAULT_ENTITY = 'default'
 
 interface EntityOptions {
   readonly user?: string
@@ -38,12 +38,12 @@ Limits, for each broker:
   partitions=10     partitions that are created and deleted in a second, in the whole cluster (controller_mutation_rate)
   connections=20    new connections in a second, only for --ip (connection_creation_rate)
 
-The name "${DEFAULT}" means every user, client id or address that has no limit of its own.
+The name "${DEFAULT_ENTITY}" means every user, client id or address that has no limit of its own.
 
 Examples:
   ottla quota ls
   ottla quota set --user alice produce=5MB consume=10MB
-  ottla quota set --user ${DEFAULT} --client ${DEFAULT} requests=50
+  ottla quota set --user ${DEFAULT_ENTITY} --client ${DEFAULT_ENTITY} requests=50
   ottla quota unset --user alice produce`,
   )
   withOutput(withCluster(command.command('ls').description('shows all limits'))).action(
@@ -51,21 +51,24 @@ Examples:
       await withKafka(options, async (kafka) => await list(kafka, options))
     },
   )
-  forEntity(command.command('set').description('sets limits'))
+  withEntityOptions(command.command('set').description('sets limits'))
     .argument('<limit=value...>', 'for example produce=5MB')
     .action(async (limits: string[], options: ClusterOptions & EntityOptions) => {
-      const values = Array.from(keyValues('', limits), ([name, text]) => [keyOf(name), valueOf(name, text)] as const)
-      await change(options, Object.fromEntries(values))
+      const values = Array.from(
+        parseKeyValues('', limits),
+        ([name, text]) => [keyOf(name), valueOf(name, text)] as const,
+      )
+      await alterQuotas(options, Object.fromEntries(values))
     })
-  forEntity(command.command('unset').description('removes limits'))
+  withEntityOptions(command.command('unset').description('removes limits'))
     .option(...YES_IS_ACCEPTED)
     .argument('<limit...>', 'for example produce')
     .action(async (limits: string[], options: ClusterOptions & EntityOptions) => {
-      await change(options, Object.fromEntries(limits.map((name) => [keyOf(name), null])))
+      await alterQuotas(options, Object.fromEntries(limits.map((name) => [keyOf(name), null])))
     })
 }
 
-function forEntity(command: Command): Command {
+function withEntityOptions(command: Command): Command {
   return withCluster(command)
     .option('--user <name>', 'the user. Clients without authentication are ANONYMOUS')
     .option('--client <id>', 'the client.id; together with --user, only for this client of the user')
@@ -77,39 +80,41 @@ async function list(kafka: Kafka, { output }: OutputOptions): Promise<void> {
     Object.entries(values).map(([key, value]) => ({ entity, key, value })),
   )
   const nameOf = (entity: QuotaEntity, type: keyof QuotaEntity): string | null =>
-    entity[type] === null ? DEFAULT : (entity[type] ?? null)
+    entity[type] === null ? DEFAULT_ENTITY : (entity[type] ?? null)
   printRows(rows, output, {
     USER: ({ entity }) => nameOf(entity, 'user'),
     CLIENT: ({ entity }) => nameOf(entity, 'client-id'),
     IP: ({ entity }) => nameOf(entity, 'ip'),
-    LIMIT: ({ key }) => KEYS[key as keyof typeof KEYS] ?? key,
+    LIMIT: ({ key }) => QUOTA_KEY_ALIASES[key as keyof typeof QUOTA_KEY_ALIASES] ?? key,
     VALUE: ({ value }) => value,
   })
 }
 
-async function change(
+async function alterQuotas(
   options: ClusterOptions & EntityOptions,
   values: Readonly<Record<string, number | null>>,
 ): Promise<void> {
   const entity = entityOf(options)
   await withKafka(options, async (kafka) => await kafka.admin().quotas.set(entity, values))
-  const who = Object.entries(entity).map(([type, name]) => `${type} ${name ?? DEFAULT}`)
+  const who = Object.entries(entity).map(([type, name]) => `${type} ${name ?? DEFAULT_ENTITY}`)
   for (const [key, value] of Object.entries(values)) {
-    print(`${who.join(', ')}: ${KEYS[key as keyof typeof KEYS]} ${value === null ? 'has no limit' : `= ${value}`}\n`)
+    print(
+      `${who.join(', ')}: ${QUOTA_KEY_ALIASES[key as keyof typeof QUOTA_KEY_ALIASES]} ${value === null ? 'has no limit' : `= ${value}`}\n`,
+    )
   }
 }
 
 function entityOf({ user, client, ip }: EntityOptions): QuotaEntity {
   const given = Object.entries({ user, 'client-id': client, ip }).filter(([, name]) => name !== undefined)
   if (given.length === 0) throw new CliError('Whose limit? Add --user, --client or --ip.', { exitCode: 2 })
-  return Object.fromEntries(given.map(([type, name]) => [type, name === DEFAULT ? null : name!]))
+  return Object.fromEntries(given.map(([type, name]) => [type, name === DEFAULT_ENTITY ? null : name!]))
 }
 
 /** Accepts the short name and the name in Kafka. */
-function keyOf(name: string): keyof typeof KEYS {
-  const found = Object.entries(KEYS).find((names) => names.includes(name))
-  if (found !== undefined) return found[0] as keyof typeof KEYS
-  const known = Object.values(KEYS)
+function keyOf(name: string): keyof typeof QUOTA_KEY_ALIASES {
+  const found = Object.entries(QUOTA_KEY_ALIASES).find((names) => names.includes(name))
+  if (found !== undefined) return found[0] as keyof typeof QUOTA_KEY_ALIASES
+  const known = Object.values(QUOTA_KEY_ALIASES)
   const [close] = similar(name, known)
   const advice = close === undefined ? `The limits are ${known.join(', ')}.` : `Did you mean ${close}?`
   throw new CliError(`There is no limit "${name}". ${advice}`, { exitCode: 2 })

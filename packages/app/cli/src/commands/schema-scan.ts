@@ -9,7 +9,7 @@ import { escapeControls, note, type OutputOptions, pluralize, printRows, withOut
 import { Progress } from '../client/progress.ts'
 import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
 import { type Sample, sampleTopic } from '../client/sample.ts'
-import { suggestingTopics } from '../client/suggest.ts'
+import { withTopicSuggestions } from '../client/suggest.ts'
 
 interface ScanOptions extends ClusterOptions, RegistryOption, OutputOptions {
   readonly records: string
@@ -35,7 +35,7 @@ export function addScan(command: Command): void {
       const records = Number(options.records)
       if (!Number.isInteger(records) || records < 1 || records > MAX_RECORDS)
         throw new CliError(`--records must be a number from 1 to ${MAX_RECORDS}`, { exitCode: 2 })
-      await withKafka(options, (kafka) => suggestingTopics(kafka, () => run(kafka, topics, records, options)))
+      await withKafka(options, (kafka) => withTopicSuggestions(kafka, () => run(kafka, topics, records, options)))
     })
 }
 

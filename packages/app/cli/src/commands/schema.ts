@@ -28,7 +28,7 @@ const ENFORCEMENT: Readonly<Record<string, string>> = {
   off: 'all records are accepted',
 }
 
-const SIGNS = { same: ' ', removed: '-', added: '+' }
+const DIFF_MARKERS = { same: ' ', removed: '-', added: '+' }
 
 export function schema(command: Command): void {
   command.description('schemas and data contracts').addHelpText(
@@ -44,14 +44,14 @@ Examples:
   ottla schema rules orders-value rules.json       conditions, encryption, migrations
   ottla schema types orders-value > order.ts`,
   )
-  addReading(command)
-  addWriting(command)
+  addReadCommands(command)
+  addWriteCommands(command)
   addCheck(command)
   addContract(command)
   addScan(command)
 }
 
-function addReading(command: Command): void {
+function addReadCommands(command: Command): void {
   withOutput(withRegistry(command.command('ls').description('lists the newest version of each subject'))).action(
     async (options: RegistryOption & OutputOptions) => {
       const rows = await registryOf(options).call<StoredVersion[]>('GET', '/schemas?latestOnly=true')
@@ -66,7 +66,7 @@ function addReading(command: Command): void {
   withRegistry(
     command.command('get').description('prints a schema').argument('<subject>').argument('[version]'),
   ).action(async (subject: string, version: string | undefined, options: RegistryOption) => {
-    print(`${readable(await versionOf(registryOf(options), subject, version))}\n`)
+    print(`${formatSchema(await versionOf(registryOf(options), subject, version))}\n`)
   })
   withRegistry(command.command('diff').description('compares two versions of a schema').argument('<subject>'))
     .argument('[from]', 'default: the version before `to`')
@@ -76,8 +76,8 @@ function addReading(command: Command): void {
       const now = await versionOf(registry, subject, to)
       const old = await versionOf(registry, subject, from ?? (await versionBefore(registry, now)))
       print(
-        lineDiff(readable(old), readable(now))
-          .map(({ change, text }) => `${SIGNS[change]} ${text}\n`)
+        lineDiff(formatSchema(old), formatSchema(now))
+          .map(({ change, text }) => `${DIFF_MARKERS[change]} ${text}\n`)
           .join(''),
       )
     })
@@ -89,7 +89,7 @@ function addReading(command: Command): void {
     })
 }
 
-function addWriting(command: Command): void {
+function addWriteCommands(command: Command): void {
   withRegistry(command.command('register').description('adds a schema to a subject').argument('<subject>'))
     .argument('<file>', FILE_HELP)
     .option('--rules <file>', `${RULES_HELP} (default: the rules of the latest version)`)
@@ -156,6 +156,6 @@ function typeOf({ schemaType = 'AVRO' }: StoredVersion): string {
   return schemaType
 }
 
-function readable(version: StoredVersion): string {
+function formatSchema(version: StoredVersion): string {
   return readableSchema(typeOf(version), version.schema)
 }

@@ -94,10 +94,10 @@ async function writeCluster(dir: string, nodes: readonly PlannedNode[], { user, 
   await writeFile(join(dir, 'ca.pem'), authority.identity.certificate)
   await writeSecret(join(dir, 'ca.key'), authority.identity.key)
   const planned = nodes.map((node) => {
-    const own = dirOf(dir, node, nodes)
+    const nodeDir = dirOf(dir, node, nodes)
     const text = serverProperties(node, nodes, user)
-    const config = new BrokerConfig(new Map([...parseProperties(text), ['log.dirs', join(own, 'data')]]))
-    return { node, own, text, config, directoryId: randomUuid(random) }
+    const config = new BrokerConfig(new Map([...parseProperties(text), ['log.dirs', join(nodeDir, 'data')]]))
+    return { node, own: nodeDir, text, config, directoryId: randomUuid(random) }
   })
   const voters: VoterSet = planned
     .filter(({ node }) => node.isController)
@@ -105,13 +105,13 @@ async function writeCluster(dir: string, nodes: readonly PlannedNode[], { user, 
       return { id, directoryId, endpoints: controllerEndpoints(config), kraftVersions: KRAFT_VERSIONS }
     })
   const admin = await scramUser(`SCRAM-SHA-512=[name=${user},password=${password}]`)
-  for (const { node, own, text, config } of planned) {
-    await mkdir(own, { recursive: true, mode: 0o700 })
+  for (const { node, own: nodeDir, text, config } of planned) {
+    await mkdir(nodeDir, { recursive: true, mode: 0o700 })
     const hosts = new Set([node.host, ...node.aliases, 'localhost', '127.0.0.1', '::1'])
     const { certificate, key } = authority.issueNode(NODE_NAME, [...hosts])
-    await writeFile(join(own, 'ca.pem'), authority.identity.certificate)
-    await writeSecret(join(own, 'node.pem'), key + certificate)
-    await writeFile(join(own, 'server.properties'), text)
+    await writeFile(join(nodeDir, 'ca.pem'), authority.identity.certificate)
+    await writeSecret(join(nodeDir, 'node.pem'), key + certificate)
+    await writeFile(join(nodeDir, 'server.properties'), text)
     await formatStorage({
       disk: new NodeDisk(),
       clock: new NodeClock(),

@@ -3,7 +3,7 @@ import { startSql } from '@ottla/host'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
 import { type ClusterOptions, resolveCluster, withKafka } from '../client/cluster.ts'
 import type { RegistryOption } from '../client/registry-options.ts'
-import { keyValues } from '../input/key-values.ts'
+import { parseKeyValues } from '../input/key-values.ts'
 import { type ServicePortOptions, serviceTls } from '../input/service-port.ts'
 
 export interface SqlServerOptions extends ClusterOptions, ServicePortOptions, RegistryOption {
@@ -60,7 +60,7 @@ export async function runSqlServer(options: SqlServerOptions): Promise<void> {
 
 function settingsOf(given: readonly string[]): Partial<Record<(typeof LIMITS)[keyof typeof LIMITS], number>> {
   return Object.fromEntries(
-    Array.from(keyValues('--set', given), ([key, value]) => {
+    Array.from(parseKeyValues('--set', given), ([key, value]) => {
       if (!Object.hasOwn(LIMITS, key))
         throw new CliError(`there is no setting ${key}, only ${Object.keys(LIMITS).join(', ')}`, { exitCode: 2 })
       if (!/^[1-9]\d{0,14}$/.test(value)) throw new CliError(`${key} must be a positive integer`, { exitCode: 2 })

@@ -25,13 +25,13 @@ import { confirm } from '../client/confirm.ts'
 import { escapeControls, note } from '../client/print.ts'
 import { writeOut } from '../client/read-range.ts'
 import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
-import { suggestingTopics } from '../client/suggest.ts'
+import { withTopicSuggestions } from '../client/suggest.ts'
 import { port } from '../input/port.ts'
-import { namesIn } from '../sql/completions.ts'
+import { createCompletionSource } from '../sql/completions.ts'
 import { LiveTable } from '../sql/live-table.ts'
 import { prompt } from '../sql/prompt.ts'
 import { type ServerOption, type ServerOutcome, ServerSession, serverFor } from '../sql/server-session.ts'
-import { changes, nothingFound, rowWriter } from '../sql/views.ts'
+import { changelogView, describeEmptyResult, rowWriter } from '../sql/views.ts'
 import type { SqlServerOptions } from './sql-server.ts'
 
 interface SqlOptions extends ClusterOptions, RegistryOption, ServerOption {
@@ -45,7 +45,7 @@ interface SqlOptions extends ClusterOptions, RegistryOption, ServerOption {
 const TIMEOUT_MS = 60_000
 
 /** Further skipped records and failed expressions are only counted. */
-const MAX_PROBLEMS = 20
+const MAX_PRINTED_PROBLEMS = 20
 
 const EXAMPLES = `
 Without statements, it is a prompt with a history and completion.
@@ -97,7 +97,7 @@ function addServer(parent: Command): void {
 
 async function run(given: string | undefined, options: SqlOptions): Promise<void> {
   const isPrompt = given === undefined && options.file === undefined && process.stdin.isTTY && process.stdout.isTTY
-  const statements = isPrompt ? null : parseScript(await scriptOf(given, options))
+  const statements = isPrompt ? null : parseScript(await readScript(given, options))
   if (statements?.length === 0) throw new CliError('there is no statement', { exitCode: 2 })
   const loss = describeDataLoss(statements ?? [])
   if (loss !== null) await confirm(loss, options.yes)
@@ -105,14 +105,14 @@ async function run(given: string | undefined, options: SqlOptions): Promise<void
   const interrupted = new AbortController()
   void stop.requested.then(() => interrupted.abort())
   // Queries are long-running, so they use longer timeouts than other commands.
-  const isLong = statements?.some(
+  const hasPersistentQuery = statements?.some(
     (one) => (one.type === 'create' && one.select !== null) || one.type === 'insert select',
   )
   const work = (kafka: Kafka): Promise<void> =>
     statements === null
       ? runRepl(kafka, options, interrupted.signal)
-      : suggestingTopics(kafka, () => execute(kafka, statements, options, interrupted.signal))
-  await withKafka(options, work, isLong === true ? { callTimeoutMs: TIMEOUT_MS } : {})
+      : withTopicSuggestions(kafka, () => execute(kafka, statements, options, interrupted.signal))
+  await withKafka(options, work, hasPersistentQuery === true ? { callTimeoutMs: TIMEOUT_MS } : {})
 }
 
 /** Describes the data loss that needs confirmation, or returns null. */
@@ -157,7 +157,8 @@ async function runEach(
 
 async function runRepl(kafka: Kafka, options: SqlOptions, signal: AbortSignal): Promise<void> {
   let problems = 0
-  const onProblem = (message: string): void => void (++problems <= MAX_PROBLEMS && note(escapeControls(message)))
+  const onProblem = (message: string): void =>
+    void (++problems <= MAX_PRINTED_PROBLEMS && note(escapeControls(message)))
   await using session = await openSession(kafka, options, true, onProblem)
   note(
     session instanceof Session
@@ -168,13 +169,13 @@ async function runRepl(kafka: Kafka, options: SqlOptions, signal: AbortSignal): 
   const variables = new Map<string, string>()
   await prompt({
     signal,
-    names: namesIn(catalog, { kafka, registry: registryOf(options), onProblem: () => {} }),
+    names: createCompletionSource(catalog, { kafka, registry: registryOf(options), onProblem: () => {} }),
     run: async (script, interrupted, ask) => {
       const statements = parseScript(script, variables)
       const loss = options.yes === true ? null : describeDataLoss(statements)
       if (loss !== null && !(await ask(loss))) return note('nothing was changed')
       problems = 0
-      const running = suggestingTopics(kafka, () => runEach(session, statements, options, interrupted))
+      const running = withTopicSuggestions(kafka, () => runEach(session, statements, options, interrupted))
       // On interrupt, a query stops and draws its last frame. A wait for persistent queries is abandoned.
       await Promise.race([
         running,
@@ -192,7 +193,8 @@ async function execute(
 ): Promise<void> {
   const exit = options.exit === true
   let problems = 0
-  const onProblem = (message: string): void => void (++problems <= MAX_PROBLEMS && note(escapeControls(message)))
+  const onProblem = (message: string): void =>
+    void (++problems <= MAX_PRINTED_PROBLEMS && note(escapeControls(message)))
   const hasChanges = statements.some(({ type }) => /^(?:create|insert|drop|terminate)/.test(type))
   await using session = await openSession(kafka, options, hasChanges, onProblem)
   const signal = AbortSignal.any([interrupted, session.failed])
@@ -211,7 +213,7 @@ async function execute(
     note(`${names} new rows until Ctrl-C. Later, the same command resumes. To see them: \`ottla consume ${topics[0]}\``)
     await once(signal, 'abort')
   }
-  if (problems > MAX_PROBLEMS) note(`There were ${problems} such problems`)
+  if (problems > MAX_PRINTED_PROBLEMS) note(`There were ${problems} such problems`)
   session.failed.throwIfAborted()
 }
 
@@ -289,18 +291,19 @@ async function show(query: Query, options: SqlOptions, signal: AbortSignal): Pro
       },
     )
   }
-  const { add, caughtUp } = changes(rowWriter(isTable), query)
+  const { add, caughtUp } = changelogView(rowWriter(isTable), query)
   const view: View = {
     add,
     caughtUp: async (progress) => {
       await caughtUp(progress)
-      if (progress.rows === 0) note(nothingFound(progress) + (exit ? '' : '. Waiting for new ones, until Ctrl-C.'))
+      if (progress.rows === 0)
+        note(describeEmptyResult(progress) + (exit ? '' : '. Waiting for new ones, until Ctrl-C.'))
     },
   }
   await query.run(view, signal)
 }
 
-async function scriptOf(given: string | undefined, { file }: SqlOptions): Promise<string> {
+async function readScript(given: string | undefined, { file }: SqlOptions): Promise<string> {
   if (given !== undefined && file !== undefined) throw new CliError('give either statements or --file', { exitCode: 2 })
   if (given !== undefined) return given
   if (file !== undefined) {

@@ -14,7 +14,7 @@ import {
   replicationAdvice,
   securityWarnings,
 } from '@ottla/server'
-import { keyValues, withoutUnits } from '../input/key-values.ts'
+import { parseKeyValues, resolveUnits } from '../input/key-values.ts'
 import { readConfig } from '../node/config-file.ts'
 import { notServedLines } from '../node/not-served.ts'
 
@@ -35,7 +35,7 @@ export async function start(options: StartOptions, onReady: (nodeId: number) => 
 
 async function run(options: StartOptions, onReady: (nodeId: number) => void): Promise<void> {
   refuseDebugger()
-  const config = await readConfig(options.config, withoutUnits(keyValues('--override', options.override)))
+  const config = await readConfig(options.config, resolveUnits(parseKeyValues('--override', options.override)))
   refuseJvmSecurityOptions(config, process.env)
   const clock = new NodeClock()
   const logger = lineLogger(clock, 'info', (line) => process.stderr.write(line))

@@ -17,7 +17,7 @@ import {
   NodeDisk,
   NodeRandom,
 } from '@ottla/server'
-import { keyValues } from '../input/key-values.ts'
+import { parseKeyValues } from '../input/key-values.ts'
 import { readConfig } from '../node/config-file.ts'
 import { scramUser } from './scram-users.ts'
 
@@ -134,7 +134,7 @@ function initialVotersOf(text: string, config: BrokerConfig): VoterSet {
 /** Returns the full name of the release, and the feature levels that the user has chosen. */
 function featuresOf(options: StorageFormatOptions): { release: string; levels: Map<string, number> } {
   const levels = new Map<string, number>()
-  for (const [name, text] of keyValues('--feature', options.feature)) {
+  for (const [name, text] of parseKeyValues('--feature', options.feature)) {
     const range = supportedFeatures.find((feature) => feature.name === name)
     if (range === undefined) {
       const known = [...new Set(supportedFeatures.map((feature) => feature.name))].join(', ')

@@ -15,7 +15,7 @@ export interface StorageRepairOptions extends ConfirmOptions {
   readonly config: string
 }
 
-const LOSS = `
+const DATA_LOSS_WARNING = `
 This node becomes the only voter. Every change of the metadata that it has not replicated is lost: topics, configs, ACLs,
 users, leaders and ISRs. Brokers rename the partitions of lost topics to -stray. Records that only lost disks had are lost.
 Run this on one controller only: the survivor with the highest epoch, and among those the highest offset.
@@ -33,11 +33,11 @@ export async function storageRecoverQuorum(options: StorageRepairOptions): Promi
       if (log.endOffset === 0 || log.wasCatchingUp) {
         throw new CliError(`${log.dir} has no complete copy of the metadata. Use a controller that has one`)
       }
-      const image = await imageOf(log)
+      const image = await loadImage(log)
       if ((image.features.metadataVersion ?? 0) < metadataVersionNamed('3.9-IV0')!.level) {
         throw new CliError('the recovery makes a dynamic quorum, which needs metadata.version 3.9 or later')
       }
-      print(`${summaryOf(config, log, image)}${LOSS}`)
+      print(`${summaryOf(config, log, image)}${DATA_LOSS_WARNING}`)
       if (!(await confirmChange(`node ${config.nodeId} will be the only voter`, options))) return
       const endpoints = controllerEndpoints(config, hostname())
       await recoverQuorum(
@@ -97,7 +97,7 @@ async function whileLocked(
 }
 
 /** The metadata after the last record. A recovery commits all records. */
-async function imageOf(log: StoredLog): Promise<MetadataImage> {
+async function loadImage(log: StoredLog): Promise<MetadataImage> {
   const loader = new MetadataLoader(silentLogger)
   log.commitTo(log.endOffset)
   const following = await log.follow(loader, () => {})

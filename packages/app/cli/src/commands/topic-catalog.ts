@@ -5,7 +5,7 @@ import { type CatalogEntry, checkedEntry, NO_ENTRY, readCatalog, writeCatalog } 
 import type { Command } from 'commander'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { type OutputOptions, printRows, withOutput } from '../client/print.ts'
-import { suggestingTopics } from '../client/suggest.ts'
+import { withTopicSuggestions } from '../client/suggest.ts'
 
 interface CatalogOptions extends ClusterOptions, OutputOptions {
   readonly owner?: string
@@ -39,7 +39,7 @@ async function run(names: readonly string[], options: CatalogOptions): Promise<v
   }
   await withKafka(options, async (kafka) => {
     const { topics } = kafka.admin()
-    const infos = await (names.length === 0 ? topics.list() : suggestingTopics(kafka, () => topics.describe(names)))
+    const infos = await (names.length === 0 ? topics.list() : withTopicSuggestions(kafka, () => topics.describe(names)))
     const entries = await readCatalog(kafka)
     const rows = infos.map(({ name }) => ({ topic: name, ...changed(entries.get(name) ?? NO_ENTRY) }))
     if (isChange) for (const { topic, ...entry } of rows) await writeCatalog(kafka, topic, entry)

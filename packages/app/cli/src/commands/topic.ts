@@ -9,8 +9,8 @@ import { type ClusterOptions, collect, withCluster, withKafka } from '../client/
 import { confirm } from '../client/confirm.ts'
 import { POSITION_HELP, parsePosition } from '../client/offset-position.ts'
 import {
-  duration,
   escapeControls,
+  formatDuration,
   note,
   type OutputOptions,
   pluralize,
@@ -19,9 +19,9 @@ import {
   table,
   withOutput,
 } from '../client/print.ts'
-import { suggestingTopics } from '../client/suggest.ts'
-import { readTiers, TIER_COLUMNS, type Tiers } from '../client/tiers.ts'
-import { keyValues, withoutUnits } from '../input/key-values.ts'
+import { withTopicSuggestions } from '../client/suggest.ts'
+import { readTiers, TIER_COLUMNS, type TierUsage } from '../client/tiers.ts'
+import { parseKeyValues, resolveUnits } from '../input/key-values.ts'
 import { addConfig } from './config.ts'
 import { addCatalog } from './topic-catalog.ts'
 
@@ -127,15 +127,15 @@ async function refuseMisspelled(keys: readonly string[]): Promise<void> {
 function newTopic(name: string, options: CreateOptions): NewTopic {
   return {
     name,
-    ...(options.partitions === undefined ? {} : { partitions: positive('--partitions', options.partitions) }),
+    ...(options.partitions === undefined ? {} : { partitions: parsePositiveInt('--partitions', options.partitions) }),
     ...(options.replicationFactor === undefined
       ? {}
-      : { replicationFactor: positive('--replication-factor', options.replicationFactor) }),
-    configs: Object.fromEntries(withoutUnits(keyValues('-c', options.topicConfig))),
+      : { replicationFactor: parsePositiveInt('--replication-factor', options.replicationFactor) }),
+    configs: Object.fromEntries(resolveUnits(parseKeyValues('-c', options.topicConfig))),
   }
 }
 
-function positive(option: string, text: string): number {
+function parsePositiveInt(option: string, text: string): number {
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text)
   throw new CliError(`${option} ${text}: write a number greater than 0`, { exitCode: 2 })
 }
@@ -149,8 +149,8 @@ function addDescribe(command: Command): void {
     .addHelpText('after', '\nExample:\n  ottla topic describe orders')
     .action(async (names: string[], options: ClusterOptions & OutputOptions) => {
       await withKafka(options, async (kafka) => {
-        const topics = await suggestingTopics(kafka, async () => await describeTopics(kafka, names))
-        if (options.output === 'table') print(topics.map(describedText).join('\n'))
+        const topics = await withTopicSuggestions(kafka, async () => await describeTopics(kafka, names))
+        if (options.output === 'table') print(topics.map(formatDescription).join('\n'))
         else
           printRows(topics, options.output, { TOPIC: ({ name }) => name, PARTITIONS: (row) => row.partitions.length })
       })
@@ -160,7 +160,7 @@ function addDescribe(command: Command): void {
 interface DescribedTopic {
   readonly name: string
   readonly id: string
-  readonly partitions: readonly (Partial<Tiers> & {
+  readonly partitions: readonly (Partial<TierUsage> & {
     readonly partition: number
     readonly leader: number
     readonly replicas: readonly number[]
@@ -187,9 +187,9 @@ async function describeTopics(kafka: Kafka, names: readonly string[]): Promise<D
   ])
   const backupsOf = await readBackups(kafka)
   const found = infos.map(({ name, id, partitions }) => {
-    const at = (list: typeof starts, index: number): number | null =>
+    const offsetAt = (list: typeof starts, index: number): number | null =>
       list.succeeded.find((one) => one.topic === name && one.partition === index)?.offset ?? null
-    const own = described.find((one) => one.name === name)!.entries.filter(({ source }) => source === 'topic')
+    const overrides = described.find((one) => one.name === name)!.entries.filter(({ source }) => source === 'topic')
     return {
       name,
       id,
@@ -198,10 +198,10 @@ async function describeTopics(kafka: Kafka, names: readonly string[]): Promise<D
         leader,
         replicas,
         isr,
-        start: at(starts, index),
-        end: at(ends, index),
+        start: offsetAt(starts, index),
+        end: offsetAt(ends, index),
       })),
-      configs: Object.fromEntries(own.map((entry) => [entry.name, entry.value])),
+      configs: Object.fromEntries(overrides.map((entry) => [entry.name, entry.value])),
       backups: backupsOf({ name, id }),
     }
   })
@@ -217,8 +217,8 @@ function isTiered({ configs }: Pick<DescribedTopic, 'configs'>): boolean {
   return configs['remote.storage.enable'] === 'true'
 }
 
-function describedText({ name, id, partitions, configs, backups }: DescribedTopic): string {
-  const own = Object.entries(configs).map(([key, value]) => `${key}=${value ?? ''}`)
+function formatDescription({ name, id, partitions, configs, backups }: DescribedTopic): string {
+  const overrides = Object.entries(configs).map(([key, value]) => `${key}=${value ?? ''}`)
   const rows = table(partitions, {
     PARTITION: (row) => row.partition,
     LEADER: (row) => (row.leader < 0 ? 'none' : row.leader),
@@ -230,9 +230,10 @@ function describedText({ name, id, partitions, configs, backups }: DescribedTopi
     ...(isTiered({ configs }) && TIER_COLUMNS),
   })
   const ages = backups.map(
-    ({ url, atMs }) => `last backup ${duration(Math.max(0, Date.now() - atMs))!} ago, to ${escapeControls(url)}\n`,
+    ({ url, atMs }) =>
+      `last backup ${formatDuration(Math.max(0, Date.now() - atMs))!} ago, to ${escapeControls(url)}\n`,
   )
-  return `${name}  ${id}\n${own.length === 0 ? '' : `${own.join(' ')}\n`}${ages.join('')}\n${rows}`
+  return `${name}  ${id}\n${overrides.length === 0 ? '' : `${overrides.join(' ')}\n`}${ages.join('')}\n${rows}`
 }
 
 function addDelete(command: Command): void {
@@ -244,7 +245,7 @@ function addDelete(command: Command): void {
     .action(async (names: string[], options: ClusterOptions & { readonly yes?: boolean }) => {
       await withKafka(options, async (kafka) => {
         const { topics } = kafka.admin()
-        await suggestingTopics(kafka, async () => await topics.describe(names))
+        await withTopicSuggestions(kafka, async () => await topics.describe(names))
         await confirm(`This deletes ${names.join(', ')} with all records`, options.yes)
         for (const name of await topics.delete(names)) print(`deleted ${name}\n`)
       })
@@ -260,10 +261,10 @@ function addAddPartitions(command: Command): void {
       '\nRecords with the same key may go to another partition than before.\n\nExample:\n  ottla topic add-partitions orders 3',
     )
     .action(async (name: string, count: string, options: ClusterOptions & { readonly dryRun?: boolean }) => {
-      const more = positive('<count>', count)
+      const more = parsePositiveInt('<count>', count)
       await withKafka(options, async (kafka) => {
         const { topics } = kafka.admin()
-        const [info] = await suggestingTopics(kafka, async () => await topics.describe(name))
+        const [info] = await withTopicSuggestions(kafka, async () => await topics.describe(name))
         const total = info!.partitions.length + more
         const validateOnly = options.dryRun === true
         await topics.addPartitions(name, total, { validateOnly })
@@ -295,7 +296,7 @@ async function trim(kafka: Kafka, name: string, { before, partition, yes, dryRun
   const { topics, offsets } = kafka.admin()
   const position = parsePosition(before, Date.now())
   const selection = partition === undefined ? name : { topic: name, partition: Number(partition) }
-  const [starts, ends] = await suggestingTopics(kafka, async () =>
+  const [starts, ends] = await withTopicSuggestions(kafka, async () =>
     Promise.all([offsets.list(selection, 'start'), offsets.list(selection, 'end')]),
   )
   const targets = 'to' in position ? await offsets.list(selection, position.to) : null

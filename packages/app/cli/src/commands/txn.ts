@@ -4,8 +4,8 @@ import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
-import { duration, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
-import { suggestingTopics, suggestingTransactions } from '../client/suggest.ts'
+import { formatDuration, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import { withTopicSuggestions, withTransactionSuggestions } from '../client/suggest.ts'
 
 type Options = ClusterOptions & OutputOptions
 
@@ -45,13 +45,14 @@ function addDescribe(command: Command): void {
     .addHelpText('after', '\nExample:\n  ottla txn describe billing-1')
     .action(async (id: string, options: Options) => {
       await withKafka(options, async (kafka) => {
-        const described = await suggestingTransactions(kafka, id, () => kafka.admin().transactions.describe(id))
+        const described = await withTransactionSuggestions(kafka, id, () => kafka.admin().transactions.describe(id))
         printRows([described], options.output, {
           STATE: (row) => row.state,
           PRODUCER: (row) => row.producerId,
           EPOCH: (row) => row.producerEpoch,
-          TIMEOUT: (row) => duration(row.timeoutMs),
-          'OPEN FOR': (row) => (row.startedAt === null ? null : duration(Math.max(0, Date.now() - row.startedAt))),
+          TIMEOUT: (row) => formatDuration(row.timeoutMs),
+          'OPEN FOR': (row) =>
+            row.startedAt === null ? null : formatDuration(Math.max(0, Date.now() - row.startedAt)),
           PARTITIONS: (row) => row.partitions.map(({ topic, partition }) => `${topic}-${partition}`),
         })
       })
@@ -65,7 +66,10 @@ function addProducers(command: Command): void {
     .addHelpText('after', '\nExample:\n  ottla txn producers orders')
     .action(async (topic: string, options: Options) => {
       await withKafka(options, async (kafka) => {
-        const producers = await suggestingTopics(kafka, async () => await kafka.admin().transactions.producers(topic))
+        const producers = await withTopicSuggestions(
+          kafka,
+          async () => await kafka.admin().transactions.producers(topic),
+        )
         printRows(producers, options.output, {
           PARTITION: (row) => row.partition,
           PRODUCER: (row) => row.producerId,

@@ -6,7 +6,7 @@ import { NodeClock } from '@ottla/server'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { durationOf } from '../client/offset-position.ts'
-import { duration, note, print } from '../client/print.ts'
+import { formatDuration, note, print } from '../client/print.ts'
 import { Webhook } from '../client/webhook.ts'
 
 interface WatchOptions extends ClusterOptions {
@@ -38,7 +38,7 @@ Example:
 
 async function run(options: WatchOptions): Promise<void> {
   const afterMs = durationOf(options.after)
-  const everyMs = durationOf(options.every)
+  const pollIntervalMs = durationOf(options.every)
   const webhook = options.webhook === undefined ? null : webhookOf(options.webhook)
   const clock = new NodeClock()
   const stop = new ShutdownSignal()
@@ -50,10 +50,10 @@ async function run(options: WatchOptions): Promise<void> {
       isOver = true
     })
     while (!isOver) {
-      const news = await alerts.poll()
-      for (const alert of news) print(`${new Date(clock.now()).toISOString()} ${messageOf(alert)}\n`)
-      await webhook?.send(news.map((alert) => ({ ...alert, text: messageOf(alert) })))
-      await settledWithin(clock, everyMs, stop.requested)
+      const newAlerts = await alerts.poll()
+      for (const alert of newAlerts) print(`${new Date(clock.now()).toISOString()} ${messageOf(alert)}\n`)
+      await webhook?.send(newAlerts.map((alert) => ({ ...alert, text: messageOf(alert) })))
+      await settledWithin(clock, pollIntervalMs, stop.requested)
     }
     alerts.close()
   })
@@ -67,5 +67,5 @@ function webhookOf(text: string): Webhook {
 
 function messageOf({ text, isOver, since }: Alert): string {
   if (!isOver) return `Problem: ${text}`
-  return `Over after ${duration(Date.now() - since)}: ${text}`
+  return `Over after ${formatDuration(Date.now() - since)}: ${text}`
 }

@@ -15,7 +15,7 @@ type ReadSecret = (name: string) => string
 export const SECRETS_DIR = '/etc/kafka/secrets'
 
 /** Variables for the JVM and Kafka's scripts, which are not broker configs. */
-const NOT_KEYS: ReadonlySet<string> = new Set([
+const NON_CONFIG_VARIABLES: ReadonlySet<string> = new Set([
   'KAFKA_VERSION',
   'KAFKA_HEAP_OPTS',
   'KAFKA_OPTS',
@@ -78,7 +78,9 @@ function withoutReferenced(environment: Environment, mounted: string | null): En
 
 function keysOf(environment: Environment): [string, string][] {
   return Object.entries(environment)
-    .filter(([name]) => name.startsWith('KAFKA_') && !NOT_KEYS.has(name) && !SECRET.test(name))
+    .filter(
+      ([name]) => name.startsWith('KAFKA_') && !NON_CONFIG_VARIABLES.has(name) && !SECRET_VARIABLE_PATTERN.test(name),
+    )
     .map(([name, value]) => [keyOf(name), value ?? ''])
 }
 
@@ -104,7 +106,7 @@ function withListeners(environment: Environment): Environment {
   }
 }
 
-const SECRET = /^KAFKA_SSL_(KEYSTORE|TRUSTSTORE|KEY)_(FILENAME|CREDENTIALS)$/
+const SECRET_VARIABLE_PATTERN = /^KAFKA_SSL_(KEYSTORE|TRUSTSTORE|KEY)_(FILENAME|CREDENTIALS)$/
 
 /**
  * KAFKA_SSL_KEYSTORE_FILENAME names a file in the directory for secrets, KAFKA_SSL_KEYSTORE_CREDENTIALS a file with its
@@ -112,7 +114,7 @@ const SECRET = /^KAFKA_SSL_(KEYSTORE|TRUSTSTORE|KEY)_(FILENAME|CREDENTIALS)$/
  */
 function secretsOf(environment: Environment, readSecret: ReadSecret): [string, string][] {
   return Object.entries(environment).flatMap(([name, value = '']): [string, string][] => {
-    const [, what, kind] = SECRET.exec(name) ?? []
+    const [, what, kind] = SECRET_VARIABLE_PATTERN.exec(name) ?? []
     if (what === undefined || value === '') return []
     const key = `ssl.${what.toLowerCase()}`
     return kind === 'FILENAME'

@@ -37,7 +37,7 @@ export async function quorumFormatOf(config: BrokerConfig, clusterId: string, lo
       'several controllers with empty directories must join by themselves: set KAFKA_CONTROLLER_QUORUM_AUTO_JOIN_ENABLE=true, or format the directories before',
     )
   }
-  if (!(await isOwn(config, first!))) {
+  if (!(await isLocalEndpoint(config, first!))) {
     logger.log('info', `this controller joins the quorum. A new cluster begins at ${formatAddress(first!)}`)
     return JOIN
   }
@@ -49,7 +49,7 @@ export async function quorumFormatOf(config: BrokerConfig, clusterId: string, lo
 }
 
 /** A container often does not know its own external host name, so fall back to DNS. */
-async function isOwn(config: BrokerConfig, { host, port }: Address): Promise<boolean> {
+async function isLocalEndpoint(config: BrokerConfig, { host, port }: Address): Promise<boolean> {
   const endpoints = controllerEndpoints(config, hostname()).filter((own) => own.port === port)
   if (endpoints.some((own) => own.host === host)) return true
   if (endpoints.every((own) => own.host !== hostname())) return false

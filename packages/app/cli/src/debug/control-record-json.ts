@@ -19,21 +19,23 @@ export interface ControlRecordForm {
 }
 
 /** Message types of the values. Abort and commit have their own format. */
-const MESSAGES: ReadonlyMap<number, string> = new Map([
+const VALUE_MESSAGE_TYPES: ReadonlyMap<number, string> = new Map([
   [ControlRecordType.LEADER_CHANGE, 'LeaderChangeMessage'],
   [ControlRecordType.SNAPSHOT_HEADER, 'SnapshotHeaderRecord'],
   [ControlRecordType.SNAPSHOT_FOOTER, 'SnapshotFooterRecord'],
   [ControlRecordType.KRAFT_VERSION, 'KRaftVersionRecord'],
   [ControlRecordType.KRAFT_VOTERS, 'VotersRecord'],
 ])
-const NAMES: ReadonlyMap<number, string> = new Map(Object.entries(ControlRecordType).map(([name, id]) => [id, name]))
+const TYPE_NAMES: ReadonlyMap<number, string> = new Map(
+  Object.entries(ControlRecordType).map(([name, id]) => [id, name]),
+)
 
 /** null if the key does not belong to a control record. */
 export function controlRecordForm(key: Buffer | null, value: Buffer | null): ControlRecordForm | null {
   const known = readControlRecordType(key)
   if (known === null || key === null) return null
   const typeId = key.readInt16BE(2)
-  return { type: NAMES.get(typeId) ?? 'UNKNOWN', typeId, json: controlValueJson(typeId, value) }
+  return { type: TYPE_NAMES.get(typeId) ?? 'UNKNOWN', typeId, json: controlValueJson(typeId, value) }
 }
 
 function controlValueJson(typeId: number, value: Buffer | null): JsonObject | null {
@@ -41,7 +43,7 @@ function controlValueJson(typeId: number, value: Buffer | null): JsonObject | nu
     const epoch = readCoordinatorEpoch(value)
     return epoch === null ? null : new Map([['coordinatorEpoch', BigInt(epoch)]])
   }
-  const name = MESSAGES.get(typeId)
+  const name = VALUE_MESSAGE_TYPES.get(typeId)
   const schema = name === undefined ? null : messageSchema(name)
   if (schema === null || value === null || value.length < 2) return null
   try {

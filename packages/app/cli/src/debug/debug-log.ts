@@ -30,7 +30,7 @@ export interface DebugLogOptions {
 }
 
 /** The size limit for files that are read completely. Segments and KRaft snapshots are read in parts. */
-const MAX_WHOLE_FILE = 256 * 1024 * 1024
+const MAX_BUFFERED_FILE_BYTES = 256 * 1024 * 1024
 const TEXT_FILES =
   /^(?:leader-epoch-checkpoint|.+-offset-checkpoint|partition\.metadata|quorum-state|.+\.properties|\.kafka_cleanshutdown)$/
 
@@ -72,12 +72,13 @@ async function dump(path: string, write: (line: string) => void, options: DebugL
   }
   const isSnapshot = name.endsWith('.checkpoint')
   if (isSnapshot || name.endsWith('.log')) {
-    const ofPlace = isSnapshot ? 'cluster-metadata' : decoderOfDirectory(basename(dirname(resolve(path))))
-    const decoder = recordDecoder(options.decoder ?? ofPlace)
+    const defaultDecoder = isSnapshot ? 'cluster-metadata' : decoderOfDirectory(basename(dirname(resolve(path))))
+    const decoder = recordDecoder(options.decoder ?? defaultDecoder)
     return dumpLog(path, write, { decoder, skipRecordMetadata: options.skipRecordMetadata ?? false })
   }
   const { size } = await stat(path)
-  if (size > MAX_WHOLE_FILE) throw new DebugLogError(`${path} has ${size} bytes: more than ${MAX_WHOLE_FILE}`)
+  if (size > MAX_BUFFERED_FILE_BYTES)
+    throw new DebugLogError(`${path} has ${size} bytes: more than ${MAX_BUFFERED_FILE_BYTES}`)
   if (name.endsWith('.index')) return dumpOffsetIndex(path, write, indexOptions)
   if (name.endsWith('.timeindex')) return dumpTimeIndex(path, write, indexOptions)
   if (name.endsWith('.txnindex')) return dumpTxnIndex(path, write)

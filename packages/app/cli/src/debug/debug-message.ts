@@ -17,7 +17,7 @@ import {
 } from '@ottla/protocol'
 
 /** The maximum length of a line: enough for the largest frame that Kafka accepts (100 MiB) in hex. */
-const MAX_LINE = 256 * 1024 * 1024
+const MAX_LINE_LENGTH = 256 * 1024 * 1024
 
 /** Writes one line for each line that is not blank. Throws only errors of `lines` and `write`. */
 export async function debugMessage(lines: AsyncIterable<string>, write: (line: string) => void): Promise<void> {
@@ -29,7 +29,7 @@ export async function debugMessage(lines: AsyncIterable<string>, write: (line: s
 export function debugLine(line: string): string {
   const response: JsonObject = new Map()
   try {
-    explain(line, response)
+    describeMessage(line, response)
   } catch (error) {
     if (!(error instanceof JsonError || error instanceof ProtocolError || error instanceof InputError)) throw error
     response.set('error', error.message)
@@ -42,8 +42,8 @@ class InputError extends Error {
   override name = 'InputError'
 }
 
-function explain(line: string, response: JsonObject): void {
-  if (line.length > MAX_LINE) throw new InputError('line too long')
+function describeMessage(line: string, response: JsonObject): void {
+  if (line.length > MAX_LINE_LENGTH) throw new InputError('line too long')
   const input = parseJson(line)
   if (!(input instanceof Map)) throw new InputError('not an object')
   const type = input.get('type')

@@ -45,7 +45,7 @@ const MAX_PRINTED_BYTES = 2048
 /** The limit for the decompressed size of a message of magic 0 or 1. All its records are in memory at once. */
 const MAX_DECOMPRESSED_LEGACY = 32 * 1024 * 1024
 /** The maximum number of characters for the records of a batch. */
-const MAX_PRINTED_RECORDS = 200 * 1024 * 1024
+const MAX_RECORDS_JSON_LENGTH = 200 * 1024 * 1024
 
 export type DescribedBatch =
   | { readonly error: string }
@@ -95,7 +95,7 @@ function describeMessage(buffer: Buffer, at: number, size: number, maxDecompress
   const decompressed = codec === CompressionCodec.NONE ? 0 : bytesOf(records)
   return {
     error: null,
-    json: list.within(json),
+    json: list.serializeWithBatch(json),
     bytes: buffer.subarray(at, at + size),
     decompressedBytes: decompressed,
   }
@@ -127,7 +127,7 @@ function describeRecordBatch(buffer: Buffer, at: number, size: number, maxDecomp
   if (list.tooLong) return { error: 'too many records to print' }
   return {
     error: null,
-    json: list.within(headerJson(buffer, at, size, compression)),
+    json: list.serializeWithBatch(headerJson(buffer, at, size, compression)),
     bytes: rebuilt === null ? buffer.subarray(at, at + size) : rebuilt.build(),
     decompressedBytes: codec === CompressionCodec.NONE ? 0 : cursor.bytes.length,
   }
@@ -245,11 +245,11 @@ class RecordList {
   }
 
   get tooLong(): boolean {
-    return this.length > MAX_PRINTED_RECORDS
+    return this.length > MAX_RECORDS_JSON_LENGTH
   }
 
   /** The text of the batch. The records are its last key. */
-  within(batch: JsonObject): string {
+  serializeWithBatch(batch: JsonObject): string {
     return `${printJson(batch).slice(0, -1)},"records":[${this.parts.join(',')}]}`
   }
 }

@@ -6,7 +6,7 @@ import { escapeControls } from '@ottla/server'
 import { notServedLines } from '../node/not-served.ts'
 
 /** The minimum interval between lines about the same client. */
-const QUIET_MS = 60_000
+const CLIENT_LOG_INTERVAL_MS = 60_000
 const MAX_CLIENTS = 1000
 
 /** `write` gets whole lines; `now` is the wall clock in ms. */
@@ -21,7 +21,7 @@ export function activityLines(write: (line: string) => void, now: () => number):
       const key = `${host} ${name}`
       const last = seen.get(key)
       seen.set(key, now())
-      if (last === undefined || now() - last >= QUIET_MS) print(name)
+      if (last === undefined || now() - last >= CLIENT_LOG_INTERVAL_MS) print(name)
     },
     requestNotServed: notServedLines(print),
     topicCreated: ({ name, partitions, automatic }) => {

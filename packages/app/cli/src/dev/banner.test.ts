@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { devCommand, errorText, ottlaCommand, VERSION } from '@ottla/host/process'
 import { describe, expect, it, vi } from 'vitest'
-import { keyValues } from '../input/key-values.ts'
+import { parseKeyValues } from '../input/key-values.ts'
 import { notServedLines } from '../node/not-served.ts'
 import { activityLines } from './activity.ts'
 import { type BannerInfo, banner, bannerJson, styleFor } from './banner.ts'
@@ -158,10 +158,10 @@ describe('errors', () => {
   })
 
   it('explain how to write key=value options', () => {
-    expect([...keyValues('--override', ['a = b=c', 'd='])]).toEqual([
+    expect([...parseKeyValues('--override', ['a = b=c', 'd='])]).toEqual([
       ['a', 'b=c'],
       ['d', ''],
     ])
-    expect(() => keyValues('--override', ['=x'])).toThrow('--override =x: write it as key=value')
+    expect(() => parseKeyValues('--override', ['=x'])).toThrow('--override =x: write it as key=value')
   })
 })

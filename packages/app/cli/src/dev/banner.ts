@@ -33,7 +33,7 @@ export interface BannerInfo {
 /** Gives text a colour or another style, if the output is a terminal. */
 export type Style = (kind: 'bold' | 'dim' | 'cyan', text: string) => string
 
-const CODES = { bold: 1, dim: 2, cyan: 36 } as const
+const ANSI_CODES = { bold: 1, dim: 2, cyan: 36 } as const
 
 /** Uses colours on a terminal, unless the user has set NO_COLOR (no-color.org). */
 export function styleFor(
@@ -42,7 +42,7 @@ export function styleFor(
 ): Style {
   const noColor = env['NO_COLOR']
   if (stream.isTTY !== true || (noColor !== undefined && noColor !== '')) return (_kind, text) => text
-  return (kind, text) => `\u001b[${CODES[kind]}m${text}\u001b[0m`
+  return (kind, text) => `\u001b[${ANSI_CODES[kind]}m${text}\u001b[0m`
 }
 
 export function bannerJson({
@@ -59,8 +59,8 @@ export function bannerJson({
   return `${JSON.stringify({ kafka, http, registry, gateway, connect, sql, data, clusterId, readyMs })}\n`
 }
 
-export function banner(started: BannerInfo, style: Style): string {
-  const { kafka, http, registry, gateway, connect, sql, shownData, readyMs, topic, command, memoryCommand } = started
+export function banner(info: BannerInfo, style: Style): string {
+  const { kafka, http, registry, gateway, connect, sql, shownData, readyMs, topic, command, memoryCommand } = info
   const cluster = kafka === DEFAULT_CLUSTER ? '' : ` -b ${kafka}`
   const where =
     shownData === null ? 'data in memory, lost at the end' : `data in ${shownData} (in memory: ${memoryCommand})`

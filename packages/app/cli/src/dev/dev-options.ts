@@ -1,5 +1,3 @@
-/** The options of `ottla dev`. */
-
 import { mkdir, stat, writeFile } from 'node:fs/promises'
 import { relative } from 'node:path'
 import { DEV_AUDIT_TOPIC } from '@ottla/base/system-topics'

@@ -7,16 +7,16 @@ import type { LocalNode } from './local-cluster.ts'
 
 export interface LocalBrokerEvents {
   /** The process exited unexpectedly. */
-  readonly died: (broker: LocalBroker, how: string) => void
+  readonly died: (broker: LocalBroker, reason: string) => void
   /** The broker has restarted. */
   readonly returned: (broker: LocalBroker) => void
 }
 
 /** Long enough to see that the cluster works without the broker. */
-export const RESTART_MS = 10_000
+export const RESTART_DELAY_MS = 10_000
 
 /** The graceful shutdown timeout. */
-const STOP_MS = 20_000
+const STOP_TIMEOUT_MS = 20_000
 
 export class LocalBroker {
   readonly id: number
@@ -28,8 +28,8 @@ export class LocalBroker {
   readonly #node: LocalNode
   readonly #events: LocalBrokerEvents
   #child: ChildProcess | null = null
-  #ended: Promise<void> = Promise.resolve()
-  #restart: NodeJS.Timeout | null = null
+  #exited: Promise<void> = Promise.resolve()
+  #restartTimer: NodeJS.Timeout | null = null
   #stopping = false
 
   constructor(node: LocalNode, events: LocalBrokerEvents) {
@@ -57,11 +57,11 @@ export class LocalBroker {
     this.#child = child
     let isReady = false
     let out = ''
-    this.#ended = new Promise((resolve) => {
+    this.#exited = new Promise((resolve) => {
       child.once('exit', (code, signal) => {
         this.#child = null
         resolve()
-        if (isReady && !this.#stopping) this.#died(signal ?? `status ${code}`)
+        if (isReady && !this.#stopping) this.#scheduleRestart(signal ?? `status ${code}`)
       })
     })
     await new Promise<void>((resolve, reject) => {
@@ -74,41 +74,41 @@ export class LocalBroker {
         this.clusterId = /cluster (\S+),/.exec(out)![1]!
         resolve()
       })
-      void this.#ended.then(() => reject(new CliError(`broker ${this.id} ended: ${lastLineOf(log)}`)))
+      void this.#exited.then(() => reject(new CliError(`broker ${this.id} ended: ${lastLineOf(log)}`)))
     })
   }
 
   /** Asks the broker to stop, and kills it if it does not. Resolves when it has ended. */
   async stop(): Promise<void> {
     this.#stopping = true
-    if (this.#restart !== null) clearTimeout(this.#restart)
+    if (this.#restartTimer !== null) clearTimeout(this.#restartTimer)
     const child = this.#child
     if (child === null) return
     child.kill('SIGTERM')
     // A process that SIGSTOP has frozen handles no signal until it continues.
     if (process.platform !== 'win32') child.kill('SIGCONT')
     const kill = (): void => void child.kill('SIGKILL')
-    const limit = setTimeout(() => {
-      process.stderr.write(`broker ${this.id} has not stopped in ${STOP_MS / 1000} s, and is killed\n`)
+    const killTimer = setTimeout(() => {
+      process.stderr.write(`broker ${this.id} has not stopped in ${STOP_TIMEOUT_MS / 1000} s, and is killed\n`)
       kill()
-    }, STOP_MS)
+    }, STOP_TIMEOUT_MS)
     // A second Ctrl-C exits immediately, and must not orphan the broker.
     process.once('exit', kill)
-    await this.#ended
-    clearTimeout(limit)
+    await this.#exited
+    clearTimeout(killTimer)
     process.removeListener('exit', kill)
   }
 
-  #died(how: string): void {
-    this.#events.died(this, how)
-    this.#restart = setTimeout(() => {
+  #scheduleRestart(reason: string): void {
+    this.#events.died(this, reason)
+    this.#restartTimer = setTimeout(() => {
       this.start().then(
         () => this.#events.returned(this),
         (error: Error) => {
-          if (!this.#stopping) this.#died(error.message)
+          if (!this.#stopping) this.#scheduleRestart(error.message)
         },
       )
-    }, RESTART_MS)
+    }, RESTART_DELAY_MS)
   }
 }
 

@@ -35,10 +35,10 @@ const MAX_CONTROLLERS = 5
 export async function prepareLocalCluster(options: LocalClusterOptions): Promise<LocalNode[]> {
   const { brokers, kafkaPort, httpPort, otherCommand, dir } = options
   const ids = Array.from({ length: brokers }, (_, at) => at + 1)
-  const kafkaPorts = await portsFrom(kafkaPort, brokers, otherCommand)
-  const controllerPorts = await portsFrom(controllerPortFor(kafkaPort), brokers, otherCommand)
+  const kafkaPorts = await findFreePorts(kafkaPort, brokers, otherCommand)
+  const controllerPorts = await findFreePorts(controllerPortFor(kafkaPort), brokers, otherCommand)
   // With port 0 in its settings, a broker would have another address after each restart.
-  const httpPorts = httpPort === 0 ? await portsFrom(0, brokers, otherCommand) : httpPortsFrom(httpPort, brokers)
+  const httpPorts = httpPort === 0 ? await findFreePorts(0, brokers, otherCommand) : httpPortsFrom(httpPort, brokers)
   // Use an odd number, because one more controller would not tolerate more failures.
   const controllers = Math.min(MAX_CONTROLLERS, brokers - ((brokers + 1) % 2))
   // A static quorum, so that the ports can change between runs.
@@ -122,7 +122,7 @@ function controllerPortFor(kafkaPort: number): number {
 }
 
 /** Returns ports that are currently free. */
-async function portsFrom(first: number, count: number, otherCommand: string): Promise<number[]> {
+async function findFreePorts(first: number, count: number, otherCommand: string): Promise<number[]> {
   const network = new NodeNetwork()
   const candidates = Array.from(
     { length: count },

@@ -5,7 +5,7 @@ export type Configs = ReadonlyMap<string, string | null>
 /** Kafka encodes "unlimited" as the largest int64, which a Date cannot represent. */
 const NO_LIMIT = 1e15
 
-/** A config that is missing gives no bound. */
+/** A missing or unlimited config yields Infinity. */
 function msOf(configs: Configs, key: string): number {
   const value = Number(configs.get(key) ?? -1)
   return value >= 0 && value < NO_LIMIT ? value : Number.POSITIVE_INFINITY
@@ -20,20 +20,20 @@ export const isTiered = (topic: Configs): boolean => topic.get('remote.storage.e
 
 /** Log cleanup runs periodically, and segment files are deleted after a further delay. */
 function delayOf(topic: Configs, brokers: readonly Configs[], ...tasks: string[]): number {
-  const pauses = ['log.retention.check.interval.ms', ...tasks]
-  const slowest = Math.max(...brokers.map((one) => pauses.reduce((sum, key) => sum + msOf(one, key), 0)))
+  const intervalKeys = ['log.retention.check.interval.ms', ...tasks]
+  const slowest = Math.max(...brokers.map((one) => intervalKeys.reduce((sum, key) => sum + msOf(one, key), 0)))
   return slowest + msOf(topic, 'file.delete.delay.ms')
 }
 
-/** For the records before a tombstone. Without `max.compaction.lag.ms`, the cleaner waits for enough new records. */
-export function compactedBy(topic: Configs, brokers: readonly Configs[], tombstoneMs: number): number | null {
+/** The deadline for compacting away the records before a tombstone. Unbounded without `max.compaction.lag.ms`. */
+export function compactionDeadline(topic: Configs, brokers: readonly Configs[], tombstoneMs: number): number | null {
   if (!hasPolicy(topic, 'compact') || brokers.some((one) => one.get('log.cleaner.enable') === 'false')) return null
   const lag = msOf(topic, 'max.compaction.lag.ms') + msOf(topic, 'min.compaction.lag.ms')
   return bounded(tombstoneMs + lag + delayOf(topic, brokers, 'log.cleaner.backoff.ms'))
 }
 
 /** Retention removes a segment when its newest record is too old, which can be `segment.ms` after this one. */
-export function expiredBy(topic: Configs, brokers: readonly Configs[], recordMs: number): number | null {
+export function retentionDeadline(topic: Configs, brokers: readonly Configs[], recordMs: number): number | null {
   // The cleaner merges segments, so an old record can share one with new records.
   if (!hasPolicy(topic, 'delete') || hasPolicy(topic, 'compact')) return null
   const delay = delayOf(topic, brokers, ...(isTiered(topic) ? ['remote.log.manager.task.interval.ms'] : []))

@@ -10,7 +10,7 @@ import { readBackups } from '@ottla/platform'
 import { PERSON_KEY_MS, personOf, type RegistryClient } from '@ottla/schema'
 import { pluralize } from '../client/print.ts'
 import { withStore } from '../commands/backup.ts'
-import { type Configs, compactedBy, expiredBy, hasPolicy, isTiered } from './deadlines.ts'
+import { type Configs, compactionDeadline, hasPolicy, isTiered, retentionDeadline } from './deadlines.ts'
 import { type KeyMatches, search } from './search.ts'
 
 export interface Step {
@@ -66,7 +66,7 @@ async function configsOf(kafka: Kafka, type: 'topic' | 'broker', name: string): 
 }
 
 /** Being unable to compute a deadline must not prevent the erasure. */
-function withoutBound(error: unknown): Configs {
+function emptyIfInaccessible(error: unknown): Configs {
   const isHidden =
     error instanceof KafkaError && ['TOPIC_AUTHORIZATION_FAILED', 'UNKNOWN_TOPIC_OR_PARTITION'].includes(error.code)
   if (isHidden) return new Map()
@@ -99,7 +99,7 @@ async function keySteps(
   // A topic is not listed for a user who has only DESCRIBE_CONFIGS on it.
   const topics = await Promise.all(
     (names.length === 0 ? [PERSON_KEY_TOPIC] : names).map((name) =>
-      configsOf(kafka, 'topic', name).catch(withoutBound),
+      configsOf(kafka, 'topic', name).catch(emptyIfInaccessible),
     ),
   )
   const subjects = keys.map(({ subject }) => subject).join(', ')
@@ -111,7 +111,7 @@ async function keySteps(
       run: destroy,
       remains: 'destroyed keys, in old segments',
       until(nowMs) {
-        const times = topics.map((topic) => compactedBy(topic, brokers, nowMs))
+        const times = topics.map((topic) => compactionDeadline(topic, brokers, nowMs))
         return times.includes(null) ? null : Math.max(...(times as number[]))
       },
     },
@@ -141,7 +141,7 @@ function stepsOfTopic(cluster: Cluster, place: string, topic: Configs, found: Ke
   const records = `${pluralize(found.records, 'record')} with this key`
   if (!hasPolicy(topic, 'compact')) {
     const remains = `${found.records === 0 ? 'the id, in a tombstone' : records}${isTiered(topic) ? ', also in tiered storage' : ''}`
-    return [{ ...step, remains, until: () => expiredBy(topic, brokers, found.newestMs) }]
+    return [{ ...step, remains, until: () => retentionDeadline(topic, brokers, found.newestMs) }]
   }
   const tombstone = { ...step, remains: 'the id in its tombstone, until a compaction after delete.retention.ms' }
   if (found.records === 0) return [tombstone]
@@ -153,10 +153,10 @@ function stepsOfTopic(cluster: Cluster, place: string, topic: Configs, found: Ke
     await using producer = kafka.producer()
     for (const partition of found.partitions) await producer.send(place, { key: id, value: null, partition })
   }
-  const hint = compactedBy(topic, brokers, 0) === null ? '. For a bound, set max.compaction.lag.ms' : ''
+  const hint = compactionDeadline(topic, brokers, 0) === null ? '. For a bound, set max.compaction.lag.ms' : ''
   const action = `write ${pluralize(found.partitions.size, 'tombstone')}`
   return [
-    { ...step, action, run, remains: `${records}${hint}`, until: (nowMs) => compactedBy(topic, brokers, nowMs) },
+    { ...step, action, run, remains: `${records}${hint}`, until: (nowMs) => compactionDeadline(topic, brokers, nowMs) },
     tombstone,
   ]
 }
@@ -166,7 +166,7 @@ async function backupSteps(
   urls: readonly string[],
   owner: { topic: string; person: string },
 ): Promise<Step[]> {
-  const PLAIN = 'all that is not encrypted, until you delete the backup'
+  const UNENCRYPTED_REMAINS = 'all that is not encrypted, until you delete the backup'
   const steps: Step[] = []
   for (const url of urls) {
     const place = await withStore(url, false, (store) => Promise.resolve(store.url))
@@ -176,15 +176,15 @@ async function backupSteps(
         if (erased === 0)
           onWarning?.(`${place} has no key of this person. If you expected one, check the id and the URL`)
       })
-    steps.push({ kind: 'backup', place, action: "erase the person's keys", run, remains: PLAIN })
+    steps.push({ kind: 'backup', place, action: "erase the person's keys", run, remains: UNENCRYPTED_REMAINS })
   }
-  const [notes] = await rightsOfTopics(kafka.engine, [BACKUPS_TOPIC])
-  if (!notes!.mayRead && !notes!.isMissing)
+  const [backupTopicRights] = await rightsOfTopics(kafka.engine, [BACKUPS_TOPIC])
+  if (!backupTopicRights!.mayRead && !backupTopicRights!.isMissing)
     return [
       ...steps,
       { kind: 'backup', place: 'backups', remains: `unknown, because you may not read ${BACKUPS_TOPIC}` },
     ]
   const others = (await readBackups(kafka))().filter(({ url }) => !steps.some(({ place }) => place === url))
-  const remains = `the keys, until you erase again with --backup: backup runs never remove keys. And ${PLAIN}`
+  const remains = `the keys, until you erase again with --backup: backup runs never remove keys. And ${UNENCRYPTED_REMAINS}`
   return [...steps, ...others.map(({ url }): Step => ({ kind: 'backup', place: url, remains }))]
 }

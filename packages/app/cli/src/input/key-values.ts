@@ -2,7 +2,7 @@ import { configValueOf } from '@ottla/base'
 import { CliError } from '@ottla/host/process'
 
 /** Parses the `key=value` entries of an option that may be repeated. Throws CliError. */
-export function keyValues(option: string, entries: readonly string[]): Map<string, string> {
+export function parseKeyValues(option: string, entries: readonly string[]): Map<string, string> {
   const pairs = entries.map((entry): [string, string] => {
     const at = entry.indexOf('=')
     if (at < 1) throw new CliError(`${option} ${entry}: write it as key=value`)
@@ -12,12 +12,12 @@ export function keyValues(option: string, entries: readonly string[]): Map<strin
 }
 
 /** Converts the units in the values of configs: `retention.ms=7d`. Throws CliError. */
-export function withoutUnits(configs: Iterable<readonly [string, string]>): Map<string, string> {
-  return asUsage(() => new Map(Array.from(configs, ([key, value]) => [key, configValueOf(key, value)])))
+export function resolveUnits(configs: Iterable<readonly [string, string]>): Map<string, string> {
+  return withUsageErrors(() => new Map(Array.from(configs, ([key, value]) => [key, configValueOf(key, value)])))
 }
 
 /** Runs a parser. Its RangeError becomes a CliError for wrong usage. */
-export function asUsage<T>(parse: () => T): T {
+export function withUsageErrors<T>(parse: () => T): T {
   try {
     return parse()
   } catch (error) {

@@ -3,12 +3,12 @@ import type { Kafka } from '@ottla/client'
 import { broker } from '@ottla/client/internal'
 import { VERSION } from '@ottla/host/process'
 import { type ApiInfo, ApiVersionsRequestType, apiInfo } from '@ottla/protocol'
-import { CONNECTION, printLine, type Tool, withCluster } from './tool.ts'
+import { CONNECTION_OPTIONS, printLine, type Tool, withCluster } from './tool.ts'
 
 export const brokerApiVersions: Tool = {
   description: 'shows which requests each broker understands',
   flags: [],
-  values: CONNECTION,
+  values: CONNECTION_OPTIONS,
   run: async (options) => await withCluster(options, printAll),
 }
 

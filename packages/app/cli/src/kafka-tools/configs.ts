@@ -3,10 +3,10 @@ import type { Kafka } from '@ottla/client'
 import { anyBroker, broker } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import { DescribeConfigsRequestType } from '@ottla/protocol'
-import { withoutUnits } from '../input/key-values.ts'
+import { resolveUnits } from '../input/key-values.ts'
 import { readProperties } from '../node/config-file.ts'
 import type { ToolOptions } from './options.ts'
-import { CONNECTION, printLine, type Tool, withCluster } from './tool.ts'
+import { CONNECTION_OPTIONS, printLine, type Tool, withCluster } from './tool.ts'
 import { alterUser, describeUsers, type Entity } from './user-configs.ts'
 
 const ACTIONS = ['describe', 'alter'] as const
@@ -35,7 +35,7 @@ const SOURCES = [
 ] as const
 
 /** `--topic orders` means `--entity-type topics --entity-name orders`. */
-const SHORT: Readonly<Record<string, string>> = {
+const ENTITY_SHORTHANDS: Readonly<Record<string, string>> = {
   topic: 'topics',
   broker: 'brokers',
   'broker-logger': 'broker-loggers',
@@ -45,7 +45,7 @@ const SHORT: Readonly<Record<string, string>> = {
   client: 'clients',
   ip: 'ips',
 }
-const SHORT_DEFAULTS: Readonly<Record<string, string>> = {
+const DEFAULT_ENTITY_SHORTHANDS: Readonly<Record<string, string>> = {
   'broker-defaults': 'brokers',
   'user-defaults': 'users',
   'client-defaults': 'clients',
@@ -54,15 +54,15 @@ const SHORT_DEFAULTS: Readonly<Record<string, string>> = {
 
 export const configs: Tool = {
   description: 'shows and changes the configs of topics, brokers, groups, users and clients',
-  flags: [...ACTIONS, 'all', 'force', 'entity-default', ...Object.keys(SHORT_DEFAULTS)],
+  flags: [...ACTIONS, 'all', 'force', 'entity-default', ...Object.keys(DEFAULT_ENTITY_SHORTHANDS)],
   values: [
-    ...CONNECTION,
+    ...CONNECTION_OPTIONS,
     'entity-type',
     'entity-name',
     'add-config',
     'add-config-file',
     'delete-config',
-    ...Object.keys(SHORT),
+    ...Object.keys(ENTITY_SHORTHANDS),
   ],
   run: async (options) => {
     const action = options.action(ACTIONS)
@@ -85,7 +85,7 @@ export const configs: Tool = {
         else
           await kafka
             .admin()
-            .configs.change({ type: resource, name: name! }, { set: Object.fromEntries(withoutUnits(set)), reset })
+            .configs.change({ type: resource, name: name! }, { set: Object.fromEntries(resolveUnits(set)), reset })
         printLine(
           `Completed updating ${name === '' ? `default config for ${type} in the cluster` : `config for ${type.slice(0, -1)} ${name}`}.`,
         )
@@ -100,8 +100,12 @@ function entitiesOf(options: ToolOptions): Entity[] {
   const names: (string | null)[] = [...options.all('entity-name'), ...(options.has('entity-default') ? [''] : [])]
   const entities: Entity[] = [
     ...options.all('entity-type').map((type, at) => ({ type, name: names[at] ?? null })),
-    ...Object.entries(SHORT).flatMap(([option, type]) => options.all(option).map((name) => ({ type, name }))),
-    ...Object.entries(SHORT_DEFAULTS).flatMap(([option, type]) => (options.has(option) ? [{ type, name: '' }] : [])),
+    ...Object.entries(ENTITY_SHORTHANDS).flatMap(([option, type]) =>
+      options.all(option).map((name) => ({ type, name })),
+    ),
+    ...Object.entries(DEFAULT_ENTITY_SHORTHANDS).flatMap(([option, type]) =>
+      options.has(option) ? [{ type, name: '' }] : [],
+    ),
   ]
   const types = [...Object.keys(RESOURCES), 'users', 'clients', 'ips']
   for (const { type } of entities) {
@@ -136,7 +140,7 @@ async function addedConfigs(options: ToolOptions): Promise<Map<string, string>> 
 }
 
 async function describe(kafka: Kafka, type: Resources, name: string | null, all: boolean): Promise<void> {
-  const names = await existing(kafka, type)
+  const names = await listEntityNames(kafka, type)
   if (name !== null && !all && !names.includes(name) && (type === 'topics' || type.startsWith('broker'))) {
     printLine(`The ${type.slice(0, -1)} '${name}' doesn't exist and doesn't have dynamic config.`)
     return
@@ -151,7 +155,7 @@ async function describe(kafka: Kafka, type: Resources, name: string | null, all:
   }
 }
 
-async function existing(kafka: Kafka, type: Resources): Promise<string[]> {
+async function listEntityNames(kafka: Kafka, type: Resources): Promise<string[]> {
   if (type === 'topics') return (await kafka.admin().topics.list({ internal: true })).map((topic) => topic.name)
   if (!type.startsWith('broker')) {
     const resources = await kafka.admin().configs.resources()
@@ -170,7 +174,7 @@ async function entryLines(kafka: Kafka, type: Resources, name: string, all: bool
   const response = await kafka.engine.call(DescribeConfigsRequestType, request, to, {
     errorOf: ({ results }) => results[0]?.errorCode ?? 0,
   })
-  const own = type === 'brokers' && name === '' ? 'DYNAMIC_DEFAULT_BROKER_CONFIG' : OWN_SOURCE[type]
+  const own = type === 'brokers' && name === '' ? 'DYNAMIC_DEFAULT_BROKER_CONFIG' : DYNAMIC_SOURCE_BY_TYPE[type]
   return response.results[0]!.configs.filter(({ configSource }) => all || SOURCES[configSource] === own)
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map((entry) => {
@@ -179,7 +183,7 @@ async function entryLines(kafka: Kafka, type: Resources, name: string, all: bool
     })
 }
 
-const OWN_SOURCE: Readonly<Record<Resources, (typeof SOURCES)[number]>> = {
+const DYNAMIC_SOURCE_BY_TYPE: Readonly<Record<Resources, (typeof SOURCES)[number]>> = {
   topics: 'DYNAMIC_TOPIC_CONFIG',
   brokers: 'DYNAMIC_BROKER_CONFIG',
   'broker-loggers': 'DYNAMIC_BROKER_LOGGER_CONFIG',

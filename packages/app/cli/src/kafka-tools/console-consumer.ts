@@ -5,7 +5,7 @@ import { CliError, ShutdownSignal } from '@ottla/host/process'
 import { writeOut } from '../client/read-range.ts'
 import type { ToolOptions } from './options.ts'
 import { recordPrinter } from './record-printer.ts'
-import { CONNECTION, type Tool, withCluster, words } from './tool.ts'
+import { CONNECTION_OPTIONS, type Tool, withCluster, words } from './tool.ts'
 import { topicPattern } from './topic-pattern.ts'
 
 /** All other settings configure the connection. */
@@ -15,7 +15,7 @@ export const consoleConsumer: Tool = {
   description: 'prints the records of topics',
   flags: ['from-beginning', 'skip-message-on-error', 'enable-systest-events'],
   values:
-    words(`${CONNECTION.join(' ')} consumer.config command-property consumer-property topic include whitelist partition offset
+    words(`${CONNECTION_OPTIONS.join(' ')} consumer.config command-property consumer-property topic include whitelist partition offset
     max-messages timeout-ms isolation-level group formatter property formatter-property key-deserializer value-deserializer`),
   run: async (options) => {
     const settings = options.pairs('consumer-property', 'command-property')

@@ -2,21 +2,22 @@
 import type { CompressionName, ProducerRecord } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { linesOf } from '../input/lines.ts'
-import { CONNECTION, type Tool, withCluster, words } from './tool.ts'
+import { CONNECTION_OPTIONS, type Tool, withCluster, words } from './tool.ts'
 
 /** Tuning options of Java's producer, which do not affect which records are written. */
-const TUNING = words(`
+const TUNING_OPTIONS = words(`
   batch-size message-send-max-retries retry-backoff-ms timeout request-timeout-ms max-block-ms metadata-expiry-ms max-memory-bytes
   max-partition-memory-bytes socket-buffer-size`)
 /** The maximum number of unacknowledged records. */
 const MAX_IN_FLIGHT = 10_000
-const CREATION_MS = 3000
+const TOPIC_CREATION_TIMEOUT_MS = 3000
 
 export const consoleProducer: Tool = {
   description: 'sends each line of standard input as a record',
   flags: ['sync'],
-  values: words(`${CONNECTION.join(' ')} producer.config command-property producer-property topic compression-codec
-    request-required-acks property reader-property line-reader ${TUNING.join(' ')}`),
+  values:
+    words(`${CONNECTION_OPTIONS.join(' ')} producer.config command-property producer-property topic compression-codec
+    request-required-acks property reader-property line-reader ${TUNING_OPTIONS.join(' ')}`),
   run: async (options) => {
     const topic = options.required('topic')
     const reader = options.value('line-reader')
@@ -51,7 +52,7 @@ export const consoleProducer: Tool = {
         await Promise.all(sent)
       },
       settings,
-      { missingTopicTimeoutMs: CREATION_MS },
+      { missingTopicTimeoutMs: TOPIC_CREATION_TIMEOUT_MS },
     )
   },
 }

@@ -10,7 +10,7 @@ import {
 } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import type { ToolOptions } from './options.ts'
-import { alignColumns, brokerMessage, CONNECTION, printLine, type Tool, withCluster, words } from './tool.ts'
+import { alignColumns, brokerMessage, CONNECTION_OPTIONS, printLine, type Tool, withCluster, words } from './tool.ts'
 
 const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'] as const
 
@@ -19,7 +19,7 @@ export const consumerGroups: Tool = {
   flags:
     words(`${ACTIONS.join(' ')} all-groups members offsets state all-topics dry-run execute export to-earliest to-latest
     to-current`),
-  values: [...CONNECTION, 'group', 'topic', 'timeout', 'to-offset', 'shift-by', 'to-datetime'],
+  values: [...CONNECTION_OPTIONS, 'group', 'topic', 'timeout', 'to-offset', 'shift-by', 'to-datetime'],
   run: async (options) => {
     const action = options.action(ACTIONS)
     await withCluster(options, async (kafka) => {
@@ -114,24 +114,28 @@ async function printOffsets(kafka: Kafka, { groupId, members }: GroupDescription
   const owned = members
     .toSorted((a, b) => b.assignment.length - a.assignment.length)
     .flatMap((member) =>
-      member.assignment.toSorted((a, b) => a.partition - b.partition).map((place) => ({ ...place, member })),
+      member.assignment
+        .toSorted((a, b) => a.partition - b.partition)
+        .map((topicPartition) => ({ ...topicPartition, member })),
     )
   const isOwned = new Set(owned.map(({ topic, partition }) => `${topic}/${partition}`))
   const rest = committed.filter(({ topic, partition }) => !isOwned.has(`${topic}/${partition}`))
-  const places = [
+  const topicPartitions = [
     ...owned,
-    ...rest.toSorted((a, b) => a.partition - b.partition).map((place) => ({ ...place, member: null })),
+    ...rest
+      .toSorted((a, b) => a.partition - b.partition)
+      .map((topicPartition) => ({ ...topicPartition, member: null })),
   ]
-  if (places.length === 0) return
-  const ends = (await partial(offsets.list(places, 'end'))).succeeded
-  const rows = places.map(({ topic, partition, member }) => {
-    const isHere = (one: { topic: string; partition: number }): boolean =>
+  if (topicPartitions.length === 0) return
+  const ends = (await partial(offsets.list(topicPartitions, 'end'))).succeeded
+  const rows = topicPartitions.map(({ topic, partition, member }) => {
+    const isSamePartition = (one: { topic: string; partition: number }): boolean =>
       one.topic === topic && one.partition === partition
-    const current = committed.find(isHere)?.offset
-    const end = ends.find(isHere)?.offset
+    const current = committed.find(isSamePartition)?.offset
+    const end = ends.find(isSamePartition)?.offset
     const lag = current === undefined || end === undefined ? '-' : end - current
-    const who = [member?.memberId ?? '-', member?.host ?? '-', member?.clientId ?? '-']
-    return [groupId, topic, partition, current ?? '-', end ?? '-', lag, ...who].map(String)
+    const memberColumns = [member?.memberId ?? '-', member?.host ?? '-', member?.clientId ?? '-']
+    return [groupId, topic, partition, current ?? '-', end ?? '-', lag, ...memberColumns].map(String)
   })
   const widest = (at: number): number => Math.max(15, ...rows.map((row) => row[at]!.length))
   const widths = [widest(0), widest(1), 10, 15, 15, 15, widest(6), widest(7)]

@@ -34,10 +34,10 @@ export async function recordPrinter(
   const isOn = (name: string, fallback = 'false'): boolean =>
     (properties.get(`print.${name}`) ?? fallback).trim().toLowerCase() === 'true'
   const separator = properties.get('key.separator') ?? '\t'
-  const nothing = properties.get('null.literal') ?? 'null'
+  const nullLiteral = properties.get('null.literal') ?? 'null'
   const decoder = (name: string): ((bytes: Buffer | null) => Buffer | string) => {
     const decode = deserializer(options.value(`${name}-deserializer`) ?? properties.get(`${name}.deserializer`))
-    return (bytes) => (bytes === null ? nothing : decode(bytes))
+    return (bytes) => (bytes === null ? nullLiteral : decode(bytes))
   }
   const [key, value, header] = ['key', 'value', 'headers'].map(decoder)
   const types = isOn('timestamp') ? await timestampTypes(kafka, topics) : new Map<string, string>()
@@ -46,8 +46,8 @@ export async function recordPrinter(
       (Array.isArray(one) ? (one as (Buffer | null)[]) : [one as Buffer | null]).map((bytes) => [name, bytes] as const),
     )
     if (pairs.length === 0) return ['NO_HEADERS']
-    const between = properties.get('headers.separator') ?? ','
-    return pairs.flatMap(([name, bytes], at) => [at === 0 ? '' : between, `${name}:`, header!(bytes)])
+    const headerSeparator = properties.get('headers.separator') ?? ','
+    return pairs.flatMap(([name, bytes], at) => [at === 0 ? '' : headerSeparator, `${name}:`, header!(bytes)])
   }
   const columns: ((record: ConsumerRecord) => (Buffer | string)[])[] = [
     ...(isOn('timestamp') ? [(one: ConsumerRecord) => [`${types.get(one.topic)}:${one.timestamp}`]] : []),

@@ -9,14 +9,14 @@ export interface Tool extends OptionNames {
 }
 
 /** Options that all tools have. The second one had other names before Kafka 4.2. */
-export const CONNECTION = ['bootstrap-server', 'command-config'] as const
+export const CONNECTION_OPTIONS = ['bootstrap-server', 'command-config'] as const
 
 /** Runs `work` with a client for `--bootstrap-server`. */
 export async function withCluster(
   options: ToolOptions,
   work: (kafka: Kafka) => Promise<void>,
   properties: ReadonlyMap<string, string> = new Map(),
-  more: Partial<KafkaOptions> = {},
+  overrides: Partial<KafkaOptions> = {},
 ): Promise<void> {
   const config = ['command-config', 'consumer.config', 'producer.config']
     .map((name) => options.value(name))
@@ -26,15 +26,15 @@ export async function withCluster(
     X: Array.from(properties, ([key, value]) => `${key}=${value}`),
     ...(config === undefined ? {} : { config }),
   }
-  await withKafka(cluster, work, more)
+  await withKafka(cluster, work, overrides)
 }
 
 /** Returns the message of the broker, without the explanations of Ottla's client. */
 export function brokerMessage(error: unknown): string {
   const text = error instanceof Error ? error.message : String(error)
   if (!(error instanceof KafkaError)) return text
-  const said = / failed: (.*?) \([A-Z_]+\)\./s.exec(text)?.[1]
-  return said === undefined ? text : `${said}.`
+  const brokerText = / failed: (.*?) \([A-Z_]+\)\./s.exec(text)?.[1]
+  return brokerText === undefined ? text : `${brokerText}.`
 }
 
 /** Splits a whitespace-separated list. */

@@ -11,9 +11,9 @@ import {
 import { anyBroker } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import { DescribeTopicPartitionsRequestType, type DescribeTopicPartitionsResponse } from '@ottla/protocol'
-import { withoutUnits } from '../input/key-values.ts'
+import { resolveUnits } from '../input/key-values.ts'
 import type { ToolOptions } from './options.ts'
-import { brokerMessage, CONNECTION, printLine, type Tool, withCluster } from './tool.ts'
+import { brokerMessage, CONNECTION_OPTIONS, printLine, type Tool, withCluster } from './tool.ts'
 import { topicPattern } from './topic-pattern.ts'
 
 const ACTIONS = ['list', 'describe', 'create', 'alter', 'delete'] as const
@@ -28,7 +28,7 @@ export const topics: Tool = {
   description: 'creates, lists, describes, changes and deletes topics',
   flags: [...ACTIONS, ...REPORTS, 'topics-with-overrides', 'if-exists', 'if-not-exists', 'exclude-internal'],
   values: [
-    ...CONNECTION,
+    ...CONNECTION_OPTIONS,
     'topic',
     'topic-id',
     'config',
@@ -103,7 +103,7 @@ function newTopic(name: string, options: ToolOptions): NewTopic {
     ...(assignment === undefined
       ? {}
       : { assignments: assignment.split(',').map((one) => one.split(':').map(Number)) }),
-    configs: Object.fromEntries(withoutUnits(options.pairs('config'))),
+    configs: Object.fromEntries(resolveUnits(options.pairs('config'))),
   }
 }
 

@@ -28,12 +28,12 @@ export async function withSourceKafka<T>(
   { source = from, sourceConfig }: SourceOptions,
   work: (kafka: Kafka) => Promise<T>,
 ): Promise<T> {
-  const isHere =
+  const existsLocally =
     configFile !== undefined &&
     (await access(configFile).then(
       () => true,
       () => false,
     ))
-  const config = sourceConfig ?? (isHere ? configFile : undefined)
+  const config = sourceConfig ?? (existsLocally ? configFile : undefined)
   return await withKafka({ brokers: source, X: [], ...(config === undefined ? {} : { config }) }, work)
 }

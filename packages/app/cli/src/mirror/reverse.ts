@@ -38,9 +38,9 @@ export function addReverse(command: Command): void {
       const from = ((await resolveCluster(options)).options.brokers as readonly string[]).join(',')
       const connection = Object.entries(changesOf(options)).filter(([, value]) => value !== null)
       await withKafka(options, async (current) => {
-        await withSourceKafka(await current.admin().mirrors.describe(name), options, async (old) => {
-          const plan = await planReverse(current.admin(), old.admin(), name)
-          await show(old, plan.extra)
+        await withSourceKafka(await current.admin().mirrors.describe(name), options, async (oldSource) => {
+          const plan = await planReverse(current.admin(), oldSource.admin(), name)
+          await printDivergentRecords(oldSource, plan.extra)
           if (options.save === undefined && options.dryRun !== true) checkNoKeys(plan.extra)
           const loss = plan.extra.length === 0 ? '' : ', and removes the records above from it'
           if (
@@ -50,9 +50,9 @@ export function addReverse(command: Command): void {
             ))
           )
             return
-          const begin = () => beginReverse(old.admin(), name, plan, { from, ...Object.fromEntries(connection) })
-          await beginAndSave(old, name, plan, begin, options.save)
-          await old.admin().mirrors.resume(name)
+          const begin = () => beginReverse(oldSource.admin(), name, plan, { from, ...Object.fromEntries(connection) })
+          await beginAndSave(oldSource, name, plan, begin, options.save)
+          await oldSource.admin().mirrors.resume(name)
           print(`the old source now has the mirror ${name} of this cluster\n`)
           note(`\`ottla mirror status ${name} -b OLD-SOURCE\` shows its progress.`)
         })
@@ -71,7 +71,7 @@ function checkNoKeys(extra: DivergentRanges): void {
 }
 
 async function beginAndSave(
-  old: Kafka,
+  oldSource: Kafka,
   name: string,
   plan: ReversePlan,
   begin: () => Promise<DivergentRanges>,
@@ -93,7 +93,7 @@ async function beginAndSave(
   let count = 0
   // An open transaction would hide all later records, so the file also has the records of aborted transactions.
   await readRanges(
-    old,
+    oldSource,
     extra,
     async (records) => {
       await file.appendFile(records.map(recordToJson).join(''))
@@ -106,7 +106,7 @@ async function beginAndSave(
   print(`saved ${pluralize(count, 'record')} to ${path}\n`)
 }
 
-async function show(old: Kafka, extra: DivergentRanges): Promise<void> {
+async function printDivergentRecords(oldSource: Kafka, extra: DivergentRanges): Promise<void> {
   if (extra.length === 0) return print('The old source has no records that this cluster lacks.\n')
   print('Only the old source has these offsets:\n\n')
   printRows(extra, 'table', {
@@ -118,7 +118,7 @@ async function show(old: Kafka, extra: DivergentRanges): Promise<void> {
   })
   const lines: string[] = []
   await readRanges(
-    old,
+    oldSource,
     extra,
     async (records) => {
       lines.push(

@@ -2,7 +2,15 @@
 import type { MirrorPartitionStatus, MirrorStatus } from '@ottla/client'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
-import { duration, escapeControls, note, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import {
+  escapeControls,
+  formatDuration,
+  note,
+  type OutputOptions,
+  print,
+  printRows,
+  withOutput,
+} from '../client/print.ts'
 
 const MAX_REASONS = 10
 
@@ -22,7 +30,7 @@ export function addStatus(command: Command): void {
           SOURCE: (row) => row.from,
           STATE: stateOf,
           PARTITIONS: (row) => row.partitions.length,
-          ...PROGRESS,
+          ...LAG_COLUMNS,
         })
       }
       if (name !== undefined && (output === 'table' || output === 'csv')) {
@@ -33,7 +41,7 @@ export function addStatus(command: Command): void {
           STATE: (row) => row.state,
           END: (row) => row.end,
           'SOURCE END': (row) => row.sourceEnd,
-          ...PROGRESS,
+          ...LAG_COLUMNS,
         })
       }
       if (output === 'table') for (const one of all) noteProblems(one)
@@ -42,14 +50,14 @@ export function addStatus(command: Command): void {
 
 type Progress = Pick<MirrorPartitionStatus, 'lag' | 'lagMs' | 'lastContactMs'>
 
-const PROGRESS = {
+const LAG_COLUMNS = {
   LAG: (row: Progress) => row.lag,
-  'LAG IN TIME': (row: Progress) => duration(row.lagMs),
+  'LAG IN TIME': (row: Progress) => formatDuration(row.lagMs),
   'LAST CONTACT': (row: Progress) => ago(row.lastContactMs),
 }
 
 export function ago(atMs: number | null): string | null {
-  return atMs === null ? null : `${duration(Math.max(0, Date.now() - atMs))} ago`
+  return atMs === null ? null : `${formatDuration(Math.max(0, Date.now() - atMs))} ago`
 }
 
 /** `mirroring (2 waiting, 1 failed)` */

@@ -14,7 +14,7 @@ interface SwitchOptions extends ClusterOptions {
   readonly timeout?: string
 }
 
-/** Shorter steps are not reported. */
+/** Waits shorter than this are not reported. */
 const NOTE_AFTER_MS = 700
 
 export function addSwitch(command: Command): void {
@@ -31,7 +31,7 @@ export function addSwitch(command: Command): void {
       await withKafka(options, async (kafka) => {
         const { mirrors } = kafka.admin()
         await confirmStop(await mirrors.describe(name), options)
-        printStop(await mirrors.failover(name, { onStatus: waitNotes() }))
+        printStop(await mirrors.failover(name, { onStatus: createWaitReporter() }))
       })
     })
   mirrorSubcommand(command, 'delete', 'removes a mirror; its topics stay, and accept writes', ' --yes')
@@ -40,7 +40,7 @@ export function addSwitch(command: Command): void {
       await withKafka(options, async (kafka) => {
         const { mirrors } = kafka.admin()
         await confirmStop(await mirrors.describe(name), options)
-        await mirrors.delete(name, { onStatus: waitNotes() })
+        await mirrors.delete(name, { onStatus: createWaitReporter() })
         print(`deleted the mirror ${name}. Its topics stay, and accept writes\n`)
       })
     })
@@ -50,11 +50,11 @@ async function promote(kafka: Kafka, name: string, signal: AbortSignal | undefin
   const { mirrors } = kafka.admin()
   note(`The brokers continue if this command ends. \`ottla mirror resume ${name}\` cancels the promotion.`)
   try {
-    printStop(await mirrors.promote(name, { onStatus: waitNotes(), ...(signal && { signal }) }))
+    printStop(await mirrors.promote(name, { onStatus: createWaitReporter(), ...(signal && { signal }) }))
   } catch (error) {
     if (signal?.aborted !== true) throw error
     const { state, waitingFor } = await mirrors.describe(name)
-    if (state !== 'promoting') return printStop(await mirrors.promote(name, { onStatus: waitNotes() }))
+    if (state !== 'promoting') return printStop(await mirrors.promote(name, { onStatus: createWaitReporter() }))
     await mirrors.resume(name)
     throw new CliError(`the promotion is cancelled. It waited for ${escapeControls(waitingFor ?? 'the brokers')}`, {
       exitCode: 6,
@@ -88,7 +88,7 @@ function printStop(status: MirrorStatus): void {
 }
 
 /** Prints what the switchover is waiting for whenever that changes. */
-function waitNotes(): (status: MirrorStatus) => void {
+function createWaitReporter(): (status: MirrorStatus) => void {
   let last = { text: '', sinceMs: 0, isShown: true }
   return ({ waitingFor }) => {
     if ((waitingFor ?? '') !== last.text)

@@ -24,20 +24,20 @@ export class CertificateAuthority {
   constructor(name: string, now: Date) {
     this.#name = name
     this.#now = now
-    const isAuthority = extension('2.5.29.19', sequence(der(Tag.Boolean, Buffer.of(0xff))), true)
-    const signsCertificates = extension('2.5.29.15', bitString(Buffer.of(0b0000_0110), 1), true)
-    this.identity = this.#issue(name, this.#keys, [isAuthority, signsCertificates])
+    const basicConstraints = extension('2.5.29.19', sequence(der(Tag.Boolean, Buffer.of(0xff))), true)
+    const caKeyUsage = extension('2.5.29.15', bitString(Buffer.of(0b0000_0110), 1), true)
+    this.identity = this.#issue(name, this.#keys, [basicConstraints, caKeyUsage])
   }
 
   /** Makes the certificate of a node. `hosts` are the names and IP addresses that clients may use for it. */
   issueNode(name: string, hosts: readonly string[]): Identity {
-    const signs = extension('2.5.29.15', bitString(Buffer.of(0b1000_0000), 7), true)
-    const isServerAndClient = extension(
+    const keyUsage = extension('2.5.29.15', bitString(Buffer.of(0b1000_0000), 7), true)
+    const extendedKeyUsage = extension(
       '2.5.29.37',
       sequence(objectId('1.3.6.1.5.5.7.3.1'), objectId('1.3.6.1.5.5.7.3.2')),
     )
     const alternativeNames = extension('2.5.29.17', sequence(...hosts.map(generalName)))
-    return this.#issue(name, newKeys(), [signs, isServerAndClient, alternativeNames])
+    return this.#issue(name, newKeys(), [keyUsage, extendedKeyUsage, alternativeNames])
   }
 
   #issue(subject: string, keys: Keys, extensions: readonly Buffer[]): Identity {

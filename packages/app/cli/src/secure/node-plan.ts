@@ -36,7 +36,9 @@ export function planNodes(texts: readonly string[]): PlannedNode[] {
     }
     return { id: at + 1, host, aliases, port, isController: at < controllers }
   })
-  const addresses = new Set(nodes.flatMap(({ host, port }) => [0, 1, 2].map((more) => `${host}:${port + more}`)))
+  const addresses = new Set(
+    nodes.flatMap(({ host, port }) => [0, 1, 2].map((portOffset) => `${host}:${port + portOffset}`)),
+  )
   if (addresses.size < 3 * nodes.length) {
     throw new CliError('two nodes have the same ports: each node uses its port and the next two', { exitCode: 2 })
   }
@@ -48,8 +50,8 @@ function isHost(text: string): boolean {
 }
 
 /** `host:port`. */
-export function addressOf({ host, port }: PlannedNode, more = 0): string {
-  return `${isIP(host) === 6 ? `[${host}]` : host}:${port + more}`
+export function addressOf({ host, port }: PlannedNode, portOffset = 0): string {
+  return `${isIP(host) === 6 ? `[${host}]` : host}:${port + portOffset}`
 }
 
 export function isSameMachine(a: PlannedNode, b: PlannedNode): boolean {
@@ -70,14 +72,16 @@ export function serverProperties(node: PlannedNode, nodes: readonly PlannedNode[
   const replicationFactor = Math.min(3, nodes.length)
   const inSync = replicationFactor === 3 ? 2 : 1
   // A single node needs to expose only its client listener.
-  const isAlone = nodes.length === 1
-  const innerAddress = (one: PlannedNode, more: number): string =>
-    addressOf(isAlone ? { ...one, host: 'localhost' } : one, more)
+  const isSingleNode = nodes.length === 1
+  const innerAddress = (one: PlannedNode, portOffset: number): string =>
+    addressOf(isSingleNode ? { ...one, host: 'localhost' } : one, portOffset)
   const controllers = nodes.filter(({ isController }) => isController)
   // A node with only loopback names binds only to loopback.
   const isLocal = [node.host, ...node.aliases].every(isLoopback)
-  const listener = (more: number): string => (isLocal ? addressOf(node, more) : `:${node.port + more}`)
-  const innerListener = (more: number): string => (isAlone ? innerAddress(node, more) : listener(more))
+  const listener = (portOffset: number): string =>
+    isLocal ? addressOf(node, portOffset) : `:${node.port + portOffset}`
+  const innerListener = (portOffset: number): string =>
+    isSingleNode ? innerAddress(node, portOffset) : listener(portOffset)
   return `process.roles=${node.isController ? 'broker,controller' : 'broker'}
 node.id=${node.id}
 log.dirs=data

@@ -2,15 +2,15 @@
 
 import { type Catalog, type Environment, type InspectionResult, inspectCatalog, parse } from '@ottla/sql'
 
-export interface Names {
+export interface CompletionSource {
   /** Streams, tables and topics. */
   readonly sources: () => Promise<readonly string[]>
   readonly columns: (source: string) => Promise<readonly string[]>
   readonly functions: () => Promise<readonly string[]>
 }
 
-export function namesIn(catalog: () => Promise<Catalog>, environment: Environment): Names {
-  const ask = async <T extends InspectionResult['type']>(text: string): Promise<InspectionResult & { type: T }> =>
+export function createCompletionSource(catalog: () => Promise<Catalog>, environment: Environment): CompletionSource {
+  const inspect = async <T extends InspectionResult['type']>(text: string): Promise<InspectionResult & { type: T }> =>
     (await inspectCatalog(
       parse(text) as Parameters<typeof inspectCatalog>[0],
       await catalog(),
@@ -21,15 +21,15 @@ export function namesIn(catalog: () => Promise<Catalog>, environment: Environmen
   return {
     sources: async () => [
       ...Array.from((await catalog()).sources.values(), ({ name }) => name),
-      ...(await ask<'topics'>('show topics')).topics.map(({ name }) => name),
+      ...(await inspect<'topics'>('show topics')).topics.map(({ name }) => name),
     ],
-    columns: async (source) => (await ask<'source'>(`describe ${source}`)).source.columns.map(({ name }) => name),
-    functions: async () => (await ask<'functions'>('show functions')).functions.map(({ name }) => name),
+    columns: async (source) => (await inspect<'source'>(`describe ${source}`)).source.columns.map(({ name }) => name),
+    functions: async () => (await inspect<'functions'>('show functions')).functions.map(({ name }) => name),
   }
 }
 
 const STATEMENTS = 'select show describe explain create insert drop terminate set help exit'.split(' ')
-const AFTER: Readonly<Record<string, string>> = {
+const NEXT_KEYWORDS: Readonly<Record<string, string>> = {
   show: 'topics streams tables queries functions',
   create: 'stream table',
   drop: 'stream table',
@@ -52,7 +52,11 @@ const SOURCE = /\b(?:from|join|into)\s+(?:table\s+)?([\w.-]+)/gi
  * `before` and `after` are the text on both sides of the cursor. Resolves to the candidates, and to the part that they
  * replace. If the cluster does not respond, only keywords are left: the next statement gives the reason.
  */
-export async function completionsOf(before: string, after: string, names: Names): Promise<[string[], string]> {
+export async function completionsOf(
+  before: string,
+  after: string,
+  names: CompletionSource,
+): Promise<[string[], string]> {
   const statement = before.slice(before.lastIndexOf(';') + 1)
   const name = /[\w.-]*$/.exec(statement)![0]
   const orNone = (list: Promise<readonly string[]>): Promise<readonly string[]> => list.catch(() => [])
@@ -62,7 +66,7 @@ export async function completionsOf(before: string, after: string, names: Names)
   const head = statement.slice(0, statement.length - word.length)
   if (head.trim() === '') return matching(STATEMENTS, word)
   const previous = /(\w+)\s+$/.exec(head)?.[1]?.toLowerCase() ?? ''
-  if (Object.hasOwn(AFTER, previous)) return matching(AFTER[previous]!.split(' '), word)
+  if (Object.hasOwn(NEXT_KEYWORDS, previous)) return matching(NEXT_KEYWORDS[previous]!.split(' '), word)
   const sources = new Set(Array.from((statement + after).matchAll(SOURCE), ([, source]) => source!))
   const columns = (await Promise.all([...sources].map((source) => orNone(names.columns(source))))).flat()
   // All keywords and functions together would fill the screen.
@@ -73,12 +77,12 @@ export async function completionsOf(before: string, after: string, names: Names)
 }
 
 /** A name that has only capitals was declared without quotes, so the user may write it in lower case. */
-function matching(all: readonly string[], begin: string): [string[], string] {
-  const isUpper = /[A-Z]/.test(begin) && begin === begin.toUpperCase()
+function matching(all: readonly string[], prefix: string): [string[], string] {
+  const isUpper = /[A-Z]/.test(prefix) && prefix === prefix.toUpperCase()
   const found = all.flatMap((one) => {
-    if (one.startsWith(begin)) return one
+    if (one.startsWith(prefix)) return one
     const other = isUpper ? one.toUpperCase() : one === one.toUpperCase() ? one.toLowerCase() : one
-    return other.startsWith(begin) ? other : []
+    return other.startsWith(prefix) ? other : []
   })
-  return [[...new Set(found)].sort(), begin]
+  return [[...new Set(found)].sort(), prefix]
 }

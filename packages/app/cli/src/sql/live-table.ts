@@ -3,11 +3,11 @@ import type { JsonObject, Progress, Query, View } from '@ottla/sql'
 import { pluralize } from '../client/print.ts'
 import { writeOut } from '../client/read-range.ts'
 import { RowPrinter } from './row-printer.ts'
-import { nothingFound } from './views.ts'
+import { describeEmptyResult } from './views.ts'
 
 const FRAME_INTERVAL_MS = 100
 /** Lines used by the header, the footer and the cursor. */
-const OTHER_LINES = 3
+const RESERVED_LINES = 3
 
 interface Terminal {
   readonly columns: number
@@ -20,7 +20,7 @@ export class LiveTable implements View {
   readonly #printer = new RowPrinter()
   /** Why there are no rows. */
   #emptyMessage = ''
-  #lines = 0
+  #drawnLines = 0
   #timer: NodeJS.Timeout | null = null
 
   constructor(query: Query, terminal: Terminal = process.stdout) {
@@ -34,7 +34,7 @@ export class LiveTable implements View {
   }
 
   async caughtUp(progress: Progress): Promise<void> {
-    this.#emptyMessage = nothingFound(progress)
+    this.#emptyMessage = describeEmptyResult(progress)
     await this.#draw()
   }
 
@@ -48,8 +48,8 @@ export class LiveTable implements View {
     this.#timer = null
     const frame = this.frame()
     // Move the cursor to the top of the previous frame and clear everything below.
-    const clear = this.#lines === 0 ? '' : `\x1b[${this.#lines}A\x1b[J`
-    this.#lines = frame.split('\n').length - 1
+    const clear = this.#drawnLines === 0 ? '' : `\x1b[${this.#drawnLines}A\x1b[J`
+    this.#drawnLines = frame.split('\n').length - 1
     await writeOut(Buffer.from(clear + frame))
   }
 
@@ -66,7 +66,7 @@ export class LiveTable implements View {
 
   /** The rows that fit on the screen. If the rows are windows, these are the last ones. */
   #renderRows(rows: readonly JsonObject[]): string {
-    const maxRows = Math.max(1, this.#terminal.rows - OTHER_LINES)
+    const maxRows = Math.max(1, this.#terminal.rows - RESERVED_LINES)
     const isByTime = this.#query.select.window !== null && this.#query.select.orderBy.length === 1
     const shown = isByTime ? rows.slice(-maxRows) : rows.slice(0, maxRows)
     const more = rows.length > shown.length ? `${shown.length} of ` : ''

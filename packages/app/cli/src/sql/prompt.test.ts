@@ -4,12 +4,12 @@ import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { afterEach, expect, it, vi } from 'vitest'
 import { removeScratch, scratchDir } from '../child.test-support.ts'
-import { completionsOf, type Names } from './completions.ts'
+import { type CompletionSource, completionsOf } from './completions.ts'
 import { prompt } from './prompt.ts'
 
 const [CTRL_C, CTRL_D, UP] = ['\x03', '\x04', '\x1b[A']
 const WAIT = { timeout: 20_000 }
-const names: Names = {
+const names: CompletionSource = {
   sources: async () => ['demo-orders', 'SALES'],
   columns: async (source) => (source === 'demo-orders' ? ['total', 'customer'] : Promise.reject(new Error('no'))),
   functions: async () => ['COUNT', 'CONCAT'],

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path'
 import { createInterface, type Interface } from 'node:readline/promises'
 import { tokenize } from '@ottla/sql'
 import { escapeControls } from '../client/print.ts'
-import { completionsOf, type Names } from './completions.ts'
+import { type CompletionSource, completionsOf } from './completions.ts'
 
 const HISTORY_SIZE = 500
 const HELP = `End a statement with ; and press Enter. Tab completes names, and the up arrow brings back earlier statements.
@@ -21,7 +21,7 @@ Ctrl-C ends a query. exit or Ctrl-D ends this prompt.
 export interface PromptOptions {
   /** Runs statements, and prints their results. It must end when `signal` aborts. `ask` is a question for yes or no. */
   readonly run: (script: string, signal: AbortSignal, ask: (question: string) => Promise<boolean>) => Promise<void>
-  readonly names: Names
+  readonly names: CompletionSource
   /** Ends the prompt. */
   readonly signal: AbortSignal
   readonly input?: NodeJS.ReadableStream
@@ -31,7 +31,7 @@ export interface PromptOptions {
 export async function prompt(options: PromptOptions): Promise<void> {
   const { run, names, signal, input = process.stdin, output = process.stdout } = options
   const history = new History((problem) => output.write(`${problem}\n`))
-  let typed = ''
+  let pendingInput = ''
   let running: AbortController | null = null
   const terminal: Interface = createInterface({
     input,
@@ -40,24 +40,24 @@ export async function prompt(options: PromptOptions): Promise<void> {
     signal,
     history: [...history.statements],
     historySize: HISTORY_SIZE,
-    completer: (line) => completionsOf(typed + line, terminal.line.slice(terminal.cursor), names),
+    completer: (line) => completionsOf(pendingInput + line, terminal.line.slice(terminal.cursor), names),
   })
   // The history stores whole statements rather than individual lines.
-  let shown: string[] = []
-  terminal.on('history', (lines) => (shown = Object.assign(lines, { length: 0 }, history.statements)))
+  let readlineHistory: string[] = []
+  terminal.on('history', (lines) => (readlineHistory = Object.assign(lines, { length: 0 }, history.statements)))
   let isOpen = true
   terminal.once('close', () => {
     isOpen = false
     running?.abort()
   })
   const show = (): void => {
-    terminal.setPrompt(typed === '' ? 'sql> ' : '  -> ')
+    terminal.setPrompt(pendingInput === '' ? 'sql> ' : '  -> ')
     if (isOpen) terminal.prompt(true)
   }
   // Raw mode stays on during a query, so Ctrl-C raises no signal that would kill a parent such as npx.
   terminal.on('SIGINT', () => {
     if (running !== null) return running.abort()
-    typed = ''
+    pendingInput = ''
     terminal.write(null, { ctrl: true, name: 'e' })
     terminal.write(null, { ctrl: true, name: 'u' })
     show()
@@ -66,16 +66,16 @@ export async function prompt(options: PromptOptions): Promise<void> {
   output.write('End each statement with ; and press Enter. For examples, type help.\n')
   show()
   for await (const [line] of lines) {
-    const word = typed === '' ? line.trim().replace(/;$/, '').toLowerCase() : null
+    const word = pendingInput === '' ? line.trim().replace(/;$/, '').toLowerCase() : null
     if (word === 'exit' || word === 'quit') break
     if (word === 'help') output.write(HELP)
-    else if (word !== '') typed += `${line}\n`
-    const statement = wholeStatement(typed)
+    else if (word !== '') pendingInput += `${line}\n`
+    const statement = wholeStatement(pendingInput)
     if (statement !== null) {
-      const script = typed
-      typed = ''
+      const script = pendingInput
+      pendingInput = ''
       history.add(statement)
-      Object.assign(shown, history.statements)
+      Object.assign(readlineHistory, history.statements)
       const { signal: interrupted } = (running = new AbortController())
       const ask = async (question: string): Promise<boolean> =>
         /^y(es)?$/i.test((await terminal.question(`${question}. Go on? [y/N] `, { signal: interrupted })).trim())
@@ -128,7 +128,7 @@ class History {
       mkdirSync(dirname(this.#file), { recursive: true })
       writeFileSync(this.#file, `${this.statements.toReversed().join('\n')}\n`, { mode: 0o600 })
     } catch (error) {
-      this.#failed(error)
+      this.#warnOnce(error)
     }
   }
 
@@ -136,11 +136,11 @@ class History {
     try {
       this.statements = readFileSync(this.#file, 'utf8').split('\n').filter(Boolean).reverse()
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') this.#failed(error)
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') this.#warnOnce(error)
     }
   }
 
-  #failed(error: unknown): void {
+  #warnOnce(error: unknown): void {
     this.#warn?.(`The history is not saved: ${(error as Error).message}`)
     this.#warn = null
   }

@@ -10,7 +10,7 @@ const MAX_CELL_WIDTH = 40
 
 /** An append-only table whose columns widen as needed. */
 export class RowPrinter {
-  #names: readonly string[] = []
+  #columnNames: readonly string[] = []
   #widths: number[] = []
 
   /**
@@ -19,33 +19,33 @@ export class RowPrinter {
    */
   lines(rows: readonly Row[], hasHeader = false): string {
     const names = [...new Set(rows.flatMap((row) => Object.keys(row)))]
-    const isNew = names.some((name) => !this.#names.includes(name))
-    if (isNew) {
-      this.#names = names
+    const hasNewColumns = names.some((name) => !this.#columnNames.includes(name))
+    if (hasNewColumns) {
+      this.#columnNames = names
       this.#widths = names.map((name) => name.length)
     }
-    const cells = rows.map((row) => this.#names.map((name) => cellOf(row[name])))
+    const cells = rows.map((row) => this.#columnNames.map((name) => cellOf(row[name])))
     for (const line of cells) {
       for (const [at, { text }] of line.entries()) this.#widths[at] = Math.max(this.#widths[at]!, text.length)
     }
-    const isRight = this.#names.map((_, at) => cells.every((line) => line[at]!.isNumber))
-    const header = this.#line(this.#names, isRight)
+    const isRightAligned = this.#columnNames.map((_, at) => cells.every((line) => line[at]!.isNumber))
+    const header = this.#formatLine(this.#columnNames, isRightAligned)
     return (
-      (isNew || hasHeader ? header : '') +
+      (hasNewColumns || hasHeader ? header : '') +
       cells
         .map((line) =>
-          this.#line(
+          this.#formatLine(
             line.map(({ text }) => text),
-            isRight,
+            isRightAligned,
           ),
         )
         .join('')
     )
   }
 
-  #line(cells: readonly string[], isRight: readonly boolean[]): string {
+  #formatLine(cells: readonly string[], isRightAligned: readonly boolean[]): string {
     const padded = cells.map((text, at) =>
-      isRight[at] ? text.padStart(this.#widths[at]!) : text.padEnd(this.#widths[at]!),
+      isRightAligned[at] ? text.padStart(this.#widths[at]!) : text.padEnd(this.#widths[at]!),
     )
     return `${padded.join('  ').trimEnd()}\n`
   }

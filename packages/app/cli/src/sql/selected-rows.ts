@@ -5,9 +5,9 @@ import type { RegistryClient } from '@ottla/schema'
 import { Catalog, type JsonObject, jsonText, parse, Query, SqlError } from '@ottla/sql'
 import type { ClusterOptions } from '../client/cluster.ts'
 import { catalogOf, type ServerOption, serverFor } from './server-session.ts'
-import { changes } from './views.ts'
+import { changelogView } from './views.ts'
 
-const MAX_BYTES = 256 * 1024 * 1024
+const MAX_QUERY_MEMORY_BYTES = 256 * 1024 * 1024
 
 /** A number that JavaScript would round becomes a string, as in the other results. */
 function exactNumbers(_: string, value: unknown, context?: { readonly source?: string }): unknown {
@@ -36,11 +36,12 @@ export async function selectedRows(
   const onProblem = (message: string): void => void notes.add(message)
   let keptBytes = 0
   const onMemory = (bytes: number): void => {
-    if (bytes + keptBytes > MAX_BYTES) throw new SqlError('the query needs too much memory. Read fewer or smaller rows')
+    if (bytes + keptBytes > MAX_QUERY_MEMORY_BYTES)
+      throw new SqlError('the query needs too much memory. Read fewer or smaller rows')
   }
   const query = await Query.open(statement, catalog, { kafka, registry, onMask, onProblem }, { exit: true, onMemory })
   const rows: object[] = []
-  const full = new AbortController()
+  const limitReached = new AbortController()
   const keep = async (more: readonly JsonObject[]): Promise<void> => {
     for (const row of more.slice(0, limit + 1 - rows.length)) {
       const json = jsonText(row)
@@ -48,9 +49,9 @@ export async function selectedRows(
       onMemory(0)
       rows.push(JSON.parse(json, exactNumbers) as object)
     }
-    if (rows.length > limit) full.abort()
+    if (rows.length > limit) limitReached.abort()
   }
-  await query.run(changes(keep, query), AbortSignal.any([signal, full.signal]))
+  await query.run(changelogView(keep, query), AbortSignal.any([signal, limitReached.signal]))
   signal.throwIfAborted()
   return { rows: rows.slice(0, limit), hasMore: rows.length > limit, notes: [...notes] }
 }

@@ -12,7 +12,7 @@ import { note } from '../client/print.ts'
 import { CONSOLE_URLS } from '../client/properties.ts'
 
 /** The first request to the server of `ottla dev` starts its process. */
-const START_MS = 30_000
+const STARTUP_TIMEOUT_MS = 30_000
 
 export interface ServerOption {
   /** False: use no server. */
@@ -20,37 +20,38 @@ export interface ServerOption {
 }
 
 /**
- * Resolves to the cluster's SQL server, or null. Without `changes`, a server is used only if it has declarations.
+ * Resolves to the cluster's SQL server, or null. Without `hasChanges`, a server is used only if it has declarations.
  * Rejects with CliError if an explicitly specified server is unusable.
  */
 export async function serverFor(
   kafka: Kafka,
   options: ClusterOptions & ServerOption,
-  changes: boolean,
+  hasChanges: boolean,
   onNote: (message: string) => void = note,
 ): Promise<SqlClient | null> {
   if (options.server === false) return null
-  const { isMissing, mayRead } = await topicRights(kafka.engine, SQL_COMMANDS_TOPIC).catch(() => OLD_BROKER)
-  if (isMissing && !changes && options.server === undefined) return null
-  const named = options.server ?? (await propertiesOf(options)).get(CONSOLE_URLS.sql) ?? process.env['OTTLA_SQL']
-  const url = named ?? defaultSql()
+  const { isMissing, mayRead } = await topicRights(kafka.engine, SQL_COMMANDS_TOPIC).catch(() => FALLBACK_TOPIC_RIGHTS)
+  if (isMissing && !hasChanges && options.server === undefined) return null
+  const explicitUrl = options.server ?? (await propertiesOf(options)).get(CONSOLE_URLS.sql) ?? process.env['OTTLA_SQL']
+  const url = explicitUrl ?? defaultSql()
   const { clusterId } = await kafka.admin().cluster.describe()
-  const problem = await problemOf(url, clusterId)
-  if (problem === null) return new SqlClient({ url, clusterId, authorization: named && (await loginFor(url, options)) })
-  if (named !== undefined && (changes || options.server !== undefined))
+  const problem = await probeServer(url, clusterId)
+  if (problem === null)
+    return new SqlClient({ url, clusterId, authorization: explicitUrl && (await authorizationHeader(url, options)) })
+  if (explicitUrl !== undefined && (hasChanges || options.server !== undefined))
     throw new CliError(`${problem}. To run the statements in this process, add --no-server`)
-  if (!isMissing && (mayRead || named !== undefined))
+  if (!isMissing && (mayRead || explicitUrl !== undefined))
     onNote(`${problem}, so the streams and tables of this cluster are not known. Name its server with --server`)
   return null
 }
 
 /** The fallback for brokers that cannot report authorized operations. */
-const OLD_BROKER = { isMissing: false, mayRead: false }
+const FALLBACK_TOPIC_RIGHTS = { isMissing: false, mayRead: false }
 
-async function problemOf(url: string, clusterId: string): Promise<string | null> {
+async function probeServer(url: string, clusterId: string): Promise<string | null> {
   try {
     const client = new SqlClient({ url })
-    const { kafkaClusterId } = await client.info(AbortSignal.timeout(START_MS))
+    const { kafkaClusterId } = await client.info(AbortSignal.timeout(STARTUP_TIMEOUT_MS))
     return kafkaClusterId === clusterId ? null : `the SQL server at ${client.url} belongs to another cluster`
   } catch (error) {
     return error instanceof SqlServerError ? error.message : 'the SQL server does not respond'
@@ -58,7 +59,7 @@ async function problemOf(url: string, clusterId: string): Promise<string | null>
 }
 
 /** Broker credentials are sent only to an explicitly specified server, and never in plaintext over a network. */
-async function loginFor(url: string, options: ClusterOptions): Promise<string | undefined> {
+async function authorizationHeader(url: string, options: ClusterOptions): Promise<string | undefined> {
   const { protocol, hostname } = new URL(url)
   const { sasl } = (await resolveCluster(options)).options
   if (sasl === undefined || (protocol !== 'https:' && !/^(?:127(?:\.\d+){3}|localhost|\[::1\])$/.test(hostname)))

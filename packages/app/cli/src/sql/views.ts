@@ -17,7 +17,7 @@ export function rowWriter(isTable: boolean): Write {
 }
 
 /** First prints the results of all existing records, and then each change. */
-export function changes(write: Write, { table }: Query): Pick<View, 'add' | 'caughtUp'> {
+export function changelogView(write: Write, { table }: Query): Pick<View, 'add' | 'caughtUp'> {
   return {
     add: async (rows, isCaughtUp) => {
       if (table === null || isCaughtUp) await write(rows)
@@ -29,7 +29,7 @@ export function changes(write: Write, { table }: Query): Pick<View, 'add' | 'cau
 }
 
 /** Describes why a query has no rows. */
-export function nothingFound({ topic, records, existing }: Progress): string {
+export function describeEmptyResult({ topic, records, existing }: Progress): string {
   if (existing === 0) return `${topic} has no records`
   return records === 0
     ? `${topic} has no records since then`

@@ -6,9 +6,12 @@ const from = Buffer.from.bind(Buffer) as Method
 const toString = Reflect.get(Buffer.prototype, 'toString') as Method
 const write = Reflect.get(Buffer.prototype, 'write') as Method
 /** The decoder of base64 also reads base64url. */
-const known = (argument: unknown, at: number): unknown => (at > 0 && argument === 'base64url' ? 'base64' : argument)
+const normalizeEncoding = (argument: unknown, at: number): unknown =>
+  at > 0 && argument === 'base64url' ? 'base64' : argument
 
-Object.assign(Buffer, { from: (...args: unknown[]): unknown => Reflect.apply(from, Buffer, args.map(known)) })
+Object.assign(Buffer, {
+  from: (...args: unknown[]): unknown => Reflect.apply(from, Buffer, args.map(normalizeEncoding)),
+})
 Object.assign(Buffer.prototype, {
   toString(this: Buffer, ...args: unknown[]): unknown {
     if (args[0] !== 'base64url') return toString.apply(this, args)
@@ -16,7 +19,7 @@ Object.assign(Buffer.prototype, {
     return text.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
   },
   write(this: Buffer, ...args: unknown[]): unknown {
-    return write.apply(this, args.map(known))
+    return write.apply(this, args.map(normalizeEncoding))
   },
 })
 

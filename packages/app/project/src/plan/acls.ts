@@ -18,9 +18,9 @@ export async function planAcls(project: Project, draft: Draft): Promise<void> {
       draft.notes.push('the ACLs are skipped: this cluster has no authorizer, so it allows everything')
     return
   }
-  const have = new Set(existing.map(keyOf))
+  const existingKeys = new Set(existing.map(keyOf))
   const desired = new Map(project.acls.map(({ acl }) => [keyOf(acl), acl]))
-  const missing = [...desired.values()].filter((acl) => !have.has(keyOf(acl)))
+  const missing = [...desired.values()].filter((acl) => !existingKeys.has(keyOf(acl)))
   // DENY entries come last, because they may lock out the caller.
   for (const acl of missing.sort((a, b) => Number(a.permission === 'deny') - Number(b.permission === 'deny'))) {
     draft.changes.push({
@@ -52,10 +52,10 @@ function planDeletions(existing: readonly Acl[], desired: ReadonlyMap<string, Ac
     // Whoever deletes ACLs is a super user, or may alter the cluster, so an unknown caller is one of these.
     ...(draft.principal === undefined ? onCluster(['alter']) : []),
   ]
-  const protectedOnes = new Set([draft.principal, 'User:*', ...needed.map(({ principal }) => principal)])
+  const protectedPrincipals = new Set([draft.principal, 'User:*', ...needed.map(({ principal }) => principal)])
   for (const acl of existing.filter((one) => !desired.has(keyOf(one)))) {
     const name = formatAcl(acl)
-    if (acl.permission === 'allow' && protectedOnes.has(acl.principal)) {
+    if (acl.permission === 'allow' && protectedPrincipals.has(acl.principal)) {
       draft.notes.push(
         `the ACL "${name}" stays, because you, a node or a service may need it. \`ottla acl delete\` deletes it`,
       )

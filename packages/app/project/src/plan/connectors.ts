@@ -4,7 +4,7 @@ import { KafkaError } from '@ottla/client'
 import { type ConnectFailure, connectRequest } from '@ottla/client/connect-rest'
 import { TopicStore, topicRights } from '@ottla/client/internal'
 import { messageOf, ProjectError } from '../error.ts'
-import { type DeclaredConnector, type Project, REGISTRY_URL } from '../read/project.ts'
+import { type DeclaredConnector, type Project, REGISTRY_URL_PLACEHOLDER } from '../read/project.ts'
 import type { Draft } from './types.ts'
 
 type Props = Readonly<Record<string, string>>
@@ -30,7 +30,7 @@ async function planConnector(connector: DeclaredConnector, exists: boolean, draf
   const path = `/connectors/${encodeURIComponent(name)}/config`
   const values = Array.from(
     configs,
-    ([key, { value }]) => [key, value.replaceAll(REGISTRY_URL, () => draft.registryUrl)] as const,
+    ([key, { value }]) => [key, value.replaceAll(REGISTRY_URL_PLACEHOLDER, () => draft.registryUrl)] as const,
   )
   const desired: Props = { ...Object.fromEntries(values), name }
   const secrets = [...configs.values()].filter(({ isSecret, value }) => isSecret && value !== '')
@@ -38,7 +38,7 @@ async function planConnector(connector: DeclaredConnector, exists: boolean, draf
     secrets.reduce((all, { value }) => all.replaceAll(value, HIDDEN), text)
   const type = desired['connector.class']!
   const details = exists
-    ? await differences(connector, desired, await callWorker<Props>(draft, 'GET', path), draft)
+    ? await diffConfigs(connector, desired, await callWorker<Props>(draft, 'GET', path), draft)
     : [`connector.class: ${type}`]
   if (details.length === 0) return
   try {
@@ -63,24 +63,24 @@ async function planConnector(connector: DeclaredConnector, exists: boolean, draf
 }
 
 /** Ottla workers redact secrets in responses, so compare them through the config topic if it is readable. */
-async function differences(
+async function diffConfigs(
   { name, configs }: DeclaredConnector,
   desired: Props,
-  shown: Props,
+  redacted: Props,
   draft: Draft,
 ): Promise<string[]> {
-  const isHidden = (key: string): boolean => shown[key]?.includes(HIDDEN) === true
-  const keys = [...new Set([...Object.keys(desired), ...Object.keys(shown)])]
+  const isHidden = (key: string): boolean => redacted[key]?.includes(HIDDEN) === true
+  const keys = [...new Set([...Object.keys(desired), ...Object.keys(redacted)])]
   const stored = keys.some(isHidden) ? await storedConfig(name, draft) : null
   // The config topic may belong to a different Connect cluster.
-  const isKnown = stored !== null && keys.every((key) => isHidden(key) || stored[key] === shown[key])
+  const isKnown = stored !== null && keys.every((key) => isHidden(key) || stored[key] === redacted[key])
   return keys.flatMap((key) => {
     if (isHidden(key) && !isKnown && key in desired) {
       if (draft.resendSecrets === true) return `${key}: sent again`
       draft.notes.push(`connector ${name}: the worker hides ${key}. If you have changed it, add --resend-secrets`)
       return []
     }
-    const before = (isKnown ? stored : shown)[key]
+    const before = (isKnown ? stored : redacted)[key]
     const after = desired[key]
     if (before === after) return []
     if (after === undefined) return `${key}: removed`

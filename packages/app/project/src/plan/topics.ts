@@ -106,11 +106,13 @@ async function planExisting(topic: DeclaredTopic, found: TopicInfo, maxReplicas:
   }
   const resource = { type: 'topic', name } as const
   const [described] = await admin.configs.describe(resource)
-  const own = new Map(described!.entries.filter(({ source }) => source === 'topic').map((one) => [one.name, one.value]))
+  const overrides = new Map(
+    described!.entries.filter(({ source }) => source === 'topic').map((one) => [one.name, one.value]),
+  )
   const desired = configsOf(topic, Math.max(replicas, maxReplicas))
-  const set = Object.fromEntries(Object.entries(desired).filter(([key, value]) => !isSame(own.get(key), value)))
+  const set = Object.fromEntries(Object.entries(desired).filter(([key, value]) => !isSame(overrides.get(key), value)))
   // A running reassignment needs its throttle.
-  const reset = [...own.keys()].filter(
+  const reset = [...overrides.keys()].filter(
     (key) => draft.prune === true && !(key in desired) && !key.includes('.throttled.'),
   )
   const change = async (part: object, validateOnly = false): Promise<void> =>
@@ -119,7 +121,7 @@ async function planExisting(topic: DeclaredTopic, found: TopicInfo, maxReplicas:
   if (partitions > count) await admin.topics.addPartitions(name, partitions, { validateOnly: true })
   const details = [
     ...(partitions > count ? [`partitions: ${count} -> ${partitions}`] : []),
-    ...Object.entries(set).map(([key, value]) => `${key}: ${own.get(key) ?? 'default'} -> ${value}`),
+    ...Object.entries(set).map(([key, value]) => `${key}: ${overrides.get(key) ?? 'default'} -> ${value}`),
   ]
   const apply = async (): Promise<void> => {
     if (Object.keys(set).length > 0) await change({ set })
@@ -127,7 +129,7 @@ async function planExisting(topic: DeclaredTopic, found: TopicInfo, maxReplicas:
   }
   if (details.length > 0) draft.changes.push({ action: 'update', kind: 'topic', name, details, apply })
   if (reset.length === 0) return
-  const resets = reset.map((key) => `${key}: ${own.get(key)} -> default`)
+  const resets = reset.map((key) => `${key}: ${overrides.get(key)} -> default`)
   draft.changes.push({ action: 'delete', kind: 'config', name, details: resets, apply: () => change({ reset }) })
 }
 

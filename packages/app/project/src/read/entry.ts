@@ -12,7 +12,7 @@ interface Source {
 }
 
 /** `${env:NAME}` or `${env:NAME:-default}`. A preceding `$` escapes it. */
-const VARIABLE = /\$(\$?)\{env:(\w+)(?::-([^}]*))?\}/g
+const ENV_REFERENCE = /\$(\$?)\{env:(\w+)(?::-([^}]*))?\}/g
 
 /** A value in the file, with its key and its line. Its methods throw ProjectError. */
 export class Entry {
@@ -99,9 +99,9 @@ export class Entry {
     if (!isScalar(this.#node)) this.fail(`${this.key} must be a single value`)
     const { value, source } = this.#node
     if (typeof value !== 'string') return source ?? String(value)
-    return value.replace(VARIABLE, (all, escape: string, name: string, otherwise: string | undefined) => {
+    return value.replace(ENV_REFERENCE, (all, escape: string, name: string, fallback: string | undefined) => {
       if (escape !== '') return all.slice(1)
-      return this.#source.env[name] ?? otherwise ?? this.fail(`the environment variable ${name} is not set`)
+      return this.#source.env[name] ?? fallback ?? this.fail(`the environment variable ${name} is not set`)
     })
   }
 

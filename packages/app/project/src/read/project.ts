@@ -45,7 +45,7 @@ export interface Project {
 }
 
 /** A placeholder for the registry URL in connector configs. */
-export const REGISTRY_URL = '${ottla:registryUrl}'
+export const REGISTRY_URL_PLACEHOLDER = '${ottla:registryUrl}'
 
 const SECTIONS = ['topics', 'schemas', 'acls', 'connectors'] as const
 
@@ -66,7 +66,7 @@ export async function readProject(file: string | URL, env: Environment): Promise
     acls,
     connectors,
     sections: new Set(SECTIONS.filter((section) => section in root)),
-    needsRegistry: schemas.length > 0 || values.some((value) => value.includes(REGISTRY_URL)),
+    needsRegistry: schemas.length > 0 || values.some((value) => value.includes(REGISTRY_URL_PLACEHOLDER)),
   }
 }
 

@@ -4,7 +4,7 @@ import { type Contract, checkContract, formats, isObject, type NamedSchema, type
 import { messageOf } from '../error.ts'
 import type { Entry } from './entry.ts'
 
-const LEVELS = [
+const COMPATIBILITY_LEVELS = [
   'NONE',
   'BACKWARD',
   'FORWARD',
@@ -13,10 +13,14 @@ const LEVELS = [
   'FORWARD_TRANSITIVE',
   'FULL_TRANSITIVE',
 ] as const
-const TYPES = ['AVRO', 'JSON', 'PROTOBUF'] as const
-const TYPE_OF_FILE: Readonly<Record<string, string>> = { '.avsc': 'AVRO', '.json': 'JSON', '.proto': 'PROTOBUF' }
+const SCHEMA_TYPES = ['AVRO', 'JSON', 'PROTOBUF'] as const
+const SCHEMA_TYPE_BY_EXTENSION: Readonly<Record<string, string>> = {
+  '.avsc': 'AVRO',
+  '.json': 'JSON',
+  '.proto': 'PROTOBUF',
+}
 
-export type Level = (typeof LEVELS)[number]
+export type Level = (typeof COMPATIBILITY_LEVELS)[number]
 
 export interface DeclaredSchema {
   readonly location: string
@@ -41,15 +45,15 @@ export async function schemasOf(
   for (const entry of entries) {
     const fields = entry.fields(['file', 'schema', 'type', 'compatibility', 'references', 'tags', 'rules'])
     const { key: subject, location } = entry
-    const compatibility = fields.compatibility?.oneOf(LEVELS)
+    const compatibility = fields.compatibility?.oneOf(COMPATIBILITY_LEVELS)
     const known = all.get(subject)
     if (known !== undefined) {
       const other = fields.file ?? fields.schema ?? fields.type ?? fields.references
       other?.fail(`${subject} has its schema from a typed topic (${known.location}). Remove ${other.key}`)
-      all.set(subject, { ...known, compatibility, contract: await contractOf(known, fields) })
+      all.set(subject, { ...known, compatibility, contract: await parseContract(known, fields) })
       continue
     }
-    const { source, text, schemaType } = await sourceOf(entry, fields, dir)
+    const { source, text, schemaType } = await readSchemaSource(entry, fields, dir)
     const references = (fields.references?.entries() ?? []).map((one) => ({
       name: one.key,
       to: all.get(one.string()) ?? one.fail(`declare the subject ${one.string()} above the schemas that refer to it`),
@@ -62,13 +66,13 @@ export async function schemasOf(
       schema,
       compatibility,
       references,
-      contract: await contractOf({ schemaType, schema }, fields),
+      contract: await parseContract({ schemaType, schema }, fields),
     })
   }
   return [...all.values()]
 }
 
-async function contractOf(
+async function parseContract(
   { schemaType, schema }: Pick<DeclaredSchema, 'schemaType' | 'schema'>,
   fields: Partial<Record<'tags' | 'rules', Entry>>,
 ): Promise<Contract | undefined> {
@@ -88,7 +92,7 @@ async function contractOf(
   return { tags, ruleSet }
 }
 
-async function sourceOf(
+async function readSchemaSource(
   entry: Entry,
   { file, schema, type }: Partial<Record<'file' | 'schema' | 'type', Entry>>,
   dir: string,
@@ -96,8 +100,8 @@ async function sourceOf(
   const source = file ?? schema ?? entry.fail(`${entry.key} needs a file or a schema`)
   if (file !== undefined) schema?.fail(`${entry.key} has a file already`)
   const schemaType =
-    type?.oneOf(TYPES) ??
-    TYPE_OF_FILE[extname(file?.string() ?? '')] ??
+    type?.oneOf(SCHEMA_TYPES) ??
+    SCHEMA_TYPE_BY_EXTENSION[extname(file?.string() ?? '')] ??
     entry.fail(`${entry.key} needs a type: avro, json or protobuf`)
   if (file === undefined) {
     const value = source.json()

@@ -1,6 +1,6 @@
 /** No acknowledged record is lost: at the end each one is at its acknowledged offset, unchanged. */
 import { type History, keyOf, nameOf, type SeenRecord } from '../history.ts'
-import { certain } from '../names.ts'
+import { unambiguousOps } from '../names.ts'
 import { type Checker, deletableBelow, deletedBefore, deletionsOf, expiringSince } from './checker.ts'
 import { difference } from './same-record.ts'
 
@@ -8,23 +8,23 @@ export const acknowledgedIsDurable: Checker = {
   name: 'acknowledged-is-durable',
   check(history) {
     if (!history.of('topics').some(({ final, outcome }) => final && outcome === 'ok')) return []
-    const kept = lastRead(history)
+    const finalReads = lastRead(history)
     const deleted = deletedBefore(history, Infinity)
     const deletions = deletionsOf(history)
     const expiring = expiringSince(history)
     const found: string[] = []
-    for (const { at, outcome, acks, baseOffset, records } of certain(history, 'produce')) {
+    for (const { at, outcome, acks, baseOffset, records } of unambiguousOps(history, 'produce')) {
       if (outcome !== 'ok' || acks === 0 || deleted.has(at.topicId)) continue
-      const last = kept.get(keyOf(at))
+      const last = finalReads.get(keyOf(at))
       // In a topic with retention, the first records may be deleted. The remaining ones must be complete.
       const start = expiring.has(at.topic) ? (last?.start ?? Infinity) : 0
-      const below = Math.max(start, deletableBelow(deletions.get(keyOf(at))))
+      const firstRetainedOffset = Math.max(start, deletableBelow(deletions.get(keyOf(at))))
       for (const [index, record] of records.entries()) {
         const offset = baseOffset + index
-        if (offset < below) continue
-        const there = last?.records.get(offset)
-        const wrong = there === undefined ? 'is not there' : difference(record, there)
-        if (wrong !== null) found.push(`${record.id}, acknowledged at ${nameOf(at)} offset ${offset}, ${wrong}`)
+        if (offset < firstRetainedOffset) continue
+        const stored = last?.records.get(offset)
+        const mismatch = stored === undefined ? 'is not there' : difference(record, stored)
+        if (mismatch !== null) found.push(`${record.id}, acknowledged at ${nameOf(at)} offset ${offset}, ${mismatch}`)
       }
     }
     return found
@@ -40,29 +40,29 @@ interface FinalRead {
 }
 
 function lastRead(history: History): Map<string, FinalRead> {
-  const kept = readings(history)
+  const finalReads = collectFinalReads(history)
   for (const { at, asked, offset, invoked } of history.of('offsets')) {
-    const reading = kept.get(keyOf(at))
+    const reading = finalReads.get(keyOf(at))
     if (asked === 'earliest' && reading !== undefined && invoked > reading.begun) {
       reading.start = Math.max(reading.start, offset)
     }
   }
-  return kept
+  return finalReads
 }
 
-function readings(history: History): Map<string, FinalRead> {
-  const kept = new Map<string, FinalRead>()
+function collectFinalReads(history: History): Map<string, FinalRead> {
+  const finalReads = new Map<string, FinalRead>()
   for (const { at, final, fetchOffset, invoked, records } of history.of('read')) {
     if (!final) continue
-    let reading = kept.get(keyOf(at))
+    let reading = finalReads.get(keyOf(at))
     if (reading === undefined) {
       reading = { begun: invoked, start: fetchOffset, next: fetchOffset, records: new Map<number, SeenRecord>() }
-      kept.set(keyOf(at), reading)
+      finalReads.set(keyOf(at), reading)
     }
     // Records were deleted during the reading, and it continued after them.
     if (fetchOffset > reading.next) reading.start = fetchOffset
     for (const record of records) reading.records.set(record.offset, record)
     reading.next = (records.at(-1)?.offset ?? fetchOffset - 1) + 1
   }
-  return kept
+  return finalReads
 }

@@ -7,25 +7,25 @@
  * as it knows the next topic with that name.
  */
 import { type CommitOp, type CommittedOp, type History, nameOf, type Op } from '../history.ts'
-import { certain, topicsOf } from '../names.ts'
+import { topicsOf, unambiguousOps } from '../names.ts'
 import { type Checker, deletedBefore, groupBy, interruptions, mayBeStale } from './checker.ts'
 
-const NONE = -1
+const NO_OFFSET = -1
 /** Virtual ms that a running node may take to delete the offsets of a deleted topic. */
 const GRACE_MS = 2_000
 /** With several replicas, these faults can also cut off a coordinator until another one takes over. */
-const CUTS: ReadonlySet<string> = new Set(['partition', 'pause', 'long-cut-off'])
+const ISOLATING_FAULTS: ReadonlySet<string> = new Set(['partition', 'pause', 'long-cut-off'])
 
 export const committedOffsetsSurvive: Checker = {
   name: 'G1',
   check(history) {
     const byName = groupBy(history.of('commit'), subjectKey)
     const found: string[] = []
-    for (const read of certain(history, 'committed')) {
+    for (const read of unambiguousOps(history, 'committed')) {
       if (mayBeStale(history, read)) continue
       // The offsets of a deleted topic may be deleted too.
       if (read.outcome !== 'ok' || deletedBefore(history, read.completed).has(read.at.topicId)) continue
-      const allowed = allowedFor(history, read, byName.get(subjectKey(read)) ?? [])
+      const allowed = allowedOffsets(history, read, byName.get(subjectKey(read)) ?? [])
       if (allowed.has(read.offset)) continue
       const expected = [...allowed].join(' or ')
       found.push(`${read.group} got the offset ${read.offset} for ${nameOf(read.at)}, but committed ${expected}`)
@@ -38,23 +38,24 @@ function subjectKey({ at, group }: Op<CommitOp> | Op<CommittedOp>): string {
   return `${group} ${nameOf(at)}`
 }
 
-function allowedFor(history: History, read: Op<CommittedOp>, commits: readonly Op<CommitOp>[]): Set<number> {
+function allowedOffsets(history: History, read: Op<CommittedOp>, commits: readonly Op<CommitOp>[]): Set<number> {
   const { topicId } = read.at
-  const sure: Op<CommitOp>[] = []
+  const definite: Op<CommitOp>[] = []
   const possible: Op<CommitOp>[] = []
   for (const commit of commits) {
     if (commit.invoked > read.completed || commit.outcome === 'refused') continue
     const topics = topicsOf(history, commit)
-    if (topics.size === 1 && topics.has(topicId) && commit.outcome === 'ok') sure.push(commit)
+    if (topics.size === 1 && topics.has(topicId) && commit.outcome === 'ok') definite.push(commit)
     else if (topics.has(topicId) || (mayBeLeftOver(history, read, commit) && history.excuses.allow('old-offset')))
       possible.push(commit)
   }
-  const before = sure.filter(({ completed }) => completed < read.invoked)
-  const allowed = new Set(before.length === 0 ? [NONE] : [])
-  for (const commit of sure) if (!before.some(({ invoked }) => invoked > commit.completed)) allowed.add(commit.offset)
+  const before = definite.filter(({ completed }) => completed < read.invoked)
+  const allowed = new Set(before.length === 0 ? [NO_OFFSET] : [])
+  for (const commit of definite)
+    if (!before.some(({ invoked }) => invoked > commit.completed)) allowed.add(commit.offset)
   for (const { generation, offset } of possible) {
-    const isOver = generation >= 0 && before.some((later) => later.generation > generation)
-    if (!isOver) allowed.add(offset)
+    const isSuperseded = generation >= 0 && before.some((later) => later.generation > generation)
+    if (!isSuperseded) allowed.add(offset)
   }
   return allowed
 }
@@ -65,14 +66,14 @@ function mayBeLeftOver(history: History, read: Op<CommittedOp>, commit: Op<Commi
   if (!read.byName && !commit.byName) return false
   const deletion = history.of('delete-topic').find((op) => op.topicId === commit.at.topicId)
   if (deletion === undefined || deletion.outcome !== 'ok') return true
-  const forgottenMs = deletion.completedMs + GRACE_MS
-  if (read.invokedMs < forgottenMs) return true
+  const cleanupDeadlineMs = deletion.completedMs + GRACE_MS
+  if (read.invokedMs < cleanupDeadlineMs) return true
   // A coordinator that is cut off does not learn of the deletion, and the next one does not look for it. Include a
   // fault that just ended: a log notices up to a second later that the disk has room again.
   const cuts = history
     .of('fault')
-    .filter(({ fault }) => fault === 'cut-off' || (history.isReplicated && CUTS.has(fault)))
+    .filter(({ fault }) => fault === 'cut-off' || (history.isReplicated && ISOLATING_FAULTS.has(fault)))
   return [...interruptions(history), ...cuts].some(
-    (op) => op.completedMs + GRACE_MS > deletion.invokedMs && op.invokedMs < forgottenMs,
+    (op) => op.completedMs + GRACE_MS > deletion.invokedMs && op.invokedMs < cleanupDeadlineMs,
   )
 }

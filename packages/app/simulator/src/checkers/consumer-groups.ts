@@ -3,22 +3,22 @@ import { CONSUMER_SESSION_MS, type ConsumerHeartbeatOp, type HoldOp } from '../c
 import { type History, keyOf, type Op } from '../history.ts'
 import { type Checker, findRegressions, groupBy, servingEpoch } from './checker.ts'
 
-const REMOVED: ReadonlySet<string | null> = new Set(['UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH'])
+const MEMBER_REMOVED_ERRORS: ReadonlySet<string | null> = new Set(['UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH'])
 
 /** A member that joins gets the newest epoch, so no member may have had a later one. */
 const epochsRise: Checker = {
   name: 'G2',
   check: (history) => {
-    const told = history
+    const assignedEpochs = history
       .of('consumer-heartbeat')
       .filter(({ outcome, epoch }) => outcome === 'ok' && epoch >= 0)
       .map((op) => ({ op, value: op.assignedEpoch, setsFloor: true, mustReachFloor: true }))
-    const ofMembers = findRegressions(told, ({ op }) => `${op.group} ${op.memberId}`)
-    const ofGroups = findRegressions(
-      told.map((each) => ({ ...each, mustReachFloor: each.op.epoch === 0 })),
+    const memberRegressions = findRegressions(assignedEpochs, ({ op }) => `${op.group} ${op.memberId}`)
+    const groupRegressions = findRegressions(
+      assignedEpochs.map((each) => ({ ...each, mustReachFloor: each.op.epoch === 0 })),
       ({ op }) => op.group,
     )
-    const texts = [...ofMembers, ...ofGroups].map(
+    const texts = [...memberRegressions, ...groupRegressions].map(
       ({ observation: { op, value }, floor }) => `${op.memberId} of ${op.group} gets epoch ${value} after ${floor}`,
     )
     return [...new Set(texts), ...lateCommits(history)]
@@ -74,7 +74,7 @@ const removalIsJustified: Checker = {
   check: (history) =>
     [...groupBy(history.of('consumer-heartbeat'), (op) => `${op.group} ${op.memberId}`).values()].flatMap((ops) =>
       ops
-        .filter((op, n) => REMOVED.has(op.error) && op.epoch > 0 && hadLiveSession(ops.slice(0, n), op))
+        .filter((op, n) => MEMBER_REMOVED_ERRORS.has(op.error) && op.epoch > 0 && hadLiveSession(ops.slice(0, n), op))
         .filter(
           (op) =>
             !(

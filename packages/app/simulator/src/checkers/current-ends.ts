@@ -3,7 +3,7 @@
  * must reject the request until it knows its high watermark (KIP-207).
  */
 import { nameOf } from '../history.ts'
-import { certain } from '../names.ts'
+import { unambiguousOps } from '../names.ts'
 import { type Checker, groupBy, subjectKey } from './checker.ts'
 
 export const currentEnds: Checker = {
@@ -11,13 +11,13 @@ export const currentEnds: Checker = {
   check(history) {
     const found: string[] = []
     const reads = groupBy(
-      certain(history, 'read').flatMap((op) => {
+      unambiguousOps(history, 'read').flatMap((op) => {
         const last = op.records.at(-1)
         return last === undefined ? [] : [{ at: op.at, completed: op.completed, last }]
       }),
       subjectKey,
     )
-    for (const { at, asked, outcome, invoked, offset, leaderEpoch } of certain(history, 'offsets')) {
+    for (const { at, asked, outcome, invoked, offset, leaderEpoch } of unambiguousOps(history, 'offsets')) {
       if (asked !== 'latest' || outcome !== 'ok' || leaderEpoch < 0) continue
       const missed = (reads.get(subjectKey({ at })) ?? []).find(
         ({ completed, last }) => completed < invoked && last.leaderEpoch <= leaderEpoch && last.offset >= offset,

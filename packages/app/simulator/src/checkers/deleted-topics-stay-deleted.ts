@@ -5,10 +5,10 @@
 import { type History, nameOf, type Op, type PartitionRef } from '../history.ts'
 import type { Checker } from './checker.ts'
 
-const GONE = 'UNKNOWN_TOPIC_ID'
+const DELETED_TOPIC_ERROR = 'UNKNOWN_TOPIC_ID'
 /** A fetch session keeps the topic name that it found for an id. So its errors are about that name. */
-const GONE_IN_SESSION: ReadonlySet<string | null> = new Set([
-  GONE,
+const DELETED_TOPIC_SESSION_ERRORS: ReadonlySet<string | null> = new Set([
+  DELETED_TOPIC_ERROR,
   'UNKNOWN_TOPIC_OR_PARTITION',
   'INCONSISTENT_TOPIC_ID',
 ])
@@ -19,17 +19,19 @@ export const deletedTopicsStayDeleted: Checker = {
 }
 
 function* reads(history: History): Generator<string> {
-  const isDeleted = goneBefore(history)
+  const isDeleted = deletedTopicMatcher(history)
   for (const op of history.of('read')) {
-    const isTold = op.inSession ? GONE_IN_SESSION.has(op.error) : op.error === GONE
-    if (!op.byName && op.isInResponse && isDeleted(op) && !isTold) {
+    const hasExpectedError = op.inSession
+      ? DELETED_TOPIC_SESSION_ERRORS.has(op.error)
+      : op.error === DELETED_TOPIC_ERROR
+    if (!op.byName && op.isInResponse && isDeleted(op) && !hasExpectedError) {
       yield `${nameOf(op.at)} of ${op.at.topicId} was deleted, but a fetch gets ${op.error ?? 'no error'}`
     }
   }
 }
 
 function* writes(history: History): Generator<string> {
-  const isDeleted = goneBefore(history)
+  const isDeleted = deletedTopicMatcher(history)
   for (const op of history.of('produce')) {
     if (!op.byName && op.acks !== 0 && isDeleted(op) && op.outcome === 'ok') {
       yield `${nameOf(op.at)} of ${op.at.topicId} was deleted, but ${op.records[0]!.id} is acknowledged`
@@ -37,7 +39,7 @@ function* writes(history: History): Generator<string> {
   }
 }
 
-function goneBefore(history: History): (op: Op & { readonly at: PartitionRef }) => boolean {
+function deletedTopicMatcher(history: History): (op: Op & { readonly at: PartitionRef }) => boolean {
   const deletions = history.of('delete-topic').filter(({ outcome }) => outcome === 'ok')
   const byId = new Map(deletions.map((op) => [op.topicId, op]))
   return ({ at, invoked, broker }) => {

@@ -20,16 +20,17 @@ export const generationsRise: Checker = {
   name: 'G2',
   check(history) {
     const seen = observations(history)
-    const lasting = seen.map((each) => ({
+    const durable = seen.map((each) => ({
       ...each,
       setsFloor: each.setsFloor && each.op.kind === 'sync',
       // As in Kafka, an isolated coordinator serves joins from memory, but it cannot store an assignment.
       mustReachFloor: each.op.kind !== 'join' || !mayBeStale(history, each.op),
     }))
-    const found = [...findRegressions(lasting, groupOf)]
+    const found = [...findRegressions(durable, groupOf)]
     const mayMove = history.hasSeveralBrokers && history.excuses.allow('moved-coordinator')
-    const lives = splitByFaults(interruptions(history), seen)
-    for (const life of mayMove ? lives.flatMap(byLeaderEpoch) : lives) found.push(...findRegressions(life, groupOf))
+    const uptimes = splitByFaults(interruptions(history), seen)
+    for (const uptime of mayMove ? uptimes.flatMap(byLeaderEpoch) : uptimes)
+      found.push(...findRegressions(uptime, groupOf))
     const texts = found.map(({ observation, floor }) => {
       const { op, value } = observation
       return `${groupOf(observation)}: a ${op.kind} of ${op.client} is accepted in generation ${value}, after ${floor}`
@@ -54,8 +55,8 @@ function observations(history: History): Observed[] {
   ]
   return ops
     .filter(({ kind, outcome, error, generation }) => {
-      const isHeard = kind === 'heartbeat' && error === 'REBALANCE_IN_PROGRESS'
-      return generation >= 0 && (outcome === 'ok' || isHeard)
+      const isRebalanceNotice = kind === 'heartbeat' && error === 'REBALANCE_IN_PROGRESS'
+      return generation >= 0 && (outcome === 'ok' || isRebalanceNotice)
     })
     .map((op): Observed => {
       const setsFloor = op.kind === 'join' || op.kind === 'sync'

@@ -19,20 +19,20 @@ const LOADED_GROUP_ERRORS: ReadonlySet<string | null> = new Set([
 
 export function processedHeartbeats(history: History): Op<HeartbeatOp>[] {
   const faults = interruptions(history)
-  const signs = groupBy([...history.of('join'), ...history.of('sync')], ({ group }) => group)
+  const joinsAndSyncs = groupBy([...history.of('join'), ...history.of('sync')], ({ group }) => group)
   return history.of('heartbeat').filter((op) => {
     if (op.error !== null) return true
     const mayMove = history.hasSeveralBrokers && history.excuses.allow('moved-coordinator')
     const epoch = servingEpoch(op)
     if (mayMove && epoch === null) return false
-    const disturbed = Math.max(
+    const lastFaultEnd = Math.max(
       -1,
       ...faults.filter(({ invoked }) => invoked < op.completed).map((fault) => fault.completed),
     )
-    const group = (signs.get(op.group) ?? []).filter((sign) => !mayMove || servingEpoch(sign) === epoch)
+    const group = (joinsAndSyncs.get(op.group) ?? []).filter((request) => !mayMove || servingEpoch(request) === epoch)
     return group.some(
       ({ outcome, error, invoked, completed }) =>
-        outcome !== 'unknown' && LOADED_GROUP_ERRORS.has(error) && invoked > disturbed && completed < op.invoked,
+        outcome !== 'unknown' && LOADED_GROUP_ERRORS.has(error) && invoked > lastFaultEnd && completed < op.invoked,
     )
   })
 }

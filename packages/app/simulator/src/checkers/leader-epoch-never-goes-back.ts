@@ -7,10 +7,10 @@ import { type Checker, findRegressions, groupBy, type Observation, subjectKey } 
 
 export const leaderEpochNeverGoesBack: Checker = {
   name: 'leader-epoch-never-goes-back',
-  check: (history) => [...told(history), ...stored(history)],
+  check: (history) => [...metadataRegressions(history), ...logRegressions(history)],
 }
 
-function* told(history: History): Generator<string> {
+function* metadataRegressions(history: History): Generator<string> {
   const observations: Observation[] = []
   for (const op of history.of('topics')) {
     if (op.outcome !== 'ok') continue
@@ -25,7 +25,7 @@ function* told(history: History): Generator<string> {
   }
 }
 
-function* stored(history: History): Generator<string> {
+function* logRegressions(history: History): Generator<string> {
   const final = history.of('read').filter((op) => op.final)
   for (const reads of groupBy(final, ({ at }) => keyOf(at)).values()) {
     let highest = -1

@@ -12,7 +12,7 @@ export const oneOwner: Checker = {
     const syncs = history.of('sync').filter(({ outcome }) => outcome !== 'refused')
     const found: string[] = []
     for (const group of groupBy(syncs, (op) => `${op.group} generation ${op.generation}`)) {
-      found.push(...sharedPartitions(group), ...notAsGiven(history, group))
+      found.push(...sharedPartitions(group), ...assignmentMismatches(history, group))
     }
     return found
   },
@@ -36,7 +36,7 @@ function* sharedPartitions([name, syncs]: Generation): Generator<string> {
   }
 }
 
-function* notAsGiven(history: History, [name, syncs]: Generation): Generator<string> {
+function* assignmentMismatches(history: History, [name, syncs]: Generation): Generator<string> {
   const assignments = syncs.flatMap(({ sent }) => sent ?? [])
   for (const op of syncs) {
     if (op.outcome !== 'ok') continue
@@ -56,9 +56,9 @@ function* notAsGiven(history: History, [name, syncs]: Generation): Generator<str
 function idsOf(history: History, { group, memberId, instanceId }: SyncOp): string[] {
   if (instanceId === null) return [memberId]
   const joins = history.of('join').filter((op) => op.group === group)
-  const onErrorCode = joins.flatMap((op) => (op.instanceId === instanceId ? [op.assignedId] : []))
-  const led = joins.flatMap(({ members }) =>
+  const assignedIds = joins.flatMap((op) => (op.instanceId === instanceId ? [op.assignedId] : []))
+  const idsSeenByLeader = joins.flatMap(({ members }) =>
     members.map((m) => m.memberId).filter((id) => id.startsWith(`${instanceId}-`)),
   )
-  return [...new Set([memberId, ...onErrorCode, ...led])]
+  return [...new Set([memberId, ...assignedIds, ...idsSeenByLeader])]
 }

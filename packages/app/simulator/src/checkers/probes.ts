@@ -24,7 +24,7 @@ function isFetched({ step, outcome }: Probe): boolean {
 }
 
 /** The successful operations of this step that the same broker completed before `op` began. */
-function before(op: Probe, all: readonly Probe[], step: ProbeStep): Probe[] {
+function completedBefore(op: Probe, all: readonly Probe[], step: ProbeStep): Probe[] {
   return all.filter(
     (other) =>
       other.step === step && other.outcome === 'ok' && other.completed < op.invoked && other.broker === op.broker,
@@ -35,11 +35,14 @@ const offsetsWaitForCommit = checker('G10', (op, all) => {
   if (!isFetched(op)) return null
   const { subject, number } = op
   const isOfTransaction = all.some((other) => other.step === 'commit-offset-in-transaction' && other.number === number)
-  const isAskedFor = all.some((end) => end.step === 'commit' && end.number === number && end.invoked < op.completed)
-  if (isOfTransaction && !isAskedFor) return `${subject} shows the offset ${number} of a transaction without a commit`
+  const isCommitRequested = all.some(
+    (end) => end.step === 'commit' && end.number === number && end.invoked < op.completed,
+  )
+  if (isOfTransaction && !isCommitRequested)
+    return `${subject} shows the offset ${number} of a transaction without a commit`
   if (op.step !== 'fetch-stable-offset') return null
   // A transaction that was committed later had not timed out. So it was open or committed during the fetch.
-  const newer = before(op, all, 'commit-offset-in-transaction').find(
+  const newer = completedBefore(op, all, 'commit-offset-in-transaction').find(
     (written) =>
       written.number > number &&
       all.some((end) => end.step === 'commit' && end.number === written.number && end.outcome === 'ok'),
@@ -48,7 +51,7 @@ const offsetsWaitForCommit = checker('G10', (op, all) => {
 })
 
 const deletedGroupsStayDeleted = checker('G11', (op, all) => {
-  const deletion = isFetched(op) ? before(op, all, 'delete-group').at(-1) : undefined
+  const deletion = isFetched(op) ? completedBefore(op, all, 'delete-group').at(-1) : undefined
   if (deletion === undefined) return null
   // A commit without a response may arrive after the deletion.
   const commits = all.filter(({ step, number }) => step === 'commit-offset' && number === op.number)
@@ -59,7 +62,7 @@ const deletedGroupsStayDeleted = checker('G11', (op, all) => {
 
 const endsCanBeRepeated = checker('T14', (op, all) => {
   if (op.outcome !== 'refused' || (op.step !== 'commit' && op.step !== 'abort')) return null
-  const isRepeated = before(op, all, op.step).some(({ number }) => number === op.number)
+  const isRepeated = completedBefore(op, all, op.step).some(({ number }) => number === op.number)
   return isRepeated ? `${op.subject} repeats the ${op.step} of transaction ${op.number} and gets ${op.error}` : null
 })
 

@@ -12,7 +12,7 @@ import {
   type SeenRecord,
   type SentRecord,
 } from '../history.ts'
-import { certain, topicsOf } from '../names.ts'
+import { topicsOf, unambiguousOps } from '../names.ts'
 import type { Checker } from './checker.ts'
 import { difference } from './same-record.ts'
 
@@ -20,18 +20,18 @@ export const recordsAreWhatWasSent: Checker = {
   name: 'records-are-what-was-sent',
   check(history) {
     const sent = sentById(history)
-    const shown = new Map<string, SeenRecord>()
+    const firstSeen = new Map<string, SeenRecord>()
     const found: string[] = []
-    for (const { at, damage, records } of certain(history, 'read')) {
+    for (const { at, damage, records } of unambiguousOps(history, 'read')) {
       if (damage !== null) found.push(`${nameOf(at)}: ${damage}`)
       for (const record of records) {
-        const place = `${nameOf(at)} offset ${record.offset}`
-        const wrong = originError(history, sent, at, record)
-        if (wrong !== null) found.push(`${place}: ${wrong}`)
-        const before = shown.get(`${keyOf(at)} ${record.offset}`)
-        if (before === undefined) shown.set(`${keyOf(at)} ${record.offset}`, record)
+        const location = `${nameOf(at)} offset ${record.offset}`
+        const mismatch = originError(history, sent, at, record)
+        if (mismatch !== null) found.push(`${location}: ${mismatch}`)
+        const before = firstSeen.get(`${keyOf(at)} ${record.offset}`)
+        if (before === undefined) firstSeen.set(`${keyOf(at)} ${record.offset}`, record)
         else if (idOf(before) !== idOf(record) || before.timestamp !== record.timestamp) {
-          found.push(`${place}: was ${idOf(before)} at first, and ${idOf(record)} later`)
+          found.push(`${location}: was ${idOf(before)} at first, and ${idOf(record)} later`)
         }
       }
     }
@@ -63,8 +63,8 @@ function originError(
     return `${record.id}, which was sent to ${nameOf(op.at)} of ${op.at.topicId}`
   }
   if (op.outcome === 'refused') return `${record.id}, which was refused with ${op.error}`
-  const wrong = difference(record, seen)
-  return wrong === null ? null : `${record.id}, ${wrong}`
+  const mismatch = difference(record, seen)
+  return mismatch === null ? null : `${record.id}, ${mismatch}`
 }
 
 /** A value begins with the id of its record and a space. */

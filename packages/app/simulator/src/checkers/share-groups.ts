@@ -4,7 +4,7 @@ import type { AcknowledgeOp, AcknowledgeType, DeliverOp } from '../share-ops.ts'
 import { MAX_DELIVERIES, unfinished } from '../unfinished-work.ts'
 import type { Checker } from './checker.ts'
 
-const FINAL: ReadonlySet<AcknowledgeType> = new Set<AcknowledgeType>(['accept', 'reject'])
+const TERMINAL_ACK_TYPES: ReadonlySet<AcknowledgeType> = new Set<AcknowledgeType>(['accept', 'reject'])
 
 /** The deliveries and acknowledgements of one record. */
 interface RecordHistory {
@@ -16,24 +16,24 @@ interface RecordHistory {
 }
 
 function recordHistories(history: History): Map<string, RecordHistory> {
-  const fates = new Map<string, RecordHistory>()
-  const fateOf = (op: Op<DeliverOp | AcknowledgeOp>, offset: number): RecordHistory => {
+  const histories = new Map<string, RecordHistory>()
+  const historyOf = (op: Op<DeliverOp | AcknowledgeOp>, offset: number): RecordHistory => {
     const key = `${keyOf(op.at)}/${offset}`
-    const recordHistory = fates.get(key) ?? { deliveries: [], verdicts: [], endings: [] }
-    fates.set(key, recordHistory)
+    const recordHistory = histories.get(key) ?? { deliveries: [], verdicts: [], endings: [] }
+    histories.set(key, recordHistory)
     return recordHistory
   }
   for (const op of history.of('deliver')) {
-    for (const { offset, count } of op.deliveries) fateOf(op, offset).deliveries.push({ op, count })
+    for (const { offset, count } of op.deliveries) historyOf(op, offset).deliveries.push({ op, count })
   }
   for (const op of history.of('acknowledge')) {
     if (op.outcome === 'refused') continue
     for (const [offset, verdict] of op.verdicts) {
-      if (op.outcome === 'ok') fateOf(op, offset).verdicts.push({ op, verdict })
-      if (FINAL.has(verdict)) fateOf(op, offset).endings.push(op)
+      if (op.outcome === 'ok') historyOf(op, offset).verdicts.push({ op, verdict })
+      if (TERMINAL_ACK_TYPES.has(verdict)) historyOf(op, offset).endings.push(op)
     }
   }
-  return fates
+  return histories
 }
 
 function checker(
@@ -49,12 +49,16 @@ function checker(
 
 /** An isolated leader may redeliver a record that its successor has completed, so only one broker is compared. */
 const isFinishedOnce = checker('finished-records-stay-finished', ({ deliveries, verdicts }, record, history) => {
-  const ends = verdicts.filter(({ verdict }) => FINAL.has(verdict))
+  const ends = verdicts.filter(({ verdict }) => TERMINAL_ACK_TYPES.has(verdict))
   const [first] = ends.map(({ op }) => op).sort((a, b) => a.completed - b.completed)
   if (first === undefined) return []
   const mayMove = history.hasSeveralBrokers && history.excuses.allow('moved-leader')
-  const again = deliveries.find(({ op }) => op.invoked > first.completed && (op.broker === first.broker || !mayMove))
-  return again === undefined ? [] : [`${again.op.client} gets ${record} again, which ${first.client} has finished`]
+  const redelivery = deliveries.find(
+    ({ op }) => op.invoked > first.completed && (op.broker === first.broker || !mayMove),
+  )
+  return redelivery === undefined
+    ? []
+    : [`${redelivery.op.client} gets ${record} again, which ${first.client} has finished`]
 })
 
 const hasOneWorker = checker('one-worker-per-record', ({ deliveries, verdicts, endings }, record) =>
@@ -84,10 +88,10 @@ const isAllDone: Checker = {
   name: 'all-work-is-done',
   check: (history) =>
     history.of('work').flatMap((work) => {
-      const got = new Set(history.of('deliver').flatMap(({ deliveries }) => deliveries.map(({ value }) => value)))
+      const delivered = new Set(history.of('deliver').flatMap(({ deliveries }) => deliveries.map(({ value }) => value)))
       return [
         ...unfinished(history, work).map((value) => `nobody could finish record ${value}`),
-        ...[...got].filter((value) => !work.unsure.has(value)).map((value) => `nobody has sent record ${value}`),
+        ...[...delivered].filter((value) => !work.unsure.has(value)).map((value) => `nobody has sent record ${value}`),
       ]
     }),
 }

@@ -1,6 +1,6 @@
 /** A search by timestamp finds the first record that is not older, the same one as reading everything would find. */
 import { type History, keyOf, nameOf, type OffsetsOp, type Op } from '../history.ts'
-import { certain } from '../names.ts'
+import { unambiguousOps } from '../names.ts'
 import { type Checker, deletableBelow, deletedBefore, deletionsOf, expiringSince, mayBeStale } from './checker.ts'
 
 export const timesAreFound: Checker = {
@@ -11,36 +11,43 @@ export const timesAreFound: Checker = {
     const deleted = deletedBefore(history, Infinity)
     const expiring = expiringSince(history)
     const found: string[] = []
-    for (const op of certain(history, 'offsets')) {
+    for (const op of unambiguousOps(history, 'offsets')) {
       if (mayBeStale(history, op)) continue
       if (op.outcome !== 'ok' || typeof op.asked !== 'number' || deleted.has(op.at.topicId)) continue
-      const below = expiring.has(op.at.topic) ? Infinity : deletableBelow(deletions.get(keyOf(op.at)), op.completed)
-      const wrong = errorOf(op, op.asked, known.get(keyOf(op.at)) ?? new Map<number, Known>(), below)
+      const firstRetainedOffset = expiring.has(op.at.topic)
+        ? Infinity
+        : deletableBelow(deletions.get(keyOf(op.at)), op.completed)
+      const wrong = errorOf(
+        op,
+        op.asked,
+        known.get(keyOf(op.at)) ?? new Map<number, KnownRecord>(),
+        firstRetainedOffset,
+      )
       if (wrong !== null) found.push(`${nameOf(op.at)}, searched for ${op.asked}: ${wrong}`)
     }
     return found
   },
 }
 
-interface Known {
+interface KnownRecord {
   readonly timestamp: number
   /** The history index from which every search must find the record. */
   visibleFrom: number
 }
 
 /** Every record that a client ever read, and since when it was certainly in the log. */
-function knownRecords(history: History): Map<string, Map<number, Known>> {
-  const known = new Map<string, Map<number, Known>>()
-  for (const { at, records, completed } of certain(history, 'read')) {
+function knownRecords(history: History): Map<string, Map<number, KnownRecord>> {
+  const known = new Map<string, Map<number, KnownRecord>>()
+  for (const { at, records, completed } of unambiguousOps(history, 'read')) {
     let partition = known.get(keyOf(at))
-    if (partition === undefined) known.set(keyOf(at), (partition = new Map<number, Known>()))
+    if (partition === undefined) known.set(keyOf(at), (partition = new Map<number, KnownRecord>()))
     for (const { offset, timestamp } of records) {
       const record = partition.get(offset)
       if (record === undefined) partition.set(offset, { timestamp, visibleFrom: completed })
       else record.visibleFrom = Math.min(record.visibleFrom, completed)
     }
   }
-  for (const { at, outcome, acks, baseOffset, records, completed } of certain(history, 'produce')) {
+  for (const { at, outcome, acks, baseOffset, records, completed } of unambiguousOps(history, 'produce')) {
     if (outcome !== 'ok' || acks !== -1) continue
     for (let n = 0; n < records.length; n++) {
       const record = known.get(keyOf(at))?.get(baseOffset + n)
@@ -52,19 +59,19 @@ function knownRecords(history: History): Map<string, Map<number, Known>> {
 
 function errorOf(
   { offset, timestamp, invoked }: Op<OffsetsOp>,
-  asked: number,
-  records: ReadonlyMap<number, Known>,
-  below: number,
+  targetTimestamp: number,
+  records: ReadonlyMap<number, KnownRecord>,
+  firstRetainedOffset: number,
 ): string | null {
   const response = records.get(offset)
   if (offset >= 0 && response !== undefined) {
     if (response.timestamp !== timestamp)
       return `offset ${offset} has the timestamp ${response.timestamp} in the response, but ${timestamp} in the record`
-    if (timestamp < asked) return `offset ${offset} has the older timestamp ${timestamp}`
+    if (timestamp < targetTimestamp) return `offset ${offset} has the older timestamp ${timestamp}`
   }
-  if (offset < 0 && mayHide(records, below, asked)) return null
+  if (offset < 0 && mayHide(records, firstRetainedOffset, targetTimestamp)) return null
   for (const [candidate, { timestamp: time, visibleFrom }] of records) {
-    if (candidate < below || time < asked || visibleFrom > invoked) continue
+    if (candidate < firstRetainedOffset || time < targetTimestamp || visibleFrom > invoked) continue
     if (offset < 0 || candidate < offset) return `found ${offset}, but ${candidate} has the timestamp ${time}`
   }
   return null
@@ -74,10 +81,14 @@ function errorOf(
  * Like Kafka, the log searches only one segment. A deleted record with a late timestamp can hide the records after its
  * segment.
  */
-function mayHide(records: ReadonlyMap<number, Known>, below: number, asked: number): boolean {
-  for (let offset = 0; offset < below; offset++) {
+function mayHide(
+  records: ReadonlyMap<number, KnownRecord>,
+  firstRetainedOffset: number,
+  targetTimestamp: number,
+): boolean {
+  for (let offset = 0; offset < firstRetainedOffset; offset++) {
     const deleted = records.get(offset)
-    if (deleted === undefined || deleted.timestamp >= asked) return true
+    if (deleted === undefined || deleted.timestamp >= targetTimestamp) return true
   }
   return false
 }

@@ -15,17 +15,17 @@ export const topicsStay: Checker = {
     for (const listing of history.of('topics')) {
       const { shown, outcome, completed } = listing
       if (outcome !== 'ok') continue
-      for (const made of creations) {
-        const deletion = deletions.get(made.topicId)?.[0]
-        const there = shown.get(made.topicId)
+      for (const creation of creations) {
+        const deletion = deletions.get(creation.topicId)?.[0]
+        const listed = shown.get(creation.topicId)
         const isDeleted = deletion !== undefined && deletion.outcome === 'ok' && isKnown(deletion, listing)
-        const mustBe = isKnown(made, listing) && (deletion === undefined || deletion.invoked > completed)
-        if (isDeleted && there !== undefined) found.push(`${made.topic} is listed although it was deleted`)
-        if (mustBe && there === undefined) found.push(`${made.topic} is not listed although it was created`)
-        const { minVersion, most } = partitionsOf(history, made, listing)
-        const count = there?.leaderEpochs.length ?? minVersion
-        if (mustBe && (count < minVersion || count > most)) {
-          found.push(`${made.topic} has ${count} partitions, expected ${minVersion} to ${most}`)
+        const mustExist = isKnown(creation, listing) && (deletion === undefined || deletion.invoked > completed)
+        if (isDeleted && listed !== undefined) found.push(`${creation.topic} is listed although it was deleted`)
+        if (mustExist && listed === undefined) found.push(`${creation.topic} is not listed although it was created`)
+        const { minVersion, most } = partitionCountBounds(history, creation, listing)
+        const count = listed?.leaderEpochs.length ?? minVersion
+        if (mustExist && (count < minVersion || count > most)) {
+          found.push(`${creation.topic} has ${count} partitions, expected ${minVersion} to ${most}`)
         }
       }
     }
@@ -39,15 +39,17 @@ function isKnown(change: Op, { broker, final, invoked }: Op<TopicsOp>): boolean 
 }
 
 /** The smallest and the largest possible number of partitions: acknowledged by then, and requested by then. */
-function partitionsOf(
+function partitionCountBounds(
   history: History,
   { topic, topicId, partitions }: CreateTopicOp,
   listing: Op<TopicsOp>,
 ): { readonly minVersion: number; readonly most: number } {
-  const more = history.of('create-partitions').filter((op) => op.topic === topic && op.invoked < listing.completed)
-  const acknowledged = more.filter((op) => op.topicId === topicId && op.outcome === 'ok' && isKnown(op, listing))
+  const expansions = history
+    .of('create-partitions')
+    .filter((op) => op.topic === topic && op.invoked < listing.completed)
+  const acknowledged = expansions.filter((op) => op.topicId === topicId && op.outcome === 'ok' && isKnown(op, listing))
   return {
     minVersion: Math.max(partitions, ...acknowledged.map((op) => op.partitions)),
-    most: Math.max(partitions, ...more.map((op) => op.partitions)),
+    most: Math.max(partitions, ...expansions.map((op) => op.partitions)),
   }
 }

@@ -3,9 +3,9 @@ import type { History, Op } from '../history.ts'
 import { type LedgerOp, type TransactionOp, transactionName } from '../transaction-ops.ts'
 import type { Checker } from './checker.ts'
 
-type Find = (transactions: readonly Op<TransactionOp>[], ledger: Op<LedgerOp>) => string[]
+type FindViolations = (transactions: readonly Op<TransactionOp>[], ledger: Op<LedgerOp>) => string[]
 
-function checker(name: string, find: Find): Checker {
+function checker(name: string, find: FindViolations): Checker {
   return {
     name,
     check: (history: History) => history.of('ledger').flatMap((ledger) => find(history.of('transaction'), ledger)),
@@ -13,7 +13,7 @@ function checker(name: string, find: Find): Checker {
 }
 
 /** The partitions in which the transaction can be read. */
-function shownIn(transaction: Op<TransactionOp>, { read }: LedgerOp): number[] {
+function visiblePartitions(transaction: Op<TransactionOp>, { read }: LedgerOp): number[] {
   const name = transactionName(transaction)
   return transaction.partitions.filter((partition) => read[partition]!.includes(name))
 }
@@ -21,23 +21,23 @@ function shownIn(transaction: Op<TransactionOp>, { read }: LedgerOp): number[] {
 const endsAsDecided = checker('T2', (transactions, ledger) =>
   transactions.flatMap((transaction) => {
     const { partitions, commits, outcome } = transaction
-    const shown = shownIn(transaction, ledger)
+    const visible = visiblePartitions(transaction, ledger)
     const name = transactionName(transaction)
-    if (!commits && shown.length > 0) return [`${ledger.client} reads ${name}, which nobody has committed`]
-    const isLost = commits && outcome === 'ok' && shown.length < partitions.length && ledger.stuck.length === 0
+    if (!commits && visible.length > 0) return [`${ledger.client} reads ${name}, which nobody has committed`]
+    const isLost = commits && outcome === 'ok' && visible.length < partitions.length && ledger.stuck.length === 0
     return isLost ? [`${ledger.client} does not read ${name}, which was committed`] : []
   }),
 )
 
 const isAtomic = checker('T3', (transactions, ledger) =>
   transactions.flatMap((transaction) => {
-    const shown = shownIn(transaction, ledger)
-    if (shown.length === 0 || shown.length === transaction.partitions.length || ledger.stuck.length > 0) return []
-    return [`${ledger.client} reads ${transactionName(transaction)} only in the partitions ${shown.join()}`]
+    const visible = visiblePartitions(transaction, ledger)
+    if (visible.length === 0 || visible.length === transaction.partitions.length || ledger.stuck.length > 0) return []
+    return [`${ledger.client} reads ${transactionName(transaction)} only in the partitions ${visible.join()}`]
   }),
 )
 
-const ends = checker('T10', (_, { client, stuck }) =>
+const eventuallyEnds = checker('T10', (_, { client, stuck }) =>
   stuck.map((partition) => `${client} cannot read partition ${partition} to its end: a transaction stays open`),
 )
 
@@ -51,8 +51,8 @@ const isOnceAndInOrder = checker('T11', (transactions, { client, read }) =>
     const tellers = new Set(transactions.map((transaction) => transaction.client))
     return [...tellers].flatMap((teller) => {
       const isOwn = (name: string): boolean => name.startsWith(`${teller} `)
-      const [shown, sent] = [names.filter(isOwn).join(), expected.filter(isOwn).join()]
-      return shown === sent ? [] : [`${client} reads ${shown} in partition ${partition}, and ${sent} was sent`]
+      const [visible, sent] = [names.filter(isOwn).join(), expected.filter(isOwn).join()]
+      return visible === sent ? [] : [`${client} reads ${visible} in partition ${partition}, and ${sent} was sent`]
     })
   }),
 )
@@ -60,7 +60,7 @@ const isOnceAndInOrder = checker('T11', (transactions, { client, read }) =>
 const includesOffsets = checker('T13', (transactions, ledger) =>
   [...ledger.offsets].flatMap(([teller, offset]) => {
     const own = transactions.filter(({ client, partitions }) => client === teller && partitions.length > 0)
-    const last = own.findLast((transaction) => shownIn(transaction, ledger).length > 0)?.number ?? -1
+    const last = own.findLast((transaction) => visiblePartitions(transaction, ledger).length > 0)?.number ?? -1
     // Nobody can see whether a transaction without records was committed.
     const isSilent = transactions.some(
       ({ client, partitions, number, commits }) =>
@@ -89,7 +89,7 @@ const movesOnce: Checker = {
 export const TRANSACTION_CHECKERS: readonly Checker[] = [
   endsAsDecided,
   isAtomic,
-  ends,
+  eventuallyEnds,
   isDelivered,
   isOnceAndInOrder,
   includesOffsets,

@@ -3,7 +3,7 @@
  * acknowledged offset.
  */
 import { type History, keyOf, nameOf, type Op, type ReadOp } from '../history.ts'
-import { certain } from '../names.ts'
+import { unambiguousOps } from '../names.ts'
 import {
   type Checker,
   deletableBelow,
@@ -20,28 +20,28 @@ import {
 
 export const watermarkNeverGoesBack: Checker = {
   name: 'watermark-never-goes-back',
-  check: (history) => [...lowered(history), ...lostPositions(history)],
+  check: (history) => [...watermarkRegressions(history), ...lostPositions(history)],
 }
 
-function* lowered(history: History): Generator<string> {
+function* watermarkRegressions(history: History): Generator<string> {
   for (const { observation, floor } of findRegressions([...observations(history)], subjectKey)) {
     yield `${nameOf(observation.at)} ends at ${observation.value} for ${observation.op.client}, after ${floor}`
   }
 }
 
 function* observations(history: History): Generator<Observation> {
-  for (const op of certain(history, 'read')) {
+  for (const op of unambiguousOps(history, 'read')) {
     if (op.outcome === 'ok' && op.highWatermark >= 0) {
       const mustReachFloor = !mayBeStale(history, op) && !mayBeFromNewLeader(history, op)
       yield { op, at: op.at, value: op.highWatermark, setsFloor: true, mustReachFloor }
     }
   }
-  for (const op of certain(history, 'offsets')) {
+  for (const op of unambiguousOps(history, 'offsets')) {
     if (op.outcome === 'ok' && op.asked === 'latest') {
       yield { op, at: op.at, value: op.offset, setsFloor: true, mustReachFloor: !mayBeStale(history, op) }
     }
   }
-  for (const op of certain(history, 'produce')) {
+  for (const op of unambiguousOps(history, 'produce')) {
     if (op.outcome !== 'ok' || op.acks !== -1) continue
     yield { op, at: op.at, value: op.baseOffset + op.records.length, setsFloor: true, mustReachFloor: false }
   }
@@ -58,7 +58,7 @@ function mayBeFromNewLeader(history: History, op: Op<ReadOp>): boolean {
 function* lostPositions(history: History): Generator<string> {
   const deletions = deletionsOf(history)
   const expiring = expiringSince(history)
-  for (const op of certain(history, 'read')) {
+  for (const op of unambiguousOps(history, 'read')) {
     const { at, client, fetchOffset, error, completed } = op
     if (mayBeStale(history, op) || mayBeOfOlderTopic(history, op)) continue
     if (error !== 'OFFSET_OUT_OF_RANGE' || deletedBefore(history, completed).has(at.topicId)) continue

@@ -69,17 +69,17 @@ export class Admin {
     })
     let unanswered = 0
     let existed = false
-    await this.#untilKnown(op, async () => {
+    await this.#retryUntilDefinite(op, async () => {
       unanswered++
       const types = { request: CreateTopicsRequestType, response: CreateTopicsResponseType }
       const { response, version, broker } = await this.#client.call(types, 2, () => request)
       unanswered--
       op.broker = broker
-      const [made] = response.topics
-      if (made!.errorCode === ErrorCode.NONE && version >= 7) op.topicId = made!.topicId
+      const [created] = response.topics
+      if (created!.errorCode === ErrorCode.NONE && version >= 7) op.topicId = created!.topicId
       // An earlier attempt without a response may have created the topic.
-      existed = made!.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS
-      return existed ? ErrorCode.NONE : made!.errorCode
+      existed = created!.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS
+      return existed ? ErrorCode.NONE : created!.errorCode
     })
     if (unanswered > 0) op.hasInFlightRequest = true
     while (op.topicId === '') {
@@ -99,11 +99,14 @@ export class Admin {
   #mayBeCreatedLate(topic: string, partitions: number): boolean {
     return this.#history
       .of('create-topic')
-      .some((made) => made.hasInFlightRequest === true && made.topic === topic && made.partitions === partitions)
+      .some(
+        (created) =>
+          created.hasInFlightRequest === true && created.topic === topic && created.partitions === partitions,
+      )
   }
 
   #isNew(topicId: string): boolean {
-    return this.#history.of('create-topic').every((made) => made.topicId !== topicId)
+    return this.#history.of('create-topic').every((created) => created.topicId !== topicId)
   }
 
   /**
@@ -112,7 +115,7 @@ export class Admin {
    */
   async deleteTopic(topic: string, topicId: string, byId: boolean): Promise<void> {
     const op = this.#history.begin(this.#client.name, { kind: 'delete-topic', topic, topicId })
-    await this.#untilKnown(op, async () => {
+    await this.#retryUntilDefinite(op, async () => {
       const types = { request: DeleteTopicsRequestType, response: DeleteTopicsResponseType }
       const { response, broker } = await this.#client.call(types, byId ? FIRST_DELETE_BY_ID : 1, (version) =>
         version >= FIRST_DELETE_BY_ID
@@ -124,25 +127,26 @@ export class Admin {
       )
       op.broker = broker
       const { errorCode } = response.responses[0]!
-      const isDeleting = errorCode === ErrorCode.UNKNOWN_TOPIC_ID || errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-      return isDeleting ? ErrorCode.NONE : errorCode
+      const isAlreadyDeleted =
+        errorCode === ErrorCode.UNKNOWN_TOPIC_ID || errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+      return isAlreadyDeleted ? ErrorCode.NONE : errorCode
     })
   }
 
   /** Resolves when the topic has this number of partitions. */
   async createPartitions(topic: string, topicId: string, partitions: number): Promise<void> {
     const op = this.#history.begin(this.#client.name, { kind: 'create-partitions', topic, topicId, partitions })
-    const wanted = createCreatePartitionsRequestCreatePartitionsTopic({
+    const requestTopic = createCreatePartitionsRequestCreatePartitionsTopic({
       name: topic,
       count: partitions,
       assignments: null,
     })
     let attempts = 0
-    await this.#untilKnown(op, async () => {
+    await this.#retryUntilDefinite(op, async () => {
       attempts++
       const types = { request: CreatePartitionsRequestType, response: CreatePartitionsResponseType }
       const { response, broker } = await this.#client.call(types, 0, () =>
-        createCreatePartitionsRequest({ topics: [wanted], timeoutMs: 10_000 }),
+        createCreatePartitionsRequest({ topics: [requestTopic], timeoutMs: 10_000 }),
       )
       op.broker = broker
       const { errorCode } = response.results[0]!
@@ -163,7 +167,7 @@ export class Admin {
         createIncrementalAlterConfigsRequestAlterableConfig({ name, configOperation: SET, value: String(value) }),
       ),
     })
-    await this.#untilKnown(op, async () => {
+    await this.#retryUntilDefinite(op, async () => {
       const types = { request: IncrementalAlterConfigsRequestType, response: IncrementalAlterConfigsResponseType }
       const { response } = await this.#client.call(types, 0, () =>
         createIncrementalAlterConfigsRequest({ resources: [resource] }),
@@ -189,7 +193,7 @@ export class Admin {
 
   async listTopics(final: boolean): Promise<Op<TopicsOp>> {
     const op = this.#history.begin(this.#client.name, { kind: 'topics', final, shown: new Map() })
-    await this.#untilKnown(op, async () => {
+    await this.#retryUntilDefinite(op, async () => {
       const types = { request: MetadataRequestType, response: MetadataResponseType }
       const { response, broker } = await this.#client.call(types, 10, () => createMetadataRequest({ topics: null }))
       op.broker = broker
@@ -204,7 +208,7 @@ export class Admin {
     return op
   }
 
-  async #untilKnown(op: Op, send: () => Promise<number>): Promise<void> {
+  async #retryUntilDefinite(op: Op, send: () => Promise<number>): Promise<void> {
     for (;;) {
       try {
         const code = await send()

@@ -31,7 +31,7 @@ const FIRST_FIND_WITH_KEYS = 4
 export const KeyType = { GROUP: 0, TRANSACTION: 1 } as const
 
 /** These errors invalidate the cached leaders and coordinators. */
-const STALE: ReadonlySet<number> = new Set([
+const STALE_METADATA_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.NOT_COORDINATOR,
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
@@ -68,7 +68,7 @@ export class Client {
   }
 
   /** A connection to any broker. Throws Unreachable. */
-  async anyone(): Promise<PeerConnection> {
+  async anyBroker(): Promise<PeerConnection> {
     const { clock, shape } = this.world
     const deadline = clock.monotonic() + CONNECT_TIMEOUT_MS
     while (clock.monotonic() < deadline) {
@@ -105,7 +105,7 @@ export class Client {
 
   /** Call this with each error code, so that the client refreshes its metadata after a leader has moved. */
   onErrorCode(errorCode: number): void {
-    if (STALE.has(errorCode)) this.#forget()
+    if (STALE_METADATA_ERRORS.has(errorCode)) this.#invalidateMetadata()
   }
 
   /** A random mutually supported version of at least `minVersion`, so that old versions are exercised too. */
@@ -125,7 +125,7 @@ export class Client {
     body: (version: number) => Q,
     to?: PeerConnection,
   ): Promise<{ readonly response: R; readonly version: number; readonly broker: string }> {
-    const peer = to ?? (await this.anyone())
+    const peer = to ?? (await this.anyBroker())
     const version = this.versionFor(peer, types.request as MessageType<unknown>, minVersion)
     const response = await peer.request(types.request, types.response, version, body(version))
     return { response, version, broker: peer.address.host }
@@ -140,7 +140,7 @@ export class Client {
     this.#peers.clear()
   }
 
-  #forget(): void {
+  #invalidateMetadata(): void {
     this.#leaders.clear()
     this.#coordinators.clear()
   }
@@ -156,9 +156,9 @@ export class Client {
       const host = known.get(key)
       const peer = host === undefined ? null : await this.#connect(host)
       if (peer !== null) return peer
-      this.#forget()
+      this.#invalidateMetadata()
     }
-    return await this.anyone()
+    return await this.anyBroker()
   }
 
   /** null if the broker does not respond. */
@@ -167,7 +167,7 @@ export class Client {
     const known = this.#peers.get(host)
     if (known !== undefined && !known.closed) return known
     // The connection broke. Perhaps another broker has taken over, so look again before the next request.
-    if (this.#peers.delete(host)) this.#forget()
+    if (this.#peers.delete(host)) this.#invalidateMetadata()
     try {
       const peer = await PeerConnection.connect({
         network: network.host(this.name),
@@ -208,10 +208,10 @@ export class Client {
       const { response, version } = await this.call(
         types,
         keyType === KeyType.GROUP ? 0 : FIRST_FIND_WITH_TYPE,
-        (asked) =>
+        (requestVersion) =>
           createFindCoordinatorRequest({
             keyType,
-            ...(asked >= FIRST_FIND_WITH_KEYS ? { coordinatorKeys: [key] } : { key }),
+            ...(requestVersion >= FIRST_FIND_WITH_KEYS ? { coordinatorKeys: [key] } : { key }),
           }),
       )
       const found = version >= FIRST_FIND_WITH_KEYS ? response.coordinators[0]! : response

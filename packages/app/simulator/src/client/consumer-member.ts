@@ -40,14 +40,14 @@ const REFUSALS: ReadonlySet<number> = new Set([
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
 ])
 /** The member must give up everything and join again. */
-const REJOIN: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])
+const REJOIN_ERRORS: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])
 
 interface MemberResponse {
   readonly response: ConsumerGroupHeartbeatResponse
   readonly invokedMs: number
 }
 
-interface Held {
+interface OwnedPartition {
   readonly at: PartitionRef
   readonly op: Op<HoldOp>
   position: number
@@ -58,14 +58,14 @@ export class ConsumerMember {
   readonly #client: Client
   readonly #history: History
   readonly #offsets: OffsetsClient
-  readonly #held = new Map<string, Held>()
+  readonly #ownedPartitions = new Map<string, OwnedPartition>()
   #memberId: string
   #epoch = 0
   /** True if the coordinator may not know which partitions the member has. */
   #mustReport = false
   /** True after a lost response. The next heartbeat is a full one, which returns the assignment again. */
-  #isUnsure = false
-  #former: { readonly at: PartitionRef; readonly committer: Committer } | null = null
+  #needsFullHeartbeat = false
+  #zombie: { readonly at: PartitionRef; readonly committer: Committer } | null = null
 
   constructor(client: Client, history: History, settings: ConsumerMemberSettings) {
     this.settings = settings
@@ -77,33 +77,33 @@ export class ConsumerMember {
 
   /** The partitions that the member has, as strings `topic id/partition`. */
   get owned(): readonly string[] {
-    return [...this.#held.keys()]
+    return [...this.#ownedPartitions.keys()]
   }
 
   async heartbeat(): Promise<void> {
     const { topics, pattern } = this.settings
-    const wasUnsure = this.#isUnsure
-    const isWhole = this.#epoch === 0 || wasUnsure
+    const wasUnsure = this.#needsFullHeartbeat
+    const isFullHeartbeat = this.#epoch === 0 || wasUnsure
     const names = pattern === null ? topics.map(({ topic }) => topic) : null
     const rest = { rebalanceTimeoutMs: CONSUMER_SESSION_MS, subscribedTopicNames: names, subscribedTopicRegex: pattern }
-    const topicPartitions = [...this.#held.values()].map(({ at: { topicId, partition } }) =>
+    const topicPartitions = [...this.#ownedPartitions.values()].map(({ at: { topicId, partition } }) =>
       createConsumerGroupHeartbeatRequestTopicPartitions({ topicId, partitions: [partition] }),
     )
-    this.#isUnsure = true
+    this.#needsFullHeartbeat = true
     const response = await this.#send(this.#epoch, {
-      topicPartitions: isWhole || this.#mustReport ? topicPartitions : null,
-      ...(isWhole ? rest : {}),
+      topicPartitions: isFullHeartbeat || this.#mustReport ? topicPartitions : null,
+      ...(isFullHeartbeat ? rest : {}),
     })
     if (response === null) return
-    this.#isUnsure = false
+    this.#needsFullHeartbeat = false
     this.#mustReport = false
-    this.#follow(response, wasUnsure)
+    this.#reconcile(response, wasUnsure)
   }
 
   /** Commits an offset for one of its partitions. Returns false if it has none. */
   async commit(): Promise<boolean> {
-    if (this.#held.size === 0) return false
-    const held = this.#client.random.pick([...this.#held.values()])
+    if (this.#ownedPartitions.size === 0) return false
+    const held = this.#client.random.pick([...this.#ownedPartitions.values()])
     held.position += 1 + this.#client.random.below(10)
     await this.#offsets.commit(held.at, this.settings.group, held.position, this.#committer())
     return true
@@ -119,18 +119,18 @@ export class ConsumerMember {
   }
 
   /** The process dies and comes back with another member id. */
-  vanish(): void {
+  crashAndRestart(): void {
     this.#client.close()
-    const [held] = this.#held.values()
-    if (held !== undefined) this.#former = { at: held.at, committer: this.#committer() }
+    const [held] = this.#ownedPartitions.values()
+    if (held !== undefined) this.#zombie = { at: held.at, committer: this.#committer() }
     this.#revokeAll()
     this.#memberId = randomUuid(this.#client.random)
   }
 
   /** Commits with the identity of the crashed process, which the coordinator must fence. */
-  async haunt(): Promise<void> {
-    if (this.#former === null) return
-    const { at, committer } = this.#former
+  async sendZombieRequest(): Promise<void> {
+    if (this.#zombie === null) return
+    const { at, committer } = this.#zombie
     await this.#offsets.commit(at, this.settings.group, this.#client.random.below(1_000), committer)
   }
 
@@ -157,7 +157,7 @@ export class ConsumerMember {
         REFUSALS.has(response.errorCode) ? 'refused' : 'unknown',
         errorInfo(response.errorCode).name,
       )
-      if (REJOIN.has(response.errorCode)) this.#revokeAll()
+      if (REJOIN_ERRORS.has(response.errorCode)) this.#revokeAll()
     } catch (error) {
       this.#history.end(op, 'unknown', networkErrorName(error))
     }
@@ -165,16 +165,17 @@ export class ConsumerMember {
   }
 
   /** Revokes and acquires partitions to match the coordinator's assignment. */
-  #follow({ response, invokedMs }: MemberResponse, wasUnsure: boolean): void {
+  #reconcile({ response, invokedMs }: MemberResponse, wasUnsure: boolean): void {
     const before = this.owned.join()
     const isNew = response.memberEpoch !== this.#epoch
     this.#epoch = response.memberEpoch
-    if (response.assignment !== null) this.#hold(this.#partitionsOf(response.assignment))
+    if (response.assignment !== null) this.#setAssignment(this.#partitionsOf(response.assignment))
     this.#mustReport ||= this.owned.join() !== before
     // A coordinator that is cut off does not know that another one has taken over. So with several replicas, only a
     // response with a change counts.
-    const counts = !this.#history.isReplicated || (!wasUnsure && (isNew || this.owned.join() !== before))
-    if (counts) for (const { op } of this.#held.values()) op.untilMs = invokedMs + CONSUMER_SESSION_MS
+    const extendsSession = !this.#history.isReplicated || (!wasUnsure && (isNew || this.owned.join() !== before))
+    if (extendsSession)
+      for (const { op } of this.#ownedPartitions.values()) op.untilMs = invokedMs + CONSUMER_SESSION_MS
   }
 
   #partitionsOf({ topicPartitions }: ConsumerGroupHeartbeatResponseAssignment): PartitionRef[] {
@@ -184,21 +185,21 @@ export class ConsumerMember {
     })
   }
 
-  #hold(wanted: readonly PartitionRef[]): void {
-    const keys = new Set(wanted.map(keyOf))
+  #setAssignment(assigned: readonly PartitionRef[]): void {
+    const keys = new Set(assigned.map(keyOf))
     for (const key of this.owned) if (!keys.has(key)) this.#revoke(key)
-    for (const at of wanted) {
+    for (const at of assigned) {
       const partition = keyOf(at)
-      if (this.#held.has(partition)) continue
+      if (this.#ownedPartitions.has(partition)) continue
       const { group } = this.settings
       const body: HoldOp = { kind: 'hold', group, memberId: this.#memberId, epoch: this.#epoch, partition, untilMs: -1 }
-      this.#held.set(partition, { at, op: this.#history.begin(this.#client.name, body), position: 0 })
+      this.#ownedPartitions.set(partition, { at, op: this.#history.begin(this.#client.name, body), position: 0 })
     }
   }
 
   #revoke(partition: string): void {
-    this.#history.end(this.#held.get(partition)!.op, 'ok')
-    this.#held.delete(partition)
+    this.#history.end(this.#ownedPartitions.get(partition)!.op, 'ok')
+    this.#ownedPartitions.delete(partition)
   }
 
   #revokeAll(): void {

@@ -58,7 +58,7 @@ const REFUSALS: ReadonlySet<number> = new Set([
   ErrorCode.INCONSISTENT_GROUP_PROTOCOL,
 ])
 
-const REJOIN: ReadonlySet<string> = new Set([
+const REJOIN_ERRORS: ReadonlySet<string> = new Set([
   'ILLEGAL_GENERATION',
   'REBALANCE_IN_PROGRESS',
   'INCONSISTENT_GROUP_PROTOCOL',
@@ -81,8 +81,8 @@ export class Member {
   #memberId = ''
   #generation = -1
   /** The members to which this leader assigns partitions. null if it is not the leader. */
-  #led: JoinOp['members'] | null = null
-  #former: Identity | null = null
+  #membersToAssign: JoinOp['members'] | null = null
+  #zombie: Identity | null = null
   readonly #positions = new Map<string, number>()
 
   constructor(client: Client, history: History, settings: MemberSettings, assignable: Assignable) {
@@ -139,8 +139,8 @@ export class Member {
     const identity = createLeaveGroupRequestMemberIdentity({ memberId: this.#memberId, groupInstanceId: instanceId })
     await this.#exchange(op, async () => {
       const types = { request: LeaveGroupRequestType, response: LeaveGroupResponseType }
-      const { response, version } = await this.#call(types, this.#minVersion('leave', 0), (asked) =>
-        asked >= FIRST_LEAVE_WITH_MEMBERS
+      const { response, version } = await this.#call(types, this.#minVersion('leave', 0), (requestVersion) =>
+        requestVersion >= FIRST_LEAVE_WITH_MEMBERS
           ? createLeaveGroupRequest({ groupId: group, members: [identity] })
           : createLeaveGroupRequest({ groupId: group, memberId: this.#memberId }),
       )
@@ -151,15 +151,15 @@ export class Member {
   }
 
   /** The process dies and comes back without its member id. */
-  vanish(): void {
+  crashAndRestart(): void {
     this.#client.close()
-    if (this.#state === 'in') this.#former = { memberId: this.#memberId, generation: this.#generation }
+    if (this.#state === 'in') this.#zombie = { memberId: this.#memberId, generation: this.#generation }
     this.#forgetIdentity()
   }
 
   /** Sends a heartbeat with the identity of the crashed process. */
-  async haunt(): Promise<void> {
-    if (this.#former !== null) await this.#heartbeat(this.#former)
+  async sendZombieRequest(): Promise<void> {
+    if (this.#zombie !== null) await this.#heartbeat(this.#zombie)
   }
 
   async #join(): Promise<void> {
@@ -203,13 +203,13 @@ export class Member {
     op.members = members.map((each) => ({ memberId: each.memberId, instanceId: each.groupInstanceId }))
     this.#memberId = memberId
     this.#generation = generationId
-    this.#led = leader === memberId && !skipAssignment ? op.members : null
+    this.#membersToAssign = leader === memberId && !skipAssignment ? op.members : null
     this.#state = 'joined'
   }
 
   async #sync(): Promise<void> {
     const { group, instanceId } = this.settings
-    const sent = this.#led === null ? null : assign(this.#led, this.#assignable())
+    const sent = this.#membersToAssign === null ? null : assign(this.#membersToAssign, this.#assignable())
     const op = this.#history.begin<SyncOp>(this.#client.name, {
       kind: 'sync',
       group,
@@ -284,13 +284,13 @@ export class Member {
     }
     // An error for an old member id does not affect the current one.
     if (op.memberId === this.#memberId || op.memberId === '') this.#onError(op.error)
-    else if (op.error === 'UNKNOWN_MEMBER_ID' || op.error === 'FENCED_INSTANCE_ID') this.#former = null
+    else if (op.error === 'UNKNOWN_MEMBER_ID' || op.error === 'FENCED_INSTANCE_ID') this.#zombie = null
     return op.error
   }
 
   #onError(error: string | null): void {
     if (error === 'UNKNOWN_MEMBER_ID' || error === 'FENCED_INSTANCE_ID') this.#forgetIdentity()
-    else if (error !== null && REJOIN.has(error)) this.#resetGeneration()
+    else if (error !== null && REJOIN_ERRORS.has(error)) this.#resetGeneration()
   }
 
   #resetGeneration(): void {

@@ -83,7 +83,7 @@ export class OffsetsClient {
     })
     const timestamp = asked === 'latest' ? LATEST : asked === 'earliest' ? EARLIEST : BigInt(asked)
     const partition = createListOffsetsRequestListOffsetsPartition({ partitionIndex: at.partition, timestamp })
-    await this.#once(op, async () => {
+    await this.#sendOnce(op, async () => {
       const types = { request: ListOffsetsRequestType, response: ListOffsetsResponseType }
       const { response, broker } = await this.#client.call(
         types,
@@ -114,7 +114,7 @@ export class OffsetsClient {
       lowWatermark: -1,
     })
     const partition = createDeleteRecordsRequestDeleteRecordsPartition({ partitionIndex: at.partition, offset })
-    await this.#once(op, async () => {
+    await this.#sendOnce(op, async () => {
       const types = { request: DeleteRecordsRequestType, response: DeleteRecordsResponseType }
       const { response } = await this.#client.call(
         types,
@@ -145,7 +145,7 @@ export class OffsetsClient {
       committedMetadata: `by ${this.#client.name}`,
     })
     const minVersion = isConsumer ? FIRST_COMMIT_OF_CONSUMERS : instanceId === null ? 2 : FIRST_COMMIT_WITH_INSTANCE
-    await this.#once(op, async () => {
+    await this.#sendOnce(op, async () => {
       const types = { request: OffsetCommitRequestType, response: OffsetCommitResponseType }
       const { response } = await this.#client.call(
         types,
@@ -173,7 +173,7 @@ export class OffsetsClient {
     const op = this.#history.begin(this.#client.name, body)
     op.broker = coordinator.address.host
     const { topic: name, topicId, partition } = at
-    await this.#once(op, async () => {
+    await this.#sendOnce(op, async () => {
       const types = { request: OffsetFetchRequestType, response: OffsetFetchResponseType }
       const { response, version } = await this.#client.call(
         types,
@@ -195,7 +195,7 @@ export class OffsetsClient {
   }
 
   /** Sends the request exactly once, because a retry would be a second operation. */
-  async #once(op: Op, send: () => Promise<number>): Promise<void> {
+  async #sendOnce(op: Op, send: () => Promise<number>): Promise<void> {
     try {
       const code = await send()
       this.#client.onErrorCode(code)

@@ -49,7 +49,7 @@ export class Prober {
    */
   async send<Q, R>(probe: Probe<Q, R>): Promise<R | null> {
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      const response = await this.#once(probe)
+      const response = await this.#sendOnce(probe)
       if (response === null) return null
       const errorCode = probe.errorOf(response)
       if (errorCode === ErrorCode.NONE) return response
@@ -74,7 +74,7 @@ export class Prober {
     })
   }
 
-  async #once<Q, R>(probe: Probe<Q, R>): Promise<R | null> {
+  async #sendOnce<Q, R>(probe: Probe<Q, R>): Promise<R | null> {
     const { client, subject } = this
     const { step, number, types, versions, request } = probe
     const peer = await (probe.to?.() ?? client.coordinator(subject))

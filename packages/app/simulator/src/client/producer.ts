@@ -64,8 +64,8 @@ export class Producer {
   /** By topic name, because a batch for a deleted topic may have reached the next topic with that name. */
   #sequences = new Map<string, number>()
   /** Partitions that have acknowledged a batch with this producer id. */
-  #known = new Set<string>()
-  #records = 0
+  #acknowledgedPartitions = new Set<string>()
+  #recordCount = 0
 
   constructor(client: Client, history: History, options: ProducerOptions) {
     this.#client = client
@@ -79,17 +79,18 @@ export class Producer {
    */
   async produce(at: PartitionRef, batches: number, isDeleting: () => boolean): Promise<void> {
     if (this.#options.idempotent) await this.#ensureId()
-    let open = Array.from({ length: batches }, () => this.#batch(at))
+    let pending = Array.from({ length: batches }, () => this.#batch(at))
     const { clock } = this.#client.world
     const deadline = clock.monotonic() + DELIVERY_TIMEOUT_MS
-    while (open.length > 0) {
+    while (pending.length > 0) {
       // A broker that does not know the producer accepts any sequence number. If the first batch were refused, the
       // second would take its place. So send the first batch alone.
-      const sent = this.#options.idempotent && !this.#known.has(keyOf(at)) ? open.slice(0, 1) : open
-      const rest = [...(await this.#sendAll(at, sent, isDeleting)), ...open.slice(sent.length)]
+      const sent =
+        this.#options.idempotent && !this.#acknowledgedPartitions.has(keyOf(at)) ? pending.slice(0, 1) : pending
+      const rest = [...(await this.#sendAll(at, sent, isDeleting)), ...pending.slice(sent.length)]
       if (!this.#options.idempotent) return
       // The broker expects every sequence number. If a batch is given up, the producer needs a new id.
-      const givenUp = open.some(
+      const givenUp = pending.some(
         ({ op }) => op.outcome === 'refused' || (op.outcome === 'unknown' && op.completed < Infinity),
       )
       if (rest.length > 0 && !isDeleting() && clock.monotonic() > deadline) {
@@ -100,8 +101,8 @@ export class Producer {
         this.#id = null
         return
       }
-      open = rest
-      if (open.length > 0) await this.#client.pause(100)
+      pending = rest
+      if (pending.length > 0) await this.#client.pause(100)
     }
   }
 
@@ -125,7 +126,7 @@ export class Producer {
         if (ok) {
           this.#id = response
           this.#sequences = new Map()
-          this.#known = new Set()
+          this.#acknowledgedPartitions = new Set()
         } else await this.#client.pause(200)
       } catch (error) {
         this.#history.end(op, 'unknown', networkErrorName(error))
@@ -161,7 +162,7 @@ export class Producer {
   /** Values are small or large, and some cannot be compressed. */
   #record(): SentRecord {
     const { random, world, name } = this.#client
-    const id = `${name}:${this.#records++}`
+    const id = `${name}:${this.#recordCount++}`
     const length = random.chance(0.05) ? random.below(20_000) : random.below(200)
     const padding = random.chance(0.5) ? Buffer.alloc(length, 'pad ') : random.bytes(length)
     return {
@@ -210,7 +211,7 @@ export class Producer {
           this.#client.onErrorCode(errorCode)
           if (errorCode !== ErrorCode.NONE) return errorCode
           op.baseOffset = baseOffset
-          this.#known.add(keyOf(at))
+          this.#acknowledgedPartitions.add(keyOf(at))
           // If only the leader has the batch, the next leader may lack it.
           const isSafe = this.#options.acks === -1 || this.#client.world.copies === 1
           if (!isSafe) {
@@ -229,13 +230,13 @@ export class Producer {
 
   /** Ends the batches that failed for good. Returns the batches to send again. */
   #settle(batches: readonly Batch[], responses: readonly (number | string)[], isDeleting: () => boolean): Batch[] {
-    const again: Batch[] = []
+    const retries: Batch[] = []
     for (const [index, batch] of batches.entries()) {
       const response = responses[index]!
       if (response === ErrorCode.NONE) continue
       const { op } = batch
-      if (this.#options.idempotent && this.#repeats(response, again.length > 0) && !isDeleting()) {
-        again.push(batch)
+      if (this.#options.idempotent && this.#shouldRetry(response, retries.length > 0) && !isDeleting()) {
+        retries.push(batch)
         continue
       }
       if (typeof response === 'string') this.#history.end(op, 'unknown', response)
@@ -245,12 +246,14 @@ export class Producer {
         this.#history.end(op, refused ? 'refused' : 'unknown', errorInfo(response).name)
       }
     }
-    return again
+    return retries
   }
 
-  /** `behind` is true if an earlier batch is sent again: then this batch was refused only because of its order. */
-  #repeats(response: number | string, behind: boolean): boolean {
+  /**
+   * `followsRetry` is true if an earlier batch is sent again: then this batch was refused only because of its order.
+   */
+  #shouldRetry(response: number | string, followsRetry: boolean): boolean {
     if (typeof response === 'string') return true
-    return errorInfo(response).retriable || (behind && response === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
+    return errorInfo(response).retriable || (followsRetry && response === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
   }
 }

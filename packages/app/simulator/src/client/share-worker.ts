@@ -28,7 +28,7 @@ import type { AcknowledgeOp, AcknowledgeType, DeliverOp, Delivery } from '../sha
 import { type Client, networkErrorName } from './client.ts'
 import { readInto } from './consumer.ts'
 
-const NUMBERS: Readonly<Record<AcknowledgeType, number>> = { accept: 1, release: 2, reject: 3, renew: 4 }
+const ACKNOWLEDGE_TYPE_CODES: Readonly<Record<AcknowledgeType, number>> = { accept: 1, release: 2, reject: 3, renew: 4 }
 const FIRST_VERSION_WITH_RENEWAL = 2
 const MAX_WAIT_MS = 200
 const MAX_RECORDS = 20
@@ -48,7 +48,7 @@ export class ShareWorker {
   readonly #client: Client
   readonly #history: History
   readonly #group: string
-  readonly #at: PartitionRef
+  readonly #partition: PartitionRef
   readonly #assigned: Set<number>
   #memberId: string
   #memberEpoch = 0
@@ -61,7 +61,7 @@ export class ShareWorker {
     this.#client = client
     this.#history = history
     this.#group = group
-    this.#at = at
+    this.#partition = at
     this.#memberId = randomUuid(client.random)
   }
 
@@ -71,7 +71,7 @@ export class ShareWorker {
       groupId: this.#group,
       memberId: this.#memberId,
       memberEpoch: this.#memberEpoch,
-      subscribedTopicNames: this.#memberEpoch === 0 ? [this.#at.topic] : null,
+      subscribedTopicNames: this.#memberEpoch === 0 ? [this.#partition.topic] : null,
     })
     try {
       const to = await this.#client.coordinator(this.#group)
@@ -89,13 +89,13 @@ export class ShareWorker {
 
   /** Returns the records that the worker has got. */
   async fetch(): Promise<readonly Delivery[]> {
-    const { topicId, partition } = this.#at
+    const { topicId, partition } = this.#partition
     // Before the first assignment, the group may initialize the state of the partition again, as in Kafka. Real clients
     // do not fetch so early.
     if (!this.#assigned.has(partition)) return []
     const op = this.#history.begin<DeliverOp>(this.#client.name, {
       kind: 'deliver',
-      at: this.#at,
+      at: this.#partition,
       byName: false,
       deliveries: [],
     })
@@ -114,7 +114,12 @@ export class ShareWorker {
     })
     await this.#exchange(op, async () => {
       const types = { request: ShareFetchRequestType, response: ShareFetchResponseType }
-      const { response, broker } = await this.#client.call(types, 1, () => request, await this.#client.leader(this.#at))
+      const { response, broker } = await this.#client.call(
+        types,
+        1,
+        () => request,
+        await this.#client.leader(this.#partition),
+      )
       op.broker = broker
       const data = response.responses[0]?.partitions[0]
       if (response.errorCode !== ErrorCode.NONE || data === undefined) return response.errorCode
@@ -125,10 +130,10 @@ export class ShareWorker {
   }
 
   async acknowledge(verdicts: ReadonlyMap<number, AcknowledgeType>): Promise<void> {
-    const { topicId, partition } = this.#at
+    const { topicId, partition } = this.#partition
     const op = this.#history.begin<AcknowledgeOp>(this.#client.name, {
       kind: 'acknowledge',
-      at: this.#at,
+      at: this.#partition,
       byName: false,
       verdicts,
     })
@@ -138,7 +143,7 @@ export class ShareWorker {
       createShareAcknowledgeRequestAcknowledgementBatch({
         firstOffset: offset,
         lastOffset: offset,
-        acknowledgeTypes: [NUMBERS[verdict]],
+        acknowledgeTypes: [ACKNOWLEDGE_TYPE_CODES[verdict]],
       }),
     )
     const partitions = [
@@ -154,7 +159,7 @@ export class ShareWorker {
     await this.#exchange(op, async () => {
       const types = { request: ShareAcknowledgeRequestType, response: ShareAcknowledgeResponseType }
       const minVersion = isRenewAck ? FIRST_VERSION_WITH_RENEWAL : 1
-      const to = await this.#client.leader(this.#at)
+      const to = await this.#client.leader(this.#partition)
       const { response, broker } = await this.#client.call(types, minVersion, () => request, to)
       op.broker = broker
       return response.errorCode === ErrorCode.NONE
@@ -164,7 +169,7 @@ export class ShareWorker {
   }
 
   /** The process dies and comes back with another member id. */
-  vanish(): void {
+  crashAndRestart(): void {
     this.#client.close()
     this.#memberId = randomUuid(this.#client.random)
     this.#memberEpoch = 0

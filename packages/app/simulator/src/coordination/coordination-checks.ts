@@ -18,7 +18,7 @@ import { differenceOfGroups, differenceOfTransactions, transactionCodec } from '
 import { TransactionRules } from './transaction-rules.ts'
 
 /** These topics have no transactions and no groups. The workloads also delete them, and use their names again. */
-const IGNORED = /^(topic-|__cluster_metadata|__share_group_state)/
+const IGNORED_TOPICS = /^(topic-|__cluster_metadata|__share_group_state)/
 
 /** A shard that is being loaded. */
 interface Loading {
@@ -28,7 +28,7 @@ interface Loading {
 
 export class CoordinationChecks {
   readonly #rules = new BrokenRules(COORDINATION_RULES)
-  readonly #batches = new CommittedBatches(this.#rules, (log, batch) => this.#committed(log, batch))
+  readonly #batches = new CommittedBatches(this.#rules, (log, batch) => this.#onBatchCommitted(log, batch))
   readonly #transactions = new TransactionRules(this.#rules)
   readonly #groups: GroupRules
   /** The committed batches of the internal topics, by partition. */
@@ -59,7 +59,7 @@ export class CoordinationChecks {
           function (this: PartitionLog, bytes, options) {
             const result = append.call(this, bytes, options)
             const isLeader = options.origin !== 'raft'
-            if (isLeader && !IGNORED.test(this.topic)) batches.appended(this, options.leaderEpoch, result, bytes)
+            if (isLeader && !IGNORED_TOPICS.test(this.topic)) batches.appended(this, options.leaderEpoch, result, bytes)
             return result
           },
       ),
@@ -79,7 +79,7 @@ export class CoordinationChecks {
         (update) =>
           function (this: PartitionLog, offset) {
             const after = update.call(this, offset)
-            if (!IGNORED.test(this.topic)) advance(this)
+            if (!IGNORED_TOPICS.test(this.topic)) advance(this)
             return after
           },
       ),
@@ -113,7 +113,7 @@ export class CoordinationChecks {
   }
 
   #watchShards(): () => void {
-    const compare = (shard: GroupShard | TransactionShard): void => this.#compare(shard)
+    const compare = (shard: GroupShard | TransactionShard): void => this.#compareWithLog(shard)
     return restoreAll(
       wrapMethod(
         GroupShard.prototype,
@@ -138,31 +138,31 @@ export class CoordinationChecks {
 
   #advance(log: PartitionLog): void {
     this.#batches.advance(log)
-    if (log.highWatermark === this.#batches.endOf(log)) this.#transactions.shown(nameOf(log), log)
+    if (log.highWatermark === this.#batches.endOf(log)) this.#transactions.checkLastStableOffset(nameOf(log), log)
   }
 
-  #committed(log: PartitionLog, batch: Batch): void {
+  #onBatchCommitted(log: PartitionLog, batch: Batch): void {
     const name = nameOf(log)
-    if (batch.producerId >= 0) this.#transactions.written(name, batch)
+    if (batch.producerId >= 0) this.#transactions.onBatchCommitted(name, batch)
     if (log.topic === GROUP_TOPIC) {
-      this.#groups.stored(batch.records.map(({ key, value }) => groupRecordCodec.decode(key, value)!))
+      this.#groups.onStateCommitted(batch.records.map(({ key, value }) => groupRecordCodec.decode(key, value)!))
     } else if (log.topic === TRANSACTION_TOPIC) {
       for (const { key, value } of batch.records) {
         const record = transactionCodec.decode(key, value)!
-        this.#transactions.stored(record.transactionalId, record.value)
+        this.#transactions.onStateCommitted(record.transactionalId, record.value)
       }
     } else return
     if (!this.#logs.has(name)) this.#logs.set(name, [])
     this.#logs.get(name)!.push(batch)
   }
 
-  #compare(shard: GroupShard | TransactionShard): void {
+  #compareWithLog(shard: GroupShard | TransactionShard): void {
     const { partition, endOffset } = this.#loading.get(shard)!
-    const isOfGroups = shard instanceof GroupShard
-    const name = nameOf({ topic: isOfGroups ? GROUP_TOPIC : TRANSACTION_TOPIC, partition })
+    const isGroupShard = shard instanceof GroupShard
+    const name = nameOf({ topic: isGroupShard ? GROUP_TOPIC : TRANSACTION_TOPIC, partition })
     const end = endOffset()
     const batches = (this.#logs.get(name) ?? []).filter(({ baseOffset }) => baseOffset < end)
-    const difference = isOfGroups ? differenceOfGroups(shard, batches) : differenceOfTransactions(shard, batches)
-    this.#rules.must(isOfGroups ? 'G9' : 'T12', difference === null, () => `at ${end} of ${name}, ${difference}`)
+    const difference = isGroupShard ? differenceOfGroups(shard, batches) : differenceOfTransactions(shard, batches)
+    this.#rules.must(isGroupShard ? 'G9' : 'T12', difference === null, () => `at ${end} of ${name}, ${difference}`)
   }
 }

@@ -56,8 +56,8 @@ function generation(number: number, leader: string): GroupRecord {
 function brokenBy(batch: readonly GroupRecord[]): string[] {
   const broken = new BrokenRules(COORDINATION_RULES)
   const rules = new GroupRules(broken, () => ({ topic: 't', partitions: 2 }))
-  rules.stored([member('a'), member('b'), target('a', 0), target('b', 1), ...epochs(2)])
-  rules.stored(batch)
+  rules.onStateCommitted([member('a'), member('b'), target('a', 0), target('b', 1), ...epochs(2)])
+  rules.onStateCommitted(batch)
   return broken.violations.map(({ invariant }) => invariant)
 }
 

@@ -23,7 +23,7 @@ export class GroupRules {
     this.#findTopic = findTopic
   }
 
-  stored(records: readonly GroupRecord[]): void {
+  onStateCommitted(records: readonly GroupRecord[]): void {
     for (const record of records) {
       this.#checkChange(record, records)
       this.#groups.replay(record, -1)
@@ -81,8 +81,8 @@ export class GroupRules {
   }
 
   #checkInstances(groupId: string, instanceIds: readonly (string | null)[]): void {
-    const twice = repeatedIn(instanceIds.filter((id) => id !== null))
-    this.#rules.must('G7', twice === undefined, () => `${groupId} has two members with ${twice}`)
+    const duplicate = findDuplicate(instanceIds.filter((id) => id !== null))
+    this.#rules.must('G7', duplicate === undefined, () => `${groupId} has two members with ${duplicate}`)
   }
 
   #checkMembers(groupId: string, { epoch, targetEpoch, members, assignments, targets }: ConsumerGroup): void {
@@ -99,14 +99,18 @@ export class GroupRules {
       const text = (): string => `${epochs()}, and ${memberId} has the epoch ${memberEpoch}`
       this.#rules.must('G6', members.has(memberId) && memberEpoch <= (targetEpoch ?? 0), text)
       // A static member that is away has a negative epoch, and has its partitions since epoch 0.
-      const since = Math.max(0, ...held.flatMap(({ assignmentEpochs }) => assignmentEpochs ?? []))
-      this.#rules.must('G6', since <= Math.max(0, memberEpoch), () => `${text()} and a partition since ${since}`)
+      const latestAssignmentEpoch = Math.max(0, ...held.flatMap(({ assignmentEpochs }) => assignmentEpochs ?? []))
+      this.#rules.must(
+        'G6',
+        latestAssignmentEpoch <= Math.max(0, memberEpoch),
+        () => `${text()} and a partition since ${latestAssignmentEpoch}`,
+      )
       if (state !== STABLE || memberEpoch !== epoch) continue
-      const [has, wanted] = [partitionsOf(held).sort().join(), (targets.get(memberId) ?? []).toSorted().join()]
-      this.#rules.must('G6', has === wanted, () => `${text()} and is stable with [${has}] instead of [${wanted}]`)
+      const [actual, target] = [partitionsOf(held).sort().join(), (targets.get(memberId) ?? []).toSorted().join()]
+      this.#rules.must('G6', actual === target, () => `${text()} and is stable with [${actual}] instead of [${target}]`)
     }
-    const twice = repeatedIn(owned)
-    this.#rules.must('G4', twice === undefined, () => `two members of ${groupId} have ${twice}`)
+    const duplicate = findDuplicate(owned)
+    this.#rules.must('G4', duplicate === undefined, () => `two members of ${groupId} have ${duplicate}`)
   }
 
   /**
@@ -116,8 +120,8 @@ export class GroupRules {
   #checkTarget(groupId: string, group: ConsumerGroup): void {
     const text = (): string => `target ${group.targetEpoch} of ${groupId}`
     const all = [...group.targets.values()].flat()
-    const twice = repeatedIn(all)
-    this.#rules.must('G5', twice === undefined, () => `${text()} has ${twice} twice`)
+    const duplicate = findDuplicate(all)
+    this.#rules.must('G5', duplicate === undefined, () => `${text()} has ${duplicate} twice`)
     for (const [topicId, partitions] of Map.groupBy(all, topicIdOf)) {
       const count = Math.max(partitions.length, this.#findTopic(topicId)?.partitions ?? 0)
       const missing = Array.from({ length: count }, (_, n) => `${topicId}/${n}`).find((one) => !all.includes(one))
@@ -142,6 +146,6 @@ function topicIdOf(partition: string): string {
   return partition.split('/')[0]!
 }
 
-function repeatedIn(texts: readonly string[]): string | undefined {
+function findDuplicate(texts: readonly string[]): string | undefined {
   return texts.find((text, at) => texts.indexOf(text) !== at)
 }

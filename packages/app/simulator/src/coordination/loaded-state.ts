@@ -5,8 +5,8 @@
 import { type GroupShard, groupRecordCodec, transactionRecordCodec } from '@ottla/coordinator'
 import type { TransactionShard } from '@ottla/coordinator/simulation'
 import type { Batch } from './committed-batches.ts'
-import { partitionsOf, put, ReplayedGroups } from './replayed-groups.ts'
-import { type Step, textOf } from './transaction-rules.ts'
+import { partitionsOf, ReplayedGroups, setOrDelete } from './replayed-groups.ts'
+import { type TransactionState, textOf } from './transaction-rules.ts'
 
 export const transactionCodec: ReturnType<typeof transactionRecordCodec> = transactionRecordCodec(() => 2)
 
@@ -49,12 +49,12 @@ export function differenceOfTransactions(
   { transactions }: { readonly transactions: Pick<TransactionShard['transactions'], 'entries'> },
   batches: readonly Batch[],
 ): string | null {
-  const log = new Map<string, Step>()
+  const log = new Map<string, TransactionState>()
   for (const { key, value } of batches.flatMap(({ records }) => records)) {
     const record = transactionCodec.decode(key, value)!
-    put(log, record.transactionalId, record.value)
+    setOrDelete(log, record.transactionalId, record.value)
   }
-  const description = (steps: Iterable<[string, Step]>): string[] =>
+  const description = (steps: Iterable<[string, TransactionState]>): string[] =>
     Array.from(steps, ([id, step]) => `${id} ${textOf(step)}`)
   return differenceOf(description(transactions.entries()), description(log))
 }

@@ -33,11 +33,11 @@ export class ReplayedGroups {
   readonly offsets: Map<string, Offset> = new Map()
   /** The offsets in open transactions, by producer id. */
   readonly pending: Map<number, Map<string, Offset>> = new Map()
-  #places = 0
+  #nextSequence = 0
 
   /** `producerId` is -1 outside a transaction. Ignores share groups and streams groups. */
   replay(record: GroupRecord, producerId: number): void {
-    if (record.kind === 'classic') put(this.classic, record.group, record.value)
+    if (record.kind === 'classic') setOrDelete(this.classic, record.group, record.value)
     else if (record.kind === 'consumer') this.#replayConsumer(record)
     else if (record.kind === 'offset') {
       const key = `${record.group} ${record.topic}-${record.partition}`
@@ -47,7 +47,7 @@ export class ReplayedGroups {
       }
       if (producerId >= 0 && !this.pending.has(producerId)) this.pending.set(producerId, new Map())
       const table = this.pending.get(producerId) ?? this.offsets
-      table.set(key, { offset: record.value.offset, place: this.#places++ })
+      table.set(key, { offset: record.value.offset, place: this.#nextSequence++ })
     }
   }
 
@@ -77,13 +77,17 @@ export class ReplayedGroups {
         group.targetEpoch = record.value?.assignmentEpoch ?? null
         return
       case 'ConsumerGroupMemberMetadata':
-        return put(group.members, record.key.memberId, record.value)
+        return setOrDelete(group.members, record.key.memberId, record.value)
       case 'ConsumerGroupTargetAssignmentMember':
-        return put(group.targets, record.key.memberId, record.value && partitionsOf(record.value.topicPartitions))
+        return setOrDelete(
+          group.targets,
+          record.key.memberId,
+          record.value && partitionsOf(record.value.topicPartitions),
+        )
       case 'ConsumerGroupCurrentMemberAssignment':
-        return put(group.assignments, record.key.memberId, record.value)
+        return setOrDelete(group.assignments, record.key.memberId, record.value)
       case 'ConsumerGroupRegularExpression':
-        return put(group.patterns, record.key.regularExpression, record.value?.topics ?? null)
+        return setOrDelete(group.patterns, record.key.regularExpression, record.value?.topics ?? null)
       case 'ConsumerGroupPartitionMetadata':
         return
     }
@@ -102,7 +106,7 @@ export function topicsOf({ patterns }: ConsumerGroup, member: ConsumerGroupMembe
   return [...member.subscribedTopicNames, ...(patterns.get(member.subscribedTopicRegex ?? '') ?? [])]
 }
 
-export function put<V>(map: Map<string, V>, key: string, value: V | null): void {
+export function setOrDelete<V>(map: Map<string, V>, key: string, value: V | null): void {
   if (value === null) map.delete(key)
   else map.set(key, value)
 }

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { BrokenRules } from '../broken-rules.ts'
 import { COORDINATION_RULES } from './coordination-rules.ts'
-import { type Step, TransactionRules } from './transaction-rules.ts'
+import { TransactionRules, type TransactionState } from './transaction-rules.ts'
 
 /**
  * Returns the names of the broken rules. Events are separated by commas. `P` is a producer id and an epoch, as in
@@ -18,14 +18,19 @@ function brokenBy(events: string): string[] {
     const [what, producer, ...rest] = event.split(' ') as [string, string, ...string[]]
     const [producerId, producerEpoch] = producer.split('/').map(Number) as [number, number]
     if (what === 'stable')
-      rules.shown('t-0', { lastStableOffset: Number(producer), highWatermark: end, endOffset: end })
+      rules.checkLastStableOffset('t-0', { lastStableOffset: Number(producer), highWatermark: end, endOffset: end })
     else if (['records', 'commit', 'abort'].includes(what)) {
       const marker =
         what === 'records' ? null : { committed: what === 'commit', coordinatorEpoch: Number(rest[1] ?? 0) }
-      rules.written(`t-${rest[0]}`, { baseOffset: end++, producerId, producerEpoch, marker })
+      rules.onBatchCommitted(`t-${rest[0]}`, { baseOffset: end++, producerId, producerEpoch, marker })
     } else {
       const partitions = new Map(rest.length === 0 ? [] : [['t', rest.map(Number)]])
-      rules.stored('id', { status: what as Step['status'], producerId, producerEpoch, partitions })
+      rules.onStateCommitted('id', {
+        status: what as TransactionState['status'],
+        producerId,
+        producerEpoch,
+        partitions,
+      })
     }
   }
   return broken.violations.map(({ invariant }) => invariant)

@@ -11,31 +11,31 @@ import type { CoordinationRules } from './coordination-rules.ts'
 /** The last epoch that a producer can get. */
 export const LAST_EPOCH = 32_766
 
-export type Step = Pick<Transaction, 'status' | 'producerId' | 'producerEpoch' | 'partitions'>
-type Ends = Pick<PartitionLog, 'lastStableOffset' | 'highWatermark' | 'endOffset'>
-type Written = Pick<Batch, 'baseOffset' | 'producerId' | 'producerEpoch' | 'marker'>
+export type TransactionState = Pick<Transaction, 'status' | 'producerId' | 'producerEpoch' | 'partitions'>
+type LogOffsets = Pick<PartitionLog, 'lastStableOffset' | 'highWatermark' | 'endOffset'>
+type ProducerBatch = Pick<Batch, 'baseOffset' | 'producerId' | 'producerEpoch' | 'marker'>
 
 interface Decision {
-  readonly step: Step
+  readonly step: TransactionState
   /** The partitions that have the marker. */
   readonly marked: Set<string>
 }
 
 /** A producer in one partition. */
-interface Writer {
+interface ProducerState {
   epoch: number
   coordinatorEpoch: number
 }
 
 interface Partition {
-  readonly writers: Map<number, Writer>
+  readonly writers: Map<number, ProducerState>
   /** The first batch of each open transaction, by producer id. The oldest comes first. */
-  readonly open: Map<number, Written>
+  readonly open: Map<number, ProducerBatch>
 }
 
 export class TransactionRules {
   readonly #rules: CoordinationRules
-  readonly #steps = new Map<string, Step>()
+  readonly #states = new Map<string, TransactionState>()
   /** The transactional id of each producer id. */
   readonly #owners = new Map<number, string>()
   /** By producer id and epoch of the markers. */
@@ -47,7 +47,7 @@ export class TransactionRules {
   }
 
   /** Checks the last stable offset of a replica whose high watermark covers every committed batch seen so far. */
-  shown(name: string, { lastStableOffset, highWatermark, endOffset }: Ends): void {
+  checkLastStableOffset(name: string, { lastStableOffset, highWatermark, endOffset }: LogOffsets): void {
     const expected = this.#partitions.get(name)?.open.values().next().value?.baseOffset ?? highWatermark
     // After a restart, a marker above the high watermark counts at once, as in Kafka. Its decision is stored, so this
     // does no harm.
@@ -56,28 +56,28 @@ export class TransactionRules {
     this.#rules.must('T1', isRight, () => `${name} has ${lastStableOffset} instead of ${expected}`)
   }
 
-  stored(id: string, next: Step | null): void {
-    const before = this.#steps.get(id)
+  onStateCommitted(id: string, next: TransactionState | null): void {
+    const before = this.#states.get(id)
     const text = (): string => `${id} goes from ${textOf(before)} to ${textOf(next)}`
     if (before !== undefined) this.#checkStatus(before, next, text)
-    if (next === null) return void this.#steps.delete(id)
+    if (next === null) return void this.#states.delete(id)
     this.#checkEpoch(before, next, text)
-    this.#steps.set(id, next)
+    this.#states.set(id, next)
     this.#owners.set(next.producerId, id)
     if (isPrepared(next)) this.#decisions.set(identityOf(next), { step: next, marked: new Set() })
   }
 
-  written(name: string, batch: Written): void {
+  onBatchCommitted(name: string, batch: ProducerBatch): void {
     const { producerId, producerEpoch, marker } = batch
     const partition: Partition = this.#partitions.get(name) ?? { writers: new Map(), open: new Map() }
     this.#partitions.set(name, partition)
-    const writer: Writer = partition.writers.get(producerId) ?? { epoch: -1, coordinatorEpoch: -1 }
+    const writer: ProducerState = partition.writers.get(producerId) ?? { epoch: -1, coordinatorEpoch: -1 }
     partition.writers.set(producerId, writer)
     const text = (): string =>
       `${name} has ${marker === null ? 'records' : 'a marker'} of ${identityOf(batch)} at ${batch.baseOffset}`
     this.#rules.must('T5', producerEpoch >= writer.epoch, () => `${text()}, after epoch ${writer.epoch}`)
     writer.epoch = producerEpoch
-    const first: Written | undefined = partition.open.get(producerId)
+    const first: ProducerBatch | undefined = partition.open.get(producerId)
     if (marker === null) {
       this.#checkRecords(name, batch, text)
       if (first === undefined) partition.open.set(producerId, batch)
@@ -96,22 +96,22 @@ export class TransactionRules {
     this.#checkMarker(name, batch, marker, text)
   }
 
-  #checkStatus(before: Step, next: Step | null, text: () => string): void {
+  #checkStatus(before: TransactionState, next: TransactionState | null, text: () => string): void {
     const rules = this.#rules
     if (isPrepared(before)) {
       rules.must('T7', next?.status !== 'Ongoing', text)
       rules.must('T3', next?.status === before.status.replace('Prepare', 'Complete'), text)
       const { marked } = this.#decisions.get(identityOf(before))!
-      const missing = namesOf(before).filter((name) => !marked.has(name))
+      const missing = partitionNames(before).filter((name) => !marked.has(name))
       rules.must('T6', missing.length === 0, () => `${text()} without a marker in ${missing.join()}`)
       return
     }
     rules.must('T3', next?.status.startsWith('Complete') !== true, text)
     if (before.status === 'Ongoing') {
-      const kept = next === null ? [] : namesOf(next)
+      const kept = next === null ? [] : partitionNames(next)
       rules.must(
         'T4',
-        namesOf(before).every((name) => kept.includes(name)),
+        partitionNames(before).every((name) => kept.includes(name)),
         text,
       )
     } else if (next !== null && isPrepared(next)) {
@@ -119,7 +119,7 @@ export class TransactionRules {
     }
   }
 
-  #checkEpoch(before: Step | undefined, next: Step, text: () => string): void {
+  #checkEpoch(before: TransactionState | undefined, next: TransactionState, text: () => string): void {
     const rules = this.#rules
     const mayWrite = next.status === 'Empty' || next.status === 'Ongoing'
     rules.must('T8', next.producerEpoch >= 0 && next.producerEpoch <= (mayWrite ? LAST_EPOCH : LAST_EPOCH + 1), text)
@@ -128,48 +128,52 @@ export class TransactionRules {
       rules.must('T8', isDue && !this.#owners.has(next.producerId), text)
       return
     }
-    const rise = next.producerEpoch - before.producerEpoch
-    rules.must('T5', rise >= 0, text)
+    const epochBump = next.producerEpoch - before.producerEpoch
+    rules.must('T5', epochBump >= 0, text)
     // A retried InitProducerId returns the same epoch.
     const allowed = isPrepared(next) ? [1] : next.status === 'Empty' ? [0, 1] : [0]
-    rules.must('T9', allowed.includes(rise), text)
+    rules.must('T9', allowed.includes(epochBump), text)
   }
 
   /** Records may arrive after the decision about their transaction, as long as the marker comes after them. */
-  #checkRecords(name: string, { producerId, producerEpoch }: Written, text: () => string): void {
-    const step = this.#steps.get(this.#owners.get(producerId) ?? '')
-    const whole = (): string => `${text()}, but the coordinator has ${textOf(step)}`
-    if (step === undefined) return this.#rules.must('T4', false, whole)
+  #checkRecords(name: string, { producerId, producerEpoch }: ProducerBatch, text: () => string): void {
+    const step = this.#states.get(this.#owners.get(producerId) ?? '')
+    const message = (): string => `${text()}, but the coordinator has ${textOf(step)}`
+    if (step === undefined) return this.#rules.must('T4', false, message)
     const openEpoch = isPrepared(step) ? step.producerEpoch - 1 : step.producerEpoch
-    if (step.producerId !== producerId || producerEpoch < openEpoch) this.#rules.must('T5', false, whole)
-    else if (producerEpoch > openEpoch && isPrepared(step)) this.#rules.must('T7', false, whole)
-    else this.#rules.must('T4', producerEpoch === openEpoch && namesOf(step).includes(name), whole)
+    if (step.producerId !== producerId || producerEpoch < openEpoch) this.#rules.must('T5', false, message)
+    else if (producerEpoch > openEpoch && isPrepared(step)) this.#rules.must('T7', false, message)
+    else this.#rules.must('T4', producerEpoch === openEpoch && partitionNames(step).includes(name), message)
   }
 
-  #checkMarker(name: string, batch: Written, { committed }: Marker, text: () => string): void {
+  #checkMarker(name: string, batch: ProducerBatch, { committed }: Marker, text: () => string): void {
     const decision = this.#decisions.get(identityOf(batch))
-    const whole = (): string =>
+    const message = (): string =>
       `${text()} that ${committed ? 'commits' : 'aborts'}, but the decision is ${textOf(decision?.step)}`
-    this.#rules.must('T3', decision?.step.status === (committed ? 'PrepareCommit' : 'PrepareAbort'), whole)
+    this.#rules.must('T3', decision?.step.status === (committed ? 'PrepareCommit' : 'PrepareAbort'), message)
     if (decision === undefined) return
-    this.#rules.must(decision.step.partitions.size === 0 ? 'T15' : 'T4', namesOf(decision.step).includes(name), whole)
+    this.#rules.must(
+      decision.step.partitions.size === 0 ? 'T15' : 'T4',
+      partitionNames(decision.step).includes(name),
+      message,
+    )
     decision.marked.add(name)
   }
 }
 
-function isPrepared({ status }: Step): boolean {
+function isPrepared({ status }: TransactionState): boolean {
   return status === 'PrepareCommit' || status === 'PrepareAbort'
 }
 
-function identityOf({ producerId, producerEpoch }: Pick<Step, 'producerId' | 'producerEpoch'>): string {
+function identityOf({ producerId, producerEpoch }: Pick<TransactionState, 'producerId' | 'producerEpoch'>): string {
   return `${producerId}/${producerEpoch}`
 }
 
-function namesOf({ partitions }: Step): string[] {
+function partitionNames({ partitions }: TransactionState): string[] {
   return [...partitions].flatMap(([topic, indexes]) => indexes.map((index) => `${topic}-${index}`))
 }
 
-export function textOf(step: Step | null | undefined): string {
+export function textOf(step: TransactionState | null | undefined): string {
   if (step === null || step === undefined) return 'nothing'
-  return `${step.status} ${identityOf(step)} [${namesOf(step).sort().join()}]`
+  return `${step.status} ${identityOf(step)} [${partitionNames(step).sort().join()}]`
 }

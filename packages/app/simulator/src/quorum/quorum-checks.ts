@@ -10,7 +10,7 @@ import { MetadataDisk } from './metadata-disk.ts'
 import { digestOfImage, type OnChange, ReplayedMetadata } from './replayed-metadata.ts'
 
 /** Time between two comparisons of whole states and disks, in ms. */
-const STATES_EVERY_MS = 1_000
+const STATE_CHECK_INTERVAL_MS = 1_000
 
 /** A node with the disk that it has now. */
 class Replica implements WatchedReplica {
@@ -44,7 +44,7 @@ export class QuorumChecks {
   readonly #replicas = new Map<NodeProcess, Replica>()
   readonly #replay: ReplayedMetadata
   readonly #invariants: Invariants
-  #over = false
+  #isFinished = false
 
   constructor(onChange: OnChange) {
     this.#replay = new ReplayedMetadata(onChange)
@@ -96,14 +96,14 @@ export class QuorumChecks {
 
   /** Compares whole states and disks from time to time, until `finish` is called. */
   async run({ clock }: World): Promise<void> {
-    while (!this.#over) {
-      await sleep(clock, STATES_EVERY_MS)
+    while (!this.#isFinished) {
+      await sleep(clock, STATE_CHECK_INTERVAL_MS)
       this.#checkStates()
     }
   }
 
   finish(): void {
-    this.#over = true
+    this.#isFinished = true
   }
 
   #checkStates(): void {

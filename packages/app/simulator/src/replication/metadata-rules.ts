@@ -36,12 +36,12 @@ export class MetadataRules {
 
   changed(before: MetadataImage, after: MetadataImage): void {
     const unclean = this.#uncleanRestarts(before, after)
-    for (const broker of unclean) this.#mustBeOut(after, broker)
-    const back = this.#cluster.brokers
+    for (const broker of unclean) this.#checkUncleanBroker(after, broker)
+    const reregistered = this.#cluster.brokers
       .map(({ id }) => id)
       .filter((id) => before.cluster.broker(id)?.epoch !== after.cluster.broker(id)?.epoch)
     for (const change of changesOf(before, after)) {
-      this.#checkElection(change, unclean, back)
+      this.#checkElection(change, unclean, reregistered)
       this.#checkJoins(after, change)
     }
   }
@@ -58,7 +58,7 @@ export class MetadataRules {
   }
 
   /** A broker that has crashed leads nothing. It stays an eligible leader only with all committed records. */
-  #mustBeOut({ topics }: MetadataImage, broker: number): void {
+  #checkUncleanBroker({ topics }: MetadataImage, broker: number): void {
     for (const { id, name, partitions } of topics.topicsById.values()) {
       for (const [index, { leader, isr, elr }] of partitions) {
         const isRightInElr = !elr.includes(broker) || this.#isComplete(broker, id, `${name}-${index}`, index)
@@ -69,11 +69,11 @@ export class MetadataRules {
     }
   }
 
-  /** `back` lists the brokers that register in this change. Any of them may have shut down uncleanly. */
+  /** `reregistered` lists the brokers that register in this change. Any of them may have shut down uncleanly. */
   #checkElection(
     { topicId, name, index, before, after }: Change,
     unclean: readonly number[],
-    back: readonly number[],
+    reregistered: readonly number[],
   ): void {
     const { leader } = after
     if (leader === before.leader || leader === LEADER_NONE) return
@@ -82,7 +82,7 @@ export class MetadataRules {
     const eligible = [...before.isr, ...before.elr].filter((broker) => !hasLostRecords(broker))
     // A reassignment can end in the same change in which a replica joins the ISR.
     const hasJoined = before.addingReplicas.includes(leader) || completesRemovalOfLeader(before, after)
-    const mayBeOther = eligible.every((broker) => back.includes(broker)) || hasJoined
+    const mayBeOther = eligible.every((broker) => reregistered.includes(broker)) || hasJoined
     const text = (): string =>
       mayBeOther || eligible.includes(leader)
         ? `${name} gets the leader ${leader}, which lacks committed records`

@@ -31,7 +31,7 @@ const CHECK_INTERVAL_MS = 500
 /** Broker metadata is expensive to compare, so only every nth check includes it. */
 const METADATA_EVERY = 4
 /** After the last fault, all replicas must be in the ISR within this time in ms. */
-const HEAL_LIMIT_MS = 60_000
+const CATCH_UP_TIMEOUT_MS = 60_000
 
 export class ReplicaChecks {
   readonly harm: DamagedReplicas = new DamagedReplicas(() => this.#quorum.image)
@@ -50,10 +50,10 @@ export class ReplicaChecks {
   readonly #batches = new Map<string, Buffer>()
   readonly #compared = new WeakSet<Buffer>()
   /** Operations before this history index were already visited. Some are still pending. */
-  #begun = 0
-  #open: Op[] = []
-  #checks = 0
-  #over = false
+  #nextOpIndex = 0
+  #pendingOps: Op[] = []
+  #checkCount = 0
+  #isFinished = false
 
   constructor(cluster: Cluster, history: History, quorum: QuorumChecks) {
     this.#cluster = cluster
@@ -78,7 +78,7 @@ export class ReplicaChecks {
   }
 
   async run({ clock }: World): Promise<void> {
-    while (!this.#over && this.#history.isReplicated) {
+    while (!this.#isFinished && this.#history.isReplicated) {
       await sleep(clock, CHECK_INTERVAL_MS)
       this.#check()
     }
@@ -86,7 +86,7 @@ export class ReplicaChecks {
 
   /** Call this after the last fault. Waits until all replicas are in the ISR again, which must happen without help. */
   async healed({ clock }: World): Promise<void> {
-    const until = clock.monotonic() + HEAL_LIMIT_MS
+    const until = clock.monotonic() + CATCH_UP_TIMEOUT_MS
     while (this.#lagging() !== null && clock.monotonic() < until) await sleep(clock, CHECK_INTERVAL_MS)
     const lagging = this.#lagging()
     this.#rules.must('replicas-catch-up', lagging === null, () => lagging!)
@@ -103,12 +103,12 @@ export class ReplicaChecks {
   }
 
   finish(): void {
-    this.#over = true
+    this.#isFinished = true
   }
 
   #check(): void {
     const { image } = this.#quorum
-    if (this.#checks++ % METADATA_EVERY === 0) this.#checkBrokers()
+    if (this.#checkCount++ % METADATA_EVERY === 0) this.#checkBrokers()
     this.#learnCommitted()
     const expiring = expiringSince(this.#history)
     const deletions = deletionsOf(this.#history)
@@ -154,10 +154,10 @@ export class ReplicaChecks {
     const learn = (at: PartitionRef, end: number): void =>
       void this.#committed.set(keyOf(at), Math.max(end, this.#committed.get(keyOf(at)) ?? 0))
     const { ops } = this.#history
-    const looked = [...this.#open, ...ops.slice(this.#begun)]
-    this.#begun = ops.length
-    this.#open = looked.filter(({ completed }) => completed === Infinity)
-    for (const op of looked) {
+    const candidates = [...this.#pendingOps, ...ops.slice(this.#nextOpIndex)]
+    this.#nextOpIndex = ops.length
+    this.#pendingOps = candidates.filter(({ completed }) => completed === Infinity)
+    for (const op of candidates) {
       if (op.outcome !== 'ok' || !('byName' in op) || op.byName) continue
       if (op.kind === 'read') learn(op.at, op.highWatermark)
       else if (op.kind === 'produce' && op.acks === -1) learn(op.at, op.baseOffset + op.records.length)
@@ -211,9 +211,9 @@ export class ReplicaChecks {
       for (const { baseOffset, endOffset, bytes } of batches) {
         if (baseOffset < deletable || endOffset > committed || this.#compared.has(bytes)) continue
         this.#compared.add(bytes)
-        const place = `${id}/${partition}/${baseOffset}`
-        const first = this.#batches.get(place) ?? bytes
-        this.#batches.set(place, first)
+        const batchKey = `${id}/${partition}/${baseOffset}`
+        const first = this.#batches.get(batchKey) ?? bytes
+        this.#batches.set(batchKey, first)
         const isSame = first.equals(bytes)
         const text = (): string => `${name}-${partition} has other records at ${baseOffset} on broker ${node.id}`
         this.#rules.must('I4', isSame, text)

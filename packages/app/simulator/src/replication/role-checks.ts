@@ -41,12 +41,12 @@ export class RoleChecks {
 
   /** Instruments all brokers in this process. Returns a function that removes the instrumentation. */
   watch(): () => void {
-    const committedMore = (log: PartitionLog): void => this.#onHighWatermark(log)
-    const truncating = (log: PartitionLog, offset: number): void => this.#truncating(log, offset)
+    const onHighWatermark = (log: PartitionLog): void => this.#onHighWatermark(log)
+    const truncating = (log: PartitionLog, offset: number): void => this.#onTruncate(log, offset)
     const fetches = (role: LeaderRole, id: number, endOffset: number, brokerEpoch?: number): void =>
-      this.#fetched(role, id, endOffset, brokerEpoch)
-    const hasEnoughReplicas = (partition: Partition): void => this.#hasEnoughReplicas(partition)
-    const ends = [
+      this.#onFollowerFetch(role, id, endOffset, brokerEpoch)
+    const checkMinIsr = (partition: Partition): void => this.#checkMinIsr(partition)
+    const restorers = [
       this.#watchCopies(),
       wrapMethod(
         PartitionLog.prototype,
@@ -55,7 +55,7 @@ export class RoleChecks {
           function (this: PartitionLog, offset) {
             const before = this.highWatermark
             const after = update.call(this, offset)
-            if (after > before) committedMore(this)
+            if (after > before) onHighWatermark(this)
             return after
           },
       ),
@@ -84,13 +84,13 @@ export class RoleChecks {
           function (this: Partition, batch, acks, retainer) {
             const result = append.call(this, batch, acks, retainer)
             const isTaken = typeof result !== 'number' && result.errorCode === ErrorCode.NONE
-            if (isTaken && acks === ACKS_ALL) hasEnoughReplicas(this)
+            if (isTaken && acks === ACKS_ALL) checkMinIsr(this)
             return result
           },
       ),
     ]
     return () => {
-      for (const end of ends) end()
+      for (const end of restorers) end()
     }
   }
 
@@ -122,7 +122,8 @@ export class RoleChecks {
     if (!partition.isLeader) {
       // A leader knows no epochs below its log start. So the follower cannot notice a difference there, as in Kafka. It
       // deletes these records next.
-      if (this.#cluster.brokers.some(({ id }) => (this.#copyOn(id, partition)?.logStartOffset ?? 0) >= end)) return
+      if (this.#cluster.brokers.some(({ id }) => (this.#replicaLogOn(id, partition)?.logStartOffset ?? 0) >= end))
+        return
       if (committed.matches(log, end - 1)) return
       const last = this.#gapsOf(replica).lastCopied(end - 1)
       const text = (): string => `${nameOf(partition)} shows another record at ${last} on broker ${node.id}`
@@ -132,7 +133,7 @@ export class RoleChecks {
     }
     const registration = this.#registrationOf(replica)
     if (registration === null) return
-    this.#hasEnoughReplicas(partition)
+    this.#checkMinIsr(partition)
     const isComplete = log.endOffset >= committed.end && committed.matches(log, committed.end - 1)
     const text = (): string => `${nameOf(partition)} ends at ${log.endOffset} on the leader ${node.id}`
     this.#rules.must('I3', isComplete, () => `${text()}, but ${committed.end} is committed`)
@@ -141,7 +142,7 @@ export class RoleChecks {
       if (id === node.id) continue
       const isAwaited = partition.leaderRole!.isr.isInMaximalIsr(id)
       this.#rules.must('I5', isAwaited, () => `${nameOf(partition)}: the leader ${node.id} does not wait for ${id}`)
-      const copy = this.#copyOn(id, partition)
+      const copy = this.#replicaLogOn(id, partition)
       if (copy === null) continue
       const hasAll = copy.flushedOffset >= end && committed.matches(copy, end - 1)
       const text = (): string => `${nameOf(partition)} ends at ${copy.flushedOffset} on broker ${id}`
@@ -149,7 +150,7 @@ export class RoleChecks {
     }
   }
 
-  #truncating(log: PartitionLog, offset: number): void {
+  #onTruncate(log: PartitionLog, offset: number): void {
     const replica = this.#findReplica(log)
     if (replica === null || offset >= log.endOffset) return
     const committed = this.#committedOf(replica.partition)
@@ -158,8 +159,8 @@ export class RoleChecks {
     this.#rules.must('I10', isSafe, () => `${text()}, but ${committed.end} is committed`)
   }
 
-  #fetched(role: LeaderRole, id: number, endOffset: number, brokerEpoch = -1): void {
-    const leading = this.#leading(role)
+  #onFollowerFetch(role: LeaderRole, id: number, endOffset: number, brokerEpoch = -1): void {
+    const leading = this.#partitionLedBy(role)
     const follower = this.#cluster.brokers.find((broker) => broker.id === id)?.running?.broker
     // The follower may have restarted since it sent the request.
     if (leading === null || follower === undefined || follower.brokerEpoch !== brokerEpoch) return
@@ -174,7 +175,7 @@ export class RoleChecks {
     this.#rules.must('I11', isSame, () => `${nameOf(leading)} has another record at ${last} on broker ${id}`)
   }
 
-  #hasEnoughReplicas(partition: Partition): void {
+  #checkMinIsr(partition: Partition): void {
     const { isr, replicas } = partition.registration
     const node = this.#cluster.brokers.find(
       ({ running }) => running?.broker.replicas.get(...keyOf(partition)) === partition,
@@ -193,7 +194,7 @@ export class RoleChecks {
   }
 
   /** The log of another broker. null if the broker does not run or its disk has failed. */
-  #copyOn(id: number, partition: Partition): PartitionLog | null {
+  #replicaLogOn(id: number, partition: Partition): PartitionLog | null {
     const node = this.#cluster.brokers.find((broker) => broker.id === id)
     const log = node?.running?.broker.replicas.get(...keyOf(partition))?.log ?? null
     return log?.state === 'online' ? log : null
@@ -208,7 +209,7 @@ export class RoleChecks {
     return null
   }
 
-  #leading(role: LeaderRole): Partition | null {
+  #partitionLedBy(role: LeaderRole): Partition | null {
     const known = this.#leaders.get(role)
     if (known !== undefined) return known
     for (const { running } of this.#cluster.brokers) {

@@ -37,8 +37,8 @@ export class Compaction implements ExtraLoad {
   readonly #history: History
   readonly #thinkMs: number
   /** By key: the values that may be the last one. */
-  readonly #last = new Map<string, CompactedValue[]>()
-  #over = false
+  readonly #possibleLastValues = new Map<string, CompactedValue[]>()
+  #isFinished = false
 
   constructor(world: World, history: History, thinkMs: number) {
     this.#world = world
@@ -59,12 +59,12 @@ export class Compaction implements ExtraLoad {
   }
 
   finish(): void {
-    this.#over = true
+    this.#isFinished = true
   }
 
   async readAll(): Promise<void> {
     const read = new Map<string, CompactedValue[]>()
-    const op = this.#history.begin('clerk', { kind: 'compacted', last: this.#last, read })
+    const op = this.#history.begin('clerk', { kind: 'compacted', last: this.#possibleLastValues, read })
     const { kafka } = new ClientProcess(this.#world, 'clerk')
     await kafka.producer().send(TOPIC, { key: END, value: END })
     const consumer = kafka.consumer({ isolationLevel: 'read_committed' })
@@ -112,17 +112,18 @@ export class Compaction implements ExtraLoad {
   }
 
   /** Writes increasing numbers until `finish` is called. Some keys are deleted from time to time. */
-  async #write(name: string, mostKeys: number, write: Write): Promise<void> {
+  async #write(name: string, maxKeys: number, write: Write): Promise<void> {
     const random: SimRandom = this.#world.random.fork(`${name} values`)
-    for (let number = 1; !this.#over; number++) {
+    for (let number = 1; !this.#isFinished; number++) {
       const values = new Map<string, CompactedValue>()
-      for (let count = 1 + random.below(mostKeys); count > 0; count--) {
+      for (let count = 1 + random.below(maxKeys); count > 0; count--) {
         values.set(`${name} ${random.below(KEYS)}`, random.chance(0.15) ? null : number)
       }
       const isValid = await write(values)
       for (const [key, value] of values) {
-        if (isValid === true) this.#last.set(key, [value])
-        else if (isValid === false) this.#last.set(key, [...(this.#last.get(key) ?? [null]), value])
+        if (isValid === true) this.#possibleLastValues.set(key, [value])
+        else if (isValid === false)
+          this.#possibleLastValues.set(key, [...(this.#possibleLastValues.get(key) ?? [null]), value])
       }
       await sleep(this.#world.clock, random.float() * this.#thinkMs)
     }

@@ -22,7 +22,7 @@ const MEMBERS = 4
 const LAST_MEMBERS = 2
 const MAX_PARTITIONS = 6
 /** Virtual ms in which the last members must have all partitions. Longer than the session of any other member. */
-const SETTLE_LIMIT_MS = 60_000
+const STABILIZE_TIMEOUT_MS = 60_000
 /** Longer than any response, so that the last members do not give up waiting. */
 const LONG_TIMEOUT_MS = 30_000
 
@@ -37,7 +37,7 @@ export class ConsumerGroup implements ExtraLoad {
   readonly #history: History
   readonly #thinkMs: number
   #topics: readonly GrowingTopic[] = []
-  #over = false
+  #isFinished = false
 
   constructor(world: World, history: History, thinkMs: number) {
     this.#world = world
@@ -59,13 +59,13 @@ export class ConsumerGroup implements ExtraLoad {
   }
 
   finish(): void {
-    this.#over = true
+    this.#isFinished = true
   }
 
   async readAll(): Promise<void> {
     const wanted = this.#partitions().map(keyOf)
     const op = this.#history.begin<SettledOp>('dispatcher', { kind: 'settled', group: GROUP, wanted, missing: wanted })
-    const deadline = this.#world.clock.monotonic() + SETTLE_LIMIT_MS
+    const deadline = this.#world.clock.monotonic() + STABILIZE_TIMEOUT_MS
     const clients = Array.from(
       { length: LAST_MEMBERS },
       (_, n) => new Client(this.#world, `last-${n}`, LONG_TIMEOUT_MS),
@@ -101,9 +101,9 @@ export class ConsumerGroup implements ExtraLoad {
     const client = new Client(this.#world, 'dispatcher')
     const admin = new Admin(client, this.#history)
     const [growing] = this.#topics
-    while (!this.#over) {
+    while (!this.#isFinished) {
       await client.pause(10 * CONSUMER_SESSION_MS)
-      if (this.#over || growing!.partitions === MAX_PARTITIONS) break
+      if (this.#isFinished || growing!.partitions === MAX_PARTITIONS) break
       await admin.createPartitions(growing!.topic, growing!.topicId, growing!.partitions + 1)
       growing!.partitions++
     }
@@ -114,12 +114,12 @@ export class ConsumerGroup implements ExtraLoad {
     const client = new Client(this.#world, `courier-${n}`)
     const { random } = client
     const member = this.#member(client, n === 0 ? 'static-courier' : null, n === 1 ? PATTERN : null)
-    while (!this.#over) {
+    while (!this.#isFinished) {
       const choice = random.below(100)
       if (choice < 2) await member.leave()
-      else if (choice < 5) member.vanish()
+      else if (choice < 5) member.crashAndRestart()
       else if (choice < 6) await client.pause(2 * CONSUMER_SESSION_MS)
-      else if (choice < 20) await member.haunt()
+      else if (choice < 20) await member.sendZombieRequest()
       else if (choice >= 50 || !(await member.commit())) await member.heartbeat()
       await client.pause(this.#thinkMs)
     }

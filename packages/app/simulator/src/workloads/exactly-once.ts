@@ -12,8 +12,8 @@ import type { History } from '../history.ts'
 import type { World } from '../world.ts'
 import type { ExtraLoad } from './extra-load.ts'
 
-const FROM = 'inbox'
-const TO = 'outbox'
+const INPUT_TOPIC = 'inbox'
+const OUTPUT_TOPIC = 'outbox'
 const PARTITIONS = 3
 const MOVERS = 2
 /** Virtual ms in which the members must move all records after the last fault. */
@@ -25,9 +25,9 @@ export class ExactlyOnce implements ExtraLoad {
   readonly #thinkMs: number
   /** Records that the brokers have acknowledged, and records that may be stored. */
   readonly #sent = new Set<string>()
-  readonly #unsure = new Set<string>()
+  readonly #attempted = new Set<string>()
   readonly #moved: string[] = []
-  #over = false
+  #isFinished = false
   #done = false
 
   constructor(world: World, history: History, thinkMs: number) {
@@ -39,8 +39,8 @@ export class ExactlyOnce implements ExtraLoad {
   async prepare(): Promise<void> {
     const client = new Client(this.#world, 'postmaster')
     const admin = new Admin(client, this.#history)
-    await admin.createTopic(FROM, PARTITIONS)
-    await admin.createTopic(TO, 1)
+    await admin.createTopic(INPUT_TOPIC, PARTITIONS)
+    await admin.createTopic(OUTPUT_TOPIC, 1)
     client.close()
   }
 
@@ -51,7 +51,7 @@ export class ExactlyOnce implements ExtraLoad {
   }
 
   finish(): void {
-    this.#over = true
+    this.#isFinished = true
   }
 
   async readAll(): Promise<void> {
@@ -59,7 +59,7 @@ export class ExactlyOnce implements ExtraLoad {
     const op = this.#history.begin('postmaster', {
       kind: 'moves',
       sent: this.#sent,
-      unsure: this.#unsure,
+      unsure: this.#attempted,
       moved: this.#moved,
     })
     const deadline = clock.monotonic() + MOVE_LIMIT_MS
@@ -75,10 +75,10 @@ export class ExactlyOnce implements ExtraLoad {
     const { clock, random } = this.#world
     const producer = new ClientProcess(this.#world, 'sender').kafka.producer()
     const pauses = random.fork('sender pauses')
-    for (let n = 0; !this.#over; n++) {
+    for (let n = 0; !this.#isFinished; n++) {
       const value = `${n}`
-      this.#unsure.add(value)
-      await producer.send(FROM, { value, partition: n % PARTITIONS }).then(
+      this.#attempted.add(value)
+      await producer.send(INPUT_TOPIC, { value, partition: n % PARTITIONS }).then(
         () => void this.#sent.add(value),
         () => {},
       )
@@ -93,11 +93,11 @@ export class ExactlyOnce implements ExtraLoad {
       const process = new ClientProcess(this.#world, name, life)
       void this.#work(process, name, random.fork(`${life}`))
       // After the last fault, members live long enough to move everything.
-      while (!this.#over && random.chance(0.8)) {
+      while (!this.#isFinished && random.chance(0.8)) {
         await sleep(this.#world.clock, random.float() * 3_000)
         if (random.chance(0.4)) await process.pause(random.float() * 12_000)
       }
-      if (this.#over) while (!this.#done) await sleep(this.#world.clock, 1_000)
+      if (this.#isFinished) while (!this.#done) await sleep(this.#world.clock, 1_000)
       process.kill()
     }
   }
@@ -123,11 +123,11 @@ export class ExactlyOnce implements ExtraLoad {
     await using producer = kafka.producer({ transactionalId, transactionTimeoutMs })
     // An earlier process may have died in a transaction, and the group cannot read its offsets until this transaction
     // ends. So after the last fault, a member ends its own old transaction first, instead of waiting for its timeout.
-    if (this.#over) await producer.transact(async () => {})
+    if (this.#isFinished) await producer.transact(async () => {})
     await using consumer = kafka.consumer({
       groupId: 'movers',
       groupProtocol,
-      topics: [FROM],
+      topics: [INPUT_TOPIC],
       autoOffsetReset: 'earliest',
       autoCommit: false,
       ...(groupProtocol === 'classic' ? { sessionTimeoutMs: 3_000, heartbeatIntervalMs: 500 } : {}),
@@ -136,7 +136,7 @@ export class ExactlyOnce implements ExtraLoad {
       eachBatch: async ({ topic, partition, records }) => {
         await producer.transact(async (transaction) => {
           const values = records.map(({ value }) => ({ value: String(value), partition: 0 }))
-          await transaction.sendBatch(TO, values)
+          await transaction.sendBatch(OUTPUT_TOPIC, values)
           if (random.chance(0.3)) await sleep(clock, random.float() * 1_000)
           const next = { topic, partition, offset: records.at(-1)!.offset + 1 }
           await transaction.sendOffsets(consumer.groupMetadata, [next])
@@ -148,7 +148,7 @@ export class ExactlyOnce implements ExtraLoad {
   async #collect(): Promise<void> {
     const { kafka } = new ClientProcess(this.#world, 'collector')
     const consumer = kafka.consumer({ isolationLevel: 'read_committed' })
-    consumer.assign([{ topic: TO, partition: 0, offset: 'earliest' }])
+    consumer.assign([{ topic: OUTPUT_TOPIC, partition: 0, offset: 'earliest' }])
     for await (const { value } of consumer) this.#moved.push(String(value))
   }
 }

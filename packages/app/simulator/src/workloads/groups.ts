@@ -10,7 +10,7 @@ import type { Topics } from './topics.ts'
 const SUBSCRIBED: readonly string[] = ['topic-0', 'topic-1', 'topic-2', 'topic-4']
 export const GROUPS: readonly string[] = ['team-0', 'team-0', 'team-1']
 /** Virtual ms in which a group must become stable. Longer than any session timeout and any rebalance of a run. */
-const SETTLE_LIMIT_MS = 60_000
+const STABILIZE_TIMEOUT_MS = 60_000
 /** Longer than any rebalance, so that the last members do not give up waiting. */
 const LONG_TIMEOUT_MS = 30_000
 const LAST_MEMBERS = 2
@@ -41,10 +41,10 @@ export class Groups {
     return async () => {
       const choice = random.below(100)
       if (choice < 2) await member.leave()
-      else if (choice < 4) member.vanish()
+      else if (choice < 4) member.crashAndRestart()
       else if (choice < 6) await client.pause(2 * member.settings.sessionTimeoutMs)
       else if (choice < 8) member.rejoin()
-      else if (choice < 12) await member.haunt()
+      else if (choice < 12) await member.sendZombieRequest()
       else if (choice < 60 && (await member.commit())) return 1
       else await member.step()
       await client.pause(member.settings.sessionTimeoutMs / 5)
@@ -67,7 +67,7 @@ export class Groups {
       (_, n) => new Client(this.#world, `${group}-last-${n}`, LONG_TIMEOUT_MS),
     )
     const members = clients.map((client) => this.#member(client, settings))
-    const deadline = clock.monotonic() + SETTLE_LIMIT_MS
+    const deadline = clock.monotonic() + STABILIZE_TIMEOUT_MS
     const settled = (): boolean => {
       const owned = new Set(members.flatMap((member) => member.owned.map(keyOf)))
       op.missing = wanted.filter((partition) => !owned.has(partition))

@@ -27,7 +27,7 @@ const MEMBERS = 3
 const MAX_TOPICS = 6
 const MAX_ASSIGNED = 6
 const MAX_PARTITIONS = 5
-const TOPIC_IS_GONE: ReadonlySet<string> = new Set([
+const DELETED_TOPIC_ERRORS: ReadonlySet<string> = new Set([
   'UNKNOWN_TOPIC_ID',
   'UNKNOWN_TOPIC_OR_PARTITION',
   'INCONSISTENT_TOPIC_ID',
@@ -42,13 +42,13 @@ export class ProduceFetch {
   readonly #topics = new Topics()
   readonly #groups: string[] = []
   readonly #memberGroups: Groups
-  #left: number
+  #remainingOps: number
 
   constructor(world: World, history: History, options: ProduceFetchOptions) {
     this.#world = world
     this.#history = history
     this.#options = options
-    this.#left = options.operations
+    this.#remainingOps = options.operations
     this.#memberGroups = new Groups(world, history, this.#topics)
   }
 
@@ -74,9 +74,9 @@ export class ProduceFetch {
       Array.from({ length: this.#options.clients }, async (_, n) => {
         const client = new Client(this.#world, `client-${n}`)
         const act = roles[n % roles.length]!(client)
-        while (this.#left > 0) {
+        while (this.#remainingOps > 0) {
           const used = await act()
-          this.#left -= used
+          this.#remainingOps -= used
           await client.pause(this.#options.thinkMs)
         }
         client.close()
@@ -117,7 +117,7 @@ export class ProduceFetch {
       for (const { at, byName, error, fetchOffset, logStartOffset } of reads) {
         // Keep fetching a deleted topic until the consumer gets the error.
         if (this.#topics.isBeingDeleted(at)) {
-          if (byName || (error !== null && TOPIC_IS_GONE.has(error))) consumer.drop(at)
+          if (byName || (error !== null && DELETED_TOPIC_ERRORS.has(error))) consumer.drop(at)
         } else if (error === 'OFFSET_OUT_OF_RANGE') {
           const start =
             logStartOffset > fetchOffset ? logStartOffset : (await offsets.listOffsets(at, 'earliest')).offset
@@ -131,9 +131,9 @@ export class ProduceFetch {
   async #reassign(client: Client, consumer: Consumer, offsets: OffsetsClient): Promise<void> {
     const { random, world } = client
     if (consumer.partitions.length >= MAX_ASSIGNED) consumer.drop(random.pick(consumer.partitions))
-    const isDeleting = random.chance(0.2) ? this.#topics.pickDeleted(random) : null
-    if (isDeleting !== null) {
-      consumer.seek(isDeleting, 0)
+    const deletedPartition = random.chance(0.2) ? this.#topics.pickDeleted(random) : null
+    if (deletedPartition !== null) {
+      consumer.seek(deletedPartition, 0)
       return
     }
     const at = this.#topics.pick(random)
@@ -142,8 +142,8 @@ export class ProduceFetch {
       consumer.seek(at, 0)
       return
     }
-    const asked = where === 1 ? 'latest' : world.clock.now() - random.below(10_000)
-    const { offset } = await offsets.listOffsets(at, asked)
+    const target = where === 1 ? 'latest' : world.clock.now() - random.below(10_000)
+    const { offset } = await offsets.listOffsets(at, target)
     consumer.seek(at, Math.max(0, offset))
   }
 

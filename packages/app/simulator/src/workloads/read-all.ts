@@ -26,8 +26,8 @@ export async function readAll(
   const client = new Client(world, LAST_READER)
   const offsets = new OffsetsClient(client, history)
   for (const at of topics.partitions()) {
-    const start = await bound(client, offsets, at, 'earliest')
-    const end = await bound(client, offsets, at, 'latest')
+    const start = await fetchOffset(client, offsets, at, 'earliest')
+    const end = await fetchOffset(client, offsets, at, 'latest')
     await readPartition(client, history, offsets, at, start, end)
     for (const group of groups) await readCommitted(client, offsets, at, group)
   }
@@ -36,19 +36,19 @@ export async function readAll(
   client.close()
 }
 
-async function bound(
+async function fetchOffset(
   client: Client,
   offsets: OffsetsClient,
   at: PartitionRef,
-  asked: OffsetsOp['asked'],
+  target: OffsetsOp['asked'],
 ): Promise<number> {
   let op: Op<OffsetsOp>
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-    op = await offsets.listOffsets(at, asked)
+    op = await offsets.listOffsets(at, target)
     if (op.outcome === 'ok') return op.offset
     await client.pause(200)
   }
-  throw new NoProgressError(`${at.topic}-${at.partition} does not return its ${asked} offset: ${op!.error}`)
+  throw new NoProgressError(`${at.topic}-${at.partition} does not return its ${target} offset: ${op!.error}`)
 }
 
 /** Resolves when the coordinator has responded. Throws NoProgressError. */
@@ -88,7 +88,7 @@ async function readPartition(
     // Stop here so that this does not loop for ever. The checkers report the missing records.
     if (idle === MAX_ATTEMPTS) return
     if (read?.error !== 'OFFSET_OUT_OF_RANGE') continue
-    const later = await bound(client, offsets, at, 'earliest')
+    const later = await fetchOffset(client, offsets, at, 'earliest')
     if (later <= before) return
     consumer.seek(at, later)
   }

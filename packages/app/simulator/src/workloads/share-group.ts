@@ -27,10 +27,10 @@ export class ShareGroup implements ExtraLoad {
   readonly #history: History
   readonly #thinkMs: number
   readonly #sent = new Set<string>()
-  readonly #unsure = new Set<string>()
+  readonly #attempted = new Set<string>()
   readonly #assigned = new Set<number>()
   #partitions: readonly PartitionRef[] = []
-  #over = false
+  #isFinished = false
 
   constructor(world: World, history: History, thinkMs: number) {
     this.#world = world
@@ -55,12 +55,12 @@ export class ShareGroup implements ExtraLoad {
   }
 
   finish(): void {
-    this.#over = true
+    this.#isFinished = true
   }
 
   async readAll(): Promise<void> {
     const { clock } = this.#world
-    const op = this.#history.begin<WorkOp>('foreman', { kind: 'work', sent: this.#sent, unsure: this.#unsure })
+    const op = this.#history.begin<WorkOp>('foreman', { kind: 'work', sent: this.#sent, unsure: this.#attempted })
     const deadline = clock.monotonic() + WORK_LIMIT_MS
     const isOver = (): boolean => unfinished(this.#history, op).length === 0 || clock.monotonic() >= deadline
     await Promise.all(
@@ -69,8 +69,9 @@ export class ShareGroup implements ExtraLoad {
         const worker = new ShareWorker(client, this.#history, GROUP, at, this.#assigned)
         while (!isOver()) {
           await worker.heartbeat()
-          const got = await worker.fetch()
-          if (got.length > 0) await worker.acknowledge(new Map(got.map(({ offset }) => [offset, 'accept'])))
+          const deliveries = await worker.fetch()
+          if (deliveries.length > 0)
+            await worker.acknowledge(new Map(deliveries.map(({ offset }) => [offset, 'accept'])))
           await sleep(clock, 100)
         }
         client.close()
@@ -83,9 +84,9 @@ export class ShareGroup implements ExtraLoad {
     const { clock, random } = this.#world
     const producer = new ClientProcess(this.#world, 'customer').kafka.producer()
     const pauses = random.fork('customer pauses')
-    for (let n = 0; !this.#over; n++) {
+    for (let n = 0; !this.#isFinished; n++) {
       const value = `${n}`
-      this.#unsure.add(value)
+      this.#attempted.add(value)
       await producer.send(TOPIC, { value, partition: n % PARTITIONS }).then(
         () => void this.#sent.add(value),
         () => {},
@@ -97,20 +98,20 @@ export class ShareGroup implements ExtraLoad {
   async #work(name: string, n: number): Promise<void> {
     const client = new Client(this.#world, name)
     const worker = new ShareWorker(client, this.#history, GROUP, this.#partitions[n % PARTITIONS]!, this.#assigned)
-    while (!this.#over) {
+    while (!this.#isFinished) {
       await worker.heartbeat()
-      const got = await worker.fetch()
+      const deliveries = await worker.fetch()
       await client.pause(this.#thinkMs)
-      if (client.random.chance(0.05)) worker.vanish()
-      else if (got.length > 0) await this.#judge(client, worker, got)
+      if (client.random.chance(0.05)) worker.crashAndRestart()
+      else if (deliveries.length > 0) await this.#acknowledgeRandomly(client, worker, deliveries)
     }
     client.close()
   }
 
-  async #judge({ random }: Client, worker: ShareWorker, got: readonly Delivery[]): Promise<void> {
+  async #acknowledgeRandomly({ random }: Client, worker: ShareWorker, deliveries: readonly Delivery[]): Promise<void> {
     const verdicts = new Map<number, AcknowledgeType>()
     const renewed = new Map<number, AcknowledgeType>()
-    for (const { offset } of got) {
+    for (const { offset } of deliveries) {
       const choice = random.below(100)
       if (choice < 8) renewed.set(offset, 'renew')
       else if (choice < 20) verdicts.set(offset, 'release')

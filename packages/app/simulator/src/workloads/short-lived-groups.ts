@@ -37,8 +37,8 @@ export class ShortLivedGroups {
   readonly #history: History
   readonly #client: Client
   readonly #prober: Prober
-  #at!: PartitionRef
-  #over = false
+  #partition!: PartitionRef
+  #isFinished = false
 
   constructor(world: World, history: History) {
     this.#history = history
@@ -48,18 +48,18 @@ export class ShortLivedGroups {
 
   async prepare(): Promise<void> {
     const { topic, topicId } = await new Admin(this.#client, this.#history).createTopic(TOPIC, 1)
-    this.#at = { topic, topicId, partition: 0 }
+    this.#partition = { topic, topicId, partition: 0 }
     // The coordinator deletes a group without members and offsets, and its generations begin again. So the other groups
     // get an offset that stays.
     const offsets = new OffsetsClient(this.#client, this.#history)
     for (const group of new Set([...GROUPS, GROUP])) {
-      while ((await offsets.commit(this.#at, group, 0)).outcome !== 'ok') await this.#client.pause(200)
+      while ((await offsets.commit(this.#partition, group, 0)).outcome !== 'ok') await this.#client.pause(200)
     }
   }
 
   async run(): Promise<void> {
     const { random } = this.#client
-    for (let offset = 1; !this.#over; offset++) {
+    for (let offset = 1; !this.#isFinished; offset++) {
       await this.#commit(offset, random.pick(RETENTIONS_MS))
       const memberId = randomUuid(random)
       await this.#heartbeat(memberId, 0)
@@ -68,13 +68,13 @@ export class ShortLivedGroups {
       await this.#heartbeat(memberId, LEAVING)
       if (random.chance(0.5)) await this.#deleteGroup()
       await this.#client.pause(PAUSE_MS)
-      await this.#prober.fetchOffset(this.#at, false)
+      await this.#prober.fetchOffset(this.#partition, false)
     }
     this.#client.close()
   }
 
   finish(): void {
-    this.#over = true
+    this.#isFinished = true
   }
 
   async #commit(offset: number, retentionTimeMs: number): Promise<void> {

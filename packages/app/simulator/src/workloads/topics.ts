@@ -31,11 +31,11 @@ export class Topics {
   }
 
   isReused(topic: string): boolean {
-    return numberOf(topic) % REUSE_EVERY === 0
+    return topicNumber(topic) % REUSE_EVERY === 0
   }
 
   mayExpire(topic: string): boolean {
-    return numberOf(topic) % RETENTION_EVERY === RETENTION_EVERY - 1
+    return topicNumber(topic) % RETENTION_EVERY === RETENTION_EVERY - 1
   }
 
   isBeingDeleted(at: PartitionRef): boolean {
@@ -68,6 +68,6 @@ export class Topics {
   }
 }
 
-function numberOf(topic: string): number {
+function topicNumber(topic: string): number {
   return Number(topic.slice('topic-'.length))
 }

@@ -43,8 +43,8 @@ const FORMER_COORDINATOR = -1
 export class TransactionProbes {
   readonly #history: History
   readonly #client: Client
-  #at!: PartitionRef
-  #over = false
+  #partition!: PartitionRef
+  #isFinished = false
 
   constructor(world: World, history: History) {
     this.#history = history
@@ -53,14 +53,14 @@ export class TransactionProbes {
 
   async prepare(): Promise<void> {
     const { topic, topicId } = await new Admin(this.#client, this.#history).createTopic(TOPIC, 1)
-    this.#at = { topic, topicId, partition: 0 }
+    this.#partition = { topic, topicId, partition: 0 }
   }
 
   async run(): Promise<void> {
-    for (let life = 0; !this.#over; life++) {
+    for (let life = 0; !this.#isFinished; life++) {
       const prober = new Prober(this.#client, this.#history, `prober-${life}`)
       let producer = await this.#init(prober)
-      for (let number = 1; producer !== null && !this.#over; number++) {
+      for (let number = 1; producer !== null && !this.#isFinished; number++) {
         producer = await this.#transact(prober, producer, number)
         await this.#client.pause(PAUSE_MS)
       }
@@ -70,7 +70,7 @@ export class TransactionProbes {
   }
 
   finish(): void {
-    this.#over = true
+    this.#isFinished = true
   }
 
   /** Resolves to the producer of the next transaction, or to null after a failure. */
@@ -83,13 +83,13 @@ export class TransactionProbes {
     }
     if (!(await this.#produce(prober, producer, number))) return null
     if (!(await this.#commitOffset(prober, producer, number))) return null
-    await prober.fetchOffset(this.#at, random.chance(0.5))
+    await prober.fetchOffset(this.#partition, random.chance(0.5))
     const commits = random.chance(0.7)
     const next = await this.#end(prober, producer, number, commits)
     if (next === null) return null
     await this.#client.pause(50)
     if (random.chance(0.5)) await this.#end(prober, producer, number, commits)
-    await prober.fetchOffset(this.#at, random.chance(0.5))
+    await prober.fetchOffset(this.#partition, random.chance(0.5))
     // Sometimes the marker arrives during the next transaction.
     if (random.chance(0.4)) void this.#repeatMarker(prober, producer, number, commits)
     return next
@@ -112,14 +112,14 @@ export class TransactionProbes {
     const builder = new BatchBuilder({ producerId, producerEpoch, baseSequence: 0, transactional: true })
     builder.append(this.#client.world.clock.now(), null, Buffer.from(`${prober.subject} ${number}`))
     const partitionData = [{ index: 0, records: builder.build(), unknownTags: null }]
-    const topicData = [{ name: TOPIC, topicId: this.#at.topicId, partitionData, unknownTags: null }]
+    const topicData = [{ name: TOPIC, topicId: this.#partition.topicId, partitionData, unknownTags: null }]
     const response = await prober.send({
       step: 'produce',
       number,
       types: { request: ProduceRequestType, response: ProduceResponseType },
       versions: [MIN_VERSIONS.produce],
       request: createProduceRequest({ transactionalId: prober.subject, acks: -1, timeoutMs: 10_000, topicData }),
-      to: () => this.#client.leader(this.#at),
+      to: () => this.#client.leader(this.#partition),
       errorOf: ({ responses }) => responses[0]!.partitionResponses[0]!.errorCode,
     })
     return response !== null
@@ -132,7 +132,7 @@ export class TransactionProbes {
   ): Promise<boolean> {
     const { subject } = prober
     const partitions = [createTxnOffsetCommitRequestPartition({ partitionIndex: 0, committedOffset: BigInt(number) })]
-    const topics = [createTxnOffsetCommitRequestTopic({ name: TOPIC, topicId: this.#at.topicId, partitions })]
+    const topics = [createTxnOffsetCommitRequestTopic({ name: TOPIC, topicId: this.#partition.topicId, partitions })]
     const response = await prober.send({
       step: 'commit-offset-in-transaction',
       number,
@@ -175,7 +175,7 @@ export class TransactionProbes {
     transactionResult: boolean,
   ): Promise<void> {
     await this.#client.pause(PAUSE_MS)
-    if (this.#over) return
+    if (this.#isFinished) return
     const marker = createWriteTxnMarkersRequestWritableTxnMarker({
       producerId,
       producerEpoch: producerEpoch + 1,
@@ -190,7 +190,7 @@ export class TransactionProbes {
       types: { request: WriteTxnMarkersRequestType, response: WriteTxnMarkersResponseType },
       versions: [MIN_VERSIONS.markers],
       request: createWriteTxnMarkersRequest({ markers: [marker] }),
-      to: () => this.#client.leader(this.#at),
+      to: () => this.#client.leader(this.#partition),
       errorOf: ({ markers }) => markers[0]!.topics[0]!.partitions[0]!.errorCode,
     })
   }

@@ -19,9 +19,9 @@ const PARTITIONS = 3
 const CLIENTS = 2
 const END = 'end'
 /** Virtual ms after which an open transaction must have been aborted, and its partitions can be read. */
-const READ_LIMIT_MS = 120_000
+const READ_TIMEOUT_MS = 120_000
 /** The longest time by which a commit is late. */
-const LATE_MS = 2_000
+const MAX_COMMIT_DELAY_MS = 2_000
 const TRANSACTION_TIMEOUTS_MS = [1_000, 30_000]
 
 export class Transactions implements ExtraLoad {
@@ -30,7 +30,7 @@ export class Transactions implements ExtraLoad {
   readonly #thinkMs: number
   /** The result of the consumer that reads throughout the run. */
   #reading: Promise<Op<LedgerOp>> | null = null
-  #over = false
+  #isFinished = false
   /** The readers wait for these records. A long fault can delay them by minutes after the last transaction. */
   #hasLastRecords = false
 
@@ -53,7 +53,7 @@ export class Transactions implements ExtraLoad {
   }
 
   finish(): void {
-    this.#over = true
+    this.#isFinished = true
   }
 
   /** After the last fault: writes a last record to each partition, and reads everything up to it. */
@@ -72,7 +72,7 @@ export class Transactions implements ExtraLoad {
   async #undelivered(): Promise<string[]> {
     const { clock } = this.#world
     const { kafka } = new ClientProcess(this.#world, 'inspector')
-    const deadline = clock.monotonic() + READ_LIMIT_MS
+    const deadline = clock.monotonic() + READ_TIMEOUT_MS
     for (;;) {
       const left = await kafka.admin().transactions.list({ states: ['PrepareCommit', 'PrepareAbort'] })
       if (left.length > 0 && clock.monotonic() < deadline) {
@@ -88,7 +88,7 @@ export class Transactions implements ExtraLoad {
     const random = this.#world.random.fork(name)
     const { kafka } = new ClientProcess(this.#world, name)
     let producer = this.#producer(kafka, name, random)
-    for (let number = 1; !this.#over; number++) {
+    for (let number = 1; !this.#isFinished; number++) {
       const partitions = Array.from({ length: PARTITIONS }, (_, at) => at).filter(() => random.chance(0.6))
       const op = this.#history.begin<TransactionOp>(name, { kind: 'transaction', number, partitions, commits: false })
       try {
@@ -115,7 +115,7 @@ export class Transactions implements ExtraLoad {
     op.commits = true
     // The process pauses, and resumes after another one has started with its transactional id.
     const isLate = random.chance(0.1)
-    const committed = this.#commit(transaction, isLate ? random.float() * LATE_MS : 0)
+    const committed = this.#commit(transaction, isLate ? random.float() * MAX_COMMIT_DELAY_MS : 0)
     if (!isLate) return await committed
     void committed.catch(() => {})
     throw new Error('the commit is late')
@@ -135,7 +135,7 @@ export class Transactions implements ExtraLoad {
     const consumer = kafka.consumer({ isolationLevel: 'read_committed' })
     consumer.assign(read.map((_, partition) => ({ topic: TOPIC, partition, offset: 'earliest' })))
     const open = new Set(read.keys())
-    void this.#limit(() => consumer.stop())
+    void this.#stopAfterTimeout(() => consumer.stop())
     for await (const { value, partition } of consumer) {
       if (String(value) === END) open.delete(partition)
       else read[partition]!.push(String(value))
@@ -152,9 +152,9 @@ export class Transactions implements ExtraLoad {
   }
 
   /** Calls `stop` if the reading takes too long after the last records. */
-  async #limit(stop: () => void): Promise<void> {
+  async #stopAfterTimeout(stop: () => void): Promise<void> {
     while (!this.#hasLastRecords) await sleep(this.#world.clock, 1_000)
-    await sleep(this.#world.clock, READ_LIMIT_MS)
+    await sleep(this.#world.clock, READ_TIMEOUT_MS)
     stop()
   }
 

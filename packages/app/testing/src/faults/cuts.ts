@@ -34,7 +34,7 @@ export interface CutsOptions {
 }
 
 /** Kafka's default of `broker.session.timeout.ms`. */
-const SESSION_MS = 9000
+const BROKER_SESSION_TIMEOUT_MS = 9000
 
 export class Cuts implements TestNetwork {
   /** Called after a cut has healed. */
@@ -107,7 +107,7 @@ export class Cuts implements TestNetwork {
         session?.timer.cancel()
         this.#sessions.delete(id)
       } else if (session === undefined) {
-        const endMs = clock.now() + SESSION_MS
+        const endMs = clock.now() + BROKER_SESSION_TIMEOUT_MS
         // The request fails only if the cluster stops meanwhile.
         this.#sessions.set(id, { endMs, timer: scheduleAt(clock, endMs, () => void this.#fence(id).catch(() => {})) })
       }
@@ -117,13 +117,13 @@ export class Cuts implements TestNetwork {
   #check(one: Endpoint, other: Endpoint | undefined): void {
     const { brokers } = this.#options
     const given = other === undefined ? [one] : [one, other]
-    const isClient = (end: Endpoint): boolean =>
-      end === 'clients' || (typeof end === 'object' && typeof end.clientId === 'string')
-    for (const end of given) {
-      if (typeof end === 'number') checkBroker(end, brokers)
-      else if (end !== 'controller' && end !== 'nodes' && !isClient(end)) {
+    const isClient = (endpoint: Endpoint): boolean =>
+      endpoint === 'clients' || (typeof endpoint === 'object' && typeof endpoint.clientId === 'string')
+    for (const endpoint of given) {
+      if (typeof endpoint === 'number') checkBroker(endpoint, brokers)
+      else if (endpoint !== 'controller' && endpoint !== 'nodes' && !isClient(endpoint)) {
         const advice = "Use the id of a broker, 'controller', 'nodes', 'clients' or { clientId }"
-        throw new RangeError(`the network has no endpoint ${JSON.stringify(end)}. ${advice}`)
+        throw new RangeError(`the network has no endpoint ${JSON.stringify(endpoint)}. ${advice}`)
       }
     }
     const clients = given.filter(isClient).length
@@ -136,7 +136,9 @@ export class Cuts implements TestNetwork {
   }
 }
 
-function covers(end: Endpoint, party: Party): boolean {
-  if (typeof party !== 'object') return end === party || end === 'nodes'
-  return typeof end === 'object' ? end.clientId === party.clientId : end === 'clients' && !party.isInternal
+function covers(endpoint: Endpoint, party: Party): boolean {
+  if (typeof party !== 'object') return endpoint === party || endpoint === 'nodes'
+  return typeof endpoint === 'object'
+    ? endpoint.clientId === party.clientId
+    : endpoint === 'clients' && !party.isInternal
 }

@@ -34,7 +34,7 @@ export interface InterceptorOptions {
   readonly brokers: () => readonly TestBroker[]
 }
 
-interface Link {
+interface ClientLink {
   readonly connection: Connection
   readonly brokerId: number
   readonly clientId: string
@@ -57,22 +57,23 @@ const MEMBER_APIS: ReadonlySet<number> = new Set([
   ApiKey.StreamsGroupHeartbeat,
 ])
 /** Long-polling APIs, which can be pending on an idle cluster. */
-const WAITING_APIS: ReadonlySet<number> = new Set([ApiKey.Fetch, ApiKey.ShareFetch, ApiKey.JoinGroup])
+const LONG_POLL_APIS: ReadonlySet<number> = new Set([ApiKey.Fetch, ApiKey.ShareFetch, ApiKey.JoinGroup])
 
 export class RequestInterceptor {
   readonly #options: InterceptorOptions
-  readonly #links = new Map<Connection, Link>()
+  readonly #links = new Map<Connection, ClientLink>()
   /** The link of each member's last request. null if the member has left. */
-  readonly #members = new Map<string, { groupId: string; memberId: string; link: Link | null }>()
+  readonly #members = new Map<string, { groupId: string; memberId: string; link: ClientLink | null }>()
   readonly #selfFenced = new Set<number>()
-  readonly #open = new Map<Frame, Link>()
+  readonly #inFlight = new Map<Frame, ClientLink>()
   #hadTraffic = false
 
   constructor(options: InterceptorOptions) {
     this.#options = options
     options.cuts.onHealed = () => {
       for (const id of this.#selfFenced) if (!options.cuts.isCut(id, 'controller')) this.#selfFenced.delete(id)
-      for (const link of this.#links.values()) if (!this.#isCut(link)) for (const go of link.buffered.splice(0)) go()
+      for (const link of this.#links.values())
+        if (!this.#isCut(link)) for (const deliver of link.buffered.splice(0)) deliver()
     }
   }
 
@@ -90,13 +91,13 @@ export class RequestInterceptor {
       handle: (frame, connection) => {
         const isNode = isInMemory(connection) && connection.transport.remote.host !== INTERNAL_HOST
         if (brokerId === null || isNode) inner.handle(frame, connection)
-        else this.#arrive(frame, this.#linkOf(frame, brokerId), () => inner.handle(frame, connection))
+        else this.#onRequest(frame, this.#linkOf(frame, brokerId), () => inner.handle(frame, connection))
       },
       closed: (connection) => {
         const link = this.#links.get(connection)
         this.#links.delete(connection)
         inner.closed(connection)
-        for (const go of link?.buffered.splice(0) ?? []) go()
+        for (const deliver of link?.buffered.splice(0) ?? []) deliver()
       },
     }
   }
@@ -119,17 +120,17 @@ export class RequestInterceptor {
 
   /** A member is dead if its client has disconnected or is partitioned. */
   disconnectedMembers(): SkippedTime['disconnectedMembers'] {
-    const isGone = (link: Link | null): boolean => {
+    const isDisconnected = (link: ClientLink | null): boolean => {
       if (link === null) return true
       if (!link.isDropped) return link.connection.closed || this.#isCut(link)
       return this.#options.brokers().every(({ id }) => this.#options.cuts.isCut(link, id))
     }
-    return [...this.#members.values()].filter(({ link }) => isGone(link))
+    return [...this.#members.values()].filter(({ link }) => isDisconnected(link))
   }
 
   /** True if there was traffic since the last call, or a request is in progress. */
   wasBusy(): boolean {
-    const isWorking = [...this.#open.values()].some(
+    const isWorking = [...this.#inFlight.values()].some(
       (link) => !link.isDropped && link.buffered.length + link.delayed === 0,
     )
     const wasBusy = this.#hadTraffic || isWorking
@@ -137,7 +138,7 @@ export class RequestInterceptor {
     return wasBusy
   }
 
-  #linkOf(frame: Frame, brokerId: number): Link {
+  #linkOf(frame: Frame, brokerId: number): ClientLink {
     const { connection } = frame
     const known = this.#links.get(connection)
     if (known !== undefined) return known
@@ -148,13 +149,13 @@ export class RequestInterceptor {
     return link
   }
 
-  #arrive(frame: Frame, link: Link, handle: () => void): void {
+  #onRequest(frame: Frame, link: ClientLink, handle: () => void): void {
     this.#hadTraffic = true
-    if (!WAITING_APIS.has(frame.apiKey)) this.#open.set(frame, link)
+    if (!LONG_POLL_APIS.has(frame.apiKey)) this.#inFlight.set(frame, link)
     const respond = frame.respond.bind(frame)
     frame.respond = (chunks, onSent) => {
       this.#hadTraffic = true
-      this.#open.delete(frame)
+      this.#inFlight.delete(frame)
       if (this.#isCut(link) && !link.connection.closed) link.buffered.push(() => respond(chunks, onSent))
       else respond(chunks, onSent)
     }
@@ -167,7 +168,7 @@ export class RequestInterceptor {
     } else this.#admit(frame, link, handle)
   }
 
-  #admit(frame: Frame, link: Link, handle: () => void): void {
+  #admit(frame: Frame, link: ClientLink, handle: () => void): void {
     if (MEMBER_APIS.has(frame.apiKey)) this.#trackMember(requestOf(frame), link)
     const effect = this.#effectOn(frame, link)
     if (effect === null) return handle()
@@ -192,7 +193,7 @@ export class RequestInterceptor {
     })
   }
 
-  #effectOn(frame: Frame, link: Link): Effect | null {
+  #effectOn(frame: Frame, link: ClientLink): Effect | null {
     const { faults } = this.#options
     const planned = faults
       .plannedFor(frame.apiKey, link.brokerId)
@@ -212,7 +213,7 @@ export class RequestInterceptor {
     return fault?.effect ?? null
   }
 
-  #trackMember(request: Message | null, link: Link): void {
+  #trackMember(request: Message | null, link: ClientLink): void {
     if (request === null) return
     const {
       groupId,
@@ -222,15 +223,15 @@ export class RequestInterceptor {
     this.#members.set(JSON.stringify([groupId, memberId]), { groupId, memberId, link: memberEpoch < 0 ? null : link })
   }
 
-  #broker({ brokerId }: Link): TestBroker | undefined {
+  #broker({ brokerId }: ClientLink): TestBroker | undefined {
     return this.#options.brokers().find(({ id }) => id === brokerId)
   }
 
-  #isCut(link: Link): boolean {
+  #isCut(link: ClientLink): boolean {
     return this.#options.cuts.isCut(link, link.brokerId)
   }
 
-  #drop(link: Link): void {
+  #drop(link: ClientLink): void {
     link.isDropped = true
     link.connection.close({ kind: 'refused', detail: 'injected fault' })
   }

@@ -10,16 +10,16 @@ import { writeAvro } from './write.ts'
 export class AvroSchema implements Schema {
   readonly type: Avro
   readonly text: string
-  readonly #known: readonly NamedType[]
+  readonly #referencedTypes: readonly NamedType[]
 
-  constructor(type: Avro, known: readonly NamedType[]) {
+  constructor(type: Avro, referencedTypes: readonly NamedType[]) {
     this.type = type
-    this.#known = known
-    this.text = writeAvro(type, known, false)
+    this.#referencedTypes = referencedTypes
+    this.text = writeAvro(type, referencedTypes, false)
   }
 
   get normalized(): string {
-    return writeAvro(this.type, this.#known, true)
+    return writeAvro(this.type, this.#referencedTypes, true)
   }
 
   get identity(): string {

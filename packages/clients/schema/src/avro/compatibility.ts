@@ -24,9 +24,10 @@ class Comparison {
 
   compare(reader: Avro, writer: Avro, path: string): Problem[] {
     spend(STEP)
-    if (writer.kind === 'union') return this.#writtenUnion(reader, writer, path)
-    if (reader.kind === 'union') return this.#readUnion(reader, writer, path)
-    if (isNamed(reader) && isNamed(writer) && reader.kind === writer.kind) return this.#named(reader, writer, path)
+    if (writer.kind === 'union') return this.#compareWriterUnion(reader, writer, path)
+    if (reader.kind === 'union') return this.#compareReaderUnion(reader, writer, path)
+    if (isNamed(reader) && isNamed(writer) && reader.kind === writer.kind)
+      return this.#compareNamed(reader, writer, path)
     if (reader.kind === 'array' && writer.kind === 'array') {
       return this.compare(reader.items, writer.items, `${path}/items`)
     }
@@ -39,29 +40,29 @@ class Comparison {
     ]
   }
 
-  #writtenUnion(reader: Avro, writer: Union, path: string): Problem[] {
+  #compareWriterUnion(reader: Avro, writer: Union, path: string): Problem[] {
     return writer.branches.flatMap((branch, at) =>
       this.compare(reader, branch, reader.kind === 'union' ? `${path}/${at}` : path),
     )
   }
 
-  #readUnion(reader: Union, writer: Avro, path: string): Problem[] {
+  #compareReaderUnion(reader: Union, writer: Avro, path: string): Problem[] {
     if (reader.branches.some((branch) => this.compare(branch, writer, path).length === 0)) return []
     return [problem('MISSING_UNION_BRANCH', path, `reader union lacking writer type: ${nameOf(writer)}`)]
   }
 
-  #named(reader: NamedType, writer: NamedType, path: string): Problem[] {
+  #compareNamed(reader: NamedType, writer: NamedType, path: string): Problem[] {
     const pairs = this.#memo.get(reader) ?? new Map<NamedType, readonly Problem[]>()
     // Report one problem on repeat visits, or the list would grow exponentially with nesting.
     const known = pairs.get(writer)?.slice(0, 1)
     if (known !== undefined) return known
     this.#memo.set(reader, pairs.set(writer, []))
-    const found = this.#definitions(reader, writer, path)
+    const found = this.#compareDefinitions(reader, writer, path)
     pairs.set(writer, found)
     return found
   }
 
-  #definitions(reader: NamedType, writer: NamedType, path: string): Problem[] {
+  #compareDefinitions(reader: NamedType, writer: NamedType, path: string): Problem[] {
     spend(reader.name.length + writer.name.length + reader.aliases.length)
     if (shortName(reader.name) !== shortName(writer.name) && !reader.aliases.includes(writer.name)) {
       return [problem('NAME_MISMATCH', `${path}/name`, `expected: ${writer.name}, but the reader has ${reader.name}`)]
@@ -76,10 +77,10 @@ class Comparison {
       const message = `the reader has no symbol ${missing.join(', ')}, and no default`
       return missing.length === 0 ? [] : [problem('MISSING_ENUM_SYMBOLS', `${path}/symbols`, message)]
     }
-    return reader.kind === 'record' && writer.kind === 'record' ? this.#record(reader, writer, path) : []
+    return reader.kind === 'record' && writer.kind === 'record' ? this.#compareRecords(reader, writer, path) : []
   }
 
-  #record(reader: RecordType, writer: RecordType, path: string): Problem[] {
+  #compareRecords(reader: RecordType, writer: RecordType, path: string): Problem[] {
     spend(STEP * writer.fields.length)
     const writtenFields = new Map(writer.fields.map((field) => [field.name, field]))
     return reader.fields.flatMap((field, at) => {

@@ -54,19 +54,19 @@ export function avroValidationError(bytes: Buffer, type: Avro): string | null {
 class Decoder {
   /** The most recently entered field, for error messages. */
   field: string | null = null
-  readonly #in: ByteReader
-  readonly #isCheck: boolean
+  readonly #input: ByteReader
+  readonly #validateOnly: boolean
   readonly #time: MakeTime | undefined
   readonly #maxEmpty: number
   #depth = 0
   #valuesLeft: number
 
   /** A validation-only decoder may return incomplete values. */
-  constructor(input: ByteReader, isCheck: boolean, time?: MakeTime) {
+  constructor(input: ByteReader, validateOnly: boolean, time?: MakeTime) {
     this.#time = time
-    this.#in = input
-    this.#isCheck = isCheck
-    this.#maxEmpty = isCheck ? MAX_EMPTY_CHECKED : MAX_EMPTY_VALUES
+    this.#input = input
+    this.#validateOnly = validateOnly
+    this.#maxEmpty = validateOnly ? MAX_EMPTY_CHECKED : MAX_EMPTY_VALUES
     this.#valuesLeft = this.#maxEmpty + MAX_VALUES_PER_BYTE * input.left
   }
 
@@ -74,14 +74,14 @@ class Decoder {
     if (++this.#depth > MAX_DEPTH) throw new RangeError(`the data has more than ${MAX_DEPTH} levels`)
     if (--this.#valuesLeft < 0) throw new RangeError(`the data has more than ${this.#maxEmpty} values without bytes`)
     spend(STEP)
-    const value = this.#value(writer, reader)
+    const value = this.#readValue(writer, reader)
     this.#depth--
     return value
   }
 
-  #value(writer: Avro, reader: Avro): unknown {
+  #readValue(writer: Avro, reader: Avro): unknown {
     if (writer.kind === 'union') {
-      const branch = writer.branches[Number(this.#in.long())]
+      const branch = writer.branches[Number(this.#input.long())]
       if (branch === undefined) throw new RangeError('the data has a type that its union does not have')
       return reader === writer ? wrapUnion(writer, branch, this.read(branch, branch)) : this.read(branch, reader)
     }
@@ -93,76 +93,78 @@ class Decoder {
       case 'null':
         return null
       case 'boolean':
-        return this.#in.byte() !== 0
+        return this.#input.byte() !== 0
       case 'int':
       case 'long': {
-        const value = this.#in.long()
+        const value = this.#input.long()
         if (reader !== writer) checkUnits(writer, reader, this.field)
         const unit = this.#time && timeUnitOf(writer)
         if (unit) return this.#time!(unit[0], BigInt(value) * unit[1])
         return reader.kind === 'float' || reader.kind === 'double' ? Number(value) : value
       }
       case 'float':
-        return this.#in.float()
+        return this.#input.float()
       case 'double':
-        return this.#in.double()
+        return this.#input.double()
       case 'bytes':
       case 'string': {
-        const size = this.#in.size()
-        return reader.kind === 'string' ? this.#in.text(size) : this.#bytes(this.#in.raw(size), writer, reader)
+        const size = this.#input.size()
+        return reader.kind === 'string'
+          ? this.#input.text(size)
+          : this.#convertBytes(this.#input.raw(size), writer, reader)
       }
       case 'fixed':
-        return this.#bytes(this.#in.raw(writer.size), writer, reader)
+        return this.#convertBytes(this.#input.raw(writer.size), writer, reader)
       case 'enum':
-        return this.#symbol(writer, reader as Enum)
+        return this.#readSymbol(writer, reader as Enum)
       case 'array':
-        return this.#items(() => this.read(writer.items, (reader as ArrayType).items))
+        return this.#readBlocks(() => this.read(writer.items, (reader as ArrayType).items))
       case 'map': {
         const entry = (): [string, unknown] => [
-          this.#in.text(this.#in.size()),
+          this.#input.text(this.#input.size()),
           this.read(writer.values, (reader as MapType).values),
         ]
-        return Object.fromEntries(this.#items(entry))
+        return Object.fromEntries(this.#readBlocks(entry))
       }
       case 'record':
-        return this.#record(writer, reader as RecordType)
+        return this.#readRecord(writer, reader as RecordType)
     }
   }
 
   /** Decimals use the writer's scale. */
-  #bytes(bytes: Buffer, writer: Avro, reader: Avro): Buffer | Decimal {
-    const readerField = this.#isCheck ? null : decimalOf(reader)
+  #convertBytes(bytes: Buffer, writer: Avro, reader: Avro): Buffer | Decimal {
+    const readerField = this.#validateOnly ? null : decimalOf(reader)
     return readerField === null
       ? Buffer.from(bytes)
       : Decimal.fromBytes(bytes, (decimalOf(writer) ?? readerField).scale)
   }
 
-  #symbol(writer: Enum, reader: Enum): string {
-    const symbol = (reader === writer ? writer.symbols : resolveSymbols(writer, reader))[Number(this.#in.long())]
+  #readSymbol(writer: Enum, reader: Enum): string {
+    const symbol = (reader === writer ? writer.symbols : resolveSymbols(writer, reader))[Number(this.#input.long())]
     if (symbol === undefined) throw new RangeError(`the data has a symbol that "${writer.name}" does not have`)
     return symbol
   }
 
   /** Blocks with a negative count also have their size in bytes. */
-  #items<T>(read: () => T): T[] {
+  #readBlocks<T>(read: () => T): T[] {
     const items: T[] = []
     for (;;) {
-      let count = Number(this.#in.long())
+      let count = Number(this.#input.long())
       if (count === 0) return items
       if (count < 0) {
         count = -count
-        this.#in.long()
+        this.#input.long()
       }
       for (let n = 0; n < count; n++) {
-        const begin = this.#in.position
+        const begin = this.#input.position
         items.push(read())
         // If one item occupies no bytes, all are identical. A few bytes can encode a million of them.
-        if (this.#isCheck && this.#in.position === begin) break
+        if (this.#validateOnly && this.#input.position === begin) break
       }
     }
   }
 
-  #record(writer: RecordType, reader: RecordType): object {
+  #readRecord(writer: RecordType, reader: RecordType): object {
     const { written, missing } = resolveFields(writer, reader)
     const record: Record<string, unknown> = {}
     for (const { field, readerField } of written) {

@@ -11,7 +11,7 @@ const SPECIAL_NUMBERS: readonly unknown[] = ['NaN', 'Infinity', '-Infinity']
 /** Checks the defaults of a schema whose types are complete. */
 export class DefaultValidator {
   /** Memoized, because nested defaults would otherwise take exponential time. */
-  readonly #known = new Map<RecordType, Map<unknown, boolean>>()
+  readonly #memo = new Map<RecordType, Map<unknown, boolean>>()
 
   /** Returns what is wrong with a default, or null. The default of a union must fit one of its types. */
   problem(type: Avro, value: unknown): string | null {
@@ -44,16 +44,16 @@ export class DefaultValidator {
       case 'union':
         return type.branches.some((branch) => this.fits(branch, value))
       case 'record':
-        return isObject(value) && this.#record(type, value)
+        return isObject(value) && this.#fitsRecord(type, value)
     }
   }
 
-  #record(type: RecordType, value: object): boolean {
-    const results = this.#known.get(type) ?? new Map<unknown, boolean>()
+  #fitsRecord(type: RecordType, value: object): boolean {
+    const results = this.#memo.get(type) ?? new Map<unknown, boolean>()
     const known = results.get(value)
     if (known !== undefined) return known
     // A self-referential default is infinite, and therefore invalid.
-    this.#known.set(type, results.set(value, false))
+    this.#memo.set(type, results.set(value, false))
     const fits = type.fields.every((field) => {
       const given = fieldOrDefault(value, field)
       return given !== undefined && this.fits(field.type, given)

@@ -139,14 +139,14 @@ export function selectBranch(type: Union, value: unknown, path = ''): readonly [
     const records = isPlainObject(value) ? branches.filter(({ kind }) => kind === 'record') : []
     throw mismatch(records.length === 1 ? records[0]! : type, value, path)
   }
-  const close = fitting.filter((branch) => childrenFit(branch, value))
-  const exact = close.filter((branch) => isExact(branch, value))
+  const deepMatches = fitting.filter((branch) => childrenFit(branch, value))
+  const exact = deepMatches.filter((branch) => isExact(branch, value))
   const names = exact.flatMap((branch) => (branch.kind === 'record' ? (wrapperOf(type, branch) ?? []) : []))
   if (names.length > 1) {
-    const place = path === '' ? 'the value' : path
-    throw new TypeError(`${place} fits ${names.join(' and ')}. Name its type, for example { ${names[0]}: { ... } }`)
+    const location = path === '' ? 'the value' : path
+    throw new TypeError(`${location} fits ${names.join(' and ')}. Name its type, for example { ${names[0]}: { ... } }`)
   }
-  return [exact[0] ?? close[0] ?? fitting[0]!, value]
+  return [exact[0] ?? deepMatches[0] ?? fitting[0]!, value]
 }
 
 function isExact(type: Avro, value: unknown): boolean {

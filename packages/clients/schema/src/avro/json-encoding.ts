@@ -18,23 +18,23 @@ export function toAvroJson(schema: Schema, data: Buffer): string | null {
   decodeAvroRecord(data, schema.type, schema.type)
   return schema.type.kind === 'bytes'
     ? JSON.stringify(data.toString('latin1'))
-    : text(schema.type, new ByteReader(data))
+    : readAsJson(schema.type, new ByteReader(data))
 }
 
-function text(type: Avro, from: ByteReader): string {
-  const string = (encoding: BufferEncoding, size = Number(from.long())): string =>
-    JSON.stringify(from.raw(size).toString(encoding))
+function readAsJson(type: Avro, reader: ByteReader): string {
+  const string = (encoding: BufferEncoding, size = Number(reader.long())): string =>
+    JSON.stringify(reader.raw(size).toString(encoding))
   switch (type.kind) {
     case 'null':
       return 'null'
     case 'boolean':
-      return String(from.byte() !== 0)
+      return String(reader.byte() !== 0)
     case 'int':
     case 'long':
-      return String(from.long())
+      return String(reader.long())
     case 'float':
     case 'double': {
-      const number = type.kind === 'float' ? from.raw(4).readFloatLE() : from.raw(8).readDoubleLE()
+      const number = type.kind === 'float' ? reader.raw(4).readFloatLE() : reader.raw(8).readDoubleLE()
       return Number.isFinite(number) ? String(number) : `"${number}"`
     }
     case 'string':
@@ -44,17 +44,17 @@ function text(type: Avro, from: ByteReader): string {
     case 'fixed':
       return string('latin1', type.size)
     case 'enum':
-      return nameText(type.symbols[Number(from.long())]!)
+      return nameText(type.symbols[Number(reader.long())]!)
     case 'array':
-      return `[${blocks(from, () => text(type.items, from))}]`
+      return `[${readBlocks(reader, () => readAsJson(type.items, reader))}]`
     case 'map':
-      return `{${blocks(from, () => `${string('utf8')}:${text(type.values, from)}`)}}`
+      return `{${readBlocks(reader, () => `${string('utf8')}:${readAsJson(type.values, reader)}`)}}`
     case 'record':
-      return `{${type.fields.map((field) => `${nameText(field.name)}:${text(field.type, from)}`).join()}}`
+      return `{${type.fields.map((field) => `${nameText(field.name)}:${readAsJson(field.type, reader)}`).join()}}`
     case 'union': {
-      const branch = type.branches[Number(from.long())]!
+      const branch = type.branches[Number(reader.long())]!
       if (branch.kind === 'null') return 'null'
-      return `{${nameText(isNamed(branch) ? branch.name : branch.kind)}:${text(branch, from)}}`
+      return `{${nameText(isNamed(branch) ? branch.name : branch.kind)}:${readAsJson(branch, reader)}}`
     }
   }
 }
@@ -65,11 +65,11 @@ function nameText(name: string): string {
   return JSON.stringify(name)
 }
 
-function blocks(from: ByteReader, item: () => string): string {
+function readBlocks(reader: ByteReader, item: () => string): string {
   const items: string[] = []
-  for (let count = Number(from.long()); count !== 0; count = Number(from.long())) {
+  for (let count = Number(reader.long()); count !== 0; count = Number(reader.long())) {
     // The size of the block follows a negative count.
-    if (count < 0) from.long()
+    if (count < 0) reader.long()
     for (let left = Math.abs(count); left > 0; left--) items.push(item())
   }
   return items.join()

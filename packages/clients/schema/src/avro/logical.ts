@@ -17,7 +17,7 @@ const MILLI = 1_000_000n
 const DAY = 86_400_000_000_000n
 
 /** Debezium names its types with `connect.name`. */
-const TIMES: ReadonlyMap<unknown, TimeUnit> = new Map<unknown, TimeUnit>([
+const TIME_UNITS: ReadonlyMap<unknown, TimeUnit> = new Map<unknown, TimeUnit>([
   ['date', ['date', DAY]],
   ['time-millis', ['time', MILLI]],
   ['time-micros', ['time', MICRO]],
@@ -38,7 +38,7 @@ const TIMES: ReadonlyMap<unknown, TimeUnit> = new Map<unknown, TimeUnit>([
 
 /** The time unit of an int or long, or null if the type is not temporal. */
 export function timeUnitOf({ props }: Avro): TimeUnit | null {
-  return TIMES.get(props['logicalType']) ?? TIMES.get(props['connect.name']) ?? null
+  return TIME_UNITS.get(props['logicalType']) ?? TIME_UNITS.get(props['connect.name']) ?? null
 }
 
 /**

@@ -27,7 +27,7 @@ export class AvroParser {
 
   /** Throws SchemaError. */
   parse(json: unknown): Avro {
-    const type = this.#type(json, null)
+    const type = this.#parseType(json, null)
     const checks = new DefaultValidator()
     for (const [field, record] of this.#checksDefaults ? this.#defaults : []) {
       const wrong = checks.problem(field.type, field.default)
@@ -37,13 +37,13 @@ export class AvroParser {
     return type
   }
 
-  #type(json: unknown, enclosingNamespace: string | null): Avro {
+  #parseType(json: unknown, enclosingNamespace: string | null): Avro {
     if (++this.#depth > MAX_DEPTH) throw new SchemaError('TOO_COMPLEX', `the schema has more than ${MAX_DEPTH} levels`)
     try {
       if (typeof json === 'string') return this.#byName(json, enclosingNamespace)
-      if (Array.isArray(json)) return this.#union(json, enclosingNamespace)
+      if (Array.isArray(json)) return this.#parseUnion(json, enclosingNamespace)
       if (!isObject(json)) throw new SchemaError('INVALID_SCHEMA', `${JSON.stringify(json)} is not a type`)
-      return this.#complex(json, enclosingNamespace)
+      return this.#parseComplex(json, enclosingNamespace)
     } finally {
       this.#depth--
     }
@@ -57,8 +57,8 @@ export class AvroParser {
     return found
   }
 
-  #union(json: readonly unknown[], enclosingNamespace: string | null): Avro {
-    const branches = json.map((one) => this.#type(one, enclosingNamespace))
+  #parseUnion(json: readonly unknown[], enclosingNamespace: string | null): Avro {
+    const branches = json.map((one) => this.#parseType(one, enclosingNamespace))
     const seen = new Set<string>()
     for (const branch of branches) {
       if (branch.kind === 'union') throw new SchemaError('INVALID_SCHEMA', 'a union must not contain another union')
@@ -69,9 +69,9 @@ export class AvroParser {
     return { kind: 'union', branches, props: {} }
   }
 
-  #complex(json: JsonObject, enclosingNamespace: string | null): Avro {
+  #parseComplex(json: JsonObject, enclosingNamespace: string | null): Avro {
     const { type } = json
-    if (typeof type === 'object' && type !== null) return this.#type(type, enclosingNamespace)
+    if (typeof type === 'object' && type !== null) return this.#parseType(type, enclosingNamespace)
     if (typeof type !== 'string')
       throw new SchemaError('INVALID_SCHEMA', `a type has no "type": ${JSON.stringify(json).slice(0, 200)}`)
     const props = customProps(json, type === 'enum' ? ENUM_RESERVED : RESERVED)
@@ -83,12 +83,12 @@ export class AvroParser {
       case 'map':
         return { kind: 'map', values: this.#childType(json, 'values', enclosingNamespace), props }
       case 'fixed':
-        return this.#fixed(json, parseNamed(json, enclosingNamespace, props))
+        return this.#parseFixed(json, parseNamed(json, enclosingNamespace, props))
       case 'enum':
-        return this.#enum(json, parseNamed(json, enclosingNamespace, props))
+        return this.#parseEnum(json, parseNamed(json, enclosingNamespace, props))
       case 'record':
       case 'error':
-        return this.#record(json, parseNamed(json, enclosingNamespace, props))
+        return this.#parseRecord(json, parseNamed(json, enclosingNamespace, props))
       default:
         return this.#byName(type, enclosingNamespace)
     }
@@ -97,7 +97,7 @@ export class AvroParser {
   #childType(json: JsonObject, key: string, enclosingNamespace: string | null): Avro {
     if (json[key] === undefined)
       throw new SchemaError('INVALID_SCHEMA', `the type "${String(json['type'])}" has no "${key}"`)
-    return this.#type(json[key], enclosingNamespace)
+    return this.#parseType(json[key], enclosingNamespace)
   }
 
   #define<T extends NamedType>(type: T): T {
@@ -106,7 +106,7 @@ export class AvroParser {
     return type
   }
 
-  #fixed(json: JsonObject, common: Named): Avro {
+  #parseFixed(json: JsonObject, common: Named): Avro {
     const size = numberOf(json['size'])
     if (size === null || !Number.isInteger(size) || size < 0) {
       throw new SchemaError('INVALID_SCHEMA', `the size of "${common.name}" must be an integer`)
@@ -114,7 +114,7 @@ export class AvroParser {
     return this.#define({ ...common, kind: 'fixed', size })
   }
 
-  #enum(json: JsonObject, common: Named): Avro {
+  #parseEnum(json: JsonObject, common: Named): Avro {
     const { symbols, default: fallback = null } = json
     if (!isStringArray(symbols))
       throw new SchemaError('INVALID_SCHEMA', `the symbols of "${common.name}" must be a list of strings`)
@@ -130,7 +130,7 @@ export class AvroParser {
     return this.#define({ ...common, kind: 'enum', symbols, default: fallback as string | null })
   }
 
-  #record(json: JsonObject, common: Named): Avro {
+  #parseRecord(json: JsonObject, common: Named): Avro {
     const { fields } = json
     if (!Array.isArray(fields))
       throw new SchemaError('INVALID_SCHEMA', `the record "${common.name}" has no list of fields`)
@@ -139,7 +139,7 @@ export class AvroParser {
     const enclosingNamespace = common.name.includes('.') ? common.name.slice(0, common.name.lastIndexOf('.')) : null
     const seen = new Set<string>()
     for (const field of fields as readonly unknown[]) {
-      const parsed = this.#field(field, record.name, enclosingNamespace)
+      const parsed = this.#parseField(field, record.name, enclosingNamespace)
       if (seen.has(parsed.name))
         throw new SchemaError('INVALID_SCHEMA', `"${record.name}" has the field "${parsed.name}" twice`)
       seen.add(parsed.name)
@@ -148,7 +148,7 @@ export class AvroParser {
     return record
   }
 
-  #field(json: unknown, record: string, enclosingNamespace: string | null): Field {
+  #parseField(json: unknown, record: string, enclosingNamespace: string | null): Field {
     if (!isObject(json) || typeof json['name'] !== 'string') {
       throw new SchemaError('INVALID_SCHEMA', `a field of "${record}" has no name`)
     }
@@ -159,7 +159,7 @@ export class AvroParser {
       name,
       doc: textOrNull(json['doc']),
       aliases: aliasesOf(json),
-      type: this.#type(type, enclosingNamespace),
+      type: this.#parseType(type, enclosingNamespace),
       default: json['default'],
       order: textOrNull(json['order']) ?? 'ascending',
       props: customProps(json, FIELD_RESERVED),

@@ -8,10 +8,10 @@ import { isPlainObject } from '../plain-object.ts'
 import { STEP, spend } from '../work.ts'
 import type { Field, VisitedRecord } from './fields.ts'
 
-const SECOND = 1_000_000_000n
+const NANOS_PER_SECOND = 1_000_000_000n
 
 /** A value that is already converted to CEL. */
-class Typed {
+class ConvertedValue {
   readonly value: CelInput
 
   constructor(value: CelInput) {
@@ -28,11 +28,11 @@ export function fieldToCel(value: unknown, { type, logicalType }: Pick<Field, 't
   if (logicalType?.kind === 'unsigned') return celUint(BigInt(value as number))
   if (logicalType?.kind === 'timestamp') {
     const all = logicalType.nanosOf(value instanceof Date ? 0 : value)
-    const nanos = ((all % SECOND) + SECOND) % SECOND
+    const nanos = ((all % NANOS_PER_SECOND) + NANOS_PER_SECOND) % NANOS_PER_SECOND
     const exact =
       value instanceof Date
         ? timestampFromDate(value)
-        : create(TimestampSchema, { seconds: (all - nanos) / SECOND, nanos: Number(nanos) })
+        : create(TimestampSchema, { seconds: (all - nanos) / NANOS_PER_SECOND, nanos: Number(nanos) })
     originals.set(exact, value)
     return exact
   }
@@ -42,11 +42,11 @@ export function fieldToCel(value: unknown, { type, logicalType }: Pick<Field, 't
 }
 
 export function recordToCel({ map }: Pick<VisitedRecord, 'map'>): CelInput {
-  return toCel(map((value, field) => new Typed(fieldToCel(value, field)), { hasPlainUnions: true }))
+  return toCel(map((value, field) => new ConvertedValue(fieldToCel(value, field)), { hasPlainUnions: true }))
 }
 
 function toCel(value: unknown): CelInput {
-  if (value instanceof Typed) return value.value
+  if (value instanceof ConvertedValue) return value.value
   if (Array.isArray(value)) return value.map(toCel)
   if (value instanceof Decimal) {
     // Arithmetic with a string is an error. That is better than a result with wrong digits.

@@ -9,10 +9,10 @@ import { fieldToCel, fromCel, recordToCel } from './cel-values.ts'
 import { mapFields, type SchemaRoot, type Visit, type VisitedRecord } from './fields.ts'
 import { appliesTo, type Rule, RuleError } from './rule-set.ts'
 
-const MAX_LENGTH = 10_000
+const MAX_EXPRESSION_LENGTH = 10_000
 /** The parser is slow on deeply nested brackets. */
 const MAX_DEPTH = 32
-const STRING_OR_SIGN =
+const STRING_OR_DELIMITER =
   /\b[bB]?[rR][bB]?(?:""".*?"""|'''.*?'''|"[^"]*"|'[^']*')|""".*?"""|'''.*?'''|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\/\/[^\n]*|[;()[\]{}]/gs
 /** Operators built into the CEL planner. */
 const OPERATORS = new Set(['_[_]', '_&&_', '_||_', '_?_:_', '@not_strictly_false'])
@@ -47,9 +47,10 @@ function compileProgram(rule: Rule, text: string): Program {
 
 /** In `guard ; expression`, a false guard skips the rule. */
 function splitGuard({ name, expr }: Rule): [guard: string, body: string] {
-  if (expr.length > MAX_LENGTH) throw new RuleError('INVALID_RULE', name, `has more than ${MAX_LENGTH} characters`)
+  if (expr.length > MAX_EXPRESSION_LENGTH)
+    throw new RuleError('INVALID_RULE', name, `has more than ${MAX_EXPRESSION_LENGTH} characters`)
   let [depth, split] = [0, -1]
-  for (const { 0: token, index } of expr.matchAll(STRING_OR_SIGN)) {
+  for (const { 0: token, index } of expr.matchAll(STRING_OR_DELIMITER)) {
     if (token === ';' && split === -1) split = index
     depth += '([{'.includes(token) ? 1 : ')]}'.includes(token) ? -1 : 0
     if (depth > MAX_DEPTH) throw new RuleError('INVALID_RULE', name, `has more than ${MAX_DEPTH} levels of brackets`)
@@ -71,11 +72,11 @@ export function compileCel(rule: Rule): (schemaRoot: SchemaRoot, value: unknown,
   const [guardText, bodyText] = splitGuard(rule)
   const guard = guardText === '' ? null : compileProgram(rule, guardText)
   const body = compileProgram(rule, bodyText)
-  const apply = (variables: Variables, value: unknown, place: string): unknown => {
+  const apply = (variables: Variables, value: unknown, location: string): unknown => {
     if (guard !== null && !requireBoolean(guard(variables))) return value
     if (rule.kind === 'TRANSFORM') return fromCel(body(variables))
     if (requireBoolean(body(variables))) return value
-    throw new RuleError('RULE_FAILED', rule.name, `is broken${place}: ${bodyText.trim()}`)
+    throw new RuleError('RULE_FAILED', rule.name, `is broken${location}: ${bodyText.trim()}`)
   }
   if (rule.type === 'CEL') {
     return (schemaRoot, value) =>

@@ -99,7 +99,7 @@ export class Contracts {
       checkEncryptedFields(known)
       this.#checked.add(known)
     }
-    const value = new Value(given)
+    const value = new LazyPayload(given)
     const actions = new Actions(known, context, () =>
       mode === 'READ' ? (given.whole ?? given.data) : Buffer.from(redactedText(given, decodeValue(given))),
     )
@@ -127,34 +127,34 @@ export class Contracts {
 }
 
 /** Decodes and encodes only if a rule needs it. */
-class Value {
-  readonly #given: Framed
+class LazyPayload {
+  readonly #original: Framed
   readonly erasure: Erasure = { isErased: false }
   #data: Buffer | null
   #decoded: { readonly value: unknown } | null = null
 
   constructor(given: Framed) {
-    this.#given = given
+    this.#original = given
     this.#data = given.data
   }
 
   get data(): Buffer {
-    this.#data ??= encodeValue(this.#given, this.#decoded!.value)
+    this.#data ??= encodeValue(this.#original, this.#decoded!.value)
     return this.#data
   }
 
   apply({ rule, run }: Step, context: RuleContext): void {
     if (rule.type === 'ENCRYPT_PAYLOAD') {
-      this.#data = run(this.#given, this.data, context, this.erasure) as Buffer
+      this.#data = run(this.#original, this.data, context, this.erasure) as Buffer
       this.#decoded = null
       return
     }
-    this.#decoded ??= { value: decodeValue({ ...this.#given, data: this.data }) }
+    this.#decoded ??= { value: decodeValue({ ...this.#original, data: this.data }) }
     const { value: before } = this.#decoded
     const value = withBudget(
       'it',
-      () => run(this.#given, before, context, this.erasure),
-      RULE_WORK + budgetForData(this.#given.data.length),
+      () => run(this.#original, before, context, this.erasure),
+      RULE_WORK + budgetForData(this.#original.data.length),
     )
     if (rule.kind === 'CONDITION') return
     this.#decoded = { value }

@@ -75,7 +75,7 @@ function patternOf(wildcard: string): string {
   return `^${wildcard.replaceAll(/\*\*|[^\w\u0080-\uffff]/g, (one) => parts[one] ?? `\\${one}`)}$`
 }
 
-const NONE: readonly string[] = []
+const NO_TAGS: readonly string[] = []
 const MAX_CACHED_NAMES = 10_000
 const byMetadata = new WeakMap<object, LruCache<string, readonly string[]>>()
 
@@ -90,7 +90,7 @@ export function tagsOf({ known: { metadata } }: SchemaRoot, { fullName, tags }: 
   return mergeTags(tags, found)
 }
 
-function mergeTags(one: readonly string[], other: readonly string[] = NONE): readonly string[] {
+function mergeTags(one: readonly string[], other: readonly string[] = NO_TAGS): readonly string[] {
   return other.length === 0 ? one : [...new Set([...one, ...other])]
 }
 
@@ -107,7 +107,7 @@ function fieldOf({ name, fullName, tags }: FieldIdentity, shape: Shape): Field {
  */
 export function fieldsOf(schemaRoot: SchemaRoot): Field[] {
   const fields: Field[] = []
-  const open = new Set<unknown>()
+  const visited = new Set<unknown>()
   // In JSON Schema, full names are paths, so they differ for each use of a type.
   const repeatsTypes = schemaRoot.known.schemaType === 'JSON'
   const walk = (shape: Shape, outer: FieldIdentity | null): void => {
@@ -115,11 +115,11 @@ export function fieldsOf(schemaRoot: SchemaRoot): Field[] {
     const named = outer && { ...outer, tags: mergeTags(outer.tags, shape.tags) }
     if (named !== null && shape.inner === undefined && shape.type !== 'NULL') fields.push(fieldOf(named, shape))
     const { identity } = shape
-    if (identity !== undefined && open.has(identity)) return
-    open.add(identity)
+    if (identity !== undefined && visited.has(identity)) return
+    visited.add(identity)
     for (const inner of shape.inner?.() ?? []) walk(inner, named)
     for (const member of shape.members?.() ?? []) walk(member.shape, { ...member, tags: tagsOf(schemaRoot, member) })
-    if (repeatsTypes) open.delete(identity)
+    if (repeatsTypes) visited.delete(identity)
   }
   withBudget('listing the fields', () => walk(rootShape(schemaRoot), null))
   return fields
@@ -151,37 +151,37 @@ class FieldWalker {
 
   value(shape: Shape, value: unknown, outer: FieldContext | null): unknown {
     spend(STEP)
-    const place =
+    const context =
       outer !== null && (shape.tags?.length ?? 0) > 0 ? { ...outer, tags: mergeTags(outer.tags, shape.tags) } : outer
     if (shape.choose !== undefined) {
       const chosen = shape.choose(value)
-      const result = this.value(chosen.shape, chosen.value, place)
+      const result = this.value(chosen.shape, chosen.value, context)
       const isPlain = chosen.wrapper === null || result === null || this.#options.hasPlainUnions === true
       return isPlain ? result : { [chosen.wrapper]: result }
     }
     if (shape.inner === undefined && shape.members === undefined) {
-      if (place === null) return value
-      return this.#visit(value, { ...fieldOf(place, shape), parent: place.parent, outerTags: place.outerTags })
+      if (context === null) return value
+      return this.#visit(value, { ...fieldOf(context, shape), parent: context.parent, outerTags: context.outerTags })
     }
     // Only Protobuf has unset messages.
     if (value === null) return null
     if (shape.type === 'ARRAY' ? !Array.isArray(value) : !isPlainObject(value))
-      throw new TypeError(`${place?.fullName ?? 'the value'} does not have the type of its schema`)
-    if (shape.members !== undefined) return this.#record(shape, value as Record<string, unknown>, place)
+      throw new TypeError(`${context?.fullName ?? 'the value'} does not have the type of its schema`)
+    if (shape.members !== undefined) return this.#record(shape, value as Record<string, unknown>, context)
     const [inner] = shape.inner!()
     const entries = Object.entries(value as object)
-      .map(([key, one]) => [key, this.value(inner!, one, place)] as const)
+      .map(([key, one]) => [key, this.value(inner!, one, context)] as const)
       .filter(([, one]) => one !== null || shape.dropsNull !== true)
     return shape.type === 'ARRAY' ? entries.map(([, one]) => one) : Object.fromEntries(entries)
   }
 
-  #record(shape: Shape, value: Readonly<Record<string, unknown>>, place: FieldContext | null): unknown {
+  #record(shape: Shape, value: Readonly<Record<string, unknown>>, context: FieldContext | null): unknown {
     const parent: VisitedRecord = {
       value,
-      outer: place?.parent ?? null,
-      map: (visit, options = {}) => new FieldWalker(this.#schemaRoot, visit, options).value(shape, value, place),
+      outer: context?.parent ?? null,
+      map: (visit, options = {}) => new FieldWalker(this.#schemaRoot, visit, options).value(shape, value, context),
     }
-    const outerTags = place === null ? NONE : mergeTags(place.outerTags, place.tags)
+    const outerTags = context === null ? NO_TAGS : mergeTags(context.outerTags, context.tags)
     const changed = shape.members!(value)
       .filter(({ name }) => Object.hasOwn(value, name))
       .map((member) => {

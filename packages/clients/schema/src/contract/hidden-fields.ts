@@ -33,7 +33,7 @@ export function compileHiddenFields(own: VersionRules, newer: readonly VersionRu
 function jsonCheck(own: VersionRules, others: readonly VersionRules[]): Check {
   return (stored) => {
     const value = decodeValue(stored)
-    const ruledIn = ({ known, rules }: VersionRules): Map<string, string> => {
+    const ruleCoverage = ({ known, rules }: VersionRules): Map<string, string> => {
       const found = new Map<string, string>()
       mapFields({ known }, value, (one, field) => {
         for (const rule of rules)
@@ -46,8 +46,8 @@ function jsonCheck(own: VersionRules, others: readonly VersionRules[]): Check {
       })
       return found
     }
-    const covered = ruledIn(own)
-    for (const [use, problem] of others.flatMap((one) => [...ruledIn(one)]))
+    const covered = ruleCoverage(own)
+    for (const [use, problem] of others.flatMap((one) => [...ruleCoverage(one)]))
       if (!covered.has(use)) throw new SchemaError('RULE_FAILED', problem)
   }
 }
@@ -64,10 +64,10 @@ function protobufCheck({ known, rules }: VersionRules): Check {
       .map((other) => fieldsOf({ known, message: other }))
       .some((all) => all.some(isRuled) && all.some(({ fullName }) => fullName === fields[0]?.fullName))
   }
-  const parts = new Map<ProtoMessage, boolean>()
+  const embeddedCache = new Map<ProtoMessage, boolean>()
   return ({ message, data }) => {
-    if (!parts.has(message!)) parts.set(message!, isEmbedded(message!))
-    if (parts.get(message!) === true)
+    if (!embeddedCache.has(message!)) embeddedCache.set(message!, isEmbedded(message!))
+    if (embeddedCache.get(message!) === true)
       throw new SchemaError(
         'RULE_FAILED',
         `its message ${message!.name} is only a part of another one, so the rules would not apply`,

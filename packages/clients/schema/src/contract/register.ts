@@ -12,8 +12,8 @@ export interface Contract {
 
 /** Lists which of `tags` and `rules` differ from `version`. */
 export function contractChanges({ tags, ruleSet }: Contract, version: StoredVersion | null): string[] {
-  const differs = (wanted: object | undefined, found: object | undefined): boolean =>
-    wanted !== undefined && sortedJson(wanted) !== sortedJson(found ?? {})
+  const differs = (desired: object | undefined, found: object | undefined): boolean =>
+    desired !== undefined && sortedJson(desired) !== sortedJson(found ?? {})
   return [
     ...(differs(tags, version?.metadata?.tags) ? ['tags'] : []),
     ...(differs(ruleSet, version?.ruleSet) ? ['rules'] : []),

@@ -46,7 +46,7 @@ export class RuleError extends SchemaError {
 /** Each rule's work budget (about 50 ms), in addition to the allowance for the record's size. */
 export const RULE_WORK = 5_000_000
 
-const TYPES: Readonly<Record<Group, readonly string[]>> = {
+const RULE_TYPES_BY_GROUP: Readonly<Record<Group, readonly string[]>> = {
   domainRules: ['CEL', 'CEL_FIELD', 'ENCRYPT', 'ENCRYPT_PERSON'],
   encodingRules: ['ENCRYPT_PAYLOAD'],
   migrationRules: ['JSONATA'],
@@ -61,7 +61,7 @@ const MODES: Readonly<Record<string, readonly RuleMode[]>> = {
 }
 const ACTIONS: readonly string[] = ['NONE', 'ERROR', 'DLQ']
 
-const Stored = v.strictObject({
+const StoredRuleSchema = v.strictObject({
   name: v.pipe(v.string(), v.nonEmpty()),
   doc: v.nullish(v.string()),
   kind: v.nullish(v.picklist(['CONDITION', 'TRANSFORM']), 'TRANSFORM'),
@@ -129,15 +129,17 @@ function parseRule(given: Readonly<Record<string, unknown>>, group: Group, mode:
   const refuse = (problem: string): never => {
     throw new RuleError('INVALID_RULE', String(given['name']), problem)
   }
-  const { output, issues } = v.safeParse(Stored, given)
+  const { output, issues } = v.safeParse(StoredRuleSchema, given)
   if (issues !== undefined) refuse(`is not valid at "${v.getDotPath(issues[0])}": ${issues[0].message}`)
-  const { name, kind, type, tags, params, expr, ...stored } = output as v.InferOutput<typeof Stored>
+  const { name, kind, type, tags, params, expr, ...stored } = output as v.InferOutput<typeof StoredRuleSchema>
   const modes = MODES[stored.mode]!
   if (modes[0]!.endsWith('GRADE') !== (group === 'migrationRules'))
     refuse(`has the mode ${stored.mode}, which is not for ${group}`)
   if (!modes.includes(mode)) return null
-  if (!TYPES[group].includes(type))
-    refuse(`has the type ${type}, which Ottla does not execute. The types for ${group} are ${TYPES[group].join(', ')}`)
+  if (!RULE_TYPES_BY_GROUP[group].includes(type))
+    refuse(
+      `has the type ${type}, which Ottla does not execute. The types for ${group} are ${RULE_TYPES_BY_GROUP[group].join(', ')}`,
+    )
   if (isEncryption({ type }) ? kind !== 'TRANSFORM' : expr.trim() === '')
     refuse(isEncryption({ type }) ? 'must have the kind TRANSFORM' : 'needs an `expr`')
   const action = (text: string, fallback: Action): Action => {

@@ -17,8 +17,8 @@ export function redactError(error: unknown, { ruleSet }: Pick<SchemaRoot['known'
   if (error instanceof SchemaError || !hasSecrets(ruleSet)) return error
   if (error instanceof SyntaxError) return new SyntaxError(`the value is not JSON. ${HIDDEN}`)
   if (isMismatch(error) && !error.quotesData) return error
-  const place = isMismatch(error) && error.field !== '' ? error.field : 'the value'
-  return new TypeError(`${place} does not fit the schema. ${HIDDEN}`)
+  const location = isMismatch(error) && error.field !== '' ? error.field : 'the value'
+  return new TypeError(`${location} does not fit the schema. ${HIDDEN}`)
 }
 
 /** The dead letter's value: JSON in which fields that would have been encrypted are redacted. */

@@ -30,7 +30,7 @@ export function compileStoredCheck({ own, lastAlike, latest }: Versions): (store
   const bypass = findRuleBypass(own, latest) ?? findMissingCondition(own, conditions.checked, lastAlike, required)
   if (bypass !== null) throw new SchemaError('RULE_FAILED', `it ${bypass}. Write with the latest version`)
   checkEncryptedFields(own)
-  const plainIn = compilePlainCheck(own)
+  const findPlaintext = compilePlainCheck(own)
   const ofFields = (rules: readonly Rule[]): Rule[] => rules.filter(({ type }) => type === 'CEL_FIELD')
   const encrypting = (known: KnownSchema): Rule[] => rulesFor(known.ruleSet, 'WRITE').filter(encryptsFields)
   const isOpaque = rulesFor(own.ruleSet, 'WRITE').some(({ type }) => type === 'ENCRYPT_PAYLOAD')
@@ -43,7 +43,7 @@ export function compileStoredCheck({ own, lastAlike, latest }: Versions): (store
   )
   return (stored) =>
     withBudget('it', () => {
-      const broken = plainIn(stored) ?? conditions.check(stored)
+      const broken = findPlaintext(stored) ?? conditions.check(stored)
       if (broken === null && !isOpaque) refuseHidden(stored)
       return broken
     })
@@ -69,10 +69,10 @@ function compilePlainCheck(known: KnownSchema): (stored: Framed) => RuleError | 
   const transforms = rulesFor(known.ruleSet, 'WRITE').filter(({ kind }) => kind === 'TRANSFORM')
   const settings = new Map(transforms.filter(isEncryption).map((rule) => [rule, parseSettings(rule)]))
   if (settings.size === 0) return () => null
-  const errorOf = (rule: Rule | undefined, value: unknown, place: string): RuleError | null =>
+  const errorOf = (rule: Rule | undefined, value: unknown, location: string): RuleError | null =>
     rule === undefined || !settings.has(rule) || value === null || mayBeCiphertext(value, settings.get(rule)!)
       ? null
-      : new RuleError('RULE_FAILED', rule.name, `is broken: ${place} is not encrypted`)
+      : new RuleError('RULE_FAILED', rule.name, `is broken: ${location} is not encrypted`)
   const last = transforms.at(-1)!
   if (last.type === 'ENCRYPT_PAYLOAD') return ({ data }) => errorOf(last, data, 'the value')
   return (stored) => {

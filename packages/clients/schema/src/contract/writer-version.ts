@@ -13,8 +13,8 @@ export interface WriterVersion extends Registered {
   readonly known: KnownSchema
 }
 
-function rejectRuleBypass(subject: string, own: KnownSchema, latest: KnownSchema | null): void {
-  const bypass = latest === null ? null : findRuleBypass(own, latest)
+function rejectRuleBypass(subject: string, writerSchema: KnownSchema, latest: KnownSchema | null): void {
+  const bypass = latest === null ? null : findRuleBypass(writerSchema, latest)
   if (bypass === null) return
   throw new SchemaError(
     'RULE_FAILED',
@@ -33,20 +33,20 @@ export async function schemaForWriter(client: RegistryClient, subject: string, i
 export async function writerVersion(
   client: RegistryClient,
   subject: string,
-  own: KnownSchema,
-  registers: boolean,
+  writerSchema: KnownSchema,
+  autoRegister: boolean,
 ): Promise<WriterVersion> {
   const latest = await client.latestContract(subject)
-  if (registers && latest !== null) {
+  if (autoRegister && latest !== null) {
     // A new registration would inherit the latest rules, which may be for another major version.
-    const found = await client.find(subject, own)
+    const found = await client.find(subject, writerSchema)
     if (found !== null) {
       const known = await client.byId(found.id, subject)
       if (findRuleBypass(known, latest) === null) return { id: found.id, guid: found.guid, known }
     }
     // Once it is registered, it would be the latest version itself.
-    rejectRuleBypass(subject, { ...latest, schemaType: own.schemaType, schema: own.schema }, latest)
+    rejectRuleBypass(subject, { ...latest, schemaType: writerSchema.schemaType, schema: writerSchema.schema }, latest)
   }
-  const { id, guid } = await client.register(subject, own.schemaType, own.schema.text, registers)
+  const { id, guid } = await client.register(subject, writerSchema.schemaType, writerSchema.schema.text, autoRegister)
   return { id, guid, known: await schemaForWriter(client, subject, id) }
 }

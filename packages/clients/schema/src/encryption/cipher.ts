@@ -9,7 +9,7 @@ export type Algorithm = (typeof ALGORITHMS)[number]
 const KEY_LENGTHS: Readonly<Record<Algorithm, number>> = { AES128_GCM: 16, AES256_GCM: 32, AES256_SIV: 64 }
 const NONCE_BYTES = 12
 const TAG_BYTES = 16
-const SIV_KEY = KEY_LENGTHS.AES256_SIV
+const SIV_KEY_BYTES = KEY_LENGTHS.AES256_SIV
 const EMPTY = new Uint8Array()
 
 const gcmOf = (key: Buffer): 'aes-128-gcm' | 'aes-256-gcm' => (key.length === 16 ? 'aes-128-gcm' : 'aes-256-gcm')
@@ -21,7 +21,7 @@ export const overheadOf = (algorithm: Algorithm): number =>
 /** The key length determines the algorithm. */
 export function encrypt(key: Buffer, plain: Uint8Array): Buffer {
   // One empty piece of associated data is not the same as none.
-  if (key.length === SIV_KEY) return Buffer.from(aessiv(key, EMPTY).encrypt(plain))
+  if (key.length === SIV_KEY_BYTES) return Buffer.from(aessiv(key, EMPTY).encrypt(plain))
   const nonce = randomBytes(NONCE_BYTES)
   const cipher = createCipheriv(gcmOf(key), key, nonce)
   return Buffer.concat([nonce, cipher.update(plain), cipher.final(), cipher.getAuthTag()])
@@ -30,7 +30,7 @@ export function encrypt(key: Buffer, plain: Uint8Array): Buffer {
 /** null if the key is wrong or the bytes were changed. */
 export function decrypt(key: Buffer, sealed: Buffer): Buffer | null {
   try {
-    if (key.length === SIV_KEY) return Buffer.from(aessiv(key, EMPTY).decrypt(sealed))
+    if (key.length === SIV_KEY_BYTES) return Buffer.from(aessiv(key, EMPTY).decrypt(sealed))
     if (sealed.length < NONCE_BYTES + TAG_BYTES) return null
     const cipher = createDecipheriv(gcmOf(key), key, sealed.subarray(0, NONCE_BYTES)).setAuthTag(
       sealed.subarray(-TAG_BYTES),

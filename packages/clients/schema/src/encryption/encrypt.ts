@@ -12,8 +12,8 @@ import { parseSettings, type Settings } from './settings.ts'
 export { Keys } from './keys.ts'
 
 /** The first byte of a ciphertext says what follows: the version of a rotated data key, or the id of a person's key. */
-const WITH_VERSION = 0
-const WITH_KEY_ID = 1
+const MAGIC_DEK_VERSION = 0
+const MAGIC_KEY_ID = 1
 const VERSION_END = 5
 const KEY_ID_END = 17
 
@@ -30,26 +30,26 @@ export function compileEncryption(
 ): (schemaRoot: SchemaRoot, value: unknown, context: RuleContext, erasure: Erasure) => unknown {
   const settings = parseSettings(rule)
   const isWriter = rule.mode === 'WRITE'
-  return (schemaRoot, whole, context, erasure) => {
+  return (schemaRoot, payload, context, erasure) => {
     if (isWriter) checkUsage(rule, settings, context)
-    else if (context.keepsCiphertext === true) return whole
-    const use = { settings, keys, subject: subjectOf(context) }
+    else if (context.keepsCiphertext === true) return payload
+    const encryption = { settings, keys, subject: subjectOf(context) }
     if (rule.type === 'ENCRYPT_PAYLOAD')
-      return isWriter ? seal(whole as Buffer, use, null) : unseal(whole as Buffer, use, 'the value')
-    return mapFields(schemaRoot, whole, (value, field) => {
+      return isWriter ? seal(payload as Buffer, encryption, null) : unseal(payload as Buffer, encryption, 'the value')
+    return mapFields(schemaRoot, payload, (value, field) => {
       if (value === null || !appliesTo(rule, field)) return value
       const isText = typeof value === 'string'
       if (isWriter) {
         checkEncryptable(rule, field)
         const person = settings.personField === undefined ? null : findPersonId(field, settings.personField)
-        const bytes = seal(Buffer.from(value as string), use, person)
+        const bytes = seal(Buffer.from(value as string), encryption, person)
         return isText ? bytes.toString('base64') : bytes
       }
       if ((field.type !== 'STRING' && field.type !== 'BYTES') || field.logicalType !== undefined) {
         if (field.logicalType?.kind === 'decimal') checkEncryptable(rule, field)
         return value
       }
-      const bytes = unseal(isText ? Buffer.from(value, 'base64') : (value as Buffer), use, field.fullName)
+      const bytes = unseal(isText ? Buffer.from(value, 'base64') : (value as Buffer), encryption, field.fullName)
       if (bytes === null) erasure.isErased = true
       return isText && bytes !== null ? bytes.toString() : bytes
     })
@@ -106,11 +106,11 @@ function findPersonId({ parent, fullName, name: own }: VisitedField, name: strin
 function seal(plain: Buffer, { settings, keys, subject }: EncryptionContext, person: string | null): Buffer {
   if (person !== null) {
     const { id, key } = keys.ofPerson(settings, subject, person)
-    return Buffer.concat([Buffer.of(WITH_KEY_ID), id, encrypt(key, plain)])
+    return Buffer.concat([Buffer.of(MAGIC_KEY_ID), id, encrypt(key, plain)])
   }
   const { version, key } = keys.forWriting(settings, subject)
   if (settings.expiryDays === 0) return encrypt(key, plain)
-  const head = Buffer.alloc(VERSION_END, WITH_VERSION)
+  const head = Buffer.alloc(VERSION_END, MAGIC_DEK_VERSION)
   head.writeInt32BE(version, 1)
   return Buffer.concat([head, encrypt(key, plain)])
 }
@@ -120,21 +120,25 @@ export function mayBeCiphertext(value: unknown, { algorithm, expiryDays, personF
   const bytes = typeof value === 'string' ? Buffer.from(value, 'base64') : value
   if (!Buffer.isBuffer(bytes) || (typeof value === 'string' && bytes.toString('base64') !== value)) return false
   const length = bytes.length - overheadOf(algorithm)
-  if (personField !== undefined) return length >= KEY_ID_END && bytes[0] === WITH_KEY_ID
-  return expiryDays === 0 ? length >= 0 : length >= VERSION_END && bytes[0] === WITH_VERSION
+  if (personField !== undefined) return length >= KEY_ID_END && bytes[0] === MAGIC_KEY_ID
+  return expiryDays === 0 ? length >= 0 : length >= VERSION_END && bytes[0] === MAGIC_DEK_VERSION
 }
 
 /** null if the key of the person is erased. */
-function unseal(bytes: Buffer, { settings, keys, subject }: EncryptionContext, place: string): Buffer | null {
-  const wrong = (): never => {
-    throw new SchemaError('ENCRYPTION_FAILED', `${place} is not a ciphertext with a key of the subject ${subject}`)
+function unseal(bytes: Buffer, { settings, keys, subject }: EncryptionContext, location: string): Buffer | null {
+  const throwInvalidCiphertext = (): never => {
+    throw new SchemaError('ENCRYPTION_FAILED', `${location} is not a ciphertext with a key of the subject ${subject}`)
   }
   if (settings.personField !== undefined) {
-    if (bytes.length < KEY_ID_END || bytes[0] !== WITH_KEY_ID) wrong()
+    if (bytes.length < KEY_ID_END || bytes[0] !== MAGIC_KEY_ID) throwInvalidCiphertext()
     const found = keys.byId(settings, subject, bytes.subarray(1, KEY_ID_END))
-    return found && (decrypt(found.key, bytes.subarray(KEY_ID_END)) ?? wrong())
+    return found && (decrypt(found.key, bytes.subarray(KEY_ID_END)) ?? throwInvalidCiphertext())
   }
-  if (settings.expiryDays === 0) return decrypt(keys.forReading(settings, subject, 1).key, bytes) ?? wrong()
-  if (bytes.length < VERSION_END || bytes[0] !== WITH_VERSION || bytes.readInt32BE(1) < 1) wrong()
-  return decrypt(keys.forReading(settings, subject, bytes.readInt32BE(1)).key, bytes.subarray(VERSION_END)) ?? wrong()
+  if (settings.expiryDays === 0)
+    return decrypt(keys.forReading(settings, subject, 1).key, bytes) ?? throwInvalidCiphertext()
+  if (bytes.length < VERSION_END || bytes[0] !== MAGIC_DEK_VERSION || bytes.readInt32BE(1) < 1) throwInvalidCiphertext()
+  return (
+    decrypt(keys.forReading(settings, subject, bytes.readInt32BE(1)).key, bytes.subarray(VERSION_END)) ??
+    throwInvalidCiphertext()
+  )
 }

@@ -16,7 +16,7 @@ import type { Settings } from './settings.ts'
 
 const DAY_MS = 86_400_000
 /** The minimum lifetime of a DEK, because clock skew can make a new key appear expired. */
-const MIN_DEK_MS = 3_600_000
+const MIN_DEK_TTL_MS = 3_600_000
 
 interface StoredKek {
   readonly kmsType: string
@@ -89,12 +89,12 @@ export class Keys {
   /** Creates the subject's first DEK, and rotates it on expiry. */
   forWriting(settings: Settings, subject: string): Dek {
     const { expiryDays } = settings
-    const lifeMs = ({ ts }: Dek): number =>
-      expiryDays === 0 ? Infinity : Math.max(MIN_DEK_MS, ts + expiryDays * DAY_MS - this.#clock.now())
+    const ttlMs = ({ ts }: Dek): number =>
+      expiryDays === 0 ? Infinity : Math.max(MIN_DEK_TTL_MS, ts + expiryDays * DAY_MS - this.#clock.now())
     return this.#deks.get(
       JSON.stringify([settings, subject]),
-      () => this.#current(settings, subject).catch(rethrowAsNoKey),
-      lifeMs,
+      () => this.#loadOrCreateDek(settings, subject).catch(rethrowAsNoKey),
+      ttlMs,
     )
   }
 
@@ -138,7 +138,7 @@ export class Keys {
     return this.#persons.get(path, load, () => PERSON_KEY_MS)
   }
 
-  async #current(settings: Settings, subject: string): Promise<Dek> {
+  async #loadOrCreateDek(settings: Settings, subject: string): Promise<Dek> {
     const { kekName, algorithm, expiryDays } = settings
     const kms = await this.#kms(settings, true)
     const latest = await this.#fetchDek(settings, subject, expiryDays === 0 ? 1 : -1, false)
@@ -181,21 +181,21 @@ export class Keys {
   }
 }
 
-/** Finds the KEK of a rule. With `creates`, a missing one is registered. Rejects with SchemaError. */
+/** Finds the KEK of a rule. With `createIfMissing`, a missing one is registered. Rejects with SchemaError. */
 export async function resolveKek(
   client: RegistryClient,
   { kekName: name, kmsType, kmsKeyId }: Settings,
-  creates: boolean,
+  createIfMissing: boolean,
 ): Promise<StoredKek> {
   const find = (): Promise<StoredKek | null> =>
-    nullOnStatus(404, client.call<StoredKek>('GET', `${kekPath(name)}?deleted=${!creates}`))
+    nullOnStatus(404, client.call<StoredKek>('GET', `${kekPath(name)}?deleted=${!createIfMissing}`))
   let kek = await find()
-  if (kek === null && creates && kmsType !== undefined && kmsKeyId !== undefined) {
+  if (kek === null && createIfMissing && kmsType !== undefined && kmsKeyId !== undefined) {
     const body = { name, kmsType, kmsKeyId, shared: false }
     kek = (await nullOnStatus(409, client.call<StoredKek>('POST', '/dek-registry/v1/keks', body))) ?? (await find())
   }
   if (kek === null) {
-    const advice = creates ? '. Give the rule encrypt.kms.type and encrypt.kms.key.id, or undelete the KEK' : ''
+    const advice = createIfMissing ? '. Give the rule encrypt.kms.type and encrypt.kms.key.id, or undelete the KEK' : ''
     throw new SchemaError('ENCRYPTION_FAILED', `the registry has no KEK ${name}${advice}`)
   }
   if (kek.kmsType !== (kmsType ?? kek.kmsType) || kek.kmsKeyId !== (kmsKeyId ?? kek.kmsKeyId))

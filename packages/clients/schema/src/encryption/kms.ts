@@ -17,9 +17,9 @@ const TIMEOUT_MS = 10_000
 
 /** Throws SchemaError if the environment does not allow this key. */
 export function createKms(type: string, keyId: string, env: Environment): Kms {
-  if (type === 'local-kms') return local(env)
-  if (type === 'hcvault') return vault(keyId.replace(/^hcvault:\/\//, ''), env)
-  if (type === 'aws-kms') return aws(keyId.replace(/^aws-kms:\/\//, ''), env)
+  if (type === 'local-kms') return localKms(env)
+  if (type === 'hcvault') return vaultKms(keyId.replace(/^hcvault:\/\//, ''), env)
+  if (type === 'aws-kms') return awsKms(keyId.replace(/^aws-kms:\/\//, ''), env)
   throw new SchemaError('ENCRYPTION_FAILED', `unsupported KMS type ${type}. Supported types: ${KMS_TYPES.join(', ')}`)
 }
 
@@ -31,7 +31,7 @@ function requireEnv(env: Environment, name: string): string {
 }
 
 /** For tests. Ignores the key id. */
-function local(env: Environment): Kms {
+function localKms(env: Environment): Kms {
   const key = Buffer.from(hkdfSync('sha256', requireEnv(env, 'LOCAL_SECRET'), '', '', 16))
   return {
     wrap: async (plain) => encrypt(key, plain),
@@ -44,7 +44,7 @@ function local(env: Environment): Kms {
 }
 
 /** The transit engine of Vault or OpenBao. The id is the URL of a key: `https://vault:8200/transit/keys/NAME`. */
-function vault(keyId: string, env: Environment): Kms {
+function vaultKms(keyId: string, env: Environment): Kms {
   const [, origin = '', mount, name] = /^(https?:\/\/[^/]+)\/((?:[\w-]+\/)+)keys\/(\w[\w.-]*)$/.exec(keyId) ?? []
   if (!URL.canParse(origin))
     throw new SchemaError(
@@ -52,20 +52,20 @@ function vault(keyId: string, env: Environment): Kms {
       'the id of a key in Vault must look like https://HOST:8200/transit/keys/NAME',
     )
   const address = requireEnv(env, 'VAULT_ADDR')
-  const own = URL.canParse(address) ? new URL(address).origin : address
-  if (new URL(origin).origin !== own)
+  const trustedOrigin = URL.canParse(address) ? new URL(address).origin : address
+  if (new URL(origin).origin !== trustedOrigin)
     throw new SchemaError(
       'ENCRYPTION_FAILED',
-      `the key is in the Vault at ${new URL(origin).origin}, but the token is only sent to VAULT_ADDR, which is ${own}`,
+      `the key is in the Vault at ${new URL(origin).origin}, but the token is only sent to VAULT_ADDR, which is ${trustedOrigin}`,
     )
   const { VAULT_NAMESPACE: namespace } = env
   const headers = {
     'x-vault-token': requireEnv(env, 'VAULT_TOKEN'),
     ...(namespace ? { 'x-vault-namespace': namespace } : {}),
   }
-  const call = async (action: string, body: object, wanted: string): Promise<string> => {
-    const found = await post('Vault', `${own}/v1/${mount}${action}/${name}`, headers, JSON.stringify(body))
-    return requireString((found as { readonly data?: unknown } | null)?.data, wanted)
+  const call = async (action: string, body: object, responseField: string): Promise<string> => {
+    const found = await post('Vault', `${trustedOrigin}/v1/${mount}${action}/${name}`, headers, JSON.stringify(body))
+    return requireString((found as { readonly data?: unknown } | null)?.data, responseField)
   }
   return {
     wrap: async (plain) => Buffer.from(await call('encrypt', { plaintext: plain.toString('base64') }, 'ciphertext')),
@@ -77,7 +77,7 @@ function vault(keyId: string, env: Environment): Kms {
 /** A region with any other form could be the name of a bucket: `kms.s3.amazonaws.com`. */
 const KEY_ARN = /^arn:(aws|aws-us-gov|aws-cn):kms:([a-z]{2}(?:-[a-z]+){1,2}-\d):\d{12}:(?:key|alias)\/[\w/-]+$/
 
-function aws(arn: string, env: Environment): Kms {
+function awsKms(arn: string, env: Environment): Kms {
   const [, partition, region] = KEY_ARN.exec(arn) ?? []
   if (region === undefined)
     throw new SchemaError(
@@ -93,23 +93,23 @@ function aws(arn: string, env: Environment): Kms {
     AWS_SECRET_ACCESS_KEY: secretAccessKey,
     AWS_SESSION_TOKEN: sessionToken,
   } = env
-  const login =
+  const credentials =
     accessKeyId && secretAccessKey ? { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) } : {}
-  const call = async (action: string, given: string, bytes: Buffer, wanted: string): Promise<Buffer> => {
+  const call = async (action: string, requestField: string, bytes: Buffer, responseField: string): Promise<Buffer> => {
     const { awsSigner } = await import('@ottla/object-store/aws')
-    const body = JSON.stringify({ KeyId: arn, [given]: bytes.toString('base64') })
+    const body = JSON.stringify({ KeyId: arn, [requestField]: bytes.toString('base64') })
     const headers = {
       'content-type': 'application/x-amz-json-1.1',
       'x-amz-target': `TrentService.${action}`,
       'x-amz-content-sha256': createHash('sha256').update(body).digest('hex'),
     }
-    const signed = await awsSigner(login)({ method: 'POST', url, region, service: 'kms', headers }).catch(
+    const signed = await awsSigner(credentials)({ method: 'POST', url, region, service: 'kms', headers }).catch(
       (error: unknown) => {
         const { message, retriable } = error as ObjectStoreError
         throw new SchemaError('ENCRYPTION_FAILED', message, null, retriable)
       },
     )
-    return Buffer.from(requireString(await post('AWS KMS', url, signed, body), wanted), 'base64')
+    return Buffer.from(requireString(await post('AWS KMS', url, signed, body), responseField), 'base64')
   }
   return {
     wrap: (plain) => call('Encrypt', 'Plaintext', plain, 'CiphertextBlob'),
@@ -147,12 +147,12 @@ async function post(
     throw new SchemaError('ENCRYPTION_FAILED', `${where} does not respond (${cause?.code ?? name})`, null, true)
   }
   if (status !== 200) {
-    const isBusy = status >= 500 || status === 429 || text.includes('ThrottlingException')
+    const isRetriable = status >= 500 || status === 429 || text.includes('ThrottlingException')
     throw new SchemaError(
       'ENCRYPTION_FAILED',
       `${where} refuses: ${text.trim().slice(0, 300)} (${status})`,
       null,
-      isBusy,
+      isRetriable,
     )
   }
   try {

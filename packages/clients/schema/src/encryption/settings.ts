@@ -16,7 +16,7 @@ export interface Settings {
   readonly personField: string | undefined
 }
 
-const COMMON = ['encrypt.kek.name', 'encrypt.kms.type', 'encrypt.kms.key.id']
+const COMMON_PARAMS = ['encrypt.kek.name', 'encrypt.kms.type', 'encrypt.kms.key.id']
 
 /** Throws RuleError. */
 export function parseSettings({ name, type, params }: Rule): Settings {
@@ -25,7 +25,7 @@ export function parseSettings({ name, type, params }: Rule): Settings {
   }
   const isPerson = type === 'ENCRYPT_PERSON'
   const names = [
-    ...COMMON,
+    ...COMMON_PARAMS,
     ...(isPerson ? ['encrypt.person.field'] : ['encrypt.dek.algorithm', 'encrypt.dek.expiry.days']),
   ]
   const unknown = Object.keys(params).find((one) => !names.includes(one) && !one.startsWith('dlq.'))

@@ -18,14 +18,16 @@ type Assertion = (value: unknown, expected: never, keywords: JsonObject) => stri
 const isNumber = (value: unknown): boolean =>
   typeof value === 'bigint' || value instanceof Decimal || numberOf(value) !== null
 
-function exact(value: unknown): Decimal {
+function toDecimal(value: unknown): Decimal {
   const decimal = Decimal.of(jsonNumberText(value) ?? (value as number | bigint | Decimal))
   spend(STEP * (Math.abs(decimal.scale) / 50 + decimal.unscaled.toString(16).length))
   return decimal
 }
 
 function compareNumbers(value: unknown, limit: unknown): number {
-  return typeof value === 'number' && typeof limit === 'number' ? value - limit : exact(value).compare(exact(limit))
+  return typeof value === 'number' && typeof limit === 'number'
+    ? value - limit
+    : toDecimal(value).compare(toDecimal(limit))
 }
 
 function hasType(type: string, value: unknown): boolean {
@@ -34,42 +36,42 @@ function hasType(type: string, value: unknown): boolean {
   if (type === 'object') return isObject(value)
   if (type === 'number') return isNumber(value)
   if (type !== 'integer') return typeof value === type
-  return typeof value === 'number' ? Number.isInteger(value) : isNumber(value) && exact(value).isInteger
+  return typeof value === 'number' ? Number.isInteger(value) : isNumber(value) && toDecimal(value).isInteger
 }
 
 /** The same string for values that JSON Schema calls equal, such as 1 and 1.0. */
-function identity(value: unknown): string {
+function canonicalKey(value: unknown): string {
   spend(STEP + (typeof value === 'string' ? value.length : 0))
-  if (Array.isArray(value)) return `[${value.map(identity).join()}]`
+  if (Array.isArray(value)) return `[${value.map(canonicalKey).join()}]`
   if (isObject(value)) {
-    const entries = Object.entries(value).map(([name, one]) => `${identity(name)}:${identity(one)}`)
+    const entries = Object.entries(value).map(([name, one]) => `${canonicalKey(name)}:${canonicalKey(one)}`)
     return `{${entries.sort().join()}}`
   }
   if (Number.isSafeInteger(value) || !isNumber(value)) return JSON.stringify(value)
-  const decimal = exact(value).trimmed()
+  const decimal = toDecimal(value).trimmed()
   return String(decimal.withScale(Math.max(decimal.scale, 0)))
 }
 
-const identities = new WeakMap<readonly unknown[], ReadonlySet<string>>()
+const enumKeyCache = new WeakMap<readonly unknown[], ReadonlySet<string>>()
 
 function oneOf(value: unknown, allowed: readonly unknown[]): string | null {
-  const known = identities.get(allowed) ?? new Set(allowed.map(identity))
-  identities.set(allowed, known)
-  return known.has(identity(value)) ? null : `is not one of ${allowed.slice(0, 20).map(identity).join(', ')}`
+  const known = enumKeyCache.get(allowed) ?? new Set(allowed.map(canonicalKey))
+  enumKeyCache.set(allowed, known)
+  return known.has(canonicalKey(value)) ? null : `is not one of ${allowed.slice(0, 20).map(canonicalKey).join(', ')}`
 }
 
 /** In draft 4, `exclusiveMaximum` is true or false, and changes the meaning of `maximum`. */
-function bound(name: string, sign: number, exclusive: string | null): [string, Assertion] {
+function boundAssertion(name: string, direction: number, exclusive: string | null): [string, Assertion] {
   const check = (value: unknown, limit: unknown, keywords: JsonObject): string | null => {
     if (!isNumber(value) || typeof limit === 'boolean') return null
-    const beyond = sign * compareNumbers(value, limit)
+    const beyond = direction * compareNumbers(value, limit)
     const isBroken = beyond > 0 || (beyond === 0 && (exclusive === null || keywords[exclusive] === true))
-    return isBroken ? `breaks ${name} ${identity(limit)}` : null
+    return isBroken ? `breaks ${name} ${canonicalKey(limit)}` : null
   }
   return [name, check]
 }
 
-function sizes(what: string, sizeOf: (value: unknown) => number | null): [string, Assertion][] {
+function sizeAssertions(what: string, sizeOf: (value: unknown) => number | null): [string, Assertion][] {
   return (['max', 'min'] as const).map((side) => [
     side + what,
     (value, limit) => {
@@ -109,20 +111,20 @@ const ASSERTIONS: ReadonlyMap<string, Assertion> = new Map<string, Assertion>([
   ],
   ['enum', oneOf],
   ['const', (value, only) => oneOf(value, [only])],
-  bound('maximum', 1, 'exclusiveMaximum'),
-  bound('minimum', -1, 'exclusiveMinimum'),
-  bound('exclusiveMaximum', 1, null),
-  bound('exclusiveMinimum', -1, null),
+  boundAssertion('maximum', 1, 'exclusiveMaximum'),
+  boundAssertion('minimum', -1, 'exclusiveMinimum'),
+  boundAssertion('exclusiveMaximum', 1, null),
+  boundAssertion('exclusiveMinimum', -1, null),
   [
     'multipleOf',
     (value, factor) =>
-      isNumber(value) && exact(value).remainder(exact(factor)).unscaled !== 0n
-        ? `breaks multipleOf ${identity(factor)}`
+      isNumber(value) && toDecimal(value).remainder(toDecimal(factor)).unscaled !== 0n
+        ? `breaks multipleOf ${canonicalKey(factor)}`
         : null,
   ],
-  ...sizes('Length', (value) => (typeof value === 'string' ? Array.from(value).length : null)),
-  ...sizes('Items', (value) => (Array.isArray(value) ? value.length : null)),
-  ...sizes('Properties', (value) => (isObject(value) ? Object.keys(value).length : null)),
+  ...sizeAssertions('Length', (value) => (typeof value === 'string' ? Array.from(value).length : null)),
+  ...sizeAssertions('Items', (value) => (Array.isArray(value) ? value.length : null)),
+  ...sizeAssertions('Properties', (value) => (isObject(value) ? Object.keys(value).length : null)),
   [
     'pattern',
     (value, pattern: string) =>
@@ -131,7 +133,7 @@ const ASSERTIONS: ReadonlyMap<string, Assertion> = new Map<string, Assertion>([
   [
     'uniqueItems',
     (value, isOn: boolean) =>
-      isOn && Array.isArray(value) && new Set(value.map(identity)).size < value.length ? 'has an item twice' : null,
+      isOn && Array.isArray(value) && new Set(value.map(canonicalKey)).size < value.length ? 'has an item twice' : null,
   ],
   ['required', required],
   ['dependentRequired', dependent],

@@ -4,7 +4,7 @@ import type { Problem } from '../format.ts'
 import { numberOf, sortedJson } from '../json-text.ts'
 import { STEP, spend } from '../work.ts'
 import { arrayProblems } from './arrays.ts'
-import { type Compare, limit, limits, problem, requireUnchanged } from './limits.ts'
+import { type Compare, limitProblems, minMaxProblems, problem, requireUnchanged } from './limits.ts'
 import { objectProblems } from './objects.ts'
 import { isTyped, type LazyView, type TypedView, type View, viewViolation } from './view.ts'
 
@@ -28,20 +28,20 @@ class Comparison {
     const known = pairs.get(writer)?.slice(0, 1)
     if (known !== undefined) return known
     this.#memo.set(reader, pairs.set(writer, []))
-    const found = this.#views(reader, writer, path)
+    const found = this.#compareViews(reader, writer, path)
     pairs.set(writer, found)
     return found
   }
 
-  #views(reader: View, writer: View, path: string): readonly Problem[] {
+  #compareViews(reader: View, writer: View, path: string): readonly Problem[] {
     // Everything that one branch of the writer allows must be accepted.
     if (writer.kind === 'anyOf' || writer.kind === 'oneOf') {
       return writer.parts.flatMap((part, at) => this.compare(reader, part(), `${path}/${writer.kind}/${at}`))
     }
     if (reader.kind === 'allOf') return reader.parts.flatMap((part) => this.compare(part(), writer, path))
-    if (writer.kind === 'allOf') return this.#some(writer.parts, (part) => this.compare(reader, part, path))
+    if (writer.kind === 'allOf') return this.#compareAnyPart(writer.parts, (part) => this.compare(reader, part, path))
     if (reader.kind === 'anyOf' || reader.kind === 'oneOf') {
-      const found = this.#some(reader.parts, (part) => this.compare(part, writer, path))
+      const found = this.#compareAnyPart(reader.parts, (part) => this.compare(part, writer, path))
       return found.length === 0
         ? []
         : [problem('SUM_TYPE_NARROWED', path, `no branch of the reader accepts ${nameOf(writer)}`)]
@@ -50,8 +50,8 @@ class Comparison {
       const isWider = writer.kind === 'not' && this.compare(writer.part(), reader.part(), path).length === 0
       return isWider ? [] : [problem('NOT_TYPE_EXTENDED', `${path}/not`, 'the reader forbids more than the writer')]
     }
-    if (writer.kind === 'enum') return this.#values(reader, writer.values, path)
-    if (isTyped(reader) && isTyped(writer)) return this.#typed(reader, writer, path)
+    if (writer.kind === 'enum') return this.#compareEnumValues(reader, writer.values, path)
+    if (isTyped(reader) && isTyped(writer)) return this.#compareTyped(reader, writer, path)
     const isSame = reader.kind === 'if' && writer.kind === 'if' && reader.text === writer.text
     return isSame
       ? []
@@ -59,7 +59,7 @@ class Comparison {
   }
 
   /** Returns no problems if one part has none, and otherwise those of the first part. */
-  #some(parts: readonly LazyView[], compare: (part: View) => readonly Problem[]): readonly Problem[] {
+  #compareAnyPart(parts: readonly LazyView[], compare: (part: View) => readonly Problem[]): readonly Problem[] {
     let first: readonly Problem[] | null = null
     for (const part of parts) {
       const found = compare(part())
@@ -69,7 +69,7 @@ class Comparison {
     return first ?? []
   }
 
-  #values(reader: View, values: readonly unknown[], path: string): readonly Problem[] {
+  #compareEnumValues(reader: View, values: readonly unknown[], path: string): readonly Problem[] {
     const narrowed = (message: string): readonly Problem[] => [problem('ENUM_ARRAY_NARROWED', `${path}/enum`, message)]
     try {
       const refused = values.filter((value) => viewViolation(reader, value, '', this.#work) !== null)
@@ -81,14 +81,14 @@ class Comparison {
     }
   }
 
-  #typed(reader: TypedView, writer: TypedView, path: string): readonly Problem[] {
+  #compareTyped(reader: TypedView, writer: TypedView, path: string): readonly Problem[] {
     if (reader.kind !== writer.kind && !(reader.kind === 'number' && writer.kind === 'integer')) {
       return [problem('TYPE_CHANGED', path, `the reader wants ${reader.kind}, the writer has ${writer.kind}`)]
     }
     if (reader.kind === 'object') return objectProblems(reader, writer, path, this.compare)
     if (reader.kind === 'array') return arrayProblems(reader, writer, path, this.compare)
     if (reader.kind === 'string')
-      return [...limits(reader, writer, path, 'Length'), ...requireUnchanged(reader, writer, path, 'pattern')]
+      return [...minMaxProblems(reader, writer, path, 'Length'), ...requireUnchanged(reader, writer, path, 'pattern')]
     if (reader.kind === 'number' || reader.kind === 'integer') return numberProblems(reader, writer, path)
     return []
   }
@@ -96,7 +96,7 @@ class Comparison {
 
 function numberProblems(reader: TypedView, writer: TypedView, path: string): Problem[] {
   const found = (['maximum', 'exclusiveMaximum', 'minimum', 'exclusiveMinimum'] as const).flatMap((keyword) =>
-    limit(reader, writer, path, keyword),
+    limitProblems(reader, writer, path, keyword),
   )
   const [factor, old] = [reader, writer].map(({ keywords }) => numberOf(keywords['multipleOf']))
   const fits = factor === null || (typeof old === 'number' && Number.isInteger(old / factor!))

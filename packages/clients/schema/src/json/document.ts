@@ -6,7 +6,7 @@ import { type Conditions, conditionsOf, type Draft, draftOf, innerSchemas, isOnl
 
 const MAX_DEPTH = 500
 /** The base for the URIs of a document without `$id`. */
-const NO_BASE = 'registry://schemas/'
+const DEFAULT_BASE_URI = 'registry://schemas/'
 
 /** A whole document, or a schema with an `$id` of its own. */
 export interface Resource {
@@ -38,7 +38,7 @@ export class JsonDocument {
   readonly root: unknown
   readonly #index: Index
   /** Indexed by literal `$id` or `$anchor`, ignoring scope. No draft allows this, but many schemas rely on it. */
-  readonly #named = new Map<string, JsonObject>()
+  readonly #schemasByLiteralId = new Map<string, JsonObject>()
 
   private constructor(text: string, name: string, index: Index, draft: Draft) {
     try {
@@ -47,10 +47,10 @@ export class JsonDocument {
       throw new SchemaError('INVALID_SCHEMA', `the schema is not JSON: ${(error as Error).message}`)
     }
     this.#index = index
-    this.#collect(this.root, 0)
-    const uri = resolveUri(name, NO_BASE)
+    this.#indexLiteralIds(this.root, 0)
+    const uri = resolveUri(name, DEFAULT_BASE_URI)
     const outer: Resource = { document: this, uri, root: this.root, draft, anchors: new Map() }
-    const resource = isObject(this.root) ? this.#add(this.root, outer).resource : outer
+    const resource = isObject(this.root) ? this.#indexSchema(this.root, outer).resource : outer
     for (const key of [name, uri]) index.resources.set(key, resource)
   }
 
@@ -66,7 +66,7 @@ export class JsonDocument {
 
   /** `schema` is a part of this document or of its references. */
   infoOf(schema: JsonObject): SchemaInfo {
-    return this.#index.schemaInfos.get(schema) ?? this.#add(schema, this.#index.resources.get('')!)
+    return this.#index.schemaInfos.get(schema) ?? this.#indexSchema(schema, this.#index.resources.get('')!)
   }
 
   /** Derives a schema in the same resource from selected keywords of `schema` plus `others`. */
@@ -82,7 +82,7 @@ export class JsonDocument {
     spend(STEP + reference.length)
     const [address = '', fragment = ''] = reference.split('#')
     const { resource: own } = this.infoOf(from)
-    const resource = address === '' ? own : this.#resource(address, own)
+    const resource = address === '' ? own : this.#findResource(address, own)
     const name = decodeFragment(fragment)
     const isPointer = name === '' || name.startsWith('/')
     const schema = resource && (isPointer ? this.#resolvePointer(resource, name) : resource.anchors.get(name))
@@ -90,25 +90,27 @@ export class JsonDocument {
     const found = schema ?? (address === '' && isPointer ? this.#resolvePointer(this.#outermost(own), name) : undefined)
     if (found !== undefined) return { document: resource!.document, schema: found }
     const outermost = this.#outermost(resource ?? own)
-    const named = outermost.document.#named
+    const named = outermost.document.#schemasByLiteralId
     const start = named.get(isPointer ? address : `#${name}`)
-    const written = named.get(reference) ?? (isPointer && start ? this.#resolvePointer(outermost, name, start) : start)
-    if (isObject(written)) this.#add(written, outermost)
-    if (written !== undefined) return { document: outermost.document, schema: written }
+    const literalMatch =
+      named.get(reference) ?? (isPointer && start ? this.#resolvePointer(outermost, name, start) : start)
+    if (isObject(literalMatch)) this.#indexSchema(literalMatch, outermost)
+    if (literalMatch !== undefined) return { document: outermost.document, schema: literalMatch }
     throw new SchemaError(
       'INVALID_SCHEMA',
       resource === undefined ? `there is no reference with the name "${address}"` : `the schema has no "${reference}"`,
     )
   }
 
-  #collect(json: unknown, depth: number): void {
+  #indexLiteralIds(json: unknown, depth: number): void {
     if (depth > MAX_DEPTH) throw new SchemaError('TOO_COMPLEX', `the schema has more than ${MAX_DEPTH} levels`)
     if (isObject(json)) {
       const { $id, $anchor } = json
-      if (typeof $id === 'string' && /[^#]/.test($id)) this.#named.set($id.replace(/#$/, ''), json)
-      if (typeof $anchor === 'string') this.#named.set(`#${$anchor}`, json)
+      if (typeof $id === 'string' && /[^#]/.test($id)) this.#schemasByLiteralId.set($id.replace(/#$/, ''), json)
+      if (typeof $anchor === 'string') this.#schemasByLiteralId.set(`#${$anchor}`, json)
     }
-    if (Array.isArray(json) || isObject(json)) for (const one of Object.values(json)) this.#collect(one, depth + 1)
+    if (Array.isArray(json) || isObject(json))
+      for (const one of Object.values(json)) this.#indexLiteralIds(one, depth + 1)
   }
 
   #outermost(resource: Resource): Resource {
@@ -117,7 +119,7 @@ export class JsonDocument {
   }
 
   /** References have the names that clients have given them: a URI, or only its last part. */
-  #resource(address: string, { uri }: Resource): Resource | undefined {
+  #findResource(address: string, { uri }: Resource): Resource | undefined {
     const { resources } = this.#index
     spend(4 * STEP + uri.length)
     const last = address.slice(address.lastIndexOf('/') + 1)
@@ -133,11 +135,11 @@ export class JsonDocument {
       found = (found as JsonObject)[key]
       resource = this.#index.schemaInfos.get(found as JsonObject)?.resource ?? resource
     }
-    if (isObject(found)) this.#add(found, resource)
+    if (isObject(found)) this.#indexSchema(found, resource)
     return found
   }
 
-  #add(schema: JsonObject, outer: Resource): SchemaInfo {
+  #indexSchema(schema: JsonObject, outer: Resource): SchemaInfo {
     const known = this.#index.schemaInfos.get(schema)
     if (known !== undefined) return known
     spend(STEP)
@@ -153,11 +155,11 @@ export class JsonDocument {
     }
     for (const name of [anchor, $anchor, $dynamicAnchor])
       if (typeof name === 'string') resource.anchors.set(name, schema)
-    const place = { resource, ...conditionsOf(schema, resource.draft) }
-    this.#index.schemaInfos.set(schema, place)
+    const info = { resource, ...conditionsOf(schema, resource.draft) }
+    this.#index.schemaInfos.set(schema, info)
     const defined = [$defs, definitions].filter(isObject).flatMap((all) => Object.values(all).filter(isObject))
-    for (const inner of [...innerSchemas(schema), ...defined]) this.#add(inner, resource)
-    return place
+    for (const inner of [...innerSchemas(schema), ...defined]) this.#indexSchema(inner, resource)
+    return info
   }
 }
 

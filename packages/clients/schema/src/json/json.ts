@@ -15,7 +15,7 @@ export class JsonSchema implements Schema {
 
   constructor(document: JsonDocument) {
     this.document = document
-    this.view = new Views().whole(document)
+    this.view = new Views().buildAll(document)
     this.text = JSON.stringify(document.root)
   }
 

@@ -10,27 +10,29 @@ export function problem(rule: string, path: string, message: string): Problem {
 }
 
 /** Compares `max…` and `min…`. */
-export function limits(reader: TypedView, writer: TypedView, path: string, what: string): Problem[] {
-  return [...limit(reader, writer, path, `max${what}`), ...limit(reader, writer, path, `min${what}`)]
+export function minMaxProblems(reader: TypedView, writer: TypedView, path: string, what: string): Problem[] {
+  return [...limitProblems(reader, writer, path, `max${what}`), ...limitProblems(reader, writer, path, `min${what}`)]
 }
 
-export function limit(reader: TypedView, writer: TypedView, path: string, keyword: string): Problem[] {
-  const [now, old] = [reader, writer].map(({ keywords }) => keywords[keyword])
-  const [limitNow, limitOld] = [numberOf(now), numberOf(old)]
+export function limitProblems(reader: TypedView, writer: TypedView, path: string, keyword: string): Problem[] {
+  const [readerValue, writerValue] = [reader, writer].map(({ keywords }) => keywords[keyword])
+  const [readerLimit, writerLimit] = [numberOf(readerValue), numberOf(writerValue)]
   // In older drafts, `exclusiveMaximum` is true or false.
-  if (limitNow === null) return now === true && old !== true ? [keywordProblem(path, keyword, 'ADDED', 'true')] : []
-  if (limitOld === null) return [keywordProblem(path, keyword, 'ADDED', String(limitNow))]
+  if (readerLimit === null)
+    return readerValue === true && writerValue !== true ? [keywordProblem(path, keyword, 'ADDED', 'true')] : []
+  if (writerLimit === null) return [keywordProblem(path, keyword, 'ADDED', String(readerLimit))]
   const isUpper = keyword.toLowerCase().includes('max')
-  const isNarrower = isUpper ? limitNow < limitOld : limitNow > limitOld
-  return isNarrower ? [keywordProblem(path, keyword, isUpper ? 'DECREASED' : 'INCREASED', String(limitNow))] : []
+  const isNarrower = isUpper ? readerLimit < writerLimit : readerLimit > writerLimit
+  return isNarrower ? [keywordProblem(path, keyword, isUpper ? 'DECREASED' : 'INCREASED', String(readerLimit))] : []
 }
 
 /** The reader may leave a keyword out, but must not change it. */
 export function requireUnchanged(reader: TypedView, writer: TypedView, path: string, keyword: string): Problem[] {
-  const now = reader.keywords[keyword]
-  const old = writer.keywords[keyword]
-  if (now === undefined || now === false || sortedJson(now) === sortedJson(old ?? null)) return []
-  return [keywordProblem(path, keyword, old === undefined ? 'ADDED' : 'CHANGED', sortedJson(now))]
+  const readerValue = reader.keywords[keyword]
+  const writerValue = writer.keywords[keyword]
+  if (readerValue === undefined || readerValue === false || sortedJson(readerValue) === sortedJson(writerValue ?? null))
+    return []
+  return [keywordProblem(path, keyword, writerValue === undefined ? 'ADDED' : 'CHANGED', sortedJson(readerValue))]
 }
 
 function keywordProblem(path: string, keyword: string, change: string, value: string): Problem {

@@ -9,15 +9,15 @@ import { STEP, spend } from '../work.ts'
 type Positions = ReadonlySet<number>
 type Matcher = (characters: readonly string[], from: Positions) => Positions
 
-const MAX_LENGTH = 2000
+const MAX_PATTERN_LENGTH = 2000
 const MAX_DEPTH = 20
 const MAX_REPEAT = 1000
 const TOKEN =
   /\[(?:\\.|[^\]\\])*\]|\\[pPu]\{[\w=]+\}|\\u\w{4}|\\x\w\w|\\c\w|\\.|\((?:\?(?:[:=!]|<\w+>))?|\{\d+(?:,\d*)?\}\??|[*+?]\??|./gsu
-const REPEAT = /^(?:[*+?]|\{(\d+)(,?)(\d*)\})/
+const QUANTIFIER = /^(?:[*+?]|\{(\d+)(,?)(\d*)\})/
 
 export function hasLookahead(source: string): boolean {
-  return source.length <= MAX_LENGTH && tokensOf(source).some((token) => token === '(?=' || token === '(?!')
+  return source.length <= MAX_PATTERN_LENGTH && tokensOf(source).some((token) => token === '(?=' || token === '(?!')
 }
 
 const tokensOf = (source: string): string[] => source.match(TOKEN) ?? []
@@ -26,7 +26,7 @@ const tokensOf = (source: string): string[] => source.match(TOKEN) ?? []
 export function compileLookahead(source: string): (text: string) => boolean {
   spend(20 * STEP * source.length)
   const tokens = tokensOf(source).toReversed()
-  const whole = alternatives(tokens, 0)
+  const whole = parseAlternatives(tokens, 0)
   return (text) => {
     spend(STEP * text.length)
     const characters = Array.from(text)
@@ -35,14 +35,16 @@ export function compileLookahead(source: string): (text: string) => boolean {
 }
 
 /** Parses up to the end of the group. */
-function alternatives(tokens: string[], depth: number): Matcher {
+function parseAlternatives(tokens: string[], depth: number): Matcher {
   if (depth > MAX_DEPTH) throw new SchemaError('INVALID_SCHEMA', 'its groups are nested too deeply')
   const choices: Matcher[][] = [[]]
   let token = tokens.pop()
   for (; token !== undefined && token !== ')'; token = tokens.pop()) {
     if (token === '|') choices.push([])
     else
-      choices.at(-1)!.push(parseQuantifier(tokens, token[0] === '(' ? group(token, tokens, depth) : parseAtom(token)))
+      choices
+        .at(-1)!
+        .push(parseQuantifier(tokens, token[0] === '(' ? parseGroup(token, tokens, depth) : parseAtom(token)))
   }
   if ((token === ')') !== depth > 0) throw new SchemaError('INVALID_SCHEMA', 'its parentheses do not match')
   return (characters, from) => {
@@ -57,8 +59,8 @@ function alternatives(tokens: string[], depth: number): Matcher {
   }
 }
 
-function group(start: string, tokens: string[], depth: number): Matcher {
-  const inner = alternatives(tokens, depth + 1)
+function parseGroup(start: string, tokens: string[], depth: number): Matcher {
+  const inner = parseAlternatives(tokens, depth + 1)
   if (start !== '(?=' && start !== '(?!') return inner
   return advanceIf(0, (characters, at) => inner(characters, new Set([at])).size > 0 === (start === '(?='))
 }
@@ -70,7 +72,7 @@ function parseAtom(token: string): Matcher {
     const isWord = (character = ''): boolean => /\w/.test(character)
     return advanceIf(0, (all, at) => (isWord(all[at - 1]) !== isWord(all[at])) === (token === '\\b'))
   }
-  if (/^\\[1-9k]/.test(token) || REPEAT.test(token))
+  if (/^\\[1-9k]/.test(token) || QUANTIFIER.test(token))
     throw new SchemaError('INVALID_SCHEMA', `${token} is not supported at this position`)
   // The expression stands for one character, so it cannot backtrack.
   const needsUnicode = /\\[pPu]\{|[\u{10000}-\u{10ffff}]/u.test(token)
@@ -89,11 +91,11 @@ function advanceIf(distance: number, fits: (characters: readonly string[], at: n
 }
 
 function parseQuantifier(tokens: string[], matcher: Matcher): Matcher {
-  const [sign, from, comma, to] = REPEAT.exec(tokens.at(-1) ?? '') ?? []
-  if (sign === undefined) return matcher
+  const [quantifier, from, comma, to] = QUANTIFIER.exec(tokens.at(-1) ?? '') ?? []
+  if (quantifier === undefined) return matcher
   tokens.pop()
-  const low = from === undefined ? Number(sign === '+') : Number(from)
-  const high = sign === '?' ? 1 : comma === '' ? low : Number(to || Number.POSITIVE_INFINITY)
+  const low = from === undefined ? Number(quantifier === '+') : Number(from)
+  const high = quantifier === '?' ? 1 : comma === '' ? low : Number(to || Number.POSITIVE_INFINITY)
   if (low > MAX_REPEAT) throw new SchemaError('INVALID_SCHEMA', 'a repetition count is too large')
   return (characters, start) => {
     let at = start

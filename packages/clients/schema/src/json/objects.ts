@@ -4,22 +4,23 @@ import type { Problem } from '../format.ts'
 import { isObject, type JsonObject, sortedJson } from '../json-text.ts'
 import { STEP, spend } from '../work.ts'
 import { contentModelFor } from './content.ts'
-import { type Compare, limits, problem } from './limits.ts'
+import { type Compare, minMaxProblems, problem } from './limits.ts'
 import type { TypedView, View } from './view.ts'
 
 export function objectProblems(reader: TypedView, writer: TypedView, path: string, compare: Compare): Problem[] {
-  const [now, old] = [propertiesOf(reader), propertiesOf(writer)]
-  const names = new Set([...Object.keys(old), ...Object.keys(now)])
+  const [inReader, inWriter] = [propertiesOf(reader), propertiesOf(writer)]
+  const names = new Set([...Object.keys(inWriter), ...Object.keys(inReader)])
   spend(STEP * names.size)
   return [
     ...[...names].flatMap((name): readonly Problem[] => {
       const at = `${path}/properties/${name}`
-      if (now[name] === undefined) return removedPropertyProblems(name, writer.inner(old[name]), reader, at, compare)
-      if (old[name] === undefined) return addedPropertyProblems(name, reader, writer, at, compare)
-      return compare(reader.inner(now[name]), writer.inner(old[name]), at)
+      if (inReader[name] === undefined)
+        return removedPropertyProblems(name, writer.inner(inWriter[name]), reader, at, compare)
+      if (inWriter[name] === undefined) return addedPropertyProblems(name, reader, writer, at, compare)
+      return compare(reader.inner(inReader[name]), writer.inner(inWriter[name]), at)
     }),
-    ...requiredProblems(reader, writer, path, now),
-    ...limits(reader, writer, path, 'Properties'),
+    ...requiredProblems(reader, writer, path, inReader),
+    ...minMaxProblems(reader, writer, path, 'Properties'),
     ...restProblems(reader, writer, path, compare),
     ...dependencyProblems(reader, writer, path),
   ]
@@ -35,17 +36,17 @@ function requiredOf({ keywords: { required } }: TypedView): readonly unknown[] {
 
 function removedPropertyProblems(
   name: string,
-  old: View,
+  inWriter: View,
   reader: TypedView,
   path: string,
   compare: Compare,
 ): readonly Problem[] {
   const rest = contentModelFor(reader, name)
-  if (rest === 'open' || old.kind === 'nothing') return []
+  if (rest === 'open' || inWriter.kind === 'nothing') return []
   if (rest === 'closed') {
     return [problem('PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL', path, `the reader does not allow "${name}" any more`)]
   }
-  return compare(rest, old, path)
+  return compare(rest, inWriter, path)
 }
 
 function addedPropertyProblems(
@@ -66,10 +67,10 @@ function addedPropertyProblems(
 }
 
 function requiredProblems(reader: TypedView, writer: TypedView, path: string, properties: JsonObject): Problem[] {
-  const old = new Set(requiredOf(writer))
-  spend(STEP * (old.size + requiredOf(reader).length))
+  const inWriter = new Set(requiredOf(writer))
+  spend(STEP * (inWriter.size + requiredOf(reader).length))
   return requiredOf(reader)
-    .filter((name) => !old.has(name))
+    .filter((name) => !inWriter.has(name))
     .filter((name) => {
       const property = properties[name as string]
       return !isObject(property) || property['default'] === undefined
@@ -80,24 +81,25 @@ function requiredProblems(reader: TypedView, writer: TypedView, path: string, pr
 }
 
 function restProblems(reader: TypedView, writer: TypedView, path: string, compare: Compare): readonly Problem[] {
-  const now = contentModelFor(reader, null)
-  const old = contentModelFor(writer, null)
-  if (now === 'open' || old === 'closed') return []
+  const inReader = contentModelFor(reader, null)
+  const inWriter = contentModelFor(writer, null)
+  if (inReader === 'open' || inWriter === 'closed') return []
   const at = `${path}/additionalProperties`
-  if (now === 'closed') {
+  if (inReader === 'closed') {
     return [problem('ADDITIONAL_PROPERTIES_REMOVED', at, 'the reader allows no other properties any more')]
   }
-  if (old === 'open') return [problem('ADDITIONAL_PROPERTIES_NARROWED', at, 'the reader restricts other properties')]
-  return compare(now, old, at)
+  if (inWriter === 'open')
+    return [problem('ADDITIONAL_PROPERTIES_NARROWED', at, 'the reader restricts other properties')]
+  return compare(inReader, inWriter, at)
 }
 
 function dependencyProblems(reader: TypedView, writer: TypedView, path: string): Problem[] {
   return ['dependencies', 'dependentRequired', 'dependentSchemas', 'propertyNames'].flatMap((keyword) => {
-    const now = reader.keywords[keyword]
-    const old = writer.keywords[keyword]
-    if (now === undefined) return []
-    const all = isObject(now) ? now : {}
-    const known = isObject(old) ? old : {}
+    const inReader = reader.keywords[keyword]
+    const inWriter = writer.keywords[keyword]
+    if (inReader === undefined) return []
+    const all = isObject(inReader) ? inReader : {}
+    const known = isObject(inWriter) ? inWriter : {}
     return Object.keys(all)
       .filter((name) => !isNarrower(all[name], known[name]))
       .map((name) =>
@@ -106,11 +108,11 @@ function dependencyProblems(reader: TypedView, writer: TypedView, path: string):
   })
 }
 
-function isNarrower(now: unknown, old: unknown): boolean {
+function isNarrower(inReader: unknown, inWriter: unknown): boolean {
   spend(STEP)
-  if (Array.isArray(now) && Array.isArray(old)) {
-    spend(now.length * old.length)
-    return now.every((name) => old.includes(name))
+  if (Array.isArray(inReader) && Array.isArray(inWriter)) {
+    spend(inReader.length * inWriter.length)
+    return inReader.every((name) => inWriter.includes(name))
   }
-  return sortedJson(now) === sortedJson(old ?? null)
+  return sortedJson(inReader) === sortedJson(inWriter ?? null)
 }

@@ -10,7 +10,7 @@ import type { JsonDocument, ResolvedSchema, Resource } from './document.ts'
 import { matches } from './pattern.ts'
 
 /** Nested `anyOf` can take exponential time, so brokers bound the work spent on untrusted records. */
-interface Work {
+interface WorkBudget {
   /** The number of schemas that may still be applied. */
   left: number
 }
@@ -24,7 +24,7 @@ export function violation(
   { document, schema }: ResolvedSchema,
   value: unknown,
   path: string,
-  work: Work = { left: Number.POSITIVE_INFINITY },
+  work: WorkBudget = { left: Number.POSITIVE_INFINITY },
 ): string | null {
   return new Validator(document, work).apply(schema, value, path, null)
 }
@@ -39,11 +39,11 @@ const listOf = (schemas: unknown): readonly unknown[] => (Array.isArray(schemas)
 
 class Validator {
   readonly #document: JsonDocument
-  readonly #work: Work
+  readonly #work: WorkBudget
   /** The dynamic scope: the resource of each schema that is being applied, the outermost first. */
   readonly #scope: Resource[] = []
 
-  constructor(document: JsonDocument, work: Work) {
+  constructor(document: JsonDocument, work: WorkBudget) {
     this.#document = document
     this.#work = work
   }
@@ -60,38 +60,53 @@ class Validator {
     if (this.#scope.push(resource) > MAX_DEPTH) {
       throw new RangeError(`the data has more than ${MAX_DEPTH} levels, or the schema refers to itself without an end`)
     }
-    const own: Evaluated = outer !== null || hasUnevaluated(keywords) ? new Set() : null
-    const found =
-      this.#references(schema, keywords, value, path, own) ??
-      this.#combinations(keywords, value, path, own) ??
-      this.#condition(keywords, value, path, own) ??
-      this.#array(keywords, value, path, own, resource) ??
-      (isObject(value) ? this.#properties(keywords, value, path, own) : null) ??
-      (own === null ? null : this.#unevaluated(keywords, value, path, own))
+    const evaluated: Evaluated = outer !== null || hasUnevaluated(keywords) ? new Set() : null
+    const failure =
+      this.#validateReferences(schema, keywords, value, path, evaluated) ??
+      this.#validateCombinators(keywords, value, path, evaluated) ??
+      this.#validateConditional(keywords, value, path, evaluated) ??
+      this.#validateArray(keywords, value, path, evaluated, resource) ??
+      (isObject(value) ? this.#validateProperties(keywords, value, path, evaluated) : null) ??
+      (evaluated === null ? null : this.#validateUnevaluated(keywords, value, path, evaluated))
     this.#scope.pop()
-    if (found !== null || outer === null) return found
-    spend(own!.size)
-    for (const key of own!) outer.add(key)
+    if (failure !== null || outer === null) return failure
+    spend(evaluated!.size)
+    for (const key of evaluated!) outer.add(key)
     return null
   }
 
-  #array(keywords: JsonObject, value: unknown, path: string, own: Evaluated, { draft }: Resource): string | null {
+  #validateArray(
+    keywords: JsonObject,
+    value: unknown,
+    path: string,
+    evaluated: Evaluated,
+    { draft }: Resource,
+  ): string | null {
     if (!Array.isArray(value)) return null
-    return this.#items(keywords, value, path, own) ?? this.#contains(keywords, value, path, draft === 2019 ? null : own)
+    return (
+      this.#validateItems(keywords, value, path, evaluated) ??
+      this.#validateContains(keywords, value, path, draft === 2019 ? null : evaluated)
+    )
   }
 
-  #references(schema: JsonObject, keywords: JsonObject, value: unknown, path: string, own: Evaluated): string | null {
+  #validateReferences(
+    schema: JsonObject,
+    keywords: JsonObject,
+    value: unknown,
+    path: string,
+    evaluated: Evaluated,
+  ): string | null {
     for (const keyword of ['$ref', '$dynamicRef', '$recursiveRef']) {
       const reference = keywords[keyword] as string | undefined
       if (reference === undefined) continue
-      const found = this.apply(this.#target(keyword, reference, schema), value, path, own)
-      if (found !== null) return found
+      const failure = this.apply(this.#resolveReference(keyword, reference, schema), value, path, evaluated)
+      if (failure !== null) return failure
     }
     return null
   }
 
   /** If a dynamic reference leads to a dynamic anchor, the outermost resource with the same anchor replaces it. */
-  #target(keyword: string, reference: string, from: JsonObject): unknown {
+  #resolveReference(keyword: string, reference: string, from: JsonObject): unknown {
     const { schema } = this.#document.find(reference, from)
     if (keyword === '$ref') return schema
     const name = reference.slice(reference.indexOf('#') + 1)
@@ -104,62 +119,75 @@ class Validator {
     )
   }
 
-  #combinations({ allOf, anyOf, oneOf, not }: JsonObject, value: unknown, path: string, own: Evaluated): string | null {
+  #validateCombinators(
+    { allOf, anyOf, oneOf, not }: JsonObject,
+    value: unknown,
+    path: string,
+    evaluated: Evaluated,
+  ): string | null {
     for (const part of listOf(allOf)) {
-      const found = this.apply(part, value, path, own)
-      if (found !== null) return found
+      const failure = this.apply(part, value, path, evaluated)
+      if (failure !== null) return failure
     }
     if (anyOf !== undefined) {
       let [fits, first]: [boolean, string | null] = [false, null]
       for (const part of listOf(anyOf)) {
-        const found = this.apply(part, value, path, own)
-        fits ||= found === null
-        first ??= found
-        if (fits && own === null) break
+        const failure = this.apply(part, value, path, evaluated)
+        fits ||= failure === null
+        first ??= failure
+        if (fits && evaluated === null) break
       }
       if (!fits) return first ?? messageAt(path, 'is not allowed')
     }
     if (oneOf !== undefined) {
-      const found = listOf(oneOf).map((part) => this.apply(part, value, path, own))
-      const fitting = found.filter((one) => one === null).length
+      const failure = listOf(oneOf).map((part) => this.apply(part, value, path, evaluated))
+      const fitting = failure.filter((one) => one === null).length
       if (fitting !== 1)
-        return (fitting === 0 && found[0]) || messageAt(path, `fits ${fitting} schemas of oneOf, not one`)
+        return (fitting === 0 && failure[0]) || messageAt(path, `fits ${fitting} schemas of oneOf, not one`)
     }
     const isForbidden = not !== undefined && this.apply(not, value, path, null) === null
     return isForbidden ? messageAt(path, 'matches the schema in "not"') : null
   }
 
-  #condition(keywords: JsonObject, value: unknown, path: string, own: Evaluated): string | null {
+  #validateConditional(keywords: JsonObject, value: unknown, path: string, evaluated: Evaluated): string | null {
     if (keywords['if'] === undefined) return null
-    const branch = this.apply(keywords['if'], value, path, own) === null ? keywords['then'] : keywords['else']
-    return this.apply(branch ?? true, value, path, own)
+    const branch = this.apply(keywords['if'], value, path, evaluated) === null ? keywords['then'] : keywords['else']
+    return this.apply(branch ?? true, value, path, evaluated)
   }
 
-  #items(keywords: JsonObject, values: readonly unknown[], path: string, own: Evaluated): string | null {
+  #validateItems(keywords: JsonObject, values: readonly unknown[], path: string, evaluated: Evaluated): string | null {
     const { items, prefixItems, additionalItems } = keywords
     const [first, rest] = Array.isArray(items) ? [listOf(items), additionalItems] : [listOf(prefixItems), items]
     const count = rest === undefined ? Math.min(first.length, values.length) : values.length
     for (let at = 0; at < count; at++) {
-      const found = this.apply(first[at] ?? rest, values[at], `${path}[${at}]`, null)
-      if (found !== null) return found
-      own?.add(at)
+      const failure = this.apply(first[at] ?? rest, values[at], `${path}[${at}]`, null)
+      if (failure !== null) return failure
+      evaluated?.add(at)
     }
     return null
   }
 
-  #contains(keywords: JsonObject, values: readonly unknown[], path: string, own: Evaluated): string | null {
+  #validateContains(
+    keywords: JsonObject,
+    values: readonly unknown[],
+    path: string,
+    evaluated: Evaluated,
+  ): string | null {
     const { contains, minContains, maxContains } = keywords
     if (contains === undefined) return null
     const fitting = [...values.keys()].filter((at) => this.apply(contains, values[at], path, null) === null)
-    for (const at of fitting) own?.add(at)
-    const least = numberOf(minContains) ?? 1
-    const most = numberOf(maxContains) ?? values.length
-    if (fitting.length > most) return messageAt(path, `breaks maxContains ${most}`)
-    if (fitting.length >= least) return null
-    return messageAt(path, least === 1 ? 'has no item that matches "contains"' : `breaks minContains ${least}`)
+    for (const at of fitting) evaluated?.add(at)
+    const minMatches = numberOf(minContains) ?? 1
+    const maxMatches = numberOf(maxContains) ?? values.length
+    if (fitting.length > maxMatches) return messageAt(path, `breaks maxContains ${maxMatches}`)
+    if (fitting.length >= minMatches) return null
+    return messageAt(
+      path,
+      minMatches === 1 ? 'has no item that matches "contains"' : `breaks minContains ${minMatches}`,
+    )
   }
 
-  #properties(keywords: JsonObject, value: JsonObject, path: string, own: Evaluated): string | null {
+  #validateProperties(keywords: JsonObject, value: JsonObject, path: string, evaluated: Evaluated): string | null {
     const { properties, patternProperties, additionalProperties, propertyNames } = keywords
     const patterns = isObject(patternProperties) ? Object.entries(patternProperties) : []
     const dependent = [keywords['dependentSchemas'], keywords['dependencies']].filter(isObject)
@@ -174,28 +202,33 @@ class Validator {
       if (isObject(properties) && Object.hasOwn(properties, name)) schemas.push(properties[name])
       if (schemas.length === 0 && additionalProperties !== undefined) schemas.push(additionalProperties)
       for (const schema of schemas) {
-        const found = this.apply(schema, one, at, null)
-        if (found !== null) return found
-        own?.add(name)
+        const failure = this.apply(schema, one, at, null)
+        if (failure !== null) return failure
+        evaluated?.add(name)
       }
       for (const all of dependent) {
-        const found = Object.hasOwn(all, name) ? this.apply(all[name], value, path, own) : null
-        if (found !== null) return found
+        const failure = Object.hasOwn(all, name) ? this.apply(all[name], value, path, evaluated) : null
+        if (failure !== null) return failure
       }
     }
     return null
   }
 
-  #unevaluated(keywords: JsonObject, value: unknown, path: string, own: Set<string | number>): string | null {
+  #validateUnevaluated(
+    keywords: JsonObject,
+    value: unknown,
+    path: string,
+    evaluated: Set<string | number>,
+  ): string | null {
     const isArray = Array.isArray(value)
     const schema = keywords[isArray ? 'unevaluatedItems' : 'unevaluatedProperties']
     if (schema === undefined || !(isArray || isObject(value))) return null
     for (const [key, one] of isArray ? value.entries() : Object.entries(value)) {
-      if (own.has(key)) continue
+      if (evaluated.has(key)) continue
       const at = isArray ? `${path}[${key}]` : path === '' ? String(key) : `${path}.${key}`
-      const found = this.apply(schema, one, at, null)
-      if (found !== null) return found
-      own.add(key)
+      const failure = this.apply(schema, one, at, null)
+      if (failure !== null) return failure
+      evaluated.add(key)
     }
     return null
   }

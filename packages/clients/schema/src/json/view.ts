@@ -38,7 +38,7 @@ export type View =
     }
 
 /** The type that each keyword implies, since `type` is optional. */
-const KEYWORDS: Readonly<Record<string, TypeName>> = {
+const TYPE_BY_KEYWORD: Readonly<Record<string, TypeName>> = {
   maxLength: 'string',
   minLength: 'string',
   pattern: 'string',
@@ -92,14 +92,14 @@ export class Views {
   readonly #cache = new WeakMap<object, View>()
 
   /** Eagerly visits all subschemas to surface errors. Throws SchemaError. */
-  whole(document: JsonDocument): View {
+  buildAll(document: JsonDocument): View {
     const view = this.of(document, document.root)
     const seen = new Set<View>()
-    const waiting = [view]
-    for (const one of waiting) {
+    const queue = [view]
+    for (const one of queue) {
       if (seen.has(one)) continue
       seen.add(one)
-      waiting.push(...innerViews(one))
+      queue.push(...innerViews(one))
     }
     return view
   }
@@ -118,7 +118,7 @@ export class Views {
     const target =
       typeof $ref === 'string' ? [this.of(document, document.find($ref, schema).schema, references + 1)] : []
     const isAlone = isOnlyReference(schema, document.infoOf(schema).resource.draft)
-    const views = [...target, ...(isAlone ? [] : this.#conditions(document, schema, references))]
+    const views = [...target, ...(isAlone ? [] : this.#buildConstraintViews(document, schema, references))]
     const view =
       views.length < 2
         ? (views[0] ?? ANYTHING)
@@ -127,7 +127,7 @@ export class Views {
     return view
   }
 
-  #conditions(document: JsonDocument, schema: JsonObject, references: number): View[] {
+  #buildConstraintViews(document: JsonDocument, schema: JsonObject, references: number): View[] {
     const part =
       (one: unknown): LazyView =>
       () =>
@@ -141,7 +141,7 @@ export class Views {
           document.deriveSchema(schema, (name) => names.includes(name)),
         ),
       )
-    const typed = this.#typed(document, schema)
+    const typed = this.#buildTypedView(document, schema)
     if (typed !== null) views.push(typed)
     for (const kind of ['allOf', 'anyOf', 'oneOf'] as const) {
       const parts = schema[kind]
@@ -164,11 +164,12 @@ export class Views {
     return views
   }
 
-  #typed(document: JsonDocument, schema: JsonObject): View | null {
+  #buildTypedView(document: JsonDocument, schema: JsonObject): View | null {
     const { type } = schema
     const inner = (one: unknown): View => this.of(document, one)
-    const implied = Object.keys(KEYWORDS).filter((keyword) => schema[keyword] !== undefined)
-    const names = type === undefined ? implied.map((keyword) => KEYWORDS[keyword]) : Array.isArray(type) ? type : [type]
+    const implied = Object.keys(TYPE_BY_KEYWORD).filter((keyword) => schema[keyword] !== undefined)
+    const names =
+      type === undefined ? implied.map((keyword) => TYPE_BY_KEYWORD[keyword]) : Array.isArray(type) ? type : [type]
     // What `unevaluated…` allows depends on keywords that are in other nodes.
     const isOwn = (name: string): boolean =>
       name === 'type' || (implied.includes(name) && !name.startsWith('unevaluated'))

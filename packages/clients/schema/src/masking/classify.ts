@@ -9,14 +9,14 @@ const EMAIL = /^[\p{L}\p{N}._%+'-]{1,64}@(?:[\p{L}\p{N}-]{1,63}\.){1,8}\p{L}{2,2
 const CARD =
   /^(?:4\d{15}|5[1-5]\d{14}|2[2-7]\d{14}|3[47]\d{13}|3[068]\d{12}|35\d{14}|6(?:011|[45]\d\d)\d{12}|62\d{14,17})$/
 const IBAN = /^[A-Z]{2}\d\d[A-Z\d]{11,30}$/
-const INTERNATIONAL = /^\+[1-9][\d ()./-]{7,22}$/
-const NORTH_AMERICAN = /^(?:\([2-9]\d\d\) ?|[2-9]\d\d-)[2-9]\d\d-\d{4}$/
-const PHONE_NAME = /(?:^|[^a-z])(?:(?:tele|cell)?phones?|mobile|tel|fax|msisdn)(?:[^a-z]?(?:number|no|nr))?$/
+const INTERNATIONAL_PHONE = /^\+[1-9][\d ()./-]{7,22}$/
+const NORTH_AMERICAN_PHONE = /^(?:\([2-9]\d\d\) ?|[2-9]\d\d-)[2-9]\d\d-\d{4}$/
+const PHONE_FIELD_NAME = /(?:^|[^a-z])(?:(?:tele|cell)?phones?|mobile|tel|fax|msisdn)(?:[^a-z]?(?:number|no|nr))?$/
 
 /** Bare digits without a country code count as a phone number only if the field `name` suggests one. */
 export function kindOfValue(value: unknown, name: string): DataKind | null {
-  const isWhole = typeof value === 'bigint' || Number.isInteger(value)
-  if (typeof value !== 'string' && !isWhole) return null
+  const isInteger = typeof value === 'bigint' || Number.isInteger(value)
+  if (typeof value !== 'string' && !isInteger) return null
   const text = String(value).trim()
   if (text.length > MAX_LENGTH) return null
   if (EMAIL.test(text)) return 'e-mail address'
@@ -29,8 +29,8 @@ export function kindOfValue(value: unknown, name: string): DataKind | null {
 function isPhone(text: string, name: string): boolean {
   const digits = text.replaceAll(/\D/g, '').length
   if (digits < 7 || digits > 15 || /^\+?\d+\.\d+$/.test(text)) return false
-  if (INTERNATIONAL.test(text) || NORTH_AMERICAN.test(text)) return true
-  return /^[\d ()./-]+$/.test(text) && PHONE_NAME.test(name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '_').toLowerCase())
+  if (INTERNATIONAL_PHONE.test(text) || NORTH_AMERICAN_PHONE.test(text)) return true
+  return /^[\d ()./-]+$/.test(text) && PHONE_FIELD_NAME.test(name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '_').toLowerCase())
 }
 
 /** ISO/IEC 7812. */

@@ -15,14 +15,14 @@ export interface Candidate {
 /** Property names are untrusted, so the cache is bounded. */
 const MAX_CACHED_NODES = 5000
 
-interface Shared {
+interface TreeState {
   readonly schemaRoot: SchemaRoot
   cached: number
 }
 
 export class MaskNode {
   readonly isClassified: boolean
-  readonly #shared: Shared
+  readonly #shared: TreeState
   readonly #candidates: readonly Candidate[]
   readonly #wrappers = new Set<string>()
   /** null is the key for the items of a list. */
@@ -33,7 +33,7 @@ export class MaskNode {
     return new MaskNode({ schemaRoot, cached: 0 }, candidates, false)
   }
 
-  private constructor(shared: Shared, given: readonly Candidate[], isClassified: boolean) {
+  private constructor(shared: TreeState, given: readonly Candidate[], isClassified: boolean) {
     this.#shared = shared
     const all = given.flatMap(({ shape, isWriter }) => {
       spend(STEP)
@@ -53,14 +53,14 @@ export class MaskNode {
     return node
   }
 
-  #inner(type: 'ARRAY' | 'MAP'): Candidate[] {
+  #elementCandidates(type: 'ARRAY' | 'MAP'): Candidate[] {
     return this.#candidates.flatMap(({ shape, isWriter }) =>
       shape.type === type ? shape.inner!().map((one) => ({ shape: one, isWriter })) : [],
     )
   }
 
   #items(): MaskNode {
-    return new MaskNode(this.#shared, distinct(this.#inner('ARRAY')), false)
+    return new MaskNode(this.#shared, distinct(this.#elementCandidates('ARRAY')), false)
   }
 
   #property(name: string): MaskNode {
@@ -69,17 +69,17 @@ export class MaskNode {
     )
     spend(members.length)
     // A field may have another name in another version.
-    const own = members.filter(({ member, isWriter }) => isWriter && member.name === name)
-    const names = new Set([name, ...own.flatMap(({ member }) => member.aliases ?? [])])
-    const same = members.filter(({ member, isWriter }) =>
+    const writerMembers = members.filter(({ member, isWriter }) => isWriter && member.name === name)
+    const names = new Set([name, ...writerMembers.flatMap(({ member }) => member.aliases ?? [])])
+    const matching = members.filter(({ member, isWriter }) =>
       isWriter ? member.name === name : namesOf(member).some((one) => names.has(one)),
     )
     const candidates = [
-      ...same.map(({ member, isWriter }) => ({ shape: member.shape, isWriter })),
-      ...this.#inner('MAP'),
+      ...matching.map(({ member, isWriter }) => ({ shape: member.shape, isWriter })),
+      ...this.#elementCandidates('MAP'),
       ...(this.#wrappers.has(name) ? this.#candidates : []),
     ]
-    const isClassified = same.some(({ member }) => tagsOf(this.#shared.schemaRoot, member).length > 0)
+    const isClassified = matching.some(({ member }) => tagsOf(this.#shared.schemaRoot, member).length > 0)
     return new MaskNode(this.#shared, distinct(candidates), isClassified)
   }
 }

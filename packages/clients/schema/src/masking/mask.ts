@@ -19,7 +19,7 @@ export class Mask {
   readonly problem: string | null
   readonly #versions: readonly KnownSchema[]
   readonly #tags: Readonly<Record<string, readonly string[]>>
-  readonly #names: ReadonlySet<string>
+  readonly #taggedFieldNames: ReadonlySet<string>
   readonly #roots = new WeakMap<object, MaskNode>()
 
   /** A field is masked if one of the versions tags it, or any version of a subject that they refer to. */
@@ -42,7 +42,7 @@ export class Mask {
     this.problem = problem
     this.#versions = all.length > 0 ? all.map(({ known }) => known) : versions.slice(-1)
     this.#tags = tags
-    this.#names = new Set(tagged.map(({ name }) => name))
+    this.#taggedFieldNames = new Set(tagged.map(({ name }) => name))
   }
 
   /**
@@ -72,16 +72,18 @@ export class Mask {
     return root
   }
 
-  #maskValue(value: unknown, node: MaskNode, usesNames: boolean): unknown {
+  #maskValue(value: unknown, node: MaskNode, matchByName: boolean): unknown {
     spend(STEP)
     if (value === null) return null
     if (node.isClassified) return MASKED
-    if (Array.isArray(value)) return value.map((one) => this.#maskValue(one, node.child(null), usesNames))
+    if (Array.isArray(value)) return value.map((one) => this.#maskValue(one, node.child(null), matchByName))
     if (!isRecord(value)) return value
     return Object.fromEntries(
       Object.entries(value).map(([name, one]) => [
         name,
-        usesNames && one !== null && this.#names.has(name) ? MASKED : this.#maskValue(one, node.child(name), usesNames),
+        matchByName && one !== null && this.#taggedFieldNames.has(name)
+          ? MASKED
+          : this.#maskValue(one, node.child(name), matchByName),
       ]),
     )
   }

@@ -31,11 +31,11 @@ interface Entry {
 
 /** The delay before a new tag takes effect. */
 const CACHE_TTL_MS = 2000
-const SLOW_MS = 5000
+const UNRESPONSIVE_AFTER_MS = 5000
 const MAX_ENTRIES = 1000
 const MAX_SUBJECTS = 200
 const MAX_VERSIONS = 1000
-const NONE = new Mask([])
+const EMPTY_MASK = new Mask([])
 
 export class Masks {
   readonly #client: RegistryClient
@@ -54,7 +54,7 @@ export class Masks {
 
   /** The result of `of`, if it is available synchronously. */
   cached(source: MaskSource): Mask | null {
-    if (source.hasNoSchemas === true && source.schema === null && !this.#hasResponded) return NONE
+    if (source.hasNoSchemas === true && source.schema === null && !this.#hasResponded) return EMPTY_MASK
     const entry = this.#entries.get(keyOf(source))
     if (entry === undefined || this.#now() < entry.until) return entry?.mask ?? null
     if (!entry.isUnresponsive) return null
@@ -84,7 +84,7 @@ export class Masks {
 
   #refresh(entry: Entry, source: MaskSource): Promise<Mask> {
     entry.refreshing ??= (async () => {
-      const begin = this.#now()
+      const startedAt = this.#now()
       try {
         const { own, referred } = await this.#versionsFor(source)
         const all = [...own, ...referred]
@@ -93,10 +93,10 @@ export class Masks {
         entry.versions = all
         entry.isUnresponsive = false
       } catch (error) {
-        entry.isUnresponsive = this.#now() - begin >= SLOW_MS
+        entry.isUnresponsive = this.#now() - startedAt >= UNRESPONSIVE_AFTER_MS
         const isOptional = source.schema === null && !this.#hasResponded && !entry.isUnresponsive
-        if (entry.mask === null || entry.mask === NONE)
-          entry.mask = isOptional ? NONE : new Mask([], [], (error as Error).message)
+        if (entry.mask === null || entry.mask === EMPTY_MASK)
+          entry.mask = isOptional ? EMPTY_MASK : new Mask([], [], (error as Error).message)
       }
       entry.until = entry.isUnresponsive ? 0 : this.#now() + CACHE_TTL_MS
       entry.refreshing = null
@@ -154,9 +154,9 @@ export class Masks {
   }
 
   /** Treats 404 and `ignoredStatus` as an empty list. */
-  async #list<T>(path: string, accepted = 404): Promise<T[]> {
+  async #list<T>(path: string, ignoredStatus = 404): Promise<T[]> {
     const list = await this.#client.call<T[]>('GET', path).catch((error: unknown) => {
-      if (error instanceof SchemaError && (error.status === 404 || error.status === accepted)) return []
+      if (error instanceof SchemaError && (error.status === 404 || error.status === ignoredStatus)) return []
       throw error
     })
     if (!Array.isArray(list))

@@ -18,7 +18,7 @@ export interface Finding {
 }
 
 /** One in ten random numbers passes the Luhn check, so card numbers need a high match ratio. */
-const KINDS: Readonly<Record<DataKind, { readonly tag: string; readonly share: number }>> = {
+const DETECTION_RULES: Readonly<Record<DataKind, { readonly tag: string; readonly share: number }>> = {
   'e-mail address': { tag: 'PII', share: 0.1 },
   'phone number': { tag: 'PII', share: 0.3 },
   'card number': { tag: 'PCI', share: 0.6 },
@@ -26,19 +26,19 @@ const KINDS: Readonly<Record<DataKind, { readonly tag: string; readonly share: n
 }
 /** With fewer distinct card numbers, the field name must also suggest a card. */
 const MIN_CARDS = 5
-const CARD_NAME = /card|(?:^|[._])(?:pan|cc)(?:$|[._])/i
+const CARD_FIELD_NAME = /card|(?:^|[._])(?:pan|cc)(?:$|[._])/i
 const MAX_FIELDS = 10_000
 /** Other properties of JSON are probably the keys of a map, which are data. */
 const PLAIN_NAME = /^(?!.*\d{3})[\p{L}_$][\p{L}\p{N}_$-]{0,63}$/u
 
-interface Count {
+interface FieldStats {
   values: number
   readonly matches: Map<DataKind, number>
   readonly cards: Set<string>
 }
 
 export class Scan {
-  readonly #counts = new Map<string, Count>()
+  readonly #counts = new Map<string, FieldStats>()
   readonly #declared = new WeakMap<KnownSchema, ReadonlySet<string>>()
   #isFull = false
 
@@ -50,7 +50,8 @@ export class Scan {
   /** `writer` is null for JSON without a schema. Throws if the value is too complex. */
   add(value: unknown, writer: SchemaRoot | null): void {
     withBudget('the scan', () => {
-      if (writer === null || writer.known.schemaType === 'JSON') this.#addJson(value, '$', '', this.#namesIn(writer))
+      if (writer === null || writer.known.schemaType === 'JSON')
+        this.#addJson(value, '$', '', this.#declaredFields(writer))
       else
         mapFields(writer, value, (one, { fullName, name }) => {
           this.#count(one, fullName, name)
@@ -61,15 +62,15 @@ export class Scan {
 
   findings(): Finding[] {
     return [...this.#counts].flatMap(([field, { values, matches: all, cards }]) =>
-      Array.from(all, ([kind, matches]) => ({ field, kind, tag: KINDS[kind].tag, matches, values })).filter(
+      Array.from(all, ([kind, matches]) => ({ field, kind, tag: DETECTION_RULES[kind].tag, matches, values })).filter(
         ({ kind, matches }) =>
-          matches >= KINDS[kind].share * values &&
-          (kind !== 'card number' || cards.size >= MIN_CARDS || CARD_NAME.test(field)),
+          matches >= DETECTION_RULES[kind].share * values &&
+          (kind !== 'card number' || cards.size >= MIN_CARDS || CARD_FIELD_NAME.test(field)),
       ),
     )
   }
 
-  #namesIn(writer: SchemaRoot | null): ReadonlySet<string> {
+  #declaredFields(writer: SchemaRoot | null): ReadonlySet<string> {
     if (writer === null) return new Set()
     const { known } = writer
     if (!this.#declared.has(known)) this.#declared.set(known, new Set(allFields(known).map((one) => one.fullName)))
@@ -93,7 +94,7 @@ export class Scan {
       this.#isFull = true
       return
     }
-    const count: Count = this.#counts.get(field) ?? { values: 0, matches: new Map(), cards: new Set() }
+    const count: FieldStats = this.#counts.get(field) ?? { values: 0, matches: new Map(), cards: new Set() }
     this.#counts.set(field, count)
     count.values++
     const kind = kindOfValue(value, name)

@@ -54,7 +54,7 @@ function writeMessage(
   const fields: Value = value
   const unknown = Object.keys(fields).find((name) => !message.field.some((field) => field.name === name))
   if (unknown !== undefined) throw new TypeError(`the message ${message.name} has no field "${unknown}"`)
-  const chosen = new Map<string, string>()
+  const setOneofs = new Map<string, string>()
   if (!sortedFields.has(message))
     sortedFields.set(
       message,
@@ -66,9 +66,9 @@ function writeMessage(
     const at = path === '' ? field.name : `${path}.${field.name}`
     const oneof = oneofOf(message, field)
     if (oneof !== null) {
-      const other = chosen.get(oneof)
+      const other = setOneofs.get(oneof)
       if (other !== undefined) throw new TypeError(`${at} and ${other} are both set, but only one of ${oneof} can be`)
-      chosen.set(oneof, at)
+      setOneofs.set(oneof, at)
     }
     const entry = mapEntry(message, field)
     if (entry !== null) {
@@ -86,11 +86,11 @@ function writeMessage(
 
 /** True if the value is the implicit default and can be omitted. Map entries always include both fields. */
 function isImplicit(parsed: ParsedProto, message: ProtoMessage, field: ProtoField, value: unknown): boolean {
-  const empty = message.options?.['mapEntry'] === true ? undefined : defaultValueOf(parsed, message, field)
-  if (Buffer.isBuffer(empty)) return bytesOf(value)?.length === 0
-  if (empty === 0 && /float|double/.test(TYPES[field.type]!)) return Object.is(floatOf(value, 'double'), 0)
-  const isNumber = empty === 0 || (empty !== undefined && field.type === ENUM)
-  return value === empty || (isNumber && (value === 0 || value === 0n))
+  const defaultValue = message.options?.['mapEntry'] === true ? undefined : defaultValueOf(parsed, message, field)
+  if (Buffer.isBuffer(defaultValue)) return bytesOf(value)?.length === 0
+  if (defaultValue === 0 && /float|double/.test(TYPES[field.type]!)) return Object.is(floatOf(value, 'double'), 0)
+  const isNumber = defaultValue === 0 || (defaultValue !== undefined && field.type === ENUM)
+  return value === defaultValue || (isNumber && (value === 0 || value === 0n))
 }
 
 function writeList(
@@ -151,10 +151,10 @@ function writeValue(
     const expected = plain === null ? type : problemOf(type, plain)
     if (expected !== null)
       throw new MismatchError(path, `is ${describeValue(value)}, but the schema expects ${expected}`)
-    const simple = writer as unknown as ScalarMethods
+    const scalarMethods = writer as unknown as ScalarMethods
     // protobufjs takes large numbers as strings.
     const isLarge = typeof plain === 'bigint' && !Number.isSafeInteger(Number(plain))
-    simple[type]!.call(writer, isLarge ? String(plain) : typeof plain === 'bigint' ? Number(plain) : plain)
+    scalarMethods[type]!.call(writer, isLarge ? String(plain) : typeof plain === 'bigint' ? Number(plain) : plain)
   }
 }
 
@@ -173,7 +173,7 @@ function describeValue(value: unknown): string {
   return typeof value === 'number' || typeof value === 'bigint' ? String(value) : `a ${typeof value}`
 }
 
-interface Input {
+interface DecodeContext {
   readonly parsed: ParsedProto
   readonly reader: protobuf.Reader
   readonly time: MakeTime | undefined
@@ -191,34 +191,38 @@ export function decodeProto(
   message: ProtoMessage,
   bytes: Uint8Array,
   time?: MakeTime,
-  onUnknown?: Input['onUnknown'],
+  onUnknown?: DecodeContext['onUnknown'],
 ): object {
-  const input = { parsed, reader: protobuf.Reader.create(bytes), time, onUnknown }
-  return withBudget('decoding', () => readMessage(input, message, [[0, bytes.length]], 0), budgetForData(bytes.length))
+  const context = { parsed, reader: protobuf.Reader.create(bytes), time, onUnknown }
+  return withBudget(
+    'decoding',
+    () => readMessage(context, message, [[0, bytes.length]], 0),
+    budgetForData(bytes.length),
+  )
 }
 
 /** Repeated occurrences of a singular message field are merged. */
 function readMessage(
-  input: Input,
+  context: DecodeContext,
   message: ProtoMessage,
   ranges: readonly ByteRange[],
   depth: number,
 ): Record<string, unknown> {
-  const { parsed, reader } = input
+  const { parsed, reader } = context
   if (depth > MAX_DEPTH) throw new RangeError(`the message has more than ${MAX_DEPTH} levels`)
   // Two bytes can expand to a message with defaults for all its fields.
   spend(STEP * (1 + message.field.length))
   const values = new Map<string, unknown>()
   for (const [start, end] of ranges) {
     reader.pos = start
-    while (reader.pos < end) readField(input, message, values, depth)
+    while (reader.pos < end) readField(context, message, values, depth)
     checkEnd(reader, end)
   }
   const after = reader.pos
   const all = message.field.map((field) => {
     const value = values.get(field.name) ?? defaultValueOf(parsed, message, field)
     if (value !== undefined && isMerged(field))
-      return [field.name, readInner(input, field, null, value as ByteRange[], depth)] as const
+      return [field.name, readNestedMessage(context, field, null, value as ByteRange[], depth)] as const
     return [field.name, value instanceof Map ? Object.fromEntries(value) : value] as const
   })
   reader.pos = after
@@ -238,12 +242,12 @@ function skipMessage(reader: protobuf.Reader): ByteRange {
   return [start, reader.skip(length).pos]
 }
 
-function readField(input: Input, message: ProtoMessage, values: Map<string, unknown>, depth: number): void {
-  const { reader } = input
+function readField(context: DecodeContext, message: ProtoMessage, values: Map<string, unknown>, depth: number): void {
+  const { reader } = context
   const tag = reader.uint32()
   const field = meteredFind(message.field, ({ number }) => number === tag >>> 3)
   if (field === undefined) {
-    input.onUnknown?.(message, tag >>> 3)
+    context.onUnknown?.(message, tag >>> 3)
     reader.skipType(tag & 7)
     return
   }
@@ -253,7 +257,7 @@ function readField(input: Input, message: ProtoMessage, values: Map<string, unkn
   if (!isPacked && (tag & 7) !== wireTypeOf(field)) {
     throw new RangeError(`the wire type of the field "${field.name}" does not match the schema`)
   }
-  const one = (): unknown => readValue(input, field, entry, depth)
+  const one = (): unknown => readValue(context, field, entry, depth)
   if (entry !== null) {
     const { key = '', value = null } = one() as Value
     const entries = (values.get(field.name) ?? new Map()) as Map<string, unknown>
@@ -284,15 +288,15 @@ function clearOneofSiblings(message: ProtoMessage, field: ProtoField, values: Ma
   }
 }
 
-function readInner(
-  input: Input,
+function readNestedMessage(
+  context: DecodeContext,
   { typeName }: ProtoField,
   entry: ProtoMessage | null,
   ranges: readonly ByteRange[],
   depth: number,
 ): unknown {
-  const { parsed, time } = input
-  const message = readMessage(input, entry ?? parsed.message(typeName!)!, ranges, depth + 1)
+  const { parsed, time } = context
+  const message = readMessage(context, entry ?? parsed.message(typeName!)!, ranges, depth + 1)
   return time === undefined ? message : logicalValue(typeName!, message, time)
 }
 
@@ -312,16 +316,16 @@ function defaultValueOf(parsed: ParsedProto, message: ProtoMessage, field: Proto
   return type === 'string' ? '' : type === 'bytes' ? Buffer.alloc(0) : type !== 'bool' && 0
 }
 
-function readValue(input: Input, field: ProtoField, entry: ProtoMessage | null, depth: number): unknown {
-  const { parsed, reader } = input
+function readValue(context: DecodeContext, field: ProtoField, entry: ProtoMessage | null, depth: number): unknown {
+  const { parsed, reader } = context
   spend(STEP)
-  if (field.type === MESSAGE) return readInner(input, field, entry, [skipMessage(reader)], depth)
+  if (field.type === MESSAGE) return readNestedMessage(context, field, entry, [skipMessage(reader)], depth)
   if (field.type === ENUM) {
     const number = reader.int32()
     return meteredFind(parsed.enumeration(field.typeName!)!.value, (one) => one.number === number)?.name ?? number
   }
-  const simple = reader as unknown as ScalarMethods
-  const value = simple[TYPES[field.type]!]!.call(reader)
+  const scalarMethods = reader as unknown as ScalarMethods
+  const value = scalarMethods[TYPES[field.type]!]!.call(reader)
   if (value instanceof Uint8Array) return Buffer.from(value)
   if (typeof value !== 'object' || value === null) return value
   // protobufjs returns 64-bit integers as `Long` objects.

@@ -15,7 +15,7 @@ import {
 import type { ParsedProto } from './parse.ts'
 
 /** Wire-compatible types. */
-const GROUPS: readonly (readonly string[])[] = [
+const WIRE_COMPATIBLE_TYPES: readonly (readonly string[])[] = [
   ['int32', 'int64', 'uint32', 'uint64', 'bool', 'enum'],
   ['sint32', 'sint64'],
   ['string', 'bytes'],
@@ -30,7 +30,7 @@ export function protoProblems(reader: ParsedProto, writer: ParsedProto): Problem
   }
   const comparison = new Comparison(reader, writer)
   const scope = writer.file.package === '' ? '' : `.${writer.file.package}`
-  return comparison.lists(reader.file.messageType, writer.file.messageType, '#', scope)
+  return comparison.compareMessageLists(reader.file.messageType, writer.file.messageType, '#', scope)
 }
 
 class Comparison {
@@ -44,69 +44,82 @@ class Comparison {
     this.#writer = writer
   }
 
-  lists(now: readonly ProtoMessage[], old: readonly ProtoMessage[], path: string, scope: string): Problem[] {
+  compareMessageLists(
+    current: readonly ProtoMessage[],
+    old: readonly ProtoMessage[],
+    path: string,
+    scope: string,
+  ): Problem[] {
     return old
       .filter(({ options }) => options?.['mapEntry'] !== true)
       .flatMap((message) => {
         const at = `${path}/${message.name}`
-        const same = meteredFind(now, ({ name }) => name === message.name)
+        const same = meteredFind(current, ({ name }) => name === message.name)
         if (same === undefined) return [problem('MESSAGE_REMOVED', at, `the message "${message.name}" is gone`)]
         const name = `${scope}.${message.name}`
-        return this.#messages(same, message, at, name, name)
+        return this.#compareMessages(same, message, at, name, name)
       })
   }
 
-  #messages(now: ProtoMessage, old: ProtoMessage, path: string, nameNow: string, nameOld: string): Problem[] {
+  #compareMessages(
+    current: ProtoMessage,
+    old: ProtoMessage,
+    path: string,
+    nameNow: string,
+    nameOld: string,
+  ): Problem[] {
     const pair = `${nameNow} ${nameOld}`
     spend(STEP + pair.length)
     if (this.#visited.has(pair)) return []
     this.#visited.add(pair)
     return [
-      ...this.lists(now.nestedType, old.nestedType, path, nameOld),
-      ...old.field.flatMap((field) => this.#field(now, old, field, path)),
-      ...requiredProblems(now, old, path),
-      ...oneofProblems(now, old, path),
+      ...this.compareMessageLists(current.nestedType, old.nestedType, path, nameOld),
+      ...old.field.flatMap((field) => this.#compareField(current, old, field, path)),
+      ...requiredProblems(current, old, path),
+      ...oneofProblems(current, old, path),
     ]
   }
 
-  #field(message: ProtoMessage, oldMessage: ProtoMessage, old: ProtoField, path: string): Problem[] {
-    const now = meteredFind(message.field, ({ number }) => number === old.number)
-    if (now === undefined) return []
+  #compareField(message: ProtoMessage, oldMessage: ProtoMessage, old: ProtoField, path: string): Problem[] {
+    const current = meteredFind(message.field, ({ number }) => number === old.number)
+    if (current === undefined) return []
     const at = `${path}/${old.number}`
-    const entryNow = mapEntry(message, now)
+    const entryNow = mapEntry(message, current)
     const entryOld = mapEntry(oldMessage, old)
     if (entryNow !== null && entryOld !== null) {
-      return entryOld.field.flatMap((field) => this.#field(entryNow, entryOld, field, at))
+      return entryOld.field.flatMap((field) => this.#compareField(entryNow, entryOld, field, at))
     }
-    const kindNow = kindOf(now, entryNow)
+    const kindNow = kindOf(current, entryNow)
     const kindOld = kindOf(old, entryOld)
     if (kindNow !== kindOld) {
-      return [problem('FIELD_KIND_CHANGED', at, `the field "${now.name}" was a ${kindOld} and is now a ${kindNow}`)]
+      return [problem('FIELD_KIND_CHANGED', at, `the field "${current.name}" was a ${kindOld} and is now a ${kindNow}`)]
     }
-    if (kindNow === 'message') return this.#named(now, old, at)
-    const [typeNow, typeOld] = [TYPES[now.type]!, TYPES[old.type]!]
+    if (kindNow === 'message') return this.#compareMessageTypes(current, old, at)
+    const [typeNow, typeOld] = [TYPES[current.type]!, TYPES[old.type]!]
     if (groupOf(typeNow) !== groupOf(typeOld)) {
-      return [problem('FIELD_SCALAR_KIND_CHANGED', at, `the field "${now.name}" was ${typeOld} and is now ${typeNow}`)]
+      return [
+        problem('FIELD_SCALAR_KIND_CHANGED', at, `the field "${current.name}" was ${typeOld} and is now ${typeNow}`),
+      ]
     }
     const isList = (field: ProtoField): boolean => field.label === LABEL.repeated
-    if (isList(now) === isList(old) || groupOf(typeNow) === groupOf('string')) return []
-    const [wasList, isNowList] = [isList(old), isList(now)].map((one) => (one ? 'a list' : 'one value'))
+    if (isList(current) === isList(old) || groupOf(typeNow) === groupOf('string')) return []
+    const [wasList, isNowList] = [isList(old), isList(current)].map((one) => (one ? 'a list' : 'one value'))
     return [
-      problem('FIELD_NUMERIC_LABEL_CHANGED', at, `the field "${now.name}" was ${wasList} and is now ${isNowList}`),
+      problem('FIELD_NUMERIC_LABEL_CHANGED', at, `the field "${current.name}" was ${wasList} and is now ${isNowList}`),
     ]
   }
 
-  #named(now: ProtoField, old: ProtoField, path: string): Problem[] {
-    const shortNow = shortName(now.typeName!)
+  #compareMessageTypes(current: ProtoField, old: ProtoField, path: string): Problem[] {
+    const shortNow = shortName(current.typeName!)
     const shortOld = shortName(old.typeName!)
     if (shortNow !== shortOld) {
-      const message = `the field "${now.name}" was ${shortOld} and is now ${shortNow}`
+      const message = `the field "${current.name}" was ${shortOld} and is now ${shortNow}`
       return [problem('FIELD_NAMED_TYPE_CHANGED', path, message)]
     }
-    const typeNow = this.#reader.message(now.typeName!)
+    const typeNow = this.#reader.message(current.typeName!)
     const typeOld = this.#writer.message(old.typeName!)
     if (typeNow === null || typeOld === null) return []
-    return this.#messages(typeNow, typeOld, path, now.typeName!, old.typeName!)
+    return this.#compareMessages(typeNow, typeOld, path, current.typeName!, old.typeName!)
   }
 }
 
@@ -115,38 +128,38 @@ function kindOf({ type }: ProtoField, entry: ProtoMessage | null): string {
 }
 
 function groupOf(type: string): string {
-  return GROUPS.find((group) => group.includes(type))?.[0] ?? type
+  return WIRE_COMPATIBLE_TYPES.find((group) => group.includes(type))?.[0] ?? type
 }
 
-function requiredProblems(now: ProtoMessage, old: ProtoMessage, path: string): Problem[] {
+function requiredProblems(current: ProtoMessage, old: ProtoMessage, path: string): Problem[] {
   const required = ({ field }: ProtoMessage): readonly ProtoField[] =>
     field.filter(({ label }) => label === LABEL.required)
   const without = (fields: readonly ProtoField[], others: ProtoMessage): readonly ProtoField[] =>
     fields.filter(({ number }) => meteredFind(others.field, (one) => one.number === number) === undefined)
   return [
-    ...without(required(now), old).map(({ name, number }) =>
+    ...without(required(current), old).map(({ name, number }) =>
       problem('REQUIRED_FIELD_ADDED', `${path}/${number}`, `the new field "${name}" is required`),
     ),
-    ...without(required(old), now).map(({ name, number }) =>
+    ...without(required(old), current).map(({ name, number }) =>
       problem('REQUIRED_FIELD_REMOVED', `${path}/${number}`, `the required field "${name}" is gone`),
     ),
   ]
 }
 
 /** The name of a oneof is not in the data, so a oneof continues the old one that has its name, or one of its fields. */
-function oneofProblems(now: ProtoMessage, old: ProtoMessage, path: string): Problem[] {
+function oneofProblems(current: ProtoMessage, old: ProtoMessage, path: string): Problem[] {
   const oldOneofs = new Map(old.field.map((field) => [field.number, oneofOf(old, field)]))
-  const numbers = new Set(now.field.map(({ number }) => number))
-  return now.oneofDecl.flatMap(({ name }): Problem[] => {
+  const numbers = new Set(current.field.map(({ number }) => number))
+  return current.oneofDecl.flatMap(({ name }): Problem[] => {
     const at = `${path}/${name}`
-    spend(STEP * (now.field.length + old.field.length))
-    const mine = now.field.filter((field) => oneofOf(now, field) === name).map(({ number }) => number)
-    const sources = mine.flatMap((number) => oldOneofs.get(number) ?? [])
+    spend(STEP * (current.field.length + old.field.length))
+    const memberNumbers = current.field.filter((field) => oneofOf(current, field) === name).map(({ number }) => number)
+    const sources = memberNumbers.flatMap((number) => oldOneofs.get(number) ?? [])
     const source = sources.includes(name) ? name : (sources[0] ?? name)
     const before = [...oldOneofs.keys()].filter((number) => oldOneofs.get(number) === source)
     const removed = before.filter((number) => !numbers.has(number))
-    const moved = mine.filter((number) => oldOneofs.has(number) && oldOneofs.get(number) !== source)
-    if (mine.length > 0 && removed.length > 0) {
+    const moved = memberNumbers.filter((number) => oldOneofs.has(number) && oldOneofs.get(number) !== source)
+    if (memberNumbers.length > 0 && removed.length > 0) {
       return [problem('ONEOF_FIELD_REMOVED', at, `the oneof "${name}" has lost the field ${removed.join(', ')}`)]
     }
     if (moved.length > 1)

@@ -40,16 +40,16 @@ export function isProtobuf(schema: Schema): schema is ProtobufSchema {
 /** The parser of protobufjs needs quadratic time for the fields of a message. */
 const MAX_STATEMENTS = 10_000
 
-function statementsOf(text: string): number {
+function countStatements(text: string): number {
   return text.length - text.replaceAll(/[;{]/g, '').length
 }
 
 export const protobufFormat: SchemaFormat = {
   parse: (given: string, references: readonly NamedSchema[]): ProtobufSchema => {
-    checkSize(given, references, MAX_STATEMENTS, statementsOf)
+    checkSize(given, references, MAX_STATEMENTS, countStatements)
     const file = fromSerialized(given)
     const text = file === null ? given : writeProto(file)
-    if (file !== null) checkSize(text, references, MAX_STATEMENTS, statementsOf)
+    if (file !== null) checkSize(text, references, MAX_STATEMENTS, countStatements)
     return new ProtobufSchema(text, parseProto(text, references))
   },
 }

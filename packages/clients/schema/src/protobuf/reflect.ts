@@ -124,11 +124,11 @@ export function serviceOf({ name, methodsArray }: protobuf.Service): ProtoServic
 export function optionsOf(options: Readonly<Record<string, unknown>> | undefined): Options {
   const kept = Object.entries(options ?? {}).flatMap(([name, value]): [string, unknown][] => {
     if (name === 'optimize_for') return [['optimizeFor', OPTIMIZE_MODES.indexOf(String(value))]]
-    if (!/^\w+$/.test(name) || HANDLED.includes(name) || typeof value === 'object') return []
+    if (!/^\w+$/.test(name) || EXCLUDED_OPTIONS.includes(name) || typeof value === 'object') return []
     return [[name.replaceAll(/_(.)/g, (_, letter: string) => letter.toUpperCase()), value]]
   })
   return kept.length === 0 ? null : Object.fromEntries(kept)
 }
 
-const HANDLED: readonly string[] = ['default', 'proto3_optional', 'features', 'json_name']
+const EXCLUDED_OPTIONS: readonly string[] = ['default', 'proto3_optional', 'features', 'json_name']
 export const OPTIMIZE_MODES: readonly string[] = ['', 'SPEED', 'CODE_SIZE', 'LITE_RUNTIME']

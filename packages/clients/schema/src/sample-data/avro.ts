@@ -8,7 +8,7 @@ import {
   bytesInJson,
   entryOf,
   fieldOf,
-  MAX_PARTS,
+  MAX_NODES,
   type Position,
   ROOT,
   SampleDataError,
@@ -26,7 +26,7 @@ export function avroGenerator(type: Avro): (sampler: Sampler) => unknown {
 function generate(sampler: Sampler, sizes: Sizes, type: Avro, position: Position): unknown {
   sampler.count(position, type.kind === 'fixed' ? type.size : 0)
   const entries = (inner: Avro): unknown[] =>
-    Array.from({ length: sizeOf(inner, sizes) > MAX_PARTS ? 0 : sampler.entries(position) }, (_, at) =>
+    Array.from({ length: sizeOf(inner, sizes) > MAX_NODES ? 0 : sampler.entries(position) }, (_, at) =>
       generate(sampler, sizes, inner, entryOf(position, at)),
     )
   if (type.kind === 'record') {
@@ -55,11 +55,11 @@ function generate(sampler: Sampler, sizes: Sizes, type: Avro, position: Position
 function chooseBranch(sampler: Sampler, sizes: Sizes, { branches }: Union, position: Position): Avro {
   const [smallest] = branches.toSorted((a, b) => sizeOf(a, sizes) - sizeOf(b, sizes))
   if (smallest === undefined) throw new SampleDataError(position, 'is a union without types')
-  const limit = sampler.isFull(position) ? 1 : MAX_PARTS
+  const limit = sampler.isFull(position) ? 1 : MAX_NODES
   const filled = branches.filter((branch) => branch.kind !== 'null' && sizeOf(branch, sizes) <= limit)
   const empty = branches.find(({ kind }) => kind === 'null')
   if (filled.length === 0) return empty ?? smallest
-  return empty !== undefined && sampler.skips() ? empty : sampler.oneOf(filled)
+  return empty !== undefined && sampler.shouldOmit() ? empty : sampler.oneOf(filled)
 }
 
 function samplePrimitive(sampler: Sampler, type: Primitive | Fixed, position: Position): unknown {

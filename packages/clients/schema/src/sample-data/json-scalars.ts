@@ -36,13 +36,13 @@ export function sampleText(sampler: Sampler, views: readonly TypedView[], positi
 }
 
 /** The width of the range if the schema has only one limit. */
-const SPAN = 1000
+const DEFAULT_RANGE_WIDTH = 1000
 
 export function sampleNumber(
   sampler: Sampler,
   views: readonly TypedView[],
   position: Position,
-  isWhole: boolean,
+  isInteger: boolean,
 ): number {
   const above = numbersOf(views, 'exclusiveMinimum')
   const below = numbersOf(views, 'exclusiveMaximum')
@@ -52,20 +52,20 @@ export function sampleNumber(
   const isLowOpen = above.includes(low) || valuesOf(views, 'exclusiveMinimum').includes(true)
   const isHighOpen = below.includes(high) || valuesOf(views, 'exclusiveMaximum').includes(true)
   const steps = [...new Set(numbersOf(views, 'multipleOf'))].filter((one) => one > 0)
-  const fine = high > low ? Math.min(0.01, 10 ** Math.floor(Math.log10((high - low) / 10))) : 0
-  const step = steps.length > 0 ? steps.reduce((all, one) => all * one) : isWhole ? 1 : fine
+  const fractionalStep = high > low ? Math.min(0.01, 10 ** Math.floor(Math.log10((high - low) / 10))) : 0
+  const step = steps.length > 0 ? steps.reduce((all, one) => all * one) : isInteger ? 1 : fractionalStep
   if (step === 0) return low
   // The values below are in multiples of `step`.
   const first = isLowOpen ? Math.floor(roundOff(low / step)) + 1 : Math.ceil(roundOff(low / step))
   const last = isHighOpen ? Math.ceil(roundOff(high / step)) - 1 : Math.floor(roundOff(high / step))
-  const isLong = isWhole && !valuesOf(views, 'format').includes('int32')
+  const isLong = isInteger && !valuesOf(views, 'format').includes('int32')
   let count = Math.round(
-    (isLong ? plausibleLong(sampler, position) : plausibleNumber(sampler, position, isWhole)) / step,
+    (isLong ? plausibleLong(sampler, position) : plausibleNumber(sampler, position, isInteger)) / step,
   )
-  if (count < first) count = sampler.between(first, Math.min(last, first + SPAN))
-  else if (count > last) count = sampler.between(Math.max(first, last - SPAN), last)
+  if (count < first) count = sampler.between(first, Math.min(last, first + DEFAULT_RANGE_WIDTH))
+  else if (count > last) count = sampler.between(Math.max(first, last - DEFAULT_RANGE_WIDTH), last)
   const value = roundOff(count * step)
-  return isWhole ? Math.round(value) : value
+  return isInteger ? Math.round(value) : value
 }
 
 /** Removes the error of floating-point numbers: 3 * 0.1 is 0.30000000000000004. */

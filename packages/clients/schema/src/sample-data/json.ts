@@ -32,12 +32,12 @@ function generate(sampler: Sampler, views: readonly View[], position: Position):
     const attempt: Attempt = { sampler, position, number, views: new Set() }
     try {
       sampler.count(position)
-      for (const view of views) collect(attempt, view)
-      const value = candidate(attempt)
+      for (const view of views) collectConstraints(attempt, view)
+      const value = generateCandidate(attempt)
       const work = { left: MAX_CONDITIONS }
-      const wrong = views.map((view) => viewViolation(view, value, position.path, work)).find((one) => one !== null)
-      if (wrong === undefined) return value
-      failure ??= new SampleDataError(position, `has conditions that no generated value satisfied (${wrong})`)
+      const violation = views.map((view) => viewViolation(view, value, position.path, work)).find((one) => one !== null)
+      if (violation === undefined) return value
+      failure ??= new SampleDataError(position, `has conditions that no generated value satisfied (${violation})`)
     } catch (error) {
       const isBadSchema = error instanceof SchemaError || error instanceof RangeError
       if (isBadSchema) throw new SampleDataError(position, `cannot be checked (${error.message})`)
@@ -51,28 +51,28 @@ function generate(sampler: Sampler, views: readonly View[], position: Position):
   throw failure!
 }
 
-function collect(attempt: Attempt, view: View): void {
+function collectConstraints(attempt: Attempt, view: View): void {
   if (attempt.views.has(view)) return
   attempt.views.add(view)
-  if (view.kind === 'allOf') for (const part of view.parts) collect(attempt, part())
+  if (view.kind === 'allOf') for (const part of view.parts) collectConstraints(attempt, part())
   else if ('parts' in view) {
     const parts = view.parts.map((part) => part())
-    collect(attempt, chooseBranch(attempt, parts))
+    collectConstraints(attempt, chooseBranch(attempt, parts))
   } else if (view.kind === 'if') {
     const parts = attempt.sampler.oneOf([[view.condition, view.yes], [view.no]])
-    for (const part of parts) if (part !== null) collect(attempt, part())
+    for (const part of parts) if (part !== null) collectConstraints(attempt, part())
   }
 }
 
 function chooseBranch({ sampler, position, number }: Attempt, parts: readonly View[]): View {
-  const samplePrimitive = parts.filter((part) => part.kind !== 'object' && part.kind !== 'array' && !('parts' in part))
+  const scalarBranches = parts.filter((part) => part.kind !== 'object' && part.kind !== 'array' && !('parts' in part))
   const preferred = sampler.isFull(position)
-    ? [samplePrimitive, parts.filter((part) => !position.ancestors.includes(part))]
-    : [sampler.skips() ? [] : parts.filter(({ kind }) => kind !== 'null')]
+    ? [scalarBranches, parts.filter((part) => !position.ancestors.includes(part))]
+    : [sampler.shouldOmit() ? [] : parts.filter(({ kind }) => kind !== 'null')]
   return sampler.oneOf((number < MAX_ATTEMPTS / 3 ? preferred.find((some) => some.length > 0) : undefined) ?? parts)
 }
 
-function candidate(attempt: Attempt): unknown {
+function generateCandidate(attempt: Attempt): unknown {
   const { sampler, number } = attempt
   const views = [...attempt.views]
   if (views.some(({ kind }) => kind === 'nothing')) throw new SampleDataError(attempt.position, 'allows no value')
@@ -106,7 +106,7 @@ function candidate(attempt: Attempt): unknown {
 }
 
 /** Generates an optional value. Returns undefined if its constraints cannot be satisfied. */
-function optional(sampler: Sampler, views: readonly View[], position: Position): unknown {
+function generateOptional(sampler: Sampler, views: readonly View[], position: Position): unknown {
   try {
     return generate(sampler, views, position)
   } catch (error) {
@@ -132,7 +132,7 @@ function sampleArray({ sampler, position, views }: Attempt, typed: readonly Type
     const contained = mustContain.filter((_, index) => index === length - 1 - at)
     const conditions = [...items.map(({ first, rest }) => first[at] ?? rest), ...contained]
     const entry = { ...entryOf(inside, at), ...(repeats > 2 ? { words: '' } : {}) }
-    const value = (at < needed ? generate : optional)(sampler, conditions, entry)
+    const value = (at < needed ? generate : generateOptional)(sampler, conditions, entry)
     if (value === undefined) break
     values.set(isUnique ? sortedJson(value) : at, value)
     repeats = values.size > at ? 0 : repeats + 1
@@ -158,15 +158,17 @@ function sampleObject({ sampler, position, number, views }: Attempt, typed: read
   for (const name of valuesOf(typed, 'required').filter(Array.isArray).flat()) add(String(name), generate)
   const [min, max] = sizeLimits(typed, 'Properties')
   const declared = entriesOf('properties').map(([name]) => name)
-  const share = sampler.isFull(inside) ? 0 : [1, 0, 0.5][number % 3]!
+  const inclusionRate = sampler.isFull(inside) ? 0 : [1, 0, 0.5][number % 3]!
   for (const name of declared) {
-    const isIncluded = values.size < min || (values.size < max && sampler.random() < share && !sampler.skips())
+    const isIncluded =
+      values.size < min || (values.size < max && sampler.random() < inclusionRate && !sampler.shouldOmit())
     // Omit properties with a dependent schema, which the generator does not take into account.
-    if (isIncluded && !isObject(dependent.get(name))) add(name, optional)
+    if (isIncluded && !isObject(dependent.get(name))) add(name, generateOptional)
   }
   const isMap = declared.length === 0 && values.size === 0
   const size = Math.max(min, isMap ? Math.min(max, sampler.entries(inside)) : 0)
-  for (let tries = 0; values.size < size && tries < size * 3; tries++) add(sampleName(sampler, typed, inside), optional)
+  for (let tries = 0; values.size < size && tries < size * 3; tries++)
+    add(sampleName(sampler, typed, inside), generateOptional)
   // The order of the schema is easier to read.
   const order = new Set([...declared.filter((name) => values.has(name)), ...values.keys()])
   return Object.fromEntries([...order].map((name) => [name, values.get(name)]))
@@ -179,6 +181,6 @@ function sampleName(sampler: Sampler, typed: readonly TypedView[], position: Pos
   const rules = typed.flatMap(({ keywords: { propertyNames }, inner }) =>
     propertyNames === undefined ? [] : [inner(propertyNames)],
   )
-  const name = optional(sampler, rules, { ...position, words: '' })
+  const name = generateOptional(sampler, rules, { ...position, words: '' })
   return typeof name === 'string' ? name : plausibleText(sampler, ROOT)
 }

@@ -7,7 +7,7 @@ import type { Position, Sampler } from './sampler.ts'
 
 const TOKEN =
   /\[\^?(?:\[:\w+:\]|\\.|[^\]\\])*\]|\\[pP]\{\w+\}|\\x\w\w|\\.|\((?:\?P?<\w+>|\?[:=!])?|\{\d+,?\d*\}\??|[*+?]\??|./gsu
-const REPEAT = /^(?:[*+?]|\{(\d+)(,?)(\d*)\})/
+const QUANTIFIER = /^(?:[*+?]|\{(\d+)(,?)(\d*)\})/
 /** A class such as `[^,]` draws from the first alphabet that it overlaps. */
 const ALPHABETS = [
   'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789',
@@ -32,21 +32,25 @@ export function textForPattern(sampler: Sampler, pattern: string, position: Posi
         position,
         sampler
           .oneOf(choices)
-          .map((piece) => piece())
+          .map((fragment) => fragment())
           .join(''),
       )
   }
-  const repeated = (piece: Fragment): Fragment => {
-    const [sign, from, comma, to] = REPEAT.exec(tokens.at(-1) ?? '') ?? []
-    if (sign === undefined) return piece
+  const repeated = (fragment: Fragment): Fragment => {
+    const [quantifier, from, comma, to] = QUANTIFIER.exec(tokens.at(-1) ?? '') ?? []
+    if (quantifier === undefined) return fragment
     tokens.pop()
-    const low = from === undefined ? Number(sign === '+') : Number(from)
+    const low = from === undefined ? Number(quantifier === '+') : Number(from)
     const high =
-      sign === '?' ? 1 : comma === '' ? low : Math.min(low + MAX_EXTRA_REPEATS, Number(to || low + MAX_EXTRA_REPEATS))
+      quantifier === '?'
+        ? 1
+        : comma === ''
+          ? low
+          : Math.min(low + MAX_EXTRA_REPEATS, Number(to || low + MAX_EXTRA_REPEATS))
     return () => {
       const length = sampler.between(low, high)
       sampler.count(position, length)
-      return Array.from({ length }, piece).join('')
+      return Array.from({ length }, fragment).join('')
     }
   }
   return alternatives()()

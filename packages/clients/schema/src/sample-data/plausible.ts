@@ -27,20 +27,20 @@ const TOWN_FIELDS = [
   /\b(locale|lang|language)( code)?$/,
   /\b(time ?zone|tz)$/,
 ]
-const TIME =
+const TIME_FIELD =
   /(\b(at|ts|date|since|until|created|updated|modified|expires)|(?<!(response|processing|elapsed|wait|up|run|life) ?)time|timestamp)$/
-const BIRTH = /\b(birth|birthday|birthdate|born|dob)\b/
+const BIRTH_FIELD = /\b(birth|birthday|birthdate|born|dob)\b/
 
-type Text = (sampler: Sampler, position: Position) => string
+type TextGenerator = (sampler: Sampler, position: Position) => string
 
-const firstName: Text = (_, { personaSeed }) => FIRST_NAMES[personaSeed % FIRST_NAMES.length]!
-const lastName: Text = (_, { personaSeed }) => LAST_NAMES[personaSeed % LAST_NAMES.length]!
-const fullName: Text = (sampler, position) => `${firstName(sampler, position)} ${lastName(sampler, position)}`
-const login: Text = (sampler, position) => fullName(sampler, position).toLowerCase().replace(' ', '.')
-const isoTime: Text = (sampler, position) => new Date(plausibleTime(sampler, position)).toISOString()
-const url: Text = (sampler) => `https://example.com/${sampler.oneOf(WORDS)}/${sampler.between(1, 999)}`
-const among =
-  (choices: readonly string[]): Text =>
+const firstName: TextGenerator = (_, { personaSeed }) => FIRST_NAMES[personaSeed % FIRST_NAMES.length]!
+const lastName: TextGenerator = (_, { personaSeed }) => LAST_NAMES[personaSeed % LAST_NAMES.length]!
+const fullName: TextGenerator = (sampler, position) => `${firstName(sampler, position)} ${lastName(sampler, position)}`
+const login: TextGenerator = (sampler, position) => fullName(sampler, position).toLowerCase().replace(' ', '.')
+const isoTime: TextGenerator = (sampler, position) => new Date(plausibleTime(sampler, position)).toISOString()
+const url: TextGenerator = (sampler) => `https://example.com/${sampler.oneOf(WORDS)}/${sampler.between(1, 999)}`
+const pickFrom =
+  (choices: readonly string[]): TextGenerator =>
   (sampler) =>
     sampler.oneOf(choices)
 
@@ -63,17 +63,17 @@ const FORMATS = {
       .bytes(16)
       .toString('hex')
       .replace(/(.{8})(.{4}).(.{3}).(.{3})/, '$1-$2-4$3-a$4-'),
-} satisfies Record<string, Text>
+} satisfies Record<string, TextGenerator>
 
 /** The first match wins. */
-const TEXTS: readonly (readonly [RegExp, Text])[] = [
+const TEXT_GENERATORS: readonly (readonly [RegExp, TextGenerator])[] = [
   [/\be ?mail( address)?$/, FORMATS.email],
   [/^id$|\b(uuid|guid)$|\b(event|trace|request|session|correlation) id$/, FORMATS.uuid],
   [/\bid$/, (sampler, { words }) => `${words.split(' ').at(-2)!}-${sampler.between(1, 999)}`],
   [/\b(first|given) ?name$/, firstName],
   [/\b(last|family|sur) ?name$/, lastName],
   [/\b(user ?name|login|user)$/, login],
-  [/\b(product|item|article)( name)?$/, among(PRODUCTS)],
+  [/\b(product|item|article)( name)?$/, pickFrom(PRODUCTS)],
   [/\b(host|host ?name|domain|server)$/, FORMATS.hostname],
   [/\b(company|organization|vendor|brand)( name)?$/, (sampler, position) => `${lastName(sampler, position)} Ltd`],
   [/\bfile ?name$/, (sampler) => `${sampler.oneOf(WORDS)}.pdf`],
@@ -83,15 +83,15 @@ const TEXTS: readonly (readonly [RegExp, Text])[] = [
   [/\b(url|uri|link|website|referrer)$/, url],
   [/\b(street|address)( line)? ?\d?$/, (sampler) => `${sampler.between(1, 199)} ${sampler.oneOf(LAST_NAMES)} Street`],
   [/\b(date|day|birthday|birthdate|birth|dob)$/, FORMATS.date],
-  [TIME, isoTime],
-  [/\b(status|state)$/, among(['new', 'active', 'pending', 'done'])],
-  [/\bcolou?r$/, among(['red', 'green', 'blue', 'black'])],
+  [TIME_FIELD, isoTime],
+  [/\b(status|state)$/, pickFrom(['new', 'active', 'pending', 'done'])],
+  [/\bcolou?r$/, pickFrom(['red', 'green', 'blue', 'black'])],
   [
     /\b(sku|code|number|reference)$/,
     (sampler) => `${sampler.oneOf(['A', 'B', 'K'])}-${sampler.between(10_000, 99_999)}`,
   ],
   [/\bversion$/, (sampler) => `1.${sampler.between(0, 9)}.${sampler.between(0, 9)}`],
-  [/\b(description|comment|note|message|text|reason|title|summary)s?$/, among(SENTENCES)],
+  [/\b(description|comment|note|message|text|reason|title|summary)s?$/, pickFrom(SENTENCES)],
   [/\b(price|amount|total)$/, (sampler, position) => plausibleNumber(sampler, position, false).toFixed(2)],
   [/^$/, (sampler) => `${sampler.oneOf(WORDS)}${sampler.between(1, 999)}`],
 ]
@@ -103,10 +103,10 @@ export function plausibleText(sampler: Sampler, position: Position, format: unkn
   const words = position.words === 'name' ? `${position.owner} name` : position.words
   const column = TOWN_FIELDS.findIndex((pattern) => pattern.test(words))
   if (column !== -1) return TOWNS[position.personaSeed % TOWNS.length]![column]!
-  return (TEXTS.find(([pattern]) => pattern.test(words))?.[1] ?? among(WORDS))(sampler, position)
+  return (TEXT_GENERATORS.find(([pattern]) => pattern.test(words))?.[1] ?? pickFrom(WORDS))(sampler, position)
 }
 
-const NUMBERS: readonly (readonly [RegExp, low: number, high: number])[] = [
+const NUMBER_RANGES: readonly (readonly [RegExp, low: number, high: number])[] = [
   [/^id$/, 1, 9_999_999],
   [/\bage$/, 18, 80],
   [/\b(quantity|qty|count|rating|stars|priority|version|attempts|retries)$/, 1, 5],
@@ -126,21 +126,21 @@ const NUMBERS: readonly (readonly [RegExp, low: number, high: number])[] = [
 ]
 
 /** Fits into 32 bits. Non-integers have two decimal places. */
-export function plausibleNumber(sampler: Sampler, position: Position, isWhole: boolean): number {
-  if (isWhole && TIME.test(position.words)) return Math.floor(plausibleTime(sampler, position) / 1000)
-  const [, low = 1, high = 1000] = NUMBERS.find(([pattern]) => pattern.test(position.words)) ?? []
-  return isWhole ? sampler.between(low, high) : sampler.between(low * 100, high * 100) / 100
+export function plausibleNumber(sampler: Sampler, position: Position, isInteger: boolean): number {
+  if (isInteger && TIME_FIELD.test(position.words)) return Math.floor(plausibleTime(sampler, position) / 1000)
+  const [, low = 1, high = 1000] = NUMBER_RANGES.find(([pattern]) => pattern.test(position.words)) ?? []
+  return isInteger ? sampler.between(low, high) : sampler.between(low * 100, high * 100) / 100
 }
 
 /** A value for a 64-bit integer field. Timestamps are in epoch ms. */
 export function plausibleLong(sampler: Sampler, position: Position): number {
-  const isTime = TIME.test(position.words.replace(/ (ms|millis)$/, ''))
+  const isTime = TIME_FIELD.test(position.words.replace(/ (ms|millis)$/, ''))
   return isTime ? plausibleTime(sampler, position) : plausibleNumber(sampler, position, true)
 }
 
 /** Epoch ms, mostly within the last minute so that windowed applications accept the records. */
 export function plausibleTime(sampler: Sampler, { words }: Position): number {
-  if (BIRTH.test(words)) return sampler.now - sampler.between(18 * 365, 50 * 365) * DAY_MS
+  if (BIRTH_FIELD.test(words)) return sampler.now - sampler.between(18 * 365, 50 * 365) * DAY_MS
   const isLater = /\b(expires|expiry|expiration|due|until|end)\b/.test(words)
   return isLater ? sampler.now + sampler.between(1, 30) * DAY_MS : sampler.now - sampler.between(0, 60_000)
 }

@@ -46,7 +46,9 @@ function sampleMessage(sampler: Sampler, parsed: ParsedProto, message: ProtoMess
   const possible = message.field.filter((field) => field.label === LABEL.required || isSmall(field))
   const oneofs = Map.groupBy(possible, (field) => oneofOf(message, field))
   const chosen = new Set([...oneofs].flatMap(([name, fields]) => (name === null ? fields : [sampler.oneOf(fields)])))
-  const fields = possible.filter((field) => chosen.has(field) && !(field.proto3Optional === true && sampler.skips()))
+  const fields = possible.filter(
+    (field) => chosen.has(field) && !(field.proto3Optional === true && sampler.shouldOmit()),
+  )
   return Object.fromEntries(
     fields.map((field) => [
       sampler.copy(position, field.name),
@@ -63,11 +65,11 @@ function sampleField(
   position: Position,
 ): unknown {
   if (field.label !== LABEL.repeated) return sampleElement(sampler, parsed, field, position)
-  const places = Array.from({ length: sampler.entries(position) }, (_, at) => entryOf(position, at))
+  const positions = Array.from({ length: sampler.entries(position) }, (_, at) => entryOf(position, at))
   const [key, value] = mapEntry(message, field)?.field ?? []
-  if (key === undefined) return places.map((one) => sampleElement(sampler, parsed, field, one))
+  if (key === undefined) return positions.map((one) => sampleElement(sampler, parsed, field, one))
   return Object.fromEntries(
-    places.map((one) => [sampleElement(sampler, parsed, key, ROOT), sampleElement(sampler, parsed, value!, one)]),
+    positions.map((one) => [sampleElement(sampler, parsed, key, ROOT), sampleElement(sampler, parsed, value!, one)]),
   )
 }
 

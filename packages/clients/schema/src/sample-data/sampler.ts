@@ -40,19 +40,19 @@ export class SampleDataError extends Error {
 /** Beyond these limits, only required fields are generated. */
 const SOFT_LIMITS = { parts: 500, depth: 10, repeats: 2 }
 /** Hard limit on the number of nodes in a generated value. */
-export const MAX_PARTS = 20_000
+export const MAX_NODES = 20_000
 const MAX_DEPTH = 60
 /** For the names, symbols and constants of the schema. A small schema can repeat a long one thousands of times. */
 const MAX_COPIED_CHARACTERS = 1_000_000
-const BYTES_PER_PART = 16
+const BYTES_PER_NODE = 16
 const OMIT_PROBABILITY = 0.15
 
 export class Sampler {
   readonly now: number
   readonly random: () => number
   readonly #isComplete: boolean
-  #parts = 0
-  #copied = 0
+  #nodeCount = 0
+  #copiedCharacters = 0
 
   constructor({ random, now, isComplete }: SampleOptions) {
     this.random = random
@@ -61,30 +61,32 @@ export class Sampler {
   }
 
   get isExhausted(): boolean {
-    return this.#parts > MAX_PARTS || this.#copied > MAX_COPIED_CHARACTERS
+    return this.#nodeCount > MAX_NODES || this.#copiedCharacters > MAX_COPIED_CHARACTERS
   }
 
   /** Charges one node, plus its size in bytes, to the budget. Throws SampleDataError if a hard limit is exceeded. */
   count(position: Position, bytes = 0): void {
-    this.#parts += 1 + Math.floor(bytes / BYTES_PER_PART)
+    this.#nodeCount += 1 + Math.floor(bytes / BYTES_PER_NODE)
     if (position.depth > MAX_DEPTH) throw new SampleDataError(position, `needs more than ${MAX_DEPTH} levels`)
     if (this.isExhausted) throw new SampleDataError(position, 'makes the value too large')
   }
 
   /** Charges for a constant copied from the schema. Throws SampleDataError if the value grows too large. */
   copy<T>(position: Position, part: T): T {
-    this.#copied += JSON.stringify(part, null, 2).length
+    this.#copiedCharacters += JSON.stringify(part, null, 2).length
     if (this.isExhausted) throw new SampleDataError(position, 'makes the value too large')
     return part
   }
 
   /** True once a soft limit is reached, after which only required content is generated. */
   isFull({ depth, repeats }: Position): boolean {
-    return repeats >= SOFT_LIMITS.repeats || depth > SOFT_LIMITS.depth || (depth > 1 && this.#parts > SOFT_LIMITS.parts)
+    return (
+      repeats >= SOFT_LIMITS.repeats || depth > SOFT_LIMITS.depth || (depth > 1 && this.#nodeCount > SOFT_LIMITS.parts)
+    )
   }
 
   /** Decides whether an optional part is omitted. */
-  skips(): boolean {
+  shouldOmit(): boolean {
     return !this.#isComplete && this.random() < OMIT_PROBABILITY
   }
 

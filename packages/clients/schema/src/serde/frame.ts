@@ -4,8 +4,8 @@
  */
 import { ByteReader, ByteWriter } from '../bytes.ts'
 
-const WITH_ID = 0
-const WITH_GUID = 1
+const MAGIC_ID = 0
+const MAGIC_GUID = 1
 const ID_LENGTH = 4
 const GUID_LENGTH = 16
 const LONG_LENGTH = 8
@@ -30,7 +30,7 @@ export interface Frame {
 /** The wire format prefix that precedes the payload. */
 export function prefix({ id }: Pick<Registered, 'id'>, indexes: readonly number[] | null): Buffer {
   const out = new ByteWriter()
-  out.byte(WITH_ID)
+  out.byte(MAGIC_ID)
   out.int32(id)
   if (indexes !== null) writeIndexes(out, indexes)
   return out.finish()
@@ -39,7 +39,7 @@ export function prefix({ id }: Pick<Registered, 'id'>, indexes: readonly number[
 /** The value of the header. */
 export function header({ guid }: Registered, indexes: readonly number[] | null): Buffer {
   const out = new ByteWriter()
-  out.byte(WITH_GUID)
+  out.byte(MAGIC_GUID)
   out.raw(Buffer.from(guid.replaceAll('-', ''), 'hex'))
   if (indexes !== null) writeIndexes(out, indexes)
   return out.finish()
@@ -62,8 +62,8 @@ export function namedSchema(bytes: Buffer, headerValue: unknown): SchemaPayload 
 
 /** Like `namedSchema`, for bytes of unknown format. No registry assigns the id 0, but small longs begin with it. */
 export function detectSchema(bytes: Buffer, headerValue: unknown): SchemaPayload | null {
-  const named = namedSchema(bytes, headerValue)
-  return named !== null && 'id' in named.frame.schema && named.frame.schema.id === 0 ? null : named
+  const payload = namedSchema(bytes, headerValue)
+  return payload !== null && 'id' in payload.frame.schema && payload.frame.schema.id === 0 ? null : payload
 }
 
 /** True if Java's `LongSerializer` could have written the bytes. */
@@ -76,8 +76,8 @@ export function hasPlausibleId({ frame: { schema }, isInHeader }: SchemaPayload)
   return isInHeader || ('id' in schema && schema.id > 0 && schema.id < MAX_PLAUSIBLE_ID)
 }
 
-export function isLikelySchema(named: SchemaPayload): boolean {
-  return hasPlausibleId(named) && !mayBeLong(named)
+export function isLikelySchema(payload: SchemaPayload): boolean {
+  return hasPlausibleId(payload) && !mayBeLong(payload)
 }
 
 /** The id or GUID as a string. */
@@ -87,14 +87,14 @@ export function schemaKey(name: SchemaName): string {
 
 /** Returns null if the bytes name no schema. */
 export function frameOf(bytes: Buffer): Frame | null {
-  if (bytes[0] !== WITH_ID && bytes[0] !== WITH_GUID) return null
+  if (bytes[0] !== MAGIC_ID && bytes[0] !== MAGIC_GUID) return null
   const reader = new ByteReader(bytes)
   const magic = reader.byte()
-  if (magic === WITH_ID && reader.left >= ID_LENGTH) {
+  if (magic === MAGIC_ID && reader.left >= ID_LENGTH) {
     const id = bytes.readInt32BE(1)
     return { schema: { id }, rest: () => new ByteReader(bytes, 1 + ID_LENGTH) }
   }
-  if (magic !== WITH_GUID || reader.left < GUID_LENGTH) return null
+  if (magic !== MAGIC_GUID || reader.left < GUID_LENGTH) return null
   const guid = reader
     .raw(GUID_LENGTH)
     .toString('hex')

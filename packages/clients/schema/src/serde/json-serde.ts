@@ -3,7 +3,7 @@ import { SchemaError } from '../format.ts'
 import { type JsonSchema, jsonFormat } from '../json/json.ts'
 import { isPlainObject } from '../plain-object.ts'
 import { decodeValue } from './decode.ts'
-import { after, type Format, type SchemaSerde, SERDE_OPTIONS, type SerdeOptions, serde } from './serde.ts'
+import { andThen, type Format, type SchemaSerde, SERDE_OPTIONS, type SerdeOptions, serde } from './serde.ts'
 import {
   isStandardSchema,
   jsonSchemaOf,
@@ -53,15 +53,15 @@ export function json(schema: object | string, options: StandardSchemaOptions = {
     schemaType: 'JSON',
     schema: parseJsonSchema(options.jsonSchema ?? jsonSchemaOf(schema)),
     indexes: null,
-    encode: (value, context) => after(validatedJson(schema, value, context), (text) => Buffer.from(text)),
+    encode: (value, context) => andThen(validatedJson(schema, value, context), (text) => Buffer.from(text)),
     decode: ({ data }) => validateOrThrow(schema, parseForValidation(data.toString())),
   })
 }
 
 function validatingFormat(schema: JsonSchema): Format {
-  const checked = (value: unknown): unknown => {
-    const wrong = schema.violation(value)
-    if (wrong !== null) throw new TypeError(wrong)
+  const assertValid = (value: unknown): unknown => {
+    const problem = schema.violation(value)
+    if (problem !== null) throw new TypeError(problem)
     return value
   }
   return {
@@ -72,19 +72,19 @@ function validatingFormat(schema: JsonSchema): Format {
     encode: (value, { isInternal, topic }) => {
       const text = stringifyJson(value)
       if (isInternal === true) refuseChangedByJson(value, topic)
-      checked(parseJson(text))
+      assertValid(parseJson(text))
       return Buffer.from(text)
     },
-    decode: (framed) => checked(decodeValue(framed)),
+    decode: (framed) => assertValid(decodeValue(framed)),
   }
 }
 
 function parseJsonSchema(schema: object | string): JsonSchema {
-  const wrong = typeof schema === 'string' ? null : whyNoJsonSchema(schema)
-  if (wrong !== null) {
+  const problem = typeof schema === 'string' ? null : whyNoJsonSchema(schema)
+  if (problem !== null) {
     throw new SchemaError(
       'INVALID_SCHEMA',
-      `json() needs a Standard Schema, such as z.object({ ... }), or a JSON Schema, but ${wrong}. For JSON without a schema, use json() of ottla/client`,
+      `json() needs a Standard Schema, such as z.object({ ... }), or a JSON Schema, but ${problem}. For JSON without a schema, use json() of ottla/client`,
     )
   }
   return jsonFormat.parse(typeof schema === 'string' ? schema : JSON.stringify(schema), []) as JsonSchema

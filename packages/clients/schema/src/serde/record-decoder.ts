@@ -64,26 +64,26 @@ export class RecordDecoder {
   }
 
   /** Never rejects. */
-  async decode<T>(named: SchemaPayload, options: DecodeOptions<T>): Promise<DecodeResult<T>> {
-    return await this.decodeWith(await this.lookup(named), named, options)
+  async decode<T>(payload: SchemaPayload, options: DecodeOptions<T>): Promise<DecodeResult<T>> {
+    return await this.decodeWith(await this.lookup(payload), payload, options)
   }
 
   /** Takes the result of a lookup. It is synchronous with `keepsCiphertext`, because then no rule waits for a key. */
   decodeWith<T>(
     known: Lookup['result'],
-    named: SchemaPayload,
+    payload: SchemaPayload,
     options: DecodeOptions<T>,
   ): DecodeResult<T> | Promise<DecodeResult<T>> {
     const { read, mayBeBinary = options.part === 'key' } = options
-    const isAmbiguous = mayBeLong(named) || (mayBeBinary && !named.isInHeader)
+    const isAmbiguous = mayBeLong(payload) || (mayBeBinary && !payload.isInHeader)
     if (known instanceof SchemaError) {
-      const isPlain = isAmbiguous && this.#rulesOutSchema(known, named)
+      const isPlain = isAmbiguous && this.#rulesOutSchema(known, payload)
       return isPlain ? { kind: 'plain', schemaExists: false } : { kind: 'lookup-failed', error: known }
     }
     const succeeded = (writer: Framed): DecodeResult<T> => ({ kind: 'decoded', value: read(writer), writer })
     const failed = (error: unknown): DecodeResult<T> => classify(error as Error, isAmbiguous)
     try {
-      const stored = framed(named, known)
+      const stored = framed(payload, known)
       // Avro's decoder ignores trailing bytes, so it would accept most binary data.
       const isPlainAvro = known.schemaType === 'AVRO' && (known.ruleSet?.encodingRules?.length ?? 0) === 0
       if (isAmbiguous && isPlainAvro && mismatch(stored) !== null) return { kind: 'plain', schemaExists: true }
@@ -95,21 +95,21 @@ export class RecordDecoder {
   }
 
   /** Resolves to the schema, or to the reason why it is unavailable. */
-  async lookup(named: SchemaPayload): Promise<Lookup['result']> {
-    const cached = this.cached(named)
+  async lookup(payload: SchemaPayload): Promise<Lookup['result']> {
+    const cached = this.cached(payload)
     if (cached?.isFresh === true) return cached.result
     const outage = this.#outage
-    const lookup = outage !== null && this.#clock.monotonic() < outage.expiresAt ? outage : await this.#load(named)
-    if (lookup.result instanceof SchemaError) this.#failures.set(failureKey(named), lookup)
-    else this.#schemas.set(schemaKey(named.frame.schema), lookup.result)
+    const lookup = outage !== null && this.#clock.monotonic() < outage.expiresAt ? outage : await this.#load(payload)
+    if (lookup.result instanceof SchemaError) this.#failures.set(failureKey(payload), lookup)
+    else this.#schemas.set(schemaKey(payload.frame.schema), lookup.result)
     return lookup.result
   }
 
   /** The last result of `lookup`, for callers that cannot wait. */
-  cached(named: SchemaPayload): { readonly result: Lookup['result']; readonly isFresh: boolean } | undefined {
-    const known = this.#schemas.get(schemaKey(named.frame.schema))
+  cached(payload: SchemaPayload): { readonly result: Lookup['result']; readonly isFresh: boolean } | undefined {
+    const known = this.#schemas.get(schemaKey(payload.frame.schema))
     if (known !== undefined) return { result: known, isFresh: true }
-    const failure = this.#failures.get(failureKey(named))
+    const failure = this.#failures.get(failureKey(payload))
     return failure && { result: failure.result, isFresh: this.#clock.monotonic() < failure.expiresAt }
   }
 
@@ -133,16 +133,16 @@ export class RecordDecoder {
   }
 
   /** A registry that fails, or rejects the password, may well have the schema. */
-  #rulesOutSchema({ status }: SchemaError, named: SchemaPayload): boolean {
+  #rulesOutSchema({ status }: SchemaError, payload: SchemaPayload): boolean {
     const isRegistryAbsent = status === 403 || (status === null && !this.#hasLoadedSchema)
-    return status === 404 || (this.#isRegistryOptional && isRegistryAbsent && mayBeLong(named))
+    return status === 404 || (this.#isRegistryOptional && isRegistryAbsent && mayBeLong(payload))
   }
 }
 
 /** Longs probe ids that do not exist yet. Their misses must not hide a schema that is registered a moment later. */
-function failureKey(named: SchemaPayload): string {
-  const key = schemaKey(named.frame.schema)
-  return mayBeLong(named) ? `long ${key}` : key
+function failureKey(payload: SchemaPayload): string {
+  const key = schemaKey(payload.frame.schema)
+  return mayBeLong(payload) ? `long ${key}` : key
 }
 
 function classify(error: Error, isAmbiguous: boolean): DecodeResult<never> {

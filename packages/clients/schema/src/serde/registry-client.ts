@@ -53,14 +53,14 @@ export class RegistryClient {
   }
 
   /** Registers a schema idempotently. Without `autoRegister`, only looks it up. */
-  async register(subject: string, schemaType: string, schema: string, isNew: boolean): Promise<Registered> {
-    const path = `/subjects/${encodeURIComponent(subject)}${isNew ? '/versions' : ''}`
-    return await this.#once(`${path} ${schema}`, () => this.call<Registered>('POST', path, { schemaType, schema }))
+  async register(subject: string, schemaType: string, schema: string, autoRegister: boolean): Promise<Registered> {
+    const path = `/subjects/${encodeURIComponent(subject)}${autoRegister ? '/versions' : ''}`
+    return await this.#memoize(`${path} ${schema}`, () => this.call<Registered>('POST', path, { schemaType, schema }))
   }
 
   /** The subject's latest version, cached from the first call. null if there was none, or it had no rules. */
   async latestContract(subject: string): Promise<KnownSchema | null> {
-    return await this.#once(`latest ${subject}`, () => this.#latest(subject))
+    return await this.#memoize(`latest ${subject}`, () => this.#loadLatestContract(subject))
   }
 
   /** Bypasses the cache. Resolves to null if the subject has no version. */
@@ -80,7 +80,7 @@ export class RegistryClient {
 
   /** A GET whose first response is cached. */
   cached<T>(path: string): Promise<T> {
-    return this.#once(path, () => this.call<T>('GET', path))
+    return this.#memoize(path, () => this.call<T>('GET', path))
   }
 
   /** The id of the latest version of a subject, as it was at the first call. */
@@ -92,7 +92,7 @@ export class RegistryClient {
   /** The ids of all versions of a subject, including deleted ones. */
   async idsOf(subject: string): Promise<number[]> {
     const path = `/subjects/${encodeURIComponent(subject)}/versions`
-    return await this.#once(`ids ${path}`, async () => {
+    return await this.#memoize(`ids ${path}`, async () => {
       const ids: number[] = []
       for (const version of await this.call<number[]>('GET', `${path}?deleted=true`))
         ids.push((await this.call<StoredVersion>('GET', `${path}/${version}?deleted=true`)).id)
@@ -103,17 +103,17 @@ export class RegistryClient {
   /** Ids are scoped to a context, so a context-qualified `subject` changes the result. */
   async byId(id: number, subject = ''): Promise<KnownSchema> {
     const context = subject.startsWith(':.') ? `?subject=${encodeURIComponent(subject)}` : ''
-    return await this.#schema(`/schemas/ids/${id}${context}`)
+    return await this.#loadSchema(`/schemas/ids/${id}${context}`)
   }
 
   /** `version` is a number or `latest`. */
   async byVersion(subject: string, version: number | string): Promise<KnownSchema> {
-    return await this.#schema(`/subjects/${encodeURIComponent(subject)}/versions/${encodeURIComponent(version)}`)
+    return await this.#loadSchema(`/subjects/${encodeURIComponent(subject)}/versions/${encodeURIComponent(version)}`)
   }
 
   /** Finds the schema that a record names. */
   async schema(name: SchemaName): Promise<KnownSchema> {
-    return 'id' in name ? await this.byId(name.id) : await this.#schema(`/schemas/guids/${name.guid}`)
+    return 'id' in name ? await this.byId(name.id) : await this.#loadSchema(`/schemas/guids/${name.guid}`)
   }
 
   /** Throws SchemaError if the registry is unreachable or rejects the request. */
@@ -140,20 +140,20 @@ export class RegistryClient {
     )
   }
 
-  async #schema(path: string): Promise<KnownSchema> {
+  async #loadSchema(path: string): Promise<KnownSchema> {
     // The prefix avoids a collision with the cached raw response.
-    return await this.#once(`parsed ${path}`, async () => {
+    return await this.#memoize(`parsed ${path}`, async () => {
       const stored = await this.call<Stored>('GET', path)
       const { schema, schemaType = 'AVRO', references = [] } = stored
       const format = formats[schemaType]
       if (format === undefined)
         throw new SchemaError('INVALID_SCHEMA', `schemas of the type ${schemaType} are not supported`)
-      const needed = new Map<string, Stored>()
-      await this.#collect(references, needed)
+      const referenced = new Map<string, Stored>()
+      await this.#collectReferences(references, referenced)
       const own = writeRuleNames(stored)
-      const foreignRules = [...needed.values()].flatMap(writeRuleNames).filter((name) => !own.includes(name))
-      if ([stored, ...needed.values()].some(hasInlineRules)) foreignRules.push('confluent:rules')
-      const named = Array.from(needed, ([name, one]) => ({ name, schema: one.schema }))
+      const foreignRules = [...referenced.values()].flatMap(writeRuleNames).filter((name) => !own.includes(name))
+      if ([stored, ...referenced.values()].some(hasInlineRules)) foreignRules.push('confluent:rules')
+      const named = Array.from(referenced, ([name, one]) => ({ name, schema: one.schema }))
       const metadata = stored.metadata ?? undefined
       const ruleSet = stored.ruleSet ?? undefined
       return { schemaType, schema: format.parse(schema, named, true), references, metadata, ruleSet, foreignRules }
@@ -161,23 +161,23 @@ export class RegistryClient {
   }
 
   /** A latest version that Ottla cannot parse matters only if it has rules. */
-  async #latest(subject: string): Promise<KnownSchema | null> {
+  async #loadLatestContract(subject: string): Promise<KnownSchema | null> {
     const latest = await this.latestVersion(subject)
     return latest?.ruleSet ? await this.byId(latest.id, subject) : null
   }
 
-  async #collect(references: readonly Reference[], into: Map<string, Stored>): Promise<void> {
+  async #collectReferences(references: readonly Reference[], into: Map<string, Stored>): Promise<void> {
     for (const { name, subject, version } of references) {
       if (into.has(name)) continue
       const path = `/subjects/${encodeURIComponent(subject)}/versions/${version}?deleted=true`
       const found = await this.cached<Stored>(path)
-      await this.#collect(found.references ?? [], into)
+      await this.#collectReferences(found.references ?? [], into)
       into.set(name, found)
     }
   }
 
   /** Failures are not cached. */
-  #once<T>(key: string, load: () => Promise<T>): Promise<T> {
+  #memoize<T>(key: string, load: () => Promise<T>): Promise<T> {
     const known = this.#cache.get(key) as Promise<T> | undefined
     if (known !== undefined) return known
     const response = load()

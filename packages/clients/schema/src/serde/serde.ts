@@ -88,20 +88,20 @@ export interface Format extends KnownSchema {
 }
 
 /** Like `Promise.then`, but stays synchronous if `result` is not a promise. */
-export function after<A, B>(result: A | Promise<A>, next: (result: A) => B | Promise<B>): B | Promise<B> {
+export function andThen<A, B>(result: A | Promise<A>, next: (result: A) => B | Promise<B>): B | Promise<B> {
   return result instanceof Promise ? result.then(next) : next(result)
 }
 
 export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSerde<T, Input> {
-  const own = options.registry === undefined ? undefined : connectRegistry({ url: options.registry })
+  const override = options.registry === undefined ? undefined : connectRegistry({ url: options.registry })
   const sourceFor = (context: Context): SchemaSource =>
     sourceOf(
-      (context.registry?.isInMemory === true ? context.registry : own) ?? context.registry ?? noRegistry(context),
+      (context.registry?.isInMemory === true ? context.registry : override) ?? context.registry ?? noRegistry(context),
     )
   const subjectOf = ({ topic, part }: Context): string => options.subject ?? `${topic}-${part}`
   const idFor = (context: Context): WriterVersion | Promise<WriterVersion> => {
-    const isOurs = context.isInternal === true && options.subject === undefined
-    return sourceFor(context).idOf(subjectOf(context), format, options.register !== false || isOurs)
+    const isInternalSubject = context.isInternal === true && options.subject === undefined
+    return sourceFor(context).idOf(subjectOf(context), format, options.register !== false || isInternalSubject)
   }
   const bind = (context: Context): SerdeBinding => ({
     source: sourceFor(context),
@@ -111,36 +111,36 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
   })
   /** The error may quote a value. Only the registry knows whether that is a secret. */
   const throwRedacted = (error: unknown, context: Context): Promise<never> => {
-    const hasRegistry = (own ?? context.registry) !== undefined
-    const ruled = hasRegistry ? sourceFor(context).rulesOf(subjectOf(context), format) : {}
-    if (!(ruled instanceof Promise)) throw redactError(error, ruled)
-    return ruled.then((found) => Promise.reject(redactError(error, found) as Error))
+    const hasRegistry = (override ?? context.registry) !== undefined
+    const subjectRules = hasRegistry ? sourceFor(context).rulesOf(subjectOf(context), format) : {}
+    if (!(subjectRules instanceof Promise)) throw redactError(error, subjectRules)
+    return subjectRules.then((found) => Promise.reject(redactError(error, found) as Error))
   }
   return {
     definition: { schemaType: format.schemaType, text: format.schema.text, subject: options.subject },
     serialize: (value, context) =>
-      after(
+      andThen(
         orElse(
           () => format.encode(value, context),
           (error) => throwRedacted(error, context),
         ),
         (plain) =>
-          after(idFor(context), (id) =>
-            after(hasRules(id.known) ? withRules(plain, id, bind(context)) : plain, (data) =>
+          andThen(idFor(context), (id) =>
+            andThen(hasRules(id.known) ? withRules(plain, id, bind(context)) : plain, (data) =>
               withId(data, id, context, options, format),
             ),
           ),
       ),
     deserialize(bytes, context) {
       const { part, headers } = context
-      const named = namedSchema(bytes, headers?.[headerName(part)])
-      if (named === null)
+      const payload = namedSchema(bytes, headers?.[headerName(part)])
+      if (payload === null)
         throw new SchemaError(
           'WRONG_FORMAT',
           `the ${part} names no schema, so another application has written it without one`,
         )
-      return after(sourceFor(context).schema(named.frame.schema), (known) => {
-        if (known.schemaType === format.schemaType) return read(framed(named, known), bind(context)) as T
+      return andThen(sourceFor(context).schema(payload.frame.schema), (known) => {
+        if (known.schemaType === format.schemaType) return read(framed(payload, known), bind(context)) as T
         throw new SchemaError(
           'WRONG_FORMAT',
           `the record has a schema of the type ${known.schemaType}, not ${format.schemaType}`,
@@ -148,14 +148,14 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
       })
     },
     prepare: (context) =>
-      after(idFor(context), (id) =>
-        after(prepareRules(id, bind(context)), () => sourceFor(context).loadVersions(subjectOf(context))),
+      andThen(idFor(context), (id) =>
+        andThen(prepareRules(id, bind(context)), () => sourceFor(context).loadVersions(subjectOf(context))),
       ) as Promise<void> | undefined,
     prepareFor(bytes, context) {
       const frame = frameOf(bytes)
       if (frame === null) return undefined
       const source = sourceFor(context)
-      return after(source.schema(frame.schema), (known) => source.contracts?.prepare(known, 'READ')) as
+      return andThen(source.schema(frame.schema), (known) => source.contracts?.prepare(known, 'READ')) as
         | Promise<void>
         | undefined
     },
@@ -207,8 +207,8 @@ function read(stored: Framed, binding: SerdeBinding): unknown {
     )
   const rules = ruleContext(binding)
   const message = format.indexes && messageAt(format.schema as ProtobufSchema, format.indexes)
-  return after(migration, (migrate) =>
-    after(source.contracts!.read(stored, rules), (plain) =>
+  return andThen(migration, (migrate) =>
+    andThen(source.contracts!.read(stored, rules), (plain) =>
       migrate === null ? decode(plain) : migrate(plain, { known: format, message }, rules).then(decode),
     ),
   )
@@ -223,7 +223,7 @@ function prepareRules({ known }: WriterVersion, binding: SerdeBinding): Promise<
       String(migration['name']),
       'is a migration, but Streams state stores cannot wait for one',
     )
-  return after(contracts?.prepare(known, 'WRITE', ruleContext(binding)), () => contracts?.prepare(known, 'READ')) as
+  return andThen(contracts?.prepare(known, 'WRITE', ruleContext(binding)), () => contracts?.prepare(known, 'READ')) as
     | Promise<void>
     | undefined
 }

@@ -3,7 +3,7 @@ import { Decimal, mayLoseDigits, parseJson, stringifyJson } from '@ottla/base'
 import { toJsonSchema } from '@valibot/to-json-schema'
 import { SchemaError } from '../format.ts'
 import { isPlainObject } from '../plain-object.ts'
-import { after, type Context } from './serde.ts'
+import { andThen, type Context } from './serde.ts'
 
 interface Issue {
   readonly message: string
@@ -33,7 +33,7 @@ export function isStandardSchema(schema: unknown): schema is StandardSchema {
 }
 
 /** Confluent's serializers understand this draft in all their versions. */
-const TARGET = 'draft-07'
+const TARGET_DRAFT = 'draft-07'
 /** These libraries throw for a custom check unless they are told to leave it out. */
 const LIBRARY_OPTIONS: Readonly<Record<string, object>> = {
   arktype: { fallback: { predicate: ({ base }: { readonly base: object }) => base } },
@@ -43,9 +43,9 @@ const LIBRARY_OPTIONS: Readonly<Record<string, object>> = {
 function convertSchema(schema: StandardSchema, side: Side): object {
   const { vendor, jsonSchema } = schema['~standard'] as { readonly vendor: string; readonly jsonSchema?: Converters }
   const libraryOptions = LIBRARY_OPTIONS[vendor]
-  if (jsonSchema !== undefined) return jsonSchema[side]({ target: TARGET, libraryOptions })
+  if (jsonSchema !== undefined) return jsonSchema[side]({ target: TARGET_DRAFT, libraryOptions })
   if (vendor !== 'valibot' || !('kind' in schema)) throw new Error('it does not implement Standard JSON Schema')
-  return toJsonSchema(schema as never, { target: TARGET, typeMode: side, ...libraryOptions })
+  return toJsonSchema(schema as never, { target: TARGET_DRAFT, typeMode: side, ...libraryOptions })
 }
 
 /**
@@ -93,11 +93,11 @@ function withNumbers(value: unknown): unknown {
 
 /** Returns the output of the schema. Throws TypeError with the first issues. */
 export function validateOrThrow(schema: StandardSchema, value: unknown): unknown {
-  return after(validate(schema, value), (result) => {
+  return andThen(validate(schema, value), (result) => {
     if (result.issues === undefined) return result.value
     const described = Array.from(result.issues.slice(0, 3), ({ message, path = [] }) => {
-      const place = Array.from(path, (part) => String(typeof part === 'object' ? part.key : part)).join('.')
-      return place === '' ? message : `${place}: ${message}`
+      const location = Array.from(path, (part) => String(typeof part === 'object' ? part.key : part)).join('.')
+      return location === '' ? message : `${location}: ${message}`
     })
     throw new TypeError(`the value does not fit its schema: ${described.join('; ')}`)
   })
@@ -112,43 +112,43 @@ function validate(schema: StandardSchema, value: unknown): Result<unknown> | Pro
  * without unknown properties. If a transformation would change it again, it is the input.
  */
 export function validatedJson(schema: StandardSchema, value: unknown, context: Context): string | Promise<string> {
-  return after(validateOrThrow(schema, value), (output) => {
-    const textIfRead = (written: unknown): string | null | Promise<string | null> => {
+  return andThen(validateOrThrow(schema, value), (output) => {
+    const textIfRoundTrips = (written: unknown): string | null | Promise<string | null> => {
       const text = stringifyJson(written) as string | undefined
       if (text === undefined) return null
-      return after(validate(schema, parseForValidation(text)), (read) =>
-        !read.issues && isSame(read.value, output) ? text : null,
+      return andThen(validate(schema, parseForValidation(text)), (read) =>
+        !read.issues && isDeepEqual(read.value, output) ? text : null,
       )
     }
-    return after(textIfRead(output), (text) => {
+    return andThen(textIfRoundTrips(output), (text) => {
       if (text !== null) return text
       if (context.isInternal === true) {
         throw new TypeError(
           `the value would come back from "${context.topic}" as another one, because its schema transforms it or JSON does not have its type. Give the step another serde with \`{ ${context.part}: ... }\``,
         )
       }
-      return after(textIfRead(value), (given) => given ?? unreadable())
+      return andThen(textIfRoundTrips(value), (given) => given ?? throwNotRoundTrippable())
     })
   })
 }
 
-function unreadable(): never {
+function throwNotRoundTrippable(): never {
   throw new TypeError(
     'the value fits its schema, but its JSON would be read as another value. Use only types that JSON has, for example a string in place of a Date',
   )
 }
 
 /** Deep equality. A missing property is the same as an undefined one. */
-function isSame(one: unknown, other: unknown): boolean {
+function isDeepEqual(one: unknown, other: unknown): boolean {
   if (one === other) return true
   if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return false
   if (isPlainObject(one) && isPlainObject(other)) return hasSameProperties(one, other)
   if (one.constructor !== other.constructor) return false
-  if (one instanceof Map || one instanceof Set) return isSame([...one], [...(other as Set<unknown>)])
+  if (one instanceof Map || one instanceof Set) return isDeepEqual([...one], [...(other as Set<unknown>)])
   return 'toJSON' in one ? stringifyJson(one) === stringifyJson(other) : hasSameProperties(one, other)
 }
 
 function hasSameProperties(one: object, other: object): boolean {
   const [left, right] = [one, other] as Record<string, unknown>[]
-  return Object.keys({ ...one, ...other }).every((name) => isSame(left![name], right![name]))
+  return Object.keys({ ...one, ...other }).every((name) => isDeepEqual(left![name], right![name]))
 }

@@ -58,7 +58,7 @@ export const LogicalType = {
 
 /** Connect has no unions. A struct with this name has a field for each type, and only one of them is set. */
 export const UNION = 'io.confluent.connect.avro.Union'
-/** An enum is a string. The parameter with this name has the name of the enum, and each symbol has one below it. */
+/** An enum maps to a string. This parameter holds the enum's name, and prefixes one parameter per symbol. */
 export const ENUM = 'io.confluent.connect.avro.Enum'
 /** The parameter with the size of a `fixed` in a union. */
 export const FIXED_SIZE = 'connect.fixed.size'

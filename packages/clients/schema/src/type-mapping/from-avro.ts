@@ -3,7 +3,7 @@ import { decimalOf, timeUnitOf } from '../avro/logical.ts'
 import { type Avro, type Enum, type RecordType, shortName, type Union } from '../avro/types.ts'
 import { ENUM, FIXED_SIZE, LogicalType, UNION } from './connect-schema.ts'
 import { annotate, type DataType, Expansion, narrowInteger } from './data-type.ts'
-import { ENTRY, LOGICAL } from './to-avro.ts'
+import { AVRO_LOGICAL_TYPES, MAP_ENTRY_NAME } from './to-avro.ts'
 
 const UNNAMED = /^io\.confluent\.connect\.avro\.ConnectDefault\d*$/
 const RENAMED = { int: 'int32', long: 'int64', fixed: 'bytes' } as const
@@ -16,7 +16,7 @@ function typeOf(avro: Avro, expansion: Expansion): DataType {
   expansion.count()
   if (avro.kind === 'union') return unionOf(avro, expansion)
   const { props } = avro
-  const logicalName = Object.keys(LOGICAL).find((name) => LOGICAL[name] === props['logicalType'])
+  const logicalName = Object.keys(AVRO_LOGICAL_TYPES).find((name) => AVRO_LOGICAL_TYPES[name] === props['logicalType'])
   const digits = {
     scale: String(Number(props['scale'] ?? 0)),
     'connect.decimal.precision': String(Number(props['precision'])),
@@ -42,7 +42,7 @@ function structureOf(avro: Exclude<Avro, Union>, expansion: Expansion): DataType
   if (avro.kind === 'array') {
     const { items } = avro
     const isMap =
-      items.kind === 'record' && (items.name === ENTRY || items.props['connect.internal.type'] === 'MapEntry')
+      items.kind === 'record' && (items.name === MAP_ENTRY_NAME || items.props['connect.internal.type'] === 'MapEntry')
     return { kind: 'array', items: typeOf(items, expansion), isMap }
   }
   if (avro.kind === 'enum') return enums.get(avro) ?? enumOf(avro)

@@ -15,10 +15,10 @@ import {
 
 type Json = Readonly<Record<string, unknown>>
 
-const UNNAMED = 'io.confluent.connect.avro.ConnectDefault'
-export const ENTRY = 'io.confluent.connect.avro.MapEntry'
+const DEFAULT_RECORD_NAME = 'io.confluent.connect.avro.ConnectDefault'
+export const MAP_ENTRY_NAME = 'io.confluent.connect.avro.MapEntry'
 
-const SIMPLE: Readonly<Partial<Record<SchemaType, string>>> = {
+const PRIMITIVE_TYPES: Readonly<Partial<Record<SchemaType, string>>> = {
   int8: 'int',
   int16: 'int',
   int32: 'int',
@@ -30,7 +30,7 @@ const SIMPLE: Readonly<Partial<Record<SchemaType, string>>> = {
   bytes: 'bytes',
 }
 
-export const LOGICAL: Readonly<Record<string, string>> = {
+export const AVRO_LOGICAL_TYPES: Readonly<Record<string, string>> = {
   [LogicalType.decimal]: 'decimal',
   [LogicalType.date]: 'date',
   [LogicalType.time]: 'time-millis',
@@ -51,7 +51,7 @@ export function toAvroSchema(schema: Schema, options: AvroOptions): string {
 class Writer {
   readonly #names = new Set<string>()
   readonly #options: AvroOptions
-  #unnamed = 0
+  #unnamedCount = 0
 
   constructor(options: AvroOptions) {
     this.#options = options
@@ -84,7 +84,7 @@ class Writer {
     if (this.#names.has(name)) return name
     this.#names.add(name)
     if (size !== undefined) {
-      return { type: 'fixed', ...splitName(name), size: Number(size), ...sizeOf(schema), ...this.#props(schema) }
+      return { type: 'fixed', ...splitName(name), size: Number(size), ...decimalProps(schema), ...this.#props(schema) }
     }
     const symbols = Object.entries(parameters).flatMap(([key, symbol]) => (key.startsWith(`${ENUM}.`) ? symbol : []))
     return { type: 'enum', ...splitName(name), symbols }
@@ -102,15 +102,15 @@ class Writer {
         if (hasTextKeys(schema)) return { type: 'map', values: this.type(schema.values!), ...this.#props(schema) }
         return { type: 'array', items: this.#entry(schema), ...this.#props(schema) }
       default: {
-        const type = SIMPLE[schema.type]!
-        const props = { ...sizeOf(schema), ...this.#props(schema) }
+        const type = PRIMITIVE_TYPES[schema.type]!
+        const props = { ...decimalProps(schema), ...this.#props(schema) }
         return Object.keys(props).length === 0 ? type : { type, ...props }
       }
     }
   }
 
   #record(schema: Schema): unknown {
-    const name = validName(schema.name ?? this.#newName(UNNAMED))
+    const name = validName(schema.name ?? this.#newName(DEFAULT_RECORD_NAME))
     // A second definition of the same name is not allowed.
     if (this.#names.has(name)) return name
     this.#names.add(name)
@@ -127,22 +127,23 @@ class Writer {
 
   #entry({ keys, values }: Schema): Json {
     const fields = [this.#field('key', keys!), this.#field('value', values!)]
-    const name = this.#newName(ENTRY)
+    const name = this.#newName(MAP_ENTRY_NAME)
     return {
       type: 'record',
       ...splitName(name),
       fields,
-      ...(name === ENTRY ? {} : { 'connect.internal.type': 'MapEntry' }),
+      ...(name === MAP_ENTRY_NAME ? {} : { 'connect.internal.type': 'MapEntry' }),
     }
   }
 
   #newName(name: string): string {
-    this.#unnamed++
-    return this.#unnamed === 1 ? name : `${name}${this.#unnamed}`
+    this.#unnamedCount++
+    return this.#unnamedCount === 1 ? name : `${name}${this.#unnamedCount}`
   }
 
   #props({ type, name, version, parameters }: Schema): Json {
-    const logical = name !== undefined && Object.hasOwn(LOGICAL, name) ? { logicalType: LOGICAL[name] } : {}
+    const logical =
+      name !== undefined && Object.hasOwn(AVRO_LOGICAL_TYPES, name) ? { logicalType: AVRO_LOGICAL_TYPES[name] } : {}
     if (!this.#options.hasMetadata) return logical
     return {
       ...(version === undefined ? {} : { 'connect.version': version }),
@@ -154,7 +155,7 @@ class Writer {
   }
 }
 
-function sizeOf(schema: Schema): Json {
+function decimalProps(schema: Schema): Json {
   if (schema.name !== LogicalType.decimal) return {}
   return { scale: decimalScale(schema), precision: decimalPrecision(schema, 64) }
 }

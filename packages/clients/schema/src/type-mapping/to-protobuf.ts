@@ -14,7 +14,7 @@ interface ProtobufOptions {
 }
 
 /** The type of Protobuf, and the message that wraps it. */
-const SIMPLE: Readonly<Partial<Record<SchemaType, readonly [string, string]>>> = {
+const PRIMITIVE_TYPES: Readonly<Partial<Record<SchemaType, readonly [string, string]>>> = {
   int8: ['int32', 'Int32Value'],
   int16: ['int32', 'Int32Value'],
   int32: ['int32', 'Int32Value'],
@@ -42,7 +42,7 @@ export function timeMessage(kind: TimeKind, date: Date, nanos: number = date.get
 
 /** The text of a `.proto` file, and the name of its message. A primitive becomes the field `value` of a wrapper. */
 export function toProtobufSchema(schema: Schema, options: ProtobufOptions): { text: string; name: string } {
-  const wrapper = SIMPLE[schema.type]?.[1]
+  const wrapper = PRIMITIVE_TYPES[schema.type]?.[1]
   const root: Schema =
     wrapper === undefined
       ? schema
@@ -50,18 +50,20 @@ export function toProtobufSchema(schema: Schema, options: ProtobufOptions): { te
   const file = new ProtoFile(options)
   const lines: string[] = []
   const name = file.type(root, lines)
-  const space = namespaceOf(validName(root.name ?? ''))
+  const packageName = namespaceOf(validName(root.name ?? ''))
   const imports = [...file.imports].sort().map((path) => `import "${path}";`)
   return {
     name,
-    text: ['syntax = "proto3";', ...(space ? [`package ${space};`] : []), ...imports, ...lines, ''].join('\n'),
+    text: ['syntax = "proto3";', ...(packageName ? [`package ${packageName};`] : []), ...imports, ...lines, ''].join(
+      '\n',
+    ),
   }
 }
 
 class ProtoFile {
   readonly imports = new Set<string>()
   readonly #options: ProtobufOptions
-  #unnamed = 0
+  #unnamedCount = 0
 
   constructor(options: ProtobufOptions) {
     this.#options = options
@@ -76,11 +78,11 @@ class ProtoFile {
     }
     if (schema.type === 'struct')
       return this.#message(
-        shortName(validName(schema.name ?? `ConnectDefault${++this.#unnamed}`)),
+        shortName(validName(schema.name ?? `ConnectDefault${++this.#unnamedCount}`)),
         schema.fields!,
         lines,
       )
-    const simple = SIMPLE[schema.type]
+    const simple = PRIMITIVE_TYPES[schema.type]
     if (simple === undefined)
       throw new RangeError('Protobuf has no arrays or maps inside of others. Put a struct between them')
     if (schema.optional !== true || this.#options.nulls !== 'wrapper') return simple[0]
@@ -105,7 +107,7 @@ class ProtoFile {
     if (schema.type === 'array') return `repeated ${this.type(schema.items!, lines)}`
     if (schema.type === 'map') {
       if (this.#options.hasNativeMaps === true) return `map<string, ${this.type(schema.values!, lines)}>`
-      return `repeated ${this.#message(`ConnectDefault${++this.#unnamed}Entry`, entryFields(schema), lines)}`
+      return `repeated ${this.#message(`ConnectDefault${++this.#unnamedCount}Entry`, entryFields(schema), lines)}`
     }
     const name = this.type(schema, lines)
     return schema.optional === true && this.#options.nulls === 'optional' ? `optional ${name}` : name
