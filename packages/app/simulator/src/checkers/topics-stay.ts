@@ -22,10 +22,10 @@ export const topicsStay: Checker = {
         const mustExist = isKnown(creation, listing) && (deletion === undefined || deletion.invoked > completed)
         if (isDeleted && listed !== undefined) found.push(`${creation.topic} is listed although it was deleted`)
         if (mustExist && listed === undefined) found.push(`${creation.topic} is not listed although it was created`)
-        const { minVersion, most } = partitionCountBounds(history, creation, listing)
-        const count = listed?.leaderEpochs.length ?? minVersion
-        if (mustExist && (count < minVersion || count > most)) {
-          found.push(`${creation.topic} has ${count} partitions, expected ${minVersion} to ${most}`)
+        const { minCount, maxCount } = partitionCountBounds(history, creation, listing)
+        const count = listed?.leaderEpochs.length ?? minCount
+        if (mustExist && (count < minCount || count > maxCount)) {
+          found.push(`${creation.topic} has ${count} partitions, expected ${minCount} to ${maxCount}`)
         }
       }
     }
@@ -43,13 +43,13 @@ function partitionCountBounds(
   history: History,
   { topic, topicId, partitions }: CreateTopicOp,
   listing: Op<TopicsOp>,
-): { readonly minVersion: number; readonly most: number } {
+): { readonly minCount: number; readonly maxCount: number } {
   const expansions = history
     .of('create-partitions')
     .filter((op) => op.topic === topic && op.invoked < listing.completed)
   const acknowledged = expansions.filter((op) => op.topicId === topicId && op.outcome === 'ok' && isKnown(op, listing))
   return {
-    minVersion: Math.max(partitions, ...acknowledged.map((op) => op.partitions)),
-    most: Math.max(partitions, ...expansions.map((op) => op.partitions)),
+    minCount: Math.max(partitions, ...acknowledged.map((op) => op.partitions)),
+    maxCount: Math.max(partitions, ...expansions.map((op) => op.partitions)),
   }
 }

@@ -40,7 +40,7 @@ export interface CompactionResult {
 
 /** The log was closed or changed. The compaction can be repeated later. */
 class CompactionAbortedError extends Error {
-  override name = 'Interrupted'
+  override name = 'CompactionAbortedError'
 }
 
 const cursor = new RecordCursor()

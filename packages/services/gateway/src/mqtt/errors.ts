@@ -23,7 +23,7 @@ export const Reason = {
 } as const
 
 export class MqttError extends Error {
-  override name = 'Refusal'
+  override name = 'MqttError'
   readonly reason: number
 
   constructor(reason: number, message: string) {
