@@ -15,7 +15,7 @@ export const AREAS: Readonly<Record<string, Area>> = {
       'packages/cluster/tiering/src/read/remote-replica-log.ts',
     ],
     tests: ['packages/cluster/tiering/src/**/*.test.ts'],
-    minScore: 0,
+    minScore: 75,
   },
   mirror: {
     modules: [
@@ -23,7 +23,7 @@ export const AREAS: Readonly<Record<string, Area>> = {
       'packages/cluster/mirror/src/sync/{acls,promotion,switchover}.ts',
     ],
     tests: ['packages/cluster/mirror/src/**/*.test.ts'],
-    minScore: 0,
+    minScore: 91,
   },
   backup: {
     modules: [
@@ -32,12 +32,12 @@ export const AREAS: Readonly<Record<string, Area>> = {
       'packages/services/backup/src/{archive,transactions}.ts',
     ],
     tests: ['packages/services/backup/src/**/*.test.ts'],
-    minScore: 0,
+    minScore: 85,
   },
   acls: {
     modules: ['packages/core/protocol/src/acl-index.ts', 'packages/cluster/controller/src/acls/standard-authorizer.ts'],
     tests: ['packages/cluster/controller/src/acls/*.test.ts'],
-    minScore: 0,
+    minScore: 89,
   },
   http: {
     modules: [
@@ -50,11 +50,11 @@ export const AREAS: Readonly<Record<string, Area>> = {
       'packages/core/http/src/quota.test.ts',
       'packages/clients/service-kit/src/peer-authenticator.test.ts',
     ],
-    minScore: 0,
+    minScore: 77,
   },
   sasl: {
     modules: ['packages/cluster/dispatch/src/sasl/{oauthbearer,plain,scram,session}.ts'],
     tests: ['packages/cluster/dispatch/src/sasl/*.test.ts'],
-    minScore: 0,
+    minScore: 83,
   },
 }
