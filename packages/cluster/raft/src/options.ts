@@ -1,6 +1,6 @@
 import type { Durability, LogWorld } from '@ottla/log'
 
-/** Kafka's settings with Kafka's defaults. Sizes are in bytes, times in ms. */
+/** Kafka's settings and defaults, plus `durability`. Sizes are in bytes, times in ms. */
 export interface MetadataLogConfig {
   /** `metadata.log.segment.bytes`. */
   readonly segmentBytes: number

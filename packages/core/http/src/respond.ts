@@ -36,7 +36,7 @@ export function errorResponse({ status, code, message, headers }: HttpError): Re
   return jsonResponse(status, { error: { code, message }, error_code: status, message }, headers)
 }
 
-/** Resolves when the client has read the buffered part of the response, or has disconnected. */
+/** Resolves when the buffered response has been passed to the operating system, or the client has disconnected. */
 export function waitForDrain(outgoing: ServerResponse): Promise<void> {
   if (outgoing.destroyed || !outgoing.writableNeedDrain) return Promise.resolve()
   return new Promise((resolve) => {
