@@ -4,7 +4,7 @@ import { checkJsonSchemaSize } from '../size.ts'
 import { withBudget } from '../work.ts'
 import { jsonProblems } from './compatibility.ts'
 import { JsonDocument } from './document.ts'
-import { uncheckedKeyword } from './unchecked.ts'
+import { explainUncheckedKeyword } from './unchecked.ts'
 import { violation } from './validate.ts'
 import { type View, Views } from './view.ts'
 
@@ -33,7 +33,7 @@ export class JsonSchema implements Schema {
 
   /** Throws SchemaError if the schema has a keyword that cannot be checked. */
   refuseUnchecked(): void {
-    const reason = withBudget('parsing', () => uncheckedKeyword(this.document))
+    const reason = withBudget('parsing', () => explainUncheckedKeyword(this.document))
     if (reason !== null) throw new SchemaError('INVALID_SCHEMA', `the schema cannot be checked: ${reason}`)
   }
 

@@ -5,7 +5,7 @@ import { innerSchemas } from './keywords.ts'
 import { matches } from './pattern.ts'
 
 /** Explains which constraint cannot be validated, or returns null. */
-export function uncheckedKeyword(document: JsonDocument): string | null {
+export function explainUncheckedKeyword(document: JsonDocument): string | null {
   const reached = new Set([document.root].filter(isObject))
   try {
     for (const schema of reached) {

@@ -198,7 +198,10 @@ export class GroupShard implements Shard<GroupRecord> {
     }
     const existing = this.classicGroup(groupId)
     if (existing !== null) {
-      return this.#settleIfLoaded(existing, join(this.#scope, existing, joinOperation(request, context, reply), now))
+      return this.#skipSettlingIfRemoved(
+        existing,
+        join(this.#scope, existing, joinOperation(request, context, reply), now),
+      )
     }
     if (memberId !== '') {
       reply(joinError(ErrorCode.UNKNOWN_MEMBER_ID, memberId))
@@ -209,7 +212,7 @@ export class GroupShard implements Shard<GroupRecord> {
 
   sync(request: SyncGroupRequest, reply: SyncReply): Outcome {
     const group = this.classicGroup(request.groupId)
-    if (group !== null) return this.#settleIfLoaded(group, sync(this.#scope, group, request, reply))
+    if (group !== null) return this.#skipSettlingIfRemoved(group, sync(this.#scope, group, request, reply))
     const consumer = this.state.consumer.get(request.groupId)
     reply(
       consumer === undefined
@@ -474,7 +477,7 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   /** Skips `settled` if the group was deleted or the shard unloaded, which has already failed all pending requests. */
-  #settleIfLoaded(group: ClassicGroup, { records, settled }: Outcome): Outcome {
+  #skipSettlingIfRemoved(group: ClassicGroup, { records, settled }: Outcome): Outcome {
     if (settled === null) return { records, settled }
     return {
       records,

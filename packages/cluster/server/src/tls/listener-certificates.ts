@@ -17,9 +17,9 @@ export class ListenerCertificates {
   #config: BrokerConfig
   /** The dynamic configs in `#config`, as JSON. */
   #overridesJson = '[]'
-  /** The value of `#overridesJson` from which `#context` was read. It lags behind if the stores were unusable. */
+  /** The value of `#overridesJson` from which `#contextOptions` was read. It lags behind if the stores were unusable. */
   #appliedOverridesJson = '[]'
-  #context: SecureContextOptions
+  #contextOptions: SecureContextOptions
   #lastFingerprint: string
   #nextPollMs: number
 
@@ -30,7 +30,7 @@ export class ListenerCertificates {
     this.#listener = listener
     this.#clock = clock
     this.#logger = logger
-    this.#context = readStores(config, listener, clock.now())
+    this.#contextOptions = readStores(config, listener, clock.now())
     this.#lastFingerprint = this.#fingerprint()
     this.#nextPollMs = clock.monotonic() + POLL_INTERVAL_MS
     const exposedKeyFile = worldReadableKeyFile(config, listener)
@@ -43,7 +43,7 @@ export class ListenerCertificates {
   /** Returns the same object until the certificates change. */
   readonly context = (): SecureContextOptions => {
     if (this.#clock.monotonic() >= this.#nextPollMs) this.#reloadIfChanged()
-    return this.#context
+    return this.#contextOptions
   }
 
   /** Throws ConfigError if these dynamic configs of the node name certificates that must not be used. */
@@ -75,7 +75,7 @@ export class ListenerCertificates {
 
   #read(config: BrokerConfig): SecureContextOptions {
     const next = readStores(config, this.#listener, this.#clock.now())
-    checkReplacement(config, this.#listener, this.#context, next, this.#clock.now())
+    checkReplacement(config, this.#listener, this.#contextOptions, next, this.#clock.now())
     return next
   }
 
@@ -86,7 +86,7 @@ export class ListenerCertificates {
     if (state === this.#lastFingerprint) return
     this.#lastFingerprint = state
     try {
-      this.#context = this.#read(this.#config)
+      this.#contextOptions = this.#read(this.#config)
       this.#appliedOverridesJson = this.#overridesJson
       const files = storeFiles(this.#config, listener).join(',')
       this.#logger.log('info', 'new certificates are in use', { listener, files })
