@@ -1,4 +1,3 @@
-
 /** False also for a number above 2^53, because it may have lost digits. */
 export function fitsInteger(value: unknown, bits: number, isSigned = true): value is number | bigint {
   if (typeof value !== 'bigint' && !Number.isSafeInteger(value)) return false
