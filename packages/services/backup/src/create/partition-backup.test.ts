@@ -19,7 +19,7 @@ async function setUp() {
   const first = begin()
   await first.copyTo(2, () => {})
   const deleteBelow = (offset: number) => kafka.admin().topics.deleteRecords({ ...AT, offset })
-  return { begin, warn, deleteBelow, previous: first.saved(0, 2) }
+  return { kafka, begin, warn, deleteBelow, previous: first.saved(0, 2) }
 }
 
 it('continues the previous run only if the log still matches it', async () => {
@@ -61,4 +61,15 @@ it('limits the size of chunks, and fails if the log is truncated during the run'
   await copy.copyTo(4, () => {})
   expect(copy.saved(0, 4).chunks).toHaveLength(4)
   await expect(begin(5).copyTo(6, () => {})).rejects.toThrow('lost records')
+})
+
+it('records the transaction markers of a chunk, from which a restore decides open transactions', async () => {
+  const { kafka, begin } = await setUp()
+  const transaction = await kafka.producer({ transactionalId: 't' }).beginTransaction()
+  await transaction.send(AT.topic, { value: 'e' })
+  await transaction.commit()
+  await expect.poll(() => kafka.admin().offsets.list(AT, 'end'), { timeout: 60_000 }).toMatchObject([{ offset: 6 }])
+  const copy = begin()
+  await copy.copyTo(6, () => {})
+  expect(copy.saved(0, 6).chunks).toMatchObject([{ open: [], markers: [{ isCommit: true }] }])
 })
