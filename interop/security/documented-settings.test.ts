@@ -121,7 +121,9 @@ async function secureInit(name: string, hosts: readonly string[]): Promise<Clien
   const printed = await runOttla(['secure', 'init', ...hosts, '--dir', join(dir, name)])
   const starts = [...printed.matchAll(/cd (\S+) && .*ottla (start .*)/g)]
   if (starts.length !== hosts.length) throw new Error(`no commands for ${hosts.length} nodes: ${printed}`)
-  const children = starts.map(([, cwd, command]) => ottlaChild(command!.split(' '), cwd))
+  // Every generated cluster uses HTTP port 8080, and several clusters run at once here.
+  const anyHttpPort = ['--override', 'ottla.http.address=127.0.0.1:0']
+  const children = starts.map(([, cwd, command]) => ottlaChild([...command!.split(' '), ...anyHttpPort], cwd))
   nodes.push(...children)
   for (const child of children) {
     await until(

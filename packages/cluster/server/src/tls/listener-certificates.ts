@@ -17,7 +17,7 @@ export class ListenerCertificates {
   #config: BrokerConfig
   /** The dynamic configs in `#config`, as JSON. */
   #overridesJson = '[]'
-  /** The value of `#overridesJson` from which `#contextOptions` was read. It lags behind if the stores were unusable. */
+  /** The value of `#overridesJson` from which `#contextOptions` was read. It lags if the stores were unusable. */
   #appliedOverridesJson = '[]'
   #contextOptions: SecureContextOptions
   #lastFingerprint: string
