@@ -1,11 +1,10 @@
 /** `ottla mcp`: an MCP server for any Kafka cluster. */
-import { createHash, timingSafeEqual } from 'node:crypto'
 import { MetricRegistry } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import { hasNoSchemas } from '@ottla/client/internal'
 import { Console, SearchLimit } from '@ottla/console'
 import { startHttp } from '@ottla/host'
-import { hasCredentials } from '@ottla/host/login'
+import { hasCredentials, ServiceLogin } from '@ottla/host/login'
 import { CliError, ottlaCommand, ShutdownSignal, VERSION } from '@ottla/host/process'
 import { type McpOptions, mcpOverHttp, mcpOverStdio } from '@ottla/mcp'
 import { Masks, RegistryClient } from '@ottla/schema'
@@ -130,25 +129,25 @@ async function serveHttp(
   requestedPort: number,
   token: string | null,
 ): Promise<void> {
+  if (/\s/.test(token ?? '')) throw new CliError('OTTLA_MCP_TOKEN must not contain whitespace', { exitCode: 2 })
   const handler = mcpOverHttp(options)
-  const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
   const fetch = async (request: Request): Promise<Response> => {
     if (new URL(request.url).pathname !== '/mcp') return new Response('The MCP server is at /mcp\n', { status: 404 })
-    const sent = request.headers.get('authorization') ?? ''
-    if (token === null || timingSafeEqual(digest(sent), digest(`Bearer ${token}`))) return await handler.fetch(request)
-    const headers = { 'www-authenticate': 'Bearer' }
-    return new Response('Send OTTLA_MCP_TOKEN in the header `Authorization: Bearer TOKEN`\n', { status: 401, headers })
+    return await handler.fetch(request)
   }
+  const login = token === null ? null : ServiceLogin.forToken(token)
+  const app = login?.protectMcp({ fetch }) ?? { fetch }
   const metrics = new MetricRegistry()
   const http = await startHttp({
     host: HOST,
     port: requestedPort,
     metrics,
     notReady: options.console.notReady,
-    others: () => ({ fetch }),
+    others: () => app,
   })
   process.stdout.write(`MCP server: http://${HOST}:${http.address.port}/mcp\n`)
   await stop.requested
   await handler.close()
   await http.close()
+  await login?.close()
 }

@@ -11,6 +11,7 @@ import { basic, bearer, SECURED_WITH_OAUTH, startCluster } from './cluster.test-
 
 const EVENTUALLY = { timeout: 20_000 }
 const ADMIN = basic('admin')
+const MCP_TOKEN = 'sesame'
 const JSON_TYPE = { 'content-type': 'application/json' }
 const CLIENT_PROPERTIES = [
   'security.protocol=SASL_PLAINTEXT',
@@ -87,9 +88,11 @@ const CONTRACTS: readonly Contract[] = [
   },
 ]
 
-function spawn(cluster: RunningKafka, command: string, port = '0'): Ottla {
+function spawn(cluster: RunningKafka, command: string, port = '0', mcpToken = MCP_TOKEN): Ottla {
   const properties = CLIENT_PROPERTIES.flatMap((property) => ['-X', property])
-  const service = new Ottla([...command.split(' '), '-b', cluster.bootstrapServers, '--port', port, ...properties])
+  const service = new Ottla([...command.split(' '), '-b', cluster.bootstrapServers, '--port', port, ...properties], {
+    env: { OTTLA_MCP_TOKEN: mcpToken },
+  })
   onTestFinished(async () => {
     service.child.kill('SIGKILL')
     await service.ended
@@ -98,7 +101,7 @@ function spawn(cluster: RunningKafka, command: string, port = '0'): Ottla {
 }
 
 async function urlOf(service: Ottla): Promise<string> {
-  return /http:\S+/.exec(await service.says('\n'))![0]
+  return /http:\/\/[^\s/]+/.exec(await service.says('\n'))![0]
 }
 
 /** `admin` and `bob` have all permissions. */
@@ -122,8 +125,8 @@ async function statusOf(...args: Parameters<typeof send>): Promise<number> {
 }
 
 /** Withholds the last byte of the body. */
-function beginUpload(url: string, bytes: number): ClientRequest {
-  const headers = { ...JSON_TYPE, ...ADMIN, 'content-length': bytes + 1 }
+function beginUpload(url: string, bytes: number, credentials: object = ADMIN): ClientRequest {
+  const headers = { ...JSON_TYPE, ...credentials, 'content-length': bytes + 1 }
   const upload = request(url, { method: 'POST', headers }).on('error', () => {})
   upload.write(Buffer.alloc(bytes, ' '))
   return upload
@@ -186,6 +189,15 @@ describe.each(CONTRACTS)('$name', (contract) => {
     await expect.poll(() => statusOf(url + writePath, ADMIN, malformed), EVENTUALLY).toBe(400)
   })
 
+  it('describes its request bodies in OpenAPI', async () => {
+    const { url } = await start(command)
+    const { body } = await send(url + contract.openApiPath, ADMIN)
+    const schema = ['paths', contract.writePath, 'post', 'requestBody', 'content', 'application/json', 'schema']
+    expect(JSON.parse(body)).toHaveProperty([...schema, 'properties', contract.bodyField])
+  })
+})
+
+describe.each([...CONTRACTS, { name: 'MCP server', command: 'mcp' }])('$name', ({ command }) => {
   it('is ready only while it reaches a broker', async () => {
     const { cluster, url } = await start(command)
     await expect.poll(() => statusOf(`${url}/readyz`), EVENTUALLY).toBe(200)
@@ -196,19 +208,54 @@ describe.each(CONTRACTS)('$name', (contract) => {
     await expect.poll(() => statusOf(`${url}/readyz`), EVENTUALLY).toBe(200)
   })
 
-  it('describes its request bodies in OpenAPI', async () => {
-    const { url } = await start(command)
-    const { body } = await send(url + contract.openApiPath, ADMIN)
-    const schema = ['paths', contract.writePath, 'post', 'requestBody', 'content', 'application/json', 'schema']
-    expect(JSON.parse(body)).toHaveProperty([...schema, 'properties', contract.bodyField])
-  })
-
   it('does not start if its port is in use', async () => {
     const { cluster, url } = await start(command)
     const { port } = new URL(url)
     const second = spawn(cluster, command, port)
     await expect(urlOf(second)).rejects.toThrow(`port ${port} on 127.0.0.1 is in use`)
     expect((await second.ended).code).toBe(1)
+  })
+})
+
+// It speaks JSON-RPC, and has one static token instead of users.
+describe('MCP server', () => {
+  const agent = { authorization: `Bearer ${MCP_TOKEN}`, accept: 'application/json, text/event-stream' }
+  const intruder = { authorization: 'Bearer hunter2' }
+  const ping = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'ping' })
+
+  it('authenticates every request, and audits logins without their secrets', async () => {
+    const { url, service, cluster } = await start('mcp')
+    expect(await statusOf(`${url}/mcp`, agent, ping)).toBe(200)
+    for (const invalid of [{}, intruder, ADMIN, bearer('admin'), basic('token', MCP_TOKEN), basic('token', '')]) {
+      const rejected = await send(`${url}/mcp`, invalid, ping)
+      expect(rejected).toMatchObject({ status: 401, headers: { 'www-authenticate': 'Bearer' } })
+      expect(rejected.body).toContain('OTTLA_MCP_TOKEN')
+    }
+    expect(await statusOf(`${url}/mcp`, { ...agent, origin: 'https://evil.example' }, ping)).toBe(403)
+    await expect.poll(() => service.err, EVENTUALLY).toMatch(/logged in principal=Bearer:token .*login failed/s)
+    expect(service.err).not.toMatch(/hunter2|sesame|secret|eyJ/)
+    await expect(urlOf(spawn(cluster, 'mcp', '0', 'open sesame'))).rejects.toThrow('must not contain whitespace')
+  })
+
+  it('S28: throttles a repeated wrong token, without locking out the agent', async () => {
+    const { url } = await start('mcp')
+    await send(`${url}/mcp`, intruder, ping)
+    const guesses = Array.from({ length: 110 }, async () => {
+      expect(await statusOf(`${url}/mcp`, intruder, ping)).toBe(429)
+    })
+    await Promise.any(guesses)
+    expect(await statusOf(`${url}/mcp`, agent, ping)).toBe(200)
+  })
+
+  it('limits open requests', async () => {
+    const { url } = await start('mcp')
+    const statuses = new Set<number | undefined>()
+    const uploads = Array.from({ length: 101 }, () =>
+      beginUpload(`${url}/mcp`, 10, agent).on('response', ({ statusCode }) => statuses.add(statusCode)),
+    )
+    await expect.poll(() => [...statuses], EVENTUALLY).toEqual([429])
+    for (const upload of uploads) upload.destroy()
+    await expect.poll(() => statusOf(`${url}/mcp`, agent, ping), EVENTUALLY).toBe(200)
   })
 })
 

@@ -47,13 +47,22 @@ export async function readUsers(file: string): Promise<ListedUser[]> {
   throw new CliError(`--users ${file}: write a line NAME=PASSWORD for each user`, { exitCode: 2 })
 }
 
-export function createListVerifier(users: readonly ListedUser[]): Verify<ServiceUser> {
-  const hash = (text: string): Buffer => createHash('sha256').update(text).digest()
-  return (credentials) => {
-    if ('bearer' in credentials) return Promise.resolve(null)
+/** `token` is the only accepted bearer token. Its principal is fixed, so that no log contains a hash of it. */
+export function createListVerifier(users: readonly ListedUser[], token?: string): Verify<ServiceUser> {
+  return async (credentials) => {
+    if ('bearer' in credentials) {
+      const isValid = matchesSecret(credentials.bearer, token)
+      return isValid ? { principal: 'Bearer:token', mayRead: true, mayChange: true } : null
+    }
     const { name, password } = credentials
     const user = users.find((one) => one.name === name)
-    const isValid = timingSafeEqual(hash(password), hash(user?.password ?? '')) && user !== undefined
-    return Promise.resolve(isValid ? { principal: `User:${name}`, mayRead: true, mayChange: user.mayChange } : null)
+    const isValid = matchesSecret(password, user?.password)
+    return isValid ? { principal: `User:${name}`, mayRead: true, mayChange: user!.mayChange } : null
   }
+}
+
+/** Compares in constant time, even if there is no secret. */
+function matchesSecret(guess: string, secret: string | undefined): boolean {
+  const hash = (text: string): Buffer => createHash('sha256').update(text).digest()
+  return timingSafeEqual(hash(guess), hash(secret ?? '')) && secret !== undefined
 }

@@ -21,7 +21,9 @@ import { ServiceAudit } from './service-audit.ts'
 /** The registry verifies the ticket of a forwarded request itself. */
 const PEER: ServiceUser = { principal: '', mayRead: false, mayChange: false }
 
-type UserSource = { readonly users: readonly ListedUser[] } | { readonly clients: ClientPool; readonly topic: string }
+type UserSource =
+  | { readonly users: readonly ListedUser[]; readonly token?: string }
+  | { readonly clients: ClientPool; readonly topic: string }
 
 export class ServiceLogin {
   readonly #source: UserSource
@@ -30,7 +32,8 @@ export class ServiceLogin {
 
   private constructor(source: UserSource, proxies: readonly IpNetwork[], cookiePath = '/') {
     const clock = new NodeClock()
-    const verify = 'users' in source ? createListVerifier(source.users) : verifyAtCluster(source.clients, source.topic)
+    const verify =
+      'users' in source ? createListVerifier(source.users, source.token) : verifyAtCluster(source.clients, source.topic)
     this.#source = source
     this.#audit = new ServiceAudit(clock, 'users' in source ? source.users : [])
     this.#authenticator = new Authenticator({
@@ -75,6 +78,24 @@ export class ServiceLogin {
       principal: `User:${name}`,
       advice: `log in as ${name} with the password ${own === null ? password : 'of this user'}`,
     }
+  }
+
+  /** Accepts one static bearer token, and none of the cluster's users. */
+  static forToken(token: string): ServiceLogin {
+    return new ServiceLogin({ users: [], token }, [])
+  }
+
+  /** MCP clients expect a Bearer challenge instead of the request for a password. */
+  protectMcp(mcp: FetchHandler): FetchHandler {
+    const identify = (request: IncomingMessage) =>
+      this.#authenticator.identify(request).catch((error: unknown) => {
+        if (error instanceof HttpError && error.status === 401) {
+          error.message = 'Send OTTLA_MCP_TOKEN in the header `Authorization: Bearer TOKEN`'
+          error.headers['www-authenticate'] = 'Bearer'
+        }
+        throw error
+      })
+    return protectedApp('*', identify, this.#audit.sink(this.#authenticator)).all('*', (c) => mcp.fetch(c.req.raw))
   }
 
   protectConsole(webConsole: FetchHandler): FetchHandler {
