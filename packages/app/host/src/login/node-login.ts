@@ -15,6 +15,7 @@ export class NodeLogin {
     this.#node = node
     this.authenticator = new Authenticator({
       verify: async (credentials, address) => {
+        // A console is bound to its credentials, so it cannot follow token renewals. See docs/security.md.
         if ('bearer' in credentials) return null
         return (await node()?.users?.find(credentials.name, credentials.password, address)) ?? null
       },
