@@ -13,6 +13,7 @@ export class SourceOffsetCommitter {
   #committable = new Map<string, SourceOffset>()
   /** Resolves when all earlier records are stored. */
   #recordsAcknowledged: Promise<void> = Promise.resolve()
+  /** Not a mutex: a failed write must also fail all later writes and `close`, because its offsets are lost. */
   #pendingWrite: Promise<void> = Promise.resolve()
   #inFlight = 0
   #timer: Timer | null = null

@@ -1,4 +1,4 @@
-import type { Clock } from '@ottla/base'
+import { type Clock, drained, Mutex } from '@ottla/base'
 import type { AssignedPartition } from '../../consumer/assigned-partition.ts'
 import type { Batch as EngineBatch, RecordBatch } from '../../consumer/batch.ts'
 import { isNotMember, type OffsetAndMetadata } from '../../consumer/group/group-offsets.ts'
@@ -38,8 +38,7 @@ export interface HandlerContext {
 export class Handler {
   readonly #context: HandlerContext
   readonly #config: ConsumerRunConfig
-  /** Settles after the last background commit. It never rejects. */
-  #backgroundCommits: Promise<void> = Promise.resolve()
+  readonly #backgroundCommits = new Mutex()
   /** The progress of finished batches, queued for the next background commit. */
   readonly #queued: { readonly track: PartitionProgress; readonly release: () => void }[] = []
 
@@ -153,7 +152,7 @@ export class Handler {
   #commitInBackground(track: PartitionProgress): void {
     if (!isUncommitted(track)) return
     this.#queued.push({ track, release: this.#context.retain(track.assigned) })
-    if (this.#queued.length === 1) this.#backgroundCommits = this.#backgroundCommits.then(() => this.#commitQueued())
+    if (this.#queued.length === 1) void this.#backgroundCommits.runExclusive(() => this.#commitQueued())
   }
 
   async #commitQueued(): Promise<void> {
@@ -166,7 +165,7 @@ export class Handler {
   }
 
   async #commit(): Promise<void> {
-    await this.#backgroundCommits
+    await drained(this.#backgroundCommits)
     const { progress } = this.#context
     if (await this.#sendCommit(progress.uncommitted())) progress.resetDue()
   }
