@@ -9,6 +9,7 @@ import type { StorageRecoverOptions } from './commands/storage-recover.ts'
 import type { StorageRepairOptions } from './commands/storage-repair.ts'
 import type { DebugLogOptions } from './debug/debug-log.ts'
 import type { DevOptions } from './dev/dev-options.ts'
+import { collect } from './input/collect.ts'
 import { port } from './input/port.ts'
 import { addLazyCommands } from './lazy-commands.ts'
 
@@ -245,10 +246,6 @@ function addDebug(root: Command): void {
 
 function printLine(line: string): void {
   process.stdout.write(`${line}\n`)
-}
-
-function collect(value: string, before: readonly string[]): string[] {
-  return [...before, value]
 }
 
 function rejectAmbiguousPort(): never {

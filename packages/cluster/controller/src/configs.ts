@@ -2,6 +2,7 @@
 
 import { hasPlaceholder } from '@ottla/base'
 import {
+  alterList,
   type BrokerConfigLayers,
   brokerConfigOf,
   type ConfigDefinitions,
@@ -119,12 +120,7 @@ export class ConfigControl {
         `Can't ${append ? 'APPEND' : 'SUBTRACT'} to key ${change.name} because its type is not LIST.`,
       )
     }
-    const items = splitList(current ?? definition.defaultValue ?? '')
-    const operands = (change.value ?? '').split(',')
-    const changed = append
-      ? [...items, ...operands.filter((item) => !items.includes(item))]
-      : items.filter((item) => !operands.includes(item))
-    return [...new Set(changed)].join(',')
+    return alterList(current ?? definition.defaultValue ?? '', append ? 'append' : 'subtract', change.value ?? '')
   }
 
   #validateAndBuildRecords(
@@ -300,8 +296,4 @@ const NO_DEFINITIONS: ConfigDefinitions = new Map()
 
 function invalidRequest(message: string): ControllerError {
   return new ControllerError(ErrorCode.INVALID_REQUEST, message)
-}
-
-function splitList(text: string): string[] {
-  return text.split(',').filter((part) => part !== '')
 }

@@ -1,3 +1,4 @@
+export { alterList } from './configs/alter-list.ts'
 export { topicConfigs } from './configs/definitions.ts'
 export * from './configs/index.ts'
 export { AclsDelta, AclsImage, type StandardAcl, standardAclOf } from './image/acls.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { drained, KeyedMutex, Mutex } from './concurrency.ts'
+import { drained, KeyedMutex, Mutex, untilAborted } from './concurrency.ts'
 
 it('KeyedMutex serializes the tasks of one key only, and continues after a failure', async () => {
   const mutex = new KeyedMutex()
@@ -23,4 +23,14 @@ it('drained waits for earlier tasks, but not for later ones', async () => {
   void mutex.acquire()
   await barrier
   expect(finished).toBe(10)
+})
+
+it('untilAborted rejects whether the signal aborts before or during the wait', async () => {
+  const controller = new AbortController()
+  const endless = new Promise(() => {})
+  expect(await untilAborted(Promise.resolve(1), controller.signal)).toBe(1)
+  const waiting = untilAborted(endless, controller.signal)
+  controller.abort(new Error('cancelled'))
+  await expect(waiting).rejects.toThrow('cancelled')
+  await expect(untilAborted(endless, controller.signal, () => new Error('mapped'))).rejects.toThrow('mapped')
 })

@@ -64,3 +64,17 @@ export async function forEachConcurrently<T>(
   await Promise.all(Array.from({ length: concurrency }, worker))
   if (errors.length > 0) throw errors[0]
 }
+
+/** Settles like `work`, or rejects as soon as `signal` aborts, by default with its reason. The work continues. */
+export function untilAborted<T>(
+  work: Promise<T>,
+  signal: AbortSignal,
+  toError?: (signal: AbortSignal) => Error,
+): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const onAbort = (): void => reject(toError?.(signal) ?? (signal.reason as Error))
+    if (signal.aborted) onAbort()
+    else signal.addEventListener('abort', onAbort, { once: true })
+    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', onAbort))
+  })
+}

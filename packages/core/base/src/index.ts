@@ -7,7 +7,7 @@ export { BufferPool, PooledBuffer } from './buffer-pool.ts'
 export { ByAddress } from './by-address.ts'
 export { refuseChangedByJson } from './changed-by-json.ts'
 export { type Clock, scheduleAt, settledWithin, sleep, type Timer } from './clock.ts'
-export { drained, forEachConcurrently, KeyedMutex, Mutex, Semaphore } from './concurrency.ts'
+export { drained, forEachConcurrently, KeyedMutex, Mutex, Semaphore, untilAborted } from './concurrency.ts'
 export { CONFIG_OPTION, withConfigPath } from './config-option.ts'
 export {
   type ConfigReference,
@@ -111,6 +111,7 @@ export type {
 } from './sasl-options.ts'
 export { HIDDEN, hidePasswords, isSecretName } from './secrets.ts'
 export { SortedMap } from './sorted-map.ts'
+export { compareStrings, splitList } from './strings.ts'
 export { Timeline, TimelineMap, TimelineValue } from './timeline.ts'
 export { TimerQueue } from './timer-queue.ts'
 export { TokenBucket } from './token-bucket.ts'

@@ -5,7 +5,13 @@
  */
 import { readFile, realpath, stat } from 'node:fs/promises'
 import { join, sep } from 'node:path'
-import { type ConfigReference, configReferencesIn, hasPlaceholderCredential, parseProperties } from '@ottla/base'
+import {
+  type ConfigReference,
+  configReferencesIn,
+  hasPlaceholderCredential,
+  parseProperties,
+  splitList,
+} from '@ottla/base'
 
 type Properties = ReadonlyMap<string, string>
 
@@ -232,11 +238,4 @@ export async function readConfigFile(path: string): Promise<string> {
   const stats = await stat(path)
   if (stats.isFile() && stats.size <= MAX_FILE_BYTES) return await readFile(path, 'utf8')
   throw Object.assign(new Error(`${path} is not a regular file of at most 1 MiB`), { code: 'not a small file' })
-}
-
-function splitList(list: string): string[] {
-  return list
-    .split(',')
-    .map((item) => item.trim())
-    .filter((item) => item !== '')
 }

@@ -12,6 +12,7 @@ import {
   type PooledBuffer,
   type Random,
   type Timer,
+  untilAborted,
 } from '@ottla/base'
 import { type AnyMessageType, errorInfo, type RequestType } from '@ottla/protocol'
 import type { ReadBuffer } from './frame-reader.ts'
@@ -456,12 +457,4 @@ function isProtocolMismatch(error: unknown): error is NetworkError {
 
 function closedLocallyError(): NetworkError {
   return new NetworkError('the connection was closed here', 'EPIPE')
-}
-
-function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const onAbort = (): void => reject(signal.reason as Error)
-    signal.addEventListener('abort', onAbort, { once: true })
-    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', onAbort))
-  })
 }

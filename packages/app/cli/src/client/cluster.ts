@@ -1,10 +1,12 @@
 /** Connection options and client setup shared by all commands that use a cluster. */
+
 import { Kafka, type KafkaError, type KafkaOptions } from '@ottla/client'
 import { anyBroker } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import { resolveOwnReferences } from '@ottla/io-node/config-providers'
 import { MetadataRequestType } from '@ottla/protocol'
 import type { Command } from 'commander'
+import { collect } from '../input/collect.ts'
 import { parseKeyValues } from '../input/key-values.ts'
 import { DEFAULT_CLUSTER } from './default-cluster.ts'
 import { kafkaOptionsOf } from './properties.ts'
@@ -25,10 +27,6 @@ export function withCluster(command: Command): Command {
     .option('-X <key=value>', 'a client property of Java or librdkafka; may be repeated', collect, [])
     .option('--config <file>', 'a file with client properties')
     .option('--profile <name>', 'a cluster from `ottla profile ls`')
-}
-
-export function collect(value: string, before: readonly string[] = []): string[] {
-  return [...before, value]
 }
 
 /** Runs `work` with a client and closes it. */

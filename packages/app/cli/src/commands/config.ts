@@ -4,9 +4,10 @@ import { similar } from '@ottla/base/similar'
 import type { ConfigResource, Kafka } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
+import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
+import { collect } from '../input/collect.ts'
 import { parseKeyValues, resolveUnits } from '../input/key-values.ts'
 
 export function config(command: Command): void {

@@ -2,10 +2,11 @@
 
 import type { ConnectorStatus } from '@ottla/client/connect-rest'
 import type { Command } from 'commander'
-import { collect, withCluster } from '../client/cluster.ts'
+import { withCluster } from '../client/cluster.ts'
 import { YES_IS_ACCEPTED } from '../client/confirm.ts'
 import { callWorker, type WorkerOptions, withWorker } from '../client/connect-worker.ts'
 import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import { collect } from '../input/collect.ts'
 import { addCreate } from './connect-create.ts'
 import type { ConnectStartOptions } from './connect-start.ts'
 

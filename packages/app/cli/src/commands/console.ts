@@ -7,8 +7,9 @@ import { hasCredentials, ServiceLogin } from '@ottla/host/login'
 import { ottlaCommand, ShutdownSignal } from '@ottla/host/process'
 import { lineLogger, NodeClock, searchLimitOf } from '@ottla/server'
 import type { Command } from 'commander'
-import { collect, resolveCluster, withCluster, withKafka } from '../client/cluster.ts'
+import { resolveCluster, withCluster, withKafka } from '../client/cluster.ts'
 import { type ChosenCluster, type ClusterChoice, selectClusters } from '../client/console-clusters.ts'
+import { collect } from '../input/collect.ts'
 import { port } from '../input/port.ts'
 
 interface ConsoleOptions extends ClusterChoice {

@@ -4,13 +4,14 @@ import type { ConsumerRecord, TopicPartition } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
-import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
+import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { parseRange, RANGE_HELP, resolveRange } from '../client/offset-range.ts'
 import { readAsGroup, writeOut } from '../client/read-range.ts'
 import { FORMAT_HELP, recordFormat } from '../client/record-format.ts'
 import { recordToJson } from '../client/record-json.ts'
 import { SchemaRecords } from '../client/schema-records.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
+import { collect } from '../input/collect.ts'
 
 interface ConsumeOptions extends ClusterOptions {
   readonly offset: string

@@ -2,11 +2,12 @@
 import { Pattern } from '@ottla/base/pattern'
 import { CliError } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
-import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
+import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
 import { type Columns, note, type OutputOptions, pluralize, printRows, table, withOutput } from '../client/print.ts'
 import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
 import { planErasure, type Step } from '../erase/plan.ts'
+import { collect } from '../input/collect.ts'
 
 interface Options extends ClusterOptions, RegistryOption, OutputOptions, ConfirmOptions {
   readonly topics: string

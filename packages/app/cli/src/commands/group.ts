@@ -2,11 +2,12 @@
 import { type GroupMember, type Kafka, type PartitionLag, partial, type ResetTarget } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
+import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
 import { durationOf, POSITION_HELP, parsePosition } from '../client/offset-position.ts'
 import { formatDuration, note, type OutputOptions, print, printRows, table, withOutput } from '../client/print.ts'
 import { withGroupSuggestions, withTopicSuggestions } from '../client/suggest.ts'
+import { collect } from '../input/collect.ts'
 
 export function group(command: Command): void {
   command.description('consumer groups: members, lag and offsets').addHelpText('after', EXAMPLES)

@@ -2,11 +2,12 @@
 import type { CompressionName, Kafka, ProducerRecord } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
-import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
+import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { note, pluralize } from '../client/print.ts'
 import { recordFromJson } from '../client/record-json.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
 import type { TopicSchemas } from '../client/topic-schemas.ts'
+import { collect } from '../input/collect.ts'
 import { parseKeyValues } from '../input/key-values.ts'
 import { linesOf } from '../input/lines.ts'
 

@@ -3,9 +3,10 @@
 import { CliError } from '@ottla/host/process'
 import { type CatalogEntry, checkedEntry, NO_ENTRY, readCatalog, writeCatalog } from '@ottla/platform'
 import type { Command } from 'commander'
-import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
+import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { type OutputOptions, printRows, withOutput } from '../client/print.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
+import { collect } from '../input/collect.ts'
 
 interface CatalogOptions extends ClusterOptions, OutputOptions {
   readonly owner?: string

@@ -5,7 +5,7 @@ import { type Kafka, type NewTopic, partial, type TopicInfo } from '@ottla/clien
 import { CliError } from '@ottla/host/process'
 import { type BackupReport, readBackups } from '@ottla/platform'
 import type { Command } from 'commander'
-import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
+import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
 import { POSITION_HELP, parsePosition } from '../client/offset-position.ts'
 import {
@@ -21,6 +21,7 @@ import {
 } from '../client/print.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
 import { readTiers, TIER_COLUMNS, type TierUsage } from '../client/tiers.ts'
+import { collect } from '../input/collect.ts'
 import { parseKeyValues, resolveUnits } from '../input/key-values.ts'
 import { addConfig } from './config.ts'
 import { addCatalog } from './topic-catalog.ts'

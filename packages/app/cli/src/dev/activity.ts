@@ -3,6 +3,7 @@
 import { LruCache } from '@ottla/base'
 import type { BrokerEvents } from '@ottla/broker'
 import { escapeControls } from '@ottla/server'
+import { pluralize } from '../client/print.ts'
 import { notServedLines } from '../node/not-served.ts'
 
 /** The minimum interval between lines about the same client. */
@@ -34,10 +35,6 @@ export function activityLines(write: (line: string) => void, now: () => number):
         print(`group ${quoted(groupId)} formed: ${pluralize(members, 'member')}, generation ${generation}`)
     },
   }
-}
-
-function pluralize(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? '' : 's'}`
 }
 
 function quoted(text: string): string {

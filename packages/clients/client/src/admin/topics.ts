@@ -1,4 +1,4 @@
-import { type OptionRules, option, type Uuid, ZERO_UUID } from '@ottla/base'
+import { compareStrings, type OptionRules, option, type Uuid, ZERO_UUID } from '@ottla/base'
 import {
   CreatePartitionsRequestType,
   type CreateTopicsRequest,
@@ -77,7 +77,7 @@ export class Topics {
     const topics = await this.#engine.allTopics(options)
     return topics
       .filter((topic) => options.internal === true || !topic.isInternal)
-      .sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0))
+      .sort((a, b) => compareStrings(a.name, b.name))
   }
 
   /**

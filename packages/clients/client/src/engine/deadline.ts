@@ -1,4 +1,4 @@
-import { backoffMs, type Clock, type Random } from '@ottla/base'
+import { backoffMs, type Clock, type Random, sleep } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import { KafkaError } from '../errors.ts'
 
@@ -54,7 +54,8 @@ export class Deadline {
   async backOff(): Promise<boolean> {
     const delayMs = backoffMs(this.#attempts++, BACKOFF_MS, MAX_BACKOFF_MS, this.#random)
     if (delayMs >= this.leftMs) return false
-    await abortableSleep(this.#clock, delayMs, this.signal)
+    await sleep(this.#clock, delayMs, this.signal)
+    throwIfAborted(this.signal)
     return true
   }
 }
@@ -75,29 +76,4 @@ export function throwIfAborted(signal: AbortSignal | undefined): void {
 
 export function abortedError(signal: AbortSignal): KafkaError {
   return new KafkaError('ABORTED', 'the caller stopped waiting (its AbortSignal fired)', { cause: signal.reason })
-}
-
-/** Waits for work, but only until the signal aborts. The work itself continues. */
-export function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const onAbort = (): void => reject(abortedError(signal))
-    signal.addEventListener('abort', onAbort, { once: true })
-    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', onAbort))
-  })
-}
-
-/** Resolves after `delayMs`. Rejects when the signal aborts. */
-export function abortableSleep(clock: Clock, delayMs: number, signal: AbortSignal | undefined): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const onAbort = (): void => {
-      timer.cancel()
-      reject(abortedError(signal!))
-    }
-    const timer = clock.schedule(delayMs, () => {
-      signal?.removeEventListener('abort', onAbort)
-      resolve()
-    })
-    if (signal?.aborted === true) onAbort()
-    else signal?.addEventListener('abort', onAbort, { once: true })
-  })
 }

@@ -1,7 +1,7 @@
-import { option, type RegistryConnection } from '@ottla/base'
+import { option, type RegistryConnection, untilAborted } from '@ottla/base'
 import { checkOptions } from '../check-options.ts'
 import { NO_HEADERS } from '../consumer/record.ts'
-import { abortedError, untilAborted } from '../engine/deadline.ts'
+import { abortedError } from '../engine/deadline.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import { SEND_OPTIONS } from '../option-names.ts'
@@ -182,7 +182,7 @@ export class Producer {
     }
     if (signal?.aborted === true) return Promise.reject(abortedError(signal))
     const added = this.#add(topic, records, options)
-    return signal === undefined ? added : untilAborted(added, signal)
+    return signal === undefined ? added : untilAborted(added, signal, abortedError)
   }
 
   #add<K, V>(

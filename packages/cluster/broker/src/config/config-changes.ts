@@ -5,6 +5,7 @@
 
 import { ConfigOperation } from '@ottla/controller'
 import {
+  alterList,
   brokerConfigOf,
   ConfigError,
   ConfigResolver,
@@ -125,20 +126,13 @@ export function changedBrokerConfigs(
     if (configOperation === ConfigOperation.SET) after.set(key, value)
     const definition = brokerConfigOf(key)
     if (definition?.type !== 'list') continue
-    const items = splitList(after.get(key) ?? definition.defaultValue ?? '')
-    const operands = splitList(value)
-    if (configOperation === ConfigOperation.APPEND) after.set(key, [...new Set([...items, ...operands])].join(','))
-    if (configOperation === ConfigOperation.SUBTRACT) {
-      after.set(key, items.filter((item) => !operands.includes(item)).join(','))
-    }
+    const current = after.get(key) ?? definition.defaultValue ?? ''
+    if (configOperation === ConfigOperation.APPEND) after.set(key, alterList(current, 'append', value))
+    if (configOperation === ConfigOperation.SUBTRACT) after.set(key, alterList(current, 'subtract', value))
   }
   return after
 }
 
 function keyOf({ resourceType, resourceName }: ConfigResourceKey): string {
   return `${resourceType}:${resourceName}`
-}
-
-function splitList(text: string): string[] {
-  return text.split(',').filter((part) => part !== '')
 }

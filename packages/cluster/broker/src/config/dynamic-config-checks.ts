@@ -3,6 +3,7 @@
  * limits must match each other, and directories must exist. Kafka rejects the same changes with the same error code.
  * The messages are Ottla's own and say what to do.
  */
+import { splitList } from '@ottla/base'
 import {
   BrokerConfig,
   type BrokerConfigLayers,
@@ -170,10 +171,6 @@ function number(values: BrokerConfigValues, name: string): number {
 function atLeast(values: BrokerConfigValues, name: string, min: number): boolean {
   const text = values.brokerValue(name)
   return text === null || Number(text) >= min
-}
-
-function splitList(text: string | null): string[] {
-  return (text ?? '').split(',').flatMap((item) => (item.trim() === '' ? [] : [item.trim()]))
 }
 
 function require(condition: boolean, message: string): void {

@@ -1,4 +1,5 @@
 /** The settings of the coordinators, from the configs of the broker and of each group. */
+import { splitList } from '@ottla/base'
 import type { GroupConfig, ShareCoordinator, TransactionConfig } from '@ottla/coordinator'
 import { type BrokerConfig, ConfigResourceType } from '@ottla/metadata'
 import type { MetadataView } from '../cluster/metadata-view.ts'
@@ -69,10 +70,7 @@ function streamsGroupConfig(config: BrokerConfig, metadata: MetadataView): Group
         assignmentIntervalMs: value('assignment.interval.ms'),
         initialRebalanceDelayMs: value('initial.rebalance.delay.ms'),
         standbyReplicas: value('num.standby.replicas'),
-        rackAwareTags: text('rack.aware.assignment.tags')
-          .split(',')
-          .map((tag) => tag.trim())
-          .filter((tag) => tag !== ''),
+        rackAwareTags: splitList(text('rack.aware.assignment.tags')),
         taskOffsetIntervalMs: value('task.offset.interval.ms'),
         acceptableRecoveryLag: value('acceptable.recovery.lag'),
       }

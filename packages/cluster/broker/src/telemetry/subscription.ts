@@ -1,6 +1,6 @@
 /** Resolves a client's subscription: the union of all `client-metrics` resources whose patterns match the client. */
 
-import { crc32c, type Uuid } from '@ottla/base'
+import { crc32c, splitList, type Uuid } from '@ottla/base'
 import { Pattern, PatternError } from '@ottla/base/pattern'
 import { type ConfigResolver, ConfigResourceType, type MetadataImage } from '@ottla/metadata'
 
@@ -56,11 +56,4 @@ function matches(pattern: string, client: ClientProperties): boolean {
     if (error instanceof PatternError) return false
     throw error
   }
-}
-
-function splitList(text = ''): string[] {
-  return text
-    .split(',')
-    .map((part) => part.trim())
-    .filter((part) => part !== '')
 }

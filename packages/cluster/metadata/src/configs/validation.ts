@@ -62,7 +62,10 @@ export function validateClientMetricsConfigs(
   if (interval !== undefined && (Number(interval) < 100 || Number(interval) > 3_600_000)) {
     throw refused(`Invalid value ${interval} for interval.ms, interval must be between 100 and 3600000 (1 hour)`)
   }
-  for (const pattern of splitList(configs.get('match'))) {
+  const match = configs.get('match')?.trim() ?? ''
+  if (match === '') return
+  // An empty item is an error here, so `splitList` does not apply.
+  for (const pattern of match.split(',').map((item) => item.trim())) {
     const [name = '', expression, ...more] = pattern.split('=')
     const isPair = expression !== undefined && more.length === 0
     if (!isPair || !CLIENT_MATCH_KEYS.has(name.trim()) || !isValidPattern(expression.trim())) {
@@ -151,8 +154,4 @@ function validateAll(definitions: ConfigDefinitions, configs: ReadonlyMap<string
     if (!definitions.has(name)) throw new ConfigError(`Unknown ${kind} config name: ${name}`)
   }
   for (const [name, text] of configs) parseConfigValue(definitions.get(name)!, text)
-}
-
-function splitList(text: string | undefined): string[] {
-  return text === undefined || text.trim() === '' ? [] : text.trim().split(/\s*,\s*/)
 }

@@ -1,6 +1,7 @@
 import fs from 'node:fs'
 import { dirname } from 'node:path'
 import {
+  compareStrings,
   type Disk,
   type DiskEntry,
   DiskError,
@@ -49,7 +50,7 @@ export class NodeDisk implements Disk {
       : call<fs.Dirent[]>('list', path, (done) => fs.readdir(path, { withFileTypes: true }, done)))
     return entries
       .map((entry) => ({ name: entry.name, isDirectory: entry.isDirectory() }))
-      .sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0))
+      .sort((a, b) => compareStrings(a.name, b.name))
   }
 
   async stat(path: string): Promise<DiskStat | null> {

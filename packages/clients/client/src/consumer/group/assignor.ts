@@ -1,3 +1,4 @@
+import { compareStrings } from '@ottla/base'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 
 /** A member's subscription, as the group leader sees it during assignment. */
@@ -58,15 +59,11 @@ export interface PartitionAssignor {
 /** Sorts members like Kafka's assignors: first static members by instance id, then the others by member id. */
 export function sortMembers(members: readonly GroupMemberInfo[]): GroupMemberInfo[] {
   return [...members].sort((a, b) => {
-    if (a.groupInstanceId !== null && b.groupInstanceId !== null) return compare(a.groupInstanceId, b.groupInstanceId)
+    if (a.groupInstanceId !== null && b.groupInstanceId !== null)
+      return compareStrings(a.groupInstanceId, b.groupInstanceId)
     if (a.groupInstanceId !== null) return -1
-    return b.groupInstanceId === null ? compare(a.memberId, b.memberId) : 1
+    return b.groupInstanceId === null ? compareStrings(a.memberId, b.memberId) : 1
   })
-}
-
-/** Compares strings by code unit, like Java. */
-export function compare(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0
 }
 
 /** Returns all partitions of all subscribed topics, sorted by topic name and partition number. */
@@ -74,7 +71,7 @@ export function allPartitions(
   members: readonly GroupMemberInfo[],
   partitions: ReadonlyMap<string, number>,
 ): TopicPartition[] {
-  const topics = [...new Set(members.flatMap(({ topics }) => topics))].sort(compare)
+  const topics = [...new Set(members.flatMap(({ topics }) => topics))].sort(compareStrings)
   return topics.flatMap((topic) =>
     Array.from({ length: partitions.get(topic) ?? 0 }, (_, partition) => ({ topic, partition })),
   )

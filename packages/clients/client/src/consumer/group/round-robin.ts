@@ -1,5 +1,6 @@
+import { compareStrings } from '@ottla/base'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
-import { allPartitions, compare, type GroupMemberInfo, type PartitionAssignor, sortMembers } from './assignor.ts'
+import { allPartitions, type GroupMemberInfo, type PartitionAssignor, sortMembers } from './assignor.ts'
 
 /** Assigns the partitions of all topics to the members in turn. */
 export const roundRobin: PartitionAssignor = {
@@ -13,7 +14,7 @@ export const kafkaJsRoundRobin: PartitionAssignor = {
   subscriptionVersion: 0,
   assign: (members, partitions) =>
     assignRoundRobin(
-      [...members].sort((a, b) => compare(a.memberId, b.memberId)),
+      [...members].sort((a, b) => compareStrings(a.memberId, b.memberId)),
       partitions,
     ),
 }

@@ -1,5 +1,5 @@
 /** The server's assignors for consumer groups (KIP-848). They compute which member should have each partition. */
-import { assignBalanced, type Uuid } from '@ottla/base'
+import { assignBalanced, compareStrings, type Uuid } from '@ottla/base'
 import { type PartitionKey, partitionKey, topicOf } from './partitions.ts'
 
 export interface AssignorMember {
@@ -43,7 +43,7 @@ const uniform: Assignor = (members, partitions) => {
  * Every member gets a range of each topic. Partitions with the same number in different topics go to the same member.
  */
 const range: Assignor = (members, partitions) => {
-  const sorted = [...members].sort((a, b) => compare(sortKey(a), sortKey(b)))
+  const sorted = [...members].sort((a, b) => compareStrings(sortKey(a), sortKey(b)))
   const result = new Map(members.map(({ memberId }) => [memberId, new Set<PartitionKey>()]))
   for (const [topicId, count] of partitions) {
     const readers = sorted.filter(({ topics }) => topics.has(topicId))
@@ -64,10 +64,6 @@ const range: Assignor = (members, partitions) => {
 /** Static members come first, so that they keep their ranges after a restart. */
 function sortKey({ instanceId, memberId }: AssignorMember): string {
   return instanceId === null ? `1${memberId}` : `0${instanceId}`
-}
-
-function compare(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0
 }
 
 export const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([

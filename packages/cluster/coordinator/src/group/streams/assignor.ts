@@ -3,6 +3,7 @@
  * processes. All members get about the same number of tasks. Tasks stay where their state already is, because copying
  * it can take hours.
  */
+import { compareStrings } from '@ottla/base'
 import { partitionOf, perKind, subtopologyOf, type TaskKey, type TaskKind, type Tasks, taskKey } from './tasks.ts'
 
 export interface AssignorMember {
@@ -168,13 +169,9 @@ function assigneesWithState(assignees: readonly Assignee[]): Map<TaskKey, Assign
 }
 
 function byPartition(a: TaskKey, b: TaskKey): number {
-  return partitionOf(a) - partitionOf(b) || compare(subtopologyOf(a), subtopologyOf(b))
+  return partitionOf(a) - partitionOf(b) || compareStrings(subtopologyOf(a), subtopologyOf(b))
 }
 
 function bySubtopology(a: TaskKey, b: TaskKey): number {
-  return compare(subtopologyOf(a), subtopologyOf(b)) || partitionOf(a) - partitionOf(b)
-}
-
-function compare(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0
+  return compareStrings(subtopologyOf(a), subtopologyOf(b)) || partitionOf(a) - partitionOf(b)
 }

@@ -1,0 +1,4 @@
+/** The Commander parser for an option that may be repeated. */
+export function collect(value: string, previous: readonly string[] = []): string[] {
+  return [...previous, value]
+}
