@@ -112,3 +112,34 @@ it('a registry failure keeps existing masks and hides topics with unknown tags',
   isUp = false
   expect([await shown('users'), await shown('others')]).toEqual([{ email: MASKED }, MASKED])
 })
+
+it('applies a later tag of a referenced subject although an unrelated tagged field has the same name', () => {
+  const home = { properties: { street: { type: 'string' } } }
+  const tagged = { properties: { street: PII } }
+  const user = { properties: { home: { $ref: 'Home' }, work: tagged } }
+  const schema = formats['JSON']!.parse(JSON.stringify(user), [{ name: 'Home', schema: JSON.stringify(home) }])
+  const writer = { schemaType: 'JSON', schema }
+  const mask = new Mask([writer], [known('JSON', home), known('JSON', tagged)])
+  const value = (street: string): object => ({ home: { street }, work: { street } })
+  expect(mask.apply(value('a'), { known: writer })).toEqual(value(MASKED))
+})
+
+it('masks an undeclared property whose pattern is the only tag, also in an object without a prototype', () => {
+  const writer = known('JSON', { type: 'object' }, '**.email')
+  const value: unknown = Object.assign(Object.create(null), { email: 'a', id: 1 })
+  expect(new Mask([writer]).apply(value, { known: writer })).toEqual({ email: MASKED, id: 1 })
+})
+
+it('does not let an empty tag list of a later version lift a mask', () => {
+  const writer = known('AVRO', record('User', text('email')), 'User.email')
+  const mask = new Mask([writer, { ...writer, metadata: { tags: { 'User.email': [] } } }])
+  expect(mask.apply({ email: 'a' }, { known: writer })).toEqual({ email: MASKED })
+})
+
+it('applies the tags of a renamed Protobuf message', () => {
+  const proto = (name: string): string => `syntax = "proto3"; message ${name} { string email = 1; }`
+  const writer = known('PROTOBUF', proto('A'))
+  const message = (writer.schema as ProtobufSchema).parsed.file.messageType[0]!
+  const mask = new Mask([writer, known('PROTOBUF', proto('B'), 'B.email')])
+  expect(mask.apply({ email: 'a' }, { known: writer, message })).toEqual({ email: MASKED })
+})
