@@ -1,3 +1,4 @@
+import { DIRECTORY_LOST } from '@ottla/metadata'
 import { describe, expect, it } from 'vitest'
 import { InSyncReplicas } from './in-sync-replicas.ts'
 import { registration } from './partition.test-support.ts'
@@ -83,5 +84,44 @@ describe('the ISR of a leader', () => {
     isr.fetched(2, 10, 5, 10)
     isr.update(registration({ ...known, isr: [1, 2], leaderEpoch: 9, partitionEpoch: 1 }))
     expect(isr.highWatermarkCandidate(10, 10)).toBe(-1)
+  })
+
+  it('admits neither a broker that is not a replica nor a replica whose directory is lost', () => {
+    const { isr, known } = leading([1])
+    isr.update(registration({ ...known, directories: ['a', DIRECTORY_LOST, 'c'] }))
+    for (const id of [2, 4]) {
+      isr.fetched(id, 10, 5, 10)
+      expect(isr.maybeExpandIsr(id, 10, false)).toBe(false)
+    }
+    expect(isr.highWatermarkCandidate(12, 12)).toBe(12)
+  })
+
+  it('does not replace an open proposal', () => {
+    const { isr } = leading([1])
+    for (const id of [2, 3]) isr.fetched(id, 10, 5, 10)
+    expect([2, 3].map((id) => isr.maybeExpandIsr(id, 10, false))).toEqual([true, false])
+    expect(isr.proposed).toEqual([1, 2])
+  })
+
+  it('holds the high watermark for a follower that is about to join, unless it is fenced', () => {
+    const { world, isr } = leading([1])
+    isr.fetched(2, 10, 5, 10)
+    expect(isr.highWatermarkCandidate(12, 12)).toBe(10)
+    world.ineligible.add(2)
+    expect(isr.highWatermarkCandidate(12, 12)).toBe(12)
+  })
+
+  it('removes a follower that fetches without making progress', () => {
+    const { world, isr } = leading([1, 2])
+    for (; world.nowMs < 2 * LAG_MS; world.nowMs += 100) isr.fetched(2, 4, 5, 10)
+    expect([isr.maybeShrinkIsr(10), isr.proposed]).toEqual([true, [1]])
+  })
+
+  it('commits only what the slowest replica has stored, which may be the leader', () => {
+    const { isr } = leading([1, 2, 3])
+    isr.fetched(2, 6, 5, 10)
+    isr.fetched(3, 10, 5, 10)
+    expect(isr.highWatermarkCandidate(10, 10)).toBe(6)
+    expect(isr.highWatermarkCandidate(4, 10)).toBe(4)
   })
 })

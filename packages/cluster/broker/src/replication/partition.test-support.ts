@@ -4,6 +4,7 @@ import { SimClock, SimDisk, SimRandom } from '@ottla/io-sim'
 import { DEFAULT_LOG_CONFIG, type LogConfig, type OpenLogOptions, PartitionLog } from '@ottla/log'
 import type { PartitionRegistration } from '@ottla/metadata'
 import { BatchBuilder, type BatchOptions } from '@ottla/protocol'
+import type { TopicMirror } from '../config/topic-mirror.ts'
 import { Partition } from './partition.ts'
 
 export const BROKER = 1
@@ -67,12 +68,13 @@ export function lead(
   log: PartitionLog | null,
   changes: Partial<PartitionRegistration> = {},
   minInsyncReplicas: () => number = () => 1,
+  mirror: () => TopicMirror | null = () => null,
 ): { partition: Partition; moved: { count: number } } {
   const moved = { count: 0 }
   const listener = { moved: () => void moved.count++, written: () => {}, isrProposed: () => {} }
   const place = { topic: TOPIC, topicId: TOPIC_ID, index: 0, brokerId: BROKER }
   const rules = { now: () => 0, lagTimeMaxMs: 30_000, isEligible: () => true }
-  const options = { ...place, registration: registration(changes), log, minInsyncReplicas, rules, listener }
+  const options = { ...place, registration: registration(changes), log, minInsyncReplicas, mirror, rules, listener }
   const partition = new Partition(options)
   partition.becomeLeader(registration(changes))
   return { partition, moved }

@@ -1,9 +1,12 @@
+import { LEADER_RECOVERING } from '@ottla/metadata'
 import { ErrorCode } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
+import type { TopicMirror } from '../config/topic-mirror.ts'
 import { BROKER, batch, EPOCH, lead, makeDisk, openLog, registration } from './partition.test-support.ts'
 import { ACKS_ALL, type Partition } from './partition.ts'
 
 const STORED_HERE = 1
+const MARKER = { producerId: 7, producerEpoch: 0, committed: true, coordinatorEpoch: 0 }
 
 /** Appends a batch, and stores the result of its acknowledgement under `name`. */
 function produce(partition: Partition, name: string, acks: number, outcomes: Record<string, number>): number {
@@ -258,5 +261,104 @@ describe('a partition whose disk fails', () => {
     const told: number[] = []
     partition.whenAcknowledged(0, ACKS_ALL, (code) => told.push(code))
     expect(told).toEqual([ErrorCode.KAFKA_STORAGE_ERROR])
+  })
+})
+
+describe('markers, coordinator records and mirrored batches', () => {
+  it('require min.insync.replicas', async () => {
+    const configs = { minInsyncReplicas: 2 }
+    const { partition } = await led({ replicas: [BROKER, 2] }, configs)
+    const appendAll = () => [
+      partition.leaderRole!.appendMirrored(batch(['a'])),
+      partition.appendAsCoordinator(batch(['b'])),
+      partition.appendMarker(MARKER),
+    ]
+    for (const result of appendAll()) expect(result).toBe(ErrorCode.NOT_ENOUGH_REPLICAS)
+    configs.minInsyncReplicas = 1
+    expect(appendAll()).toMatchObject([{ baseOffset: 0 }, { baseOffset: 1 }, { baseOffset: 2 }])
+  })
+
+  it('are neither committed nor appended once the leader has resigned', async () => {
+    const { partition } = await led()
+    const results: unknown[] = []
+    partition.appendMarker(MARKER)
+    partition.whenCommitted(0, (code) => results.push(code))
+    partition.becomeFollower(registration({ leader: 2, leaderEpoch: EPOCH + 1 }))
+    partition.whenCommitted(0, (code) => results.push(code))
+    results.push(partition.appendMarker(MARKER), partition.appendAsCoordinator(batch(['a'])))
+    expect(results).toEqual(Array.from({ length: 4 }, () => ErrorCode.NOT_LEADER_OR_FOLLOWER))
+  })
+})
+
+describe('a replicated partition', () => {
+  it('rejects metadata whose epochs go back or do not fence the previous leader', async () => {
+    const { partition } = await led({ partitionEpoch: 1 })
+    for (const stale of [{ partitionEpoch: 0 }, { leaderEpoch: EPOCH - 1 }, { leader: 2 }])
+      expect(() => partition.becomeFollower(registration({ partitionEpoch: 1, ...stale }))).toThrow('epoch')
+    const foreign = registration({ leader: 2, leaderEpoch: EPOCH + 1, partitionEpoch: 2 })
+    expect(() => partition.becomeLeader(foreign)).toThrow('this broker')
+    expect(partition.isLeader).toBe(true)
+  })
+
+  it.each([0, LEADER_RECOVERING])('saves uncommitted records only after an unclean election: %i', async (state) => {
+    const { clock, partition } = await led({ isr: [BROKER, 2], replicas: [BROKER, 2] })
+    for (const name of ['a', 'b']) produce(partition, name, STORED_HERE, {})
+    await clock.settle()
+    partition.becomeFollower(registration({ leader: 2, leaderEpoch: EPOCH + 1, leaderRecoveryState: state }))
+    const saved = await clock.drive(partition.followerRole!.truncateTo(1))
+    expect(saved !== null).toBe(state === LEADER_RECOVERING)
+  })
+
+  it('serves reads as a follower until it is closed', async () => {
+    const { partition } = await led()
+    partition.becomeFollower(registration({ leader: 2, leaderEpoch: EPOCH + 1 }))
+    expect([partition.isLeader, partition.checkReplica(-1)]).toEqual([false, ErrorCode.NONE])
+    partition.close(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    expect(partition.checkReplica(-1)).toBe(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+  })
+
+  it('tells its log whether another in-sync copy exists', async () => {
+    const replicas = [BROKER, 2]
+    const { partition, log } = await led({ replicas })
+    expect(log.hasOtherReplica()).toBe(false)
+    partition.becomeLeader(registration({ isr: replicas, replicas, partitionEpoch: 1 }))
+    expect(log.hasOtherReplica()).toBe(true)
+  })
+
+  it('confirms a deletion only after its followers have applied it', async () => {
+    const { clock, partition } = await led({ replicas: [BROKER, 2] })
+    produce(partition, 'a', STORED_HERE, {})
+    await clock.settle()
+    await clock.drive(partition.deleteRecordsTo(1))
+    expect(partition.leaderRole!.lowWatermark).toBe(-1)
+    partition.leaderRole!.updateFollowerLogStart(2, 1)
+    expect(partition.leaderRole!.lowWatermark).toBe(1)
+  })
+
+  it('treats only in-sync followers of a fully committed log as idle', async () => {
+    const { clock, partition } = await led({ isr: [BROKER, 2, 3], replicas: [BROKER, 2, 3, 4] })
+    const role = partition.leaderRole!
+    expect(role.isFollowerIdle(2, 0)).toBe(false)
+    produce(partition, 'a', STORED_HERE, {})
+    await clock.settle()
+    role.followerFetched(2, 1)
+    expect(role.isFollowerIdle(2, 1)).toBe(false)
+    for (const id of [3, 4]) role.followerFetched(id, 1)
+    expect([2, 3, 4].map((id) => role.isFollowerIdle(id, 1))).toEqual([true, true, false])
+  })
+})
+
+describe('a mirror', () => {
+  it('rejects clients until it is promoted, and then does not mistake their batches for duplicates', async () => {
+    let mirror: TopicMirror = { isReadOnly: true, refusal: 'read-only' }
+    const log = await openLog(makeDisk())
+    const { partition } = lead(log, {}, undefined, () => mirror)
+    const firstBatch = () => batch(['a'], { producerId: 7, producerEpoch: 0, baseSequence: 0, leaderEpoch: 99 })
+    partition.leaderRole!.appendMirrored(firstBatch())
+    expect([partition.isReadOnly, log.latestEpoch]).toEqual([true, EPOCH])
+    expect(partition.append(firstBatch(), ACKS_ALL, null)).toBe(ErrorCode.POLICY_VIOLATION)
+    mirror = { isReadOnly: false, stoppedAt: [1], producerIdFloor: 8 }
+    expect(partition.isReadOnly).toBe(false)
+    expect(partition.append(firstBatch(), ACKS_ALL, null)).toMatchObject({ errorCode: 0, baseOffset: 1 })
   })
 })
