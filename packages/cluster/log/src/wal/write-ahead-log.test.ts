@@ -13,7 +13,7 @@ import {
   startLogManager,
 } from '../testkit.test-support.ts'
 import type { LogConfig } from '../types.ts'
-import { ENTRY_OVERHEAD_BYTES } from './format.ts'
+import { ENTRY_OVERHEAD_BYTES, WAL_DIR } from './format.ts'
 import type { WalLimits } from './limits.ts'
 
 const SEGMENT = /\d{20}\.log$/
@@ -395,6 +395,53 @@ describe('a damaged WAL', () => {
     const files = t.walFiles()
     for (const index of deleted) t.sim.deleteAtRest(files[index]!)
     expect((await t.restartAfterPowerLoss()).flushMarkers.intactEpoch).toBe(-1)
+  })
+
+  /** Commits `a` to partition 0, then `b` to partition 1. No later entry reveals the loss of either. */
+  async function crashed(limits: Partial<WalLimits> = {}) {
+    const t = await setUp(2, limits)
+    t.sim.faults.add({ operation: 'write', path: SEGMENT, delayMs: Infinity })
+    for (const [partition, value] of ['a', 'b'].entries()) {
+      t.logs[partition]!.append(batch([value]), CLIENT)
+      await t.clock.settle()
+    }
+    t.sim.powerCut({ writes: 'none' })
+    t.sim.faults.clear()
+    return t
+  }
+
+  it.each([
+    ['commit', {}],
+    ['file', { fileBytes: 1 }],
+  ])('is not mistaken for a torn write in an earlier %s', async (_name, limits) => {
+    const t = await crashed(limits)
+    const end = ENTRY_OVERHEAD_BYTES + batch(['a']).length
+    t.sim.corrupt(t.walFiles()[0]!, (bytes) => bytes.fill(0, end - 10, end))
+    const manager = await startLogManager(t)
+    expect([manager.get('t', 0)!.state, manager.flushMarkers.intactEpoch]).toEqual(['corrupt', -1])
+    expect(await valuesOf(manager, 1)).toEqual(['b'])
+  })
+
+  it.each([{}, { fileBytes: 1 }])('is not reported for a torn last commit, with limits %o', async (limits) => {
+    const t = await crashed(limits)
+    const files = t.walFiles()
+    const last = files.findIndex((path) => t.sim.peek(path)!.includes('k-b'))
+    for (const path of files.slice(last + 1)) t.sim.deleteAtRest(path)
+    t.sim.corrupt(files[last]!, (bytes) => bytes.fill(0, bytes.indexOf('k-b')))
+    const manager = await startLogManager(t)
+    expect([await valuesOf(manager), manager.flushMarkers.intactEpoch]).toEqual([['a'], 7])
+  })
+
+  it('is noticed if an earlier file has lost whole entries', async () => {
+    const t = await crashed({ fileBytes: 1 })
+    t.sim.truncateAtRest(t.walFiles()[0]!, 0)
+    expect((await startLogManager(t)).flushMarkers.intactEpoch).toBe(-1)
+  })
+
+  it('is noticed if its directory is deleted', async () => {
+    const t = await crashed()
+    await t.sim.mount().removeDir(`/logs/${WAL_DIR}`)
+    expect((await startLogManager(t)).flushMarkers.intactEpoch).toBe(-1)
   })
 
   it('never loses a record unnoticed, whichever byte is changed', { tags: 'long' }, async () => {
