@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { ask, setUp } from './gateways.test-support.ts'
-import { Tokens } from './tokens.ts'
+import { checkGrant, grantedKeys, TokenProducers, Tokens } from './tokens.ts'
 
 const SECRET = 'k'.repeat(32)
 const GRANT = { credentials: null, read: [], write: ['orders'], keys: null }
@@ -32,4 +32,33 @@ it('writes no record for an expired token', async () => {
   expect(await produce('expired', Date.now() - 60_000)).toMatchObject({ status: 401, json: { error_code: 40_102 } })
   expect(await produce('valid', Date.now() + 3_600_000)).toMatchObject({ status: 200 })
   expect((await ask(`GET ${url}/topics/orders/partitions/0/records`)).json.records).toMatchObject([{ value: 'valid' }])
+})
+
+const LIMITED = { ...GRANT, id: 'id', keys: ['"ann"', '"ben"'], expiresAt: 1000 }
+const withCode = (code: number) => expect.objectContaining({ code }) as Error
+
+it('shares no key between gateways without a secret', async () => {
+  const token = await new Tokens(null).seal(LIMITED)
+  await expect(new Tokens(null).open(token, 0)).rejects.toMatchObject({ code: 40_101 })
+})
+
+it('grants only the listed operation on the listed topics', () => {
+  checkGrant(null, 'read', 'orders')
+  checkGrant(LIMITED, 'write', 'orders')
+  expect(() => checkGrant(LIMITED, 'read', 'orders')).toThrow(withCode(40_301))
+  expect(() => checkGrant(LIMITED, 'write', 'payroll')).toThrow(withCode(40_301))
+})
+
+it('limits a request to the granted keys, even if it names none', () => {
+  expect(grantedKeys(LIMITED, [])).toEqual(new Set(LIMITED.keys))
+  expect(grantedKeys({ ...LIMITED, keys: [] }, [])).toEqual(new Set())
+  for (const grant of [LIMITED, null]) expect(grantedKeys(grant, ['"ann"'])).toEqual(new Set(['"ann"']))
+  expect(() => grantedKeys(LIMITED, ['"ann"', '"eve"'])).toThrow(withCode(40_301))
+})
+
+it('distinguishes an exhausted producer quota from a request that can never fit', () => {
+  const producers = new TokenProducers()
+  expect(() => producers.take(LIMITED, 501, 0)).toThrow(withCode(413))
+  producers.take(LIMITED, 500, 0)
+  expect(() => producers.take(LIMITED, 1, 0)).toThrow(withCode(429))
 })

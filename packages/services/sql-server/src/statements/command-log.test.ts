@@ -1,6 +1,7 @@
 import type { Kafka } from '@ottla/client'
+import type { Command } from '@ottla/sql'
 import { expect, it, onTestFinished } from 'vitest'
-import { ORDERS, setUp } from '../servers.test-support.ts'
+import { ORDERS, SALES, setUp } from '../servers.test-support.ts'
 import { CommandLog } from './command-log.ts'
 
 async function openLog(kafka: Kafka): Promise<CommandLog> {
@@ -26,4 +27,29 @@ it('rejects a command that was authorized against an older catalog, also on repl
 
   expect(await drop(log.catalog.version)).not.toBeNull()
   expect(log.catalog.sources.has('ORDERS')).toBe(false)
+})
+
+it('records the author of valid commands, and never marks the state of a running query for deletion', async () => {
+  const { kafka, sql, first } = await setUp()
+  await sql.execute(ORDERS + SALES)
+  await first.close()
+  const log = await openLog(kafka)
+  const append = (command: Command, author = 'bob') => log.append({ command, commandId: 'id', author, version: null })
+  const source = { ...log.catalog.sources.get('ORDERS')!, name: 'COPY' }
+  const create = { type: 'create', source, query: null, replaces: false } as const
+  expect(await append(create)).not.toBeNull()
+  expect(await append(create, 'eve')).toBeNull()
+  expect(log.authors.get('COPY')).toBe('bob')
+
+  const query = [...log.catalog.queries.values()][0]!
+  await append({ type: 'terminate', ids: [query.id] })
+  expect([...log.leftovers]).toEqual([query.applicationId])
+  await append({ type: 'insert', query })
+  expect([...log.leftovers]).toEqual([])
+  await append({ type: 'terminate', ids: [query.id] })
+  await log.noteCleaned(query.applicationId)
+  expect([...log.leftovers]).toEqual([])
+
+  await log.close()
+  await expect(append(create)).rejects.toThrow('shutting down')
 })
