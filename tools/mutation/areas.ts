@@ -57,4 +57,24 @@ export const AREAS: Readonly<Record<string, Area>> = {
     tests: ['packages/cluster/dispatch/src/sasl/*.test.ts'],
     minScore: 83,
   },
+  replication: {
+    modules: ['packages/cluster/broker/src/replication/{follower-role,in-sync-replicas,leader-role,partition}.ts'],
+    tests: ['packages/cluster/broker/src/replication/{follower-role,in-sync-replicas,partition}.test.ts'],
+    minScore: 82,
+  },
+  wal: {
+    modules: ['packages/cluster/log/src/wal/recovery.ts'],
+    tests: ['packages/cluster/log/src/wal/*.test.ts'],
+    minScore: 69,
+  },
+  retention: {
+    modules: ['packages/cluster/log/src/retention/retention.ts'],
+    tests: ['packages/cluster/log/src/storage.test.ts', 'packages/cluster/log/src/retention/retention.test.ts'],
+    minScore: 92,
+  },
+  tokens: {
+    modules: ['packages/services/gateway/src/tokens.ts'],
+    tests: ['packages/services/gateway/src/tokens.test.ts'],
+    minScore: 94,
+  },
 }

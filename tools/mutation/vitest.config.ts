@@ -8,7 +8,7 @@ const config: ViteUserConfig = defineConfig({
     // Every surviving mutant would rerun these cluster tests, which takes about a minute.
     exclude: ['**/*.long.test.ts', '**/integration/**'],
     setupFiles: ['tools/test-logs.ts'],
-    tags: [{ name: 'long' }],
+    tags: [{ name: 'long', skip: true }],
     testTimeout: 180_000,
     isolate: false,
     experimental: { viteModuleRunner: false, nodeLoader: false },
