@@ -81,6 +81,6 @@ describe('startKafka with several brokers', () => {
     await using server = await startKafka({ brokers: 2 })
     expect(() => server.broker(3)).toThrow('there is no broker 3, only 1 to 2')
     await server.broker(2).stop()
-    expect(() => server.broker(2).node).toThrow('broker 2 does not run')
+    expect(() => server.broker(2).node).toThrow('broker 2 is not running')
   })
 })

@@ -144,7 +144,7 @@ export class TestBroker implements RunningBroker {
   }
 
   #running(): Run {
-    if (this.#run === null) throw new Error(`broker ${this.id} does not run`)
+    if (this.#run === null) throw new Error(`broker ${this.id} is not running`)
     return this.#run
   }
 }

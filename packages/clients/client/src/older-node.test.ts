@@ -14,7 +14,7 @@ it('uses the installed zstd package if Node has no zstd', () => {
   }))
   const bytes = compress(CompressionCodec.ZSTD, Buffer.alloc(5000, 'a'))
   expect(decompress(CompressionCodec.ZSTD, bytes).length).toBe(5000)
-  expect(() => decompress(CompressionCodec.ZSTD, bytes, 100)).toThrow('more than 100 bytes')
+  expect(() => decompress(CompressionCodec.ZSTD, bytes, 100)).toThrow('exceeds 100 bytes')
 })
 
 it('names the package to install if there is none', () => {

@@ -111,7 +111,7 @@ export class ByteReader {
       const signed = BigInt.asIntN(64, (value >> 1n) ^ -(value & 1n))
       return Number.isSafeInteger(Number(signed)) ? Number(signed) : signed
     }
-    throw new RangeError('a number has more than ten bytes')
+    throw new RangeError('a varint is longer than 10 bytes')
   }
 
   /** Reads a length prefix. */

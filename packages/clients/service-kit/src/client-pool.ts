@@ -96,7 +96,7 @@ export class ClientPool {
     if (this.#callers.size >= maxClients) {
       const idle = [...this.#callers].filter(([, { references }]) => references === 0)
       const [oldest] = idle.sort(([, a], [, b]) => a.lastUsedAtMs - b.lastUsedAtMs)
-      const full = new HttpError(503, `This server has ${maxClients} users already. Use another one`)
+      const full = new HttpError(503, `This server has reached its limit of ${maxClients} users. Use another server`)
       if (oldest === undefined) throw full
       this.#remove(oldest[0], full)
     }

@@ -115,5 +115,5 @@ test('a cleared table overwrites only the state that was inconsistent', async ()
 
 test('a path that cannot be a directory gives a clear error', () => {
   const path = join(import.meta.filename, 'state')
-  expect(() => new StateDir(path)).toThrow(`the directory "${path}" cannot keep the state: `)
+  expect(() => new StateDir(path)).toThrow(`cannot use "${path}" as the state directory: `)
 })

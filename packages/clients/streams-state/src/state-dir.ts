@@ -68,7 +68,7 @@ export class StateDir {
     } catch (cause) {
       void root?.close()
       const reason = cause instanceof Error ? cause.message : String(cause)
-      throw new Error(`the directory "${path}" cannot keep the state: ${reason}. Choose another directory`, { cause })
+      throw new Error(`cannot use "${path}" as the state directory: ${reason}. Choose another directory`, { cause })
     }
     this.#root = root
     this.#checkpoints = this.#root.openDB<Checkpoint, string>({ name: 'marks', encoding: 'json' })

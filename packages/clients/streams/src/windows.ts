@@ -43,7 +43,7 @@ export class TimeWindows {
       )
     }
     if (!(graceMs >= 0))
-      throw new StreamsError('INVALID_TOPOLOGY', `the grace of a window is ${graceMs} ms: it must not be negative`)
+      throw new StreamsError('INVALID_TOPOLOGY', `the window grace period is ${graceMs} ms: it must not be negative`)
     this.sizeMs = sizeMs
     this.advanceMs = advanceMs
     this.graceMs = graceMs
@@ -125,7 +125,7 @@ export class SessionWindows {
     if (!(gapMs >= 0))
       throw new StreamsError('INVALID_TOPOLOGY', `the gap between sessions is ${gapMs} ms: it must not be negative`)
     if (!(graceMs >= 0))
-      throw new StreamsError('INVALID_TOPOLOGY', `the grace of a session is ${graceMs} ms: it must not be negative`)
+      throw new StreamsError('INVALID_TOPOLOGY', `the session grace period is ${graceMs} ms: it must not be negative`)
     this.gapMs = gapMs
     this.graceMs = graceMs
   }

@@ -103,7 +103,7 @@ export class Connection {
       return { authorization: `Bearer ${await this.#token}` }
     } catch (error) {
       this.renew()
-      throw new GatewayError(0, `the function for the token has failed: ${String(error)}`, error)
+      throw new GatewayError(0, `the token callback failed: ${String(error)}`, error)
     }
   }
 }

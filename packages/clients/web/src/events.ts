@@ -126,7 +126,7 @@ async function* eventsOf(
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Partial<Record<string, string>>> {
   const controller = new AbortController()
-  const abort = (): void => controller.abort(new GatewayError(0, 'the gateway is silent'))
+  const abort = (): void => controller.abort(new GatewayError(0, 'timed out waiting for data from the gateway'))
   const withIdleTimeout = <T>(work: Promise<T>): Promise<T> => {
     const timer = setTimeout(abort, IDLE_TIMEOUT_MS)
     return work.finally(() => clearTimeout(timer))

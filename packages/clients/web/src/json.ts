@@ -24,7 +24,7 @@ export function stringify(whole: unknown): string {
     // `toJSON` has already converted a Buffer, so read the original value.
     const original = this[name]
     if (original instanceof Uint8Array) return { base64: toBase64(original) }
-    if (typeof value === 'number' && !Number.isFinite(value)) throw new RangeError(`JSON has no ${value}`)
+    if (typeof value === 'number' && !Number.isFinite(value)) throw new RangeError(`JSON cannot represent ${value}`)
     return typeof value === 'bigint' ? marker + String(value) : value
   })
   return text

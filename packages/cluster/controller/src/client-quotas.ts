@@ -81,7 +81,7 @@ function checkEntity(entity: ClientQuotaEntity): void {
   const ip = entity.get('ip')
   if (ip === undefined) return
   if (entity.size > 1) throw invalid('A quota for ip cannot have a user or client-id')
-  if (ip !== null && !isAddress(ip)) throw invalid(`${ip} is not an IP address, and Ottla does not look up names`)
+  if (ip !== null && !isAddress(ip)) throw invalid(`${ip} is not an IP address, and Ottla does not resolve host names`)
 }
 
 function checkValue(definition: ConfigDefinition | undefined, key: string, value: number): void {

@@ -273,7 +273,7 @@ function checkDynamic(type: number, name: string, changed: readonly [string, str
   )
   if (secrets.length === 0) return
   throw invalidRequest(
-    `The metadata log would have these secrets in the clear, so write them into server.properties: [${secrets.join(', ')}]`,
+    `These secrets would be stored unencrypted in the metadata log. Set them in server.properties instead: [${secrets.join(', ')}]`,
   )
 }
 

@@ -67,7 +67,7 @@ export class DelegationTokenControl {
   ): ControllerResult<CreateDelegationTokenResponse> {
     const { hmacOf, maxLifetimeMs, expiryTimeMs } = this.#requireSettings()
     if (request.renewers.some(({ principalType }) => principalType !== 'User')) {
-      throw new ControllerError(ErrorCode.INVALID_PRINCIPAL_TYPE, 'a renewer is not a user')
+      throw new ControllerError(ErrorCode.INVALID_PRINCIPAL_TYPE, "a renewer's principal type must be User")
     }
     const renewers = request.renewers.map(({ principalType, principalName }) => `${principalType}:${principalName}`)
     if (renewers.join().length > MAX_RENEWERS_LENGTH) {

@@ -102,7 +102,7 @@ export class RemoteController implements ActiveController {
     for (;;) {
       const remainingMs = deadline - clock.monotonic()
       if (this.#closed || remainingMs <= 0) {
-        throw new ControllerError(ErrorCode.REQUEST_TIMED_OUT, `no active controller has answered ${name}`)
+        throw new ControllerError(ErrorCode.REQUEST_TIMED_OUT, `no active controller responded to ${name}`)
       }
       const connection = this.#connection ?? this.#connectToNext()
       try {

@@ -86,7 +86,7 @@ export function decodeSnapshot(file: Buffer, source: string): DecodedSnapshot {
   for (const at of batchPositions(file, source)) {
     const problem = batchError(file, at)
     if (problem !== null) throw new DamagedMetadataError(`${source}: batch at position ${at}: ${problem}`)
-    if (control.hasFooter) throw new DamagedMetadataError(`${source}: something follows the footer`)
+    if (control.hasFooter) throw new DamagedMetadataError(`${source}: unexpected data after the footer`)
     if (isControlBatch(file, at)) readControlBatch(control, file, at, source)
     else readMetadataBatch(file, at, source, records)
     if (control.header === null) throw new DamagedMetadataError(`${source}: the header is missing`)

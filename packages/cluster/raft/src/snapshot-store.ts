@@ -80,7 +80,7 @@ export class SnapshotStore {
       const bytes = Buffer.allocUnsafe(file.openedSize)
       for (let at = 0; at < bytes.length; ) {
         const length = await file.read(bytes.subarray(at, Math.min(at + READ_BYTES, bytes.length)), at)
-        if (length === 0) throw new DamagedMetadataError(`${path} became shorter while Ottla read it`)
+        if (length === 0) throw new DamagedMetadataError(`${path} was truncated while being read`)
         at += length
       }
       return decodeSnapshot(bytes, path)

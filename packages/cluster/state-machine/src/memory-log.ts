@@ -62,7 +62,7 @@ export class MemoryLog<R> implements ReplicatedLog<R> {
   /** Ends the term. Uncommitted records stay in the log, but listeners get no more calls. */
   end(errorCode: number): void {
     if (this.ended !== null) return
-    this.ended = new AppendError(errorCode, 'another node leads')
+    this.ended = new AppendError(errorCode, 'another node is the leader')
     for (const listener of this.#listeners) listener.ended(this.ended)
     this.#listeners.clear()
   }

@@ -32,7 +32,8 @@ export class Pattern {
   constructor(source: string, { ignoreCase = false, maxInstructions = MAX_INSTRUCTIONS }: PatternOptions = {}) {
     this.source = source
     this.instructions = source.length > maxInstructions ? source.length : estimateInstructions(source, maxInstructions)
-    if (this.instructions > maxInstructions) throw new PatternError('the pattern is too long or repeats too much')
+    if (this.instructions > maxInstructions)
+      throw new PatternError('the pattern is too long or its repetition counts are too large')
     try {
       this.#compiled = RE2JS.compile(source, ignoreCase ? RE2JS.CASE_INSENSITIVE : 0)
     } catch (error) {

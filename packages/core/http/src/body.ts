@@ -55,7 +55,9 @@ export async function readBody({ incoming, outgoing }: Exchange, limits: BodyLim
     incoming.off('close', onClose)
     resolve()
   }
-  const timer = timeout?.clock.schedule(timeout.ms, () => disconnect(new HttpError(408, 'the body arrives too slowly')))
+  const timer = timeout?.clock.schedule(timeout.ms, () =>
+    disconnect(new HttpError(408, 'timed out reading the request body')),
+  )
   if (incoming.destroyed) onClose()
   incoming.on('data', onData).on('end', onEnd).on('close', onClose)
   try {
@@ -100,7 +102,7 @@ export function parseJsonBody(body: Buffer | string, numbers: 'double' | 'exact'
     throw invalid(error instanceof RangeError ? `is invalid: ${error.message}` : 'is not JSON')
   }
   if (numbers === 'exact' && mayLoseDigits(text) && sumOfScales(value) > MAX_NUMBER_EXPANSION * body.length + 4096) {
-    throw new HttpError(413, 'the numbers of the request have too large exponents. Send them as strings')
+    throw new HttpError(413, 'the request contains numbers whose exponents are too large. Send them as strings')
   }
   return value
 }

@@ -153,7 +153,7 @@ function tlsError(address: Address, error: NodeJS.ErrnoException): NetworkError 
   const code = error.code ?? 'EUNKNOWN'
   if (code === 'ECONNRESET') {
     return new NetworkError(
-      `TLS with ${formatAddress(address)}: the other side closed the connection before it was secure; perhaps this port has no TLS`,
+      `TLS with ${formatAddress(address)}: the peer closed the connection during the handshake; perhaps this port has no TLS`,
       code,
       error,
     )

@@ -349,7 +349,7 @@ export class Channel {
     this.#pendingConnection = null
     this.#isConnecting = false
     this.#knownNodes.add(this.#hostPort)
-    if (this.#failures > 1) this.#log('info', 'the node can be reached again', {})
+    if (this.#failures > 1) this.#log('info', 'the node is reachable again', {})
     this.#failures = 0
     this.#lastError = null
     this.#throttledUntil = 0
@@ -456,5 +456,5 @@ function isProtocolMismatch(error: unknown): error is NetworkError {
 }
 
 function closedLocallyError(): NetworkError {
-  return new NetworkError('the connection was closed here', 'EPIPE')
+  return new NetworkError('the connection was closed locally', 'EPIPE')
 }

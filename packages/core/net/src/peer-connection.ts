@@ -187,7 +187,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
 
   /** Closes the connection. In-flight requests are rejected. */
   close(): void {
-    this.#fail(new NetworkError('the connection was closed here', 'EPIPE'), null)
+    this.#fail(new NetworkError('the connection was closed locally', 'EPIPE'), null)
   }
 
   // --- Called by the transport ---
@@ -205,7 +205,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
   }
 
   onClose(error: NetworkError | null): void {
-    this.#fail(error ?? new NetworkError('the other side closed the connection', 'ECONNRESET'), error)
+    this.#fail(error ?? new NetworkError('the peer closed the connection', 'ECONNRESET'), error)
   }
 
   // --- Called by the frame reader ---
@@ -352,7 +352,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
       if (this.#inFlightRequests.length === 0) return
       const earliest = this.#inFlightRequests.reduce((least, request) => Math.min(least, request.deadline), Infinity)
       if (earliest > this.#options.clock.monotonic()) this.#arm(earliest)
-      else this.#fail(new NetworkError('a request was not answered in time', 'ETIMEDOUT'), null)
+      else this.#fail(new NetworkError('a request timed out', 'ETIMEDOUT'), null)
     })
   }
 

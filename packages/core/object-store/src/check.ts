@@ -16,7 +16,7 @@ export async function checkObjectStore(
   await store.put(key, bytes)
   try {
     if (bytes.equals(await store.get(key))) return
-    throw new ObjectStoreError('refused', `${store.url} returns other bytes than it was given. Check the endpoint`)
+    throw new ObjectStoreError('refused', `${store.url} returned different data than was written. Check the endpoint`)
   } finally {
     await store.delete(key)
   }

@@ -28,7 +28,7 @@ export async function openObjectStore(url: string, options: ObjectStoreOptions =
   }
   if (url === '' || (scheme !== undefined && scheme !== 'file') || /^s3:/i.test(url)) {
     throw configError(
-      'the URL of an object store is s3://bucket/prefix, file:///folder or a path. For another server with the interface of S3, add ?endpoint=https://host',
+      'an object store URL must be s3://bucket/prefix, file:///folder or a path. For an S3-compatible server, add ?endpoint=https://host',
     )
   }
   const [unused] = Object.entries(s3Options).find(([, value]) => value !== undefined) ?? []
@@ -48,7 +48,7 @@ function readS3Url(url: string, given: ObjectStoreOptions): [bucket: string, pre
   const [, bucket = '', path = '', query] = /^s3:\/\/([^/?]*)\/?([^?]*)(?:\?(.*))?$/is.exec(url)!
   if (/[:@]/.test(bucket)) {
     throw configError(
-      'the URL of a bucket has no credentials and no port. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and name a server with ?endpoint=http://host:port',
+      'a bucket URL must not contain credentials or a port. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and name a server with ?endpoint=http://host:port',
     )
   }
   if (!/^[a-z\d][\w.-]{0,254}$/i.test(bucket))

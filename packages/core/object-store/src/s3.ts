@@ -67,7 +67,10 @@ export class S3Store implements ObjectStore {
     const { body, headers } = await this.#requests.send({ ...request, headers: rangeHeader, maxBytes: length })
     if (body.length < length) throw new ObjectStoreError('short', `${this.url}/${key} ends before byte ${end}`)
     if (!(headers['content-range'] ?? 'bytes 0-').startsWith(`bytes ${position}-`)) {
-      throw new ObjectStoreError('refused', `${request.description} failed: the server sent another range`)
+      throw new ObjectStoreError(
+        'refused',
+        `${request.description} failed: the server returned a different byte range than requested`,
+      )
     }
     return body
   }
@@ -78,7 +81,7 @@ export class S3Store implements ObjectStore {
     const invalid = (): Error =>
       new ObjectStoreError(
         'refused',
-        `${description} failed: the response is not a valid list. Check that the endpoint is a server for S3`,
+        `${description} failed: the response is not a valid list. Check that the endpoint is S3-compatible`,
       )
     for (let token: string | undefined; ; ) {
       const query = token === undefined ? baseQuery : { ...baseQuery, 'continuation-token': token }
@@ -121,7 +124,7 @@ export class S3Store implements ObjectStore {
     })
     const uploadId = textOf(createResponse.body.toString(), 'UploadId')
     if (uploadId === undefined)
-      throw new ObjectStoreError('refused', `${target.description} failed: the server began no upload`)
+      throw new ObjectStoreError('refused', `${target.description} failed: the server returned no multipart upload id`)
     const parts: string[] = []
     const failures: unknown[] = []
     let next = 0

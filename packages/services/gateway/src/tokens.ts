@@ -97,7 +97,7 @@ export function tokenExpiredError(): GatewayError {
 /** Throws GatewayError 403. Without a grant, only the broker decides. */
 export function checkGrant(grant: Grant | null, right: 'read' | 'write', topic: string): void {
   if (grant === null || grant[right].includes(topic)) return
-  throw new GatewayError(40_301, `The token does not allow to ${right} the topic ${topic}`)
+  throw new GatewayError(40_301, `The token does not grant ${right} access to the topic ${topic}`)
 }
 
 /** Returns the keys that a request is limited to, as JSON. null: all. Throws GatewayError 403. */

@@ -67,7 +67,7 @@ async function callTool(
   const { console, sql, hasTags, timeoutMs, maxResultBytes } = options
   const ended = new AbortController()
   const signal = AbortSignal.any([cancelled, ended.signal])
-  const timeoutError = new Error(`The call has not ended within ${timeoutMs} ms. Ask for less, or check cluster_health`)
+  const timeoutError = new Error(`The call timed out after ${timeoutMs} ms. Request less data, or check cluster_health`)
   const hardDeadline = Promise.withResolvers<never>()
   const timers = [
     setTimeout(() => ended.abort(timeoutError), timeoutMs),

@@ -84,7 +84,7 @@ it.each([
   [{ onFailure: 'DLQ' }, 'needs the param `dlq.topic`'],
   [{ expr: 'message.age.isOdd()' }, 'no function isOdd'],
   [{ expr: 'message.age >' }, 'is not valid CEL'],
-  [{ expr: 'message.age' }, 'not true or false'],
+  [{ expr: 'message.age' }, 'not a boolean'],
   [{ onSuccess: 'ERROR' }, 'its onSuccess is ERROR'],
   [{ when: 'never' }, 'is not valid at "when"'],
 ])('refuses a record for the rule %j', async (more, reason) => {

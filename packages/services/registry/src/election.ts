@@ -91,7 +91,7 @@ export class Election implements RebalanceHandler {
       if (leftMs <= 0 || this.#isClosed) {
         const { problem } = this.#group
         const reason = problem === null ? '' : `. As for this one, ${problem}`
-        throw new RegistryError(50004, `no registry of this cluster can make changes now${reason}`)
+        throw new RegistryError(50004, `no primary registry is available to accept writes${reason}`)
       }
       await new Promise<void>((resolve) => {
         const timer = clock.schedule(leftMs, resolve)

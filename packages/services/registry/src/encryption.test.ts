@@ -78,7 +78,7 @@ it('fails without the key whatever onFailure says, and lets a reader go on if it
   const seen = (await read(connect({}), 'keyless', person, await write(kafka, 'keyless', person, ADA))) as typeof ADA
   expect(seen.email).toMatch(/^[\w+/=]{60,}$/)
   await expect(write(connect({ LOCAL_SECRET: 'other' }), 'keyless', person, ADA)).rejects.toThrow(
-    'another LOCAL_SECRET',
+    'a different LOCAL_SECRET',
   )
 })
 

@@ -241,7 +241,7 @@ it('restores all stores whose records have the ids of other subjects', async () 
   const topics = (await kafka.admin().topics.list()).map(({ name }) => name)
   const subjects = (await (await fetch(`${registry.url}/subjects`)).json()) as string[]
   expect(subjects.filter((one) => one.startsWith('shop-') && !topics.includes(topicOf(one)!))).toEqual([])
-  expect(second.warnings).not.toContain('the application continues at its last commit')
+  expect(second.warnings).not.toContain('the application is resuming from its last commit')
 }, 90_000)
 
 function sums(name: string, value: Serde<Sale>) {
@@ -258,7 +258,7 @@ const SALE: Fields = { shop: 'string', total: 'double' }
 
 it.each([
   ['an older version', {}, []],
-  ['another subject', { subject: 'elsewhere' }, ['the application continues at its last commit']],
+  ['another subject', { subject: 'elsewhere' }, ['the application is resuming from its last commit']],
 ])(
   'reads state on disk that has %s',
   async (title, options, warnings) => {

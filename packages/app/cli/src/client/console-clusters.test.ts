@@ -71,5 +71,5 @@ it('gives each cluster only its own services, and rejects options that would app
   await expect(choose({ brokers, X: ['sasl.password=x'] })).rejects.toThrow('one cluster only')
   await expect(choose({ brokers, registry: ['http://a'] })).rejects.toThrow('NAME=URL with the name of a cluster: a, b')
   await expect(choose({ brokers: ['a=a:1', 'a=b:1'] })).rejects.toThrow('two clusters have the name a')
-  await expect(choose({ brokers: ['a=a:1', '..=b:1'] })).rejects.toThrow('cannot name a cluster')
+  await expect(choose({ brokers: ['a=a:1', '..=b:1'] })).rejects.toThrow('invalid cluster name')
 })

@@ -80,7 +80,7 @@ function validateMultiClusterOptions(names: readonly string[], { X, config }: Cl
     )
   }
   for (const [at, name] of names.entries()) {
-    if (!isClusterName(name)) throw usageError(`"${name}" cannot name a cluster. Use letters, digits, _, - and .`)
+    if (!isClusterName(name)) throw usageError(`invalid cluster name "${name}". Use letters, digits, _, - and .`)
     if (names.indexOf(name) < at) throw usageError(`two clusters have the name ${name}`)
   }
 }

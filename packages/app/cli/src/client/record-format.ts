@@ -149,7 +149,9 @@ function numberFormatter<T>(modifier: string, get: (subject: T) => number): (sub
 }
 
 function invalidModifier(modifier: string, known: string): CliError {
-  return new CliError(`{${modifier}} is not possible there. Write one of ${known}`, { exitCode: 2 })
+  return new CliError(`the modifier {${modifier}} is not valid for this placeholder. Use one of ${known}`, {
+    exitCode: 2,
+  })
 }
 
 /** Formats a date in UTC, like strftime with its common letters. */

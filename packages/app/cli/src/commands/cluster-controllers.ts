@@ -120,7 +120,7 @@ async function waitForController(kafka: Kafka, id: number): Promise<Quorum> {
     await sleep(POLL_INTERVAL_MS)
   }
   const advice = 'Start it, and read its log. A new disk must be formatted with --no-initial-controllers'
-  throw new CliError(`controller ${id} does not run, or has not caught up yet. ${advice}`, { exitCode: 3 })
+  throw new CliError(`controller ${id} is not running or has not caught up yet. ${advice}`, { exitCode: 3 })
 }
 
 async function dynamicQuorum(kafka: Kafka): Promise<Quorum> {

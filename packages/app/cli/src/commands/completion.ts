@@ -44,7 +44,7 @@ Examples:
     .action(async (shell: string, words: string[]) => {
       if (shell === 'words') print((await candidates(command.parent!, words)).map((word) => `${word}\n`).join(''))
       else if (Object.hasOwn(SCRIPTS, shell)) print(SCRIPTS[shell]!)
-      else throw new CliError(`ottla does not know the shell "${shell}". Write bash, zsh or fish`, { exitCode: 2 })
+      else throw new CliError(`unsupported shell "${shell}". Use bash, zsh or fish`, { exitCode: 2 })
     })
 }
 

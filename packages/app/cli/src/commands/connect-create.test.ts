@@ -101,7 +101,7 @@ it('reports an invalid Iceberg catalog URL, and ignores the previous failure', a
   onTestFinished(() => void server.close())
   const address = `iceberg+http://127.0.0.1:${(server.address() as AddressInfo).port}`
   const create = (to: string) => run('connect', 'create', to, '--topics', 'orders')
-  expect((await create('iceberg+s3://bucket')).err).toContain('the address of a REST catalog')
+  expect((await create('iceberg+s3://bucket')).err).toContain('the URL of a REST catalog')
   await create(address)
   await expect
     .poll(() => output('connect', 'status', 'orders-to-iceberg'), WAIT)

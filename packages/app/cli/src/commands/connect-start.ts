@@ -35,7 +35,7 @@ export async function connectStart(options: ConnectStartOptions): Promise<void> 
   const { host = listener.host, port: requestedPort = listener.port } = options
   const tls = await serviceTls(host, options)
   if (listener.hasTls && tls === undefined) {
-    throw new CliError('`listeners` has https: name a certificate with --certificate', { exitCode: 2 })
+    throw new CliError('`listeners` uses https, which requires --certificate', { exitCode: 2 })
   }
   const topic = all.get('config.storage.topic') ?? CONNECT_CONFIG_TOPIC
   const login = await ServiceLogin.for({ ...cluster, logger: 'error' }, topic, options.users, options.trustedProxies)
@@ -71,7 +71,7 @@ export async function connectStart(options: ConnectStartOptions): Promise<void> 
 function parsePort(text = ''): number | undefined {
   if (/^[1-9]\d{0,4}$/.test(text)) return Number(text)
   if (text === '') return undefined
-  throw new CliError(`rest.advertised.port=${text}: write the number of a port`, { exitCode: 2 })
+  throw new CliError(`rest.advertised.port=${text}: expected a port number`, { exitCode: 2 })
 }
 
 /** Parses the first entry of `listeners`, such as `http://:8083`. An empty host means loopback. */

@@ -48,7 +48,7 @@ function addLs(command: Command): void {
         for (const topic of await deadLetters.topics()) {
           const all = await deadLetters.summarize(topic).catch((error: KafkaError) => {
             if (error.code !== 'TOPIC_AUTHORIZATION_FAILED') throw error
-            note(`${topic} is left out: ${error.message}`)
+            note(`skipped ${topic}: ${error.message}`)
             return null
           })
           if (all === null) continue

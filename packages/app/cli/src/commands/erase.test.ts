@@ -201,7 +201,7 @@ it('reports no deadline where a tombstone may not help, and lists failures', asy
   await other.waitForRecords('lazy')
   await expect
     .poll(async () => (await run('erase', 'ada', '--dry-run', ...at(other))).err, LONG_TIMEOUT)
-    .toContain('Erase in the source')
+    .toContain('Run the erasure on the source')
 })
 
 it('erases from a user topic whose name begins with an underscore, but not from a system topic', async () => {

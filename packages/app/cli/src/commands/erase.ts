@@ -76,7 +76,7 @@ async function run(id: string, options: Options): Promise<void> {
     }
     printRows(rows, options.output, COLUMNS)
     const failed = rows.filter(({ state }) => state === 'failed').length
-    if (failed > 0) throw new CliError(`${pluralize(failed, 'step')} failed. Remove the cause, and run it again`)
+    if (failed > 0) throw new CliError(`${pluralize(failed, 'step')} failed. Fix the cause and rerun the command`)
     note("A backup keeps the person's keys until you name it with --backup.")
     note('Plain values in records with other keys, and copies outside Kafka, were not searched.')
   })

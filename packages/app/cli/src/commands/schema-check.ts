@@ -48,7 +48,7 @@ async function schemasOf(
     throw new CliError(`${project ?? PROJECT_FILE} has no schema to check`, { exitCode: 2 })
   }
   if (file === undefined || project !== undefined)
-    throw new CliError('write a subject and the file of its schema, or only -f with a project file', { exitCode: 2 })
+    throw new CliError('specify a subject and its schema file, or use -f with a project file', { exitCode: 2 })
   const { schemaType, schema } = await readSchemaFile(file)
   return [{ location: file, subject, schemaType, schema: formats[schemaType]!.parse(schema, []), references: [] }]
 }

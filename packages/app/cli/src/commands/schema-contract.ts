@@ -52,11 +52,11 @@ export function addContract(command: Command): void {
           return
         }
         if ((given.length === 0) !== (options.remove === true))
-          throw new CliError('write either the tags of the field or --remove', { exitCode: 2 })
+          throw new CliError('specify either tags for the field or --remove', { exitCode: 2 })
         const { [field]: old, ...others } = (await versionOf(registry, subject)).metadata?.tags ?? {}
         if (given.length === 0 && old === undefined)
           throw new CliError(
-            `the metadata of ${subject} has no tag for ${field}. Remove a tag in the schema's text there`,
+            `the metadata of ${subject} has no tag for ${field}. To remove an inline tag, edit the schema itself`,
           )
         await change(registry, subject, { tags: given.length === 0 ? others : { ...others, [field]: given } })
       },

@@ -24,7 +24,8 @@ Stop all other controllers first. If a majority of the old voters runs again, th
 
 export async function storageRecoverQuorum(options: StorageRepairOptions): Promise<void> {
   const config = await readConfig(options.config)
-  if (!config.isController) throw new CliError('this node is not a controller: process.roles')
+  if (!config.isController)
+    throw new CliError('this node is not a controller: process.roles does not include controller')
   const clock = new NodeClock()
   await whileLocked(config, async (disk, directoryId) => {
     const world = { disk, clock, random: new NodeRandom(), logger: silentLogger, metrics: new MetricRegistry() }
@@ -35,7 +36,7 @@ export async function storageRecoverQuorum(options: StorageRepairOptions): Promi
       }
       const image = await loadImage(log)
       if ((image.features.metadataVersion ?? 0) < metadataVersionNamed('3.9-IV0')!.level) {
-        throw new CliError('the recovery makes a dynamic quorum, which needs metadata.version 3.9 or later')
+        throw new CliError('recovery creates a dynamic quorum, which requires metadata.version 3.9 or later')
       }
       print(`${summaryOf(config, log, image)}${DATA_LOSS_WARNING}`)
       if (!(await confirmChange(`node ${config.nodeId} will be the only voter`, options))) return

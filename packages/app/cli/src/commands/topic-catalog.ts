@@ -33,7 +33,7 @@ export function addCatalog(command: Command): void {
 async function run(names: readonly string[], options: CatalogOptions): Promise<void> {
   const { owner, description, tag, removeTag } = options
   const isChange = owner !== undefined || description !== undefined || tag.length + removeTag.length > 0
-  if (isChange && names.length === 0) throw new CliError('write the topics that you want to change', { exitCode: 2 })
+  if (isChange && names.length === 0) throw new CliError('specify the topics to change', { exitCode: 2 })
   const changed = (old: CatalogEntry): CatalogEntry => {
     const tags = [...new Set([...old.tags, ...tag])].filter((one) => !removeTag.includes(one))
     return checkedEntry({ owner: owner ?? old.owner, description: description ?? old.description, tags })

@@ -36,7 +36,7 @@ it('a broker listens on the ports that it advertises', () => {
   expect(lines({ KAFKA_ADVERTISED_LISTENERS: advertised, KAFKA_LISTENERS: 'SSL://:9' })).toContain('listeners=SSL://:9')
   const controller = { KAFKA_PROCESS_ROLES: 'controller', KAFKA_ADVERTISED_LISTENERS: '' }
   expect(lines(controller).join()).not.toContain('listeners')
-  expect(() => lines({ ...controller, KAFKA_ADVERTISED_LISTENERS: advertised })).toThrow('only a controller')
+  expect(() => lines({ ...controller, KAFKA_ADVERTISED_LISTENERS: advertised })).toThrow('controller-only node')
 })
 
 it('key stores and their passwords are files', () => {

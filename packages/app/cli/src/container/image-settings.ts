@@ -95,8 +95,7 @@ function keyOf(name: string): string {
 function withListeners(environment: Environment): Environment {
   const { KAFKA_ADVERTISED_LISTENERS: advertised = '', KAFKA_LISTENERS: listeners = '', ...rest } = environment
   if (environment['KAFKA_PROCESS_ROLES'] === 'controller') {
-    if (advertised !== '')
-      throw new CliError('KAFKA_ADVERTISED_LISTENERS is not possible on a node that is only a controller')
+    if (advertised !== '') throw new CliError('KAFKA_ADVERTISED_LISTENERS must not be set on a controller-only node')
     return listeners === '' ? rest : { ...rest, KAFKA_LISTENERS: listeners }
   }
   if (advertised === '') return environment

@@ -34,7 +34,7 @@ export async function quorumFormatOf(config: BrokerConfig, clusterId: string, lo
   const [first, ...others] = config.quorumBootstrapServers
   if (others.length > 0 && !config.boolean('controller.quorum.auto.join.enable')) {
     throw new CliError(
-      'several controllers with empty directories must join by themselves: set KAFKA_CONTROLLER_QUORUM_AUTO_JOIN_ENABLE=true, or format the directories before',
+      'multiple controllers with unformatted directories require auto-join: set KAFKA_CONTROLLER_QUORUM_AUTO_JOIN_ENABLE=true, or format the directories first',
     )
   }
   if (!(await isLocalEndpoint(config, first!))) {

@@ -82,7 +82,9 @@ async function clusterOf(kafka: Kafka, registry: RegistryClient): Promise<Cluste
   const mirrored = [...marks].filter(([, mark]) => mark.writableTopicId === undefined)
   const sources = new Map(mirrored.map(([topic, { from }]) => [topic, from]))
   if (sources.has(PERSON_KEY_TOPIC))
-    throw new CliError(`the keys of this cluster are a mirror. Erase in the source, ${sources.get(PERSON_KEY_TOPIC)}`)
+    throw new CliError(
+      `this cluster's encryption keys are mirrored. Run the erasure on the source cluster, ${sources.get(PERSON_KEY_TOPIC)}`,
+    )
   const configs = await Promise.all(brokers.map(({ id }) => configsOf(kafka, 'broker', String(id))))
   return { kafka, brokers: configs, sources }
 }

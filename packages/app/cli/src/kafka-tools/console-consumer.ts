@@ -85,7 +85,7 @@ async function topicsOf(kafka: Kafka, options: ToolOptions): Promise<string[]> {
   if (topic !== undefined) return [topic]
   const expression = topicPattern(include!)
   const names = (await kafka.admin().topics.list()).map(({ name }) => name).filter((name) => expression.matches(name))
-  if (names.length === 0) throw new CliError(`no topic has a name like ${include}`)
+  if (names.length === 0) throw new CliError(`no topic matches ${include}`)
   return names
 }
 

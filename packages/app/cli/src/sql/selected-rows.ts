@@ -32,7 +32,7 @@ export async function selectedRows(
   const catalog = server === null ? Catalog.EMPTY : await catalogOf(server, signal)
   for (const { name } of [select.from, ...select.joins.map(({ source }) => source)])
     checkTopic(catalog.source(name)?.topic ?? name.text)
-  const onMask = (topic: string): void => void notes.add(`The query sees only masks in the tagged fields of ${topic}`)
+  const onMask = (topic: string): void => void notes.add(`The tagged fields of ${topic} are masked in this query`)
   const onProblem = (message: string): void => void notes.add(message)
   let keptBytes = 0
   const onMemory = (bytes: number): void => {

@@ -60,7 +60,7 @@ export class ServiceLogin {
     if (cluster.sasl !== undefined)
       return new ServiceLogin({ clients: new ClientPool({ cluster, clock: new NodeClock() }), topic }, proxies)
     throw new CliError(
-      'the cluster knows this service by its certificate, and everybody who reaches its port would have its permissions: write a line NAME=PASSWORD for each user into a file, and name it with --users',
+      'this service authenticates to the cluster with a client certificate, so anyone who can reach its port would get its permissions: pass --users a file with one NAME=PASSWORD line per user',
       { exitCode: 2 },
     )
   }

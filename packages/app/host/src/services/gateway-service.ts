@@ -32,7 +32,7 @@ export async function startGateway(options: GatewayServerOptions): Promise<LazyS
   checkCallers('the gateway', host, cluster)
   if (secret !== undefined && secret.length < MIN_SECRET_LENGTH) {
     throw usageError(
-      `the secret for tokens needs ${MIN_SECRET_LENGTH} characters or more: try \`openssl rand -hex 32\``,
+      `the token secret must be at least ${MIN_SECRET_LENGTH} characters long. Generate one with \`openssl rand -hex 32\``,
     )
   }
   checkUrls(options.registry, options.ownUrl)

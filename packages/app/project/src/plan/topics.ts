@@ -57,7 +57,7 @@ async function mirrorTopics({ kafka, notes }: Draft): Promise<Map<string, string
   } catch (error) {
     const refusal = error instanceof PartialError ? [...error.failed.values()][0] : error
     if (!(refusal instanceof KafkaError) || refusal.code !== 'CLUSTER_AUTHORIZATION_FAILED') throw error
-    notes.push('mirror topics count as ordinary ones, because you lack DESCRIBE_CONFIGS on the cluster')
+    notes.push('mirror topics are treated as regular topics because you lack DESCRIBE_CONFIGS on the cluster')
     return new Map()
   }
 }

@@ -73,7 +73,7 @@ export class RequestFaults implements Faults {
 
   fail(api: ApiName, error: ErrorName, options: FaultOptions = {}): Fault {
     if (!Object.hasOwn(ErrorCode, error) || (error as string) === 'NONE') {
-      throw new RangeError(`"${error}" is not an error of Kafka. Use a name such as NOT_LEADER_OR_FOLLOWER`)
+      throw new RangeError(`"${error}" is not a Kafka error name. Use a name such as NOT_LEADER_OR_FOLLOWER`)
     }
     return this.#plan(api, { errorCode: ErrorCode[error] }, `fail ${api} with ${error}`, options)
   }

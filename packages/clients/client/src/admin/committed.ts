@@ -64,7 +64,7 @@ function unsafeOffsetError(offset: bigint, details: { topic: string; partition: 
   const where = `partition ${details.partition} of "${details.topic}"`
   return new KafkaError(
     'OFFSET_OUT_OF_RANGE',
-    `the group has committed offset ${offset} for ${where}, which no record can have. Reset the offsets of the group.`,
+    `the group has committed offset ${offset} for ${where}, which is not a valid offset. Reset the group's offsets.`,
     { ...details, errorCode: ErrorCode.OFFSET_OUT_OF_RANGE },
   )
 }

@@ -203,7 +203,7 @@ export class AssignedPartition {
       last = at
       at += size
     }
-    if (last < 0) throw this.#corruptionError('the response has no whole batch')
+    if (last < 0) throw this.#corruptionError('the fetch response contains no complete batch')
     const isLegacy = batchMagic(bytes, last) < 2
     this.fetchOffset = Math.max(
       this.fetchOffset,

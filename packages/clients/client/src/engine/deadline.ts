@@ -64,7 +64,7 @@ const BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 1000
 
 function timeoutError(): KafkaError {
-  return new KafkaError('REQUEST_TIMED_OUT', 'the brokers did not respond in the time for this call', {
+  return new KafkaError('REQUEST_TIMED_OUT', 'the call timed out waiting for the brokers', {
     errorCode: ErrorCode.REQUEST_TIMED_OUT,
     retriable: true,
   })
@@ -75,5 +75,5 @@ export function throwIfAborted(signal: AbortSignal | undefined): void {
 }
 
 export function abortedError(signal: AbortSignal): KafkaError {
-  return new KafkaError('ABORTED', 'the caller stopped waiting (its AbortSignal fired)', { cause: signal.reason })
+  return new KafkaError('ABORTED', 'the call was aborted by its AbortSignal', { cause: signal.reason })
 }

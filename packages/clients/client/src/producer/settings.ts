@@ -32,7 +32,7 @@ export function codecOf(compression: CompressionName): CompressionCodec {
   const known = VERIFIED_CODECS.get(compression)
   if (known !== undefined) return known
   const codec = CODEC_NAMES.indexOf(compression)
-  if (codec < 0) throw invalid(`there is no compression "${compression}". Use one of ${CODEC_NAMES.join(', ')}.`)
+  if (codec < 0) throw invalid(`unknown compression type "${compression}". Use one of ${CODEC_NAMES.join(', ')}.`)
   try {
     compress(codec, Buffer.alloc(1))
   } catch (error) {

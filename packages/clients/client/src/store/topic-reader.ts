@@ -61,7 +61,7 @@ export class TopicReader {
       this.#failure = error
       this.#wake()
     }
-    consumer.run({ eachBatch }).then(() => fail(new Error('this application stops')), fail)
+    consumer.run({ eachBatch }).then(() => fail(new Error('the application is shutting down')), fail)
   }
 
   /**

@@ -80,7 +80,7 @@ it('limits the values without bytes of the whole data, and checks only one of ea
   const nulls = typeOf({ type: 'array', items: 'null' })
   // Each block has 600,000 items.
   const blocks = (count: number): Buffer => Buffer.from(`${'809f49'.repeat(count)}00`, 'hex')
-  expect(() => decodeAvro(blocks(2), nulls)).toThrow('more than 1000000 values without bytes')
+  expect(() => decodeAvro(blocks(2), nulls)).toThrow('more than 1000000 zero-length values')
   expect(avroValidationError(blocks(1000), nulls)).toBeNull()
 })
 
@@ -90,7 +90,7 @@ it('rejects a type that has very many values without bytes', () => {
     const inner = n === 0 ? 'null' : `R${n - 1}`
     type = record(`R${n}`, { name: 'a', type }, { name: 'b', type: inner })
   }
-  expect(avroValidationError(Buffer.alloc(0), typeOf(type))).toContain('more than 10000 values without bytes')
+  expect(avroValidationError(Buffer.alloc(0), typeOf(type))).toContain('more than 10000 zero-length values')
 })
 
 const record = (name: string, ...fields: object[]): object => ({ type: 'record', name, fields })

@@ -72,7 +72,7 @@ class Decoder {
 
   read(writer: Avro, reader: Avro): unknown {
     if (++this.#depth > MAX_DEPTH) throw new RangeError(`the data has more than ${MAX_DEPTH} levels`)
-    if (--this.#valuesLeft < 0) throw new RangeError(`the data has more than ${this.#maxEmpty} values without bytes`)
+    if (--this.#valuesLeft < 0) throw new RangeError(`the data contains more than ${this.#maxEmpty} zero-length values`)
     spend(STEP)
     const value = this.#readValue(writer, reader)
     this.#depth--
@@ -82,7 +82,7 @@ class Decoder {
   #readValue(writer: Avro, reader: Avro): unknown {
     if (writer.kind === 'union') {
       const branch = writer.branches[Number(this.#input.long())]
-      if (branch === undefined) throw new RangeError('the data has a type that its union does not have')
+      if (branch === undefined) throw new RangeError('the data contains a union index that is out of range')
       return reader === writer ? wrapUnion(writer, branch, this.read(branch, branch)) : this.read(branch, reader)
     }
     if (reader.kind === 'union') {

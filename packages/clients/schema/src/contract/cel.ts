@@ -30,7 +30,7 @@ function compileProgram(rule: Rule, text: string): Program {
   try {
     const parsed = parse(text)
     addBudget(parsed.expr, (name) => {
-      if (!OPERATORS.has(name) && env.funcs.find(name) === undefined) throw new Error(`Ottla has no function ${name}`)
+      if (!OPERATORS.has(name) && env.funcs.find(name) === undefined) throw new Error(`unsupported function ${name}`)
     })
     run = plan(env, parsed)
   } catch (error) {
@@ -59,7 +59,7 @@ function splitGuard({ name, expr }: Rule): [guard: string, body: string] {
 }
 
 function requireBoolean(result: CelValue): boolean {
-  if (typeof result !== 'boolean') throw new TypeError('its result is not true or false')
+  if (typeof result !== 'boolean') throw new TypeError('its result is not a boolean')
   return result
 }
 

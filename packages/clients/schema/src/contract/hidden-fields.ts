@@ -70,7 +70,7 @@ function protobufCheck({ known, rules }: VersionRules): Check {
     if (embeddedCache.get(message!) === true)
       throw new SchemaError(
         'RULE_FAILED',
-        `its message ${message!.name} is only a part of another one, so the rules would not apply`,
+        `its message ${message!.name} is embedded in another message, so the rules would not apply`,
       )
     decodeProto(parsed, message!, data, undefined, ({ name }, number) => {
       throw new SchemaError(

@@ -46,6 +46,6 @@ it.each([HIDE, SHORT])('Protobuf hides no value in an unknown field, or behind a
   const of = (data: string, ...indexes: number[]): string | null => refusal(known, known, data, indexes)
   expect([of(field(1, SEALED), 0), of(field(1, 'secret'), 2)]).toEqual([null, null])
   expect(of(field(1, SEALED) + field(2, 'secret'), 0)).toContain('Person has no field with the number 2')
-  expect(of(field(1, 'secret'), 1)).toContain('Town is only a part')
-  expect(of(field(1, 'secret'), 0, 0)).toContain('More is only a part')
+  expect(of(field(1, 'secret'), 1)).toContain('Town is embedded')
+  expect(of(field(1, 'secret'), 0, 0)).toContain('More is embedded')
 })

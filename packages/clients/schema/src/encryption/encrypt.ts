@@ -88,7 +88,7 @@ function findPersonId({ parent, fullName, name: own }: VisitedField, name: strin
   if (own === name)
     throw new SchemaError(
       'ENCRYPTION_FAILED',
-      `the field ${name} has the id of the person, so it must not have the tag`,
+      `the field ${name} identifies the person, so it must not be tagged for encryption`,
     )
   for (let record: VisitedRecord | null = parent; record !== null; record = record.outer) {
     if (!Object.hasOwn(record.value as object, name)) continue

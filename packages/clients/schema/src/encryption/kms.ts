@@ -37,7 +37,8 @@ function localKms(env: Environment): Kms {
     wrap: async (plain) => encrypt(key, plain),
     async unwrap(wrapped) {
       const plain = decrypt(key, wrapped)
-      if (plain === null) throw new SchemaError('ENCRYPTION_FAILED', 'the data key was made with another LOCAL_SECRET')
+      if (plain === null)
+        throw new SchemaError('ENCRYPTION_FAILED', 'the data key was encrypted with a different LOCAL_SECRET')
       return plain
     },
   }
@@ -47,10 +48,7 @@ function localKms(env: Environment): Kms {
 function vaultKms(keyId: string, env: Environment): Kms {
   const [, origin = '', mount, name] = /^(https?:\/\/[^/]+)\/((?:[\w-]+\/)+)keys\/(\w[\w.-]*)$/.exec(keyId) ?? []
   if (!URL.canParse(origin))
-    throw new SchemaError(
-      'ENCRYPTION_FAILED',
-      'the id of a key in Vault must look like https://HOST:8200/transit/keys/NAME',
-    )
+    throw new SchemaError('ENCRYPTION_FAILED', 'a Vault key id must look like https://HOST:8200/transit/keys/NAME')
   const address = requireEnv(env, 'VAULT_ADDR')
   const trustedOrigin = URL.canParse(address) ? new URL(address).origin : address
   if (new URL(origin).origin !== trustedOrigin)
@@ -80,10 +78,7 @@ const KEY_ARN = /^arn:(aws|aws-us-gov|aws-cn):kms:([a-z]{2}(?:-[a-z]+){1,2}-\d):
 function awsKms(arn: string, env: Environment): Kms {
   const [, partition, region] = KEY_ARN.exec(arn) ?? []
   if (region === undefined)
-    throw new SchemaError(
-      'ENCRYPTION_FAILED',
-      'the id of a key in AWS must look like arn:aws:kms:REGION:ACCOUNT:key/ID',
-    )
+    throw new SchemaError('ENCRYPTION_FAILED', 'an AWS KMS key id must look like arn:aws:kms:REGION:ACCOUNT:key/ID')
   const url =
     env['AWS_ENDPOINT_URL_KMS'] ||
     env['AWS_ENDPOINT_URL'] ||

@@ -8,7 +8,7 @@ const GROUP = `(${'x'.repeat(110)})`
 it.each([`${GROUP}{1000}`, `(${GROUP}{10}){1,100}`, `${GROUP}(?i){1000,}`, 'x{1000}'.repeat(110)])(
   'refuses a short pattern that needs much memory: %#',
   (pattern) => {
-    expect(() => matches(pattern, 'x')).toThrow(/repeats too much$/)
+    expect(() => matches(pattern, 'x')).toThrow(/repetition counts are too large$/)
   },
 )
 

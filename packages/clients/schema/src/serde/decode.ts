@@ -35,7 +35,7 @@ export function framed({ frame, isInHeader, bytes }: SchemaPayload, known: Known
 export function messageAt({ parsed }: ProtobufSchema, [first, ...others]: readonly number[]): ProtoMessage {
   let found = parsed.file.messageType[first!]
   for (const index of others) found = found?.nestedType[index]
-  if (found === undefined) throw new RangeError('the record has a message that its schema does not have')
+  if (found === undefined) throw new RangeError("the record's message index does not exist in its schema")
   return found
 }
 

@@ -97,8 +97,8 @@ it('waits for an async validation', async () => {
 
 it('rejects types that JSON does not have', async () => {
   expect(() => json(z.object({ at: z.date() }))).toThrow(/Date cannot be represented.*z\.iso\.datetime\(\)/)
-  await expect(exchange(json(v.object({ at: v.date() })), { at: new Date() })).rejects.toThrow('read as another value')
-  await expect(exchange(json(z.object({ at: z.any() })), { at: new Date() })).rejects.toThrow('read as another value')
+  await expect(exchange(json(v.object({ at: v.date() })), { at: new Date() })).rejects.toThrow('change on a round trip')
+  await expect(exchange(json(z.object({ at: z.any() })), { at: new Date() })).rejects.toThrow('change on a round trip')
 })
 
 it('takes the JSON Schema for a library that has none', async () => {

@@ -135,10 +135,7 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
       const { part, headers } = context
       const payload = namedSchema(bytes, headers?.[headerName(part)])
       if (payload === null)
-        throw new SchemaError(
-          'WRONG_FORMAT',
-          `the ${part} names no schema, so another application has written it without one`,
-        )
+        throw new SchemaError('WRONG_FORMAT', `the ${part} has no schema id, so it was produced without a schema`)
       return andThen(sourceFor(context).schema(payload.frame.schema), (known) => {
         if (known.schemaType === format.schemaType) return read(framed(payload, known), bind(context)) as T
         throw new SchemaError(

@@ -124,7 +124,7 @@ export function validatedJson(schema: StandardSchema, value: unknown, context: C
       if (text !== null) return text
       if (context.isInternal === true) {
         throw new TypeError(
-          `the value would come back from "${context.topic}" as another one, because its schema transforms it or JSON does not have its type. Give the step another serde with \`{ ${context.part}: ... }\``,
+          `the value would change on a round trip through "${context.topic}", because its schema transforms it or JSON cannot represent its type. Give the step another serde with \`{ ${context.part}: ... }\``,
         )
       }
       return andThen(textIfRoundTrips(value), (given) => given ?? throwNotRoundTrippable())
@@ -134,7 +134,7 @@ export function validatedJson(schema: StandardSchema, value: unknown, context: C
 
 function throwNotRoundTrippable(): never {
   throw new TypeError(
-    'the value fits its schema, but its JSON would be read as another value. Use only types that JSON has, for example a string in place of a Date',
+    'the value matches its schema, but would change on a round trip through JSON. Use only JSON types, for example a string instead of a Date',
   )
 }
 

@@ -84,7 +84,7 @@ class ProtoFile {
       )
     const simple = PRIMITIVE_TYPES[schema.type]
     if (simple === undefined)
-      throw new RangeError('Protobuf has no arrays or maps inside of others. Put a struct between them')
+      throw new RangeError('Protobuf does not support directly nested arrays or maps. Wrap the inner one in a struct')
     if (schema.optional !== true || this.#options.nulls !== 'wrapper') return simple[0]
     this.imports.add('google/protobuf/wrappers.proto')
     return `.google.protobuf.${simple[1]}`

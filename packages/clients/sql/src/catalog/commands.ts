@@ -87,7 +87,8 @@ function dropCommand({ name, kind, ifExists, deletesTopic }: Drop, catalog: Cata
   if (source === undefined && ifExists) return null
   if (source !== undefined && source.kind !== kind)
     throw new SqlError(`${source.name} is a ${source.kind}: write drop ${source.kind}`)
-  if (source?.isReadOnly === true && deletesTopic) throw new SqlError(`${source.name} is read-only, so its topic stays`)
+  if (source?.isReadOnly === true && deletesTopic)
+    throw new SqlError(`${source.name} is read-only, so its topic cannot be deleted`)
   const other = [...catalog.sources.values()].find((one) => one !== source && one.topic === source?.topic)
   if (deletesTopic && other !== undefined) throw new SqlError(`${other.name} has the same topic. Drop it first`)
   return { type: 'drop', name: source?.name ?? declaredName(name), deletesTopic }
@@ -101,7 +102,9 @@ async function planPersistent(
 ): Promise<{ readonly sources: Source[]; readonly plan: QueryPlan }> {
   if (select.limit !== null) throw new SqlError('"limit" is not possible in a persistent query')
   if (select.orderBy.length > 0)
-    throw new SqlError('"order by" is not possible here, because a topic has the order of its changes')
+    throw new SqlError(
+      '"order by" is not supported here, because results are written to the topic in the order they change',
+    )
   const inputs = await resolveInputs(select, catalog, environment, (topics) =>
     copyReader(select, topics, environment, true),
   )
@@ -227,7 +230,7 @@ async function ensureTopic(
   if (query === null) return
   if (source.value.format === 'AUTO' && (await groups.committed(query.applicationId)).length === 0) {
     const advice = `Choose another name. If another query has made it: \`ottla sql "drop ${kind} ${name} delete topic"\``
-    throw new SqlError(`the topic ${name} exists, and this query has not made it. ${advice}`)
+    throw new SqlError(`the topic ${name} already exists and was not created by this query. ${advice}`)
   }
   await writerFor(source, registry)
 }

@@ -109,7 +109,7 @@ function finalizeSource(source: Omit<Source, 'timestamp'>, { properties }: Creat
   for (const [at, { name, type, role, header }] of columns.entries()) {
     if (columns.findIndex((one) => one.name === name) < at) throw new SqlError(`two columns are called ${name}`)
     if (isTyped(source) && isPseudoColumn(name) && !name.startsWith('_'))
-      throw new SqlError(`each row has ${name} already. Give the column another name`)
+      throw new SqlError(`${name} is a reserved system column. Rename the column`)
     const expected = header === undefined ? HEADERS_TYPE : 'BYTES'
     if (role === 'header' && typeText(type) !== expected)
       throw new SqlError(`the column ${name} must have the type ${expected}`)

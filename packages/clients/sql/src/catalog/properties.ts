@@ -25,7 +25,9 @@ const DELIMITERS: Readonly<Record<string, string>> = { TAB: '\t', SPACE: ' ' }
 export function checkProperties(properties: Properties, use: 'declaration' | 'query' | 'insert'): void {
   const unknown = Object.keys(properties).find((name) => !ALLOWED_PROPERTIES[use].includes(name))
   if (unknown !== undefined)
-    throw new SqlError(`the property ${unknown} is not supported here. There are ${ALLOWED_PROPERTIES[use].join(', ')}`)
+    throw new SqlError(
+      `the property ${unknown} is not supported here. Supported properties: ${ALLOWED_PROPERTIES[use].join(', ')}`,
+    )
   if ('FORMAT' in properties && ('KEY_FORMAT' in properties || 'VALUE_FORMAT' in properties))
     throw new SqlError('FORMAT is for both the key and the value, so leave out KEY_FORMAT and VALUE_FORMAT')
 }
@@ -68,7 +70,9 @@ export function resolveEncoding(
   const wraps = part === 'VALUE' ? properties['WRAP_SINGLE_VALUE']?.toLowerCase() : undefined
   const canUnwrap = columns.length === 1 && ['JSON', 'JSON_SR', 'AVRO'].includes(format)
   if (wraps !== undefined && !(canUnwrap && ['true', 'false'].includes(wraps)))
-    throw new SqlError('WRAP_SINGLE_VALUE is true or false, and is for one value column in JSON, JSON_SR or AVRO')
+    throw new SqlError(
+      'WRAP_SINGLE_VALUE must be true or false, and requires a single value column in JSON, JSON_SR or AVRO',
+    )
   if (format === 'AUTO') return encoding
   checkStorable(format, part, columns)
   return canUnwrap && (part === 'KEY' || wraps === 'false') ? { ...encoding, isUnwrapped: true } : encoding
@@ -105,7 +109,7 @@ export function parseTimestampColumn(properties: Properties, columns: readonly C
     throw new SqlError(`TIMESTAMP must name one of the columns ${columns.map((one) => one.name).join(', ')}`)
   const { kind } = column.type
   if (pattern === null ? kind !== 'BIGINT' && kind !== 'TIMESTAMP' : kind !== 'STRING')
-    throw new SqlError('the column of TIMESTAMP is a BIGINT or a TIMESTAMP, or a STRING with a TIMESTAMP_FORMAT')
+    throw new SqlError('the TIMESTAMP column must be a BIGINT, a TIMESTAMP, or a STRING with a TIMESTAMP_FORMAT')
   if (pattern !== null) datePattern(pattern)
   return { column: column.name, pattern }
 }

@@ -79,7 +79,7 @@ async function readKey(
   const values = inner && (await readColumns(source, 'key', columns, inner, headers, reader))
   const key = columns.map(({ name }) => values?.[name] ?? null)
   if (source.kind === 'table' && inner !== null && key.every((one) => one === null))
-    throw new BadRecord('the key of a row of a table is null')
+    throw new BadRecord('a table row has a null key')
   return size === 0 ? { key } : { key, window: readWindow(bytes!, source) }
 }
 

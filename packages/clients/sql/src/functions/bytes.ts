@@ -38,7 +38,7 @@ function toBytes(text: string, name: string): Buffer {
 
 function encodingOf(name: string): BufferEncoding {
   const found = (['hex', 'utf8', 'ascii', 'base64'] as const).find((one) => one === name.toLowerCase())
-  if (found === undefined) throw new SqlError(`there is no encoding '${name}'. There are hex, utf8, ascii and base64`)
+  if (found === undefined) throw new SqlError(`unknown encoding '${name}'. Use hex, utf8, ascii or base64`)
   return found
 }
 

@@ -14,7 +14,7 @@ const defineShift = (type: SqlType, sign: number): SqlFunction =>
   define(['text', 'number', 'time'], type, (unit, count, time) => {
     const ms = unitMs(unit)
     if (ms === undefined)
-      throw new SqlError(`there is no unit ${unit}. Write milliseconds, seconds, minutes, hours or days`)
+      throw new SqlError(`unknown time unit ${unit}. Use milliseconds, seconds, minutes, hours or days`)
     return addMs(time, sign * Number(count) * ms).as(kindOf(type))
   })
 

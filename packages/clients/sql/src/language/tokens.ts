@@ -42,7 +42,7 @@ function tokenAt(query: string, at: number): Token {
   }
   const quote = query[at]!
   if (`'"\``.includes(quote)) throw new UnterminatedQuoteError(`the quote ${quote} is not closed`, at)
-  throw new SqlError(`"${quote}" has no meaning here`, at)
+  throw new SqlError(`unexpected character "${quote}"`, at)
 }
 
 function withoutQuotes(type: Token['type'], whole: string): string {

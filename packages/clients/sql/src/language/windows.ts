@@ -35,7 +35,7 @@ export function window(cursor: Cursor): WindowClause {
   }
   cursor.expect(')', EXAMPLE)
   if (advanceMs > 0 && sizeMs / advanceMs > MAX_WINDOWS)
-    throw new SqlError(`a record can be in at most ${MAX_WINDOWS} windows. Advance by more`, at)
+    throw new SqlError(`a record can be in at most ${MAX_WINDOWS} windows. Increase "advance by"`, at)
   if (retentionMs !== null && retentionMs < sizeMs + graceMs) {
     const advice = 'Without "grace period", that is a day'
     throw new SqlError(`the retention must be at least the size of the window plus its grace. ${advice}`, at)

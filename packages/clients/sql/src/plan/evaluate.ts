@@ -36,7 +36,10 @@ export function compileExpression<Input>(expression: Expression, resolver: Resol
   if (expression.type === 'column') return resolver.column(expression)
   if (expression.type === 'value') return { type: expression.of, evaluate: () => expression.value }
   if (expression.type === 'duration') {
-    throw new SqlError('a time span can only be added to a time or taken from it: now() - 1 hour', expression.at)
+    throw new SqlError(
+      'an interval can only be added to or subtracted from a time, for example now() - 1 hour',
+      expression.at,
+    )
   }
   const {
     name,
@@ -118,7 +121,7 @@ function compileCase<Input>(
   const results = parts.filter((_, at) => at % 2 === 1 || at === parts.length - 1)
   const type = commonType(results.map((one) => one.type))
   if (type === null && !results.some((one) => one.isSampled))
-    throw new SqlError('the results of "case" have different types. Give them the same with cast(... as ...)', at)
+    throw new SqlError('the results of "case" have different types. Convert them to one type with cast(... as ...)', at)
   return {
     type: type ?? ANY,
     evaluate: (input) => {

@@ -56,7 +56,7 @@ export class Grouping {
       column: (column) => {
         this.#context.scope.column(column)
         throw new SqlError(
-          `a group has many values of \`${column.text}\`. Write for example latest_by_offset(${column.text}), or add it to "group by"`,
+          `\`${column.text}\` is neither grouped nor aggregated. Use an aggregate such as latest_by_offset(${column.text}), or add it to "group by"`,
           column.at,
         )
       },

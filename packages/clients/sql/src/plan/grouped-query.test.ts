@@ -81,7 +81,7 @@ it('divides groups by time', async () => {
 it.each([
   [
     'select region, total from orders group by region',
-    'a group has many values of `total`. Write for example latest_by_offset(total), or add it to "group by" (character 16)',
+    '`total` is neither grouped nor aggregated. Use an aggregate such as latest_by_offset(total), or add it to "group by" (character 16)',
   ],
   [
     'select * from orders group by region',

@@ -26,7 +26,7 @@ export function compileLambdaCall<Input>(
   compile: typeof compileExpression,
 ): CompiledExpression<Input> {
   const { name, args, at } = call
-  const usageError = new SqlError(`${name} needs other arguments. Write for example ${USAGE_EXAMPLES}`, at)
+  const usageError = new SqlError(`invalid arguments for ${name}. Examples: ${USAGE_EXAMPLES}`, at)
   if (args.length < 2) throw usageError
   const collection = compile(args[0]!, resolver)
   const last = args.at(-1)!

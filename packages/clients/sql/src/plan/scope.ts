@@ -127,7 +127,7 @@ export class Scope {
     const matches = candidates.filter((at) => this.#canonicalName(at, first!) !== null)
     if (matches.length > 1) {
       const choices = matches.map((at) => `${this.sources[at]!.alias}.${column.text}`).join(' or ')
-      throw new SqlError(`several topics have \`${column.text}\`. Write ${choices}`, column.at)
+      throw new SqlError(`the column \`${column.text}\` is ambiguous. Use ${choices}`, column.at)
     }
     const [at] = matches
     if (at === undefined) throw this.#unknownColumnError(candidates, first!, column)

@@ -68,7 +68,7 @@ function fixedSetting(name: string, value: string | null, choices: readonly stri
 function parseInteger(name: string, value: string | null, max: number): number | undefined {
   if (value === null) return undefined
   if (/^\d+$/.test(value) && Number(value) <= max) return Number(value)
-  throw new SqlError(`'${name}' is a number from 0 to ${max}`)
+  throw new SqlError(`'${name}' must be a number from 0 to ${max}`)
 }
 
 /** The console derives topic lineage from this name. */

@@ -76,7 +76,7 @@ function unquoted(name: string): string {
 
 function resolveSink(name: Parameters<typeof requireWritable>[0], catalog: Catalog): Source {
   const sink = requireWritable(name, catalog)
-  if (sink.window !== null) throw new SqlError(`${sink.name} has windows, so only a query can write to it`)
+  if (sink.window !== null) throw new SqlError(`${sink.name} is windowed, so only a query can write to it`)
   return sink
 }
 

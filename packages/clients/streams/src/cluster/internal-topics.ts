@@ -111,7 +111,7 @@ function copartitionError(topics: readonly [string, string], counts: ReadonlyMap
   const [one, other] = topics.map((topic) => `"${topic}" has ${counts.get(topic)} partitions`)
   return new StreamsError(
     'PARTITION_COUNT_MISMATCH',
-    `the application joins two topics, but ${one}, and ${other}. Then records with the same key do not meet. Create one of them again with the same number, or use \`repartition({ numberOfPartitions })\``,
+    `the application joins two topics, but ${one}, and ${other}. Joined topics must be co-partitioned. Recreate one of them with the same partition count, or use \`repartition({ numberOfPartitions })\``,
   )
 }
 

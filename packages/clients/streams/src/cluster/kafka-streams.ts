@@ -123,7 +123,7 @@ export class KafkaStreams {
     if ((this.#options.numStreamThreads ?? 1) > 1 && !isGlobal) {
       throw new StreamsError(
         'INVALID_USAGE',
-        `other threads have a part of the store "${name}": use \`query\` or \`queryHandler\``,
+        `the store "${name}" is spread across several threads: use \`query\` or \`queryHandler\``,
       )
     }
     return new ReadOnlyStore(() => [...this.#storePartitionsOf(name).values()] as unknown as KeyValueStore<K, V>[])
@@ -281,7 +281,7 @@ export class KafkaStreams {
     else if (!isRecoverable(error)) throw error
     const { kafka, applicationId } = this.#options
     const { clock, logger } = kafka.engine.world
-    logger.log('warn', 'the application continues at its last commit', {
+    logger.log('warn', 'the application is resuming from its last commit', {
       applicationId,
       reason: (error as Error).message,
     })

@@ -131,7 +131,7 @@ export class Queries {
       if (clock.monotonic() > deadline) {
         throw new StreamsError(
           'STORE_NOT_AVAILABLE',
-          `no process has partition ${partition} of the store "${store}" now: try again later`,
+          `no instance currently hosts partition ${partition} of the store "${store}": try again later`,
         )
       }
       await sleep(clock, RETRY_BACKOFF_MS)

@@ -133,7 +133,7 @@ function chosenTopic(choose: Exclude<SinkNode['topic'], string>, record: StreamR
   if (typeof topic === 'string') return topic
   throw new StreamsError(
     'INVALID_USAGE',
-    `the function of \`to\` has returned ${String(topic)}: it must return the name of a topic`,
+    `the topic name extractor passed to \`to\` returned ${String(topic)}: it must return a topic name`,
   )
 }
 

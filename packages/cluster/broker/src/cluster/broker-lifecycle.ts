@@ -163,7 +163,7 @@ export class BrokerLifecycle {
   /** Throws RegistrationError after the deadline. */
   #checkCanWait(deadline: number): boolean {
     if (this.#options.broker.clock.monotonic() < deadline) return !this.#closed
-    throw new RegistrationError('the controller does not unfence the broker')
+    throw new RegistrationError('the controller has not unfenced this broker')
   }
 
   async #controlledShutdown(): Promise<void> {

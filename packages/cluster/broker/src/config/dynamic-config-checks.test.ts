@@ -104,7 +104,7 @@ describe('a change of listeners', () => {
 
   it('is rejected even if valid, because the broker would not open the listeners', () => {
     const listeners = 'PLAINTEXT://:9092,OTHER://:9096,CONTROLLER://:9093'
-    expect(changeTo({ listeners })).toThrow('change them in server.properties and start the broker again')
+    expect(changeTo({ listeners })).toThrow('change them in server.properties and restart the broker')
   })
 
   it('is accepted if nothing changes', () => {

@@ -80,7 +80,7 @@ export function checkDynamicListeners(before: BrokerConfigValues, after: BrokerC
   if (!isChanged) return
   void new BrokerConfig(properties)
   throw new ConfigError(
-    'Ottla cannot change listeners while it runs: change them in server.properties and start the broker again',
+    'Ottla cannot change listeners dynamically: change them in server.properties and restart the broker',
   )
 }
 

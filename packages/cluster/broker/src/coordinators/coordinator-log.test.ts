@@ -77,7 +77,7 @@ describe('CoordinatorLog', () => {
     const log = new CoordinatorLog(partition, codec)
     partition.becomeFollower(registration({ leader: 2, leaderEpoch: 4 }))
     expect(() => log.append(['a'], 0)).toThrow(
-      new AppendError(ErrorCode.NOT_LEADER_OR_FOLLOWER, 'the partition does not accept appends of its coordinator'),
+      new AppendError(ErrorCode.NOT_LEADER_OR_FOLLOWER, 'the partition is not accepting coordinator writes'),
     )
     partition.becomeLeader(registration({ leaderEpoch: 5 }))
     log.append(['b'], 0)

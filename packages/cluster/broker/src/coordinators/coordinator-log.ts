@@ -140,8 +140,7 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
   #appendWith(append: () => AppendResult | number): number {
     if (this.#endError !== null) throw this.#endError
     const result = append()
-    if (typeof result === 'number')
-      throw new AppendError(result, 'the partition does not accept appends of its coordinator')
+    if (typeof result === 'number') throw new AppendError(result, 'the partition is not accepting coordinator writes')
     const { errorCode, errorMessage, baseOffset, lastOffset } = result
     if (errorCode !== ErrorCode.NONE) throw new AppendError(errorCode, errorMessage ?? 'the log refused an append')
     this.#whenCommitted(baseOffset, lastOffset + 1)

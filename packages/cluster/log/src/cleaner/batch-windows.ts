@@ -74,11 +74,11 @@ export class BatchWindows {
       }
       const size = batchSizeInBytes(buffer, at)
       if (magic !== 2 || size < BATCH_HEADER_SIZE)
-        throw this.#corruptionError(this.#positionOf(at), 'no batch begins there')
+        throw this.#corruptionError(this.#positionOf(at), 'no valid batch header at this position')
       if (at + size > this.#filled) break
       if (!isCrcValid(buffer, at, size)) throw this.#corruptionError(this.#positionOf(at), 'the checksum is wrong')
       if (batchBaseOffset(buffer, at) <= this.#lastOffset)
-        throw this.#corruptionError(this.#positionOf(at), 'offsets go back')
+        throw this.#corruptionError(this.#positionOf(at), 'offsets are not increasing')
       this.#lastOffset = batchLastOffset(buffer, at)
       at += size
     }

@@ -396,7 +396,7 @@ export class LogManager {
       const other = (this.#logs.get(name) ?? this.#logs.unopened.get(name))?.dir
       if (other === undefined) continue
       throw new DuplicateLogError(
-        `${name} is in ${other.path} and in ${dir.path}: a replica was being moved from one to the other. Remove the one that has less, or the one whose disk had failed`,
+        `${name} is in ${other.path} and in ${dir.path}: a replica was being moved from one to the other. Remove the copy with fewer records, or the one whose disk had failed`,
       )
     }
     for (const path of deleted) this.#deleter.removeLater(dir, path, 0)

@@ -110,7 +110,8 @@ function recoverLogStartOffset(
 
 function refuseIfSetAside(files: PartitionFiles): void {
   const corrupt = [...files.names].find((name) => name.endsWith(CORRUPT_SUFFIX))
-  if (corrupt !== undefined) throw new CorruptLogError(`${files.path(corrupt)} was set aside by an earlier start`)
+  if (corrupt !== undefined)
+    throw new CorruptLogError(`${files.path(corrupt)} was quarantined during an earlier startup`)
 }
 
 async function loadTopicId(files: PartitionFiles, expected: Uuid | null): Promise<Uuid | null> {

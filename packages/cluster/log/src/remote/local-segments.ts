@@ -87,7 +87,7 @@ async function withFiles(
     rebuilt.addLastTimeEntry()
     const read: ObjectSource['read'] = async ({ position, length }) => {
       const bytes = Buffer.allocUnsafe(length)
-      if ((await file.read(bytes, position)) < length) throw new Error(`${path} has become shorter`)
+      if ((await file.read(bytes, position)) < length) throw new Error(`${path} was truncated unexpectedly`)
       return bytes
     }
     await use({

@@ -201,7 +201,7 @@ export class Fetchers {
 function leaderOf({ metadata }: Engine, { partition, topicState }: MirroredPartition): PartitionInfo | Error {
   const { topic, index } = partition
   if (metadata.clusterId !== topicState.sourceClusterId) {
-    return new Error(`the source is now the cluster ${metadata.clusterId}, and was ${topicState.sourceClusterId}`)
+    return new Error(`the source cluster id changed from ${topicState.sourceClusterId} to ${metadata.clusterId}`)
   }
   const info = metadata.topic(topic)
   if (info === null)

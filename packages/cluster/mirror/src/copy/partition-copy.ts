@@ -113,7 +113,7 @@ export class PartitionCopy {
     if (errorCode !== ErrorCode.NONE) throw new Error(`the last batch cannot be read: ${errorInfo(errorCode).text}`)
     if (chunks.length === 0 || matchesSourceBatch(chunks[0]!, records)) return
     const causes = 'It had an unclean leader election, or its topic was created again'
-    throw new DivergenceError(`the source has other records at offset ${end - 1} than the mirror. ${causes}`)
+    throw new DivergenceError(`the source and the mirror have different records at offset ${end - 1}. ${causes}`)
   }
 
   #append(records: Buffer): void {

@@ -132,7 +132,7 @@ describe('a mirror keeps its records, and says why it has stopped,', () => {
 
   it.for([
     { later: [], reason: /the source has lost records/ },
-    { later: ['x', 'y', 'z'], reason: /the source has other records at offset 2/ },
+    { later: ['x', 'y', 'z'], reason: /the source and the mirror have different records at offset 2/ },
   ])('if its source has lost records and has written $later', async ({ later, reason }) => {
     const two = await withOrders()
     await two.mirror()

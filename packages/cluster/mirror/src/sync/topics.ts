@@ -25,10 +25,11 @@ export async function syncTopics(pass: SyncPass, source: Kafka): Promise<void> {
   if (clusterId === broker.clusterId) throw new Error(`the source ${pass.link.from} is this cluster itself`)
   const other = pass.topics().find(({ topicState }) => topicState.sourceClusterId !== clusterId)
   if (other !== undefined)
-    throw new Error(`the source is now the cluster ${clusterId}, and was ${other.topicState.sourceClusterId}`)
+    throw new Error(`the source cluster id changed from ${other.topicState.sourceClusterId} to ${clusterId}`)
   const mirrored = new Map(pass.topics().map((one) => [one.topic.name, one]))
   const listed = selectTopics(pass, await source.admin().topics.list(pass.call), new Set(mirrored.keys()))
-  if (listed.length === 0) pass.warnings.push(`the source has no topic that matches ${pass.link.topics}, or hides it`)
+  if (listed.length === 0)
+    pass.warnings.push(`no source topic matches ${pass.link.topics}, or the mirror is not authorized to describe it`)
   const configs = await sourceConfigs(
     pass,
     source.admin(),

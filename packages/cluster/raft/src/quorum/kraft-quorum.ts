@@ -179,7 +179,7 @@ export class KRaftQuorum implements Quorum {
     try {
       checkStart(this.#log, this.#options)
     } catch (error) {
-      this.#shutDown(new AppendError(ErrorCode.NOT_CONTROLLER, 'this node takes no part in the quorum'))
+      this.#shutDown(new AppendError(ErrorCode.NOT_CONTROLLER, 'this node is not participating in the quorum'))
       await this.#log.abandon()
       throw error
     }
@@ -423,7 +423,10 @@ export class KRaftQuorum implements Quorum {
         if (!isNoSpace(error)) throw error
       }
       if (!this.#isSuspended)
-        this.#logThrottled('error', 'the disk is full: this node takes no part in the quorum until there is room')
+        this.#logThrottled(
+          'error',
+          'the disk is full: this node will not participate in the quorum until space is freed',
+        )
       this.#isSuspended = true
       await sleep(this.#options.world.clock, FULL_DISK_RETRY_MS)
     }
@@ -454,7 +457,9 @@ export class KRaftQuorum implements Quorum {
       await this.#log.installSnapshot(id)
     } catch (error) {
       if (!(error instanceof DamagedMetadataError)) throw error
-      this.#options.world.logger.child('raft').log('error', 'a snapshot of the leader is damaged', { error })
+      this.#options.world.logger
+        .child('raft')
+        .log('error', 'the snapshot fetched from the leader is corrupt', { error })
       this.#inputs.unshift({ type: 'snapshotDamaged' })
       return
     }

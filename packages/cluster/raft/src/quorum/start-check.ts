@@ -38,7 +38,7 @@ function checkStaticVoters(
   const [only] = staticVoters
   if (staticVoters.length > 1 || only?.id !== nodeId || before.every((id) => id === nodeId)) return
   throw new NotVoterError(
-    `${dir}: the voters were ${before.join(', ')}, but controller.quorum.voters names only node ${nodeId}. Alone it could contradict the others, so name all voters`,
+    `${dir}: the voters were ${before.join(', ')}, but controller.quorum.voters names only node ${nodeId}. Running alone could cause a split brain, so list all voters`,
   )
 }
 

@@ -66,7 +66,7 @@ const OTTLA_KEYS: ReadonlySet<string> = new Set([
 export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
   for (const key of config.properties.keys()) {
     if (key.startsWith('ottla.') && !OTTLA_KEYS.has(key)) {
-      throw new ConfigError(`${key} is not a key of Ottla: use one of ${[...OTTLA_KEYS].join(', ')}`)
+      throw new ConfigError(`${key} is not a known Ottla config: use one of ${[...OTTLA_KEYS].join(', ')}`)
     }
   }
   const durability = config.properties.get('ottla.durability') ?? 'fsync'
@@ -143,7 +143,7 @@ function checkListener(listener: ListenerConfig, config: BrokerConfig, settings:
   if (allowsRemoteClients(listener, config, settings)) return
   if (!isLoopback(host)) {
     throw new ConfigError(
-      `listener ${name} on ${host} is open to other machines without authentication: set ottla.allow.remote.plaintext=true if that is meant, or bind it to 127.0.0.1, or see docs/security.md`,
+      `listener ${name} on ${host} is open to other machines without authentication: set ottla.allow.remote.plaintext=true if this is intended, or bind it to 127.0.0.1, or see docs/security.md`,
     )
   }
   // The node would bind to loopback, and clients on other machines would try in vain to reach the advertised address.

@@ -72,7 +72,9 @@ async function sourceOptions({ from, configFile }: MirrorLink, config: BrokerCon
   const properties = parseProperties(content)
   const allowed = (properties.get('bootstrap.servers') ?? '').split(',').map((address) => address.trim())
   if (!brokers.every((address) => allowed.includes(address))) {
-    throw new Error(`${configFile} must have the line bootstrap.servers=${from}, so that its password goes only there`)
+    throw new Error(
+      `${configFile} must have the line bootstrap.servers=${from}, so that its credentials are sent only to that cluster`,
+    )
   }
   // A client chooses the file, so the providers that the file itself declares do not count.
   const resolved = await resolveUntrustedReferences(properties, config.properties, 'the settings of the broker')

@@ -43,7 +43,7 @@ export function accessToControllers(world: NodeWorld, config: BrokerConfig): Pee
 export function networkOf({ network, security }: NodeWorld, config: BrokerConfig, listener: string): Network {
   const protocol = config.securityProtocols.get(listener)
   if (protocol === 'PLAINTEXT') return network
-  if (security === undefined) throw new ConfigError(`listener ${listener}: this node has no ${protocol}`)
+  if (security === undefined) throw new ConfigError(`listener ${listener}: this node does not support ${protocol}`)
   return protocol === 'SASL_PLAINTEXT' ? network : security.tlsNetwork(listener)
 }
 

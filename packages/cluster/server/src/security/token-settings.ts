@@ -35,7 +35,7 @@ export function tokenCheckOf(
     )
   }
   if (!URL.canParse(url) || !/^(https?|file):/i.test(url)) {
-    throw ConfigError.invalid(URL_KEY, url, 'write an address with https, http or file')
+    throw ConfigError.invalid(URL_KEY, url, 'expected an https, http or file URL')
   }
   const issuer = textOf('sasl.oauthbearer.expected.issuer')
   const audience = config.ofMechanism(

@@ -127,7 +127,7 @@ it('S31: without the keys of the provider, every token is rejected', async () =>
 
 it.each([
   [{}, `set ${URL_KEY}`],
-  [{ [URL_KEY]: 'ftp://a' }, 'write an address with https, http or file'],
+  [{ [URL_KEY]: 'ftp://a' }, 'expected an https, http or file URL'],
   [{ [URL_KEY]: 'https://a' }, 'set sasl.oauthbearer.expected.issuer'],
   [{ [HANDLER]: 'com.example.Own' }, 'selects Java code that Ottla cannot run'],
 ])('S31: does not start with invalid settings (%#)', async (config, text) => {

@@ -9,7 +9,7 @@ export function cipherList(names: readonly string[]): string | undefined {
     .map((name) => {
       const translated = opensslName(name)
       if (supported.has(translated.toLowerCase())) return translated
-      throw ConfigError.invalid('ssl.cipher.suites', name, 'Ottla does not have this cipher suite: remove it')
+      throw ConfigError.invalid('ssl.cipher.suites', name, 'Ottla does not support this cipher suite: remove it')
     })
     .join(':')
 }

@@ -50,7 +50,7 @@ function decrypt(info: Buffer, password: string): Buffer {
   const iterations = Number.parseInt(derivation[1]!.content.toString('hex'), 16)
   const hash = HASHES.get(hex(derivation.at(-1)!.content, 0))
   const cipher = CIPHERS.get(hex(info, 1, 1, 1, 0))
-  if (hash === undefined || cipher === undefined) throw new RangeError('the encryption is unknown')
+  if (hash === undefined || cipher === undefined) throw new RangeError('unsupported encryption algorithm')
   const key = pbkdf2Sync(password, salt, iterations, cipher[1], hash)
   const decipher = createDecipheriv(cipher[0], key, derContent(info, 1, 1, 1, 1))
   return Buffer.concat([decipher.update(derContent(info, 2)), decipher.final()])

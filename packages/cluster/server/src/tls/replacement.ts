@@ -21,11 +21,11 @@ export function checkReplacement(
   if (next.validFromDate.getTime() > nowMs) throw refuse(`is not valid before ${next.validFromDate.toISOString()}`)
   const allows = (key: string): boolean => config.ofListener(listener, key) === true
   if (subjectOf(old).toLowerCase() !== subjectOf(next).toLowerCase() && !allows('ssl.allow.dn.changes')) {
-    throw refuse(`is for ${subjectOf(next)}, not ${subjectOf(old)}: set ssl.allow.dn.changes=true if that is meant`)
+    throw refuse(`is for ${subjectOf(next)}, not ${subjectOf(old)}: set ssl.allow.dn.changes=true if this is intended`)
   }
   const missingNames = subjectAltNames(old).filter((name) => !subjectAltNames(next).includes(name))
   if (missingNames.length > 0 && !allows('ssl.allow.san.changes')) {
-    throw refuse(`lacks the names ${missingNames.join(', ')}: set ssl.allow.san.changes=true if that is meant`)
+    throw refuse(`lacks the names ${missingNames.join(', ')}: set ssl.allow.san.changes=true if this is intended`)
   }
   const isForNodes = listener === config.interBrokerListenerName || config.controllerListenerNames.includes(listener)
   if (isForNodes && isTrusted(old, before) && !isTrusted(next, after)) {

@@ -158,7 +158,7 @@ describe('a listener with SSL', () => {
     ],
     [{ 'ssl.keystore.location': certificate('expired.pem') }, 'expired.pem has expired at 20'],
     [{ ...TLS, 'ssl.enabled.protocols': 'TLSv1.1' }, 'choose from TLSv1.2, TLSv1.3'],
-    [{ ...TLS, 'ssl.cipher.suites': 'TLS_RSA_WITH_NULL_MD5' }, 'Ottla does not have this cipher suite'],
+    [{ ...TLS, 'ssl.cipher.suites': 'TLS_RSA_WITH_NULL_MD5' }, 'Ottla does not support this cipher suite'],
     [{ ...TLS, 'ssl.principal.mapping.rules': 'RULE:(/x/' }, 'write DEFAULT or RULE:PATTERN/REPLACEMENT/'],
   ])('does not start with invalid settings (%#)', async (config, text) => {
     await expect(start(config)).rejects.toThrow(text)

@@ -117,7 +117,7 @@ export class RemoteSegments {
       throw new Error(`a ${type} is not expected in this topic`)
     }
     const { remoteLogSegmentId: name, remoteLogSegmentState: state, customMetadata } = record
-    if (state < 0 || state > SegmentState.DELETE_FINISHED) throw new Error(`a segment has no state ${state}`)
+    if (state < 0 || state > SegmentState.DELETE_FINISHED) throw new Error(`unknown remote segment state ${state}`)
     const { name: topic, id: topicId, partition: index } = name.topicIdPartition
     const segments = this.of({ topic, topicId, index })
     if (type === 'RemoteLogSegmentMetadataUpdateRecord') return segments.update(name.id, state, customMetadata)

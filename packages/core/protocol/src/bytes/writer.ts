@@ -133,7 +133,7 @@ export class Writer {
   }
 
   bigint64(value: bigint): void {
-    if (value > MAX_INT64 || value < -MAX_INT64 - 1n) throw new ProtocolError(`${value} is no int64`)
+    if (value > MAX_INT64 || value < -MAX_INT64 - 1n) throw new ProtocolError(`${value} is not a valid int64`)
     this.#reserve(8)
     this.#position = this.#buffer.writeBigInt64BE(value, this.#position)
   }

@@ -38,7 +38,7 @@ export async function writeMarks(
     if (await awaitPropagation(kafka, ...batch.at(-1)!)) continue
     await configs.change(ALL_BROKERS, { reset: Object.keys(set) })
     throw new BackupError(
-      'all brokers of the target of a restore must be Ottla. Apache Kafka cannot append records at their old offsets',
+      'all brokers in the target cluster must be Ottla. Apache Kafka cannot append records at their original offsets',
     )
   }
 }

@@ -47,7 +47,7 @@ export async function readContainer(file: Buffer): Promise<{ schema: string; rec
   const headerEnd = file.indexOf(syncMarker)
   // Other writers may include block sizes in the header map, which adds a few bytes.
   if (Math.abs(headerEnd - MAGIC.length - encodeAvro(HEADER, header).length) > SYNC_MARKER_BYTES) {
-    throw new RangeError('it is cut off')
+    throw new RangeError('it is truncated')
   }
   let bytesLeft = MAX_READ_BYTES
   for (let at = headerEnd + SYNC_MARKER_BYTES; at < file.length; at += SYNC_MARKER_BYTES) {
@@ -59,7 +59,7 @@ export async function readContainer(file: Buffer): Promise<{ schema: string; rec
     bytesLeft -= data.length
     // Appending a zero turns the block into an Avro array.
     const block = decodeAvro(Buffer.concat([count, data, Buffer.of(0)]), { kind: 'array', items: type, props: {} })
-    if ((block as unknown[]).length > data.length) throw new RangeError('a block has records without bytes')
+    if ((block as unknown[]).length > data.length) throw new RangeError('a block contains zero-length records')
     for (const record of block as unknown[]) records.push(record)
   }
   return { schema, records }

@@ -61,7 +61,7 @@ function plainToJson(value: unknown): unknown {
   if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length).toString('base64')
   if (Array.isArray(value)) return value.map(plainToJson)
   if (value instanceof Date)
-    throw new DataError('JSON without a schema has no times. Convert them to strings or numbers first')
+    throw new DataError('schemaless JSON cannot represent dates or times. Convert them to strings or numbers first')
   const entries = value instanceof Map ? [...(value as Map<unknown, unknown>)] : Object.entries(value)
   return Object.fromEntries(entries.map(([key, one]) => [String(key), plainToJson(one)]))
 }

@@ -22,7 +22,7 @@ export async function checkLog(database: Database, { kind, connection }: Databas
   )
   if (row?.['level'] !== 'logical') {
     throw new ConfigError(
-      'the log of this database does not contain the changes of rows. Run ALTER SYSTEM SET wal_level = logical, and restart the database',
+      'logical decoding is not enabled for this database. Run ALTER SYSTEM SET wal_level = logical, and restart the database',
     )
   }
   if (row['may'] === true) return

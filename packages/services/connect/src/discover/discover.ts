@@ -18,7 +18,9 @@ export async function plansFor(address: string, options: PlanOptions): Promise<r
   if (/^mongodb(\+srv)?:/.test(url)) return await planForMongoDb(url, options)
   if (/^iceberg\+https?:\/\//.test(url)) return await planForIceberg(url.slice('iceberg+'.length), options)
   if (/^iceberg[+:]/.test(url)) {
-    throw new ConfigError('write the address of a REST catalog, as in iceberg+https://HOST/PATH. It knows the bucket')
+    throw new ConfigError(
+      'specify the URL of a REST catalog, such as iceberg+https://HOST/PATH. The catalog provides the bucket',
+    )
   }
   const isDatabase = /^(postgres(ql)?|mysql|mariadb|sqlite):/.test(url)
   if (isDatabase || (!url.includes('://') && (await isSqlite(url)))) {

@@ -11,7 +11,7 @@ export function explainFailure(error: unknown, connection: Props): Error {
   // Without a password, the client fails before the server can refuse it.
   if (/password must be a (non-empty )?string|using password: NO/.test(message)) {
     return new ConfigError(
-      `the database wants a password for the user ${user}. Write ${protocol}//${user}:PASSWORD@${host}${pathname}`,
+      `the database requires a password for the user ${user}. Write ${protocol}//${user}:PASSWORD@${host}${pathname}`,
     )
   }
   if (code === '28P01' || code === 'ER_ACCESS_DENIED_ERROR')

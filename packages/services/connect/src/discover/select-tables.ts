@@ -10,7 +10,7 @@ export function selectTables<T extends Pick<Table, 'name' | 'isReadable'>>(
   if (tables.length === 0) throw new ConfigError(`the database ${database} has no tables yet`)
   const names = tables.map(({ name }) => name).join(', ')
   if (requested.length === 0 && tables.length > 1) {
-    throw new ConfigError(`say which tables you want, for example --tables ${tables[0]!.name}. There are: ${names}`)
+    throw new ConfigError(`specify the tables, for example --tables ${tables[0]!.name}. There are: ${names}`)
   }
   const found =
     requested.length === 0 || requested.includes('*')

@@ -22,7 +22,7 @@ export async function planForWeb(address: string, options: PlanOptions): Promise
   const password = decodeURIComponent(url.password)
   url.username = ''
   url.password = ''
-  if (topics.length === 0) throw new ConfigError(`say which topics should be sent to ${url.href}: --topics orders`)
+  if (topics.length === 0) throw new ConfigError(`specify the topics to send to ${url.href}: --topics orders`)
   const authorization = user === '' ? null : `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
   const isSearch = await isSearchEngine(url, authorization)
   return {

@@ -125,7 +125,7 @@ async function errorsWithoutValues(
   known: ReadonlySet<string>,
 ): Promise<ConfigErrors> {
   const errors = await errorsFor(resolved).catch(() => {
-    throw new ConfigError(`The check of the settings has failed: ${HIDDEN_REASON}`)
+    throw new ConfigError(`Config validation failed: ${HIDDEN_REASON}`)
   })
   if (errors.size === 0) return errors
   const safe = await errorsFor(given).catch((): ConfigErrors => new Map())

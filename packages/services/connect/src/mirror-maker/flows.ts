@@ -64,7 +64,8 @@ export function parseFlows(file: Props, targets: readonly string[] = []): Flow[]
   const running = flows.filter(
     ({ isEnabled, connectors }) => isEnabled || isTrue(connectors, 'emit.heartbeats.enabled', true),
   )
-  if (running.length === 0) throw new ConfigError('there is no flow. Turn one on, as in A->B.enabled=true')
+  if (running.length === 0)
+    throw new ConfigError('no replication flow is enabled. Enable one, for example A->B.enabled=true')
   return running
 }
 

@@ -162,7 +162,7 @@ it('finds mistakes in the file without a connection', async () => {
   const start = (more: Record<string, string>, clusters: string[] = []) =>
     startMirrorMaker(fileOf(null, null, more), { clusters })
   await expect(start({}, ['C'])).rejects.toThrow('there is no cluster C')
-  await expect(start({}, ['A'])).rejects.toThrow('there is no flow')
+  await expect(start({}, ['A'])).rejects.toThrow('no replication flow is enabled')
   await expect(start({ 'B.bootstrap.servers': '' })).rejects.toThrow('B.bootstrap.servers is missing')
   await expect(start({ 'A->B.topics': '(' })).rejects.toThrow('A->B: Invalid value ( for configuration topics')
   await expect(start({ 'replication.policy.class': 'my.Policy' })).rejects.toThrow('IdentityReplicationPolicy')

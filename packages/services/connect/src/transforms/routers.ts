@@ -60,7 +60,7 @@ export const timestampRouter: TransformationType = recordTransformation(
   (config) => {
     const format = dateFormat(config['timestamp.format'])
     return (record) => {
-      if (record.timestamp === null) throw new DataError('TimestampRouter needs records with a time')
+      if (record.timestamp === null) throw new DataError('TimestampRouter requires records with a timestamp')
       const parts: Readonly<Record<string, string>> = {
         topic: record.topic,
         timestamp: format.write(new Date(record.timestamp)),

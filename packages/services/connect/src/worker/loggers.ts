@@ -29,7 +29,7 @@ export class Loggers {
   /** Sets the level of a logger and of those below it, and returns their names. Throws a ConfigError. */
   set(name: string, level: string): string[] {
     const levels = this.#levels
-    if (levels === undefined) throw new ConfigError('The log of this worker has a fixed level')
+    if (levels === undefined) throw new ConfigError("This worker's log level cannot be changed")
     if (!LogLevels.isLevel(level)) throw new ConfigError('There is no such log level')
     if (!levels.has(name)) {
       if (name.length > MAX_NAME_LENGTH || this.names.length >= MAX_LOGGERS) {

@@ -272,7 +272,7 @@ class WorkerSinkTask {
     } catch (error) {
       // Commits can fail during a rebalance, for example. The next commit covers the same records.
       if (!(error instanceof KafkaError)) throw error
-      const message = 'offsets are not committed; if this task ends now, some records are written again'
+      const message = 'offset commit failed; if this task stops now, some records will be written again'
       this.#host.logger.log('warn', message, { connector: this.#task.connector, error: error.message })
     }
   }

@@ -107,7 +107,7 @@ function saslOf(settings: Props, workerProps: Props): SaslOptions | null {
   const unsupported = unsupportedJaas(entry)
   if (unsupported !== null) throw new ConfigError(`sasl.jaas.config ${unsupported}`)
   if (!/^SASL_/i.test(workerProps['security.protocol'] ?? '')) {
-    throw new ConfigError('A task can have its own user only if the security.protocol of the worker has SASL')
+    throw new ConfigError("Per-task credentials require the worker's security.protocol to use SASL")
   }
   const mechanism = (settings['sasl.mechanism'] ?? workerProps['sasl.mechanism'] ?? 'PLAIN').trim().toLowerCase()
   return { mechanism: mechanism as 'plain', username, password, ...delegationTokenOption(options) }

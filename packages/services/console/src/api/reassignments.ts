@@ -41,7 +41,7 @@ export const moveRoutes: readonly Route[] = [
         throw new ApiError(
           503,
           'BROKER_NOT_AVAILABLE',
-          `A plan needs a response of each broker. No response came from: ${silent}.`,
+          `Planning requires a response from every broker. No response came from: ${silent}.`,
         )
       }
       const drain = query.get('drain')

@@ -71,7 +71,7 @@ async function produce(exchange: Exchange): Promise<Reply> {
   if (grant?.keys != null) {
     // Another format would encode the same JSON key as different bytes.
     if (formats.key === 'json' || records.some(({ partition }) => partition !== undefined)) {
-      throw new GatewayError(40_301, 'A token with keys allows neither `partition` nor keyFormat=json')
+      throw new GatewayError(40_301, 'A key-restricted token allows neither `partition` nor keyFormat=json')
     }
     grantedKeys(
       grant,

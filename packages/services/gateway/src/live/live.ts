@@ -52,7 +52,7 @@ export class FeedManager {
     if (names.length > MAX_TOPICS) throw new GatewayError(400, `One stream has at most ${MAX_TOPICS} topics`)
     const cursor = options.cursor === null ? null : parseCursor(options.cursor)
     if (cursor !== null && String(cursor.topics.map(({ name }) => name).sort()) !== String(names.toSorted())) {
-      throw new GatewayError(400, 'The cursor is for other topics. Begin without it')
+      throw new GatewayError(400, 'The cursor belongs to different topics. Reconnect without it')
     }
     const isInSnapshot = cursor?.isInSnapshot ?? options.from === 'state'
     const starts = await Promise.all(names.map((name) => startOf(caller, name, options.from, cursor, isInSnapshot)))
@@ -108,7 +108,7 @@ async function startOf(
   const { id, offsets } = cursor.topics.find((topic) => topic.name === name)!
   if (id !== common.id) throw topicRecreatedError(name)
   if (offsets.some((offset, partition) => offset > (ends[partition] ?? -1))) {
-    throw new GatewayError(416, `The cursor is after the end of ${name}. Begin without it`)
+    throw new GatewayError(416, `The cursor is past the end of ${name}. Reconnect without it`)
   }
   return { ...common, offsets, starts: [] }
 }

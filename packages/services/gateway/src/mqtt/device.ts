@@ -146,7 +146,8 @@ export class Device {
   async #handleNextPacket({ unacknowledged, arriving }: ByteLimits, keepAliveTimeoutMs: number): Promise<boolean> {
     const { maxPacketBytes } = this.#host
     const size = await this.#withTimeout(keepAliveTimeoutMs, this.#wire.nextSize())
-    if (size > maxPacketBytes) throw new MqttError(Reason.tooLarge, `A packet has at most ${maxPacketBytes} bytes`)
+    if (size > maxPacketBytes)
+      throw new MqttError(Reason.tooLarge, `The packet exceeds the limit of ${maxPacketBytes} bytes`)
     const isLarge = size > SMALL_BYTES
     if (isLarge) await arriving.acquire(size)
     let packet: Packet

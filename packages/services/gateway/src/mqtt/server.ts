@@ -61,7 +61,7 @@ export class MqttServer {
     }
     const { tls, routes = [], maxPacketBytes = 256 * 1024, maxConnections = 10_000 } = options
     if (!Number.isInteger(maxPacketBytes) || maxPacketBytes < 128 || maxPacketBytes > USER_BYTES / 2) {
-      throw new GatewayError(400, `the largest packet of MQTT must have 128 to ${USER_BYTES / 2} bytes`)
+      throw new GatewayError(400, `the maximum MQTT packet size must be between 128 and ${USER_BYTES / 2} bytes`)
     }
     this.#host = { ...gateway, routes: new Routes(routes), maxPacketBytes, warnings: new Warnings(gateway.clock) }
     this.#tls = tls === undefined ? null : createSecureContext(tls)

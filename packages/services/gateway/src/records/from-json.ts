@@ -138,7 +138,7 @@ export function base64Bytes(value: unknown, name: string): Buffer {
 
 export function registryOf({ registry }: Caller): RegistryClient {
   if (registry !== null) return registry
-  throw new GatewayError(501, 'This gateway knows no schema registry. Start it with --registry URL')
+  throw new GatewayError(501, 'This gateway has no schema registry configured. Start it with --registry URL')
 }
 
 function wrongSchema(what: string): GatewayError {

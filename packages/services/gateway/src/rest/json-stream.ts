@@ -26,7 +26,7 @@ export class JsonObjectSplitter {
     for (let at = 0; at < chunk.length; at++) {
       const byte = chunk[at]!
       if (this.#depth === 0 && byte !== OPEN) {
-        if (!SPACES.includes(byte)) throw new GatewayError(400, 'The body must have JSON objects, one after the other')
+        if (!SPACES.includes(byte)) throw new GatewayError(400, 'The body must be a sequence of JSON objects')
         start = at + 1
       } else if (this.#isEnd(byte)) {
         yield Buffer.concat([...this.#parts, chunk.subarray(start, at + 1)])

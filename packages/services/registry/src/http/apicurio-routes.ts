@@ -129,7 +129,7 @@ function versionMetadata({ id, version, schemaType }: Version, groupId: unknown,
 
 async function register({ registry, path, query, body, enforcing }: Call): Promise<object> {
   if (query.get('ifExists') !== 'FIND_OR_CREATE_VERSION') {
-    throw new RegistryError(400, 'this registry has only the value FIND_OR_CREATE_VERSION for auto-register.if-exists')
+    throw new RegistryError(400, 'auto-register.if-exists supports only FIND_OR_CREATE_VERSION in this registry')
   }
   const { artifactId, artifactType, firstVersion } = validateInput(ArtifactBody, body)
   const { content: schema, references } = firstVersion.content

@@ -35,13 +35,13 @@ export async function forwardToPrimary(
 ): Promise<{ readonly status: number; readonly text: string }> {
   const { method, headers } = request
   if (headers.has(FORWARDED)) {
-    throw new RegistryError(50003, `another registry took this one for the primary, but that is ${primary.url}`)
+    throw new RegistryError(50003, `the request was forwarded to this registry, but the primary is ${primary.url}`)
   }
   const target = new URL(primary.url!)
   if (tls !== undefined && target.protocol !== 'https:') {
     throw new RegistryError(
       50003,
-      `this registry has HTTPS, but the primary ${primary.url} has not. Give it a certificate`,
+      `this registry uses HTTPS, but the primary ${primary.url} does not. Configure a certificate on the primary`,
     )
   }
   const own: Record<string, string> = { [FORWARDED]: 'true' }

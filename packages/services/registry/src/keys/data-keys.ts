@@ -98,7 +98,7 @@ export class DataKeys {
       const keys = find()
       for (const one of keys) {
         if (requested === 'destroyed' && !one.deleted)
-          throw new RegistryError(40471, 'The key must be deleted before it is deleted permanently')
+          throw new RegistryError(40471, 'The key must be soft-deleted before it is deleted permanently')
         if (
           requested !== 'live' &&
           'name' in one &&

@@ -69,7 +69,7 @@ export class TransientQueries {
         onMemory: (bytes) => this.#trackMemory(running, bytes),
       })
       if (!query.ends && query.table !== null && output.table === undefined)
-        throw new SqlError('"order by" is not possible with "emit changes" here, because rows cannot be taken back')
+        throw new SqlError('"order by" is not possible with "emit changes" here, because rows cannot be retracted')
       await output.begin(queryId, query.columns, query.ends)
       await send(query, call, output)
       if (signal.aborted && signal.reason !== null) throw signal.reason

@@ -106,7 +106,7 @@ function truncate(value: Value, width: number, type: string): Value {
   const result = floorTo(BigInt(value), BigInt(width))
   const digits = /^decimal\((\d+)/.exec(type)?.[1]
   const lowest = digits === undefined ? -(2n ** (type === 'int' ? 31n : 63n)) : 1n - 10n ** BigInt(digits)
-  if (result < lowest) throw new DataError(`the partition of a value is too low for the type ${type}`)
+  if (result < lowest) throw new DataError(`the partition value underflows the type ${type}`)
   return type === 'int' ? Number(result) : result
 }
 

@@ -132,7 +132,7 @@ function eventOf({ value, valueSchema }: SinkRecord): Fields | null {
   }
   const name = valueSchema.name ?? ''
   if (/^io\.debezium\..*(?:SchemaChangeValue|MessageValue|Heartbeat)$|CloudEvents\.Envelope$/.test(name)) {
-    throw new DataError(`the value is a ${name}, and not a change of a row. Leave out its topic`)
+    throw new DataError(`the value is a ${name}, not a row change event. Exclude its topic`)
   }
   const isEvent = ['before', 'after', 'source', 'op'].every((field) => fieldOf(valueSchema, field) !== undefined)
   return isEvent ? fieldsOf(value, 'a change event') : null

@@ -64,7 +64,7 @@ export function keysOf(rule: KeyRule, record: SinkRecord): readonly Cell[] {
   if (record.key === null) throw new DataError(`the record has no key, and ${prefix}.mode=record_key needs one`)
   if (isFields(record.key))
     return pickKeyCells(cellsOf(record.key, record.keySchema, 'the key', usesDefaults), rule, 'key')
-  if (names.length !== 1) throw new DataError(`the key is one value, so ${prefix}.fields must name one column`)
+  if (names.length !== 1) throw new DataError(`the key is a primitive, so ${prefix}.fields must name one column`)
   return [{ column: names[0]!, value: record.key, schema: record.keySchema }]
 }
 

@@ -67,7 +67,7 @@ export function parseDocuments(driver: Driver, text: string): unknown {
     })
     return reviveTypes(driver, json)
   } catch (error) {
-    throw new DataError(`the text is not JSON for MongoDB: ${(error as Error).message}`)
+    throw new DataError(`invalid MongoDB Extended JSON: ${(error as Error).message}`)
   }
 }
 

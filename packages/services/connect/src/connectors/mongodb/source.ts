@@ -80,7 +80,7 @@ class ChangeReader {
     } catch (error) {
       if (Number((error as { code?: unknown }).code) !== HISTORY_LOST) throw error
       throw new ConfigError(
-        'the server has removed the changes since the stored offset. With a new offset.partition.name, the connector begins again',
+        'the change stream history at the stored offset is no longer available. Set a new offset.partition.name to start over',
       )
     } finally {
       await client.close()

@@ -30,7 +30,7 @@ export const mqttSink: Connector = sinkConnector({
         })
         // The client resends unacknowledged messages after reconnecting.
         await Promise.race([Promise.all(sent), stopped])
-        if (signal.aborted) throw new RetriableError('the connector stops before all messages are acknowledged')
+        if (signal.aborted) throw new RetriableError('the connector stopped before all messages were acknowledged')
       },
       close: async () => {
         // With QoS 0, the last messages may still be in flight.

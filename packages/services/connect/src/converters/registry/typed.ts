@@ -31,7 +31,7 @@ export function typedOf(type: DataType, refine: Refine): Typed {
 
 function structureOf(type: DataType, refine: Refine): Typed {
   if (type.kind === 'any' || (type.kind === 'struct' && type.isPartial === true))
-    throw new UnsupportedTypeError('the schema contains itself, and Connect has no such schemas')
+    throw new UnsupportedTypeError('Connect does not support recursive schemas')
   if (type.kind === 'struct' || type.kind === 'union') return structOf(type, refine)
   if (type.kind === 'array') return arrayOf(typedOf(type.items, refine), type.isMap)
   if (type.kind === 'null') return { schema: { type: 'string', optional: true }, read: () => null }

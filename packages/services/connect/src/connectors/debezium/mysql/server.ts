@@ -31,9 +31,7 @@ export async function inspectServer(database: Pick<MySql, 'query'>): Promise<Ser
     )
   }
   if (settings['binlog_alter_two_phase'] === 'ON') {
-    throw new ConfigError(
-      'the connector cannot follow the changes of tables. The server needs binlog_alter_two_phase=OFF',
-    )
+    throw new ConfigError('the connector cannot track schema changes. The server needs binlog_alter_two_phase=OFF')
   }
   const isMariaDb = version.includes('MariaDB')
   const hasNewNames = !isMariaDb && Number.parseFloat(version) >= 8.2

@@ -69,7 +69,7 @@ async function checkPartitions(connection: PostgresConnection, tables: readonly 
   for (const { id, schema, table } of tables.filter(({ isPartitioned }) => isPartitioned)) {
     if ((await connection.query('SELECT 1 FROM pg_inherits WHERE inhparent = $1', [id])).length === 0) continue
     throw new ConfigError(
-      `${schema}.${table} is partitioned, and none of its partitions is chosen. Set publish.via.partition.root=true, choose its partitions too, or leave the table out`,
+      `${schema}.${table} is partitioned, and none of its partitions is captured. Set publish.via.partition.root=true, include its partitions, or exclude the table`,
     )
   }
 }

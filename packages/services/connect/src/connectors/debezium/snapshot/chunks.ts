@@ -68,7 +68,9 @@ export class ChunkReader {
     for (const at of this.#sortColumns.filter((one) => columns[one]?.schema.optional ?? columns[one] === null)) {
       const nulls = await this.#select(`${this.#quotedName(at)} IS NULL`, '', 1)
       if (nulls.length > 0)
-        throw new ConfigError(`the key column ${this.#quotedName(at)} has NULL. Name another in surrogate-key`)
+        throw new ConfigError(
+          `the key column ${this.#quotedName(at)} contains NULL. Specify another column in surrogate-key`,
+        )
     }
     const [row] = await this.#select('true', ' DESC', 1)
     return row === undefined ? null : this.#keyOf(row)

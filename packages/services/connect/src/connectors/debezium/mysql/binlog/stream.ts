@@ -112,7 +112,7 @@ class BinlogStream {
       return true
     }
     if (packet.buffer[packet.offset] === EOF_PACKET) {
-      this.#queue.fail(this.#serverId === 0 ? END_OF_LOG : new RetriableError('the database has ended its log'))
+      this.#queue.fail(this.#serverId === 0 ? END_OF_LOG : new RetriableError('the database ended the binlog stream'))
       return true
     }
     try {
