@@ -13,7 +13,7 @@ const started = performance.now()
 const report = fuzz(Number(values.seed), Number(values.inputs))
 for (const failure of report.failures) console.log(failure)
 console.log(
-  `${report.inputs} inputs, ${report.decoded} of them messages, at least ${report.leastOfAVersion} of each of ` +
+  `${report.inputs} inputs, ${report.decoded} of them messages, at least ${report.minInputsPerVersion} of each of ` +
     `${report.typeVersions} types and versions, ${report.failures.length} failures, ` +
     `${((performance.now() - started) / 1000).toFixed(1)} s`,
 )

@@ -41,7 +41,7 @@ class SeedQueue {
     if (this.#next > first && performance.now() >= this.#deadline) return null
     while (this.#next <= last) {
       const seed = this.#next++
-      if (!this.#passed.has(seed) && (!replicated || swarmOf(seed).copies > 1)) return seed
+      if (!this.#passed.has(seed) && (!replicated || swarmOf(seed).replicationFactor > 1)) return seed
     }
     return null
   }
@@ -70,7 +70,7 @@ export async function campaign(
 }
 
 async function runInProcess(command: CommandLine, seeds: SeedQueue, onOutcome: OnOutcome): Promise<void> {
-  const onLine = command.alone ? (line: string): void => console.log(`    ${line}`) : undefined
+  const onLine = command.isSingleSeed ? (line: string): void => console.log(`    ${line}`) : undefined
   for (let seed = seeds.take(); seed !== null; seed = seeds.take()) {
     runningSeed = seed
     onOutcome(await outcomeOf(seed, command, onLine))

@@ -15,7 +15,7 @@ describe('the command line', () => {
     ]
     for (const choice of choices) {
       const parsed = parseCommandLine(argumentsOf(repeatCommand(47, choice)))
-      expect(parsed).toMatchObject({ ...choice, first: 47, last: 47, alone: true })
+      expect(parsed).toMatchObject({ ...choice, first: 47, last: 47, isSingleSeed: true })
       expect(runOptionsOf(47, parsed)).toEqual(runOptionsOf(47, choice))
     }
   })

@@ -47,7 +47,7 @@ export interface CommandLine extends RunChoice {
   readonly first: number
   readonly last: number
   /** True if only one seed is run. Then the node's log is printed. */
-  readonly alone: boolean
+  readonly isSingleSeed: boolean
   readonly replicated: boolean
   readonly minutes: number
   readonly jobs: number
@@ -80,7 +80,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
   return {
     first,
     last,
-    alone: values.seed !== undefined,
+    isSingleSeed: values.seed !== undefined,
     replicated: values.replicated ?? false,
     // A range of seeds has no time limit.
     minutes: numberOf('minutes', values.minutes, last === Infinity ? DEFAULT_MINUTES : Infinity),

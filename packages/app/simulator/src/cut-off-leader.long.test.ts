@@ -15,7 +15,7 @@ it.each([
   ['the client', 0],
   ['the leader', 500],
 ])('a producer leaves a leader that is cut off from the other nodes, if %s gives up first', async (_, pauseMs) => {
-  const world = makeWorld({ seed: 1, shape: '3', copies: 3, minIsr: 2, networkMs: 1, diskMs: 1 })
+  const world = makeWorld({ seed: 1, shape: '3', replicationFactor: 3, minIsr: 2, networkMs: 1, diskMs: 1 })
   const cluster = new Cluster(world)
   const run = async (): Promise<number> => {
     await cluster.format()

@@ -26,7 +26,7 @@ export interface DisasterOptions {
   readonly random: SimRandom
   /** Kills the node or cuts its power. */
   readonly crash: (node: NodeProcess) => void
-  readonly comeBack: (node: NodeProcess) => Promise<void>
+  readonly restartNode: (node: NodeProcess) => Promise<void>
   readonly untilVoters: (nodes: readonly NodeProcess[]) => Promise<void>
 }
 
@@ -79,24 +79,24 @@ function startFault(
 
 /** All nodes crash. One broker may lose its disk or a bit, and one broker comes back late. */
 async function outage(disaster: Disaster, canary: Canary, options: DisasterOptions): Promise<void> {
-  const { world, cluster, quorum, replicas, random, comeBack } = options
+  const { world, cluster, quorum, replicas, random, restartNode } = options
   const [damagedBroker, lateBroker] = [random.pick(cluster.brokers), random.pick(cluster.brokers)]
   await options.untilVoters(cluster.controllers)
   for (const node of cluster.nodes) options.crash(node)
   if (disaster === 'outage-lost-disk') {
     quorum.diskLost(damagedBroker)
-    replicas.harm.diskLost(damagedBroker)
+    replicas.damagedReplicas.diskLost(damagedBroker)
     await cluster.replaceDisk(damagedBroker)
   } else if (disaster === 'outage-flipped-bit') {
     flipBit(damagedBroker, options)
   }
-  const early = Promise.all(cluster.nodes.filter((node) => node !== lateBroker).map(comeBack))
+  const early = Promise.all(cluster.nodes.filter((node) => node !== lateBroker).map(restartNode))
   const lateStart = async (): Promise<void> => {
     // If the late broker has the only whole replica that the others may trust, they must wait for it.
     if (disaster === 'outage' || lateBroker === damagedBroker)
       await early.then(() => canary.assertAvailable(`without node ${lateBroker.id}`))
     else await sleep(world.clock, random.float() * random.pick([0, 15_000]))
-    await comeBack(lateBroker)
+    await restartNode(lateBroker)
   }
   await Promise.all([early, lateStart()])
   await options.untilVoters(cluster.controllers)
@@ -104,16 +104,21 @@ async function outage(disaster: Disaster, canary: Canary, options: DisasterOptio
 
 /** Damages one flushed batch of one partition, in its segment or in the write-ahead log. */
 function flipBit(node: NodeProcess, { random, replicas }: DisasterOptions): void {
-  const { partition, path, at, size } = random.pick([...batchesInSegments(node.disk), ...batchesInWal(node.disk)])
+  const {
+    partition,
+    path,
+    position: at,
+    size,
+  } = random.pick([...batchesInSegments(node.disk), ...batchesInWal(node.disk)])
   const position = at + CRC_POSITION + random.below(size - CRC_POSITION)
   node.disk.flipBit(path, 8 * position + random.below(8))
-  replicas.harm.bitFlipped(node, partition, path, position)
+  replicas.damagedReplicas.bitFlipped(node, partition, path, position)
 }
 
 interface FlushedBatch {
   readonly partition: string
   readonly path: string
-  readonly at: number
+  readonly position: number
   readonly size: number
 }
 
@@ -121,7 +126,7 @@ function* batchesInSegments(disk: SimDisk): Generator<FlushedBatch> {
   for (const path of disk.paths().filter((path) => SEGMENT.test(path))) {
     const bytes = disk.peekDurable(path)!
     for (let at = 0; nextBatch(bytes, at) > 0; at += nextBatch(bytes, at)) {
-      yield { partition: SEGMENT.exec(path)![1]!, path, at, size: nextBatch(bytes, at) }
+      yield { partition: SEGMENT.exec(path)![1]!, path, position: at, size: nextBatch(bytes, at) }
     }
   }
 }
@@ -133,7 +138,8 @@ function* batchesInWal(disk: SimDisk): Generator<FlushedBatch> {
     const bytes = disk.peekDurable(path)!
     for (const { markerId, chunks, length } of decodeWalFile(bytes, Number.parseInt(name, 10)).entries) {
       const partition = partitions.get(markerId)
-      if (partition !== undefined) yield { partition, path, at: chunks[0]!.byteOffset - bytes.byteOffset, size: length }
+      if (partition !== undefined)
+        yield { partition, path, position: chunks[0]!.byteOffset - bytes.byteOffset, size: length }
     }
   }
 }

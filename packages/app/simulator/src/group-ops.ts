@@ -43,7 +43,7 @@ export interface LeaveOp extends MemberRef {
 export interface SettledOp {
   readonly kind: 'settled'
   readonly group: string
-  readonly wanted: readonly string[]
+  readonly expected: readonly string[]
   /** Partitions without an owner, and other problems. */
   missing: readonly string[]
 }

@@ -50,7 +50,7 @@ export interface SeenRecord {
 /** One batch with all its retries. */
 export interface ProduceOp {
   readonly kind: 'produce'
-  readonly at: PartitionRef
+  readonly topicPartition: PartitionRef
   readonly producer: string
   readonly records: readonly SentRecord[]
   readonly acks: number
@@ -67,7 +67,7 @@ export interface ProduceOp {
 /** The part of a Fetch response for one partition. */
 export interface ReadOp {
   readonly kind: 'read'
-  readonly at: PartitionRef
+  readonly topicPartition: PartitionRef
   readonly fetchOffset: number
   readonly byName: boolean
   /** True if the partition was already in the fetch session. */
@@ -87,9 +87,9 @@ export interface ReadOp {
 /** One ListOffsets. */
 export interface OffsetsOp {
   readonly kind: 'offsets'
-  readonly at: PartitionRef
+  readonly topicPartition: PartitionRef
   readonly byName: true
-  readonly asked: 'earliest' | 'latest' | number
+  readonly offsetSpec: 'earliest' | 'latest' | number
   offset: number
   timestamp: number
   leaderEpoch: number
@@ -97,7 +97,7 @@ export interface OffsetsOp {
 
 export interface CommitOp {
   readonly kind: 'commit'
-  readonly at: PartitionRef
+  readonly topicPartition: PartitionRef
   byName: boolean
   readonly group: string
   /** -1 for a group without members. */
@@ -109,7 +109,7 @@ export interface CommitOp {
 /** One OffsetFetch. An offset of -1 means that there is none. */
 export interface CommittedOp {
   readonly kind: 'committed'
-  readonly at: PartitionRef
+  readonly topicPartition: PartitionRef
   byName: boolean
   readonly group: string
   offset: number
@@ -151,12 +151,12 @@ export interface RetentionOp {
 export interface TopicsOp {
   readonly kind: 'topics'
   readonly final: boolean
-  shown: Map<string, { readonly topic: string; readonly leaderEpochs: readonly number[] }>
+  listedTopics: Map<string, { readonly topic: string; readonly leaderEpochs: readonly number[] }>
 }
 
 export interface DeleteRecordsOp {
   readonly kind: 'delete-records'
-  readonly at: PartitionRef
+  readonly topicPartition: PartitionRef
   readonly byName: true
   readonly offset: number
   lowWatermark: number
@@ -242,7 +242,7 @@ export type Op<B extends OpBody = OpBody> = B & OpTimes
 interface ClusterView {
   readonly brokers: number
   /** Replicas of each partition. */
-  readonly copies: number
+  readonly replicationFactor: number
   readonly leadershipOf?: (op: OpBody) => Leadership | null
 }
 
@@ -259,10 +259,14 @@ export class History {
   readonly #byKind = new Map<OpBody['kind'], Op[]>()
   #nextIndex = 0
 
-  constructor(nowMs: () => number, trace: Trace | null = null, cluster: ClusterView = { brokers: 1, copies: 1 }) {
+  constructor(
+    nowMs: () => number,
+    trace: Trace | null = null,
+    cluster: ClusterView = { brokers: 1, replicationFactor: 1 },
+  ) {
     this.#nowMs = nowMs
     this.hasSeveralBrokers = cluster.brokers > 1
-    this.isReplicated = cluster.copies > 1
+    this.isReplicated = cluster.replicationFactor > 1
     this.#leadershipOf = cluster.leadershipOf ?? (() => null)
     this.#trace = trace
   }
@@ -312,15 +316,15 @@ export class History {
 function responseOf(op: Op): string {
   switch (op.kind) {
     case 'produce':
-      return `${nameOf(op.at)} ${op.baseOffset} ${op.attempts}`
+      return `${nameOf(op.topicPartition)} ${op.baseOffset} ${op.attempts}`
     case 'read':
-      return `${nameOf(op.at)} ${op.fetchOffset} ${op.highWatermark} ${op.logStartOffset} ${op.records.length}`
+      return `${nameOf(op.topicPartition)} ${op.fetchOffset} ${op.highWatermark} ${op.logStartOffset} ${op.records.length}`
     case 'offsets':
-      return `${nameOf(op.at)} ${op.asked} ${op.offset} ${op.timestamp} ${op.leaderEpoch}`
+      return `${nameOf(op.topicPartition)} ${op.offsetSpec} ${op.offset} ${op.timestamp} ${op.leaderEpoch}`
     case 'commit':
-      return `${nameOf(op.at)} ${op.group} ${op.generation} ${op.offset}`
+      return `${nameOf(op.topicPartition)} ${op.group} ${op.generation} ${op.offset}`
     case 'committed':
-      return `${nameOf(op.at)} ${op.group} ${op.offset}`
+      return `${nameOf(op.topicPartition)} ${op.group} ${op.offset}`
     case 'create-topic':
     case 'delete-topic':
       return `${op.topic} ${op.topicId}`
@@ -329,9 +333,11 @@ function responseOf(op: Op): string {
     case 'retention':
       return `${op.topic} ${op.topicId} ${op.retentionMs}`
     case 'topics':
-      return [...op.shown].map(([id, { topic, leaderEpochs }]) => `${id} ${topic} ${leaderEpochs.join(',')}`).join(' ')
+      return [...op.listedTopics]
+        .map(([id, { topic, leaderEpochs }]) => `${id} ${topic} ${leaderEpochs.join(',')}`)
+        .join(' ')
     case 'delete-records':
-      return `${nameOf(op.at)} ${op.offset} ${op.lowWatermark}`
+      return `${nameOf(op.topicPartition)} ${op.offset} ${op.lowWatermark}`
     case 'producer-id':
       return `${op.producerId} ${op.producerEpoch}`
     case 'remove-voter':

@@ -31,7 +31,7 @@ export function leadershipOf(cluster: Cluster, image: MetadataImage, op: OpBody)
 }
 
 function servingPartition(image: MetadataImage, op: OpBody): { topicId: string; partition: number } | null {
-  if (!('group' in op)) return 'at' in op ? op.at : null
+  if (!('group' in op)) return 'topicPartition' in op ? op.topicPartition : null
   const offsetsTopic = image.topics.topicsByName.get(GROUP_TOPIC)
   if (offsetsTopic === undefined) return null
   return { topicId: offsetsTopic.id, partition: partitionFor(op.group, offsetsTopic.partitions.size) }

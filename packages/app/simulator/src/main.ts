@@ -27,7 +27,7 @@ function commandLine(): CommandLine {
 
 const command = commandLine()
 // Faults cause thousands of errors, and their stacks take time. Only a run of one seed prints stacks.
-if (!command.alone) Error.stackTraceLimit = 0
+if (!command.isSingleSeed) Error.stackTraceLimit = 0
 if (command.help) {
   console.log(USAGE)
 } else if (isWorker) {

@@ -6,7 +6,7 @@
 import type { CreateTopicOp, History, Op, OpBody, PartitionRef } from './history.ts'
 
 /** An operation on one partition. */
-export type PartitionOp = Extract<OpBody, { readonly at: PartitionRef }>
+export type PartitionOp = Extract<OpBody, { readonly topicPartition: PartitionRef }>
 
 interface Lifetime {
   readonly topicId: string
@@ -17,11 +17,13 @@ interface Lifetime {
 
 /** The ids of the topics that the operation may have reached. If the request contained an id, only that one. */
 export function topicsOf(history: History, op: Op<PartitionOp>): ReadonlySet<string> {
-  const own = op.at.topicId
+  const own = op.topicPartition.topicId
   if (!op.byName) return new Set([own])
   // An operation without a response may take effect at any later time.
   const end = op.outcome === 'unknown' ? Infinity : op.completed
-  const lives = (lifetimes(history).get(op.at.topic) ?? []).filter(({ from, to }) => from < end && to > op.invoked)
+  const lives = (lifetimes(history).get(op.topicPartition.topic) ?? []).filter(
+    ({ from, to }) => from < end && to > op.invoked,
+  )
   return new Set(lives.length === 0 ? [own] : lives.map(({ topicId }) => topicId))
 }
 
@@ -33,7 +35,7 @@ export function unambiguousOps<K extends PartitionOp['kind']>(
   return history.of(kind).filter((op) => {
     const partitionOp = op as unknown as Op<PartitionOp>
     const topics = topicsOf(history, partitionOp)
-    return topics.size === 1 && topics.has(partitionOp.at.topicId)
+    return topics.size === 1 && topics.has(partitionOp.topicPartition.topicId)
   })
 }
 

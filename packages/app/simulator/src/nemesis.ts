@@ -87,7 +87,7 @@ export class Nemesis {
       replicas: this.#replicas,
       random: this.#random,
       crash: (node) => (this.#random.chance(0.5) ? node.kill() : node.powerCut(this.#powerCutOptions())),
-      comeBack: (node) => this.#restart(node),
+      restartNode: (node) => this.#restart(node),
       untilVoters: (voters) => this.#untilVoters(voters),
     })
     this.#history.end(op, 'ok')
@@ -100,8 +100,8 @@ export class Nemesis {
   /** Causes one fault and ends it. Network faults hit only the first victim. Some faults choose a node themselves. */
   async inflict(fault: Exclude<Fault, Disaster>, victims: readonly NodeProcess[]): Promise<void> {
     const op = this.#history.begin('nemesis', { kind: 'fault', fault, nodes: victims.map(({ id }) => id) })
-    const forEachVictim = async (harm: (node: NodeProcess) => Promise<void>): Promise<void> =>
-      void (await Promise.all(victims.map(harm)))
+    const forEachVictim = async (damagedReplicas: (node: NodeProcess) => Promise<void>): Promise<void> =>
+      void (await Promise.all(victims.map(damagedReplicas)))
     switch (fault) {
       case 'crash':
         for (const node of victims) node.kill()

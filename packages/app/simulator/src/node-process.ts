@@ -178,7 +178,7 @@ export class NodeProcess {
     const { watch } = this.#options
     return await KafkaNode.start({
       recordRules: schemaRules,
-      config: new BrokerConfig(propertiesOf(this.#options, this.#world.copies)),
+      config: new BrokerConfig(propertiesOf(this.#options, this.#world.replicationFactor)),
       world: {
         clock: this.#options.wrapClock?.(clock) ?? clock,
         random,
@@ -221,7 +221,7 @@ function textOf(fields: Readonly<Record<string, unknown>> | undefined): string {
 }
 
 /** Disables all expiry, because the wall clock jumps by days and would otherwise delete data unpredictably. */
-function propertiesOf({ id, roles, config }: NodeProcessOptions, copies: number): Map<string, string> {
+function propertiesOf({ id, roles, config }: NodeProcessOptions, replicationFactor: number): Map<string, string> {
   const listeners = [
     ...(roles === 'controller' ? [] : [`PLAINTEXT://${hostOf(id)}:${BROKER_PORT}`]),
     ...(roles === 'broker' ? [] : [`CONTROLLER://${hostOf(id)}:${CONTROLLER_PORT}`]),
@@ -229,7 +229,7 @@ function propertiesOf({ id, roles, config }: NodeProcessOptions, copies: number)
   return devProperties({
     logDir: LOG_DIR,
     kafkaPort: BROKER_PORT,
-    copies,
+    replicationFactor,
     config: {
       'process.roles': roles,
       'node.id': String(id),
@@ -252,7 +252,7 @@ function propertiesOf({ id, roles, config }: NodeProcessOptions, copies: number)
       'transactional.id.expiration.ms': '2147483647',
       'log.cleaner.backoff.ms': '200',
       // A follower that is away for longer misses tombstones and markers of the internal topics, as in Apache Kafka.
-      ...(copies > 1 ? { 'log.cleaner.delete.retention.ms': '9000000000000' } : {}),
+      ...(replicationFactor > 1 ? { 'log.cleaner.delete.retention.ms': '9000000000000' } : {}),
       'log.message.timestamp.before.max.ms': '9223372036854775807',
       'log.message.timestamp.after.max.ms': '9223372036854775807',
       ...config,

@@ -110,7 +110,7 @@ export function trustsUncleanBrokers(): () => void {
 /** Every crash counts as a loss of records, and the controller does not look at directories. */
 export function trustsEmptyReplicas(): () => void {
   const undo = [
-    replaceMethod(FlushMarkers.prototype, 'promise', () => Promise.resolve()),
+    replaceMethod(FlushMarkers.prototype, 'write', () => Promise.resolve()),
     wrapMethod(
       PartitionControl.prototype,
       'change',

@@ -87,7 +87,7 @@ const ELECTIONS: Partial<Swarm> = {
 
 const FAILOVERS: Partial<Swarm> = {
   shape: '3',
-  copies: 3,
+  replicationFactor: 3,
   minIsr: 2,
   extraLoad: 'none',
   faults: new Set(['crash', 'power-cut', 'pause', 'cut-off', 'slow-network']),

@@ -54,14 +54,14 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
   const swarm: Swarm = { ...swarmOf(seed), ...plant.swarm, ...options.swarm }
   const { shape, networkMs, diskMs } = swarm
   // A planted bug or the command line may have changed the shape, so there may be fewer brokers than replicas.
-  const copies = Math.min(swarm.copies, hostsOf(shape, 'broker').length)
+  const replicationFactor = Math.min(swarm.replicationFactor, hostsOf(shape, 'broker').length)
   // With two replicas, one broker must be enough, because the other one may be down for long.
-  const minIsr = copies > 2 ? swarm.minIsr : 1
-  const world = makeWorld({ seed, shape, copies, minIsr, networkMs, diskMs, keepLines, tiered })
+  const minIsr = replicationFactor > 2 ? swarm.minIsr : 1
+  const world = makeWorld({ seed, shape, replicationFactor, minIsr, networkMs, diskMs, keepLines, tiered })
   if (tiered) await loadOptionalParts()
   const history: History = new History(() => world.clock.monotonic(), world.trace, {
     brokers: hostsOf(shape, 'broker').length,
-    copies,
+    replicationFactor,
     leadershipOf: (op) => leadershipOf(cluster, quorum.image, op),
   })
   const quorum = new QuorumChecks((before, after) => replicas.changed(before, after))

@@ -13,7 +13,7 @@ export interface Delivery {
 /** One ShareFetch. */
 export interface DeliverOp {
   readonly kind: 'deliver'
-  readonly at: PartitionRef
+  readonly topicPartition: PartitionRef
   readonly byName: false
   deliveries: readonly Delivery[]
 }
@@ -21,7 +21,7 @@ export interface DeliverOp {
 /** One ShareAcknowledge. The broker accepts all its verdicts or none. */
 export interface AcknowledgeOp {
   readonly kind: 'acknowledge'
-  readonly at: PartitionRef
+  readonly topicPartition: PartitionRef
   readonly byName: false
   /** By offset. */
   readonly verdicts: ReadonlyMap<number, AcknowledgeType>
@@ -33,14 +33,14 @@ export interface WorkOp {
   /** The values of acknowledged records. */
   readonly sent: ReadonlySet<string>
   /** The values of all records, also of those that may not be stored. */
-  readonly unsure: ReadonlySet<string>
+  readonly attempted: ReadonlySet<string>
 }
 
 export type ShareOp = DeliverOp | AcknowledgeOp | WorkOp
 
 /** The data of the response, for the trace. */
 export function shareResponseOf(op: ShareOp): string {
-  if (op.kind === 'work') return `${op.sent.size} ${op.unsure.size}`
-  if (op.kind === 'acknowledge') return `${op.at.partition} ${[...op.verdicts].join(' ')}`
-  return `${op.at.partition} ${op.deliveries.map(({ offset, count }) => `${offset}x${count}`).join(' ')}`
+  if (op.kind === 'work') return `${op.sent.size} ${op.attempted.size}`
+  if (op.kind === 'acknowledge') return `${op.topicPartition.partition} ${[...op.verdicts].join(' ')}`
+  return `${op.topicPartition.partition} ${op.deliveries.map(({ offset, count }) => `${offset}x${count}`).join(' ')}`
 }

@@ -47,7 +47,7 @@ const QUORUM_FAULTS: ReadonlySet<Fault> = new Set<Fault>(['cut-off', 'lost-disk'
 export interface Swarm {
   readonly shape: Shape
   /** Replicas of each partition. */
-  readonly copies: number
+  readonly replicationFactor: number
   /** `min.insync.replicas` of the topics that clients create. */
   readonly minIsr: number
   readonly faults: ReadonlySet<Fault>
@@ -71,8 +71,8 @@ export interface Swarm {
 }
 
 /** The faults that can happen in such a cluster. */
-export function faultsIn({ shape, copies }: Pick<Swarm, 'shape' | 'copies'>): readonly Fault[] {
-  const faults = copies > 1 ? FAULTS : SHORT_FAULTS
+export function faultsIn({ shape, replicationFactor }: Pick<Swarm, 'shape' | 'replicationFactor'>): readonly Fault[] {
+  const faults = replicationFactor > 1 ? FAULTS : SHORT_FAULTS
   if (shape === '1') return faults.filter((fault) => !QUORUM_FAULTS.has(fault))
   // `lost-disk` is for nodes that are only controllers.
   return shape === '3' ? faults.filter((fault) => fault !== 'lost-disk') : faults
@@ -88,7 +88,7 @@ export function swarmOf(seed: number): Swarm {
   const brokers = hostsOf(shape, 'broker').length
   return {
     shape,
-    copies: random.fork('copies').pick([1, brokers, brokers]),
+    replicationFactor: random.fork('copies').pick([1, brokers, brokers]),
     minIsr: random.fork('min isr').pick([1, 2, 2]),
     faults,
     faultEveryMs: random.pick([200, 700, 2_000]),

@@ -35,7 +35,7 @@ export interface MovesOp {
   /** Acknowledged records. */
   readonly sent: ReadonlySet<string>
   /** All records, also those that may not be stored. */
-  readonly unsure: ReadonlySet<string>
+  readonly attempted: ReadonlySet<string>
   /** The records in the other topic, in order. */
   readonly moved: readonly string[]
 }

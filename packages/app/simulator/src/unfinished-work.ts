@@ -9,16 +9,17 @@ export const MAX_DELIVERIES = 5
 export function unfinished(history: History, { sent }: WorkOp): string[] {
   const left = new Set(sent)
   const values = new Map<string, string>()
-  for (const { at, deliveries } of history.of('deliver')) {
+  for (const { topicPartition, deliveries } of history.of('deliver')) {
     for (const { offset, count, value } of deliveries) {
-      values.set(`${at.partition}/${offset}`, value)
+      values.set(`${topicPartition.partition}/${offset}`, value)
       if (count >= MAX_DELIVERIES) left.delete(value)
     }
   }
-  for (const { at, verdicts, outcome } of history.of('acknowledge')) {
+  for (const { topicPartition, verdicts, outcome } of history.of('acknowledge')) {
     if (outcome === 'refused') continue
     for (const [offset, verdict] of verdicts) {
-      if (verdict === 'accept' || verdict === 'reject') left.delete(values.get(`${at.partition}/${offset}`)!)
+      if (verdict === 'accept' || verdict === 'reject')
+        left.delete(values.get(`${topicPartition.partition}/${offset}`)!)
     }
   }
   return [...left]

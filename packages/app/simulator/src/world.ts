@@ -7,7 +7,7 @@ import { drawTiering, type Tiering } from './tiering.ts'
 export interface World {
   readonly shape: Shape
   /** Replicas of each partition. */
-  readonly copies: number
+  readonly replicationFactor: number
   /** `min.insync.replicas` of the topics that clients create. */
   readonly minIsr: number
   readonly random: SimRandom
@@ -23,7 +23,7 @@ export interface World {
 export interface WorldOptions {
   readonly seed: number
   readonly shape: Shape
-  readonly copies: number
+  readonly replicationFactor: number
   /** `min.insync.replicas` of the topics that clients create. */
   readonly minIsr: number
   /** The longest time in ms that a message or a disk operation takes. */
@@ -35,7 +35,7 @@ export interface WorldOptions {
 }
 
 export function makeWorld(options: WorldOptions): World {
-  const { seed, shape, copies, minIsr, networkMs, diskMs, keepLines = 0, tiered = false } = options
+  const { seed, shape, replicationFactor, minIsr, networkMs, diskMs, keepLines = 0, tiered = false } = options
   fixCodecs()
   const random = new SimRandom(seed)
   // A whole node has long chains of awaits, so the clock waits until no microtasks are left.
@@ -51,7 +51,7 @@ export function makeWorld(options: WorldOptions): World {
   const newDisk = (machine: string): SimDisk =>
     new SimDisk({ clock, random: random.fork(`disk ${machine}`), trace, latency: () => delays.float() * diskMs })
   const tiering = tiered ? drawTiering(random.fork('tiering')) : null
-  return { shape, copies, minIsr, random, clock, trace, network, tiering, newDisk }
+  return { shape, replicationFactor, minIsr, random, clock, trace, network, tiering, newDisk }
 }
 
 let barriers = 0

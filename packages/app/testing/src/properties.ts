@@ -61,8 +61,8 @@ export class ClusterProperties {
 
   #properties(kafkaPort: number, given: Readonly<Record<string, string>>): Map<string, string> {
     const config = { ...DEV_TIERING, ...given }
-    const copies = Math.min(this.#brokers, MAX_REPLICAS)
-    if (copies > 1) config['controller.quorum.bootstrap.servers'] = `${CONTROLLER.host}:${CONTROLLER.port}`
+    const replicationFactor = Math.min(this.#brokers, MAX_REPLICAS)
+    if (replicationFactor > 1) config['controller.quorum.bootstrap.servers'] = `${CONTROLLER.host}:${CONTROLLER.port}`
     if (this.hasAuthorizer)
       config['super.users'] = [INTERNAL_PRINCIPAL, ...(given['super.users']?.split(';') ?? [])].join(';')
     if (this.hasPeers) {
@@ -75,7 +75,7 @@ export class ClusterProperties {
       const peers = given['listeners']!.split(',').filter((one) => one.startsWith(`${PEERS}:`))
       if (advertised !== undefined) config['advertised.listeners'] = [advertised, ...peers].join(',')
     }
-    return devProperties({ logDir: '/kafka', kafkaPort, copies, config })
+    return devProperties({ logDir: '/kafka', kafkaPort, replicationFactor, config })
   }
 }
 

@@ -71,7 +71,7 @@ export class TopologyRunner {
       partitionCount: () => 1,
       send: (record) => this.#handleOutput(record),
       onStateChange: options.onStateChange,
-      startsLater: true,
+      defersStart: true,
     })
     for (const topic of this.#task.topics) this.#inputOf(topic)
     void markHandled(this.#start())

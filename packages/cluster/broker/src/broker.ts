@@ -155,8 +155,8 @@ export class Broker implements MetadataPublisher {
       logger: logger.child('replicas'),
       metrics,
       listener: this.#partitionListener(),
-      betweenImages: (work) => {
-        this.betweenImages(work)
+      runBetweenImages: (work) => {
+        this.runBetweenImages(work)
         return drained(this.#imageMutex)
       },
     })
@@ -216,7 +216,7 @@ export class Broker implements MetadataPublisher {
   }
 
   /** Runs work on the partitions while no image is being applied. Its errors are logged. */
-  betweenImages(work: () => Promise<void>): void {
+  runBetweenImages(work: () => Promise<void>): void {
     void this.#imageMutex.runExclusive(work).catch((error: unknown) => {
       this.logger.log('error', 'the log of a replica could not be changed', { error })
     })

@@ -415,7 +415,7 @@ export class TestCluster {
       authorizer: allowEverything,
       activeController: () => this.#controller,
       image: () => this.#image.image,
-      heardFrom: () => {},
+      onNodeContact: () => {},
       quorum: {
         leader: { leaderId: 100, epoch: 1 },
         describe: () => ({ leaderId: 100, epoch: 1, highWatermark: this.#log.length, voters: [], observers: [] }),

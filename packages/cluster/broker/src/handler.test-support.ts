@@ -122,7 +122,7 @@ export class TestNode {
         upgradeKRaftVersion: () => Promise.resolve(null),
       },
       image: () => this.#loader.image,
-      heardFrom: () => {},
+      onNodeContact: () => {},
     })
   }
 

@@ -59,7 +59,7 @@ export class BrokerFailureDetector implements MetadataPublisher {
   }
 
   /** Call this for each request that a node sends on its own behalf. */
-  heardFrom(nodeId: number, connection: ConnectionContext): void {
+  onNodeContact(nodeId: number, connection: ConnectionContext): void {
     const open = this.#connections.get(nodeId) ?? new Map<ConnectionContext, number>()
     const isNew = connection.onClosed === null
     // A connection belongs to the first node that uses it.

@@ -16,7 +16,8 @@ export async function runForwarded(
     handle(request: object, call: ControllerCall): object | Promise<object>
   }
   const { principal, clientHost, clientId, apiVersion } = client
-  const { nodeId, clusterId, configs, authorizer, hasAuthorizer, activeController, quorum, image, heardFrom } = services
+  const { nodeId, clusterId, configs, authorizer, hasAuthorizer, activeController, quorum, image, onNodeContact } =
+    services
   return await handler.handle(request, {
     principal,
     clientHost,
@@ -32,7 +33,7 @@ export async function runForwarded(
     activeController,
     quorum,
     image,
-    heardFrom,
+    onNodeContact,
   })
 }
 

@@ -34,7 +34,7 @@ export interface ControllerServices {
   /** The metadata as this node knows it. It may be older than that of the active controller. */
   readonly image: () => MetadataImage
   /** Called for each heartbeat, registration and fetch of a node, with the connection that it came over. */
-  readonly heardFrom: (nodeId: number, connection: ConnectionContext) => void
+  readonly onNodeContact: (nodeId: number, connection: ConnectionContext) => void
 }
 
 export type ControllerCall = RequestContext & ControllerServices

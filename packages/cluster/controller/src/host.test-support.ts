@@ -166,7 +166,7 @@ export function requestsTo(controller: Controller, authorizer: Authorizer = allo
     activeController: () => controller,
     quorum: quorumLedBy(() => 1),
     image: () => MetadataImage.EMPTY,
-    heardFrom: () => {},
+    onNodeContact: () => {},
   }
   return new LocalController(services)
 }

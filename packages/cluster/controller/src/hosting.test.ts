@@ -45,7 +45,7 @@ function setUp() {
     activeController: () => local.active,
     quorum: quorumLedBy(() => 1),
     image: () => MetadataImage.EMPTY,
-    heardFrom: () => {},
+    onNodeContact: () => {},
     configs: new ConfigResolver(() => ({
       dynamicBroker: new Map(),
       dynamicDefault: new Map(),

@@ -55,7 +55,7 @@ class Quorum {
       activeController: () => (this.active === nodeId ? this.log.active : null),
       quorum: quorumLedBy(() => this.active ?? -1),
       image: () => MetadataImage.EMPTY,
-      heardFrom: () => {},
+      onNodeContact: () => {},
     }
     const common = { clock: this.clock, logger: silentLogger, metrics: new MetricRegistry() }
     const node = { nodeId, clusterId: CLUSTER_ID, finalizedFeatures: () => ({ epoch: 0, levels: [] }) }

@@ -20,7 +20,7 @@ export interface ConnectedClient extends ClientDescription {
 /** A feature that a client has requested and that this server does not have. */
 export interface NotServed {
   /** A noun phrase, for example `transactions`. */
-  readonly wanted: string
+  readonly feature: string
   /** A full sentence that suggests an alternative, or states that there is none. */
   readonly advice: string
 }

@@ -3,7 +3,7 @@ import { ApiKey } from '@ottla/protocol'
 import type { NotServed } from './client-events.ts'
 
 const CONSUMER_PROTOCOL_NOT_SERVED: NotServed = {
-  wanted: 'the new consumer group protocol',
+  feature: 'the new consumer group protocol',
   advice: 'This protocol is not there yet. Set group.protocol=classic in the consumer.',
 }
 
@@ -14,5 +14,5 @@ const ADVICE_BY_API: ReadonlyMap<number, NotServed> = new Map([
 /** For an API that has no handler on the listener. `name` is the API's name. */
 export function adviceFor(apiKey: number, name: string): NotServed {
   const known = ADVICE_BY_API.get(apiKey)
-  return known ?? { wanted: name, advice: 'This request is not served here yet. The connection was closed.' }
+  return known ?? { feature: name, advice: 'This request is not served here yet. The connection was closed.' }
 }

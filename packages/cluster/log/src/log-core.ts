@@ -30,7 +30,7 @@ export class LogCore {
   readonly world: LogWorld
   readonly disk: Disk
   /** `topic-partition`, for messages. */
-  readonly where: string
+  readonly partitionLabel: string
   readonly topicId: Uuid | null
   readonly tail: Tail
   readonly reader: LogReader
@@ -96,7 +96,7 @@ export class LogCore {
     this.options = options
     this.world = world
     this.disk = world.disk
-    this.where = `${options.topic}-${options.partition}`
+    this.partitionLabel = `${options.topic}-${options.partition}`
     this.topicId = loaded.topicId
     this.dir = options.dir
     this.config = config
@@ -190,7 +190,7 @@ export class LogCore {
   reportDamage(problem: string, message = 'a batch on the disk is damaged'): void {
     if (this.damage !== null) return
     this.damage = problem
-    this.world.logger.log('error', message, { log: this.where, dir: this.dir, problem })
+    this.world.logger.log('error', message, { log: this.partitionLabel, dir: this.dir, problem })
     this.options.onConditionChanged?.()
   }
 

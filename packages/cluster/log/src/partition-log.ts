@@ -144,8 +144,8 @@ export class PartitionLog {
   }
   /** The current validation rules for client records. See `AppendOptions.summary`. */
   summaryRules(): SummaryRules {
-    const { config, where, world } = this.#log
-    return summaryRules(config, where, true, world.clock.now())
+    const { config, partitionLabel, world } = this.#log
+    return summaryRules(config, partitionLabel, true, world.clock.now())
   }
 
   /**
@@ -361,9 +361,12 @@ export class PartitionLog {
   }
 
   #requireRemote(): RemoteLog {
-    const { remote, where } = this.#log
+    const { remote, partitionLabel } = this.#log
     if (remote !== null) return remote
-    throw new RemoteLogError(ErrorCode.REPLICA_NOT_AVAILABLE, `the remote segments of ${where} are not known yet`)
+    throw new RemoteLogError(
+      ErrorCode.REPLICA_NOT_AVAILABLE,
+      `the remote segments of ${partitionLabel} are not known yet`,
+    )
   }
 
   #readFrom(
@@ -659,6 +662,6 @@ export class PartitionLog {
       segment.file = null
     }
     log.tail.clear()
-    this.#writer.rejectFlushes(new Error(`${log.where} is closed`))
+    this.#writer.rejectFlushes(new Error(`${log.partitionLabel} is closed`))
   }
 }

@@ -53,7 +53,7 @@ export function emptyReadResult(offset: number, errorCode: number): ReadResult {
     sizeInBytes: 0,
     baseOffset: offset,
     nextOffset: offset,
-    cut: false,
+    reachedMaxBytes: false,
     retain: noop,
     release: noop,
   }
@@ -65,7 +65,7 @@ export function found(
   sizeInBytes: number,
   baseOffset: number,
   nextOffset: number,
-  cut: boolean,
+  reachedMaxBytes: boolean,
   holders: readonly Holder[] = [],
 ): ReadResult {
   const retain = (): void => {
@@ -74,5 +74,5 @@ export function found(
   const release = (): void => {
     for (const holder of holders) holder.release()
   }
-  return { errorCode: ErrorCode.NONE, chunks, sizeInBytes, baseOffset, nextOffset, cut, retain, release }
+  return { errorCode: ErrorCode.NONE, chunks, sizeInBytes, baseOffset, nextOffset, reachedMaxBytes, retain, release }
 }

@@ -243,8 +243,8 @@ describe('reading', () => {
     log.append(batch(['c']), CLIENT)
     await written(log)
     const seen = async (offset: number, maxBytes: number): Promise<unknown> => {
-      const { nextOffset, cut, sizeInBytes } = await log.read(offset, maxBytes)
-      return [nextOffset, cut, sizeInBytes / size]
+      const { nextOffset, reachedMaxBytes, sizeInBytes } = await log.read(offset, maxBytes)
+      return [nextOffset, reachedMaxBytes, sizeInBytes / size]
     }
     for (let turn = 0; turn < 2; turn++) {
       expect(await seen(0, 10 * size)).toEqual([2, false, 2])

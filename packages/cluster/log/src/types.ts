@@ -202,7 +202,7 @@ export interface ReadResult {
   /** The offset after the last returned batch. If there is no batch, the requested offset. */
   readonly nextOffset: number
   /** True if the segment's next batch is below `limitOffset` but does not fit into `maxBytes`. */
-  readonly cut: boolean
+  readonly reachedMaxBytes: boolean
   /** Keeps `chunks` valid after an `await`. */
   retain(): void
   release(): void

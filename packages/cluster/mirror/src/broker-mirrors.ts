@@ -28,7 +28,7 @@ export class BrokerMirrors {
   /** Call it when the partitions have applied a metadata image. */
   update(): void {
     if (this.#isClosed || !this.#hasReports) return
-    const { links, marks } = configsOf(this.#world)
+    const { links, topicStates } = configsOf(this.#world)
     for (const [name, running] of this.#running) {
       const link = links.get(name)
       if (link !== undefined && running.serves(link)) continue
@@ -38,7 +38,7 @@ export class BrokerMirrors {
     for (const [name, link] of links) {
       const running = this.#running.get(name) ?? new RunningLink(this.#world, this.#status, name, link)
       this.#running.set(name, running)
-      running.update(link, marks)
+      running.update(link, topicStates)
     }
   }
 

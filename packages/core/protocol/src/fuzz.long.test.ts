@@ -19,7 +19,7 @@ describe('hostile bytes', () => {
     const report = fuzz(SEED, INPUTS)
     expect(report.failures).toEqual([])
     expect(report.typeVersions).toBe(755)
-    expect(report.leastOfAVersion).toBeGreaterThanOrEqual(20)
+    expect(report.minInputsPerVersion).toBeGreaterThanOrEqual(20)
     // If all inputs were refused, or all accepted, the fuzzer would test only one side.
     expect(report.decoded).toBeGreaterThan(INPUTS / 100)
     expect(report.decoded).toBeLessThan(INPUTS / 2)

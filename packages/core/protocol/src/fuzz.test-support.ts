@@ -18,7 +18,7 @@ export interface FuzzReport {
   /** The number of inputs that were still valid messages. */
   readonly decoded: number
   /** The lowest number of inputs for any type and version. */
-  readonly leastOfAVersion: number
+  readonly minInputsPerVersion: number
   readonly typeVersions: number
   /** The failures, each with the seed that creates its input again. */
   readonly failures: readonly string[]
@@ -47,7 +47,7 @@ export function fuzz(seed: number, count: number): FuzzReport {
   return {
     inputs: count,
     decoded,
-    leastOfAVersion: seen.size < groups.length ? 0 : Math.min(...seen.values()),
+    minInputsPerVersion: seen.size < groups.length ? 0 : Math.min(...seen.values()),
     typeVersions: groups.length,
     failures,
   }

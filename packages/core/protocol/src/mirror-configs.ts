@@ -128,20 +128,20 @@ export function isMirrorConfig(key: string, value: string): boolean {
 /** A cluster's mirrors by name, and the state of each mirror topic. */
 export interface MirrorConfigs {
   readonly links: ReadonlyMap<string, MirrorLink>
-  readonly marks: ReadonlyMap<string, MirrorTopicState>
+  readonly topicStates: ReadonlyMap<string, MirrorTopicState>
 }
 
 /** Extracts the valid links and topic states from the default broker configs. */
 export function mirrorConfigsOf(configs: Iterable<readonly [string, string]>): MirrorConfigs {
   const links = new Map<string, MirrorLink>()
-  const marks = new Map<string, MirrorTopicState>()
+  const topicStates = new Map<string, MirrorTopicState>()
   for (const [key, value] of configs) {
     const link = key.startsWith(MIRROR_LINK_PREFIX) ? parseMirrorLink(value) : null
     const topicState = key.startsWith(MIRROR_TOPIC_PREFIX) ? parseMirrorTopicState(value) : null
     if (link !== null) links.set(key.slice(MIRROR_LINK_PREFIX.length), link)
-    if (topicState !== null) marks.set(key.slice(MIRROR_TOPIC_PREFIX.length), topicState)
+    if (topicState !== null) topicStates.set(key.slice(MIRROR_TOPIC_PREFIX.length), topicState)
   }
-  return { links, marks }
+  return { links, topicStates }
 }
 
 function parse<T>(text: string, checks: Readonly<Record<string, Check>>): T | null {

@@ -33,7 +33,7 @@ export async function serveConsole(
     port: 0,
     metrics: new MetricRegistry(),
     notReady: () => null,
-    others: () => ({ fetch: (request, env) => shown.app.fetch(request, { ...env, rights }) }),
+    fallback: () => ({ fetch: (request, env) => shown.app.fetch(request, { ...env, rights }) }),
   })
   onTestFinished(async () => {
     await http.close()

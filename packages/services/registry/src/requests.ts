@@ -78,7 +78,7 @@ function oneOf<T extends string>(names: readonly T[]): v.GenericSchema<string, T
 
 export interface SettingsRequest {
   /** The settings without `compatibilityLevel`, which has another name in requests. null removes a setting. */
-  readonly others: JsonObject
+  readonly otherSettings: JsonObject
   readonly level: Level | null
 }
 
@@ -100,14 +100,14 @@ export const SettingsBody: v.GenericSchema = jsonObject({
 export function settingsRequest(body: unknown): SettingsRequest {
   validateInput(SettingsBody, body, unprocessable)
   // Settings that this registry does not know are stored, too.
-  const { compatibility, compatibilityLevel, ...others } = body as JsonObject
+  const { compatibility, compatibilityLevel, ...otherSettings } = body as JsonObject
   const requested = compatibility ?? compatibilityLevel
   const level = validateInput(v.optional(oneOf(LEVELS)), requested, () => new RegistryError(42203, WRONG_LEVEL))
-  return { others, level: level ?? null }
+  return { otherSettings, level: level ?? null }
 }
 
-export function changedSettings(old: Settings | null, { others, level }: SettingsRequest): Settings {
-  const all = { ...old, ...others, ...(level === null ? {} : { compatibilityLevel: level }) }
+export function changedSettings(old: Settings | null, { otherSettings, level }: SettingsRequest): Settings {
+  const all = { ...old, ...otherSettings, ...(level === null ? {} : { compatibilityLevel: level }) }
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== null))
 }
 

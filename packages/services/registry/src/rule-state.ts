@@ -19,7 +19,7 @@ const MAX_VERSIONS = 10_000
 
 export interface CachedVersion extends Version {
   /** True if its record has the property `ottla.enforce`. */
-  readonly isMarked: boolean
+  readonly hasEnforceProperty: boolean
   /** An estimate of its memory. */
   readonly bytes: number
 }
@@ -57,16 +57,16 @@ export class RuleState {
       if (versions.size === 0) this.subjects.delete(subject)
       return
     }
-    const isMarked = text.includes(MARKER)
+    const hasEnforceProperty = text.includes(MARKER)
     const bytes = estimateMemory(subject, text)
-    const isFull = this.#bytes - freed + bytes > MAX_BYTES + (isMarked ? RESERVED_BYTES : 0)
+    const isFull = this.#bytes - freed + bytes > MAX_BYTES + (hasEnforceProperty ? RESERVED_BYTES : 0)
     if (isFull || (freed === 0 && versions.size >= MAX_VERSIONS)) {
       throw new Error('this broker has no room for more schemas, and ignores it. Delete schemas permanently')
     }
     const value = objectOf(text)
     const content = contentOf(value)
     const stored = { subject, version, id: Number(value['id']), deleted: value['deleted'] === true, timestamp }
-    versions.set(version, { ...content, ...stored, guid: guidOf(content), isMarked, bytes })
+    versions.set(version, { ...content, ...stored, guid: guidOf(content), hasEnforceProperty, bytes })
     this.subjects.set(subject, versions)
     this.#bytes += bytes - freed
   }

@@ -181,7 +181,7 @@ export class SchemaRules {
 }
 
 function ruleOf(version: CachedVersion | undefined): string | null {
-  return version?.isMarked === true ? levelOf(version) : null
+  return version?.hasEnforceProperty === true ? levelOf(version) : null
 }
 
 /** True if writers encrypt the whole value. */

@@ -11,12 +11,12 @@ const MEMBER_PREFIX = 'ottla.member.'
 
 export class SchemaLog {
   /** Ottla brokers require a higher permission to write a ticket. */
-  readonly proofs: { readonly members: PeerAuthenticator; readonly tickets: PeerAuthenticator }
+  readonly authenticators: { readonly members: PeerAuthenticator; readonly tickets: PeerAuthenticator }
   readonly #log: TopicLog
   readonly #state: State
 
-  private constructor(log: TopicLog, state: State, proofs: SchemaLog['proofs']) {
-    this.proofs = proofs
+  private constructor(log: TopicLog, state: State, proofs: SchemaLog['authenticators']) {
+    this.authenticators = proofs
     this.#log = log
     this.#state = state
   }

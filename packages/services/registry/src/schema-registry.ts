@@ -53,7 +53,7 @@ export class SchemaRegistry {
   ): Promise<SchemaRegistry> {
     const state = new State()
     const log = await SchemaLog.open(kafka, topic, state)
-    const { members = null, tickets = null } = checksPeers ? log.proofs : {}
+    const { members = null, tickets = null } = checksPeers ? log.authenticators : {}
     const election = new Election(kafka, groupId, { ...address, scheme: tls === undefined ? 'http' : 'https' }, members)
     election.start()
     return new SchemaRegistry(kafka, new Registry(state, log, topic), { election, tickets, tls }, topic)

@@ -8,7 +8,7 @@ export const RANGE_HELP =
   'start, end, an offset (42), +N after the start, -N before the end, a time (@-1h, @2026-02-14); FROM:TO for a range, :end to stop at the current end'
 
 type Bound =
-  | { readonly at: 'start' | 'end'; readonly shift: number }
+  | { readonly anchor: 'start' | 'end'; readonly shift: number }
   | { readonly offset: number }
   | { readonly time: Date }
 
@@ -32,13 +32,13 @@ export function parseRange(text: string, now: number): OffsetRange {
   throw new CliError(`"${text}" is not an offset. Write ${RANGE_HELP}`, { exitCode: 2 })
 }
 
-const START: Bound = { at: 'start', shift: 0 }
+const START: Bound = { anchor: 'start', shift: 0 }
 
 function parseBound(text: string, now: number): Bound | null {
   if (text === 'start' || text === 'beginning' || text === 'earliest') return START
-  if (text === 'end' || text === 'latest') return { at: 'end', shift: 0 }
-  if (/^\+\d+$/.test(text)) return { at: 'start', shift: Number(text) }
-  if (/^-\d+$/.test(text)) return { at: 'end', shift: Number(text) }
+  if (text === 'end' || text === 'latest') return { anchor: 'end', shift: 0 }
+  if (/^\+\d+$/.test(text)) return { anchor: 'start', shift: Number(text) }
+  if (/^-\d+$/.test(text)) return { anchor: 'end', shift: Number(text) }
   if (/^\d+$/.test(text)) return { offset: Number(text) }
   if (!text.startsWith('@')) return null
   try {
@@ -59,7 +59,7 @@ export async function resolveRange(
     if ('time' in bound) return (await offsets.list(selection, bound.time)).map(({ offset }) => offset)
     return starts.map((start, index) => {
       if ('offset' in bound) return bound.offset
-      return (bound.at === 'start' ? start : ends[index]!).offset + bound.shift
+      return (bound.anchor === 'start' ? start : ends[index]!).offset + bound.shift
     })
   }
   const [first, last] = await Promise.all([find(from), to === null ? null : find(to)])

@@ -122,12 +122,12 @@ async function createFromAddress(address: string, settings: Settings, options: C
   print(helpAsTyped(nextSteps(plans, options)))
 }
 
-function describePlan({ name, config, says }: Plan): string {
+function describePlan({ name, config, summary }: Plan): string {
   const width = Math.max(...Object.keys(config).map((key) => key.length))
   const lines = Object.entries(config).map(([key, value]) => {
     return `    ${key.padEnd(width)}  ${isSecretName(key) ? HIDDEN : hidePasswords(value)}\n`
   })
-  return `${says.map((line) => `${line}\n`).join('')}\n  connector ${name}\n${lines.join('')}\n`
+  return `${summary.map((line) => `${line}\n`).join('')}\n  connector ${name}\n${lines.join('')}\n`
 }
 
 function nextSteps(plans: readonly Plan[], options: WorkerOptions): string {
@@ -144,7 +144,7 @@ function nextSteps(plans: readonly Plan[], options: WorkerOptions): string {
     ],
   ]
   const width = Math.max(...lines.map(([command]) => command!.length))
-  const notes = plans.flatMap(({ afterwards }) => (afterwards === undefined ? [] : [`${afterwards}\n`]))
+  const notes = plans.flatMap(({ cleanupAdvice }) => (cleanupAdvice === undefined ? [] : [`${cleanupAdvice}\n`]))
   const started = `${plans.map((plan) => plan.name).join(', ')} ${isOne ? 'runs' : 'run'}`
   return `${started}\n${lines.map(([command, text]) => `  ${command!.padEnd(width)}  ${text}\n`).join('')}${notes.join('')}`
 }

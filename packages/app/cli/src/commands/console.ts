@@ -80,10 +80,10 @@ async function serveConsole(options: ConsoleOptions): Promise<void> {
     metrics: new MetricRegistry(),
     // With several clusters, the console is useful as long as it reaches one.
     notReady: async () => {
-      const reasons = await Promise.all(all.map(({ shown }) => shown.notReady()))
+      const reasons = await Promise.all(all.map(({ console: shown }) => shown.notReady()))
       return reasons.includes(null) ? null : reasons[0]!
     },
-    others: () => app,
+    fallback: () => app,
   })
   const { port: actual } = http.address
   const lines = all.map(({ title, path, access }) => {
@@ -94,7 +94,7 @@ async function serveConsole(options: ConsoleOptions): Promise<void> {
   await stop.requested
   stop.close()
   for (const { access } of all) await access?.login.close()
-  await Promise.all(all.map(({ shown }) => shown.close()))
+  await Promise.all(all.map(({ console: shown }) => shown.close()))
   await http.close()
 }
 
@@ -103,7 +103,7 @@ interface ClusterConsole {
   readonly title: string
   /** The URL path prefix. Empty if the console serves a single cluster. */
   readonly path: string
-  readonly shown: Console
+  readonly console: Console
   readonly access: ReturnType<typeof ServiceLogin.forConsole> | null
   readonly app: ReturnType<ServiceLogin['protectConsole']>
 }
@@ -136,7 +136,7 @@ function createClusterConsole(
     name,
     title: path === '' ? bootstrap : name,
     path,
-    shown,
+    console: shown,
     access,
     app: access?.login.protectConsole(shown.app) ?? shown.app,
   }

@@ -54,7 +54,7 @@ Examples:
 
 async function run(topics: string[], options: ConsumeOptions): Promise<void> {
   const { to, ...range } = parseRange(options.offset, Date.now())
-  const end = to ?? (options.exit === true ? ({ at: 'end', shift: 0 } as const) : null)
+  const end = to ?? (options.exit === true ? ({ anchor: 'end', shift: 0 } as const) : null)
   const show = printerOf(options)
   const matches = matcherOf(options.grep)
   // Custom formats receive the raw bytes, unless a registry is specified.

@@ -49,7 +49,7 @@ export async function devCluster(options: DevOptions): Promise<void> {
   const brokers = nodes.map(
     (node) =>
       new LocalBroker(node, {
-        died: ({ id }, how) =>
+        onCrash: ({ id }, how) =>
           print(`  ${now()} broker ${id} has died (${how}); it starts again in ${RESTART_DELAY_MS / 1000} s\n`),
         returned: ({ id, pid, http }) => print(`  ${now()} broker ${id} is back, as process ${pid}, ${http}\n`),
       }),

@@ -150,7 +150,7 @@ function bannerInfo(
     connect: connect.url,
     sql: sql.url,
     data: dataDir,
-    shownData: dataDir === null ? null : displayPath(dataDir),
+    displayDataDir: dataDir === null ? null : displayPath(dataDir),
     clusterId: running.node.clusterId,
     readyMs: Math.round(performance.now()),
     topic: topics[0]?.name ?? 'hello',

@@ -143,7 +143,7 @@ async function serveHttp(
     port: requestedPort,
     metrics,
     notReady: options.console.notReady,
-    others: () => app,
+    fallback: () => app,
   })
   process.stdout.write(`MCP server: http://${HOST}:${http.address.port}/mcp\n`)
   await stop.requested

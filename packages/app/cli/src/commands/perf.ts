@@ -144,7 +144,7 @@ function addConsume(command: Command): void {
 }
 
 async function measureConsume(kafka: Kafka, topic: string, limit: number): Promise<Result> {
-  const all = { from: { at: 'start', shift: 0 }, to: { at: 'end', shift: 0 } } as const
+  const all = { from: { anchor: 'start', shift: 0 }, to: { anchor: 'end', shift: 0 } } as const
   const ranges = await withTopicSuggestions(kafka, async () => resolveRange(kafka.admin(), [topic], all))
   const availableRecords = ranges.reduce((sum, { from, to }) => sum + to! - from, 0)
   const progress = new Progress(`reading ${topic}`, Math.min(availableRecords, limit))

@@ -15,7 +15,7 @@ const STARTED: BannerInfo = {
   connect: 'http://127.0.0.1:8083',
   sql: 'http://127.0.0.1:8088',
   data: '/project/.ottla',
-  shownData: '.ottla',
+  displayDataDir: '.ottla',
   clusterId: 'MkU3OEVBNTcwNTJENDM2Qg',
   readyMs: 123,
   topic: 'orders',
@@ -118,9 +118,9 @@ describe('a client that uses a missing feature', () => {
     const lines: string[] = []
     const tell = notServedLines((text) => lines.push(text))
     const client = { id: 'shop\n', software: 'apache-kafka-java', version: '4.3.0', host: '10.0.0.9' }
-    const transactions = { wanted: 'transactions', advice: 'Remove transactional.id.' }
+    const transactions = { feature: 'transactions', advice: 'Remove transactional.id.' }
     for (let count = 0; count < 3; count++) tell({ ...client, ...transactions })
-    tell({ id: '', software: 'unknown', version: 'unknown', host: '::1', wanted: 'share groups', advice: 'None.' })
+    tell({ id: '', software: 'unknown', version: 'unknown', host: '::1', feature: 'share groups', advice: 'None.' })
     expect(lines).toEqual([
       'client "shop\\n" (apache-kafka-java 4.3.0) at 10.0.0.9 wants transactions. Remove transactional.id.',
       'a client at ::1 wants share groups. None.',

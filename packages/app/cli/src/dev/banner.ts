@@ -19,7 +19,7 @@ export interface BannerInfo {
   /** The absolute path of the data. null if the data is in memory. */
   readonly data: string | null
   /** The same path in its shortest form. */
-  readonly shownData: string | null
+  readonly displayDataDir: string | null
   readonly clusterId: string
   readonly readyMs: number
   /** A topic for the examples. */
@@ -60,10 +60,12 @@ export function bannerJson({
 }
 
 export function banner(info: BannerInfo, style: Style): string {
-  const { kafka, http, registry, gateway, connect, sql, shownData, readyMs, topic, command, memoryCommand } = info
+  const { kafka, http, registry, gateway, connect, sql, displayDataDir, readyMs, topic, command, memoryCommand } = info
   const cluster = kafka === DEFAULT_CLUSTER ? '' : ` -b ${kafka}`
   const where =
-    shownData === null ? 'data in memory, lost at the end' : `data in ${shownData} (in memory: ${memoryCommand})`
+    displayDataDir === null
+      ? 'data in memory, lost at the end'
+      : `data in ${displayDataDir} (in memory: ${memoryCommand})`
   const line = (label: string, value: string, note: string): string =>
     `  ${style('cyan', '➜')} ${label.padEnd(9)}${style('bold', value)}${note === '' ? '' : `   ${style('dim', note)}`}\n`
   return [

@@ -7,7 +7,7 @@ import type { LocalNode } from './local-cluster.ts'
 
 export interface LocalBrokerEvents {
   /** The process exited unexpectedly. */
-  readonly died: (broker: LocalBroker, reason: string) => void
+  readonly onCrash: (broker: LocalBroker, reason: string) => void
   /** The broker has restarted. */
   readonly returned: (broker: LocalBroker) => void
 }
@@ -100,7 +100,7 @@ export class LocalBroker {
   }
 
   #scheduleRestart(reason: string): void {
-    this.#events.died(this, reason)
+    this.#events.onCrash(this, reason)
     this.#restartTimer = setTimeout(() => {
       this.start().then(
         () => this.#events.returned(this),

@@ -91,7 +91,7 @@ function propertiesOf(
   const properties = devProperties({
     logDir,
     kafkaPort: kafkaPorts[id - 1]!,
-    copies: Math.min(MAX_REPLICATION_FACTOR, brokers),
+    replicationFactor: Math.min(MAX_REPLICATION_FACTOR, brokers),
     config: {
       'process.roles': isController ? 'broker,controller' : 'broker',
       'node.id': String(id),

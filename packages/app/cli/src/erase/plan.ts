@@ -78,8 +78,8 @@ async function clusterOf(kafka: Kafka, registry: RegistryClient): Promise<Cluste
   const { scope } = await registry.call<{ scope: { clusters: Record<string, string> } }>('GET', '/v1/metadata/id')
   if (scope.clusters['kafka-cluster'] !== clusterId)
     throw new CliError('the registry belongs to another cluster. Name both, with --brokers and --registry')
-  const { marks } = await kafka.admin().mirrors.stored()
-  const mirrored = [...marks].filter(([, mark]) => mark.writableTopicId === undefined)
+  const { topicStates } = await kafka.admin().mirrors.stored()
+  const mirrored = [...topicStates].filter(([, mark]) => mark.writableTopicId === undefined)
   const sources = new Map(mirrored.map(([topic, { from }]) => [topic, from]))
   if (sources.has(PERSON_KEY_TOPIC))
     throw new CliError(

@@ -45,7 +45,7 @@ export function addReverse(command: Command): void {
           const loss = plan.extra.length === 0 ? '' : ', and removes the records above from it'
           if (
             !(await confirmChange(
-              `This makes ${pluralize(plan.marks.size, 'topic')} of the old source read-only${loss}`,
+              `This makes ${pluralize(plan.topicStates.size, 'topic')} of the old source read-only${loss}`,
               options,
             ))
           )

@@ -9,9 +9,9 @@ const MAX_REPORTED = 1000
 /** `write` gets each text once, without a line end. */
 export function notServedLines(write: (text: string) => void): NonNullable<BrokerEvents['requestNotServed']> {
   const reported = new LruCache<string, true>({ maxSize: MAX_REPORTED })
-  return ({ id, software, version, host, wanted, advice }) => {
+  return ({ id, software, version, host, feature, advice }) => {
     const name = id === '' ? 'a client' : `client ${JSON.stringify(id)}`
-    const text = `${name}${software === 'unknown' ? '' : ` (${software} ${version})`} at ${host} wants ${wanted}. ${advice}`
+    const text = `${name}${software === 'unknown' ? '' : ` (${software} ${version})`} at ${host} wants ${feature}. ${advice}`
     if (reported.has(text)) return
     reported.set(text, true)
     write(escapeControls(text))

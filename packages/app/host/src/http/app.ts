@@ -11,7 +11,7 @@ const text = (status: number, line: string): Response => respond(status, 'text/p
 const methodNotAllowed = (): Response => text(405, 'only GET and HEAD')
 
 export function serverListener(options: HttpOptions): RequestListener {
-  const { host, metrics, notHealthy, notReady, checkReader, others } = options
+  const { host, metrics, notHealthy, notReady, checkReader, fallback } = options
   const isLoopbackOnly = isLoopback(host) && (checkReader === undefined || options.isBehindProxy !== true)
   const app = createApp()
   app.onError((error) => (error instanceof HttpError ? errorResponse(error) : text(500, 'the request has failed')))
@@ -28,14 +28,14 @@ export function serverListener(options: HttpOptions): RequestListener {
     const reason = await notReady()
     return reason === null ? text(200, 'ready') : text(503, reason)
   })
-  if (others === undefined) {
+  if (fallback === undefined) {
     app.get('*', () => text(404, 'not found; this server has /metrics, /healthz and /readyz'))
     app.notFound(methodNotAllowed)
   } else {
     for (const path of ['/metrics', '/healthz', '/readyz']) app.all(path, methodNotAllowed)
     app.notFound(async ({ req, env }) => {
       const refused = rejectionReason(env.incoming, isLoopbackOnly, options.allowedOrigins)
-      return refused === null ? await (await others()).fetch(req.raw, env) : text(403, refused)
+      return refused === null ? await (await fallback()).fetch(req.raw, env) : text(403, refused)
     })
   }
   return toRequestListener(app)

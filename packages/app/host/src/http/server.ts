@@ -30,7 +30,7 @@ export interface HttpOptions {
   /** For `ottla dev`: if the port is in use, take the next free one from 8090 on. */
   readonly mayUseOtherPort?: boolean | undefined
   /** Ports that the server must not use, because the node opens them later. */
-  readonly avoid?: ReadonlySet<number>
+  readonly reservedPorts?: ReadonlySet<number>
   readonly metrics: MetricRegistry
   /** Liveness: returns null if the process is healthy, otherwise the reason. Default: always healthy. */
   readonly notHealthy?: () => string | null
@@ -52,7 +52,7 @@ export interface HttpOptions {
   /** True if clients may also speak HTTP/2. */
   readonly hasHttp2?: boolean
   /** Returns the app for all other paths. It is called for each request, so it can load the app with the first one. */
-  readonly others?: () => FetchHandler | Promise<FetchHandler>
+  readonly fallback?: () => FetchHandler | Promise<FetchHandler>
   /** Called once, when the first Kafka client connects to this port by mistake. */
   readonly onKafkaClient?: (port: number) => void
 }
@@ -112,13 +112,16 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
   }
 }
 
-async function listenWithFallback(server: Server, { host, port, avoid, mayUseOtherPort }: HttpOptions): Promise<void> {
+async function listenWithFallback(
+  server: Server,
+  { host, port, reservedPorts, mayUseOtherPort }: HttpOptions,
+): Promise<void> {
   const others = Array.from(
     { length: mayUseOtherPort === true ? FALLBACK_PORT_COUNT : 0 },
     (_, n) => FIRST_FALLBACK_PORT + n,
   )
   for (const candidate of [port, ...others]) {
-    if (candidate !== 0 && avoid?.has(candidate) === true) continue
+    if (candidate !== 0 && reservedPorts?.has(candidate) === true) continue
     try {
       await listen(server, host, candidate)
       return

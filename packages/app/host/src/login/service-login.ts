@@ -110,9 +110,9 @@ export class ServiceLogin {
       ticketHeader in request.headers ? PEER : this.#authenticator.identify(request)
     return protectedApp('*', identify, this.#audit.sink(this.#authenticator)).all('*', (c) => {
       const { mayRead, mayChange, credentials } = c.get('user')
-      const ofTopics =
+      const rightsForTopics =
         'users' in source || credentials === undefined ? undefined : rightsLookup(source.clients, credentials)
-      return registry.fetch(c.req.raw, { ...c.env, rights: { mayRead, mayChange, ofTopics } })
+      return registry.fetch(c.req.raw, { ...c.env, rights: { mayRead, mayChange, rightsForTopics } })
     })
   }
 

@@ -254,7 +254,7 @@ async function openHttp(
 ): Promise<HttpServer | null> {
   const { http, metrics, config, logger } = options
   if (http === null) return null
-  const avoid = new Set(config.listeners.map((listener) => listener.port))
+  const reservedPorts = new Set(config.listeners.map((listener) => listener.port))
   const notReady = (): string | null => {
     const node = startedNode()
     return node === null ? 'starting' : node.notReady()
@@ -270,7 +270,7 @@ async function openHttp(
     const { allowPlaintextPasswords } = nodeSettingsOf(config)
     if (login !== null && !isLoopback(http.host)) logger.log('warn', plaintextWarning(allowPlaintextPasswords))
     const refusal = login === null || allowPlaintextPasswords ? () => null : plaintextRefusal
-    const others = async (): Promise<FetchHandler> => {
+    const fallback = async (): Promise<FetchHandler> => {
       const app = await webConsole.app()
       return { fetch: (request, env) => refusal((env as Exchange).incoming) ?? app.fetch(request, env) }
     }
@@ -280,14 +280,14 @@ async function openHttp(
       metrics,
       notHealthy: () => startedNode()?.notHealthy() ?? null,
       notReady,
-      avoid,
+      reservedPorts,
       mayUseOtherPort: options.mayUseOtherHttpPort,
       onKafkaClient,
       isBehindProxy: nodeSettingsOf(config).trustedProxies.length > 0,
       ...(login === null
         ? {}
         : { checkReader: async (request) => refusal(request) ?? (await login.checkReader(request)) }),
-      ...(hasConsole ? { others } : {}),
+      ...(hasConsole ? { fallback } : {}),
     })
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error

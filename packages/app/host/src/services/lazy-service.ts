@@ -67,7 +67,7 @@ export class LazyService<S extends Service = Service> {
       ...(tls === undefined ? {} : { tls }),
       metrics: options.metrics ?? new MetricRegistry(),
       notReady: () => server.#notReady(),
-      others: () => ({ fetch: (...args) => server.#fetch(...args) }),
+      fallback: () => ({ fetch: (...args) => server.#fetch(...args) }),
     })
     return server
   }

@@ -50,9 +50,9 @@ export async function planTopics({ topics, sections }: Project, draft: Draft): P
 /** Maps each read-only mirror topic to its mirror, which would undo any changes to the topic. */
 async function mirrorTopics({ kafka, notes }: Draft): Promise<Map<string, string>> {
   try {
-    const { marks } = await kafka.admin().mirrors.stored()
+    const { topicStates } = await kafka.admin().mirrors.stored()
     return new Map(
-      [...marks].flatMap(([topic, mark]) => (mark.writableTopicId === undefined ? [[topic, mark.mirror]] : [])),
+      [...topicStates].flatMap(([topic, mark]) => (mark.writableTopicId === undefined ? [[topic, mark.mirror]] : [])),
     )
   } catch (error) {
     const refusal = error instanceof PartialError ? [...error.failed.values()][0] : error

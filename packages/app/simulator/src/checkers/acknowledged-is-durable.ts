@@ -13,18 +13,19 @@ export const acknowledgedIsDurable: Checker = {
     const deletions = deletionsOf(history)
     const expiring = expiringSince(history)
     const found: string[] = []
-    for (const { at, outcome, acks, baseOffset, records } of unambiguousOps(history, 'produce')) {
-      if (outcome !== 'ok' || acks === 0 || deleted.has(at.topicId)) continue
-      const last = finalReads.get(keyOf(at))
+    for (const { topicPartition, outcome, acks, baseOffset, records } of unambiguousOps(history, 'produce')) {
+      if (outcome !== 'ok' || acks === 0 || deleted.has(topicPartition.topicId)) continue
+      const last = finalReads.get(keyOf(topicPartition))
       // In a topic with retention, the first records may be deleted. The remaining ones must be complete.
-      const start = expiring.has(at.topic) ? (last?.start ?? Infinity) : 0
-      const firstRetainedOffset = Math.max(start, deletableBelow(deletions.get(keyOf(at))))
+      const start = expiring.has(topicPartition.topic) ? (last?.start ?? Infinity) : 0
+      const firstRetainedOffset = Math.max(start, deletableBelow(deletions.get(keyOf(topicPartition))))
       for (const [index, record] of records.entries()) {
         const offset = baseOffset + index
         if (offset < firstRetainedOffset) continue
         const stored = last?.records.get(offset)
         const mismatch = stored === undefined ? 'is not there' : difference(record, stored)
-        if (mismatch !== null) found.push(`${record.id}, acknowledged at ${nameOf(at)} offset ${offset}, ${mismatch}`)
+        if (mismatch !== null)
+          found.push(`${record.id}, acknowledged at ${nameOf(topicPartition)} offset ${offset}, ${mismatch}`)
       }
     }
     return found
@@ -33,7 +34,7 @@ export const acknowledgedIsDurable: Checker = {
 
 interface FinalRead {
   /** The history index of its first fetch. */
-  readonly begun: number
+  readonly firstFetchIndex: number
   start: number
   next: number
   readonly records: Map<number, SeenRecord>
@@ -41,9 +42,9 @@ interface FinalRead {
 
 function lastRead(history: History): Map<string, FinalRead> {
   const finalReads = collectFinalReads(history)
-  for (const { at, asked, offset, invoked } of history.of('offsets')) {
-    const reading = finalReads.get(keyOf(at))
-    if (asked === 'earliest' && reading !== undefined && invoked > reading.begun) {
+  for (const { topicPartition, offsetSpec, offset, invoked } of history.of('offsets')) {
+    const reading = finalReads.get(keyOf(topicPartition))
+    if (offsetSpec === 'earliest' && reading !== undefined && invoked > reading.firstFetchIndex) {
       reading.start = Math.max(reading.start, offset)
     }
   }
@@ -52,12 +53,17 @@ function lastRead(history: History): Map<string, FinalRead> {
 
 function collectFinalReads(history: History): Map<string, FinalRead> {
   const finalReads = new Map<string, FinalRead>()
-  for (const { at, final, fetchOffset, invoked, records } of history.of('read')) {
+  for (const { topicPartition, final, fetchOffset, invoked, records } of history.of('read')) {
     if (!final) continue
-    let reading = finalReads.get(keyOf(at))
+    let reading = finalReads.get(keyOf(topicPartition))
     if (reading === undefined) {
-      reading = { begun: invoked, start: fetchOffset, next: fetchOffset, records: new Map<number, SeenRecord>() }
-      finalReads.set(keyOf(at), reading)
+      reading = {
+        firstFetchIndex: invoked,
+        start: fetchOffset,
+        next: fetchOffset,
+        records: new Map<number, SeenRecord>(),
+      }
+      finalReads.set(keyOf(topicPartition), reading)
     }
     // Records were deleted during the reading, and it continued after them.
     if (fetchOffset > reading.next) reading.start = fetchOffset

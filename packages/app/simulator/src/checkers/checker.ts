@@ -29,7 +29,7 @@ export function deletionsOf(history: History): Map<string, Op<DeleteRecordsOp>[]
   for (const op of history.of('delete-records')) {
     if (op.outcome === 'refused') continue
     for (const topicId of topicsOf(history, op)) {
-      const key = keyOf({ ...op.at, topicId })
+      const key = keyOf({ ...op.topicPartition, topicId })
       deletions.set(key, [...(deletions.get(key) ?? []), op])
     }
   }
@@ -106,7 +106,7 @@ export interface Observed {
 
 /** An observed value that belongs to a partition. */
 export interface Observation extends Observed {
-  readonly at: PartitionRef
+  readonly topicPartition: PartitionRef
 }
 
 export interface Regression<O extends Observed> {
@@ -114,8 +114,8 @@ export interface Regression<O extends Observed> {
   readonly floor: number
 }
 
-export function subjectKey({ at }: Pick<Observation, 'at'>): string {
-  return keyOf(at)
+export function subjectKey({ topicPartition }: Pick<Observation, 'topicPartition'>): string {
+  return keyOf(topicPartition)
 }
 
 /**

@@ -27,8 +27,12 @@ class Script {
   #held: Op | null = null
   readonly history: History
 
-  constructor(brokers = 1, copies = 1) {
-    this.history = new History(() => this.#nowMs, null, { brokers, copies, leadershipOf: () => this.#leadership })
+  constructor(brokers = 1, replicationFactor = 1) {
+    this.history = new History(() => this.#nowMs, null, {
+      brokers,
+      replicationFactor,
+      leadershipOf: () => this.#leadership,
+    })
   }
 
   /** Starts a new leader epoch that `staleBrokers` do not know yet. Clients talk to the broker `b1`. */
@@ -48,7 +52,7 @@ class Script {
     const { outcome = 'ok', error = null, attempts = 1 } = more
     const records = ids.split(' ').map((id) => ({ id, key: null, value: valueOf(id), headers: [], timestamp: 100 }))
     const produced = {
-      at: this.#at,
+      topicPartition: this.#at,
       byName: false,
       producer: 'p',
       records,
@@ -65,7 +69,7 @@ class Script {
     const records = ids === '' ? [] : ids.split(' ').map((id, n) => seen(id, fetchOffset + n))
     const body: ReadOp = {
       kind: 'read',
-      at: this.#at,
+      topicPartition: this.#at,
       fetchOffset,
       byName: false,
       inSession: false,
@@ -81,12 +85,12 @@ class Script {
   }
 
   topics(leaderEpochs: readonly number[] | null, final = false): this {
-    const shown = new Map(leaderEpochs === null ? [] : [[AT.topicId, { topic: AT.topic, leaderEpochs }]])
-    return this.op({ kind: 'topics', final, shown })
+    const listedTopics = new Map(leaderEpochs === null ? [] : [[AT.topicId, { topic: AT.topic, leaderEpochs }]])
+    return this.op({ kind: 'topics', final, listedTopics })
   }
 
   deleteRecords(offset: number): this {
-    return this.op({ kind: 'delete-records', at: this.#at, byName: true, offset, lowWatermark: offset })
+    return this.op({ kind: 'delete-records', topicPartition: this.#at, byName: true, offset, lowWatermark: offset })
   }
 
   /** Deletes the topic and creates another one with the same name. Later operations use the new topic. */
@@ -160,17 +164,17 @@ class Script {
   /** The worker gets records of partition 0: offset and delivery count of each. The value of a record is its offset. */
   delivers(worker: string, ...records: readonly (readonly [offset: number, count: number])[]): this {
     const deliveries = records.map(([offset, count]) => ({ offset, count, value: String(offset) }))
-    return this.op({ kind: 'deliver', at: AT, byName: false, deliveries }, 'ok', null, worker)
+    return this.op({ kind: 'deliver', topicPartition: AT, byName: false, deliveries }, 'ok', null, worker)
   }
 
   judges(worker: string, offset: number, verdict: AcknowledgeType): this {
     const verdicts = new Map([[offset, verdict]])
-    return this.op({ kind: 'acknowledge', at: AT, byName: false, verdicts }, 'ok', null, worker)
+    return this.op({ kind: 'acknowledge', topicPartition: AT, byName: false, verdicts }, 'ok', null, worker)
   }
 
   /** All work should be done. These records were sent. */
   work(...sent: readonly string[]): this {
-    return this.op({ kind: 'work', sent: new Set(sent), unsure: new Set(sent) })
+    return this.op({ kind: 'work', sent: new Set(sent), attempted: new Set(sent) })
   }
 
   /** A member of the group `g` with the consumer protocol sends a heartbeat. */
@@ -218,11 +222,11 @@ class Script {
 
   moves(sent: string, moved: string): this {
     const records = new Set(sent.split(' '))
-    return this.op({ kind: 'moves', sent: records, unsure: records, moved: moved.split(' ') })
+    return this.op({ kind: 'moves', sent: records, attempted: records, moved: moved.split(' ') })
   }
 
   settled(missing: readonly string[]): this {
-    return this.op({ kind: 'settled', group: 'g', wanted: ['0'], missing }, missing.length === 0 ? 'ok' : 'refused')
+    return this.op({ kind: 'settled', group: 'g', expected: ['0'], missing }, missing.length === 0 ? 'ok' : 'refused')
   }
 
   fault(fault: Fault): this {
@@ -230,16 +234,24 @@ class Script {
   }
 
   commit(offset: number, outcome: Outcome = 'ok', more: Partial<CommitOp> = {}): this {
-    const named = { at: this.#at, byName: false, group: 'g', generation: -1, memberId: '', offset }
+    const named = { topicPartition: this.#at, byName: false, group: 'g', generation: -1, memberId: '', offset }
     return this.op({ kind: 'commit', ...named, ...more }, outcome)
   }
 
   committed(offset: number, byName = false): this {
-    return this.op({ kind: 'committed', at: this.#at, byName, group: 'g', offset })
+    return this.op({ kind: 'committed', topicPartition: this.#at, byName, group: 'g', offset })
   }
 
-  found(asked: number | 'latest', offset: number, timestamp: number): this {
-    return this.op({ kind: 'offsets', at: this.#at, byName: true, asked, offset, timestamp, leaderEpoch: 0 })
+  found(offsetSpec: number | 'latest', offset: number, timestamp: number): this {
+    return this.op({
+      kind: 'offsets',
+      topicPartition: this.#at,
+      byName: true,
+      offsetSpec,
+      offset,
+      timestamp,
+      leaderEpoch: 0,
+    })
   }
 
   created(): this {
@@ -433,7 +445,7 @@ const CASES: readonly Case[] = [
     breach: 'the log start goes back while the node runs',
     sound: run().deleteRecords(5).read(5, '', { logStartOffset: 5 }).read(5, '', { logStartOffset: 5 }),
     broken: run()
-      .op({ kind: 'delete-records', at: AT, byName: true, offset: 5, lowWatermark: -1 }, 'unknown')
+      .op({ kind: 'delete-records', topicPartition: AT, byName: true, offset: 5, lowWatermark: -1 }, 'unknown')
       .read(5, '', { logStartOffset: 5 })
       .read(5, '', { logStartOffset: 0 }),
   },

@@ -24,22 +24,24 @@ export const committedOffsetsSurvive: Checker = {
     for (const read of unambiguousOps(history, 'committed')) {
       if (mayBeStale(history, read)) continue
       // The offsets of a deleted topic may be deleted too.
-      if (read.outcome !== 'ok' || deletedBefore(history, read.completed).has(read.at.topicId)) continue
+      if (read.outcome !== 'ok' || deletedBefore(history, read.completed).has(read.topicPartition.topicId)) continue
       const allowed = allowedOffsets(history, read, byName.get(subjectKey(read)) ?? [])
       if (allowed.has(read.offset)) continue
       const expected = [...allowed].join(' or ')
-      found.push(`${read.group} got the offset ${read.offset} for ${nameOf(read.at)}, but committed ${expected}`)
+      found.push(
+        `${read.group} got the offset ${read.offset} for ${nameOf(read.topicPartition)}, but committed ${expected}`,
+      )
     }
     return found
   },
 }
 
-function subjectKey({ at, group }: Op<CommitOp> | Op<CommittedOp>): string {
-  return `${group} ${nameOf(at)}`
+function subjectKey({ topicPartition, group }: Op<CommitOp> | Op<CommittedOp>): string {
+  return `${group} ${nameOf(topicPartition)}`
 }
 
 function allowedOffsets(history: History, read: Op<CommittedOp>, commits: readonly Op<CommitOp>[]): Set<number> {
-  const { topicId } = read.at
+  const { topicId } = read.topicPartition
   const definite: Op<CommitOp>[] = []
   const possible: Op<CommitOp>[] = []
   for (const commit of commits) {
@@ -64,7 +66,7 @@ function allowedOffsets(history: History, read: Op<CommittedOp>, commits: readon
 function mayBeLeftOver(history: History, read: Op<CommittedOp>, commit: Op<CommitOp>): boolean {
   // Both requests contain the topic's id, so the coordinator can tell the topics apart.
   if (!read.byName && !commit.byName) return false
-  const deletion = history.of('delete-topic').find((op) => op.topicId === commit.at.topicId)
+  const deletion = history.of('delete-topic').find((op) => op.topicId === commit.topicPartition.topicId)
   if (deletion === undefined || deletion.outcome !== 'ok') return true
   const cleanupDeadlineMs = deletion.completedMs + GRACE_MS
   if (read.invokedMs < cleanupDeadlineMs) return true

@@ -28,16 +28,18 @@ const epochsRise: Checker = {
 /** A member can commit offsets only until another member has its partition. */
 function lateCommits(history: History): string[] {
   const holds = history.of('hold')
-  return history.of('commit').flatMap(({ outcome, invoked, group, at, memberId, generation }) => {
+  return history.of('commit').flatMap(({ outcome, invoked, group, topicPartition, memberId, generation }) => {
     if (outcome !== 'ok' || generation < 0) return []
     const others = holds.filter(
-      (hold) => hold.group === group && hold.partition === keyOf(at) && hold.invoked < invoked,
+      (hold) => hold.group === group && hold.partition === keyOf(topicPartition) && hold.invoked < invoked,
     )
     // Responses can be late. The epochs show the order in which the coordinator has assigned the partition.
     if (history.excuses.allow('late-assignment')) others.sort((a, b) => a.epoch - b.epoch)
     const last = others.at(-1)
     if (last === undefined || last.memberId === memberId) return []
-    return [`${memberId} of ${group} may commit for ${keyOf(at)}, although ${last.memberId} has got it since`]
+    return [
+      `${memberId} of ${group} may commit for ${keyOf(topicPartition)}, although ${last.memberId} has got it since`,
+    ]
   })
 }
 

@@ -13,17 +13,22 @@ export const currentEnds: Checker = {
     const reads = groupBy(
       unambiguousOps(history, 'read').flatMap((op) => {
         const last = op.records.at(-1)
-        return last === undefined ? [] : [{ at: op.at, completed: op.completed, last }]
+        return last === undefined ? [] : [{ topicPartition: op.topicPartition, completed: op.completed, last }]
       }),
       subjectKey,
     )
-    for (const { at, asked, outcome, invoked, offset, leaderEpoch } of unambiguousOps(history, 'offsets')) {
-      if (asked !== 'latest' || outcome !== 'ok' || leaderEpoch < 0) continue
-      const missed = (reads.get(subjectKey({ at })) ?? []).find(
+    for (const { topicPartition, offsetSpec, outcome, invoked, offset, leaderEpoch } of unambiguousOps(
+      history,
+      'offsets',
+    )) {
+      if (offsetSpec !== 'latest' || outcome !== 'ok' || leaderEpoch < 0) continue
+      const missed = (reads.get(subjectKey({ topicPartition })) ?? []).find(
         ({ completed, last }) => completed < invoked && last.leaderEpoch <= leaderEpoch && last.offset >= offset,
       )
       if (missed === undefined) continue
-      found.push(`${nameOf(at)} ends at ${offset} in epoch ${leaderEpoch}, after a client read ${missed.last.offset}`)
+      found.push(
+        `${nameOf(topicPartition)} ends at ${offset} in epoch ${leaderEpoch}, after a client read ${missed.last.offset}`,
+      )
     }
     return found
   },

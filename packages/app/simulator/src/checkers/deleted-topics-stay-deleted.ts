@@ -25,7 +25,7 @@ function* reads(history: History): Generator<string> {
       ? DELETED_TOPIC_SESSION_ERRORS.has(op.error)
       : op.error === DELETED_TOPIC_ERROR
     if (!op.byName && op.isInResponse && isDeleted(op) && !hasExpectedError) {
-      yield `${nameOf(op.at)} of ${op.at.topicId} was deleted, but a fetch gets ${op.error ?? 'no error'}`
+      yield `${nameOf(op.topicPartition)} of ${op.topicPartition.topicId} was deleted, but a fetch gets ${op.error ?? 'no error'}`
     }
   }
 }
@@ -34,16 +34,16 @@ function* writes(history: History): Generator<string> {
   const isDeleted = deletedTopicMatcher(history)
   for (const op of history.of('produce')) {
     if (!op.byName && op.acks !== 0 && isDeleted(op) && op.outcome === 'ok') {
-      yield `${nameOf(op.at)} of ${op.at.topicId} was deleted, but ${op.records[0]!.id} is acknowledged`
+      yield `${nameOf(op.topicPartition)} of ${op.topicPartition.topicId} was deleted, but ${op.records[0]!.id} is acknowledged`
     }
   }
 }
 
-function deletedTopicMatcher(history: History): (op: Op & { readonly at: PartitionRef }) => boolean {
+function deletedTopicMatcher(history: History): (op: Op & { readonly topicPartition: PartitionRef }) => boolean {
   const deletions = history.of('delete-topic').filter(({ outcome }) => outcome === 'ok')
   const byId = new Map(deletions.map((op) => [op.topicId, op]))
-  return ({ at, invoked, broker }) => {
-    const deletion = byId.get(at.topicId)
+  return ({ topicPartition, invoked, broker }) => {
+    const deletion = byId.get(topicPartition.topicId)
     return deletion !== undefined && deletion.broker === broker && deletion.completed < invoked
   }
 }

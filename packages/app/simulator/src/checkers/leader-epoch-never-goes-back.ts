@@ -14,25 +14,31 @@ function* metadataRegressions(history: History): Generator<string> {
   const observations: Observation[] = []
   for (const op of history.of('topics')) {
     if (op.outcome !== 'ok') continue
-    for (const [topicId, { topic, leaderEpochs }] of op.shown) {
+    for (const [topicId, { topic, leaderEpochs }] of op.listedTopics) {
       for (const [partition, value] of leaderEpochs.entries()) {
-        observations.push({ op, at: { topic, topicId, partition }, value, setsFloor: true, mustReachFloor: true })
+        observations.push({
+          op,
+          topicPartition: { topic, topicId, partition },
+          value,
+          setsFloor: true,
+          mustReachFloor: true,
+        })
       }
     }
   }
   for (const { observation, floor } of findRegressions(observations, (one) => `${one.op.broker} ${subjectKey(one)}`)) {
-    yield `${nameOf(observation.at)} has leader epoch ${observation.value} after ${floor}`
+    yield `${nameOf(observation.topicPartition)} has leader epoch ${observation.value} after ${floor}`
   }
 }
 
 function* logRegressions(history: History): Generator<string> {
   const final = history.of('read').filter((op) => op.final)
-  for (const reads of groupBy(final, ({ at }) => keyOf(at)).values()) {
+  for (const reads of groupBy(final, ({ topicPartition }) => keyOf(topicPartition)).values()) {
     let highest = -1
-    for (const { at, records } of reads) {
+    for (const { topicPartition, records } of reads) {
       for (const { offset, leaderEpoch } of records) {
         if (leaderEpoch < highest)
-          yield `${nameOf(at)} offset ${offset} has leader epoch ${leaderEpoch} after ${highest}`
+          yield `${nameOf(topicPartition)} offset ${offset} has leader epoch ${leaderEpoch} after ${highest}`
         highest = Math.max(highest, leaderEpoch)
       }
     }

@@ -27,7 +27,15 @@ export const logStartNeverGoesBack: Checker = {
 function* logStartRegressions(history: History): Generator<string> {
   const deletions = unambiguousOps(history, 'delete-records')
     .filter(({ outcome }) => outcome === 'ok')
-    .map((op): Observation => ({ op, at: op.at, value: op.lowWatermark, setsFloor: true, mustReachFloor: true }))
+    .map(
+      (op): Observation => ({
+        op,
+        topicPartition: op.topicPartition,
+        value: op.lowWatermark,
+        setsFloor: true,
+        mustReachFloor: true,
+      }),
+    )
   const seen = observedLogStarts(history)
   const laterReads = seen.map((seenStart) => ({
     ...seenStart,
@@ -44,28 +52,28 @@ function* logStartRegressions(history: History): Generator<string> {
   }
 }
 
-function textOf({ at, value, op }: Observation, floor: number): string {
-  return `${nameOf(at)} starts at ${value} for ${op.client}, after ${floor}`
+function textOf({ topicPartition, value, op }: Observation, floor: number): string {
+  return `${nameOf(topicPartition)} starts at ${value} for ${op.client}, after ${floor}`
 }
 
 function* unrequestedDeletions(history: History): Generator<string> {
   const deletions = deletionsOf(history)
   const expiring = expiringSince(history)
-  for (const { at, value, op } of observedLogStarts(history)) {
-    if (expiring.has(at.topic)) continue
-    const maxLogStart = deletableBelow(deletions.get(keyOf(at)), op.completed)
+  for (const { topicPartition, value, op } of observedLogStarts(history)) {
+    if (expiring.has(topicPartition.topic)) continue
+    const maxLogStart = deletableBelow(deletions.get(keyOf(topicPartition)), op.completed)
     if (value > maxLogStart)
-      yield `${nameOf(at)} starts at ${value} for ${op.client}, but nobody deleted beyond ${maxLogStart}`
+      yield `${nameOf(topicPartition)} starts at ${value} for ${op.client}, but nobody deleted beyond ${maxLogStart}`
   }
 }
 
 function observedLogStarts(history: History): Observation[] {
   const found: Observation[] = []
   const add = (op: Op & { kind: 'read' | 'offsets' }, value: number): void => {
-    if (value >= 0) found.push({ op, at: op.at, value, setsFloor: true, mustReachFloor: true })
+    if (value >= 0) found.push({ op, topicPartition: op.topicPartition, value, setsFloor: true, mustReachFloor: true })
   }
   for (const op of unambiguousOps(history, 'read')) if (op.outcome === 'ok') add(op, op.logStartOffset)
   for (const op of unambiguousOps(history, 'offsets'))
-    if (op.outcome === 'ok' && op.asked === 'earliest') add(op, op.offset)
+    if (op.outcome === 'ok' && op.offsetSpec === 'earliest') add(op, op.offset)
   return found
 }

@@ -13,14 +13,14 @@ export const noDuplicates: Checker = {
     }
     const firstOffsets = new Map<string, number>()
     const found: string[] = []
-    for (const { at, records } of unambiguousOps(history, 'read')) {
+    for (const { topicPartition, records } of unambiguousOps(history, 'read')) {
       for (const record of records) {
         const id = idOf(record)
-        const key = `${keyOf(at)} ${id}`
+        const key = `${keyOf(topicPartition)} ${id}`
         const first = firstOffsets.get(key)
         if (first === undefined) firstOffsets.set(key, record.offset)
         else if (first !== record.offset && atMostOnceIds.has(id)) {
-          found.push(`${id} is in ${nameOf(at)} at offsets ${first} and ${record.offset}`)
+          found.push(`${id} is in ${nameOf(topicPartition)} at offsets ${first} and ${record.offset}`)
         }
       }
     }

@@ -12,10 +12,11 @@ export const offsetsAreDense: Checker = {
 }
 
 function* gaps(history: History): Generator<string> {
-  for (const { at, fetchOffset, records } of history.of('read')) {
+  for (const { topicPartition, fetchOffset, records } of history.of('read')) {
     let expected = fetchOffset
     for (const { offset } of records) {
-      if (offset !== expected) yield `${nameOf(at)}, read from ${fetchOffset}: found ${offset}, expected ${expected}`
+      if (offset !== expected)
+        yield `${nameOf(topicPartition)}, read from ${fetchOffset}: found ${offset}, expected ${expected}`
       expected = offset + 1
     }
   }
@@ -23,24 +24,27 @@ function* gaps(history: History): Generator<string> {
 
 function* overlaps(history: History): Generator<string> {
   const acknowledged = unambiguousOps(history, 'produce').filter(({ baseOffset }) => baseOffset >= 0)
-  for (const batches of groupBy(acknowledged, ({ at }) => keyOf(at)).values()) {
+  for (const batches of groupBy(acknowledged, ({ topicPartition }) => keyOf(topicPartition)).values()) {
     batches.sort((a, b) => a.baseOffset - b.baseOffset)
     for (let n = 1; n < batches.length; n++) {
       const [before, batch] = [batches[n - 1]!, batches[n]!]
       if (batch.baseOffset >= before.baseOffset + before.records.length) continue
       const ids = `${before.records[0]!.id} and ${batch.records[0]!.id}`
-      yield `${nameOf(batch.at)}: ${ids} were both acknowledged at offset ${batch.baseOffset}`
+      yield `${nameOf(batch.topicPartition)}: ${ids} were both acknowledged at offset ${batch.baseOffset}`
     }
   }
 }
 
 function* disorder(history: History): Generator<string> {
   const acknowledged = unambiguousOps(history, 'produce').filter(({ baseOffset }) => baseOffset >= 0)
-  for (const batches of groupBy(acknowledged, ({ at, producer }) => `${producer} ${keyOf(at)}`).values()) {
+  for (const batches of groupBy(
+    acknowledged,
+    ({ topicPartition, producer }) => `${producer} ${keyOf(topicPartition)}`,
+  ).values()) {
     for (let n = 1; n < batches.length; n++) {
       const [before, batch] = [batches[n - 1]!, batches[n]!]
       if (batch.baseOffset > before.baseOffset) continue
-      yield `${nameOf(batch.at)}: ${batch.records[0]!.id} was sent after ${before.records[0]!.id}, but is before it in the log`
+      yield `${nameOf(batch.topicPartition)}: ${batch.records[0]!.id} was sent after ${before.records[0]!.id}, but is before it in the log`
     }
   }
 }

@@ -36,12 +36,20 @@ export const retriesAreDeduplicated: Checker = {
     return history
       .of('produce')
       .filter(({ error, attempts, completed }) => SEQUENCE_ERRORS.has(error) && attempts > 1 && completed < firstLoad)
-      .filter(({ at }) => !deleted.has(at.topicId) && !deletions.has(keyOf(at)) && !expiring.has(at.topic))
+      .filter(
+        ({ topicPartition }) =>
+          !deleted.has(topicPartition.topicId) &&
+          !deletions.has(keyOf(topicPartition)) &&
+          !expiring.has(topicPartition.topic),
+      )
       .filter(
         (op) =>
           !(history.isReplicated && op.leadershipAtEnd?.leaderEpoch !== 0 && history.excuses.allow('forgotten-batch')),
       )
-      .map(({ at, error, records }) => `${nameOf(at)} answers a repetition of ${records[0]!.id} with ${error}`)
+      .map(
+        ({ topicPartition, error, records }) =>
+          `${nameOf(topicPartition)} answers a repetition of ${records[0]!.id} with ${error}`,
+      )
   },
 }
 
@@ -61,10 +69,12 @@ function* refusedSequences(history: History): Generator<string> {
   const deletions = deletionsOf(history)
   const expiring = expiringSince(history)
   const inLog = new Set(history.of('read').flatMap(({ records }) => records.map(idOf)))
-  for (const { at, error, records, attempts } of history.of('produce')) {
-    if (!SEQUENCE_ERRORS.has(error) || deleted.has(at.topicId)) continue
-    const forgotten = attempts > 1 && (inLog.has(records[0]!.id) || deletions.has(keyOf(at)) || expiring.has(at.topic))
+  for (const { topicPartition, error, records, attempts } of history.of('produce')) {
+    if (!SEQUENCE_ERRORS.has(error) || deleted.has(topicPartition.topicId)) continue
+    const forgotten =
+      attempts > 1 &&
+      (inLog.has(records[0]!.id) || deletions.has(keyOf(topicPartition)) || expiring.has(topicPartition.topic))
     if (forgotten && history.excuses.allow('forgotten-batch')) continue
-    yield `${records[0]!.id} was refused by ${nameOf(at)} with ${error}`
+    yield `${records[0]!.id} was refused by ${nameOf(topicPartition)} with ${error}`
   }
 }

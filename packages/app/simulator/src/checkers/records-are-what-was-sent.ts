@@ -22,14 +22,14 @@ export const recordsAreWhatWasSent: Checker = {
     const sent = sentById(history)
     const firstSeen = new Map<string, SeenRecord>()
     const found: string[] = []
-    for (const { at, damage, records } of unambiguousOps(history, 'read')) {
-      if (damage !== null) found.push(`${nameOf(at)}: ${damage}`)
+    for (const { topicPartition, damage, records } of unambiguousOps(history, 'read')) {
+      if (damage !== null) found.push(`${nameOf(topicPartition)}: ${damage}`)
       for (const record of records) {
-        const location = `${nameOf(at)} offset ${record.offset}`
-        const mismatch = originError(history, sent, at, record)
+        const location = `${nameOf(topicPartition)} offset ${record.offset}`
+        const mismatch = originError(history, sent, topicPartition, record)
         if (mismatch !== null) found.push(`${location}: ${mismatch}`)
-        const before = firstSeen.get(`${keyOf(at)} ${record.offset}`)
-        if (before === undefined) firstSeen.set(`${keyOf(at)} ${record.offset}`, record)
+        const before = firstSeen.get(`${keyOf(topicPartition)} ${record.offset}`)
+        if (before === undefined) firstSeen.set(`${keyOf(topicPartition)} ${record.offset}`, record)
         else if (idOf(before) !== idOf(record) || before.timestamp !== record.timestamp) {
           found.push(`${location}: was ${idOf(before)} at first, and ${idOf(record)} later`)
         }
@@ -53,14 +53,14 @@ function sentById(history: History): Map<string, Sent> {
 function originError(
   history: History,
   sent: ReadonlyMap<string, Sent>,
-  at: PartitionRef,
+  topicPartition: PartitionRef,
   seen: SeenRecord,
 ): string | null {
   const origin = sent.get(idOf(seen))
   if (origin === undefined) return 'a record that nobody sent'
   const { op, record } = origin
-  if (op.at.partition !== at.partition || !topicsOf(history, op).has(at.topicId)) {
-    return `${record.id}, which was sent to ${nameOf(op.at)} of ${op.at.topicId}`
+  if (op.topicPartition.partition !== topicPartition.partition || !topicsOf(history, op).has(topicPartition.topicId)) {
+    return `${record.id}, which was sent to ${nameOf(op.topicPartition)} of ${op.topicPartition.topicId}`
   }
   if (op.outcome === 'refused') return `${record.id}, which was refused with ${op.error}`
   const mismatch = difference(record, seen)

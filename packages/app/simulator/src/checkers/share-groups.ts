@@ -12,14 +12,14 @@ interface RecordHistory {
   /** The verdicts that the broker has accepted. */
   readonly verdicts: { readonly op: Op<AcknowledgeOp>; readonly verdict: AcknowledgeType }[]
   /** The requests that may have finished the record. */
-  readonly endings: Op<AcknowledgeOp>[]
+  readonly finalAcknowledgements: Op<AcknowledgeOp>[]
 }
 
 function recordHistories(history: History): Map<string, RecordHistory> {
   const histories = new Map<string, RecordHistory>()
   const historyOf = (op: Op<DeliverOp | AcknowledgeOp>, offset: number): RecordHistory => {
-    const key = `${keyOf(op.at)}/${offset}`
-    const recordHistory = histories.get(key) ?? { deliveries: [], verdicts: [], endings: [] }
+    const key = `${keyOf(op.topicPartition)}/${offset}`
+    const recordHistory = histories.get(key) ?? { deliveries: [], verdicts: [], finalAcknowledgements: [] }
     histories.set(key, recordHistory)
     return recordHistory
   }
@@ -30,7 +30,7 @@ function recordHistories(history: History): Map<string, RecordHistory> {
     if (op.outcome === 'refused') continue
     for (const [offset, verdict] of op.verdicts) {
       if (op.outcome === 'ok') historyOf(op, offset).verdicts.push({ op, verdict })
-      if (TERMINAL_ACK_TYPES.has(verdict)) historyOf(op, offset).endings.push(op)
+      if (TERMINAL_ACK_TYPES.has(verdict)) historyOf(op, offset).finalAcknowledgements.push(op)
     }
   }
   return histories
@@ -61,10 +61,10 @@ const isFinishedOnce = checker('finished-records-stay-finished', ({ deliveries, 
     : [`${redelivery.op.client} gets ${record} again, which ${first.client} has finished`]
 })
 
-const hasOneWorker = checker('one-worker-per-record', ({ deliveries, verdicts, endings }, record) =>
+const hasOneWorker = checker('one-worker-per-record', ({ deliveries, verdicts, finalAcknowledgements }, record) =>
   verdicts.flatMap(({ op, verdict }) => {
     // As in Kafka, acknowledging a record below the share-partition start offset succeeds without effect.
-    if (endings.some((ending) => ending !== op && ending.invoked < op.completed)) return []
+    if (finalAcknowledgements.some((ending) => ending !== op && ending.invoked < op.completed)) return []
     if (deliveries.some(({ count }) => count === MAX_DELIVERIES)) return []
     const own = deliveries.filter((delivery) => delivery.op.client === op.client && delivery.op.completed < op.invoked)
     const last = Math.max(-1, ...own.map((delivery) => delivery.op.completed))
@@ -91,7 +91,9 @@ const isAllDone: Checker = {
       const delivered = new Set(history.of('deliver').flatMap(({ deliveries }) => deliveries.map(({ value }) => value)))
       return [
         ...unfinished(history, work).map((value) => `nobody could finish record ${value}`),
-        ...[...delivered].filter((value) => !work.unsure.has(value)).map((value) => `nobody has sent record ${value}`),
+        ...[...delivered]
+          .filter((value) => !work.attempted.has(value))
+          .map((value) => `nobody has sent record ${value}`),
       ]
     }),
 }

@@ -13,17 +13,17 @@ export const timesAreFound: Checker = {
     const found: string[] = []
     for (const op of unambiguousOps(history, 'offsets')) {
       if (mayBeStale(history, op)) continue
-      if (op.outcome !== 'ok' || typeof op.asked !== 'number' || deleted.has(op.at.topicId)) continue
-      const firstRetainedOffset = expiring.has(op.at.topic)
+      if (op.outcome !== 'ok' || typeof op.offsetSpec !== 'number' || deleted.has(op.topicPartition.topicId)) continue
+      const firstRetainedOffset = expiring.has(op.topicPartition.topic)
         ? Infinity
-        : deletableBelow(deletions.get(keyOf(op.at)), op.completed)
+        : deletableBelow(deletions.get(keyOf(op.topicPartition)), op.completed)
       const wrong = errorOf(
         op,
-        op.asked,
-        known.get(keyOf(op.at)) ?? new Map<number, KnownRecord>(),
+        op.offsetSpec,
+        known.get(keyOf(op.topicPartition)) ?? new Map<number, KnownRecord>(),
         firstRetainedOffset,
       )
-      if (wrong !== null) found.push(`${nameOf(op.at)}, searched for ${op.asked}: ${wrong}`)
+      if (wrong !== null) found.push(`${nameOf(op.topicPartition)}, searched for ${op.offsetSpec}: ${wrong}`)
     }
     return found
   },
@@ -38,19 +38,19 @@ interface KnownRecord {
 /** Every record that a client ever read, and since when it was certainly in the log. */
 function knownRecords(history: History): Map<string, Map<number, KnownRecord>> {
   const known = new Map<string, Map<number, KnownRecord>>()
-  for (const { at, records, completed } of unambiguousOps(history, 'read')) {
-    let partition = known.get(keyOf(at))
-    if (partition === undefined) known.set(keyOf(at), (partition = new Map<number, KnownRecord>()))
+  for (const { topicPartition, records, completed } of unambiguousOps(history, 'read')) {
+    let partition = known.get(keyOf(topicPartition))
+    if (partition === undefined) known.set(keyOf(topicPartition), (partition = new Map<number, KnownRecord>()))
     for (const { offset, timestamp } of records) {
       const record = partition.get(offset)
       if (record === undefined) partition.set(offset, { timestamp, visibleFrom: completed })
       else record.visibleFrom = Math.min(record.visibleFrom, completed)
     }
   }
-  for (const { at, outcome, acks, baseOffset, records, completed } of unambiguousOps(history, 'produce')) {
+  for (const { topicPartition, outcome, acks, baseOffset, records, completed } of unambiguousOps(history, 'produce')) {
     if (outcome !== 'ok' || acks !== -1) continue
     for (let n = 0; n < records.length; n++) {
-      const record = known.get(keyOf(at))?.get(baseOffset + n)
+      const record = known.get(keyOf(topicPartition))?.get(baseOffset + n)
       if (record !== undefined) record.visibleFrom = Math.min(record.visibleFrom, completed)
     }
   }

@@ -13,11 +13,11 @@ export const topicsStay: Checker = {
     const creations = history.of('create-topic').filter(({ topicId }) => topicId !== '')
     const found: string[] = []
     for (const listing of history.of('topics')) {
-      const { shown, outcome, completed } = listing
+      const { listedTopics, outcome, completed } = listing
       if (outcome !== 'ok') continue
       for (const creation of creations) {
         const deletion = deletions.get(creation.topicId)?.[0]
-        const listed = shown.get(creation.topicId)
+        const listed = listedTopics.get(creation.topicId)
         const isDeleted = deletion !== undefined && deletion.outcome === 'ok' && isKnown(deletion, listing)
         const mustExist = isKnown(creation, listing) && (deletion === undefined || deletion.invoked > completed)
         if (isDeleted && listed !== undefined) found.push(`${creation.topic} is listed although it was deleted`)

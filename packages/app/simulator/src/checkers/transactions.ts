@@ -74,10 +74,10 @@ const includesOffsets = checker('T13', (transactions, ledger) =>
 const movesOnce: Checker = {
   name: 'moved-exactly-once',
   check: (history) =>
-    history.of('moves').flatMap(({ sent, unsure, moved }) => {
+    history.of('moves').flatMap(({ sent, attempted, moved }) => {
       const missing = [...sent].filter((record) => !moved.includes(record))
       const doubled = moved.filter((record, at) => moved.indexOf(record) !== at)
-      const invented = moved.filter((record) => !unsure.has(record))
+      const invented = moved.filter((record) => !attempted.has(record))
       return [
         ...missing.map((record) => `record ${record} was not moved`),
         ...doubled.map((record) => `record ${record} was moved twice`),

@@ -25,7 +25,7 @@ export const watermarkNeverGoesBack: Checker = {
 
 function* watermarkRegressions(history: History): Generator<string> {
   for (const { observation, floor } of findRegressions([...observations(history)], subjectKey)) {
-    yield `${nameOf(observation.at)} ends at ${observation.value} for ${observation.op.client}, after ${floor}`
+    yield `${nameOf(observation.topicPartition)} ends at ${observation.value} for ${observation.op.client}, after ${floor}`
   }
 }
 
@@ -33,17 +33,29 @@ function* observations(history: History): Generator<Observation> {
   for (const op of unambiguousOps(history, 'read')) {
     if (op.outcome === 'ok' && op.highWatermark >= 0) {
       const mustReachFloor = !mayBeStale(history, op) && !mayBeFromNewLeader(history, op)
-      yield { op, at: op.at, value: op.highWatermark, setsFloor: true, mustReachFloor }
+      yield { op, topicPartition: op.topicPartition, value: op.highWatermark, setsFloor: true, mustReachFloor }
     }
   }
   for (const op of unambiguousOps(history, 'offsets')) {
-    if (op.outcome === 'ok' && op.asked === 'latest') {
-      yield { op, at: op.at, value: op.offset, setsFloor: true, mustReachFloor: !mayBeStale(history, op) }
+    if (op.outcome === 'ok' && op.offsetSpec === 'latest') {
+      yield {
+        op,
+        topicPartition: op.topicPartition,
+        value: op.offset,
+        setsFloor: true,
+        mustReachFloor: !mayBeStale(history, op),
+      }
     }
   }
   for (const op of unambiguousOps(history, 'produce')) {
     if (op.outcome !== 'ok' || op.acks !== -1) continue
-    yield { op, at: op.at, value: op.baseOffset + op.records.length, setsFloor: true, mustReachFloor: false }
+    yield {
+      op,
+      topicPartition: op.topicPartition,
+      value: op.baseOffset + op.records.length,
+      setsFloor: true,
+      mustReachFloor: false,
+    }
   }
 }
 
@@ -59,19 +71,28 @@ function* lostPositions(history: History): Generator<string> {
   const deletions = deletionsOf(history)
   const expiring = expiringSince(history)
   for (const op of unambiguousOps(history, 'read')) {
-    const { at, client, fetchOffset, error, completed } = op
+    const { topicPartition, client, fetchOffset, error, completed } = op
     if (mayBeStale(history, op) || mayBeOfOlderTopic(history, op)) continue
-    if (error !== 'OFFSET_OUT_OF_RANGE' || deletedBefore(history, completed).has(at.topicId)) continue
-    if (expiring.has(at.topic) || fetchOffset < deletableBelow(deletions.get(keyOf(at)), completed)) continue
-    yield `${nameOf(at)}: the position ${fetchOffset} of ${client} is out of range`
+    if (error !== 'OFFSET_OUT_OF_RANGE' || deletedBefore(history, completed).has(topicPartition.topicId)) continue
+    if (
+      expiring.has(topicPartition.topic) ||
+      fetchOffset < deletableBelow(deletions.get(keyOf(topicPartition)), completed)
+    )
+      continue
+    yield `${nameOf(topicPartition)}: the position ${fetchOffset} of ${client} is out of range`
   }
 }
 
 /** ListOffsets identifies topics by name, so a lagging broker can return an offset of a deleted namesake. */
-function mayBeOfOlderTopic(history: History, { at, fetchOffset, invoked }: Op<ReadOp>): boolean {
+function mayBeOfOlderTopic(history: History, { topicPartition, fetchOffset, invoked }: Op<ReadOp>): boolean {
   if (!history.hasSeveralBrokers || !history.excuses.allow('older-topic')) return false
-  if (!history.of('delete-topic').some((op) => op.topic === at.topic && op.topicId !== at.topicId)) return false
+  if (
+    !history.of('delete-topic').some((op) => op.topic === topicPartition.topic && op.topicId !== topicPartition.topicId)
+  )
+    return false
   return history
     .of('offsets')
-    .some((op) => op.completed < invoked && keyOf(op.at) === keyOf(at) && op.offset === fetchOffset)
+    .some(
+      (op) => op.completed < invoked && keyOf(op.topicPartition) === keyOf(topicPartition) && op.offset === fetchOffset,
+    )
 }

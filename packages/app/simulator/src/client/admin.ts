@@ -52,14 +52,14 @@ export class Admin {
   ): Promise<Op<CreateTopicOp>> {
     const creation: CreateTopicOp = { kind: 'create-topic', topic, partitions, topicId: '' }
     const op = this.#history.begin(this.#client.name, creation)
-    const { copies, minIsr, tiering } = this.#client.world
+    const { replicationFactor, minIsr, tiering } = this.#client.world
     const tiered = 'cleanup.policy' in configs ? {} : tiering?.topicConfig
     const request = createCreateTopicsRequest({
       topics: [
         createCreateTopicsRequestCreatableTopic({
           name: topic,
           numPartitions: partitions,
-          replicationFactor: copies,
+          replicationFactor,
           configs: Object.entries({ 'min.insync.replicas': String(minIsr), ...tiered, ...configs }).map(
             ([name, value]) => createCreateTopicsRequestCreatableTopicConfig({ name, value }),
           ),
@@ -84,7 +84,7 @@ export class Admin {
     if (unanswered > 0) op.hasInFlightRequest = true
     while (op.topicId === '') {
       const listed = await this.listTopics(false)
-      for (const [topicId, shown] of listed.shown) {
+      for (const [topicId, shown] of listed.listedTopics) {
         if (shown.topic !== topic || !this.#isNew(topicId)) continue
         op.topicId = topicId
         const count = shown.leaderEpochs.length
@@ -192,16 +192,16 @@ export class Admin {
   }
 
   async listTopics(final: boolean): Promise<Op<TopicsOp>> {
-    const op = this.#history.begin(this.#client.name, { kind: 'topics', final, shown: new Map() })
+    const op = this.#history.begin(this.#client.name, { kind: 'topics', final, listedTopics: new Map() })
     await this.#retryUntilDefinite(op, async () => {
       const types = { request: MetadataRequestType, response: MetadataResponseType }
       const { response, broker } = await this.#client.call(types, 10, () => createMetadataRequest({ topics: null }))
       op.broker = broker
-      op.shown.clear()
+      op.listedTopics.clear()
       for (const { errorCode, name, topicId, isInternal, partitions } of response.topics) {
         if (errorCode !== ErrorCode.NONE) return errorCode
         if (isInternal || name === null) continue
-        op.shown.set(topicId, { topic: name, leaderEpochs: partitions.map(({ leaderEpoch }) => leaderEpoch) })
+        op.listedTopics.set(topicId, { topic: name, leaderEpochs: partitions.map(({ leaderEpoch }) => leaderEpoch) })
       }
       return ErrorCode.NONE
     })

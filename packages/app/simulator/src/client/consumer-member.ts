@@ -48,7 +48,7 @@ interface MemberResponse {
 }
 
 interface OwnedPartition {
-  readonly at: PartitionRef
+  readonly topicPartition: PartitionRef
   readonly op: Op<HoldOp>
   position: number
 }
@@ -65,7 +65,7 @@ export class ConsumerMember {
   #mustReport = false
   /** True after a lost response. The next heartbeat is a full one, which returns the assignment again. */
   #needsFullHeartbeat = false
-  #zombie: { readonly at: PartitionRef; readonly committer: Committer } | null = null
+  #zombie: { readonly topicPartition: PartitionRef; readonly committer: Committer } | null = null
 
   constructor(client: Client, history: History, settings: ConsumerMemberSettings) {
     this.settings = settings
@@ -86,7 +86,7 @@ export class ConsumerMember {
     const isFullHeartbeat = this.#epoch === 0 || wasUnsure
     const names = pattern === null ? topics.map(({ topic }) => topic) : null
     const rest = { rebalanceTimeoutMs: CONSUMER_SESSION_MS, subscribedTopicNames: names, subscribedTopicRegex: pattern }
-    const topicPartitions = [...this.#ownedPartitions.values()].map(({ at: { topicId, partition } }) =>
+    const topicPartitions = [...this.#ownedPartitions.values()].map(({ topicPartition: { topicId, partition } }) =>
       createConsumerGroupHeartbeatRequestTopicPartitions({ topicId, partitions: [partition] }),
     )
     this.#needsFullHeartbeat = true
@@ -105,7 +105,7 @@ export class ConsumerMember {
     if (this.#ownedPartitions.size === 0) return false
     const held = this.#client.random.pick([...this.#ownedPartitions.values()])
     held.position += 1 + this.#client.random.below(10)
-    await this.#offsets.commit(held.at, this.settings.group, held.position, this.#committer())
+    await this.#offsets.commit(held.topicPartition, this.settings.group, held.position, this.#committer())
     return true
   }
 
@@ -122,7 +122,7 @@ export class ConsumerMember {
   crashAndRestart(): void {
     this.#client.close()
     const [held] = this.#ownedPartitions.values()
-    if (held !== undefined) this.#zombie = { at: held.at, committer: this.#committer() }
+    if (held !== undefined) this.#zombie = { topicPartition: held.topicPartition, committer: this.#committer() }
     this.#revokeAll()
     this.#memberId = randomUuid(this.#client.random)
   }
@@ -130,8 +130,8 @@ export class ConsumerMember {
   /** Commits with the identity of the crashed process, which the coordinator must fence. */
   async sendZombieRequest(): Promise<void> {
     if (this.#zombie === null) return
-    const { at, committer } = this.#zombie
-    await this.#offsets.commit(at, this.settings.group, this.#client.random.below(1_000), committer)
+    const { topicPartition, committer } = this.#zombie
+    await this.#offsets.commit(topicPartition, this.settings.group, this.#client.random.below(1_000), committer)
   }
 
   /** Returns null if the request has failed. */
@@ -188,12 +188,16 @@ export class ConsumerMember {
   #setAssignment(assigned: readonly PartitionRef[]): void {
     const keys = new Set(assigned.map(keyOf))
     for (const key of this.owned) if (!keys.has(key)) this.#revoke(key)
-    for (const at of assigned) {
-      const partition = keyOf(at)
+    for (const topicPartition of assigned) {
+      const partition = keyOf(topicPartition)
       if (this.#ownedPartitions.has(partition)) continue
       const { group } = this.settings
       const body: HoldOp = { kind: 'hold', group, memberId: this.#memberId, epoch: this.#epoch, partition, untilMs: -1 }
-      this.#ownedPartitions.set(partition, { at, op: this.#history.begin(this.#client.name, body), position: 0 })
+      this.#ownedPartitions.set(partition, {
+        topicPartition,
+        op: this.#history.begin(this.#client.name, body),
+        position: 0,
+      })
     }
   }
 

@@ -22,7 +22,7 @@ import { type History, keyOf, type Op, type PartitionRef, type ReadOp, type Seen
 import { type Client, networkErrorName } from './client.ts'
 
 interface Assigned {
-  readonly at: PartitionRef
+  readonly topicPartition: PartitionRef
   position: number
 }
 
@@ -68,34 +68,35 @@ export class Consumer {
   }
 
   get partitions(): PartitionRef[] {
-    return [...this.#assigned.values()].map(({ at }) => at)
+    return [...this.#assigned.values()].map(({ topicPartition }) => topicPartition)
   }
 
-  position(at: PartitionRef): number | null {
-    return this.#assigned.get(keyOf(at))?.position ?? null
+  position(topicPartition: PartitionRef): number | null {
+    return this.#assigned.get(keyOf(topicPartition))?.position ?? null
   }
 
-  seek(at: PartitionRef, position: number): void {
-    const assigned = this.#assigned.get(keyOf(at))
+  seek(topicPartition: PartitionRef, position: number): void {
+    const assigned = this.#assigned.get(keyOf(topicPartition))
     if (assigned !== undefined) {
       assigned.position = position
       return
     }
-    this.#leaveNamesake(at)
-    this.#assigned.set(keyOf(at), { at, position })
+    this.#leaveNamesake(topicPartition)
+    this.#assigned.set(keyOf(topicPartition), { topicPartition, position })
   }
 
   /** A session with topic names cannot tell a topic from an older one with the same name. So start new sessions. */
-  #leaveNamesake(at: PartitionRef): void {
-    const isNamesake = (other: PartitionRef): boolean => other.topic === at.topic && other.partition === at.partition
+  #leaveNamesake(topicPartition: PartitionRef): void {
+    const isNamesake = (other: PartitionRef): boolean =>
+      other.topic === topicPartition.topic && other.partition === topicPartition.partition
     const inSessions = [...this.#sessions.values()].flatMap(({ sent }) => [...sent.values()])
-    if (![...this.#assigned.values(), ...inSessions].some((other) => isNamesake(other.at))) return
+    if (![...this.#assigned.values(), ...inSessions].some((other) => isNamesake(other.topicPartition))) return
     for (const other of this.partitions) if (isNamesake(other)) this.#assigned.delete(keyOf(other))
     this.newSession()
   }
 
-  drop(at: PartitionRef): void {
-    this.#assigned.delete(keyOf(at))
+  drop(topicPartition: PartitionRef): void {
+    this.#assigned.delete(keyOf(topicPartition))
   }
 
   /** Sends one Fetch, for all partitions of one broker. Resolves to the results, also after an error. */
@@ -104,11 +105,11 @@ export class Consumer {
     const broker = peer.address.host
     const session = this.#sessionWith(peer)
     const pending: Pending = new Map()
-    for (const { at, position } of led) {
+    for (const { topicPartition, position } of led) {
       const byName = session.version < FIRST_VERSION_WITH_IDS
-      const op = this.#begin(at, position, byName, session.epoch > 0, settings.final ?? false)
+      const op = this.#begin(topicPartition, position, byName, session.epoch > 0, settings.final ?? false)
       op.broker = broker
-      pending.set(keyOf(at), op)
+      pending.set(keyOf(topicPartition), op)
     }
     try {
       const request = requestOf(session, led, settings)
@@ -128,8 +129,8 @@ export class Consumer {
   async #nextBroker(): Promise<{ readonly peer: PeerConnection; readonly led: Assigned[] }> {
     const assigned = [...this.#assigned.values()]
     const first = this.#client.random.pick(assigned)
-    const peer = await this.#client.leader(first.at)
-    const led = assigned.filter((one) => one === first || this.#client.mayLead(peer.address.host, one.at))
+    const peer = await this.#client.leader(first.topicPartition)
+    const led = assigned.filter((one) => one === first || this.#client.mayLead(peer.address.host, one.topicPartition))
     return { peer, led }
   }
 
@@ -145,10 +146,16 @@ export class Consumer {
     return session
   }
 
-  #begin(at: PartitionRef, fetchOffset: number, byName: boolean, inSession: boolean, final: boolean): Op<ReadOp> {
+  #begin(
+    topicPartition: PartitionRef,
+    fetchOffset: number,
+    byName: boolean,
+    inSession: boolean,
+    final: boolean,
+  ): Op<ReadOp> {
     return this.#history.begin(this.#client.name, {
       kind: 'read',
-      at,
+      topicPartition,
       fetchOffset,
       byName,
       inSession,
@@ -175,8 +182,10 @@ export class Consumer {
       }
     }
     for (const op of pending.values()) {
-      const { at } = op
-      const data = named.get(`${version >= FIRST_VERSION_WITH_IDS ? at.topicId : at.topic}/${at.partition}`)
+      const { topicPartition } = op
+      const data = named.get(
+        `${version >= FIRST_VERSION_WITH_IDS ? topicPartition.topicId : topicPartition.topic}/${topicPartition.partition}`,
+      )
       // Within a session, a response leaves out partitions that did not change.
       if (data === undefined) this.#history.end(op, 'ok')
       else this.#onPartition(op, data)
@@ -196,7 +205,7 @@ export class Consumer {
     }
     const bytes = data.records === null ? Buffer.alloc(0) : toSingleBuffer(data.records)
     op.damage = readInto(op.records, bytes, op.fetchOffset)
-    const assigned = this.#assigned.get(keyOf(op.at))
+    const assigned = this.#assigned.get(keyOf(op.topicPartition))
     const last = op.records.at(-1)
     if (assigned !== undefined && last !== undefined) assigned.position = last.offset + 1
     this.#history.end(op, 'ok')
@@ -214,28 +223,38 @@ function requestOf(
   led: readonly Assigned[],
   { maxWaitMs, maxBytes, partitionMaxBytes }: FetchSettings,
 ): ReturnType<typeof createFetchRequest> {
-  const changed = led.filter(({ at, position }) => epoch === 0 || sent.get(keyOf(at))?.position !== position)
-  const keys = new Set(led.map(({ at }) => keyOf(at)))
+  const changed = led.filter(
+    ({ topicPartition, position }) => epoch === 0 || sent.get(keyOf(topicPartition))?.position !== position,
+  )
+  const keys = new Set(led.map(({ topicPartition }) => keyOf(topicPartition)))
   const forgotten = [...sent].filter(([key]) => !keys.has(key))
   for (const [key] of forgotten) sent.delete(key)
-  for (const { at, position } of changed) sent.set(keyOf(at), { at, position })
+  for (const { topicPartition, position } of changed) sent.set(keyOf(topicPartition), { topicPartition, position })
   return createFetchRequest({
     maxWaitMs,
     minBytes: 1,
     maxBytes,
     sessionId: id,
     sessionEpoch: epoch,
-    topics: changed.map(({ at, position }) =>
+    topics: changed.map(({ topicPartition, position }) =>
       createFetchRequestFetchTopic({
-        topic: at.topic,
-        topicId: at.topicId,
+        topic: topicPartition.topic,
+        topicId: topicPartition.topicId,
         partitions: [
-          createFetchRequestFetchPartition({ partition: at.partition, fetchOffset: position, partitionMaxBytes }),
+          createFetchRequestFetchPartition({
+            partition: topicPartition.partition,
+            fetchOffset: position,
+            partitionMaxBytes,
+          }),
         ],
       }),
     ),
-    forgottenTopicsData: forgotten.map(([, { at }]) =>
-      createFetchRequestForgottenTopic({ topic: at.topic, topicId: at.topicId, partitions: [at.partition] }),
+    forgottenTopicsData: forgotten.map(([, { topicPartition }]) =>
+      createFetchRequestForgottenTopic({
+        topic: topicPartition.topic,
+        topicId: topicPartition.topicId,
+        partitions: [topicPartition.partition],
+      }),
     ),
   })
 }

@@ -71,18 +71,21 @@ export class OffsetsClient {
     this.#history = history
   }
 
-  async listOffsets(at: PartitionRef, asked: OffsetsOp['asked']): Promise<Op<OffsetsOp>> {
+  async listOffsets(topicPartition: PartitionRef, offsetSpec: OffsetsOp['offsetSpec']): Promise<Op<OffsetsOp>> {
     const op = this.#history.begin(this.#client.name, {
       kind: 'offsets',
-      at,
+      topicPartition,
       byName: true,
-      asked,
+      offsetSpec,
       offset: -1,
       timestamp: -1,
       leaderEpoch: -1,
     })
-    const timestamp = asked === 'latest' ? LATEST : asked === 'earliest' ? EARLIEST : BigInt(asked)
-    const partition = createListOffsetsRequestListOffsetsPartition({ partitionIndex: at.partition, timestamp })
+    const timestamp = offsetSpec === 'latest' ? LATEST : offsetSpec === 'earliest' ? EARLIEST : BigInt(offsetSpec)
+    const partition = createListOffsetsRequestListOffsetsPartition({
+      partitionIndex: topicPartition.partition,
+      timestamp,
+    })
     await this.#sendOnce(op, async () => {
       const types = { request: ListOffsetsRequestType, response: ListOffsetsResponseType }
       const { response, broker } = await this.#client.call(
@@ -91,9 +94,9 @@ export class OffsetsClient {
         () =>
           createListOffsetsRequest({
             replicaId: -1,
-            topics: [createListOffsetsRequestListOffsetsTopic({ name: at.topic, partitions: [partition] })],
+            topics: [createListOffsetsRequestListOffsetsTopic({ name: topicPartition.topic, partitions: [partition] })],
           }),
-        await this.#client.leader(at),
+        await this.#client.leader(topicPartition),
       )
       const found = response.topics[0]!.partitions[0]!
       op.broker = broker
@@ -105,15 +108,18 @@ export class OffsetsClient {
     return op
   }
 
-  async deleteRecords(at: PartitionRef, offset: number): Promise<Op<DeleteRecordsOp>> {
+  async deleteRecords(topicPartition: PartitionRef, offset: number): Promise<Op<DeleteRecordsOp>> {
     const op = this.#history.begin(this.#client.name, {
       kind: 'delete-records',
-      at,
+      topicPartition,
       byName: true,
       offset,
       lowWatermark: -1,
     })
-    const partition = createDeleteRecordsRequestDeleteRecordsPartition({ partitionIndex: at.partition, offset })
+    const partition = createDeleteRecordsRequestDeleteRecordsPartition({
+      partitionIndex: topicPartition.partition,
+      offset,
+    })
     await this.#sendOnce(op, async () => {
       const types = { request: DeleteRecordsRequestType, response: DeleteRecordsResponseType }
       const { response } = await this.#client.call(
@@ -121,10 +127,12 @@ export class OffsetsClient {
         0,
         () =>
           createDeleteRecordsRequest({
-            topics: [createDeleteRecordsRequestDeleteRecordsTopic({ name: at.topic, partitions: [partition] })],
+            topics: [
+              createDeleteRecordsRequestDeleteRecordsTopic({ name: topicPartition.topic, partitions: [partition] }),
+            ],
             timeoutMs: 10_000,
           }),
-        await this.#client.leader(at),
+        await this.#client.leader(topicPartition),
       )
       const deleted = response.topics[0]!.partitions[0]!
       op.lowWatermark = deleted.lowWatermark
@@ -134,13 +142,18 @@ export class OffsetsClient {
   }
 
   /** Commits as a member of a generation, or for a group without members. */
-  async commit(at: PartitionRef, group: string, offset: number, member: Committer = NO_MEMBER): Promise<Op<CommitOp>> {
+  async commit(
+    topicPartition: PartitionRef,
+    group: string,
+    offset: number,
+    member: Committer = NO_MEMBER,
+  ): Promise<Op<CommitOp>> {
     const coordinator = await this.#client.coordinator(group)
     const { generation, memberId, instanceId, isConsumer = false } = member
-    const body: CommitOp = { kind: 'commit', at, byName: false, group, generation, memberId, offset }
+    const body: CommitOp = { kind: 'commit', topicPartition, byName: false, group, generation, memberId, offset }
     const op = this.#history.begin(this.#client.name, body)
     const partition = createOffsetCommitRequestPartition({
-      partitionIndex: at.partition,
+      partitionIndex: topicPartition.partition,
       committedOffset: BigInt(offset),
       committedMetadata: `by ${this.#client.name}`,
     })
@@ -157,7 +170,13 @@ export class OffsetsClient {
             generationIdOrMemberEpoch: generation,
             memberId,
             groupInstanceId: instanceId,
-            topics: [createOffsetCommitRequestTopic({ name: at.topic, topicId: at.topicId, partitions: [partition] })],
+            topics: [
+              createOffsetCommitRequestTopic({
+                name: topicPartition.topic,
+                topicId: topicPartition.topicId,
+                partitions: [partition],
+              }),
+            ],
           })
         },
         coordinator,
@@ -167,20 +186,20 @@ export class OffsetsClient {
     return op
   }
 
-  async committed(at: PartitionRef, group: string): Promise<Op<CommittedOp>> {
+  async committed(topicPartition: PartitionRef, group: string): Promise<Op<CommittedOp>> {
     const coordinator = await this.#client.coordinator(group)
-    const body: CommittedOp = { kind: 'committed', at, byName: false, group, offset: -1 }
+    const body: CommittedOp = { kind: 'committed', topicPartition, byName: false, group, offset: -1 }
     const op = this.#history.begin(this.#client.name, body)
     op.broker = coordinator.address.host
-    const { topic: name, topicId, partition } = at
+    const { topic: name, topicId, partition } = topicPartition
     await this.#sendOnce(op, async () => {
       const types = { request: OffsetFetchRequestType, response: OffsetFetchResponseType }
       const { response, version } = await this.#client.call(
         types,
         1,
-        (asked) => {
-          op.byName = asked < FIRST_VERSION_WITH_IDS
-          if (asked < FIRST_FETCH_WITH_GROUPS) {
+        (offsetSpec) => {
+          op.byName = offsetSpec < FIRST_VERSION_WITH_IDS
+          if (offsetSpec < FIRST_FETCH_WITH_GROUPS) {
             const topics = [createOffsetFetchRequestTopic({ name, partitionIndexes: [partition] })]
             return createOffsetFetchRequest({ groupId: group, topics })
           }

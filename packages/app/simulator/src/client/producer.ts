@@ -77,24 +77,28 @@ export class Producer {
    * Sends this number of batches. Resolves when each one is acknowledged, refused or given up. `isDeleting` returns
    * true when the topic is being deleted.
    */
-  async produce(at: PartitionRef, batches: number, isDeleting: () => boolean): Promise<void> {
+  async produce(topicPartition: PartitionRef, batches: number, isDeleting: () => boolean): Promise<void> {
     if (this.#options.idempotent) await this.#ensureId()
-    let pending = Array.from({ length: batches }, () => this.#batch(at))
+    let pending = Array.from({ length: batches }, () => this.#batch(topicPartition))
     const { clock } = this.#client.world
     const deadline = clock.monotonic() + DELIVERY_TIMEOUT_MS
     while (pending.length > 0) {
       // A broker that does not know the producer accepts any sequence number. If the first batch were refused, the
       // second would take its place. So send the first batch alone.
       const sent =
-        this.#options.idempotent && !this.#acknowledgedPartitions.has(keyOf(at)) ? pending.slice(0, 1) : pending
-      const rest = [...(await this.#sendAll(at, sent, isDeleting)), ...pending.slice(sent.length)]
+        this.#options.idempotent && !this.#acknowledgedPartitions.has(keyOf(topicPartition))
+          ? pending.slice(0, 1)
+          : pending
+      const rest = [...(await this.#sendAll(topicPartition, sent, isDeleting)), ...pending.slice(sent.length)]
       if (!this.#options.idempotent) return
       // The broker expects every sequence number. If a batch is given up, the producer needs a new id.
       const givenUp = pending.some(
         ({ op }) => op.outcome === 'refused' || (op.outcome === 'unknown' && op.completed < Infinity),
       )
       if (rest.length > 0 && !isDeleting() && clock.monotonic() > deadline) {
-        throw new Unreachable(`${at.topic}-${at.partition} accepts no batch of ${this.#client.name}`)
+        throw new Unreachable(
+          `${topicPartition.topic}-${topicPartition.partition} accepts no batch of ${this.#client.name}`,
+        )
       }
       if (givenUp || (rest.length > 0 && isDeleting())) {
         for (const { op } of rest) this.#history.end(op, 'unknown', 'given up')
@@ -135,19 +139,19 @@ export class Producer {
     }
   }
 
-  #batch(at: PartitionRef): Batch {
+  #batch(topicPartition: PartitionRef): Batch {
     const { random, name } = this.#client
     const { idempotent, acks, withoutSequences = false } = this.#options
     const records = Array.from({ length: 1 + random.below(5) }, () => this.#record())
-    const baseSequence = this.#sequences.get(nameOf(at)) ?? 0
+    const baseSequence = this.#sequences.get(nameOf(topicPartition)) ?? 0
     const codec = random.chance(0.5) ? CompressionCodec.NONE : random.pick(CODECS)
     const sequence = idempotent && !withoutSequences ? { ...this.#id!, baseSequence } : {}
     const builder = new BatchBuilder({ ...sequence, codec })
     for (const { timestamp, key, value, headers } of records) builder.append(timestamp, key, value, headers)
-    this.#sequences.set(nameOf(at), baseSequence + records.length)
+    this.#sequences.set(nameOf(topicPartition), baseSequence + records.length)
     const op = this.#history.begin(name, {
       kind: 'produce',
-      at,
+      topicPartition,
       producer: name,
       records,
       acks,
@@ -180,8 +184,8 @@ export class Producer {
   }
 
   /** Sends all batches without waiting in between. Returns the batches to send again. */
-  async #sendAll(at: PartitionRef, batches: readonly Batch[], isDeleting: () => boolean): Promise<Batch[]> {
-    const peer = await this.#client.leader(at)
+  async #sendAll(topicPartition: PartitionRef, batches: readonly Batch[], isDeleting: () => boolean): Promise<Batch[]> {
+    const peer = await this.#client.leader(topicPartition)
     const minVersion = batches.some(({ codec }) => codec === CompressionCodec.ZSTD) ? FIRST_VERSION_WITH_ZSTD : 3
     const version = this.#client.versionFor(peer, ProduceRequestType as MessageType<unknown>, minVersion)
     const requestOf = (bytes: Buffer): ReturnType<typeof createProduceRequest> =>
@@ -190,9 +194,11 @@ export class Producer {
         timeoutMs: 10_000,
         topicData: [
           createProduceRequestTopicProduceData({
-            name: at.topic,
-            topicId: at.topicId,
-            partitionData: [createProduceRequestPartitionProduceData({ index: at.partition, records: bytes })],
+            name: topicPartition.topic,
+            topicId: topicPartition.topicId,
+            partitionData: [
+              createProduceRequestPartitionProduceData({ index: topicPartition.partition, records: bytes }),
+            ],
           }),
         ],
       })
@@ -211,9 +217,9 @@ export class Producer {
           this.#client.onErrorCode(errorCode)
           if (errorCode !== ErrorCode.NONE) return errorCode
           op.baseOffset = baseOffset
-          this.#acknowledgedPartitions.add(keyOf(at))
+          this.#acknowledgedPartitions.add(keyOf(topicPartition))
           // If only the leader has the batch, the next leader may lack it.
-          const isSafe = this.#options.acks === -1 || this.#client.world.copies === 1
+          const isSafe = this.#options.acks === -1 || this.#client.world.replicationFactor === 1
           if (!isSafe) {
             op.baseOffset = -1
             this.#history.excuses.use('leader-only')

@@ -95,7 +95,7 @@ export class ShareWorker {
     if (!this.#assigned.has(partition)) return []
     const op = this.#history.begin<DeliverOp>(this.#client.name, {
       kind: 'deliver',
-      at: this.#partition,
+      topicPartition: this.#partition,
       byName: false,
       deliveries: [],
     })
@@ -133,7 +133,7 @@ export class ShareWorker {
     const { topicId, partition } = this.#partition
     const op = this.#history.begin<AcknowledgeOp>(this.#client.name, {
       kind: 'acknowledge',
-      at: this.#partition,
+      topicPartition: this.#partition,
       byName: false,
       verdicts,
     })

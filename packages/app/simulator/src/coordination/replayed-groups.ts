@@ -23,7 +23,7 @@ export interface ConsumerGroup {
 interface Offset {
   readonly offset: bigint
   /** Increases with the record's offset in the log. */
-  readonly place: number
+  readonly logOrder: number
 }
 
 export class ReplayedGroups {
@@ -47,13 +47,13 @@ export class ReplayedGroups {
       }
       if (producerId >= 0 && !this.pending.has(producerId)) this.pending.set(producerId, new Map())
       const table = this.pending.get(producerId) ?? this.offsets
-      table.set(key, { offset: record.value.offset, place: this.#nextSequence++ })
+      table.set(key, { offset: record.value.offset, logOrder: this.#nextSequence++ })
     }
   }
 
   endTransaction(producerId: number, committed: boolean): void {
     for (const [key, offset] of this.pending.get(producerId) ?? []) {
-      if (committed && offset.place > (this.offsets.get(key)?.place ?? -1)) this.offsets.set(key, offset)
+      if (committed && offset.logOrder > (this.offsets.get(key)?.logOrder ?? -1)) this.offsets.set(key, offset)
     }
     this.pending.delete(producerId)
   }

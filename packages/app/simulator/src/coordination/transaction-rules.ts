@@ -18,7 +18,7 @@ type ProducerBatch = Pick<Batch, 'baseOffset' | 'producerId' | 'producerEpoch' |
 interface Decision {
   readonly step: TransactionState
   /** The partitions that have the marker. */
-  readonly marked: Set<string>
+  readonly partitionsWithMarker: Set<string>
 }
 
 /** A producer in one partition. */
@@ -64,7 +64,7 @@ export class TransactionRules {
     this.#checkEpoch(before, next, text)
     this.#states.set(id, next)
     this.#owners.set(next.producerId, id)
-    if (isPrepared(next)) this.#decisions.set(identityOf(next), { step: next, marked: new Set() })
+    if (isPrepared(next)) this.#decisions.set(identityOf(next), { step: next, partitionsWithMarker: new Set() })
   }
 
   onBatchCommitted(name: string, batch: ProducerBatch): void {
@@ -101,8 +101,8 @@ export class TransactionRules {
     if (isPrepared(before)) {
       rules.must('T7', next?.status !== 'Ongoing', text)
       rules.must('T3', next?.status === before.status.replace('Prepare', 'Complete'), text)
-      const { marked } = this.#decisions.get(identityOf(before))!
-      const missing = partitionNames(before).filter((name) => !marked.has(name))
+      const { partitionsWithMarker } = this.#decisions.get(identityOf(before))!
+      const missing = partitionNames(before).filter((name) => !partitionsWithMarker.has(name))
       rules.must('T6', missing.length === 0, () => `${text()} without a marker in ${missing.join()}`)
       return
     }
@@ -157,7 +157,7 @@ export class TransactionRules {
       partitionNames(decision.step).includes(name),
       message,
     )
-    decision.marked.add(name)
+    decision.partitionsWithMarker.add(name)
   }
 }
 

@@ -35,8 +35,11 @@ export class DamagedReplicas {
 
   /** The reason why this replica may lack committed records now, or null. */
   excuseOf(node: NodeProcess, partition: string): Excuse | null {
-    const harm = this.#all.find((one) => one.node === node && (one.partition ?? partition) === partition)
-    return harm !== undefined && (harm.epoch === this.#epochOf(node) || harm.isHidden()) ? harm.excuse : null
+    const damagedReplicas = this.#all.find((one) => one.node === node && (one.partition ?? partition) === partition)
+    return damagedReplicas !== undefined &&
+      (damagedReplicas.epoch === this.#epochOf(node) || damagedReplicas.isHidden())
+      ? damagedReplicas.excuse
+      : null
   }
 
   #epochOf({ id }: NodeProcess): number | undefined {

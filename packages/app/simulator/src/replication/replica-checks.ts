@@ -34,7 +34,7 @@ const METADATA_EVERY = 4
 const CATCH_UP_TIMEOUT_MS = 60_000
 
 export class ReplicaChecks {
-  readonly harm: DamagedReplicas = new DamagedReplicas(() => this.#quorum.image)
+  readonly damagedReplicas: DamagedReplicas = new DamagedReplicas(() => this.#quorum.image)
   readonly #cluster: Cluster
   readonly #history: History
   readonly #quorum: QuorumChecks
@@ -132,7 +132,7 @@ export class ReplicaChecks {
     log.read()
     if (log.endOffset >= (this.#committed.get(`${topicId}/${partition}`) ?? 0)) return true
     // The controller may elect a broker that is dead. It loses the leadership when it registers again.
-    const excuse = this.harm.excuseOf(node, name)
+    const excuse = this.damagedReplicas.excuseOf(node, name)
     if (excuse !== null) this.#history.excuses.use(excuse)
     return excuse !== null
   }
@@ -159,8 +159,8 @@ export class ReplicaChecks {
     this.#pendingOps = candidates.filter(({ completed }) => completed === Infinity)
     for (const op of candidates) {
       if (op.outcome !== 'ok' || !('byName' in op) || op.byName) continue
-      if (op.kind === 'read') learn(op.at, op.highWatermark)
-      else if (op.kind === 'produce' && op.acks === -1) learn(op.at, op.baseOffset + op.records.length)
+      if (op.kind === 'read') learn(op.topicPartition, op.highWatermark)
+      else if (op.kind === 'produce' && op.acks === -1) learn(op.topicPartition, op.baseOffset + op.records.length)
     }
   }
 
@@ -205,7 +205,7 @@ export class ReplicaChecks {
       longest = Math.max(longest, log.endOffset)
       if (rule === null) continue
       const text = (): string => `${name}-${partition} ends at ${log.endOffset} on broker ${node.id}`
-      const excuse = log.endOffset < committed ? this.harm.excuseOf(node, `${name}-${partition}`) : null
+      const excuse = log.endOffset < committed ? this.damagedReplicas.excuseOf(node, `${name}-${partition}`) : null
       if (excuse !== null) this.#history.excuses.use(excuse)
       else this.#rules.must(rule, log.endOffset >= committed, () => `${text()}, but ${committed} is committed`)
       for (const { baseOffset, endOffset, bytes } of batches) {

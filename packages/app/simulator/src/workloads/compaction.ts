@@ -48,7 +48,7 @@ export class Compaction implements ExtraLoad {
 
   async prepare(): Promise<void> {
     const client = new Client(this.#world, 'clerk')
-    const retentionMs = this.#world.copies === 1 ? RETENTION_MS.oneCopy : RETENTION_MS.severalCopies
+    const retentionMs = this.#world.replicationFactor === 1 ? RETENTION_MS.oneCopy : RETENTION_MS.severalCopies
     const configs = { ...CONFIGS, 'delete.retention.ms': String(retentionMs) }
     await new Admin(client, this.#history).createTopic(TOPIC, 1, configs)
     client.close()

@@ -63,8 +63,13 @@ export class ConsumerGroup implements ExtraLoad {
   }
 
   async readAll(): Promise<void> {
-    const wanted = this.#partitions().map(keyOf)
-    const op = this.#history.begin<SettledOp>('dispatcher', { kind: 'settled', group: GROUP, wanted, missing: wanted })
+    const expected = this.#partitions().map(keyOf)
+    const op = this.#history.begin<SettledOp>('dispatcher', {
+      kind: 'settled',
+      group: GROUP,
+      expected,
+      missing: expected,
+    })
     const deadline = this.#world.clock.monotonic() + STABILIZE_TIMEOUT_MS
     const clients = Array.from(
       { length: LAST_MEMBERS },
@@ -73,7 +78,7 @@ export class ConsumerGroup implements ExtraLoad {
     const members = clients.map((client) => this.#member(client, null, null))
     const isSettled = (): boolean => {
       const owned = members.flatMap((member) => member.owned)
-      op.missing = wanted.filter((partition) => !owned.includes(partition))
+      op.missing = expected.filter((partition) => !owned.includes(partition))
       return op.missing.length === 0
     }
     await Promise.all(

@@ -59,7 +59,7 @@ export class ExactlyOnce implements ExtraLoad {
     const op = this.#history.begin('postmaster', {
       kind: 'moves',
       sent: this.#sent,
-      unsure: this.#attempted,
+      attempted: this.#attempted,
       moved: this.#moved,
     })
     const deadline = clock.monotonic() + MOVE_LIMIT_MS

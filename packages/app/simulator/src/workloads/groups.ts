@@ -59,8 +59,8 @@ export class Groups {
 
   async #settleOne(group: string): Promise<void> {
     const { clock } = this.#world
-    const wanted = this.#partitions().map(keyOf)
-    const op = this.#history.begin<SettledOp>('settler', { kind: 'settled', group, wanted, missing: wanted })
+    const expected = this.#partitions().map(keyOf)
+    const op = this.#history.begin<SettledOp>('settler', { kind: 'settled', group, expected, missing: expected })
     const settings = { group, topics: SUBSCRIBED, instanceId: null, sessionTimeoutMs: 3_000, rebalanceTimeoutMs: 3_000 }
     const clients = Array.from(
       { length: LAST_MEMBERS },
@@ -70,7 +70,7 @@ export class Groups {
     const deadline = clock.monotonic() + STABILIZE_TIMEOUT_MS
     const settled = (): boolean => {
       const owned = new Set(members.flatMap((member) => member.owned.map(keyOf)))
-      op.missing = wanted.filter((partition) => !owned.has(partition))
+      op.missing = expected.filter((partition) => !owned.has(partition))
       const [first, ...others] = members.map(({ generation }) => generation)
       return op.missing.length === 0 && first! >= 0 && others.every((generation) => generation === first)
     }

@@ -95,9 +95,9 @@ export class ProduceFetch {
     const { withoutSequences = false } = this.#options
     const producer = new Producer(client, this.#history, { idempotent, acks, withoutSequences })
     return async () => {
-      const at = this.#topics.pick(client.random)
+      const topicPartition = this.#topics.pick(client.random)
       const batches = 1 + client.random.below(5)
-      await producer.produce(at, batches, () => this.#topics.isBeingDeleted(at))
+      await producer.produce(topicPartition, batches, () => this.#topics.isBeingDeleted(topicPartition))
       return batches
     }
   }
@@ -114,14 +114,16 @@ export class ProduceFetch {
         maxBytes: random.pick([1, 10_000, 1 << 20]),
         partitionMaxBytes: random.pick([1, 3_000, 1 << 20]),
       })
-      for (const { at, byName, error, fetchOffset, logStartOffset } of reads) {
+      for (const { topicPartition, byName, error, fetchOffset, logStartOffset } of reads) {
         // Keep fetching a deleted topic until the consumer gets the error.
-        if (this.#topics.isBeingDeleted(at)) {
-          if (byName || (error !== null && DELETED_TOPIC_ERRORS.has(error))) consumer.drop(at)
+        if (this.#topics.isBeingDeleted(topicPartition)) {
+          if (byName || (error !== null && DELETED_TOPIC_ERRORS.has(error))) consumer.drop(topicPartition)
         } else if (error === 'OFFSET_OUT_OF_RANGE') {
           const start =
-            logStartOffset > fetchOffset ? logStartOffset : (await offsets.listOffsets(at, 'earliest')).offset
-          consumer.seek(at, Math.max(0, start))
+            logStartOffset > fetchOffset
+              ? logStartOffset
+              : (await offsets.listOffsets(topicPartition, 'earliest')).offset
+          consumer.seek(topicPartition, Math.max(0, start))
         }
       }
       return 1
@@ -136,15 +138,15 @@ export class ProduceFetch {
       consumer.seek(deletedPartition, 0)
       return
     }
-    const at = this.#topics.pick(random)
+    const topicPartition = this.#topics.pick(random)
     const where = random.below(3)
     if (where === 0) {
-      consumer.seek(at, 0)
+      consumer.seek(topicPartition, 0)
       return
     }
     const target = where === 1 ? 'latest' : world.clock.now() - random.below(10_000)
-    const { offset } = await offsets.listOffsets(at, target)
-    consumer.seek(at, Math.max(0, offset))
+    const { offset } = await offsets.listOffsets(topicPartition, target)
+    consumer.seek(topicPartition, Math.max(0, offset))
   }
 
   #offsets(client: Client): () => Promise<number> {
@@ -153,13 +155,13 @@ export class ProduceFetch {
     const groups = [`${name}-a`, `${name}-b`]
     this.#groups.push(...groups)
     return async () => {
-      const at = this.#topics.pick(random)
+      const topicPartition = this.#topics.pick(random)
       const choice = random.below(10)
-      if (choice < 3) await offsets.commit(at, random.pick(groups), random.below(1_000_000_000))
-      else if (choice < 6) await offsets.committed(at, random.pick(this.#groups))
-      else if (choice < 7) await offsets.listOffsets(at, 'earliest')
-      else if (choice < 8) await offsets.listOffsets(at, 'latest')
-      else await offsets.listOffsets(at, world.clock.now() - random.below(5_000))
+      if (choice < 3) await offsets.commit(topicPartition, random.pick(groups), random.below(1_000_000_000))
+      else if (choice < 6) await offsets.committed(topicPartition, random.pick(this.#groups))
+      else if (choice < 7) await offsets.listOffsets(topicPartition, 'earliest')
+      else if (choice < 8) await offsets.listOffsets(topicPartition, 'latest')
+      else await offsets.listOffsets(topicPartition, world.clock.now() - random.below(5_000))
       return 1
     }
   }
@@ -222,9 +224,15 @@ export class ProduceFetch {
   }
 
   async #deleteRecords(client: Client, offsets: OffsetsClient): Promise<void> {
-    const at: PartitionRef = this.#topics.pick(client.random)
-    const [start, end] = [await offsets.listOffsets(at, 'earliest'), await offsets.listOffsets(at, 'latest')]
+    const topicPartition: PartitionRef = this.#topics.pick(client.random)
+    const [start, end] = [
+      await offsets.listOffsets(topicPartition, 'earliest'),
+      await offsets.listOffsets(topicPartition, 'latest'),
+    ]
     if (start.offset < 0 || end.offset <= start.offset) return
-    await offsets.deleteRecords(at, start.offset + client.random.below(Math.ceil((end.offset - start.offset) / 2) + 1))
+    await offsets.deleteRecords(
+      topicPartition,
+      start.offset + client.random.below(Math.ceil((end.offset - start.offset) / 2) + 1),
+    )
   }
 }

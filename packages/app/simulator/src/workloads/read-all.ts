@@ -40,7 +40,7 @@ async function fetchOffset(
   client: Client,
   offsets: OffsetsClient,
   at: PartitionRef,
-  target: OffsetsOp['asked'],
+  target: OffsetsOp['offsetSpec'],
 ): Promise<number> {
   let op: Op<OffsetsOp>
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {

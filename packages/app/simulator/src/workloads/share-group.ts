@@ -60,7 +60,7 @@ export class ShareGroup implements ExtraLoad {
 
   async readAll(): Promise<void> {
     const { clock } = this.#world
-    const op = this.#history.begin<WorkOp>('foreman', { kind: 'work', sent: this.#sent, unsure: this.#attempted })
+    const op = this.#history.begin<WorkOp>('foreman', { kind: 'work', sent: this.#sent, attempted: this.#attempted })
     const deadline = clock.monotonic() + WORK_LIMIT_MS
     const isOver = (): boolean => unfinished(this.#history, op).length === 0 || clock.monotonic() >= deadline
     await Promise.all(

@@ -138,7 +138,10 @@ async function timestampAt(
   options: AdminCallOptions,
 ): Promise<number | null> {
   // One byte is enough, because a broker always sends at least one batch.
-  const { bytes } = await fetchBatches(engine, topicPartition, offset, 1, { ...options, givesUpAtQuota: true })
+  const { bytes } = await fetchBatches(engine, topicPartition, offset, 1, {
+    ...options,
+    returnsEmptyWhenThrottled: true,
+  })
   for (let at = 0, size = nextBatch(bytes, 0); size > 0; at += size, size = nextBatch(bytes, at)) {
     if (lastOffsetOf(bytes, at) < offset) continue
     const timestamp = findTimestamp(bytes, at, offset) ?? maxTimestampOf(bytes, at)

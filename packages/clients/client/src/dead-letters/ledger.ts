@@ -133,7 +133,7 @@ export class Ledger {
   async #findSourceId(): Promise<string | null> {
     const { id, name } = this.#topicInfo
     try {
-      const topicState = (await new Mirrors(this.#engine).stored(this.#options)).marks.get(name)
+      const topicState = (await new Mirrors(this.#engine).stored(this.#options)).topicStates.get(name)
       return topicState !== undefined && (topicState.writableTopicId ?? id) === id ? topicState.sourceTopicId : null
     } catch (error) {
       if (!(error instanceof KafkaError) || error.code !== 'CLUSTER_AUTHORIZATION_FAILED') throw error

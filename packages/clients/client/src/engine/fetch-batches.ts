@@ -34,7 +34,7 @@ export interface FetchBatchesOptions extends CallOptions<FetchResponse> {
   /** Ends before the first open transaction, and lists the aborted ones. */
   readonly isCommitted?: boolean
   /** Returns no bytes when the client is throttled, instead of retrying. */
-  readonly givesUpAtQuota?: boolean
+  readonly returnsEmptyWhenThrottled?: boolean
 }
 
 /**
@@ -82,7 +82,7 @@ async function fetchOnce(
   { topic, partition }: TopicPartition,
   offset: number,
   maxBytes: number,
-  { isCommitted = false, givesUpAtQuota = false, ...options }: FetchBatchesOptions,
+  { isCommitted = false, returnsEmptyWhenThrottled = false, ...options }: FetchBatchesOptions,
 ): Promise<FetchedBatches> {
   const body = FetchRequestType.create({
     maxWaitMs: 0,
@@ -116,7 +116,7 @@ async function fetchOnce(
     errorOf: ({ errorCode, responses, throttleTimeMs }) => {
       // Above its quota, a client gets an empty response without an error. That must not look like the end of the
       // partition.
-      const isThrottled = responses.length === 0 && throttleTimeMs > 0 && !givesUpAtQuota
+      const isThrottled = responses.length === 0 && throttleTimeMs > 0 && !returnsEmptyWhenThrottled
       return (
         errorCode || (isThrottled ? ErrorCode.THROTTLING_QUOTA_EXCEEDED : (responses[0]?.partitions[0]?.errorCode ?? 0))
       )

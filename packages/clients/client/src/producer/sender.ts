@@ -39,7 +39,7 @@ export class Sender {
   /** The ready lists: by leader, the queues that can send, in FIFO order. */
   readonly #ready = new Map<number, Set<PartitionQueue>>()
   /** The queues that linger or back off. An entry is obsolete if `at` differs from the queue's `reviewAt`. */
-  readonly #delayed = new Heap<{ readonly at: number; readonly queue: PartitionQueue }>((a, b) => a.at < b.at)
+  readonly #delayed = new Heap<{ readonly dueAt: number; readonly queue: PartitionQueue }>((a, b) => a.dueAt < b.dueAt)
   /** No batch reaches its delivery timeout before this time. */
   #expiresAt = Infinity
   #metadataRevision = -1
@@ -111,7 +111,7 @@ export class Sender {
     for (const [leader, readyQueues] of this.#ready) {
       if (readyQueues.size > 0 && !this.#isBusy(leader)) void this.#send(leader, this.#drain(leader, readyQueues))
     }
-    if (this.#active.size > 0) this.#wakeAt(Math.min(this.#expiresAt, this.#delayed.peek()?.at ?? Infinity))
+    if (this.#active.size > 0) this.#wakeAt(Math.min(this.#expiresAt, this.#delayed.peek()?.dueAt ?? Infinity))
   }
 
   /** Marks the queues that are affected by the passage of time or by new metadata. */
@@ -123,8 +123,8 @@ export class Sender {
       this.#expiresAt = Infinity
       this.#metadataRevision = revision
     }
-    while ((this.#delayed.peek()?.at ?? Infinity) <= now) {
-      const { at, queue } = this.#delayed.pop()!
+    while ((this.#delayed.peek()?.dueAt ?? Infinity) <= now) {
+      const { dueAt: at, queue } = this.#delayed.pop()!
       if (at !== queue.reviewAt) continue
       queue.reviewAt = Infinity
       this.#dirty.add(queue)
@@ -141,7 +141,7 @@ export class Sender {
     const at = Math.max(readyAt, queue.notBefore)
     if (at < queue.reviewAt) {
       queue.reviewAt = at
-      this.#delayed.push({ at, queue })
+      this.#delayed.push({ dueAt: at, queue })
     }
     return -1
   }

@@ -101,7 +101,7 @@ export class Contracts {
     }
     const value = new LazyPayload(given)
     const actions = new Actions(known, context, () =>
-      mode === 'READ' ? (given.whole ?? given.data) : Buffer.from(redactedText(given, decodeValue(given))),
+      mode === 'READ' ? (given.framedBytes ?? given.data) : Buffer.from(redactedText(given, decodeValue(given))),
     )
     try {
       for (const step of steps) {

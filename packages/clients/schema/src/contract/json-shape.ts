@@ -40,7 +40,7 @@ export function jsonShape(document: JsonDocument, schemas: readonly unknown[] = 
       }
       return { shape, value, wrapper: null }
     },
-    possible() {
+    allowedShapes() {
       const all = expandSchemas(document, schemas, (branches) => branches)
       return [shapeOf(document, all, path, 'RECORD'), shapeOf(document, all, path, 'ARRAY')]
     },

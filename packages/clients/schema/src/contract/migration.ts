@@ -33,7 +33,7 @@ export async function migrationOf(
   const { compileJsonata } = await import('./jsonata.ts')
   const steps = rules.map((rule) => ({ rule, run: compileJsonata(rule) }))
   return async (plain, { known, message = null }, context) => {
-    const actions = new Actions(plain.known, context, () => plain.whole!)
+    const actions = new Actions(plain.known, context, () => plain.framedBytes!)
     try {
       let value = decodeValue(plain)
       for (const { rule, run } of steps) {

@@ -44,7 +44,7 @@ export interface Shape {
   /** The properties with which a value of this union can name its branch. */
   readonly wrappers?: readonly string[]
   /** JSON only: the branches, plus object and array shapes that are allowed without a declared type. */
-  readonly possible?: () => readonly Shape[]
+  readonly allowedShapes?: () => readonly Shape[]
   /** True if a list or map cannot hold null, so that such an item is removed. */
   readonly dropsNull?: boolean
 }

@@ -17,7 +17,7 @@ const knownOf = (schemaType: string, text: string, rule: Record<string, unknown>
 
 function refusal(own: KnownSchema, latest: KnownSchema, data: string, indexes: number[] | null = null): string | null {
   const stored = framed(namedSchema(Buffer.concat([prefix({ id: 1 }, indexes), Buffer.from(data)]), null)!, own)
-  const check = compileStoredCheck({ own, lastAlike: latest, latest })
+  const check = compileStoredCheck({ own, lastBeforeMigration: latest, latest })
   try {
     return check(stored)?.message ?? null
   } catch (error) {

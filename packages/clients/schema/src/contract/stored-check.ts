@@ -15,7 +15,7 @@ export interface Versions {
   /** The version that the record names. */
   readonly own: KnownSchema
   /** The last version before the next migration. Its conditions are for records of the same shape. */
-  readonly lastAlike: KnownSchema
+  readonly lastBeforeMigration: KnownSchema
   readonly latest: KnownSchema
 }
 
@@ -24,10 +24,15 @@ export interface Versions {
  * schema. It throws SchemaError for a value that the rules cannot see. No error shows a value.
  * Throws SchemaError if no record of this version can be accepted.
  */
-export function compileStoredCheck({ own, lastAlike, latest }: Versions): (stored: Framed) => RuleError | null {
+export function compileStoredCheck({
+  own,
+  lastBeforeMigration,
+  latest,
+}: Versions): (stored: Framed) => RuleError | null {
   const conditions = compileConditions(own)
-  const required = own === lastAlike ? [] : compileConditions(lastAlike).checked
-  const bypass = findRuleBypass(own, latest) ?? findMissingCondition(own, conditions.checked, lastAlike, required)
+  const required = own === lastBeforeMigration ? [] : compileConditions(lastBeforeMigration).checked
+  const bypass =
+    findRuleBypass(own, latest) ?? findMissingCondition(own, conditions.checked, lastBeforeMigration, required)
   if (bypass !== null) throw new SchemaError('RULE_FAILED', `it ${bypass}. Write with the latest version`)
   checkEncryptedFields(own)
   const findPlaintext = compilePlainCheck(own)
@@ -37,7 +42,7 @@ export function compileStoredCheck({ own, lastAlike, latest }: Versions): (store
   const refuseHidden = compileHiddenFields(
     { known: own, rules: [...ofFields(conditions.checked), ...encrypting(own)] },
     [
-      { known: lastAlike, rules: ofFields(required) },
+      { known: lastBeforeMigration, rules: ofFields(required) },
       { known: latest, rules: encrypting(latest) },
     ],
   )

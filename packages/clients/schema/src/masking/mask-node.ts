@@ -89,7 +89,7 @@ function namesOf({ name, aliases = [] }: Member): string[] {
 }
 
 function branchesOf(shape: Shape): readonly Shape[] {
-  return shape.type === 'COMBINED' ? (shape.possible?.() ?? shape.inner!()) : [shape]
+  return shape.type === 'COMBINED' ? (shape.allowedShapes?.() ?? shape.inner!()) : [shape]
 }
 
 /** Recursive schemas would let the list grow with each level. */

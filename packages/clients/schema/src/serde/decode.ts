@@ -20,7 +20,7 @@ export interface Framed {
   /** Only for Protobuf. */
   readonly message: ProtoMessage | null
   /** The key or value as it is stored, with the id of the schema. */
-  readonly whole?: Buffer
+  readonly framedBytes?: Buffer
 }
 
 /** Throws RangeError if the schema does not fit the record. */
@@ -28,7 +28,7 @@ export function framed({ frame, isInHeader, bytes }: SchemaPayload, known: Known
   // The message indexes follow the schema id, so they must be read to find the start of the payload.
   const rest = frame.rest()
   const message = isProtobuf(known.schema) ? messageAt(known.schema, readIndexes(rest)) : null
-  return { known, message, data: isInHeader ? bytes : bytes.subarray(rest.position), whole: bytes }
+  return { known, message, data: isInHeader ? bytes : bytes.subarray(rest.position), framedBytes: bytes }
 }
 
 /** Throws RangeError. */

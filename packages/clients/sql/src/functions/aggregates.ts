@@ -12,7 +12,7 @@ import { divide, isExact, isNumber, negative, simplify } from './numbers.ts'
 export interface Aggregate {
   readonly type: SqlType
   /** If true, `add` and `remove` also receive nulls. */
-  readonly takesNull?: boolean
+  readonly acceptsNull?: boolean
   readonly initial: () => Value
   /** May change `state`. */
   readonly add: (state: Value, value: Value) => Value

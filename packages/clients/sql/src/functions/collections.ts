@@ -33,7 +33,7 @@ export const collectionFunctions: Functions = {
   ),
   array_length: define(['array'], INTEGER, (items) => items.length),
   array_contains: define(['array', 'any'], BOOLEAN, (items, item) => items !== null && memberOf(items)(item), {
-    takesNull: true,
+    acceptsNull: true,
   }),
   array_distinct: define(['array'], firstArgType, distinct),
   array_concat: define(
@@ -41,7 +41,7 @@ export const collectionFunctions: Functions = {
     commonArgType,
     (one, other) => (one && other ? [...one, ...other] : (one ?? other)),
     {
-      takesNull: true,
+      acceptsNull: true,
     },
   ),
   array_union: define(['array', 'array'], commonArgType, (one, other) => distinct([...one, ...other])),
@@ -54,7 +54,7 @@ export const collectionFunctions: Functions = {
     ['array', 'any'],
     firstArgType,
     (items, item) => items && items.filter((one) => identityOf(one) !== identityOf(item)),
-    { takesNull: true },
+    { acceptsNull: true },
   ),
   array_join: define(['array', 'text?'], STRING, (items, by = ',') => joinStrings(items.map(asText), by)),
   array_max: define(
@@ -102,7 +102,7 @@ export const collectionFunctions: Functions = {
     (map) => Object.values(map),
   ),
   map_union: define(['map', 'map'], commonArgType, (one, other) => (one ?? other) && { ...one, ...other }, {
-    takesNull: true,
+    acceptsNull: true,
   }),
   entries: define(
     ['map', 'boolean'],

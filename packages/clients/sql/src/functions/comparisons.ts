@@ -5,15 +5,17 @@ import { commonArgType, define, defineVariadic, type Functions, firstArgType } f
 import { compareNumbers, isNumber } from './numbers.ts'
 import { Time, timeOf } from './time.ts'
 
-const takesNull = true
+const acceptsNull = true
 
 /** Logical, comparison and null-handling functions. */
 export const comparisonFunctions: Functions = {
   not: define(['boolean'], BOOLEAN, (value) => !value),
-  'is null': define(['any'], BOOLEAN, (value) => value === null, { takesNull }),
-  'is distinct': define(['any', 'any'], BOOLEAN, (one, other) => !isSame(one, other), { takesNull }),
+  'is null': define(['any'], BOOLEAN, (value) => value === null, { acceptsNull }),
+  'is distinct': define(['any', 'any'], BOOLEAN, (one, other) => !isSame(one, other), { acceptsNull }),
   coalesce: defineVariadic(commonArgType, (...values) => values.find((value) => value !== null) ?? null),
-  nullif: define(['any', 'any'], firstArgType, (value, other) => (isSame(value, other) ? null : value), { takesNull }),
+  nullif: define(['any', 'any'], firstArgType, (value, other) => (isSame(value, other) ? null : value), {
+    acceptsNull,
+  }),
   greatest: defineVariadic(commonArgType, (...values) => extreme(values, 1)),
   least: defineVariadic(commonArgType, (...values) => extreme(values, -1)),
   /** Copies a key column into the value. */

@@ -30,20 +30,20 @@ type Arg<P> = P extends `${infer K extends Kind}?`
 /** The type of the result, or how it follows from the types of the arguments. */
 type Returns = SqlType | ((types: readonly SqlType[]) => SqlType)
 
-/** A scalar function. Unless `takesNull` is set, a null argument yields null without calling `run`. */
+/** A scalar function. Unless `acceptsNull` is set, a null argument yields null without calling `run`. */
 export interface SqlFunction {
   readonly params: readonly Param[]
   readonly returns: Returns
   /** The last argument may be repeated. */
   readonly isVariadic: boolean
   /** Calls `run` even if an argument is null. */
-  readonly takesNull: boolean
+  readonly acceptsNull: boolean
   readonly run: (...args: readonly Value[]) => Value
 }
 
 export type Functions = Readonly<Record<string, SqlFunction>>
 
-type Options = Partial<Pick<SqlFunction, 'isVariadic' | 'takesNull'>>
+type Options = Partial<Pick<SqlFunction, 'isVariadic' | 'acceptsNull'>>
 
 export const firstArgType: Returns = ([first]) => first!
 export const commonArgType = (types: readonly SqlType[]): SqlType => commonType(types) ?? ANY
@@ -52,12 +52,12 @@ export function define<const P extends readonly Param[]>(
   params: P,
   returns: Returns,
   run: (...args: { [I in keyof P]: Arg<P[I]> }) => Value,
-  { isVariadic = false, takesNull = false }: Options = {},
+  { isVariadic = false, acceptsNull = false }: Options = {},
 ): SqlFunction {
-  return { params, returns, run: run as unknown as SqlFunction['run'], isVariadic, takesNull }
+  return { params, returns, run: run as unknown as SqlFunction['run'], isVariadic, acceptsNull }
 }
 
 /** Defines a variadic function, which also receives nulls. */
 export function defineVariadic(returns: Returns, run: (...args: readonly Value[]) => Value): SqlFunction {
-  return { params: ['any'], returns, run, isVariadic: true, takesNull: true }
+  return { params: ['any'], returns, run, isVariadic: true, acceptsNull: true }
 }

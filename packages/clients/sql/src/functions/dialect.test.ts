@@ -138,7 +138,7 @@ it.each([
   ['buyer->age', 'unknown field `age`. buyer has: NAME, HOME'],
   ["case when n > 1 then 1 else 'a' end", 'have different types'],
   ['n and true', 'but and needs a boolean'],
-  ['transform(tags, 1)', 'transform needs other arguments'],
+  ['transform(tags, 1)', 'invalid arguments for transform'],
   ['sum(note)', 'but sum needs a number'],
 ])('%s is rejected before the first record', async (expression, message) => {
   await expect(askDeclared(SALES, `select ${expression} from sales`, [])).rejects.toThrow(message)

@@ -21,9 +21,9 @@ export const jsonFunctions: Functions = {
     }, tryParse(json) ?? null)
     return found === null ? null : asText(found)
   }),
-  to_json_string: define(['any'], STRING, jsonText, { takesNull: true }),
+  to_json_string: define(['any'], STRING, jsonText, { acceptsNull: true }),
   is_json_string: define(['text'], BOOLEAN, (text) => text !== null && tryParse(text) !== undefined, {
-    takesNull: true,
+    acceptsNull: true,
   }),
   json_array_length: define(['any'], INTEGER, (json) => itemsOf(json)?.length ?? null),
   json_items: define(['any'], arrayOf(STRING), (json) => itemsOf(json)?.map(jsonText) ?? null),
@@ -31,7 +31,7 @@ export const jsonFunctions: Functions = {
     ['any', 'any'],
     BOOLEAN,
     (json, target) => itemsOf(json)?.some((one) => identityOf(one) === identityOf(target)) ?? false,
-    { takesNull: true },
+    { acceptsNull: true },
   ),
   json_keys: define(['any'], arrayOf(STRING), (json) => {
     const value = tryParse(json)

@@ -33,10 +33,10 @@ function countOf(value: Value | undefined): number {
 const byOffset =
   (isLatest: boolean): AggregateFactory =>
   (type, options) => {
-    const takesNull = options.at(-1) === false
+    const acceptsNull = options.at(-1) === false
     const [count, ...others] = typeof options.at(-1) === 'boolean' ? options.slice(0, -1) : options
     const size = count === undefined ? 1 : countOf(others.length > 0 ? null : count)
-    const aggregate = { ...listAggregate((all) => (isLatest ? all.slice(-size) : all.slice(0, size))), takesNull }
+    const aggregate = { ...listAggregate((all) => (isLatest ? all.slice(-size) : all.slice(0, size))), acceptsNull }
     if (count !== undefined) return { ...aggregate, type: arrayOf(type) }
     return { ...aggregate, type, result: (state) => (state as Items)[0] ?? null }
   }
@@ -70,14 +70,18 @@ export const listAggregates: Readonly<Record<string, readonly [AggregateFactory,
   topk: [top((all) => all), 1],
   topkdistinct: [top(distinct), 1],
   collect_set: [
-    (type) => ({ ...listAggregate((all) => distinct(all).slice(0, MAX_ITEMS)), type: arrayOf(type), takesNull: true }),
+    (type) => ({
+      ...listAggregate((all) => distinct(all).slice(0, MAX_ITEMS)),
+      type: arrayOf(type),
+      acceptsNull: true,
+    }),
     0,
   ],
   collect_list: [
     (type) => ({
       ...listAggregate((all) => all.slice(0, MAX_ITEMS)),
       type: arrayOf(type),
-      takesNull: true,
+      acceptsNull: true,
       remove: (state, value) => {
         const at = (state as Items).findLastIndex((one) => identityOf(one) === identityOf(value))
         return at < 0 ? state : (state as Items).toSpliced(at, 1)

@@ -57,7 +57,7 @@ export const stringFunctions: Functions = {
     ['text', 'text?', 'text?', 'text?', 'text?'],
     STRING,
     (text, ...maskChars) => (text === null ? null : maskText(text, maskChars)),
-    { takesNull: true },
+    { acceptsNull: true },
   ),
   mask_left: maskPart((length, count) => [0, Math.min(count, length)]),
   mask_right: maskPart((length, count) => [Math.max(0, length - count), length]),
@@ -130,7 +130,7 @@ function maskPart(range: (length: number, count: number) => readonly [number, nu
       const [from, to] = range(text.length, Number(count))
       return text.slice(0, from) + maskText(text.slice(from, to), maskChars) + text.slice(to)
     },
-    { takesNull: true },
+    { acceptsNull: true },
   )
 }
 

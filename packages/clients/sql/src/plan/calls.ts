@@ -32,7 +32,7 @@ export function compileCall<Input>(
   definition: SqlFunction = functionNamed(call.name)!,
 ): CompiledExpression<Input> {
   checkArity(call, definition)
-  const { params, returns, run, takesNull } = definition
+  const { params, returns, run, acceptsNull } = definition
   const kinds = args.map((_, at) => (params[at] ?? params.at(-1)!).replace('?', '') as Kind)
   for (const [at, arg] of args.entries()) checkKind(kinds[at]!, arg, call.args[at]!, call.name)
   const isCheap = CONSTANT_COST_FUNCTIONS.includes(call.name)
@@ -43,7 +43,7 @@ export function compileCall<Input>(
       spend(2)
       for (const [at, { evaluate }] of args.entries()) {
         const value = isCheap && at === 0 ? evaluate(input) : chargeFor(evaluate(input))
-        if (value === null && !takesNull) return null
+        if (value === null && !acceptsNull) return null
         values.push(value === null ? null : coerceArgument(kinds[at]!, value, call.args[at]!, call.name))
       }
       const result = withSqlErrors(() => run(...values))

@@ -16,7 +16,7 @@ import { OPERATORS, operator } from './operators.ts'
 export interface Resolver<Input> {
   readonly column: (column: ColumnExpression) => CompiledExpression<Input>
   /** Returns undefined for expressions without a special meaning. */
-  readonly special?: (expression: Expression) => CompiledExpression<Input> | undefined
+  readonly resolveSpecial?: (expression: Expression) => CompiledExpression<Input> | undefined
   /** The current time in ms. */
   readonly now: () => number
   /** True if the query is over a declared source. */
@@ -31,7 +31,7 @@ const STEPS_PER_NODE = 50
 /** Type-checks an expression and compiles it to a closure. Both steps can throw SqlError. */
 export function compileExpression<Input>(expression: Expression, resolver: Resolver<Input>): CompiledExpression<Input> {
   spend(STEPS_PER_NODE)
-  const special = resolver.special?.(expression)
+  const special = resolver.resolveSpecial?.(expression)
   if (special !== undefined) return special
   if (expression.type === 'column') return resolver.column(expression)
   if (expression.type === 'value') return { type: expression.of, evaluate: () => expression.value }

@@ -44,9 +44,9 @@ export function planExplode({ items }: Select, context: Context): ExplodePlan | 
     },
     resolver: {
       ...context.resolver,
-      special: (expression) => {
+      resolveSpecial: (expression) => {
         const at = calls.indexOf(expression as CallExpression)
-        if (at < 0) return context.resolver.special?.(expression)
+        if (at < 0) return context.resolver.resolveSpecial?.(expression)
         const { type, isSampled } = arrays[at]!
         return {
           type: itemOf(type),

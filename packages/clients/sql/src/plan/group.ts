@@ -60,7 +60,7 @@ export class Grouping {
           column.at,
         )
       },
-      special: (expression) => this.#resolveGrouped(expression),
+      resolveSpecial: (expression) => this.#resolveGrouped(expression),
     }
   }
 
@@ -77,7 +77,7 @@ export class Grouping {
 
   change(operation: 'add' | 'remove', { values, args }: Contribution, old: GroupState): GroupState {
     const states = this.#aggregates.map(({ aggregate }, at) =>
-      args[at] === null && aggregate.takesNull !== true
+      args[at] === null && aggregate.acceptsNull !== true
         ? old.states[at]!
         : aggregate[operation]!(old.states[at]!, args[at]!),
     )

@@ -158,7 +158,10 @@ function compileSides(join: Join, at: number, keys: readonly KeyPart[], context:
 /** After a full join, `ROWKEY` is the key. */
 export function resolverWithKeys(keys: readonly KeyPart[], { resolver }: Context): Context['resolver'] {
   const key = keys.find(({ identities }) => identities.includes(ROW_KEY))
-  return { ...resolver, special: (expression) => (key && isRowKey(expression) ? key : resolver.special?.(expression)) }
+  return {
+    ...resolver,
+    resolveSpecial: (expression) => (key && isRowKey(expression) ? key : resolver.resolveSpecial?.(expression)),
+  }
 }
 
 /** Splits the `on` equality into its left-side and right-side expressions. */

@@ -94,15 +94,15 @@ function bindLambda<Input>(
     if (expression.type === 'column') return indexOf(expression.path[0]) >= 0
     return expression.type === 'call' && expression.args.some(usesParameter)
   }
-  const special = (expression: Expression): CompiledExpression<Input> | undefined => {
-    if (!usesParameter(expression)) return resolver.special?.(expression)
+  const resolveSpecial = (expression: Expression): CompiledExpression<Input> | undefined => {
+    if (!usesParameter(expression)) return resolver.resolveSpecial?.(expression)
     if (expression.type !== 'column') return undefined
     const [name, ...inner] = expression.path
     const index = indexOf(name)
     const parameter: CompiledExpression<Input> = { type: types[index]!, isSampled, evaluate: () => current[index]! }
     return inner.reduce((outer, text) => fieldOf(outer, { text, at: expression.at }, name), parameter)
   }
-  const { type, evaluate } = compile(args[0]!, { ...resolver, special })
+  const { type, evaluate } = compile(args[0]!, { ...resolver, resolveSpecial })
   return {
     type,
     run: (input, values) => {

@@ -218,7 +218,7 @@ it.each([
   [declare('stream x', 'x', "value_format = 'avro'"), 'the registry has no AVRO schema for x-value'],
   [declare('table x (n int)', 'x'), 'a table needs a key'],
   [declare('stream x (a int key, b int key, n int)', 'x'), 'KAFKA cannot store A and B'],
-  [declare('stream x (rowtime int)', 'x'), 'each row has ROWTIME already'],
+  [declare('stream x (rowtime int)', 'x'), 'ROWTIME is a reserved system column'],
   [declare('stream x (n int)', 'x', "value_format = 'json', timestamp = 'n'"), 'must be a BIGINT, a TIMESTAMP'],
   [declare('stream base (n int)', 'base'), 'there is a stream BASE already'],
   ['create stream x as select n from base', 'the key of the result is ID, so the query must select that'],

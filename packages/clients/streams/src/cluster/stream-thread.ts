@@ -391,7 +391,7 @@ export class StreamThread {
         // Async functions may end after the task has moved away.
         if (this.tasks.get(id)?.task === task) this.#recordCollector.add(record)
       },
-      startsLater: true,
+      defersStart: true,
       wake: () => this.#wake(),
     })
     return task

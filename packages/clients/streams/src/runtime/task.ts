@@ -60,7 +60,7 @@ export interface TaskOptions {
   /** Receives output and changelog records, in order. */
   readonly send: (record: OutputRecord) => void
   /** True if the owner restores the stores first, and then calls `start`. */
-  readonly startsLater?: boolean
+  readonly defersStart?: boolean
   /** Called when an async function has ended. */
   readonly wake?: () => void
   /** Omit to disable tracing. */
@@ -129,7 +129,7 @@ export class Task {
       if (node.type === 'processor') for (const name of node.stores) this.#openStore(name)
     // Build in reverse, because each step refers to its children.
     for (const node of options.nodes.toReversed()) this.#addStep(node)
-    if (!options.startsLater) this.start()
+    if (!options.defersStart) this.start()
   }
 
   /** Creates the processors of the user, which may read their stores immediately. Further calls do nothing. */

@@ -40,7 +40,7 @@ type TriggeringCall = Pick<BaseCall, 'createdTopic'> | null
 interface Failure {
   readonly reason: string
   /** In ms of the monotonic clock. */
-  readonly at: number
+  readonly failedAt: number
 }
 
 export interface AutoTopicsOptions {
@@ -77,7 +77,9 @@ export class AutoTopics {
     const now = this.#options.clock.monotonic()
     const failed = topics.flatMap(({ name }) => {
       const failure = this.#failures.get(name)
-      return failure === undefined || now - failure.at > RETRY_BACKOFF_MS ? [] : [{ name, reason: failure.reason }]
+      return failure === undefined || now - failure.failedAt > RETRY_BACKOFF_MS
+        ? []
+        : [{ name, reason: failure.reason }]
     })
     const toCreate = new Map(topics.map((topic) => [topic.name, topic]))
     for (const { name } of failed) toCreate.delete(name)
@@ -135,7 +137,10 @@ export class AutoTopics {
 
   #recordFailure(name: string, errorCode: number, errorMessage: string | null): void {
     const isReported = this.#failures.has(name)
-    this.#failures.set(name, { reason: errorMessage ?? `error ${errorCode}`, at: this.#options.clock.monotonic() })
+    this.#failures.set(name, {
+      reason: errorMessage ?? `error ${errorCode}`,
+      failedAt: this.#options.clock.monotonic(),
+    })
     if (isReported) return
     const remedy =
       errorCode === ErrorCode.INVALID_REPLICATION_FACTOR

@@ -113,8 +113,10 @@ export class FetchRead {
   add(outcome: PartitionOutcome, { maxBytes }: FetchTarget, limits: FetchLimits): void {
     const { records } = outcome
     if (records !== null && records.sizeInBytes > 0) {
-      const { cut, sizeInBytes } = records
-      this.bytes += cut ? Math.max(sizeInBytes, Math.min(maxBytes, this.remainingBytes(limits))) : sizeInBytes
+      const { reachedMaxBytes, sizeInBytes } = records
+      this.bytes += reachedMaxBytes
+        ? Math.max(sizeInBytes, Math.min(maxBytes, this.remainingBytes(limits)))
+        : sizeInBytes
       this.#recordBytes += sizeInBytes
     }
     this.reserve(0)

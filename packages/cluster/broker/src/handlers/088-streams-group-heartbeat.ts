@@ -42,7 +42,7 @@ export const streamsGroupHeartbeatHandler: AnyHandler = handler<
 })
 
 const PROTOCOL_DISABLED = {
-  wanted: 'the streams group protocol',
+  feature: 'the streams group protocol',
   advice:
     'The cluster was formatted without it. Run `kafka-features.sh upgrade --feature streams.version=1`, or set group.protocol=classic in the Streams application.',
 }

@@ -84,6 +84,6 @@ describe('StreamsGroupHeartbeat', () => {
     expect(await join(node, ['a b'])).toMatchObject({ errorCode: ErrorCode.STREAMS_INVALID_TOPOLOGY })
     const old = await start(0)
     expect(await join(old)).toMatchObject({ errorCode: ErrorCode.UNSUPPORTED_VERSION })
-    expect(old.notServed).toMatchObject([{ wanted: 'the streams group protocol' }])
+    expect(old.notServed).toMatchObject([{ feature: 'the streams group protocol' }])
   })
 })

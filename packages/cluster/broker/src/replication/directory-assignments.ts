@@ -30,7 +30,8 @@ import { ReplicaRepairs } from './replica-repairs.ts'
 /** 3.7-IV2: partition records contain directories. */
 const MIN_METADATA_VERSION = 17
 
-type Dependencies = Reporter & Pick<Broker, 'id' | 'controller' | 'metadata' | 'replicas' | 'metrics' | 'betweenImages'>
+type Dependencies = Reporter &
+  Pick<Broker, 'id' | 'controller' | 'metadata' | 'replicas' | 'metrics' | 'runBetweenImages'>
 
 export class DirectoryAssignments implements MetadataPublisher {
   readonly name = 'directory-assignments'

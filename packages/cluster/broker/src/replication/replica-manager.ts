@@ -13,7 +13,7 @@ import { Partition, type PartitionListener } from './partition.ts'
 import type { ReplicaFetchers } from './replica-fetchers.ts'
 import { mayOpenLater, WaitingReplicas, type WaitingReplicasOptions } from './waiting-replicas.ts'
 
-export interface ReplicaManagerOptions extends Pick<WaitingReplicasOptions, 'betweenImages'> {
+export interface ReplicaManagerOptions extends Pick<WaitingReplicasOptions, 'runBetweenImages'> {
   readonly brokerId: number
   readonly metadata: MetadataView
   readonly logs: LogManager
@@ -46,7 +46,10 @@ export class ReplicaManager {
   constructor(options: ReplicaManagerOptions) {
     this.logs = options.logs
     this.#options = options
-    this.waiting = new WaitingReplicas({ betweenImages: options.betweenImages, open: (local) => this.#open(local) })
+    this.waiting = new WaitingReplicas({
+      runBetweenImages: options.runBetweenImages,
+      open: (local) => this.#open(local),
+    })
     this.#registerGauges()
   }
 

@@ -8,7 +8,7 @@ import type { Broker } from '../broker.ts'
 import type { Partition } from './partition.ts'
 import { isReportedOffline, type ReplicaHealth } from './replica-health.ts'
 
-type Dependencies = Pick<Broker, 'id' | 'logger' | 'metrics' | 'replicas' | 'betweenImages'>
+type Dependencies = Pick<Broker, 'id' | 'logger' | 'metrics' | 'replicas' | 'runBetweenImages'>
 
 export class ReplicaRepairs {
   readonly #broker: Dependencies
@@ -39,7 +39,7 @@ export class ReplicaRepairs {
     this.#logHealthChange(replica, health)
     if (health === 'online' || !this.#isReadyForRepair(replica)) return
     const { replicas, logger } = this.#broker
-    this.#broker.betweenImages(async () => {
+    this.#broker.runBetweenImages(async () => {
       if (replicas.get(replica.topicId, replica.index) !== replica || !this.#isReadyForRepair(replica)) return
       const quarantinePath = await replicas.rebuildFromLeader(replica)
       if (quarantinePath === null) return

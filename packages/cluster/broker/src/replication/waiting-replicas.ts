@@ -21,7 +21,7 @@ export function mayOpenLater(topic: string, registration: PartitionRegistration,
 
 export interface WaitingReplicasOptions {
   /** Runs the work while no metadata image is being applied, and resolves after it. Never rejects. */
-  readonly betweenImages: (work: () => Promise<void>) => Promise<void>
+  readonly runBetweenImages: (work: () => Promise<void>) => Promise<void>
   /** Opens the log, and gives the replica its role. */
   readonly open: (local: LocalPartition) => Promise<void>
 }
@@ -80,9 +80,9 @@ export class WaitingReplicas {
   }
 
   async #openSteps(topicId: Uuid): Promise<void> {
-    const { betweenImages, open } = this.#options
+    const { runBetweenImages, open } = this.#options
     while (this.#byTopic.has(topicId)) {
-      await betweenImages(async () => {
+      await runBetweenImages(async () => {
         const step: Promise<void>[] = []
         for (const index of this.#byTopic.get(topicId)?.keys() ?? []) {
           if (step.push(open(this.take(topicId, index)!)) === LOGS_PER_STEP) break

@@ -10,7 +10,7 @@ export function fromNode<Q>(
   const handle = (request: Q, call: ControllerCall) => {
     // The broker of this process has no connection.
     const { connection } = call as Partial<BaseCall>
-    if (connection !== undefined) call.heardFrom(senderOf(request), connection)
+    if (connection !== undefined) call.onNodeContact(senderOf(request), connection)
     return entry.handle(request, call)
   }
   return { ...untypedHandler, handle } as unknown as AnyHandler<ControllerServices>

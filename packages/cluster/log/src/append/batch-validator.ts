@@ -213,7 +213,7 @@ export function summaryRules(
   const { cleanupCompact: needsKeys, timestampBeforeMaxMs, timestampAfterMaxMs, maxRecordBytes } = config
   const createTime = config.timestampType === 'CreateTime'
   return {
-    where: partitionName,
+    partitionLabel: partitionName,
     fromClient,
     needsKeys,
     createTime,

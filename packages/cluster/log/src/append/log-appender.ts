@@ -52,17 +52,17 @@ export class LogAppender {
     const log = this.#log
     if (log.state !== 'online' || log.truncating) return this.#refusedAsUnavailable()
     if (options.origin === 'raft') return this.#appendAsIs(batch, options)
-    const { config, where } = log
+    const { config, partitionLabel } = log
     const nowMs = log.world.clock.now()
     const fromClient = options.origin === 'client'
-    if (!validator.validate(batch, fromClient, config, nowMs, where, options.summary)) {
+    if (!validator.validate(batch, fromClient, config, nowMs, partitionLabel, options.summary)) {
       return this.#refused(validator.errorCode, validator.errorMessage, validator.recordErrors)
     }
     const { bytes, size, maxTimestamp } = validator
     if (size > config.segmentBytes) {
       return this.#refused(
         ErrorCode.RECORD_LIST_TOO_LARGE,
-        `Message batch size is ${size} bytes in append to partition ${where}, which exceeds the maximum configured segment size of ${config.segmentBytes}.`,
+        `Message batch size is ${size} bytes in append to partition ${partitionLabel}, which exceeds the maximum configured segment size of ${config.segmentBytes}.`,
       )
     }
     const baseOffset = log.endOffset
@@ -74,7 +74,7 @@ export class LogAppender {
       if (original !== null) {
         return this.#accepted(original.lastOffset - original.offsetDelta, original.lastOffset, original.timestamp, true)
       }
-      const problem = log.producers.check(summary, options.origin, where)
+      const problem = log.producers.check(summary, options.origin, partitionLabel)
       if (problem !== null) return this.#refusedBy(problem)
     }
     setLeaderEpoch(bytes, 0, options.leaderEpoch)
@@ -100,7 +100,7 @@ export class LogAppender {
       }
       const lastOffset = lastOffsetOf(records, end)
       if (batchBaseOffset(records, end) < minNextOffset || lastOffset < batchBaseOffset(records, end)) {
-        const message = `Base offset ${batchBaseOffset(records, end)} is below the end ${minNextOffset} of ${log.where}`
+        const message = `Base offset ${batchBaseOffset(records, end)} is below the end ${minNextOffset} of ${log.partitionLabel}`
         return this.#refused(ErrorCode.OFFSET_OUT_OF_RANGE, message)
       }
       minNextOffset = lastOffset + 1
@@ -139,7 +139,7 @@ export class LogAppender {
       producerEpoch,
       coordinatorEpoch,
       transactionVersion,
-      log.where,
+      log.partitionLabel,
     )
     if (problem !== null) return this.#refusedBy(problem)
     const type = marker.committed ? ControlRecordType.COMMIT : ControlRecordType.ABORT
@@ -223,7 +223,7 @@ export class LogAppender {
   #refusedAsUnavailable(): AppendResult {
     return this.#refused(
       ErrorCode.KAFKA_STORAGE_ERROR,
-      `The log of ${this.#log.where} accepts no batches at the moment`,
+      `The log of ${this.#log.partitionLabel} accepts no batches at the moment`,
     )
   }
 }

@@ -78,7 +78,7 @@ export class LogWriter implements SegmentWriter {
     const log = this.#log
     const offset = log.endOffset
     if (log.recoveryPoint >= offset) return Promise.resolve()
-    if (log.state !== 'online') return Promise.reject(log.problem ?? new Error(`${log.where} is ${log.state}`))
+    if (log.state !== 'online') return Promise.reject(log.problem ?? new Error(`${log.partitionLabel} is ${log.state}`))
     return new Promise((resolve, reject) => {
       this.#flushWaiters.push({ offset, resolve, reject })
       log.flushTo = offset
@@ -93,8 +93,8 @@ export class LogWriter implements SegmentWriter {
 
   inBackground(work: Job): Promise<void> {
     return this.#enqueue(this.#backgroundJobs, async () => {
-      const { readable, where, state } = this.#log
-      if (!readable) throw new Error(`${where} is ${state}`)
+      const { readable, partitionLabel, state } = this.#log
+      if (!readable) throw new Error(`${partitionLabel} is ${state}`)
       await work()
     })
   }
@@ -148,7 +148,7 @@ export class LogWriter implements SegmentWriter {
   /** Takes the log's directory offline, whatever the kind of error. */
   failDirectory(error: Error): void {
     const log = this.#log
-    log.world.logger.log('error', 'log failed', { log: log.where, dir: log.dir, problem: error.message })
+    log.world.logger.log('error', 'log failed', { log: log.partitionLabel, dir: log.dir, problem: error.message })
     this.fail(error)
     log.options.onFailure?.(error)
   }
@@ -403,7 +403,11 @@ export class LogWriter implements SegmentWriter {
     await this.#whenCommitEnds()
     this.#bytesNeeded = log.unwrittenBytes
     const remedy = 'make room on the disk, delete records or topics, or lower retention.ms or retention.bytes'
-    log.world.logger.log('error', 'the disk is full, appends are refused', { log: log.where, dir: log.dir, remedy })
+    log.world.logger.log('error', 'the disk is full, appends are refused', {
+      log: log.partitionLabel,
+      dir: log.dir,
+      remedy,
+    })
     try {
       await this.#truncator.truncateTo(log.writtenOffset)
     } catch (truncateError) {
@@ -437,7 +441,7 @@ export class LogWriter implements SegmentWriter {
       return
     }
     log.state = 'online'
-    log.world.logger.log('info', 'the disk has space again, appends are accepted', { log: log.where })
+    log.world.logger.log('info', 'the disk has space again, appends are accepted', { log: log.partitionLabel })
     log.notify()
     log.options.onConditionChanged?.()
     this.#pump.pump()

@@ -28,7 +28,7 @@ export class FlushMarkers {
   }
 
   /** Writes the markers for a broker epoch, unless a log acknowledges without flushing. Idempotent. Never rejects. */
-  promise(brokerEpoch: number): Promise<void> {
+  write(brokerEpoch: number): Promise<void> {
     if (this.#isDisabled || this.#epoch === brokerEpoch) return drained(this.#mutex)
     this.#epoch = brokerEpoch
     return this.#inEachDir((dir) => dir.writeFlushMarker(brokerEpoch))
@@ -43,11 +43,11 @@ export class FlushMarkers {
     // A marker from an earlier epoch remains valid.
     const hasMarkers = !this.#isDisabled && this.#epoch >= 0
     this.#isDisabled = true
-    return hasMarkers ? this.distrust() : drained(this.#mutex)
+    return hasMarkers ? this.invalidate() : drained(this.#mutex)
   }
 
   /** Invalidates the markers, because acknowledged records may be missing. Never rejects. */
-  distrust(): Promise<void> {
+  invalidate(): Promise<void> {
     return this.#inEachDir((dir) => dir.distrust())
   }
 

@@ -124,7 +124,7 @@ export class LogManager {
       logs,
       checkpoints,
       deleter: this.#deleter,
-      optionsIn: (dir, partition) => this.#openOptions(dir, partition),
+      logOptionsFor: (dir, partition) => this.#openOptions(dir, partition),
       onFailure,
       bytesPerSecond: options.moveBytesPerSecond ?? (() => Number.POSITIVE_INFINITY),
       onMoved: options.onChanged ?? (() => {}),

@@ -18,7 +18,7 @@ export interface LogMoverOptions {
   readonly logs: CurrentLogs
   readonly checkpoints: OffsetCheckpoints
   readonly deleter: LogDeleter
-  readonly optionsIn: (dir: LogDir, partition: PartitionName) => OpenLogOptions
+  readonly logOptionsFor: (dir: LogDir, partition: PartitionName) => OpenLogOptions
   readonly onFailure: (dir: LogDir, error: Error) => void
   /** The current value of `replica.alter.log.dirs.io.max.bytes.per.second`. */
   readonly bytesPerSecond: () => number
@@ -64,7 +64,7 @@ export class LogMover {
    * starts.
    */
   start(current: CurrentLog, dir: LogDir): void {
-    const { world, optionsIn, bytesPerSecond } = this.#options
+    const { world, logOptionsFor, bytesPerSecond } = this.#options
     const { log } = current
     const name = `${log.topic}-${log.partition}`
     const earlier = this.#moving.get(name)
@@ -75,7 +75,7 @@ export class LogMover {
     const unique = world.random.bytes(16).toString('hex')
     const futureDir = `${dir.path}/${suffixedDirName(log.topic, log.partition, unique, FUTURE_DIR_SUFFIX)}`
     const move = log.moveTo({
-      target: optionsIn(dir, log),
+      target: logOptionsFor(dir, log),
       futureDir,
       copied: async (bytes) => {
         const pauseMs = Math.floor((bytes * 1000) / bytesPerSecond())

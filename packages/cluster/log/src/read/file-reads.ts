@@ -63,7 +63,7 @@ export class FileReads {
   }
 
   #validate(batches: FoundBatches, segment: Segment, offset: number, areFilesStable: boolean): ReadResult {
-    const { bytes, baseOffset, nextOffset, cut, lease } = batches
+    const { bytes, baseOffset, nextOffset, reachedMaxBytes, lease } = batches
     if (bytes.length === 0) return emptyReadResult(offset, ErrorCode.NONE)
     const { end, fault, lastOffset } = validBatches(bytes, segment)
     if (fault !== null && areFilesStable) {
@@ -72,7 +72,7 @@ export class FileReads {
       )
     }
     if (fault === null || (areFilesStable && !this.#hasOtherReplica())) {
-      return found([bytes], bytes.length, baseOffset, nextOffset, cut, [lease])
+      return found([bytes], bytes.length, baseOffset, nextOffset, reachedMaxBytes, [lease])
     }
     if (end > 0) return found([bytes.subarray(0, end)], end, baseOffset, lastOffset + 1, true, [lease])
     lease.drop()

@@ -36,7 +36,7 @@ export interface FoundBatches {
   readonly baseOffset: number
   readonly nextOffset: number
   /** True if the next batch is below the offset limit but exceeds the byte limit. */
-  readonly cut: boolean
+  readonly reachedMaxBytes: boolean
   /** Retain this for as long as you use `bytes`. */
   readonly lease: ReadLease
 }
@@ -167,7 +167,7 @@ export class LogReader {
         }
         const lease = new ReadLease(memory)
         const cut = await this.#slice(file, buffer, lease, at, position, offset, maxBytes, limitOffset, minOneBatch)
-        return { ...cut, cut: cut.nextOffset < limitOffset && position + cut.bytes.length < size }
+        return { ...cut, reachedMaxBytes: cut.nextOffset < limitOffset && position + cut.bytes.length < size }
       }
       memory.release()
       if (position >= size || at === 0) return await endOfSegment()
@@ -214,7 +214,7 @@ export class LogReader {
     maxBytes: number,
     limitOffset: number,
     minOneBatch: boolean,
-  ): Promise<Omit<FoundBatches, 'cut'>> {
+  ): Promise<Omit<FoundBatches, 'reachedMaxBytes'>> {
     const firstSize = batchSizeInBytes(buffer, at)
     const baseOffset = batchBaseOffset(buffer, at)
     if (lastOffsetOf(buffer, at) >= limitOffset || (firstSize > maxBytes && !minOneBatch)) {

@@ -87,7 +87,7 @@ describe.each(['clean', 'unclean'])('after a %s stop', (stop) => {
 
   it('a deleted last segment invalidates the flush marker, even without checkpoints', async () => {
     const world = await stopped(stop)
-    await world.clock.drive((await start(world)).flushMarkers.promise(2))
+    await world.clock.drive((await start(world)).flushMarkers.write(2))
     world.sim.kill()
     deleteAll(world.sim, /12\.log$|offset-checkpoint$/)
     expect((await start(world)).flushMarkers.intactEpoch).toBe(-1)

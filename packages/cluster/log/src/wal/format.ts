@@ -79,7 +79,7 @@ function headerCrc(bytes: Buffer, at: number, lsn: number): number {
 /** A range of a WAL file that is not a valid entry. */
 export interface WalFault {
   /** The position in the WAL file. */
-  readonly at: number
+  readonly position: number
   /** The segment bytes that were lost, or null if the header is unreadable too. */
   readonly entry: Omit<WalEntry, 'chunks'> | null
   /** True if a part of the entry is absent, as after an interrupted write. False if its bytes are merely wrong. */
@@ -113,7 +113,7 @@ export function decodeWalFile(bytes: Buffer, baseLsn: number): DecodedWalFile {
     if (payload.length === length && crc32c(payload) === bytes.readUInt32BE(at + PAYLOAD_CRC_AT)) {
       entries.push({ markerId, position, length, chunks: [payload] })
     } else {
-      faults.push({ at, entry: { markerId, position, length }, isIncomplete: isIncomplete(bytes, at, end) })
+      faults.push({ position: at, entry: { markerId, position, length }, isIncomplete: isIncomplete(bytes, at, end) })
     }
   }
   // Trailing zeros are preallocated space.
@@ -130,7 +130,7 @@ function findHeader(bytes: Buffer, from: number, baseLsn: number): number {
 }
 
 function headerFault(bytes: Buffer, at: number): WalFault {
-  return { at, entry: null, isIncomplete: isIncomplete(bytes, at, at + HEADER_BYTES) }
+  return { position: at, entry: null, isIncomplete: isIncomplete(bytes, at, at + HEADER_BYTES) }
 }
 
 /** The range begins and ends with a sentinel, so a sector that never reached the disk leaves one of these traces. */

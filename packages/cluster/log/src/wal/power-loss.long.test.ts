@@ -161,7 +161,7 @@ const SCENARIOS = {
 async function record(world: TestWorld, scenario: (workload: Workload) => Promise<void>): Promise<Snapshot[]> {
   await formatLogDirs(world)
   const manager = await startLogManager(world, CONFIG, { walLimits: WAL_LIMITS })
-  await manager.flushMarkers.promise(BROKER_EPOCH)
+  await manager.flushMarkers.write(BROKER_EPOCH)
   const workload = new Workload(world, manager)
   for (const partition of [0, 1, 2]) await world.clock.drive(workload.create(partition))
   world.sim.latency = () => {

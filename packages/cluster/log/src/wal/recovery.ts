@@ -133,7 +133,7 @@ class WalRecovery {
     const name = segmentFileName(baseLsn, WAL_SUFFIX)
     const path = `${this.#walDir}/${name}`
     const { entries, faults, lastCommitStart, end } = decodeWalFile(await readExisting(disk, path), baseLsn)
-    const wasFlushed = ({ at }: WalFault): boolean => nextLsn !== null || at < lastCommitStart
+    const wasFlushed = ({ position: at }: WalFault): boolean => nextLsn !== null || at < lastCommitStart
     // The last commit may have been acknowledged too, unless a part of it never reached the disk.
     const isTorn = faults.some((fault) => !wasFlushed(fault) && fault.isIncomplete)
     const damage = isTorn ? faults.filter(wasFlushed) : faults
@@ -141,7 +141,7 @@ class WalRecovery {
     if (damage.length > 0 || (nextLsn !== null && baseLsn + end !== nextLsn)) {
       this.#damagedFiles.push(name)
       await this.#report(
-        `${path} is damaged at position ${damage[0]?.at ?? end}; it is kept as ${this.#quarantinePath(name)}`,
+        `${path} is damaged at position ${damage[0]?.position ?? end}; it is kept as ${this.#quarantinePath(name)}`,
       )
     }
     for (const entry of [...entries, ...faults.filter(wasFlushed).flatMap((fault) => fault.entry ?? [])]) {

@@ -26,7 +26,7 @@ async function setUp(partitions: number, walLimits: Partial<WalLimits> = {}, con
   const { sim, clock, random } = world
   await formatLogDirs(world)
   const manager = await startLogManager(world, config, { walLimits })
-  await manager.flushMarkers.promise(7)
+  await manager.flushMarkers.write(7)
   const topicId = randomUuid(random)
   const creating = Array.from({ length: partitions }, (_, index) => manager.create('t', index, topicId))
   const logs = await clock.drive(Promise.all(creating))

@@ -18,7 +18,7 @@ export async function mirroredPartition(
   const broker = {
     id: BROKER,
     clock: disk.clock,
-    betweenImages: (work: () => Promise<void>) => void work(),
+    runBetweenImages: (work: () => Promise<void>) => void work(),
     replicas: { truncateAsLeader: (_: unknown, truncate: (log: PartitionLog) => Promise<void>) => truncate(log) },
   }
   const defaults = { mirror: 'east', linkId: '1', from: 'east:9092', sourceClusterId: 'east', sourceTopicId: ZERO_UUID }

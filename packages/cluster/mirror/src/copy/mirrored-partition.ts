@@ -11,7 +11,7 @@ export class DivergenceError extends Error {
 }
 
 interface PartitionWorld extends Pick<MirrorWorld, 'logger'> {
-  readonly broker: Pick<MirrorBroker, 'betweenImages' | 'clock' | 'id'> & {
+  readonly broker: Pick<MirrorBroker, 'runBetweenImages' | 'clock' | 'id'> & {
     readonly replicas: Pick<MirrorBroker['replicas'], 'truncateAsLeader'>
   }
 }
@@ -103,7 +103,7 @@ export class MirroredPartition {
   truncate(truncate: (log: PartitionLog) => Promise<void>): Promise<void> {
     const { broker } = this.#world
     return new Promise((resolve, reject) => {
-      broker.betweenImages(async () => {
+      broker.runBetweenImages(async () => {
         const isAllowed = this.isLeader && this.#shouldCopy && this.partition.isReadOnly
         await (isAllowed ? broker.replicas.truncateAsLeader(this.partition, truncate) : Promise.resolve()).then(
           resolve,

@@ -48,8 +48,8 @@ export class SyncPass {
   }
 
   ownTopicStates(): [topic: string, topicState: MirrorTopicState][] {
-    const { marks } = configsOf(this.world)
-    return [...marks].filter(
+    const { topicStates } = configsOf(this.world)
+    return [...topicStates].filter(
       ([, { linkId, writableTopicId }]) => linkId === this.link.id && writableTopicId === undefined,
     )
   }

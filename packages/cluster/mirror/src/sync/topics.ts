@@ -86,7 +86,7 @@ export async function removeDeletedTopicStates(pass: SyncPass): Promise<void> {
     writableTopicId === undefined
       ? linkId === pass.link.id && topics.topic(name) === undefined
       : topics.topicById(writableTopicId) === undefined
-  await pass.writeTopicStates([...configsOf(pass.world).marks].filter(isDeleted).map(([name]) => [name, null]))
+  await pass.writeTopicStates([...configsOf(pass.world).topicStates].filter(isDeleted).map(([name]) => [name, null]))
 }
 
 /** The mirror state is written first, so that the topic is read-only from its creation. */
@@ -126,7 +126,7 @@ async function createMirrorTopics(
 
 /** A local topic that never held a record can become a mirror, because a client may have auto-created it. */
 async function checkAdoptable(pass: SyncPass, { name, partitions }: TopicInfo): Promise<void> {
-  const topicState = configsOf(pass.world).marks.get(name)
+  const topicState = configsOf(pass.world).topicStates.get(name)
   if (topicState !== undefined && topicState.writableTopicId === undefined)
     throw new Error(`it belongs to the mirror ${topicState.mirror}`)
   if (pass.world.broker.metadata.image.topics.topic(name) === undefined) return

@@ -7,7 +7,7 @@ export interface DevOptions {
   /** 0 means any free port. */
   readonly kafkaPort: number
   /** The replication factor, also of internal topics. Default: 1. */
-  readonly copies?: number
+  readonly replicationFactor?: number
   /** Overrides for server.properties. */
   readonly config?: Readonly<Record<string, string>>
 }
@@ -18,9 +18,14 @@ export const DEV_TIERING: Readonly<Record<string, string>> = {
   'remote.log.manager.task.interval.ms': '1000',
 }
 
-export function devProperties({ logDir, kafkaPort, copies = 1, config = {} }: DevOptions): Map<string, string> {
+export function devProperties({
+  logDir,
+  kafkaPort,
+  replicationFactor = 1,
+  config = {},
+}: DevOptions): Map<string, string> {
   // Writes survive the loss of one broker.
-  const minIsr = String(copies < 3 ? 1 : 2)
+  const minIsr = String(replicationFactor < 3 ? 1 : 2)
   const controllerPort = kafkaPort === CONTROLLER_PORT ? CONTROLLER_PORT + 1 : CONTROLLER_PORT
   return new Map(
     Object.entries({
@@ -31,13 +36,13 @@ export function devProperties({ logDir, kafkaPort, copies = 1, config = {} }: De
       listeners: `PLAINTEXT://127.0.0.1:${kafkaPort},CONTROLLER://127.0.0.1:${controllerPort}`,
       'controller.listener.names': 'CONTROLLER',
       'controller.quorum.bootstrap.servers': `127.0.0.1:${controllerPort}`,
-      'default.replication.factor': String(copies),
-      'offsets.topic.replication.factor': String(copies),
+      'default.replication.factor': String(replicationFactor),
+      'offsets.topic.replication.factor': String(replicationFactor),
       'offsets.topic.num.partitions': '1',
-      'transaction.state.log.replication.factor': String(copies),
+      'transaction.state.log.replication.factor': String(replicationFactor),
       'transaction.state.log.min.isr': minIsr,
       'transaction.state.log.num.partitions': '1',
-      'share.coordinator.state.topic.replication.factor': String(copies),
+      'share.coordinator.state.topic.replication.factor': String(replicationFactor),
       'share.coordinator.state.topic.min.isr': minIsr,
       'share.coordinator.state.topic.num.partitions': '1',
       // Kafka waits three seconds for more members before the first rebalance.

@@ -187,7 +187,7 @@ export class NodeBroker {
 
 /** Flush markers matter only for elections between several replicas. A single node starts faster without them. */
 async function writeFlushMarkers({ metadata, replicas, brokerEpoch }: Broker): Promise<void> {
-  if (metadata.newest.cluster.brokers.size > 1) await replicas.logs.flushMarkers.promise(brokerEpoch)
+  if (metadata.newest.cluster.brokers.size > 1) await replicas.logs.flushMarkers.write(brokerEpoch)
 }
 
 async function openLogs(

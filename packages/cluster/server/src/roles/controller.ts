@@ -77,7 +77,7 @@ export async function openController(
     activeController: () => terms.active,
     quorum,
     image: () => loader.image,
-    heardFrom: (nodeId, connection) => failureDetector.heardFrom(nodeId, connection),
+    onNodeContact: (nodeId, connection) => failureDetector.onNodeContact(nodeId, connection),
     configs: new ConfigResolver(() => ({
       dynamicBroker: configsOf(String(config.nodeId)),
       dynamicDefault: configsOf(''),

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import { SummaryThreads } from './summary-threads.ts'
 
 const RULES: SummaryRules = {
-  where: 'orders-0',
+  partitionLabel: 'orders-0',
   fromClient: true,
   needsKeys: false,
   createTime: true,

@@ -13,7 +13,7 @@ import { RecordCursor } from './record-cursor.ts'
 /** A log's validation rules. */
 export interface SummaryRules {
   /** `topic-partition`, for error messages. */
-  readonly where: string
+  readonly partitionLabel: string
   readonly fromClient: boolean
   readonly needsKeys: boolean
   /** True for CreateTime, where producer timestamps must be within the limits around `nowMs`. */
@@ -98,7 +98,10 @@ export function summarizeRecords(
     }
     if (needsKeys && cursor.keyLength < 0) {
       if (++invalidCount <= MAX_RECORD_ERRORS) {
-        addRecordError(errors, `Compacted topic cannot accept message without key in topic partition ${rules.where}`)
+        addRecordError(
+          errors,
+          `Compacted topic cannot accept message without key in topic partition ${rules.partitionLabel}`,
+        )
       }
     } else if (createTime && timestamp !== NO_TIMESTAMP) {
       if (timestamp < earliest || timestamp > latest) {

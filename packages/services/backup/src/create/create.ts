@@ -38,8 +38,8 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
     const clusters = `a backup of the cluster ${previous.clusterId}, and this is ${clusterId}`
     throw new BackupError(`${archive.url} has ${clusters}. Use another prefix`)
   }
-  const { marks } = await kafka.admin().mirrors.stored().catch(ignoreUnreadableMarks)
-  if ([...marks.values()].some((mark) => mark.isRestore && mark.writableTopicId === undefined)) {
+  const { topicStates } = await kafka.admin().mirrors.stored().catch(ignoreUnreadableMarks)
+  if ([...topicStates.values()].some((mark) => mark.isRestore && mark.writableTopicId === undefined)) {
     throw new BackupError('a restore into this cluster is not complete. Finish it, or run: ottla backup cancel')
   }
   const warnings: string[] = []
@@ -94,8 +94,8 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
 }
 
 /** A backup does not need the permission to read the configs of brokers. */
-function ignoreUnreadableMarks(error: unknown): { marks: Map<string, never> } {
-  if (error instanceof KafkaError && !error.retriable) return { marks: new Map<string, never>() }
+function ignoreUnreadableMarks(error: unknown): { topicStates: Map<string, never> } {
+  if (error instanceof KafkaError && !error.retriable) return { topicStates: new Map<string, never>() }
   throw error
 }
 

@@ -26,7 +26,7 @@ export interface Attempt {
 }
 
 export class PartitionBackup {
-  readonly at: TopicPartition
+  readonly topicPartition: TopicPartition
   /** The next offset to copy. */
   end: number
   /** The copy has no gap from this offset on. */
@@ -40,7 +40,7 @@ export class PartitionBackup {
 
   constructor(attempt: Attempt, at: TopicPartition, start: number, mayHaveHoles: boolean) {
     this.#attempt = attempt
-    this.at = at
+    this.topicPartition = at
     this.start = start
     this.end = start
     this.#mayHaveHoles = mayHaveHoles
@@ -53,7 +53,7 @@ export class PartitionBackup {
   async continueAfter(before: SavedPartition, sourceEnd: number, mayLackTombstones: boolean): Promise<void> {
     if (sourceEnd < before.end || !(await this.#matchesLastBatch(before, sourceEnd))) {
       this.#attempt.warn(
-        `partition ${partitionName(this.at)} has lost records since the previous run, and is copied anew`,
+        `partition ${partitionName(this.topicPartition)} has lost records since the previous run, and is copied anew`,
       )
     } else if (mayLackTombstones && sourceEnd > before.end) {
       this.#base = 'recopied'
@@ -126,7 +126,7 @@ export class PartitionBackup {
   async #fetch(offset: number, end: number, maxBytes?: number): Promise<readonly Buffer[] | null> {
     try {
       const range = { offset, end, mayHaveHoles: this.#mayHaveHoles, maxBytes }
-      return await fetchFrom(this.#attempt.kafka, this.at, range)
+      return await fetchFrom(this.#attempt.kafka, this.topicPartition, range)
     } catch (error) {
       if (hasCode(error, 'OFFSET_OUT_OF_RANGE')) return null
       throw error
@@ -134,15 +134,19 @@ export class PartitionBackup {
   }
 
   async #logStartAfter(offset: number): Promise<number> {
-    const start = (await listOffsets(this.#attempt.kafka, [this.at], 'start')).get(partitionName(this.at))!
+    const start = (await listOffsets(this.#attempt.kafka, [this.topicPartition], 'start')).get(
+      partitionName(this.topicPartition),
+    )!
     if (start > offset) return start
-    throw new BackupError(`partition ${partitionName(this.at)} has lost records during the backup. Run it again`)
+    throw new BackupError(
+      `partition ${partitionName(this.topicPartition)} has lost records during the backup. Run it again`,
+    )
   }
 
   #skipTo(start: number): void {
     // Kafka Streams deletes these records as soon as it has read them.
-    if (!topicPolicy(this.at.topic).isPurged) {
-      const offsets = `the offsets ${this.end} to ${start - 1} of partition ${partitionName(this.at)}`
+    if (!topicPolicy(this.topicPartition.topic).isPurged) {
+      const offsets = `the offsets ${this.end} to ${start - 1} of partition ${partitionName(this.topicPartition)}`
       this.#attempt.warn(`the cluster has deleted ${offsets} before they were copied. Back up more often`)
     }
     this.start = start
@@ -156,7 +160,7 @@ export class PartitionBackup {
     const { archive, prefix } = this.#attempt
     const from = this.end
     const to = batchNextOffset(last, 0)
-    const key = `${prefix}${topicFolder(this.at.topic)}/${this.at.partition}/${zeroPad(from, 20)}`
+    const key = `${prefix}${topicFolder(this.topicPartition.topic)}/${this.topicPartition.partition}/${zeroPad(from, 20)}`
     const bytes = Buffer.concat(batches)
     await archive.put(key, bytes)
     const markers = new Map<string, Marker>()

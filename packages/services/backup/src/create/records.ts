@@ -56,18 +56,20 @@ export class RecordsBackup {
       }
       await sleep(clock, MARKER_DELAY_MS)
       await this.#copy('newest records', topics, 1)
-      const truncated = this.#copiesOf(topics).find(({ at, start }) => start > starts.get(partitionName(at))!)
+      const truncated = this.#copiesOf(topics).find(
+        ({ topicPartition, start }) => start > starts.get(partitionName(topicPartition))!,
+      )
       if (truncated !== undefined && tries < MAX_CUT_ATTEMPTS) continue
       if (truncated !== undefined)
         warn(
-          `partition ${partitionName(truncated.at)} is deleted faster than it is copied. A group may miss records after a restore`,
+          `partition ${partitionName(truncated.topicPartition)} is deleted faster than it is copied. A group may miss records after a restore`,
         )
       await this.#checkNotRecreated(topics)
       const saved = topics.map(
         (topic): SavedTopic => ({
           ...topic,
           partitions: this.#copiesOf([topic]).map((copy) =>
-            copy.saved(starts.get(partitionName(copy.at))!, cuts.get(partitionName(copy.at))!),
+            copy.saved(starts.get(partitionName(copy.topicPartition))!, cuts.get(partitionName(copy.topicPartition))!),
           ),
         }),
       )
@@ -80,25 +82,35 @@ export class RecordsBackup {
     const { kafka } = this.#attempt
     const topics = await sourceTopics(kafka, this.#isIncluded)
     const added = topics.flatMap((topic) =>
-      topic.partitions.flatMap((at) => (this.#copies.has(topic.id + partitionName(at)) ? [] : { topic, at })),
+      topic.partitions.flatMap((topicPartition) =>
+        this.#copies.has(topic.id + partitionName(topicPartition)) ? [] : { topic, topicPartition },
+      ),
     )
-    const partitions = added.map(({ at }) => at)
+    const partitions = added.map(({ topicPartition }) => topicPartition)
     const starts = await listOffsets(kafka, partitions, 'start')
     const ends = await listOffsets(kafka, partitions, 'end')
     const previousTopics = new Map(this.#previous?.topics.map((topic) => [topic.id + topic.name, topic]))
     const ageMs = kafka.engine.world.clock.now() - (this.#previous?.atMs ?? 0)
-    await forEachConcurrently(added, CONCURRENCY, async ({ topic, at }) => {
-      const copy = new PartitionBackup(this.#attempt, at, starts.get(partitionName(at))!, isCompacted(topic))
-      const before = previousTopics.get(topic.id + topic.name)?.partitions[at.partition]
+    await forEachConcurrently(added, CONCURRENCY, async ({ topic, topicPartition }) => {
+      const copy = new PartitionBackup(
+        this.#attempt,
+        topicPartition,
+        starts.get(partitionName(topicPartition))!,
+        isCompacted(topic),
+      )
+      const before = previousTopics.get(topic.id + topic.name)?.partitions[topicPartition.partition]
       const mayLackTombstones = isCompacted(topic) && !(ageMs < Number(topic.configs['delete.retention.ms']))
-      if (before !== undefined) await copy.continueAfter(before, ends.get(partitionName(at))!, mayLackTombstones)
-      this.#copies.set(topic.id + partitionName(at), copy)
+      if (before !== undefined)
+        await copy.continueAfter(before, ends.get(partitionName(topicPartition))!, mayLackTombstones)
+      this.#copies.set(topic.id + partitionName(topicPartition), copy)
     })
     return topics
   }
 
   #copiesOf(topics: readonly SourceTopic[]): PartitionBackup[] {
-    return topics.flatMap(({ id, partitions }) => partitions.map((at) => this.#copies.get(id + partitionName(at))!))
+    return topics.flatMap(({ id, partitions }) =>
+      partitions.map((topicPartition) => this.#copies.get(id + partitionName(topicPartition))!),
+    )
   }
 
   /** Copies the partitions that have at least `minimum` new offsets. */
@@ -108,14 +120,16 @@ export class RecordsBackup {
       topics.flatMap(({ partitions }) => partitions),
       'end',
     )
-    const lagOf = (copy: PartitionBackup): number => ends.get(partitionName(copy.at))! - copy.end
-    const isPurged = ({ at }: PartitionBackup): number => Number(topicPolicy(at.topic).isPurged)
+    const lagOf = (copy: PartitionBackup): number => ends.get(partitionName(copy.topicPartition))! - copy.end
+    const isPurged = ({ topicPartition }: PartitionBackup): number => Number(topicPolicy(topicPartition.topic).isPurged)
     const due = this.#copiesOf(topics)
       .filter((copy) => lagOf(copy) >= minimum)
       .sort((a, b) => isPurged(b) - isPurged(a))
     if (due.length === 0) return
     const advance = startStep(this.#observer, step, sum(due.map(lagOf)))
-    await forEachConcurrently(due, CONCURRENCY, (copy) => copy.copyTo(ends.get(partitionName(copy.at))!, advance))
+    await forEachConcurrently(due, CONCURRENCY, (copy) =>
+      copy.copyTo(ends.get(partitionName(copy.topicPartition))!, advance),
+    )
   }
 
   /** Fetch requests address topics by name, so they would not notice a recreated topic. */

@@ -97,7 +97,7 @@ it('a restore interrupted after any request resumes, even if the backup has gain
       () => true,
       () => false,
     )
-    const hasBegun = (await site.run(target.kafka.admin().mirrors.stored())).marks.size > 0
+    const hasBegun = (await site.run(target.kafka.admin().mirrors.stored())).topicStates.size > 0
     if (hasBegun) for (const [key, bytes] of newer) site.bucket.objects.set(key, bytes)
     expect(await site.restore(target.kafka)).toMatchObject({ topics: 2 })
     await expectRestored(site, target.kafka)
@@ -186,7 +186,7 @@ it('a broker appends batches at their offsets only for the restore of the topic,
   const { kafka } = await site.newCluster(1, OPEN_ACLS)
   site.bucket.fault = (_, key) => (key.startsWith('records/') ? 'fail' : undefined)
   await site.restore(kafka).catch(() => {})
-  const { linkId } = (await site.run(kafka.admin().mirrors.stored())).marks.get('orders')!
+  const { linkId } = (await site.run(kafka.admin().mirrors.stored())).topicStates.get('orders')!
   const send = async (to: Kafka, id: string, requiredEnd: number, records: Buffer): Promise<number> => {
     const data = Buffer.concat([Buffer.alloc(8), Buffer.from(id)])
     writeInt64(data, 0, requiredEnd)

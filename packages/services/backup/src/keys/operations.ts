@@ -124,7 +124,7 @@ async function erase(
 
 async function isSourceOrRestored(kafka: Kafka, sourceId: string): Promise<boolean> {
   if ((await kafka.admin().cluster.describe()).clusterId === sourceId) return true
-  const { marks } = await kafka.admin().mirrors.stored()
-  const restored = [...marks.values()].filter((mark) => mark.isRestore && mark.sourceClusterId === sourceId)
+  const { topicStates } = await kafka.admin().mirrors.stored()
+  const restored = [...topicStates.values()].filter((mark) => mark.isRestore && mark.sourceClusterId === sourceId)
   return restored.length > 0 && restored.every(({ writableTopicId }) => writableTopicId !== undefined)
 }

@@ -13,21 +13,21 @@ const PROPAGATION_TIMEOUT_MS = 30_000
 
 /** The marks of restores by topic, without those of topics that were deleted after their restore. */
 export async function readRestoreMarks(kafka: Kafka): Promise<Map<string, MirrorTopicState>> {
-  const { marks } = await kafka.admin().mirrors.stored()
+  const { topicStates } = await kafka.admin().mirrors.stored()
   const ids = new Set<string>((await kafka.admin().topics.list()).map(({ id }) => id))
   return new Map(
-    [...marks].filter(([, { isRestore, writableTopicId: id }]) => isRestore && (id === undefined || ids.has(id))),
+    [...topicStates].filter(([, { isRestore, writableTopicId: id }]) => isRestore && (id === undefined || ids.has(id))),
   )
 }
 
 /** Resolves once the marks have propagated to all brokers. A null mark is deleted. */
 export async function writeMarks(
   kafka: Kafka,
-  marks: readonly (readonly [string, MirrorTopicState | null])[],
+  topicStates: readonly (readonly [string, MirrorTopicState | null])[],
 ): Promise<void> {
   const { configs, mirrors } = kafka.admin()
-  for (let at = 0; at < marks.length; at += MARKS_PER_REQUEST) {
-    const batch = marks
+  for (let at = 0; at < topicStates.length; at += MARKS_PER_REQUEST) {
+    const batch = topicStates
       .slice(at, at + MARKS_PER_REQUEST)
       .map(([topic, mark]) => [MIRROR_TOPIC_PREFIX + topic, mark === null ? undefined : JSON.stringify(mark)] as const)
     const set = Object.fromEntries(batch.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])))
@@ -59,10 +59,10 @@ async function awaitPropagation(kafka: Kafka, key: string, value: string | undef
 
 /** Deletes the topics of a restore that is not complete. Resolves to their names. Throws a KafkaError. */
 export async function cancelRestore(kafka: Kafka): Promise<string[]> {
-  const marks = await readRestoreMarks(kafka)
-  const names = [...marks].flatMap(([name, { writableTopicId }]) => (writableTopicId === undefined ? name : []))
+  const topicStates = await readRestoreMarks(kafka)
+  const names = [...topicStates].flatMap(([name, { writableTopicId }]) => (writableTopicId === undefined ? name : []))
   if (names.length === 0) return []
-  if (names.length < marks.size)
+  if (names.length < topicStates.size)
     throw new BackupError('this restore is complete except for its last step. Run it again')
   const { failed } = await partial(kafka.admin().topics.delete(names))
   for (const error of failed.values()) if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error

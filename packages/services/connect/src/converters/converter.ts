@@ -19,7 +19,7 @@ export interface Converter {
 
 export interface ConverterType extends Plugin {
   /** Restricts how the plugin list presents the converter. Default: for both records and headers. */
-  readonly only?: 'records' | 'headers'
+  readonly restrictedTo?: 'records' | 'headers'
   /** `part` specifies whether the converter handles keys or values. */
-  readonly make: (props: Props, part: 'key' | 'value') => Converter
+  readonly create: (props: Props, part: 'key' | 'value') => Converter
 }

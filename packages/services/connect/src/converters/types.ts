@@ -38,7 +38,7 @@ const simple = (name: string, converter: Converter): ConverterType => ({
   class: `org.apache.kafka.connect.${name}`,
   config: {},
   otherSettings: [TYPE, JSON_ONLY_SETTINGS],
-  make: () => converter,
+  create: () => converter,
 })
 
 const int64 = numberConverter(
@@ -53,7 +53,7 @@ export const converters: readonly ConverterType[] = [
     class: 'org.apache.kafka.connect.json.JsonConverter',
     config: jsonConfig,
     otherSettings: [TYPE, noEffect('The cache has a fixed size.', ['schemas.cache.size'])],
-    make: (props) => {
+    create: (props) => {
       const config = readConfig(jsonConfig, props)
       return new JsonConverter({
         schemas: config['schemas.enable'],
@@ -63,7 +63,10 @@ export const converters: readonly ConverterType[] = [
       })
     },
   },
-  ...[avroConverter, jsonSchemaConverter, protobufConverter].map((one) => ({ ...one, only: 'records' as const })),
+  ...[avroConverter, jsonSchemaConverter, protobufConverter].map((one) => ({
+    ...one,
+    restrictedTo: 'records' as const,
+  })),
   {
     ...simple('storage.StringConverter', stringConverter),
     otherSettings: [
@@ -72,7 +75,7 @@ export const converters: readonly ConverterType[] = [
       refused('Strings are in UTF-8. Use ByteArrayConverter for others.', ['*.encoding'], ['UTF-8', 'UTF8']),
     ],
   },
-  { ...simple('storage.SimpleHeaderConverter', headerConverter), only: 'headers' },
+  { ...simple('storage.SimpleHeaderConverter', headerConverter), restrictedTo: 'headers' },
   simple('converters.ByteArrayConverter', bytesConverter),
   simple('converters.LongConverter', int64),
   simple('converters.IntegerConverter', number('int32', 4, 'writeInt32BE', 'readInt32BE')),
@@ -117,5 +120,5 @@ export function converterOf(name: string, setting: string, props: Props): Conver
     const known = converters.map((one) => shortName(one.class)).join(', ')
     throw new ConfigError(`Class ${name} could not be found. Known converters: ${known}`)
   }
-  return type.make(withPrefix(props, `${setting}.`), setting === 'key.converter' ? 'key' : 'value')
+  return type.create(withPrefix(props, `${setting}.`), setting === 'key.converter' ? 'key' : 'value')
 }

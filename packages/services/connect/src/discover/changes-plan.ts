@@ -62,16 +62,16 @@ export function planForChanges({ kind, name: database, connection }: DatabaseAdd
         'database.server.id': String(1_000_000 + (crc32(name) % 1_000_000_000)),
         'include.schema.changes': 'false',
       }
-  const afterwards = `The database keeps its log for this connector. After you delete it, run: SELECT pg_drop_replication_slot('${slot}')`
+  const cleanupAdvice = `The database keeps its log for this connector. After you delete it, run: SELECT pg_drop_replication_slot('${slot}')`
   const password = connection['connection.password']
   return {
     name,
     topics,
-    says: tables.map(
+    summary: tables.map(
       (table, at) =>
         `table ${table.name} → topic ${topics[at]}   all rows, and then every change. A deleted row is a record without a value`,
     ),
-    ...(isPostgres ? { afterwards } : {}),
+    ...(isPostgres ? { cleanupAdvice } : {}),
     config: {
       ...databaseProps,
       'database.hostname': hostname,

@@ -39,7 +39,7 @@ function planForRows(location: DatabaseAddress, tables: readonly Table[]): reado
     return {
       name: tables.length > 1 && groups.size === 1 ? safeName(location.name) : topics[0]!,
       topics,
-      says: group.map(({ name }, at) => `table ${name} → topic ${topics[at]}   ${reading.says}${more}`),
+      summary: group.map(({ name }, at) => `table ${name} → topic ${topics[at]}   ${reading.summary}${more}`),
       config: {
         'connector.class': 'io.confluent.connect.jdbc.JdbcSourceConnector',
         ...location.connection,
@@ -71,11 +71,11 @@ function planForTopics(
       )
     }
     const keys = table.columns.filter(({ isKey }) => isKey).map((column) => column.name)
-    const { says, settings } = chooseWriteStrategy(keys, formats?.get(topic))
+    const { summary, settings } = chooseWriteStrategy(keys, formats?.get(topic))
     return {
       name: safeName(`${topic}-to-${location.name}`),
       topics: [],
-      says: [`topic ${topic} → table ${name}   ${says}. Fields without a column are left out`],
+      summary: [`topic ${topic} → table ${name}   ${summary}. Fields without a column are left out`],
       config: {
         'connector.class': 'io.confluent.connect.jdbc.JdbcSinkConnector',
         ...location.connection,

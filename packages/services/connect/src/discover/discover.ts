@@ -44,7 +44,7 @@ async function planForFile(file: string, options: PlanOptions): Promise<Plan> {
     return {
       name: `${safeName(topics[0]!)}-to-${name}`,
       topics: [],
-      says: topics.map((topic) => `topic ${topic} → ${file}   a line for each record`),
+      summary: topics.map((topic) => `topic ${topic} → ${file}   a line for each record`),
       config: {
         'connector.class': 'org.apache.kafka.connect.file.FileStreamSinkConnector',
         topics: topics.join(','),
@@ -59,7 +59,7 @@ async function planForFile(file: string, options: PlanOptions): Promise<Plan> {
   return {
     name,
     topics: [name],
-    says: [`${file} → topic ${name}   a record for each line, also for new ones`],
+    summary: [`${file} → topic ${name}   a record for each line, also for new ones`],
     config: { 'connector.class': 'org.apache.kafka.connect.file.FileStreamSourceConnector', topic: name, ...common },
   }
 }

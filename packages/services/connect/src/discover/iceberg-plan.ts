@@ -29,8 +29,8 @@ export async function planForIceberg(
     return {
       name: `${safeName(topic)}-to-iceberg`,
       topics: [],
-      says: [`topic ${topic} → Iceberg table ${table}   a new row for each ${row}, exactly once`],
-      ...(warning !== null && at === 0 && { afterwards: warning }),
+      summary: [`topic ${topic} → Iceberg table ${table}   a new row for each ${row}, exactly once`],
+      ...(warning !== null && at === 0 && { cleanupAdvice: warning }),
       config: {
         'connector.class': 'org.apache.iceberg.connect.IcebergSinkConnector',
         topics: topic,

@@ -18,7 +18,7 @@ export async function planForMongoDb(uri: string, { topics, tables, formats }: P
     return topics.map((topic, at) => ({
       name: safeName(`${topic}-to-${database}`),
       topics: [],
-      says: [
+      summary: [
         `topic ${topic} → collection ${tables[at] ?? topic}   a document for each record. A record with an _id replaces its document`,
       ],
       config: {
@@ -42,7 +42,7 @@ export async function planForMongoDb(uri: string, { topics, tables, formats }: P
     return {
       name: topic,
       topics: [topic],
-      says: [
+      summary: [
         `collection ${name} → topic ${topic}   all documents, and then every change. A deleted document is a record without a value`,
       ],
       config: {

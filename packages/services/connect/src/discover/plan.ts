@@ -6,11 +6,11 @@ export interface Plan {
   readonly name: string
   readonly config: Props
   /** Describes the data flow to the user. */
-  readonly says: readonly string[]
+  readonly summary: readonly string[]
   /** The topics that the connector writes. */
   readonly topics: readonly string[]
   /** Cleanup advice for when the connector is deleted. */
-  readonly afterwards?: string
+  readonly cleanupAdvice?: string
 }
 
 export interface PlanOptions {

@@ -5,7 +5,7 @@ import type { Table } from './tables.ts'
 export interface ReadStrategy {
   readonly settings: Props
   /** Tells the user which rows become records. */
-  readonly says: string
+  readonly summary: string
 }
 
 const COLUMN_NAME_PATTERNS = {
@@ -24,7 +24,7 @@ export function chooseReadStrategy(table: Table): ReadStrategy {
   const key = keySettings(keys.map(({ name }) => name))
   if (times.length > 0) {
     return {
-      says: `new and changed rows, found by ${[...times, ...(number === null ? [] : [number])].join(' and ')}. Deleted rows are not seen`,
+      summary: `new and changed rows, found by ${[...times, ...(number === null ? [] : [number])].join(' and ')}. Deleted rows are not seen`,
       settings: {
         mode: number === null ? 'timestamp' : 'timestamp+incrementing',
         'timestamp.column.name': times.join(','),
@@ -38,12 +38,12 @@ export function chooseReadStrategy(table: Table): ReadStrategy {
   }
   if (number !== null) {
     return {
-      says: `new rows, found by ${number}. Changed and deleted rows are not seen: that needs a column with the time of the last change, such as updated_at`,
+      summary: `new rows, found by ${number}. Changed and deleted rows are not seen: that needs a column with the time of the last change, such as updated_at`,
       settings: { mode: 'incrementing', ...incrementing, ...poll, ...key },
     }
   }
   return {
-    says: 'all rows again each hour, because no column shows which ones are new',
+    summary: 'all rows again each hour, because no column shows which ones are new',
     settings: { mode: 'bulk', 'poll.interval.ms': String(BULK_POLL_INTERVAL_MS), ...key },
   }
 }

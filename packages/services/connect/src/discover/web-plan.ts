@@ -28,7 +28,7 @@ export async function planForWeb(address: string, options: PlanOptions): Promise
   return {
     name: safeName(`${topics[0]}-to-${url.host.replace(':', '-')}`),
     topics: [],
-    says: topics.map((topic) =>
+    summary: topics.map((topic) =>
       isSearch
         ? `topic ${topic} → the search engine at ${url.host}   a document for each key`
         : `topic ${topic} → ${url.href}   each record with a POST request`,

@@ -12,8 +12,11 @@ const UNWRAP = {
   'delete.tombstone.handling.mode': 'delete-to-tombstone',
 }
 
-/** `keys` are the primary key columns. `says` is shown to the user. */
-export function chooseWriteStrategy(keys: readonly string[], format?: TopicFormat): { says: string; settings: Props } {
+/** `keys` are the primary key columns. `summary` is shown to the user. */
+export function chooseWriteStrategy(
+  keys: readonly string[],
+  format?: TopicFormat,
+): { summary: string; settings: Props } {
   const { keyFields = [], isKeyPrimitive = true, hasChanges = false } = format ?? {}
   const isInKey = keyFields === 'primary key' || keys.every((name) => keyFields.includes(name))
   const deletes = isInKey && (isKeyPrimitive ? keys.length === 1 : keys.length > 0)
@@ -30,7 +33,7 @@ export function chooseWriteStrategy(keys: readonly string[], format?: TopicForma
     ...(deletes ? format!.key : { 'key.converter': STRING_CONVERTER }),
     ...(hasSchemas(format?.value) || keyFields === 'primary key' ? format!.value : PLAIN_JSON),
   }
-  return { says: summarize(keys, deletes), settings }
+  return { summary: summarize(keys, deletes), settings }
 }
 
 function summarize(keys: readonly string[], deletes: boolean): string {

@@ -24,7 +24,7 @@ export interface WorkerGroupOptions {
     readonly rebalanceTimeoutMs: number
   }
   /** Authenticates group members. If null, all members are trusted. */
-  readonly proofs: PeerAuthenticator | null
+  readonly peerAuthenticator: PeerAuthenticator | null
   /** The REST API of this worker. */
   readonly url: string
   /** All connectors and tasks, from the newest configurations. */
@@ -51,7 +51,7 @@ export class WorkerGroup implements RebalanceHandler {
       clientRack: '',
       lane: `connect ${options.groupId}`,
     }
-    this.#group = new PeerGroup(options.kafka.engine, { ...member, ...options.times }, this, options.proofs)
+    this.#group = new PeerGroup(options.kafka.engine, { ...member, ...options.times }, this, options.peerAuthenticator)
   }
 
   /** Why this worker has no assignment. null if it has one. */

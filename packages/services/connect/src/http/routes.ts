@@ -178,11 +178,11 @@ const pluginRoutes: readonly Route[] = [
         ...found,
         ...others(
           'converter',
-          converters.filter(({ only }) => only !== 'headers'),
+          converters.filter(({ restrictedTo }) => restrictedTo !== 'headers'),
         ),
         ...others(
           'header_converter',
-          converters.filter(({ only }) => only !== 'records'),
+          converters.filter(({ restrictedTo }) => restrictedTo !== 'records'),
         ),
         ...others('transformation', transformations),
         ...others('predicate', predicates),

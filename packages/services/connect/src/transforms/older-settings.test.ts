@@ -8,7 +8,7 @@ import { transformations } from './index.ts'
 
 function changed(name: string, props: Props, value: Data): unknown {
   const record = { topic: 'a', partition: null, timestamp: null, headers: [], key: NOTHING, value }
-  const result = findPlugin(transformations, name)!.make(props, silentLogger)(record)
+  const result = findPlugin(transformations, name)!.create(props, silentLogger)(record)
   return result === null ? 'dropped' : result.value.value
 }
 

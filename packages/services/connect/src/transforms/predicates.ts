@@ -9,7 +9,7 @@ import type { ConnectRecord } from '../record.ts'
 export type Predicate = (record: ConnectRecord) => boolean
 
 export interface PredicateType extends Plugin {
-  readonly make: (props: Props) => Predicate
+  readonly create: (props: Props) => Predicate
 }
 
 function predicate<D extends ConfigDef>(
@@ -18,7 +18,7 @@ function predicate<D extends ConfigDef>(
   make: (config: Config<D>) => Predicate,
 ): PredicateType {
   const type = `org.apache.kafka.connect.transforms.predicates.${name}`
-  return { class: type, config, make: (props) => make(readConfig(config, props)) }
+  return { class: type, config, create: (props) => make(readConfig(config, props)) }
 }
 
 export const predicates: readonly PredicateType[] = [

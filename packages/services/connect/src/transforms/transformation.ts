@@ -9,7 +9,7 @@ import type { ConnectRecord } from '../record.ts'
 export type Transform = <R extends ConnectRecord>(record: R) => R | null
 
 export interface TransformationType extends Plugin {
-  readonly make: (props: Props, logger: Logger) => Transform
+  readonly create: (props: Props, logger: Logger) => Transform
 }
 
 const PACKAGE = 'org.apache.kafka.connect.transforms'
@@ -19,7 +19,7 @@ export function recordTransformation<D extends ConfigDef>(
   config: D,
   make: (config: Config<D>) => Transform,
 ): TransformationType {
-  return { class: `${PACKAGE}.${name}`, config, make: (props) => make(readConfig(config, props)) }
+  return { class: `${PACKAGE}.${name}`, config, create: (props) => make(readConfig(config, props)) }
 }
 
 /** Two types: `$Key` changes the keys of records, and `$Value` their values. */

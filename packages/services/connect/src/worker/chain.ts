@@ -12,7 +12,7 @@ import { parseAliases } from './sections.ts'
 import { StageError } from './tolerance.ts'
 
 interface Type<T> extends Plugin {
-  readonly make: (props: Props, logger: Logger) => T
+  readonly create: (props: Props, logger: Logger) => T
 }
 
 /** Throws a ConfigError. The returned transform throws a StageError. */
@@ -62,7 +62,7 @@ export function createPredicate(props: Props, name: string): Predicate {
 function instantiate<T>(types: readonly Type<T>[], props: Props, prefix: string, logger: Logger): T {
   const type = typeOf(types, props, prefix)
   try {
-    return type.make(withPrefix(props, prefix), logger)
+    return type.create(withPrefix(props, prefix), logger)
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     throw new ConfigError(`${prefix}*: ${error.message}`)

@@ -22,7 +22,7 @@ export interface StoredConnector {
 export type Request = Extract<ConfigRecord, { type: 'restart' | 'restart-task' | 'log-level' }>
 
 export class ConfigStore {
-  readonly proofs: PeerAuthenticator
+  readonly peerAuthenticator: PeerAuthenticator
   readonly #connectors = new Map<string, StoredConnector>()
   /** Task configurations that wait for their commit. */
   readonly #uncommittedTasks = new Map<string, Map<number, Props>>()
@@ -33,7 +33,7 @@ export class ConfigStore {
   offset = 0
 
   private constructor(onChange: (request: Request | null) => void) {
-    this.proofs = new PeerAuthenticator({
+    this.peerAuthenticator = new PeerAuthenticator({
       write: (hashes) => this.write(...hashes.map((hash) => ({ type: 'proof' as const, hash }))),
       catchUp: () => this.catchUp(),
     })
@@ -106,7 +106,7 @@ export class ConfigStore {
         this.#change(record.connector, { targetState: record.state ?? 'STARTED' })
         break
       case 'proof':
-        this.proofs.add(record.hash)
+        this.peerAuthenticator.add(record.hash)
         return
       case 'restart':
       case 'restart-task':

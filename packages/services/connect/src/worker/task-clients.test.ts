@@ -90,7 +90,7 @@ it('enforces the override policy, and no override can redirect a task or its pas
   expect(
     accept({ ...policy('Allowlist'), 'connector.client.config.override.allowlist': 'linger.ms' }, linger)(),
   ).toEqual([])
-  expect(accept({}, login)).toThrow('has SASL')
+  expect(accept({}, login)).toThrow('to use SASL')
   for (const [name, value] of Object.entries({
     'bootstrap.servers': 'evil:9092',
     'security.protocol': 'SASL_PLAINTEXT',

@@ -110,7 +110,7 @@ export class Worker {
         heartbeatIntervalMs: host.worker['heartbeat.interval.ms'],
         rebalanceTimeoutMs: host.worker['rebalance.timeout.ms'],
       },
-      proofs: this.checksPeers ? configs.proofs : null,
+      peerAuthenticator: this.checksPeers ? configs.peerAuthenticator : null,
       url: `${this.hasTls ? 'https' : 'http'}://${options.address}/`,
       allUnits: async () => {
         await configs.catchUp()

@@ -19,14 +19,14 @@ interface PlotProps {
   /** The minimum upper bound of the y-axis. Default 1. */
   readonly minScale?: number
   /** The index of the highlighted value. */
-  readonly marked?: number | null
+  readonly highlightedIndex?: number | null
 }
 
 const WIDTH = 1000
 /** Points that are further apart are not connected, because the data between them is missing. */
 const MAX_GAP = 8
 
-export function Plot({ label, lines, height, format, minScale = 1, marked = null }: PlotProps): VNode {
+export function Plot({ label, lines, height, format, minScale = 1, highlightedIndex = null }: PlotProps): VNode {
   const top = roundUpScale(Math.max(minScale, ...lines.flatMap(({ values }) => values.map((value) => value ?? 0))))
   return (
     <div class="plot">
@@ -35,8 +35,8 @@ export function Plot({ label, lines, height, format, minScale = 1, marked = null
         {lines.map(({ kind, values }) => (
           <path key={kind} class={kind} d={pathOf(values, top, height)} />
         ))}
-        {marked !== null && (
-          <path class="marked" d={`M${(marked * WIDTH) / (lines[0]!.values.length - 1)} 0V${height}`} />
+        {highlightedIndex !== null && (
+          <path class="marked" d={`M${(highlightedIndex * WIDTH) / (lines[0]!.values.length - 1)} 0V${height}`} />
         )}
       </svg>
       <span class="y" style={{ top: '0' }}>

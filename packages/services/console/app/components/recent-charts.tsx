@@ -10,9 +10,9 @@ const SPAN_MS = 600_000
 /** The time whose values the captions show. */
 interface TimeCursor {
   /** The index of the values. null means the newest ones. */
-  readonly marked: number | null
+  readonly highlightedIndex: number | null
   /** `now`, or `at 12:03:44`. */
-  readonly when: string
+  readonly timeLabel: string
   readonly valueOf: (values: TimeSeries) => string
 }
 
@@ -29,7 +29,7 @@ interface RecentChartsProps {
 /** The pointer or the arrow keys mark a time in all charts. The captions show its values. */
 export function RecentCharts({ time, written, read, height, above }: RecentChartsProps): VNode {
   const mark = useSignal<number | null>(null)
-  const marked = mark.value
+  const highlightedIndex = mark.value
   const last = written.length - 1
   const moveTo = (index: number): void => {
     mark.value = Math.min(last, Math.max(0, Math.round(index)))
@@ -45,8 +45,9 @@ export function RecentCharts({ time, written, read, height, above }: RecentChart
   }
   // The newest bucket may still be empty.
   const valueOf = (values: TimeSeries): string =>
-    rate((marked === null ? values.findLast((value) => value !== null) : values[marked]) ?? null)
-  const when = marked === null ? 'now' : `at ${timeOfDay(time - (1 - marked / last) * SPAN_MS, true)}`
+    rate((highlightedIndex === null ? values.findLast((value) => value !== null) : values[highlightedIndex]) ?? null)
+  const timeLabel =
+    highlightedIndex === null ? 'now' : `at ${timeOfDay(time - (1 - highlightedIndex / last) * SPAN_MS, true)}`
   return (
     <div
       class="recent-charts"
@@ -62,7 +63,7 @@ export function RecentCharts({ time, written, read, height, above }: RecentChart
       }}
       onBlur={() => (mark.value = null)}
     >
-      {above?.({ marked, when, valueOf })}
+      {above?.({ highlightedIndex, timeLabel, valueOf })}
       <figure>
         <figcaption>
           <b>Records per second</b>
@@ -72,17 +73,17 @@ export function RecentCharts({ time, written, read, height, above }: RecentChart
           <span class="key read">
             <b>{valueOf(read)}</b> read
           </span>
-          {above === undefined && marked !== null && <span>{when}</span>}
+          {above === undefined && highlightedIndex !== null && <span>{timeLabel}</span>}
         </figcaption>
         <Plot
-          label={`${valueOf(written)} records per second are written ${when}, and ${valueOf(read)} are read`}
+          label={`${valueOf(written)} records per second are written ${timeLabel}, and ${valueOf(read)} are read`}
           lines={[
             { kind: 'written', values: written },
             { kind: 'read', values: read },
           ]}
           height={height}
           format={rate}
-          marked={marked}
+          highlightedIndex={highlightedIndex}
         />
         <TimeAxis now={time} />
       </figure>

@@ -10,7 +10,7 @@ export interface Column<T> {
   /** Classes: `n` for numbers, `wide` for columns that a narrow screen leaves out. */
   readonly kind?: string
   /** Makes the column sortable. null is always last. */
-  readonly by?: (row: T) => number | string | null
+  readonly sortKey?: (row: T) => number | string | null
 }
 
 interface TableProps<T> {
@@ -69,9 +69,9 @@ export function Table<T>(props: TableProps<T>): VNode {
   )
 }
 
-function Head<T>({ column: { id, head, kind = '', by } }: { readonly column: Column<T> }): VNode {
+function Head<T>({ column: { id, head, kind = '', sortKey } }: { readonly column: Column<T> }): VNode {
   const classes = kind.replace('dist', 'axis').replace(/soft|data/g, '')
-  if (by === undefined) return <th class={classes}>{head}</th>
+  if (sortKey === undefined) return <th class={classes}>{head}</th>
   const currentSort = query('sort')
   const direction = currentSort === id ? { 'aria-sort': 'ascending' as const } : { 'aria-sort': 'descending' as const }
   return (
@@ -114,10 +114,10 @@ function stickyStyle(from: number, to: number, rowPx: number): Record<string, st
 }
 
 function sortRows<T>(rows: readonly T[], columns: readonly Column<T>[], sort: string): readonly T[] {
-  const by = columns.find(({ id }) => id === sort.replace('-', ''))?.by
-  if (by === undefined) return rows
+  const sortKey = columns.find(({ id }) => id === sort.replace('-', ''))?.sortKey
+  if (sortKey === undefined) return rows
   const sortDirection = sort.startsWith('-') ? -1 : 1
-  const keyed = rows.map((row) => ({ row, key: by(row) }))
+  const keyed = rows.map((row) => ({ row, key: sortKey(row) }))
   keyed.sort((a, b) => {
     if (a.key === null || b.key === null) return Number(a.key === null) - Number(b.key === null)
     return a.key === b.key ? 0 : a.key < b.key ? -sortDirection : sortDirection

@@ -10,7 +10,7 @@ it.each([
   ['CBOR', 'a2 626964 1b0020000000000001 6161 83 3b7fffffffffffffff f6 6178'],
 ])('recognizes %s, and keeps 64 bits exact', (format, hex) => {
   const json = parseJson('{"id":9007199254740993,"a":[-9223372036854775808,null,"x"]}')
-  expect(from(hex)).toMatchObject({ certain: format, values: { [format]: json } })
+  expect(from(hex)).toMatchObject({ detectedFormat: format, values: { [format]: json } })
 })
 
 it.each([
@@ -26,8 +26,8 @@ it.each([
 })
 
 it('does not guess the format of a scalar, or if both formats decode', () => {
-  expect(from('cd0100')).toMatchObject({ certain: null, values: { MessagePack: { text: '256' } } })
-  expect(from('81 18 20')).toMatchObject({ certain: null, problems: [] })
+  expect(from('cd0100')).toMatchObject({ detectedFormat: null, values: { MessagePack: { text: '256' } } })
+  expect(from('81 18 20')).toMatchObject({ detectedFormat: null, problems: [] })
 })
 
 it('says why each format fails', () => {

@@ -7,7 +7,7 @@ export interface Unpacked {
   /** The decoded value for each format that succeeded. */
   readonly values: Readonly<Record<string, Json>>
   /** The format, if it alone succeeds and yields a non-empty map or list. Most short inputs decode as some scalar. */
-  readonly certain: string | null
+  readonly detectedFormat: string | null
   /** An error message for each format that failed. */
   readonly problems: readonly string[]
 }
@@ -17,7 +17,11 @@ const MAX_MB = 2
 
 export function unpack(bytes: Uint8Array): Unpacked {
   if (bytes.length > MAX_MB * 1024 * 1024) {
-    return { values: {}, certain: null, problems: [`The console reads MessagePack and CBOR only up to ${MAX_MB} MiB.`] }
+    return {
+      values: {},
+      detectedFormat: null,
+      problems: [`The console reads MessagePack and CBOR only up to ${MAX_MB} MiB.`],
+    }
   }
   const values: Record<string, Json> = {}
   const problems: string[] = []
@@ -30,5 +34,5 @@ export function unpack(bytes: Uint8Array): Unpacked {
   }
   const [only, other] = Object.entries(values)
   const isCertain = only !== undefined && other === undefined && 'entries' in only[1] && only[1].entries.length > 0
-  return { values, certain: isCertain ? only[0] : null, problems }
+  return { values, detectedFormat: isCertain ? only[0] : null, problems }
 }

@@ -52,14 +52,14 @@ const columnsAt = (now: number): readonly Column<AlertRow>[] => [
     id: 'since',
     head: 'Began',
     kind: 'n soft wide',
-    by: ({ since }) => since,
+    sortKey: ({ since }) => since,
     cell: ({ since }) => formatTime(since, now),
   },
   {
     id: 'for',
     head: 'For',
     kind: 'n',
-    by: ({ since, until }) => (until ?? now) - since,
+    sortKey: ({ since, until }) => (until ?? now) - since,
     cell: ({ since, until }) => <Duration ms={Math.round(((until ?? now) - since) / 1000) * 1000} />,
   },
 ]

@@ -20,7 +20,7 @@ export const clientColumns = (now: number, topic?: string): readonly Column<Clie
   {
     id: 'name',
     head: 'Client id',
-    by: ({ id }) => id,
+    sortKey: ({ id }) => id,
     cell: ({ id, host, principal }) => (
       <>
         <span class="name">{id === '' ? UNKNOWN : id}</span>
@@ -30,8 +30,8 @@ export const clientColumns = (now: number, topic?: string): readonly Column<Clie
       </>
     ),
   },
-  { id: 'software', head: 'Library', by: ({ software }) => software, cell: ({ software }) => software || UNKNOWN },
-  { id: 'host', head: 'Address', kind: 'data wide', by: ({ host }) => host, cell: ({ host }) => host },
+  { id: 'software', head: 'Library', sortKey: ({ software }) => software, cell: ({ software }) => software || UNKNOWN },
+  { id: 'host', head: 'Address', kind: 'data wide', sortKey: ({ host }) => host, cell: ({ host }) => host },
   { id: 'user', head: 'User', kind: 'soft wide', cell: ({ principal }) => principal.replace('User:', '') },
   { id: 'reads', head: 'Member of', kind: 'wide', cell: ({ groups }) => summarizeTopics(groups) || UNKNOWN },
   { id: 'writes', head: 'Writes', kind: 'wide', cell: ({ writes }) => summarizeTopics(writes) || UNKNOWN },
@@ -39,14 +39,14 @@ export const clientColumns = (now: number, topic?: string): readonly Column<Clie
     id: 'rate',
     head: 'Records/s',
     kind: 'n',
-    by: (client) => writeRate(client, topic),
+    sortKey: (client) => writeRate(client, topic),
     cell: (client) => (client.writes.length === 0 ? UNKNOWN : rate(writeRate(client, topic))),
   },
   {
     id: 'connections',
     head: 'Connections',
     kind: 'n wide',
-    by: ({ connections }) => connections,
+    sortKey: ({ connections }) => connections,
     cell: ({ connections }) => connections,
   },
   { id: 'brokers', head: 'Brokers', kind: 'n wide', cell: ({ brokers }) => brokers.join(', ') },
@@ -54,7 +54,7 @@ export const clientColumns = (now: number, topic?: string): readonly Column<Clie
     id: 'since',
     head: 'Connected',
     kind: 'n soft wide',
-    by: ({ since }) => since,
+    sortKey: ({ since }) => since,
     cell: ({ since }) => <Ago time={since} now={now} />,
   },
 ]

@@ -15,7 +15,7 @@ const brokerColumns: readonly Column<BrokerRow>[] = [
   {
     id: 'id',
     head: 'Broker',
-    by: ({ id }) => id,
+    sortKey: ({ id }) => id,
     cell: ({ id }) => (
       <a class="name link" href={`/cluster/${id}`} title="Shows its settings">
         Broker {id}
@@ -40,33 +40,33 @@ const brokerColumns: readonly Column<BrokerRow>[] = [
   },
   { id: 'address', head: 'Address', kind: 'data wide', cell: ({ address }) => address },
   { id: 'rack', head: 'Rack', kind: 'soft wide', cell: ({ rack }) => rack ?? UNKNOWN },
-  { id: 'leads', head: 'Leaders', kind: 'n wide', by: ({ leads }) => leads, cell: ({ leads }) => count(leads) },
+  { id: 'leads', head: 'Leaders', kind: 'n wide', sortKey: ({ leads }) => leads, cell: ({ leads }) => count(leads) },
   {
     id: 'replicas',
     head: 'Replicas',
     kind: 'n wide',
-    by: ({ replicas }) => replicas,
+    sortKey: ({ replicas }) => replicas,
     cell: ({ replicas }) => count(replicas),
   },
   {
     id: 'size',
     head: 'Stored',
     kind: 'n',
-    by: (broker) => (broker.bytes === null ? null : Number(broker.bytes)),
+    sortKey: (broker) => (broker.bytes === null ? null : Number(broker.bytes)),
     cell: (broker) => <Size of={broker.bytes} />,
   },
   {
     id: 'skew',
     head: <span title="How much more or less the broker stores than the average broker">Skew</span>,
     kind: 'n wide',
-    by: ({ skew }) => skew,
+    sortKey: ({ skew }) => skew,
     cell: ({ skew }) => `${skew !== null && skew >= 0.005 ? '+' : ''}${percent(skew)}`,
   },
   {
     id: 'disk',
     head: 'Disk used',
     kind: 'n wide',
-    by: ({ disk }) => disk,
+    sortKey: ({ disk }) => disk,
     cell: ({ disk }) => percent(disk),
   },
 ]

@@ -21,7 +21,7 @@ export const groupColumns: readonly Column<GroupRow>[] = [
     id: 'name',
     head: 'Name',
     kind: 'group-name',
-    by: ({ id }) => id,
+    sortKey: ({ id }) => id,
     cell: ({ id }) => (
       <a class="name" title={id} href={`/groups/${encodeGroupSegment(id)}`}>
         {id}
@@ -32,11 +32,16 @@ export const groupColumns: readonly Column<GroupRow>[] = [
     id: 'type',
     head: 'Type',
     kind: 'soft wide',
-    by: ({ type }) => type,
+    sortKey: ({ type }) => type,
     cell: ({ type }) => type.toLowerCase() || UNKNOWN,
   },
-  { id: 'status', head: 'Status', by: ({ status }) => status, cell: ({ status }) => <GroupState status={status} /> },
-  { id: 'members', head: 'Members', kind: 'n wide', by: ({ members }) => members, cell: ({ members }) => members },
+  {
+    id: 'status',
+    head: 'Status',
+    sortKey: ({ status }) => status,
+    cell: ({ status }) => <GroupState status={status} />,
+  },
+  { id: 'members', head: 'Members', kind: 'n wide', sortKey: ({ members }) => members, cell: ({ members }) => members },
   {
     id: 'reads',
     head: 'Reads',
@@ -47,21 +52,21 @@ export const groupColumns: readonly Column<GroupRow>[] = [
     id: 'records',
     head: 'Records',
     kind: 'n wide',
-    by: ({ unread }) => (unread === null ? null : Number(unread)),
+    sortKey: ({ unread }) => (unread === null ? null : Number(unread)),
     cell: ({ unread }) => <Count of={unread} />,
   },
   {
     id: 'behind',
     head: 'Time lag',
     kind: 'n',
-    by: ({ lagMs }) => lagMs,
+    sortKey: ({ lagMs }) => lagMs,
     cell: ({ lagMs, lateMs }) => <TimeLag ms={lagMs} lateMs={lateMs} />,
   },
   {
     id: 'trend',
     head: 'Lag, 10 min',
     kind: 'soft wide trend',
-    by: ({ trend }) => trend,
+    sortKey: ({ trend }) => trend,
     cell: ({ trend, recent }) => (
       <>
         <Sparkline values={downsample(recent, 15)} width={45} height={14} /> {trend === null ? UNKNOWN : TRENDS[trend]}

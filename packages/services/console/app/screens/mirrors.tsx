@@ -21,7 +21,7 @@ const columns = (now: number): readonly Column<MirrorPartitionRow>[] => [
   {
     id: 'topic',
     head: 'Topic',
-    by: ({ topic }) => topic,
+    sortKey: ({ topic }) => topic,
     cell: ({ topic }) => (
       <a class="name" href={`/topics/${encodeURIComponent(topic)}`}>
         {topic}
@@ -29,13 +29,13 @@ const columns = (now: number): readonly Column<MirrorPartitionRow>[] => [
     ),
   },
   { id: 'partition', head: 'Partition', kind: 'n', cell: ({ partition }) => partition },
-  { id: 'state', head: 'State', by: ({ state }) => state, cell: ({ state }) => <Status state={state} /> },
-  { id: 'lag', head: 'Lag', kind: 'n', by: ({ lag }) => lag, cell: ({ lag }) => count(lag) },
+  { id: 'state', head: 'State', sortKey: ({ state }) => state, cell: ({ state }) => <Status state={state} /> },
+  { id: 'lag', head: 'Lag', kind: 'n', sortKey: ({ lag }) => lag, cell: ({ lag }) => count(lag) },
   {
     id: 'time',
     head: 'Time lag',
     kind: 'n wide',
-    by: ({ lagMs }) => lagMs,
+    sortKey: ({ lagMs }) => lagMs,
     cell: ({ lagMs }) => <Duration ms={lagMs} />,
   },
   {

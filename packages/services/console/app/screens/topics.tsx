@@ -26,7 +26,7 @@ const ownerColumn = (entries: Entries): Column<TopicRow> => ({
   id: 'owner',
   head: 'Owner, tags',
   kind: 'wide soft owner',
-  by: ({ name }) => entries.get(name)?.owner || null,
+  sortKey: ({ name }) => entries.get(name)?.owner || null,
   cell: ({ name }) => {
     const texts = textsOf(entries.get(name))
     return <span title={texts.filter(Boolean).join('\n')}>{texts.slice(0, -1).filter(Boolean).join(', ')}</span>
@@ -45,7 +45,7 @@ const THROUGHPUT_COLUMNS: readonly Column<TopicRow>[] = [
     id: 'written',
     head: 'Written',
     kind: 'n',
-    by: ({ written }) => written,
+    sortKey: ({ written }) => written,
     cell: ({ written }) => (
       <>
         {rate(written)}
@@ -66,21 +66,21 @@ const STORAGE_COLUMNS: readonly Column<TopicRow>[] = [
     id: 'records',
     head: 'Records ≈',
     kind: 'n wide',
-    by: ({ records }) => (records === null ? null : Number(records)),
+    sortKey: ({ records }) => (records === null ? null : Number(records)),
     cell: ({ records }) => <Count of={records} />,
   },
   {
     id: 'size',
     head: 'Size',
     kind: 'n wide',
-    by: ({ bytes: size }) => (size === null ? null : Number(size)),
+    sortKey: ({ bytes: size }) => (size === null ? null : Number(size)),
     cell: ({ bytes: size }) => <Size of={size} />,
   },
   {
     id: 'partitions',
     head: 'Partitions',
     kind: 'n wide',
-    by: ({ partitions }) => partitions,
+    sortKey: ({ partitions }) => partitions,
     cell: ({ partitions }) => partitions,
   },
   {
@@ -93,7 +93,7 @@ const STORAGE_COLUMNS: readonly Column<TopicRow>[] = [
 
 const columnsAt = (now: number, entries: Entries): readonly Column<TopicRow>[] => [
   { id: 'star', head: <span class="hidden">Star</span>, kind: 'mark', cell: ({ name }) => <Star name={name} /> },
-  { id: 'name', head: 'Name', by: ({ name }) => name, cell: (topic) => <Name topic={topic} /> },
+  { id: 'name', head: 'Name', sortKey: ({ name }) => name, cell: (topic) => <Name topic={topic} /> },
   ...(entries.size === 0 ? [] : [ownerColumn(entries)]),
   ...THROUGHPUT_COLUMNS,
   ...STORAGE_COLUMNS,
@@ -101,21 +101,21 @@ const columnsAt = (now: number, entries: Entries): readonly Column<TopicRow>[] =
     id: 'last',
     head: 'Last write',
     kind: 'n wide soft',
-    by: ({ lastWrite }) => lastWrite,
+    sortKey: ({ lastWrite }) => lastWrite,
     cell: ({ lastWrite }) => <Ago time={lastWrite} now={now} />,
   },
   {
     id: 'groups',
     head: 'Groups',
     kind: 'n wide',
-    by: ({ groups }) => groups,
+    sortKey: ({ groups }) => groups,
     cell: ({ groups }) => (groups === 0 ? <span class="dim">none</span> : (groups ?? UNKNOWN)),
   },
   {
     id: 'behind',
     head: <span title="The slowest group that has members">Time lag</span>,
     kind: 'n',
-    by: ({ lagMs }) => lagMs,
+    sortKey: ({ lagMs }) => lagMs,
     cell: ({ lagMs }) => <TimeLag ms={lagMs} />,
   },
   // With both this column and the owners, the names would have no room.
@@ -149,14 +149,14 @@ function Name({ topic: { name, health } }: { readonly topic: TopicRow }): VNode 
 interface Kind {
   readonly id: string
   readonly label: string
-  readonly fits: (topic: TopicRow) => boolean
+  readonly matches: (topic: TopicRow) => boolean
 }
 
 const choices: readonly Kind[] = [
-  { id: '', label: 'All', fits: () => true },
-  { id: 'starred', label: 'Starred', fits: ({ name }) => isStarred(name) },
-  { id: 'unread', label: 'Nobody reads', fits: ({ groups }) => groups === 0 },
-  { id: 'unhealthy', label: 'Under-replicated', fits: ({ health }) => health !== 'ok' },
+  { id: '', label: 'All', matches: () => true },
+  { id: 'starred', label: 'Starred', matches: ({ name }) => isStarred(name) },
+  { id: 'unread', label: 'Nobody reads', matches: ({ groups }) => groups === 0 },
+  { id: 'unhealthy', label: 'Under-replicated', matches: ({ health }) => health !== 'ok' },
 ]
 
 export function Topics(): VNode {
@@ -174,7 +174,8 @@ export function Topics(): VNode {
   const choice = choices.find(({ id }) => id === query('show')) ?? choices[0]!
   const isSelected = pageFilter()
   const shown =
-    topics?.filter((topic) => choice.fits(topic) && isSelected(topic.name, ...textsOf(entries.get(topic.name)))) ?? null
+    topics?.filter((topic) => choice.matches(topic) && isSelected(topic.name, ...textsOf(entries.get(topic.name)))) ??
+    null
   return (
     <>
       <div class="head">
@@ -209,7 +210,11 @@ export function Topics(): VNode {
 }
 
 function Kinds({ topics }: { readonly topics: readonly TopicRow[] | null }): VNode {
-  const options = choices.map(({ id, label, fits }) => ({ id, label, amount: topics?.filter(fits).length ?? null }))
+  const options = choices.map(({ id, label, matches }) => ({
+    id,
+    label,
+    amount: topics?.filter(matches).length ?? null,
+  }))
   return <Choice label="Kind of topics" name="show" options={options} />
 }
 

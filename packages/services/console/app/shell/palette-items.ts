@@ -7,7 +7,7 @@ export interface PaletteItem {
   readonly kind: string
   readonly href: string
   /** Additional keywords, each preceded by a space. */
-  readonly words: string
+  readonly keywords: string
   /**
    * For an action: the name of its topic or group. The palette shows an action only after `>`, if it is recent, or if
    * the user types one of its words.
@@ -44,21 +44,21 @@ const PAGE_WORDS: Readonly<Record<string, string>> = {
 }
 
 export function pageItem({ title, path }: { readonly title: string; readonly path: string }): PaletteItem {
-  return { name: title, kind: 'page', href: path, words: PAGE_WORDS[path] ?? '' }
+  return { name: title, kind: 'page', href: path, keywords: PAGE_WORDS[path] ?? '' }
 }
 
 /** `list` is the path of the page that lists this kind of resource. */
 export function resourceItem(kind: string, list: string, name: string): PaletteItem {
-  return { name, kind, href: hrefOf(`${list}/`, name), words: ` ${kind}` }
+  return { name, kind, href: hrefOf(`${list}/`, name), keywords: ` ${kind}` }
 }
 
 export function brokerItem({ id, address }: { readonly id: number; readonly address: string }): PaletteItem {
-  return { name: `Broker ${id}`, kind: address, href: `/cluster/${id}`, words: ` node ${address.toLowerCase()}` }
+  return { name: `Broker ${id}`, kind: address, href: `/cluster/${id}`, keywords: ` node ${address.toLowerCase()}` }
 }
 
 function action(of: PaletteItem, title: string, page: string, words: string): PaletteItem {
-  const all = `${words} ${title.toLowerCase()}${of.words}`
-  return { name: `${title} ${of.name}`, kind: 'action', href: `${of.href}/${page}`, words: all, subject: of.name }
+  const all = `${words} ${title.toLowerCase()}${of.keywords}`
+  return { name: `${title} ${of.name}`, kind: 'action', href: `${of.href}/${page}`, keywords: all, subject: of.name }
 }
 
 interface TopicSummary {
@@ -78,7 +78,7 @@ export function topicItems({ name, isInternal, isDeadLetter = false, entry }: To
   // `team-checkout` is also found by `checkout`.
   const words = text === '' ? '' : ` ${text} ${text.replace(/[^\p{L}\p{N}]+/gu, ' ')}`
   return [
-    { ...topic, words: topic.words + words },
+    { ...topic, keywords: topic.keywords + words },
     ...writing,
     ...failures,
     action(topic, 'Settings of', 'settings', SETTINGS),
@@ -131,7 +131,7 @@ export function searchItems(
       name = original.toLowerCase()
       others = words.filter(({ word }) => !name.includes(word))
     }
-    if (!others.every(({ other }) => item.words.includes(other))) continue
+    if (!others.every(({ other }) => item.keywords.includes(other))) continue
     let rank: number
     if (item.subject === undefined && name === searchText) rank = 0
     else if (chosen.has(item.href)) rank = 1
@@ -169,6 +169,6 @@ export function settingsSearch(text: string): PaletteItem[] {
   const word = text.trim()
   if (!/^[a-z][a-z\d.]{2,}$/i.test(word)) return []
   return [
-    { name: `Search the cluster settings for ${word}`, kind: 'search', href: `/settings?filter=${word}`, words: '' },
+    { name: `Search the cluster settings for ${word}`, kind: 'search', href: `/settings?filter=${word}`, keywords: '' },
   ]
 }

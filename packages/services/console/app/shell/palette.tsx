@@ -24,7 +24,7 @@ import {
 } from './palette-items.ts'
 import { timeItems } from './time-items.ts'
 
-const KEYS: PaletteItem = { name: 'Keys', kind: '?', href: '#keys', words: ' keyboard shortcuts help' }
+const KEYS: PaletteItem = { name: 'Keys', kind: '?', href: '#keys', keywords: ' keyboard shortcuts help' }
 
 /** After this timeout, the palette matches topics by name only. */
 const CATALOG_TIMEOUT_MS = 5000

@@ -27,7 +27,7 @@ export function timeItems(text: string, now: number, topic: string | null): Pale
     name,
     kind,
     href: `#${kind}`,
-    words: '',
+    keywords: '',
     isCopied: true,
   })
   const times = [
@@ -38,5 +38,5 @@ export function timeItems(text: string, now: number, topic: string | null): Pale
   const items = /^\s*\d+\s*$/.test(text) ? [...times, ms] : [ms, ...times]
   if (topic === null) return items
   const href = `/topics/${encodeURIComponent(topic)}?start=time&at=${time}`
-  return [...items, { name: `Records of ${topic} from this time on`, kind: 'search', href, words: '' }]
+  return [...items, { name: `Records of ${topic} from this time on`, kind: 'search', href, keywords: '' }]
 }

@@ -39,7 +39,7 @@ async function clusterPage({ watcher, kafka, signal, clock }: Call): Promise<Clu
     time: snapshot.time,
     clusterId: snapshot.cluster.clusterId,
     brokers: brokerRows(snapshot),
-    directories: snapshot.slow.directories.map(directoryRow),
+    directories: snapshot.storage.directories.map(directoryRow),
     quorum: quorum === null || quorum instanceof KafkaError ? null : quorumState(quorum, clock.now()),
     quorumFailure: quorum instanceof KafkaError ? quorum.message : null,
     features: (Array.isArray(features) ? features : []).map(({ name, level, supported }) => ({
@@ -82,19 +82,19 @@ function directoryRow(directory: LogDirectory): DirectoryRow {
   }
 }
 
-function brokerRows({ cluster, silent, topics, slow }: ClusterSnapshot): BrokerRow[] {
-  const measured = new Set(slow.directories.map(({ brokerId }) => brokerId))
-  const average = bytesOf(slow.directories) / measured.size
+function brokerRows({ cluster, unresponsiveBrokers, topics, storage }: ClusterSnapshot): BrokerRow[] {
+  const measured = new Set(storage.directories.map(({ brokerId }) => brokerId))
+  const average = bytesOf(storage.directories) / measured.size
   const partitions = Array.from(topics.values(), ({ info }) => info.partitions).flat()
   return cluster.brokers.map(({ id, host, port, rack, isFenced }) => {
-    const directories = slow.directories.filter(({ brokerId }) => brokerId === id)
+    const directories = storage.directories.filter(({ brokerId }) => brokerId === id)
     const shares = directories.map(diskOf).filter((share) => share !== null)
     return {
       id,
       address: formatAddress({ host, port }),
       rack,
       isAlive: !isFenced,
-      isSilent: silent.has(id),
+      isSilent: unresponsiveBrokers.has(id),
       leads: partitions.filter(({ leader }) => leader === id).length,
       replicas: partitions.filter(({ replicas }) => replicas.includes(id)).length,
       bytes: measured.has(id) ? String(bytesOf(directories)) : null,

@@ -68,9 +68,9 @@ async function flow(given: Call): Promise<Flow> {
         unmaskedRecords({ ...call, path: { topic }, query: new URLSearchParams({ limit: `${limit}` }) }),
     }),
   ])
-  const uses = Map.groupBy([...found.uses, ...connect.uses], ({ group, does }) => `${does} ${group}`)
-  const used = (does: TopicUse['does'], group: string): string[] =>
-    (uses.get(`${does} ${group}`) ?? []).map(({ topic }) => topic)
+  const uses = Map.groupBy([...found.uses, ...connect.uses], ({ group, access }) => `${access} ${group}`)
+  const used = (access: TopicUse['access'], group: string): string[] =>
+    (uses.get(`${access} ${group}`) ?? []).map(({ topic }) => topic)
   const groups = Array.from(snapshot.groups.values(), (group) => ({
     id: group.groupId,
     clientIds: group.members.map(({ clientId }) => clientId),
@@ -152,7 +152,7 @@ async function connectorsOf(call: Call, { hasConnect }: ClusterSnapshot): Promis
     const group = sinkGroup(name, one.info.config)
     found.sinks.set(group, name)
     const topic = one.info.config['errors.deadletterqueue.topic.name']
-    if (topic !== undefined) found.uses.push({ group, topic, does: 'writes' })
+    if (topic !== undefined) found.uses.push({ group, topic, access: 'writes' })
   }
   try {
     const path = '/connectors?expand=status&expand=info'

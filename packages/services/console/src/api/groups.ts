@@ -221,9 +221,9 @@ function groupPage(
 }
 
 /** When retention removes the first record that the group has not read. */
-function expiry({ lag }: GroupState, { slow }: ClusterSnapshot): number | null {
+function expiry({ lag }: GroupState, { storage }: ClusterSnapshot): number | null {
   const times = (lag ?? []).flatMap(({ topic, lagMs, lag: unread }) => {
-    const { cleanup, retentionMs } = slow.configs.get(topic) ?? { cleanup: null, retentionMs: null }
+    const { cleanup, retentionMs } = storage.configs.get(topic) ?? { cleanup: null, retentionMs: null }
     const isKept = cleanup?.includes('delete') !== true || retentionMs === null || retentionMs === '-1'
     return isKept || lagMs === null || unread === 0 ? [] : [Math.max(0, Number(retentionMs) - lagMs)]
   })

@@ -36,7 +36,7 @@ export function overview(
       disk: history.levels('disk', time),
       latencyMs: history.levels('latency', time),
     },
-    silent: [...snapshot.silent.keys()],
+    silent: [...snapshot.unresponsiveBrokers.keys()],
     outage,
   }
 }

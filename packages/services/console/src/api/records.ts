@@ -100,11 +100,11 @@ async function* wholeRecords(call: Call, isInternalUse = false): AsyncGenerator<
   }
 }
 
-function search(call: Call, isWhole: boolean, isInternalUse = false): AsyncGenerator<FoundRecords> {
-  return call.leaders.whileSameTopic(call.path['topic']!, searchByName(call, isWhole, isInternalUse))
+function search(call: Call, isUntruncated: boolean, isInternalUse = false): AsyncGenerator<FoundRecords> {
+  return call.leaders.whileSameTopic(call.path['topic']!, searchByName(call, isUntruncated, isInternalUse))
 }
 
-async function* searchByName(call: Call, isWhole: boolean, isInternalUse: boolean): AsyncGenerator<FoundRecords> {
+async function* searchByName(call: Call, isUntruncated: boolean, isInternalUse: boolean): AsyncGenerator<FoundRecords> {
   const { kafka, clock, watcher, leaders, thread, searchLimit, path, query, signal } = call
   const topic = path['topic']!
   const filter = query.get('filter') ?? ''
@@ -114,7 +114,7 @@ async function* searchByName(call: Call, isWhole: boolean, isInternalUse: boolea
   const partition = query.has('partition') ? parseNumber(query.get('partition')!, 'a partition') : null
   const limit = query.has('limit')
     ? parseNumber(query.get('limit')!, 'a number of records')
-    : isWhole
+    : isUntruncated
       ? MAX_LIMIT
       : DEFAULT_LIMIT
   if (limit < 1 || limit > MAX_LIMIT)
@@ -132,7 +132,7 @@ async function* searchByName(call: Call, isWhole: boolean, isInternalUse: boolea
     topic,
     filter,
     columns,
-    isWhole,
+    isUntruncated,
     isBackwards,
     isCommitted,
     searchLimit,

@@ -42,7 +42,7 @@ function rowsOf(
       bytes: size === undefined ? null : String(size),
       ...(lastWrites.has(name) ? speeds(`written ${name}`) : idle),
       lastWrite: lastWrites.get(name) ?? earlierWrites.of(topic.info.id),
-      ...(snapshot.slow.configs.get(name) ?? UNKNOWN),
+      ...(snapshot.storage.configs.get(name) ?? UNKNOWN),
       groups: snapshot.hasAllGroups ? (groups?.count ?? 0) : null,
       lagMs: groups?.lagMs ?? null,
       health: healthOf(topic),
@@ -63,9 +63,9 @@ function healthOf({ info: { partitions } }: TopicState): TopicRow['health'] {
 }
 
 /** Sums the largest replica of each partition, by topic. */
-function sizesOf({ slow }: ClusterSnapshot): Map<string, number> {
+function sizesOf({ storage }: ClusterSnapshot): Map<string, number> {
   const largest = new Map<string, number[]>()
-  for (const { topic, partition, bytes } of slow.directories.flatMap(({ replicas }) => replicas)) {
+  for (const { topic, partition, bytes } of storage.directories.flatMap(({ replicas }) => replicas)) {
     const sizes = largest.get(topic) ?? []
     largest.set(topic, sizes)
     sizes[partition] = Math.max(sizes[partition] ?? 0, bytes)
@@ -101,7 +101,7 @@ export function groupRows(snapshot: ClusterSnapshot, watcher: Watcher): GroupRow
 }
 
 export function groupTrend(group: GroupState, time: number, history: Watcher['history']): Trend {
-  if (totalLag(group) === 0) return { word: 'steady', perSecond: 0 }
+  if (totalLag(group) === 0) return { direction: 'steady', perSecond: 0 }
   const { groupId: id } = group
   const unread = history.levels(`unread ${id}`, time, 600_000 / TREND_STEP_MS)
   const lateMs = lagThresholdMs(group)
@@ -112,7 +112,7 @@ export function groupRow(group: GroupState, { time }: ClusterSnapshot, { history
   const { groupId: id, type, topics, members } = group
   const unread = totalLag(group)
   const status = statusOf(group, active.has(id))
-  const trend = groupTrend(group, time, history).word
+  const trend = groupTrend(group, time, history).direction
   return {
     id,
     type,

@@ -138,7 +138,7 @@ async function withNewOffsets(
   snapshot: ClusterSnapshot,
   topic: TopicState,
 ): Promise<TopicState> {
-  if (watcher.outage !== null || snapshot.silent.size > 0) return topic
+  if (watcher.outage !== null || snapshot.unresponsiveBrokers.size > 0) return topic
   const offsetsRequest = fetchOffsets(kafka.admin(), [topic.info], ({ partition }) => topic.ends.has(partition))
   const fetched = await kafka.engine
     .deadline(OFFSETS_TIMEOUT_MS)
@@ -185,7 +185,7 @@ export function requireTopic(snapshot: ClusterSnapshot, name: string): TopicStat
 function partitionRows(state: TopicState, snapshot: ClusterSnapshot, { tiers }: Watcher): PartitionRow[] {
   const { info, starts, ends } = state
   const sizes = new Map<number, number>()
-  for (const { topic, partition, bytes } of snapshot.slow.directories.flatMap(({ replicas }) => replicas)) {
+  for (const { topic, partition, bytes } of snapshot.storage.directories.flatMap(({ replicas }) => replicas)) {
     if (topic === info.name) sizes.set(partition, Math.max(sizes.get(partition) ?? 0, bytes))
   }
   return info.partitions.map(({ index, leader, replicas, isr }) => ({

@@ -6,7 +6,7 @@ import { maskingOf } from '../records/unmask.ts'
 import type { DeadLetterJob } from '../search/dead-letters.ts'
 
 const LANE = 'console-records'
-const NO_SEARCH = { filter: '', columns: [], isWhole: false, isCommitted: true } as const
+const NO_SEARCH = { filter: '', columns: [], isUntruncated: false, isCommitted: true } as const
 
 /** The source throws at a damaged batch, and when the signal aborts. */
 export async function letterSource(call: Call, deadLetters: DeadLetterJob): Promise<LetterSource> {

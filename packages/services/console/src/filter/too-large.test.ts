@@ -13,7 +13,7 @@ function search(values: readonly string[], filter: string, columns: readonly str
   const builder = new BatchBuilder({})
   for (const value of values) builder.append(1, null, Buffer.from(value))
   const place = { topic: 'orders', partition: 0, from: 0, to: values.length }
-  const flags = { isCommitted: false, isWhole: false }
+  const flags = { isCommitted: false, isUntruncated: false }
   return searchBatches({ bytes: builder.build(), outcomes: 'open', filter, columns, ...place, ...flags }, null).records
 }
 
@@ -54,7 +54,7 @@ it.each([
       port: 0,
       metrics: new MetricRegistry(),
       notReady: () => null,
-      others: () => ({ fetch: () => Response.json({ schemaType, schema: JSON.stringify(schema) }) }),
+      fallback: () => ({ fetch: () => Response.json({ schemaType, schema: JSON.stringify(schema) }) }),
     })
     onTestFinished(() => registry.close())
     const texts = new SchemaTexts(`http://127.0.0.1:${registry.address.port}`)

@@ -7,7 +7,7 @@ import type { ClusterSnapshot, TopicState } from '../watch/snapshot.ts'
 export interface TopicUse {
   readonly group: string
   readonly topic: string
-  readonly does: 'reads' | 'writes'
+  readonly access: 'reads' | 'writes'
 }
 
 export interface Sources {
@@ -72,12 +72,12 @@ async function failedGroups(
     const { group } = failureOf(allHeaders.map(({ name, value }) => ({ key: name, value })))
     if (group !== null) groups.add(group)
   }
-  return Array.from(groups, (group) => ({ group, topic, does: 'writes' }))
+  return Array.from(groups, (group) => ({ group, topic, access: 'writes' }))
 }
 
 async function sourcesAndSinks(group: string, records: AsyncIterable<RecordRow>, now: number): Promise<TopicUse[]> {
   const { steps } = await topologyOf(records, now)
   return steps.flatMap(({ type, topics }) =>
-    topics.map((topic): TopicUse => ({ group, topic, does: type === 'sink' ? 'writes' : 'reads' })),
+    topics.map((topic): TopicUse => ({ group, topic, access: type === 'sink' ? 'writes' : 'reads' })),
   )
 }

@@ -14,7 +14,7 @@ type Reader = (seconds: number) => number | null
 interface Series {
   readonly read: Reader
   /** How samples are aggregated into a bucket. Peaks must not be averaged away. */
-  readonly shows: 'mean' | 'peak'
+  readonly aggregation: 'mean' | 'peak'
   readonly values: Float32Array
 }
 
@@ -48,7 +48,7 @@ export class MetricHistory {
   last(spanMs: number): BrokerSeries {
     const width = Math.max(1, Math.round(spanMs / BUCKETS / SAMPLE_INTERVAL_MS))
     const first = (Math.floor(this.#newestStep / width) - BUCKETS + 1) * width
-    const toBuckets = ({ values, shows }: Series): TimeSeries =>
+    const toBuckets = ({ values, aggregation }: Series): TimeSeries =>
       Array.from({ length: BUCKETS }, (_, part) => {
         let sum = 0
         let peak = 0
@@ -60,7 +60,7 @@ export class MetricHistory {
           peak = Math.max(peak, value)
           known++
         }
-        return known === 0 ? null : Number((shows === 'peak' ? peak : sum / known).toPrecision(4))
+        return known === 0 ? null : Number((aggregation === 'peak' ? peak : sum / known).toPrecision(4))
       })
     return Object.fromEntries(
       this.#series.map(([name, series]) => [name, toBuckets(series)]),
@@ -89,9 +89,9 @@ export class MetricHistory {
 }
 
 function seriesOf(metrics: MetricRegistry, connections: () => number): Record<keyof BrokerSeries, Series> {
-  const series = (shows: Series['shows'], read: Reader): Series => ({
+  const series = (aggregation: Series['aggregation'], read: Reader): Series => ({
     read,
-    shows,
+    aggregation,
     values: new Float32Array(MAX_SAMPLES),
   })
   const value = (id: MetricId): number | null => metrics.sample(id)?.value ?? null

@@ -28,9 +28,9 @@ it.each([false, true])('lists a batch with 150,000 records, backwards: %s', asyn
 })
 
 it.each([
-  { isBackwards: false, isWhole: false, count: 150_000, size: 0 },
-  { isBackwards: true, isWhole: false, count: 150_000, size: 0 },
-  { isBackwards: true, isWhole: true, count: 20, size: 1_000_000 },
+  { isBackwards: false, isUntruncated: false, count: 150_000, size: 0 },
+  { isBackwards: true, isUntruncated: false, count: 150_000, size: 0 },
+  { isBackwards: true, isUntruncated: true, count: 20, size: 1_000_000 },
 ])('holds only a part of a huge batch at a time: %o', async ({ count, size, ...options }) => {
   const scan = walkThrough(batchOf(count, Buffer.alloc(size, 'x')), count, options)
   while (scan.found.length === 0) await scan.read()

@@ -17,7 +17,7 @@ export interface ScanOptions {
   readonly topic: string
   readonly filter: string
   readonly columns: readonly string[]
-  readonly isWhole: boolean
+  readonly isUntruncated: boolean
   readonly isBackwards: boolean
   /** Skips aborted records. The scan must end at or before the last stable offset. */
   readonly isCommitted: boolean
@@ -157,7 +157,7 @@ export class PartitionScan {
   }
 
   async #searchAt(offset: number, from: number, to: number): Promise<SearchResult> {
-    const { engine, search, topic, filter, columns, isWhole, isCommitted } = this.#options
+    const { engine, search, topic, filter, columns, isUntruncated, isCommitted } = this.#options
     const { partition } = this
     for (;;) {
       const hasRequestedOutcomes = this.#hasTransactions
@@ -169,7 +169,7 @@ export class PartitionScan {
         to,
         filter,
         columns,
-        isWhole,
+        isUntruncated,
         isCommitted,
         outcomes,
         bytes,

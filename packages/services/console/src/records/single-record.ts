@@ -16,11 +16,16 @@ interface RecordPosition {
 const PREVIEW_BYTES = 64 * 1024
 
 /** Throws `UnreadableError` as soon as the partition has no responsive leader. */
-export async function wholeRecord(call: Call, location: RecordPosition, isWhole: boolean): Promise<WholeRecord> {
+export async function wholeRecord(call: Call, location: RecordPosition, isUntruncated: boolean): Promise<WholeRecord> {
   const { leaders, thread, watcher } = call
   const masking = await maskingOf(call)
   const batches = await leaders.guard(location.topic, [location.partition], () => batchAt(call, location))
-  const found = await thread.find({ ...location, ...batches, ...masking, limit: isWhole ? Infinity : PREVIEW_BYTES })
+  const found = await thread.find({
+    ...location,
+    ...batches,
+    ...masking,
+    limit: isUntruncated ? Infinity : PREVIEW_BYTES,
+  })
   if (found === null) throw missing(location)
   if ('problem' in found) throw new ApiError(422, found.code, found.problem)
   return { ...found, readers: readersOf(await watcher.latest(), location) }

@@ -12,7 +12,7 @@ export function walkOptions(engine: Engine, changes: Partial<ScanOptions>): Scan
     topic: 'orders',
     filter: '',
     columns: [],
-    isWhole: false,
+    isUntruncated: false,
     isBackwards: false,
     isCommitted: false,
     searchLimit: { read: (fetch) => fetch() },

@@ -27,7 +27,7 @@ export interface SearchJob extends MaskJob {
   readonly filter: string
   readonly columns: readonly string[]
   /** True for complete keys, values and headers. Otherwise they are truncated. */
-  readonly isWhole: boolean
+  readonly isUntruncated: boolean
   /** If set, the result contains `deadLetters`, and `records` lists only corrupt batches. */
   readonly deadLetters?: DeadLetterJob
 }
@@ -139,7 +139,7 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
 function createRowMapper({
   filter,
   columns,
-  isWhole,
+  isUntruncated,
 }: SearchJob): (raw: ReadRecord, record: Decoded) => RecordRow | null {
   const matches = compileFilter(filter)
   const fieldsOf = columns.length === 0 ? null : compileColumns(columns)
@@ -155,7 +155,7 @@ function createRowMapper({
       problem ??= error.message
       if (fieldsOf !== null) fields = columns.map(() => null)
     }
-    const shown = isWhole ? wholeRow(record) : rowOf(record, PREVIEW_BYTES)
+    const shown = isUntruncated ? wholeRow(record) : rowOf(record, PREVIEW_BYTES)
     const row = {
       ...shown,
       size: raw.value?.length ?? 0,

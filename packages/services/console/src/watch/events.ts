@@ -45,8 +45,8 @@ function diffBrokers(before: ClusterSnapshot, after: ClusterSnapshot, add: AddEv
   for (const id of then) if (!now.has(id)) add('broker', String(id), 'stopped')
   for (const id of now) if (!then.has(id)) add('broker', String(id), 'started')
   for (const id of now) {
-    if (after.silent.has(id) === before.silent.has(id)) continue
-    add('broker', String(id), after.silent.has(id) ? 'stopped answering' : 'responds again')
+    if (after.unresponsiveBrokers.has(id) === before.unresponsiveBrokers.has(id)) continue
+    add('broker', String(id), after.unresponsiveBrokers.has(id) ? 'stopped answering' : 'responds again')
   }
 }
 

@@ -36,9 +36,9 @@ export const CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>> = {
 export function detectProblems(snapshot: ClusterSnapshot, watcher: Watcher): ClusterProblem[] {
   const found = [
     ...snapshot.cluster.brokers.filter(({ isFenced }) => isFenced).map(({ id }) => deadBroker(id)),
-    ...Array.from(snapshot.silent, ([id, { since }]) => silentBroker(id, since)),
+    ...Array.from(snapshot.unresponsiveBrokers, ([id, { since }]) => silentBroker(id, since)),
     ...watcher.quorum.problems.map((problem) => nodeProblem('controller', problem)),
-    ...directoryProblems(snapshot.slow.directories).map((problem) => nodeProblem('directory', problem)),
+    ...directoryProblems(snapshot.storage.directories).map((problem) => nodeProblem('directory', problem)),
     ...Array.from(snapshot.topics.values(), (topic) => topicProblem(topic, snapshot)).filter((one) => one !== null),
     ...Array.from(snapshot.groups.values(), (group) => groupProblem(group, watcher)).filter((one) => one !== null),
     ...Array.from(snapshot.topics.values(), (topic) => failedRecords(topic, watcher)).filter((one) => one !== null),

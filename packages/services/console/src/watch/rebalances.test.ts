@@ -16,7 +16,7 @@ function group(state: string, ...members: GroupMember[]): Groups {
 /** The rounds are one second apart. */
 function watch(...rounds: Groups[]): RebalanceLog {
   const log = new RebalanceLog()
-  for (const [at, groups] of rounds.entries()) log.update({ time: at * 1000, groups, silent: new Map() })
+  for (const [at, groups] of rounds.entries()) log.update({ time: at * 1000, groups, unresponsiveBrokers: new Map() })
   return log
 }
 

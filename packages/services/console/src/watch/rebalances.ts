@@ -22,7 +22,7 @@ interface GroupHistory {
   lastStable: { readonly members: Members; readonly time: number } | null
   running: Rebalance | null
   /** Completed rebalances, oldest first. */
-  readonly over: Rebalance[]
+  readonly completed: Rebalance[]
   missingSince: number | null
 }
 
@@ -36,15 +36,15 @@ export class RebalanceLog {
   update({
     time,
     groups,
-    silent,
-  }: Pick<ClusterSnapshot, 'time' | 'silent'> & { groups: ReadonlyMap<string, ObservedGroup> }): void {
+    unresponsiveBrokers,
+  }: Pick<ClusterSnapshot, 'time' | 'unresponsiveBrokers'> & { groups: ReadonlyMap<string, ObservedGroup> }): void {
     for (const [id, history] of this.#groups) {
       history.missingSince = groups.has(id) ? null : (history.missingSince ?? time)
       if (time - (history.missingSince ?? time) < MISSING_GROUP_TTL_MS) continue
-      for (const rebalance of history.over) this.#owners.delete(rebalance)
+      for (const rebalance of history.completed) this.#owners.delete(rebalance)
       this.#groups.delete(id)
     }
-    let isComplete = silent.size === 0
+    let isComplete = unresponsiveBrokers.size === 0
     for (const [id, group] of groups) {
       if (group.isDescribed) this.#compare(this.#groups.get(id) ?? this.#begin(id, group, time), group, time)
       else if (!this.#groups.has(id)) isComplete = false
@@ -53,15 +53,15 @@ export class RebalanceLog {
   }
 
   of(id: string): Omit<RebalanceList, 'time'> {
-    const { since = null, over = [], running = null } = this.#groups.get(id) ?? {}
-    return { since, rebalances: [...over, ...(running === null ? [] : [running])].reverse() }
+    const { since = null, completed = [], running = null } = this.#groups.get(id) ?? {}
+    return { since, rebalances: [...completed, ...(running === null ? [] : [running])].reverse() }
   }
 
   /** A group that was not in the last list is new, so its members have just joined. */
   #begin(id: string, group: ObservedGroup, now: number): GroupHistory {
     const [time, members] = this.#listedAt === null ? [now, group.members] : [this.#listedAt, []]
     const lastStable = this.#listedAt === null && isRebalancing(group) ? null : { members, time }
-    const history: GroupHistory = { since: time, members, lastStable, running: null, over: [], missingSince: null }
+    const history: GroupHistory = { since: time, members, lastStable, running: null, completed: [], missingSince: null }
     this.#groups.set(id, history)
     return history
   }
@@ -91,14 +91,14 @@ export class RebalanceLog {
   }
 
   #recordCompleted(history: GroupHistory, rebalance: Rebalance): void {
-    history.over.push(rebalance)
+    history.completed.push(rebalance)
     this.#owners.set(rebalance, history)
-    if (history.over.length > MAX_PER_GROUP) this.#dropOldest(history)
+    if (history.completed.length > MAX_PER_GROUP) this.#dropOldest(history)
     if (this.#owners.size > MAX_TOTAL) this.#dropOldest(this.#owners.values().next().value!)
   }
 
   #dropOldest(history: GroupHistory): void {
-    const oldest = history.over.shift()!
+    const oldest = history.completed.shift()!
     this.#owners.delete(oldest)
     history.since = oldest.time + oldest.atLeastMs
   }

@@ -26,13 +26,13 @@ export interface ClusterSnapshot {
   readonly workMs: number
   readonly cluster: ClusterDescription
   /** Brokers that are unresponsive but not fenced. Their data is missing from the snapshot. */
-  readonly silent: ReadonlyMap<number, ProbeFailure>
+  readonly unresponsiveBrokers: ReadonlyMap<number, ProbeFailure>
   /** Sorted by name. */
   readonly topics: ReadonlyMap<string, TopicState>
   readonly groups: ReadonlyMap<string, GroupState>
   /** False until all brokers have listed their groups in one poll. Before that, groups may be missing. */
   readonly hasAllGroups: boolean
-  readonly slow: StorageInfo
+  readonly storage: StorageInfo
   /** True if the cluster has a group or the usual topic of Kafka Connect. */
   readonly hasConnect: boolean
 }
@@ -101,23 +101,25 @@ export async function takeSnapshot(
   for (const { id, isFenced } of cluster.brokers) if (isFenced) probe.forget(id)
   const running = unfencedBrokers(cluster)
   for (;;) {
-    const silent = await probe.findUnresponsive(
+    const unresponsiveBrokers = await probe.findUnresponsive(
       running,
       running.every((id) => probe.isSilent(id)),
     )
-    const brokers = running.filter((id) => !silent.has(id))
-    if (brokers.length === 0) throw silent.get(running[0]!)?.error ?? new Error('the controller has fenced all brokers')
+    const brokers = running.filter((id) => !unresponsiveBrokers.has(id))
+    if (brokers.length === 0)
+      throw unresponsiveBrokers.get(running[0]!)?.error ?? new Error('the controller has fenced all brokers')
     const started = clock.monotonic()
     const content = await probe.whileResponsive(
       brokers,
-      fetchState(kafka, clock, brokers, silent, before, forceRefresh),
+      fetchState(kafka, clock, brokers, unresponsiveBrokers, before, forceRefresh),
     )
     if (content === null) continue
     const ms = clock.monotonic() - started
     const hasTimedOut = ms >= POLL_OPTIONS.totalTimeoutMs && hasUnknownLag(content)
-    const waitMs = silent.size > 0 ? DEGRADED_GROUPS_TIMEOUT_MS : hasTimedOut ? POLL_OPTIONS.totalTimeoutMs : 0
+    const waitMs =
+      unresponsiveBrokers.size > 0 ? DEGRADED_GROUPS_TIMEOUT_MS : hasTimedOut ? POLL_OPTIONS.totalTimeoutMs : 0
     const workMs = Math.max(0, latencyMs + ms - waitMs)
-    return { time: clock.now(), latencyMs, workMs, cluster, silent, ...content }
+    return { time: clock.now(), latencyMs, workMs, cluster, unresponsiveBrokers, ...content }
   }
 }
 
@@ -135,10 +137,10 @@ async function fetchState(
   kafka: Kafka,
   clock: Clock,
   brokers: readonly number[],
-  silent: ClusterSnapshot['silent'],
+  unresponsiveBrokers: ClusterSnapshot['unresponsiveBrokers'],
   before: ClusterSnapshot | null,
   forceRefresh: boolean,
-): Promise<Pick<ClusterSnapshot, 'topics' | 'groups' | 'hasAllGroups' | 'slow' | 'hasConnect'>> {
+): Promise<Pick<ClusterSnapshot, 'topics' | 'groups' | 'hasAllGroups' | 'storage' | 'hasConnect'>> {
   const admin = kafka.admin()
   const listed = await admin.topics.list({ internal: true, ...POLL_OPTIONS })
   // The client must know the same leaders.
@@ -150,29 +152,30 @@ async function fetchState(
   const isFresh =
     !forceRefresh &&
     before?.topics.size === infos.length &&
-    before.slow.brokers.join() === brokers.join() &&
-    clock.now() - before.slow.time < STORAGE_REFRESH_MS
+    before.storage.brokers.join() === brokers.join() &&
+    clock.now() - before.storage.time < STORAGE_REFRESH_MS
   const groupsRequest = fetchGroups(admin, brokers, hasLiveLeader).catch((error: unknown) => {
     // A slow coordinator must not look like a cluster outage. Known groups remain, with unknown lag.
     if (before !== null && error instanceof KafkaError && error.retriable) return null
     throw error
   })
-  const [offsets, groupsResponse, slow] = await Promise.all([
+  const [offsets, groupsResponse, storage] = await Promise.all([
     fetchOffsets(admin, infos, hasLiveLeader),
-    silent.size === 0
+    unresponsiveBrokers.size === 0
       ? groupsRequest
       : kafka.engine
           .deadline(DEGRADED_GROUPS_TIMEOUT_MS)
           .within(groupsRequest)
           .catch(() => null),
-    isFresh ? before.slow : fetchStorageInfo(admin, clock, infos, brokers),
+    isFresh ? before.storage : fetchStorageInfo(admin, clock, infos, brokers),
   ])
   const groups = groupsResponse?.groups ?? new Map<string, GroupState>()
-  if (before !== null) carryOverGroups(groups, before, (broker) => groupsResponse === null || silent.has(broker))
+  if (before !== null)
+    carryOverGroups(groups, before, (broker) => groupsResponse === null || unresponsiveBrokers.has(broker))
   const topics = new Map(infos.map((info) => [info.name, { info, ...offsets(info.name) }]))
   const hasConnect = topics.has(CONNECT_CONFIG_TOPIC) || (groupsResponse ?? before)?.hasConnect === true
-  const hasAllGroups = before?.hasAllGroups === true || (silent.size === 0 && groupsResponse !== null)
-  return { topics, groups, hasAllGroups, slow, hasConnect }
+  const hasAllGroups = before?.hasAllGroups === true || (unresponsiveBrokers.size === 0 && groupsResponse !== null)
+  return { topics, groups, hasAllGroups, storage, hasConnect }
 }
 
 /** Keeps groups whose coordinator did not respond: they still exist, but their lag is unknown. */

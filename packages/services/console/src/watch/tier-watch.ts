@@ -17,19 +17,19 @@ export class TierWatch {
   }
 
   /** Never rejects. After a failure, the previous values remain. */
-  async refresh({ slow }: ClusterSnapshot): Promise<void> {
+  async refresh({ storage }: ClusterSnapshot): Promise<void> {
     if (this.#isRefreshing || this.#isAllowed === false) return
-    if (![...slow.configs.values()].some(({ isTiered }) => isTiered)) return
+    if (![...storage.configs.values()].some(({ isTiered }) => isTiered)) return
     this.#isRefreshing = true
     this.#isAllowed = await this.#usage.refresh(POLL_OPTIONS).catch(() => this.#isAllowed)
     this.#isRefreshing = false
   }
 
   /** null if the topic is not tiered, or if the values are unknown. */
-  of({ info, starts, ends }: TopicState, partition: number, { slow }: ClusterSnapshot): RemotePartition | null {
+  of({ info, starts, ends }: TopicState, partition: number, { storage }: ClusterSnapshot): RemotePartition | null {
     const start = starts.get(partition)
     const end = ends.get(partition)
-    if (this.#isAllowed !== true || slow.configs.get(info.name)?.isTiered !== true) return null
+    if (this.#isAllowed !== true || storage.configs.get(info.name)?.isTiered !== true) return null
     return start === undefined || end === undefined ? null : this.#usage.of(info.id, partition, start, end)
   }
 

@@ -9,12 +9,12 @@ const LONG_WINDOW_MS = 120_000
 const MIN_STEPS = 3
 
 export interface Trend {
-  readonly word: GroupRow['trend']
+  readonly direction: GroupRow['trend']
   /** The change in lag, in records per second. Negative if the lag shrinks. */
   readonly perSecond: number
 }
 
-const STEADY: Trend = { word: 'steady', perSecond: 0 }
+const STEADY: Trend = { direction: 'steady', perSecond: 0 }
 
 /**
  * A healthy group's lag is a sawtooth that drops at each commit, so this compares two windows longer than the commit
@@ -23,7 +23,7 @@ const STEADY: Trend = { word: 'steady', perSecond: 0 }
 export function trendOf(unread: TimeSeries, writtenPerSecond: number, lateMs: number, isLate: boolean): Trend {
   const first = unread.findIndex((value) => value !== null)
   const steps = Math.min(Math.ceil(lateMs / TREND_STEP_MS), Math.floor((unread.length - first) / 2))
-  if (first < 0 || steps < MIN_STEPS) return { word: null, perSecond: 0 }
+  if (first < 0 || steps < MIN_STEPS) return { direction: null, perSecond: 0 }
   // A sample can be one interval before or after the commit.
   const noise = (writtenPerSecond * TREND_STEP_MS) / 1000
   const span = (back: number): number[] =>
@@ -31,13 +31,13 @@ export function trendOf(unread: TimeSeries, writtenPerSecond: number, lateMs: nu
   const compare = (back: number): Trend => {
     const before = span(back)
     const now = span(0)
-    if (before.length === 0 || now.length === 0) return { word: null, perSecond: 0 }
+    if (before.length === 0 || now.length === 0) return { direction: null, perSecond: 0 }
     const low = Math.min(...now) - Math.min(...before)
     const high = Math.max(...now) - Math.max(...before)
     if (low * high <= 0 || Math.abs(high) <= noise) return STEADY
-    return { word: high > 0 ? 'grows' : 'shrinks', perSecond: ((low + high) / 2 / (back * TREND_STEP_MS)) * 1000 }
+    return { direction: high > 0 ? 'grows' : 'shrinks', perSecond: ((low + high) / 2 / (back * TREND_STEP_MS)) * 1000 }
   }
   const short = compare(steps)
-  if (short.word !== 'steady' || !isLate) return short
+  if (short.direction !== 'steady' || !isLate) return short
   return compare(Math.min(LONG_WINDOW_MS / TREND_STEP_MS, unread.length - first - steps))
 }

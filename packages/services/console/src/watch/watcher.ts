@@ -185,8 +185,8 @@ export class Watcher {
       this.#incrementCounter('read', readByAll)
       history.set('unread', sum(Array.from(snapshot.groups.values(), (group) => totalLag(group) ?? 0)))
     }
-    const sizes = snapshot.slow.directories.flatMap(({ replicas }) => replicas.map(({ bytes }) => bytes))
-    history.set('stored', snapshot.silent.size > 0 ? null : sum(sizes))
+    const sizes = snapshot.storage.directories.flatMap(({ replicas }) => replicas.map(({ bytes }) => bytes))
+    history.set('stored', snapshot.unresponsiveBrokers.size > 0 ? null : sum(sizes))
     history.set('disk', fullestDisk(snapshot))
     history.set('latency', snapshot.latencyMs)
     if (before !== null) this.events.unshift(...eventsBetween(before, snapshot))
@@ -201,8 +201,8 @@ export class Watcher {
 }
 
 /** The highest disk usage, from 0 to 1. null if the brokers are too old to report it. */
-export function fullestDisk({ slow }: ClusterSnapshot): number | null {
-  const shares = slow.directories.flatMap(({ totalBytes, usableBytes }) =>
+export function fullestDisk({ storage }: ClusterSnapshot): number | null {
+  const shares = storage.directories.flatMap(({ totalBytes, usableBytes }) =>
     totalBytes === null || usableBytes === null || totalBytes === 0 ? [] : [1 - usableBytes / totalBytes],
   )
   return shares.length === 0 ? null : Math.max(...shares)

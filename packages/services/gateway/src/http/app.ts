@@ -73,7 +73,7 @@ export function gatewayApp(routes: readonly Route[], options: AppOptions): App<o
       using memory = new RequestMemory(memoryQuota, c.get('user'))
       const exchange = new Exchange(c, shared, memory)
       checkParameters(exchange.params, exchange.query, route.query ?? {})
-      if (exchange.grant !== null && route.takesTokens !== true)
+      if (exchange.grant !== null && route.acceptsTokens !== true)
         throw new GatewayError(40_301, 'A token does not allow this call')
       if (route.isAudited === true) c.env.onChange?.(`${route.method} ${route.path}`, 'GATEWAY', undefined)
       const reply = await route.handle(exchange)
@@ -90,7 +90,7 @@ export function gatewayApp(routes: readonly Route[], options: AppOptions): App<o
 function describe(routes: readonly Route[]): Promise<object> {
   const withToken = (route: Route): Route => ({
     ...route,
-    query: { ...route.query, ...(route.takesTokens && TOKEN_QUERY) },
+    query: { ...route.query, ...(route.acceptsTokens && TOKEN_QUERY) },
   })
   return openApiDocument(routes.map(withToken), {
     title: 'Ottla gateway',

@@ -47,7 +47,7 @@ export function eventRoutes(live: FeedManager, tokens: Tokens): Route[] {
       headers: { 'Last-Event-ID': 'Like `cursor`, and takes precedence over it.' },
       type: 'text/event-stream',
       example: `id: orders~Ab3xQ9:8\ndata: ${JSON.stringify(RECORD_EXAMPLE)}\n\n`,
-      takesTokens: true,
+      acceptsTokens: true,
       handle: (exchange) => stream(exchange, live),
     },
     {

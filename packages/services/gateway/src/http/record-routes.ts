@@ -43,7 +43,7 @@ export const recordRoutes: readonly Route[] = [
     headers: IDEMPOTENCY,
     body: NewRecords,
     example: { results: [{ partition: 0, offset: 7 }] },
-    takesTokens: true,
+    acceptsTokens: true,
     handle: produce,
   },
   {
@@ -58,7 +58,7 @@ export const recordRoutes: readonly Route[] = [
       ...FORMAT_QUERY,
     },
     example: { records: [RECORD_EXAMPLE], next: 8 },
-    takesTokens: true,
+    acceptsTokens: true,
     handle: read,
   },
 ]

@@ -21,7 +21,7 @@ export interface Route extends RouteSpec {
   /** The media type of the response. Default: `application/json`. */
   readonly type?: string
   /** True if the holder of a token may call it. Then the route must check the grant. */
-  readonly takesTokens?: boolean
+  readonly acceptsTokens?: boolean
   /** Resolves to null for 204, or if it has responded itself. */
   readonly handle: (exchange: Exchange) => Promise<Reply | null>
 }

@@ -29,11 +29,11 @@ const SMALL_BYTES = 16 * 1024
 const PACKETS_PER_YIELD = 64
 const MAX_REASON_LENGTH = 200
 
-/** A device that stalls mid-packet holds only `arriving` permits, so it cannot block others' small packets. */
+/** A device that stalls mid-packet holds only `partialPackets` permits, so it cannot block others' small packets. */
 export interface ByteLimits {
   readonly unacknowledged: ByteSemaphore
   /** For packets above SMALL_BYTES that are not complete yet. */
-  readonly arriving: ByteSemaphore
+  readonly partialPackets: ByteSemaphore
 }
 
 export interface DeviceHost {
@@ -74,8 +74,8 @@ export class Device {
     let refusal: MqttError | null = null
     try {
       const connect = await this.#withTimeout(CONNECT_TIMEOUT_MS, this.#readConnect())
-      const { unacknowledged, arriving } = await this.#accept(connect, address)
-      const budgets = { unacknowledged: new ByteSemaphore(DEVICE_BYTES, unacknowledged), arriving }
+      const { unacknowledged, partialPackets } = await this.#accept(connect, address)
+      const budgets = { unacknowledged: new ByteSemaphore(DEVICE_BYTES, unacknowledged), partialPackets }
       const keepAliveTimeoutMs = (connect.keepalive ?? 0) * 1500
       for (let count = 1; !this.#isEnded && (await this.#handleNextPacket(budgets, keepAliveTimeoutMs)); count++) {
         if (count % PACKETS_PER_YIELD === 0) await new Promise<void>((resolve) => this.#host.clock.defer(resolve))
@@ -143,13 +143,16 @@ export class Device {
   }
 
   /** Handles one packet, and waits while the byte limits are exhausted. Resolves to false after DISCONNECT. */
-  async #handleNextPacket({ unacknowledged, arriving }: ByteLimits, keepAliveTimeoutMs: number): Promise<boolean> {
+  async #handleNextPacket(
+    { unacknowledged, partialPackets }: ByteLimits,
+    keepAliveTimeoutMs: number,
+  ): Promise<boolean> {
     const { maxPacketBytes } = this.#host
     const size = await this.#withTimeout(keepAliveTimeoutMs, this.#wire.nextSize())
     if (size > maxPacketBytes)
       throw new MqttError(Reason.tooLarge, `The packet exceeds the limit of ${maxPacketBytes} bytes`)
     const isLarge = size > SMALL_BYTES
-    if (isLarge) await arriving.acquire(size)
+    if (isLarge) await partialPackets.acquire(size)
     let packet: Packet
     try {
       packet = await this.#withTimeout(PACKET_TIMEOUT_MS, this.#wire.packet(size))
@@ -157,7 +160,7 @@ export class Device {
       if (packet.cmd !== 'publish') return this.#respond(packet)
       await unacknowledged.acquire(size + OVERHEAD_BYTES)
     } finally {
-      if (isLarge) arriving.release(size)
+      if (isLarge) partialPackets.release(size)
     }
     try {
       await this.#publish(packet)

@@ -47,7 +47,7 @@ export class MqttServer {
   readonly #tls: SecureContext | null
   readonly #maxConnections: number
   readonly #budget = new ByteSemaphore(TOTAL_BYTES)
-  readonly #arriving = new ByteSemaphore(TOTAL_BYTES)
+  readonly #partialPackets = new ByteSemaphore(TOTAL_BYTES)
   readonly #users = new Map<string, User>()
   /** Maps each socket to its remote address. */
   readonly #sockets = new Map<Socket, string>()
@@ -110,7 +110,7 @@ export class MqttServer {
       this.#unauthenticated.delete(address, socket)
       const user = this.#users.get(caller.id) ?? {
         unacknowledged: new ByteSemaphore(USER_BYTES, this.#budget),
-        arriving: new ByteSemaphore(USER_BYTES, this.#arriving),
+        partialPackets: new ByteSemaphore(USER_BYTES, this.#partialPackets),
         devices: new Map(),
       }
       this.#users.set(caller.id, user)

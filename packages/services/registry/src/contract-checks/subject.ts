@@ -29,11 +29,11 @@ export function contractsOf(versions: readonly Version[], schemas: Schemas, refu
     // Later versions inherit migration rules, so only new rules indicate a change of structure.
     const after = at === 0 ? '[]' : migrationOf(versions[at - 1]!)
     if (after !== '[]' && after !== migrationOf(own)) alike = own
-    const lastAlike = alike
+    const lastBeforeMigration = alike
     contracts.set(own, {
       versions: () => ({
         own: definitionOf(own, schemas),
-        lastAlike: definitionOf(lastAlike, schemas),
+        lastBeforeMigration: definitionOf(lastBeforeMigration, schemas),
         latest: definitionOf(latest, schemas),
       }),
       refusal: (reason) => `${refused} with version ${own.version} of ${own.subject}: ${reason}`,

@@ -43,7 +43,7 @@ const checks = new LruCache<string, { check: Check; size: number }>({
 })
 
 function checkOf(versions: Job['versions']): Check {
-  const name = [versions.own.token, versions.lastAlike.token, versions.latest.token].join()
+  const name = [versions.own.token, versions.lastBeforeMigration.token, versions.latest.token].join()
   return checks.getOrCompute(name, () => ({
     check: compileCheck(versions),
     size: CHECK_LENGTH + JSON.stringify(versions.own).length,
@@ -59,7 +59,11 @@ function compileCheck(versions: Job['versions']): Check {
   }
   try {
     const own = knownOf(versions.own)
-    const check = compileStoredCheck({ own, lastAlike: knownOf(versions.lastAlike), latest: knownOf(versions.latest) })
+    const check = compileStoredCheck({
+      own,
+      lastBeforeMigration: knownOf(versions.lastBeforeMigration),
+      latest: knownOf(versions.latest),
+    })
     return (bytes, header) => {
       try {
         return check(framed(namedSchema(bytes, header)!, own))?.message ?? null

@@ -13,7 +13,7 @@ export interface Rights {
   readonly mayRead: boolean
   readonly mayChange: boolean
   /** Queries the cluster's ACLs. Absent for users from a file, for whom `mayChange` also allows enforcement. */
-  readonly ofTopics?: (topics: readonly string[]) => Promise<readonly TopicRights[]>
+  readonly rightsForTopics?: (topics: readonly string[]) => Promise<readonly TopicRights[]>
 }
 
 /** A schema can be in thousands of subjects. */
@@ -21,20 +21,20 @@ const MAX_TOPICS = 1000
 
 /** Resolves to what the user may do with the enforcement of the subject. Rejects with RegistryError. */
 export async function authorize(
-  { mayRead, mayChange, ofTopics }: Rights,
+  { mayRead, mayChange, rightsForTopics }: Rights,
   route: Route,
   call: Call,
 ): Promise<EnforcementPermission> {
   const { changes = false } = route
   if (route.isForAllUsers === true) return 'none'
   const hasAll = changes ? mayChange : mayRead
-  if (hasAll && (!changes || ofTopics === undefined)) return 'any'
+  if (hasAll && (!changes || rightsForTopics === undefined)) return 'any'
   const topics = [...new Set(subjectsOf(route, call).flatMap((one) => topicOf(one) ?? []))].slice(0, MAX_TOPICS)
-  const found = topics.length === 0 ? [] : ((await ofTopics?.(topics)) ?? [])
+  const found = topics.length === 0 ? [] : ((await rightsForTopics?.(topics)) ?? [])
   const [needed, isEnough] = requiredPermission(route)
   if (!hasAll && !found.some(isEnough)) {
     const own =
-      route.subjects === undefined || ofTopics === undefined ? '' : `, or ${needed} for the topic of the subject`
+      route.subjects === undefined || rightsForTopics === undefined ? '' : `, or ${needed} for the topic of the subject`
     throw new RegistryError(
       40301,
       `This needs the permission ${changes ? 'WRITE' : 'READ'} for the topic of the schemas${own}`,

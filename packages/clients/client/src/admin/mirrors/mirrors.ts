@@ -69,7 +69,7 @@ export class Mirrors {
     name: string,
     settings: MirrorSettings,
     order: DesiredMirrorState,
-    marks: ReadonlyMap<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>,
+    topicStates: ReadonlyMap<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>,
     options: AdminCallOptions = {},
   ): Promise<void> {
     if (!MIRROR_NAME_PATTERN.test(name))
@@ -86,7 +86,7 @@ export class Mirrors {
     const { links, hasFloor } = await this.stored(options)
     if (links.has(name)) throw invalid(`the mirror "${name}" exists already`)
     const set = { [MIRROR_LINK_PREFIX + name]: JSON.stringify(link) }
-    for (const [topic, topicState] of marks) {
+    for (const [topic, topicState] of topicStates) {
       set[MIRROR_TOPIC_PREFIX + topic] = JSON.stringify({
         mirror: name,
         linkId: link.id,
@@ -108,10 +108,10 @@ export class Mirrors {
   /** Returns all mirrors, sorted by name. Apache Kafka has none. */
   async list(options: AdminCallOptions = {}): Promise<MirrorStatus[]> {
     checkOptions('`mirrors.list`', options, CALL_OPTIONS)
-    const { links, marks } = await this.stored(options)
+    const { links, topicStates } = await this.stored(options)
     if (links.size === 0) return []
     const [topics] = await Promise.all([new Topics(this.#engine).list(options), this.#reports.catchUp(options)])
-    const inputs = { marks, topics, reports: this.#reports, nowMs: this.#engine.world.clock.now() }
+    const inputs = { topicStates, topics, reports: this.#reports, nowMs: this.#engine.world.clock.now() }
     return [...links].map(([name, link]) => statusOf({ name, link, ...inputs }))
   }
 

@@ -10,7 +10,7 @@ import type { MirrorSettings } from './status.ts'
 export interface ReversePlan {
   /** The records that only the old source has. It removes them when its mirror is resumed. */
   readonly extra: readonly (PartitionRange & { readonly to: number })[]
-  readonly marks: ReadonlyMap<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>
+  readonly topicStates: ReadonlyMap<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>
   readonly settings: Pick<MirrorSettings, 'topics' | 'exclude' | 'groups' | 'schemas' | 'acls'>
 }
 
@@ -24,7 +24,7 @@ export async function planReverse(current: Admin, old: Admin, name: string): Pro
     old.cluster.describe(),
   ])
   const ids = new Map((await current.topics.list()).map((topic) => [topic.name, topic.id]))
-  const stopped = [...stored.marks].filter(
+  const stopped = [...stored.topicStates].filter(
     ([topic, topicState]) =>
       topicState.linkId === stored.links.get(name)!.id && topicState.writableTopicId === ids.get(topic),
   )
@@ -33,16 +33,16 @@ export async function planReverse(current: Admin, old: Admin, name: string): Pro
     throw invalid(`the old source is the cluster ${source}, and not ${oldCluster.clusterId}`)
   const found = await partial(old.topics.describe(stopped.map(([topic]) => topic)))
   for (const error of found.failed.values()) if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
-  const marks = new Map<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>()
+  const topicStates = new Map<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>()
   for (const { name: topic, id, partitions } of found.succeeded) {
-    const { sourceTopicId, stoppedAt: truncateTo = [] } = stored.marks.get(topic)!
+    const { sourceTopicId, stoppedAt: truncateTo = [] } = stored.topicStates.get(topic)!
     if (![id, ZERO_UUID].includes(sourceTopicId) || partitions.length > truncateTo.length) {
       throw invalid(`the old source has created topic ${topic} again, or has added partitions. Delete the topic there`)
     }
-    marks.set(topic, { sourceClusterId: currentCluster.clusterId, sourceTopicId: ids.get(topic)!, truncateTo })
+    topicStates.set(topic, { sourceClusterId: currentCluster.clusterId, sourceTopicId: ids.get(topic)!, truncateTo })
   }
   const settings = { topics, exclude, schemas, acls, ...(groups === undefined ? {} : { groups }) }
-  return { extra: await extraRecords(old, marks), marks, settings }
+  return { extra: await extraRecords(old, topicStates), topicStates, settings }
 }
 
 /**
@@ -59,17 +59,17 @@ export async function beginReverse(
   // An existing mirror is left over from an earlier switchover (if stopped) or from an interrupted attempt.
   if (existing?.state === 'stopped') await old.mirrors.delete(name)
   if (existing?.state !== 'paused' || existing.from !== connection.from) {
-    await old.mirrors.createWith(name, { ...plan.settings, ...connection }, 'paused', plan.marks)
+    await old.mirrors.createWith(name, { ...plan.settings, ...connection }, 'paused', plan.topicStates)
   }
-  return await extraRecords(old, plan.marks)
+  return await extraRecords(old, plan.topicStates)
 }
 
-async function extraRecords(old: Admin, marks: ReversePlan['marks']): Promise<ReversePlan['extra']> {
-  const names = [...marks.keys()]
+async function extraRecords(old: Admin, topicStates: ReversePlan['topicStates']): Promise<ReversePlan['extra']> {
+  const names = [...topicStates.keys()]
   if (names.length === 0) return []
   const [starts, ends] = await Promise.all([old.offsets.list(names, 'start'), old.offsets.list(names, 'end')])
   return ends.flatMap(({ topic, partition, offset: to }, at) => {
-    const from = Math.max(starts[at]!.offset, marks.get(topic)!.truncateTo![partition]!)
+    const from = Math.max(starts[at]!.offset, topicStates.get(topic)!.truncateTo![partition]!)
     return from < to ? { topic, partition, from, to } : []
   })
 }

@@ -83,18 +83,18 @@ const PUBLIC_STATES: Readonly<Record<ReportedState, MirrorPartitionStatus['state
 export interface MirrorStatusInputs {
   readonly name: string
   readonly link: MirrorLink
-  readonly marks: ReadonlyMap<string, MirrorTopicState>
+  readonly topicStates: ReadonlyMap<string, MirrorTopicState>
   readonly topics: readonly TopicInfo[]
   readonly reports: MirrorReports
   readonly nowMs: number
 }
 
-export function statusOf({ name, link, marks, topics, reports, nowMs }: MirrorStatusInputs): MirrorStatus {
+export function statusOf({ name, link, topicStates, topics, reports, nowMs }: MirrorStatusInputs): MirrorStatus {
   const { id, order, ...settings } = link
-  const topicStates = [...marks.values()].filter(({ linkId }) => linkId === id)
+  const linkTopicStates = [...topicStates.values()].filter(({ linkId }) => linkId === id)
   const reported = reports.ofPartitions(id)
   const partitions = topics.flatMap((topic) => {
-    const topicState = marks.get(topic.name)
+    const topicState = topicStates.get(topic.name)
     if (topicState?.linkId !== id || (topicState.writableTopicId ?? topic.id) !== topic.id) return []
     return topic.partitions
       .filter(({ index }) => index < (topicState.stoppedAt?.length ?? Infinity))
@@ -105,7 +105,8 @@ export function statusOf({ name, link, marks, topics, reports, nowMs }: MirrorSt
       }))
   })
   const report = reports.ofLink(id)
-  const isStopped = order === 'stopping' && topicStates.every(({ writableTopicId }) => writableTopicId !== undefined)
+  const isStopped =
+    order === 'stopping' && linkTopicStates.every(({ writableTopicId }) => writableTopicId !== undefined)
   const contacts = [report, ...partitions].flatMap((one) => one?.lastContactMs ?? [])
   return {
     name,
@@ -123,7 +124,7 @@ export function statusOf({ name, link, marks, topics, reports, nowMs }: MirrorSt
     problems: isStopped ? [] : (report?.problems ?? []),
     warnings: isStopped ? [] : (report?.warnings ?? []),
     waitingFor: isStopped ? null : (report?.waitingFor ?? null),
-    abortedTransactions: topicStates.reduce((sum, topicState) => sum + (topicState.abortedTransactions ?? 0), 0),
+    abortedTransactions: linkTopicStates.reduce((sum, topicState) => sum + (topicState.abortedTransactions ?? 0), 0),
     partitions,
   }
 }

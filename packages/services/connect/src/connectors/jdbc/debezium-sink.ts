@@ -102,7 +102,7 @@ function rowOf(config: SinkConfig, given: SinkRecord): SinkRow | null {
   if (given.value === null && format.includes('${source.')) return null
   const table = tableOf(format, given.topic, event)
   if (event?.['op'] === 't')
-    return config['truncate.enabled'] ? { table, keys: [], others: null, isTruncation: true } : null
+    return config['truncate.enabled'] ? { table, keys: [], nonKeyCells: null, isTruncation: true } : null
   const record =
     event === null
       ? given
@@ -114,7 +114,7 @@ function rowOf(config: SinkConfig, given: SinkRecord): SinkRow | null {
     prefix: 'primary.key',
     usesDefaults: false,
   }
-  const row = { table, keys: keysOf(rule, record).map(plainCell), others: null }
+  const row = { table, keys: keysOf(rule, record).map(plainCell), nonKeyCells: null }
   if (record.value === null) return row
   const cells = cellsOf(record.value, record.valueSchema, 'the value', false)
   // Columns with the unavailable-value placeholder keep their current value.

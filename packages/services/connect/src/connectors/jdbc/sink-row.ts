@@ -18,7 +18,7 @@ export interface SinkRow {
   readonly table: string
   readonly keys: readonly Cell[]
   /** null: delete the row. */
-  readonly others: readonly Cell[] | null
+  readonly nonKeyCells: readonly Cell[] | null
   /** True: delete all rows. */
   readonly isTruncation?: boolean
 }
@@ -40,9 +40,9 @@ export function withValue(
   value: unknown,
   fieldNames: readonly string[],
 ): SinkRow {
-  const others = cells.filter(({ column }) => !row.keys.some((key) => key.column === column))
-  if (row.keys.length + others.length === 0) throw new DataError(noColumnsMessage(value, fieldNames))
-  return { ...row, others }
+  const nonKeyCells = cells.filter(({ column }) => !row.keys.some((key) => key.column === column))
+  if (row.keys.length + nonKeyCells.length === 0) throw new DataError(noColumnsMessage(value, fieldNames))
+  return { ...row, nonKeyCells }
 }
 
 function noColumnsMessage(value: unknown, fieldNames: readonly string[]): string {

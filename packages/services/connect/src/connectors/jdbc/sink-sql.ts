@@ -8,7 +8,7 @@ export type Statement = readonly [sql: string, values: readonly unknown[]]
 export function statementOf(
   database: Database,
   mode: string,
-  { table, keys, others, isTruncation }: SinkRow,
+  { table, keys, nonKeyCells, isTruncation }: SinkRow,
 ): Statement {
   const name = database.table(table)
   // TRUNCATE would end the transaction in MySQL.
@@ -17,22 +17,22 @@ export function statementOf(
   const bind = ({ schema, value, type = '' }: Cell): string =>
     `$${values.push(database.parameter(schema, value, type))}`
   const equal = (cell: Cell): string => `${quoteIdentifier(cell.column)} = ${bind(cell)}`
-  if (others === null) return [`DELETE FROM ${name} WHERE ${keys.map(equal).join(' AND ')}`, values]
+  if (nonKeyCells === null) return [`DELETE FROM ${name} WHERE ${keys.map(equal).join(' AND ')}`, values]
   if (mode === 'update') {
     // Without other columns, the statement changes nothing.
-    const changes = (others.length === 0 ? keys : others).map(equal).join(', ')
+    const changes = (nonKeyCells.length === 0 ? keys : nonKeyCells).map(equal).join(', ')
     return [`UPDATE ${name} SET ${changes} WHERE ${keys.map(equal).join(' AND ')}`, values]
   }
-  const cells = [...keys, ...others]
+  const cells = [...keys, ...nonKeyCells]
   const columns = cells.map(({ column }) => quoteIdentifier(column))
   const insert = `INSERT INTO ${name} (${columns.join(', ')}) VALUES (${cells.map(bind).join(', ')})`
   if (mode !== 'upsert') return [insert, values]
   const names = (some: readonly Cell[]): string[] => some.map(({ column }) => column)
-  return [`${insert} ${database.onConflict(names(keys), names(others))}`, values]
+  return [`${insert} ${database.onConflict(names(keys), names(nonKeyCells))}`, values]
 }
 
-export function createTable(database: Database, { table, keys, others }: SinkRow): string {
-  const columns = [...keys, ...(others ?? [])].map((cell) => {
+export function createTable(database: Database, { table, keys, nonKeyCells }: SinkRow): string {
+  const columns = [...keys, ...(nonKeyCells ?? [])].map((cell) => {
     const isRequired = keys.includes(cell) || (cell.schema?.optional !== true && cell.schema?.default === undefined)
     return `${definition(database, cell, keys.includes(cell))}${isRequired ? ' NOT NULL' : ''}`
   })

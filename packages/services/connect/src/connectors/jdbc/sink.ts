@@ -49,7 +49,7 @@ function rowOf(config: SinkConfig, zone: DatabaseZone, given: SinkRecord): SinkR
   const usesDefaults = config['replace.null.with.default']
   const converted = (cell: Cell): Cell => withTime(config, zone, cell)
   const rule = { mode: config['pk.mode'], names: config['pk.fields'], prefix: 'pk', usesDefaults }
-  const row = { table: tableOf(config, record.topic), keys: keysOf(rule, record).map(converted), others: null }
+  const row = { table: tableOf(config, record.topic), keys: keysOf(rule, record).map(converted), nonKeyCells: null }
   if (record.value === null) return row
   const cells = cellsOf(record.value, record.valueSchema, 'the value', usesDefaults)
   return withValue(

@@ -34,7 +34,7 @@ export class Tables {
     const row = mapCells({ ...given, table: named(given.table) }, (cell) => ({ ...cell, column: named(cell.column) }))
     if (!this.#isReady(row)) await this.#loadColumns(row.table)
     if (!this.#isReady(row)) {
-      if (row.others === null && this.#rules.mayCreate && this.#columns.get(row.table)!.size === 0) return null
+      if (row.nonKeyCells === null && this.#rules.mayCreate && this.#columns.get(row.table)!.size === 0) return null
       try {
         await this.#createOrAlter(row)
       } catch (error) {
@@ -56,7 +56,7 @@ export class Tables {
   }
 
   #missing(row: SinkRow): readonly Cell[] {
-    return [...row.keys, ...(row.others ?? [])].filter((cell) => this.#columnOf(row, cell) === undefined)
+    return [...row.keys, ...(row.nonKeyCells ?? [])].filter((cell) => this.#columnOf(row, cell) === undefined)
   }
 
   #isReady(row: SinkRow): boolean {
@@ -96,5 +96,5 @@ export class Tables {
 }
 
 function mapCells(row: SinkRow, change: (cell: Cell) => Cell): SinkRow {
-  return { ...row, keys: row.keys.map(change), others: row.others?.map(change) ?? null }
+  return { ...row, keys: row.keys.map(change), nonKeyCells: row.nonKeyCells?.map(change) ?? null }
 }

@@ -34,7 +34,7 @@ export const avroConverter: ConverterType = {
   class: 'io.confluent.connect.avro.AvroConverter',
   config: avroConfig,
   otherSettings: otherAvroSettings,
-  make: (props, part) => {
+  create: (props, part) => {
     const config = readConfig(avroConfig, props)
     return new RegistryConverter(avroFormat(config), config, part)
   },

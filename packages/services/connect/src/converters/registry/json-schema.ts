@@ -28,7 +28,7 @@ export const jsonSchemaConverter: ConverterType = {
   class: 'io.confluent.connect.json.JsonSchemaConverter',
   config: jsonSchemaConfig,
   otherSettings: otherJsonSchemaSettings,
-  make: (props, part) => {
+  create: (props, part) => {
     const config = readConfig(jsonSchemaConfig, props)
     const format = jsonFormat({
       decimals: config['decimal.format'].toUpperCase() as JsonOptions['decimals'],

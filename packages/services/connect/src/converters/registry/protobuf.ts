@@ -27,7 +27,7 @@ export const protobufConverter: ConverterType = {
   class: 'io.confluent.connect.protobuf.ProtobufConverter',
   config: protobufConfig,
   otherSettings: otherProtobufSettings,
-  make: (props, part) => {
+  create: (props, part) => {
     const config = readConfig(protobufConfig, props)
     const nulls = config['wrapper.for.nullables'] ? 'wrapper' : config['optional.for.nullables'] ? 'optional' : 'lost'
     return new RegistryConverter(protobufFormat(nulls), config, part)

@@ -26,7 +26,7 @@ export const eventRouter: TransformationType = {
   class: 'io.debezium.transforms.outbox.EventRouter',
   config: outboxConfig,
   otherSettings: otherOutboxSettings,
-  make: (props, logger) => {
+  create: (props, logger) => {
     const router = new EventRouter(readConfig(outboxConfig, props), logger)
     return (record) => router.route(record)
   },

@@ -61,7 +61,7 @@ export const extractNewRecordState: TransformationType = {
     refused('Remove fields with ReplaceField.', ['drop.fields.header.name']),
     noEffect('They belong to `drop.fields.header.name`.', ['drop.fields.*']),
   ],
-  make: (props) => {
+  create: (props) => {
     const values = readConfig(config, props)
     const { mode, keepsTombstones } = deletionsOf(values)
     const fields = referencesOf(values['add.fields'], values['add.fields.prefix'])

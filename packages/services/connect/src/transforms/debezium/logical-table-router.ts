@@ -35,7 +35,7 @@ export const logicalTableRouters: readonly TransformationType[] = Object.entries
   otherSettings: [
     noEffect('The caches have no fixed size.', ['logical.destination.cache.size', 'logical.table.cache.size']),
   ],
-  make: (props) => router(readConfig(config, props)),
+  create: (props) => router(readConfig(config, props)),
 }))
 
 function router(config: Config<ReturnType<typeof configOf>>): Transform {

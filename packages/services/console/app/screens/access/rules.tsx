@@ -10,9 +10,9 @@ import { AccessFailure, AccessHead } from './head.tsx'
 import { describeAcl, describePermission, describeResource, user } from './labels.ts'
 
 const columns: readonly Column<AclRow>[] = [
-  { id: 'user', head: 'User', by: user, cell: (acl) => <span class="name">{user(acl)}</span> },
-  { id: 'may', head: 'Permission', by: describePermission, cell: (acl) => <Permission acl={acl} /> },
-  { id: 'what', head: 'What', by: describeResource, cell: describeResource },
+  { id: 'user', head: 'User', sortKey: user, cell: (acl) => <span class="name">{user(acl)}</span> },
+  { id: 'may', head: 'Permission', sortKey: describePermission, cell: (acl) => <Permission acl={acl} /> },
+  { id: 'what', head: 'What', sortKey: describeResource, cell: describeResource },
   { id: 'host', head: 'From', kind: 'soft wide', cell: ({ host }) => (host === '*' ? 'any address' : host) },
   { id: 'delete', head: <span class="hidden">Delete</span>, kind: 'n', cell: (acl) => <Delete acl={acl} /> },
 ]

@@ -9,7 +9,7 @@ import { useLive } from '../../state/live.ts'
 import { AccessFailure, AccessHead } from './head.tsx'
 
 const columns: readonly Column<UserRow>[] = [
-  { id: 'name', head: 'Name', by: ({ name }) => name, cell: ({ name }) => <span class="name">{name}</span> },
+  { id: 'name', head: 'Name', sortKey: ({ name }) => name, cell: ({ name }) => <span class="name">{name}</span> },
   { id: 'mechanisms', head: 'SASL mechanisms', kind: 'soft wide', cell: ({ mechanisms }) => mechanisms.join(', ') },
   {
     id: 'rules',

@@ -125,10 +125,10 @@ interface ChartProps<T> extends Omit<PanelsProps<T>, 'panels'> {
 }
 
 function Chart<T extends Record<keyof T, TimeSeries>>({ panel, series, now, spanMs, mark }: ChartProps<T>): VNode {
-  const { title, format, minScale, isTrouble = false } = panel
+  const { title, format, minScale, indicatesProblem = false } = panel
   const lines = panel.lines.map(([id, name], at) => {
     const values: TimeSeries = series?.[id] ?? [null, null]
-    const isBad = isTrouble && values.some((value) => value !== null && value > 0)
+    const isBad = indicatesProblem && values.some((value) => value !== null && value > 0)
     return { name, values, kind: at > 0 ? 'written' : isBad ? 'behind' : 'read' }
   })
   const marked = mark.value === null ? null : Math.round(mark.value * (lines[0]!.values.length - 1))
@@ -160,7 +160,7 @@ function Chart<T extends Record<keyof T, TimeSeries>>({ panel, series, now, span
         height={80}
         format={format}
         minScale={minScale}
-        marked={marked}
+        highlightedIndex={marked}
       />
       <TimeAxis now={now} spanMs={spanMs} />
     </figure>

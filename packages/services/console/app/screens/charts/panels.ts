@@ -10,7 +10,7 @@ export interface Panel<T> {
   /** The minimum upper bound of the y-axis. */
   readonly minScale: number
   /** True if any value above 0 indicates a problem. */
-  readonly isTrouble?: boolean
+  readonly indicatesProblem?: boolean
 }
 
 const whole = { format: count, minScale: 2 }
@@ -45,7 +45,7 @@ export const brokerPanels: readonly Panel<BrokerSeries>[] = [
       ['failedReads', 'reads'],
     ],
     ...perSecond,
-    isTrouble: true,
+    indicatesProblem: true,
   },
   {
     title: 'Partitions',
@@ -54,7 +54,7 @@ export const brokerPanels: readonly Panel<BrokerSeries>[] = [
       ['underMinIsr', 'under min ISR'],
     ],
     ...whole,
-    isTrouble: true,
+    indicatesProblem: true,
   },
   {
     title: 'Repairs of replicas',
@@ -63,7 +63,7 @@ export const brokerPanels: readonly Panel<BrokerSeries>[] = [
       ['repairedReplicas', 'repaired since the start'],
     ],
     ...whole,
-    isTrouble: true,
+    indicatesProblem: true,
   },
   { title: 'Connections', lines: [['connections', 'open']], ...whole },
   { title: 'Event loop', lines: [['busy', 'busy']], ...share },

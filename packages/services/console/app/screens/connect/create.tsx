@@ -13,7 +13,7 @@ const columns: readonly Column<ConnectorKind>[] = [
   {
     id: 'name',
     head: 'Kind',
-    by: ({ name }) => name,
+    sortKey: ({ name }) => name,
     cell: (kind) => (
       <a class="name link" href={withQuery({ kind: kind.class, filter: '', sort: '' })}>
         {kind.name}
@@ -23,7 +23,7 @@ const columns: readonly Column<ConnectorKind>[] = [
   {
     id: 'type',
     head: 'Direction',
-    by: ({ type }) => type,
+    sortKey: ({ type }) => type,
     cell: ({ type }) => (type === 'source' ? 'into topics' : 'out of topics'),
   },
   { id: 'says', head: 'Description', kind: 'soft wide', cell: ({ name }) => explanationOf(name) },

@@ -14,15 +14,15 @@ const columns: readonly Column<ConnectorRow>[] = [
   {
     id: 'name',
     head: 'Name',
-    by: ({ name }) => name,
+    sortKey: ({ name }) => name,
     cell: ({ name }) => (
       <a class="name" href={`/connectors/${encodeURIComponent(name)}`}>
         {name}
       </a>
     ),
   },
-  { id: 'status', head: 'Status', by: ({ status }) => status, cell: (row) => <ConnectorState of={row} /> },
-  { id: 'kind', head: 'Kind', kind: 'wide', by: ({ kind }) => kind, cell: ({ kind }) => kind },
+  { id: 'status', head: 'Status', sortKey: ({ status }) => status, cell: (row) => <ConnectorState of={row} /> },
+  { id: 'kind', head: 'Kind', kind: 'wide', sortKey: ({ kind }) => kind, cell: ({ kind }) => kind },
   {
     id: 'topics',
     head: 'Topics',
@@ -36,14 +36,14 @@ const columns: readonly Column<ConnectorRow>[] = [
     id: 'speed',
     head: 'Records/s',
     kind: 'n wide',
-    by: ({ perSecond }) => perSecond,
+    sortKey: ({ perSecond }) => perSecond,
     cell: ({ perSecond }) => rate(perSecond),
   },
   {
     id: 'behind',
     head: 'Time lag',
     kind: 'n',
-    by: ({ lagMs }) => lagMs,
+    sortKey: ({ lagMs }) => lagMs,
     cell: ({ lagMs }) => <TimeLag ms={lagMs} />,
   },
 ]

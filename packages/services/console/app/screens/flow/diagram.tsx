@@ -39,7 +39,9 @@ function ConnectedComponent({ graph }: { readonly graph: Graph }): VNode {
           const source = nodes.get(from)!
           const target = nodes.get(to)!
           const strokeWidth = `${thickness(source.speed + target.speed)}px`
-          const isDashed = graph.edges.some((edge) => edge.from === from && edge.to === to && edge.isPossible === true)
+          const isDashed = graph.edges.some(
+            (edge) => edge.from === from && edge.to === to && edge.isUnconfirmed === true,
+          )
           return (
             <g key={`${from} ${to}`} class={target.isBad ? 'late' : isDashed ? 'possible' : ''}>
               <path d={curve(points)} style={{ strokeWidth }} />
@@ -49,11 +51,11 @@ function ConnectedComponent({ graph }: { readonly graph: Graph }): VNode {
         })}
       </svg>
       <ul>
-        {positions.map(({ node: { key, kind, name, note, isBad, isPossible }, x, y, width: boxWidth }) => (
+        {positions.map(({ node: { key, kind, name, note, isBad, isUnconfirmed }, x, y, width: boxWidth }) => (
           <li key={key} style={{ left: `${x}px`, top: `${y}px`, width: `${boxWidth}px` }}>
             <a
               href={focusOn(key)}
-              class={isPossible === true ? `${kind} possible` : kind}
+              class={isUnconfirmed === true ? `${kind} possible` : kind}
               title={name}
               aria-current={key === query('focus') ? 'true' : undefined}
             >

@@ -13,13 +13,13 @@ export interface FlowNode {
   /** Records per second, for a topic. */
   readonly speed: number
   /** True if it may receive classified fields, but this is unconfirmed. */
-  readonly isPossible?: boolean
+  readonly isUnconfirmed?: boolean
 }
 
 export interface Edge {
   readonly from: string
   readonly to: string
-  readonly isPossible?: boolean
+  readonly isUnconfirmed?: boolean
 }
 
 export interface Graph {

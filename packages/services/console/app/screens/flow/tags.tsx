@@ -55,11 +55,11 @@ function Path({ flow, paths }: TagFlow): VNode {
     const stop = byKey.get(node.key)
     if (stop === undefined) return []
     const note = stop.isKnown ? `${stop.kind === 'topic' ? 'has' : 'gets'} ${tag}` : 'possible'
-    return [{ ...node, note, isBad: false, speed: 0, isPossible: !stop.isKnown }]
+    return [{ ...node, note, isBad: false, speed: 0, isUnconfirmed: !stop.isKnown }]
   })
   const edges = whole.edges
     .filter(({ from, to }) => byKey.has(from) && byKey.has(to))
-    .map((edge) => ({ ...edge, isPossible: edge.from.startsWith('group:') || !byKey.get(edge.from)!.isKnown }))
+    .map((edge) => ({ ...edge, isUnconfirmed: edge.from.startsWith('group:') || !byKey.get(edge.from)!.isKnown }))
   return (
     <>
       <div class="bar tools tag-choice">

@@ -54,20 +54,20 @@ function LagCharts({ data, isLate }: { readonly data: GroupPage; readonly isLate
       written={written}
       read={read}
       height={96}
-      above={({ marked, when, valueOf }) => (
+      above={({ highlightedIndex, timeLabel, valueOf }) => (
         <figure>
           <figcaption>
             <b>Time lag in seconds</b>
             <span>
-              <b>{valueOf(behind)}</b> {when}
+              <b>{valueOf(behind)}</b> {timeLabel}
             </span>
           </figcaption>
           <Plot
-            label={`${valueOf(behind)} seconds behind ${when}`}
+            label={`${valueOf(behind)} seconds behind ${timeLabel}`}
             lines={[{ kind: isLate ? 'behind' : 'written', values: behind }]}
             height={64}
             format={rate}
-            marked={marked}
+            highlightedIndex={highlightedIndex}
           />
         </figure>
       )}

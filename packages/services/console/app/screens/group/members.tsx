@@ -22,20 +22,20 @@ function columnsOf(clients: readonly ClientRow[], isRebalancing: boolean): Colum
     {
       id: 'client',
       head: 'Client id',
-      by: ({ clientId }) => clientId,
+      sortKey: ({ clientId }) => clientId,
       cell: ({ id, clientId, instanceId }) => (
         <span title={`${clientId}\nMember id: ${id}`}>
           <b>{clientId || UNKNOWN}</b> {instanceId !== null && <small>instance {instanceId}</small>}
         </span>
       ),
     },
-    { id: 'host', head: 'Address', kind: 'data wide host', by: ({ host }) => host, cell: ({ host }) => host },
-    { id: 'library', head: 'Library', kind: 'wide library', by: library, cell: library },
+    { id: 'host', head: 'Address', kind: 'data wide host', sortKey: ({ host }) => host, cell: ({ host }) => host },
+    { id: 'library', head: 'Library', kind: 'wide library', sortKey: library, cell: library },
     {
       id: 'count',
       head: 'Partitions',
       kind: 'n wide',
-      by: ({ partitions }) => partitions,
+      sortKey: ({ partitions }) => partitions,
       cell: ({ partitions }) => partitions,
     },
     { id: 'assigned', head: 'Assigned', kind: 'assigned', cell: assigned },

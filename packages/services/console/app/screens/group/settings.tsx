@@ -12,7 +12,8 @@ const SETTINGS_BY_GROUP_TYPE: Readonly<Record<string, RegExp>> = {
 
 export function Settings({ group: { id, type } }: { readonly group: GroupRow }): VNode {
   const only = SETTINGS_BY_GROUP_TYPE[type.toLowerCase()]
-  if (only !== undefined) return <SettingsTable path={`/api/groups/${encodeGroupSegment(id)}/settings`} only={only} />
+  if (only !== undefined)
+    return <SettingsTable path={`/api/groups/${encodeGroupSegment(id)}/settings`} nameFilter={only} />
   return (
     <section class="empty">
       <h2>The settings of a classic group are in its clients</h2>

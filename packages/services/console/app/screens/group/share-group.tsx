@@ -10,7 +10,7 @@ const partColumns: readonly Column<GroupPartition>[] = [
   {
     id: 'topic',
     head: 'Topic',
-    by: ({ topic }) => topic,
+    sortKey: ({ topic }) => topic,
     cell: ({ topic }) => (
       <a class="name" href={`/topics/${encodeURIComponent(topic)}`}>
         {topic}
@@ -24,21 +24,21 @@ const partColumns: readonly Column<GroupPartition>[] = [
     id: 'work',
     head: 'In flight',
     kind: 'n',
-    by: ({ inFlight }) => inFlight,
+    sortKey: ({ inFlight }) => inFlight,
     cell: ({ inFlight }) => count(inFlight),
   },
   {
     id: 'open',
     head: 'Lag',
     kind: 'n',
-    by: ({ unread }) => Number(unread),
+    sortKey: ({ unread }) => Number(unread),
     cell: ({ unread }) => <Count of={unread} />,
   },
   {
     id: 'behind',
     head: 'Time lag',
     kind: 'n',
-    by: ({ lagMs }) => lagMs,
+    sortKey: ({ lagMs }) => lagMs,
     cell: ({ lagMs }) => <TimeLag ms={lagMs} />,
   },
 ]

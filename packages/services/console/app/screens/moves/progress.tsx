@@ -9,11 +9,11 @@ import { call } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 
 const columns: readonly Column<MovingPartition>[] = [
-  { id: 'topic', head: 'Topic', by: ({ topic }) => topic, cell: ({ topic }) => <span class="name">{topic}</span> },
+  { id: 'topic', head: 'Topic', sortKey: ({ topic }) => topic, cell: ({ topic }) => <span class="name">{topic}</span> },
   { id: 'partition', head: 'Partition', kind: 'n', cell: ({ partition }) => partition },
   { id: 'from', head: 'From brokers', kind: 'wide', cell: ({ from }) => from.join(', ') },
   { id: 'to', head: 'To brokers', cell: ({ to }) => to.join(', ') },
-  { id: 'share', head: 'Replicated', kind: 'n', by: ({ share }) => share, cell: ({ share }) => percent(share) },
+  { id: 'share', head: 'Replicated', kind: 'n', sortKey: ({ share }) => share, cell: ({ share }) => percent(share) },
 ]
 
 function percent(share: number | null): string {

@@ -45,7 +45,7 @@ const brokerColumns: readonly Column<PlannedBroker>[] = [
 ]
 
 const moveColumns: readonly Column<PlannedMove>[] = [
-  { id: 'topic', head: 'Topic', by: ({ topic }) => topic, cell: ({ topic }) => <span class="name">{topic}</span> },
+  { id: 'topic', head: 'Topic', sortKey: ({ topic }) => topic, cell: ({ topic }) => <span class="name">{topic}</span> },
   { id: 'partition', head: 'Partition', kind: 'n', cell: ({ partition }) => partition },
   {
     id: 'leader',

@@ -21,14 +21,14 @@ interface DetailProps {
   /** The path of the topic in the API. */
   readonly path: string
   /** `partition:offset` */
-  readonly place: string
+  readonly position: string
   readonly records: readonly RecordRow[]
 }
 
-export function RecordDetail({ path, place, records }: DetailProps): VNode {
+export function RecordDetail({ path, position, records }: DetailProps): VNode {
   const record = useSignal<WholeRecord | null>(null)
   const error = useSignal<string | null>(null)
-  const source = `${path}/records/${place.replace(':', '/')}`
+  const source = `${path}/records/${position.replace(':', '/')}`
   const load = async (whole: string): Promise<void> => {
     error.value = null
     try {
@@ -43,10 +43,10 @@ export function RecordDetail({ path, place, records }: DetailProps): VNode {
   const panel = useRef<HTMLElement>(null)
   useLayoutEffect(() => {
     panel.current!.focus({ preventScroll: true })
-    linkOf(place)?.scrollIntoView({ block: 'nearest' })
-    return () => restoreFocus(() => linkOf(place))
+    linkOf(position)?.scrollIntoView({ block: 'nearest' })
+    return () => restoreFocus(() => linkOf(position))
   }, [])
-  const at = records.findIndex((one) => recordPosition(one) === place)
+  const at = records.findIndex((one) => recordPosition(one) === position)
   const neighbour = (step: number): string | undefined => {
     const next = at < 0 ? undefined : records[at + step]
     return next === undefined ? undefined : withQuery({ record: recordPosition(next) })
@@ -54,7 +54,7 @@ export function RecordDetail({ path, place, records }: DetailProps): VNode {
   return (
     <aside class="detail" aria-label="Selected record" tabIndex={-1} ref={panel}>
       <div class="bar">
-        <h2 class="data">{place}</h2>
+        <h2 class="data">{position}</h2>
         <span class="soft">{record.value === null ? '' : formatTimestamp(record.value.time)}</span>
         <span class="end" />
         <NavigationLink label="Previous record" sign="↑" keys="k ArrowUp" href={neighbour(-1)} />
@@ -82,9 +82,9 @@ export function RecordDetail({ path, place, records }: DetailProps): VNode {
 }
 
 /** A record's link in the list, if its row is rendered. */
-function linkOf(place: string): HTMLElement | undefined {
+function linkOf(position: string): HTMLElement | undefined {
   const links = [...document.querySelectorAll<HTMLAnchorElement>('.records a.name')]
-  return links.find(({ search }) => new URLSearchParams(search).get('record') === place)
+  return links.find(({ search }) => new URLSearchParams(search).get('record') === position)
 }
 
 interface NavigationLinkProps {

@@ -7,7 +7,7 @@ export interface FailedCopy {
   readonly headers: WholeRecord['headers']
   /** The original topic. Empty if no header names it. */
   readonly origin: string
-  readonly place: Pick<WholeRecord, 'partition' | 'offset'> & { readonly topic: string }
+  readonly position: Pick<WholeRecord, 'partition' | 'offset'> & { readonly topic: string }
 }
 
 /** Prepares a dead letter for resending. Returns null unless the topic is a dead letter topic. */
@@ -21,6 +21,6 @@ export function failedCopyOf(topic: string, { headers, partition, offset }: Whol
   return {
     headers: withoutFailure(texts).map(({ header }) => header),
     origin: failureOf(texts).origin ?? '',
-    place: { topic, partition, offset },
+    position: { topic, partition, offset },
   }
 }

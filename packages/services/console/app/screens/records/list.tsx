@@ -12,7 +12,7 @@ import { chosenColumns, withColumn } from './columns.ts'
 import { recordPosition, type Search, type SearchControl } from './search.ts'
 import { TransactionMark } from './transaction.tsx'
 
-const columns = (letters: number, hasJsonKeys: boolean): readonly Column<RecordRow>[] => [
+const columns = (maxChars: number, hasJsonKeys: boolean): readonly Column<RecordRow>[] => [
   {
     id: 'time',
     head: 'Time',
@@ -40,7 +40,7 @@ const columns = (letters: number, hasJsonKeys: boolean): readonly Column<RecordR
     cell: (record) => (
       <>
         <TransactionMark state={record.transaction} />
-        <Value record={record} letters={letters} />
+        <Value record={record} maxChars={maxChars} />
       </>
     ),
   },
@@ -79,29 +79,29 @@ function charsPerCell(): number {
 
 function Value({
   record: { value, size, problem },
-  letters,
+  maxChars,
 }: {
   readonly record: RecordRow
-  readonly letters: number
+  readonly maxChars: number
 }): VNode {
   if (problem !== null) return <span class="is bad">{problem}</span>
   if (value === null) return <span class="dim">deletes the key</span>
   if (value === '') return <span class="dim">empty</span>
   // In the compact form, an unterminated object would look valid.
   const isBroken = size === value.length && !value.trimEnd().endsWith('}')
-  const text = (isBroken ? value : compactPreview(value)).slice(0, letters)
+  const text = (isBroken ? value : compactPreview(value)).slice(0, maxChars)
   return !isBroken && /^\s*\{/.test(value) ? <Highlighted text={text} language="json" /> : <>{text}</>
 }
 
 interface ListProps {
   readonly control: SearchControl
   readonly isLive: boolean
-  readonly chosen: string
+  readonly selectedPosition: string
   /** The export URL for this search. */
   readonly file: string
 }
 
-export function RecordList({ control, isLive, chosen, file }: ListProps): VNode {
+export function RecordList({ control, isLive, selectedPosition, file }: ListProps): VNode {
   const { search, showPending } = control
   const { records, pending, isRunning, error } = search.value
   const hasNoProgress = records.length === 0 && search.value.searched === 0
@@ -120,7 +120,7 @@ export function RecordList({ control, isLive, chosen, file }: ListProps): VNode 
         </button>
       )}
       {(isLoading || records.length > 0) && (
-        <RecordTable records={isLoading ? null : records} isLive={isLive} chosen={chosen} />
+        <RecordTable records={isLoading ? null : records} isLive={isLive} selectedPosition={selectedPosition} />
       )}
       {records.length + pending.length === 0 && !isLoading && error === null && (isLive || !isRunning) && (
         <EmptyState search={search.value} isLive={isLive} />
@@ -132,10 +132,10 @@ export function RecordList({ control, isLive, chosen, file }: ListProps): VNode 
 interface RecordTableProps {
   readonly records: readonly RecordRow[] | null
   readonly isLive: boolean
-  readonly chosen: string
+  readonly selectedPosition: string
 }
 
-function RecordTable({ records, isLive, chosen }: RecordTableProps): VNode {
+function RecordTable({ records, isLive, selectedPosition }: RecordTableProps): VNode {
   // Based on the first record received, so that column widths stay stable.
   const hasJsonKeys = records?.at(isLive ? -1 : 0)?.key?.startsWith('{') === true
   return (
@@ -146,7 +146,7 @@ function RecordTable({ records, isLive, chosen }: RecordTableProps): VNode {
       rows={records}
       keyOf={recordPosition}
       reusesRows={!isLive}
-      current={chosen}
+      current={selectedPosition}
       {...(isPhone.value ? { rowPx: PHONE_ROW_PX } : {})}
     />
   )
@@ -168,7 +168,7 @@ function isCommitted(): boolean {
   return query('isolation') === 'committed'
 }
 
-function Progress({ control, isLive, file }: Omit<ListProps, 'chosen'>): VNode {
+function Progress({ control, isLive, file }: Omit<ListProps, 'selectedPosition'>): VNode {
   const { search, stop, loadMore, showPending } = control
   const { records, isRunning, next } = search.value
   const isFiltered = query('filter') !== ''

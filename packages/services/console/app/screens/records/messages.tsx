@@ -65,13 +65,13 @@ export function Messages({ name }: { readonly name: string }): VNode {
       <MaskNotice isMasked={search.value.isMasked} text="Tagged fields are masked, also for filters and exports." />
       <SkippedPartitionsNotice leftOut={search.value.leftOut} />
       <UndecodedNotice reason={search.value.undecoded} />
-      {hasChart() && <VolumeChart path={path} records={records} reached={reached} chosen={chosen} />}
+      {hasChart() && <VolumeChart path={path} records={records} reached={reached} selectedPosition={chosen} />}
       <div class={chosen === '' ? 'browser' : 'browser split'} ref={list}>
         {prompt === undefined ? (
           <RecordList
             control={control}
             isLive={isLive}
-            chosen={chosen}
+            selectedPosition={chosen}
             file={`${path}/export?${parameters.toString()}${omitPartitionsParameter(search.value.leftOut)}`}
           />
         ) : (
@@ -83,7 +83,7 @@ export function Messages({ name }: { readonly name: string }): VNode {
           </div>
         )}
         {chosen !== '' && (
-          <RecordDetail key={`${chosen} ${query('unmask')}`} path={path} place={chosen} records={records} />
+          <RecordDetail key={`${chosen} ${query('unmask')}`} path={path} position={chosen} records={records} />
         )}
       </div>
     </>

@@ -60,8 +60,8 @@ export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode | 
   if (unpacked === null) return null
   const fixed = payload.isMasked === true ? {} : decodeFixedWidth(bytes)
   // A number or a UUID can look like a short map by chance.
-  const certain = Object.keys(fixed).length === 0 ? unpacked.certain : null
-  const decodings = { ...content, ...unpacked, payload, fixed, certain }
+  const detectedFormat = Object.keys(fixed).length === 0 ? unpacked.detectedFormat : null
+  const decodings = { ...content, ...unpacked, payload, fixed, detectedFormat }
   const formats = availableFormats(decodings)
   const format = formats.find((one) => one.toLowerCase() === query('format')) ?? defaultFormat(decodings)
   return (
@@ -104,19 +104,19 @@ function availableFormats({ payload, text, json, values, fixed }: Decodings): st
   ]
 }
 
-function defaultFormat({ text, json, certain }: Decodings): string {
+function defaultFormat({ text, json, detectedFormat }: Decodings): string {
   if (json !== null && 'entries' in json) return 'JSON'
-  return text === null ? (certain ?? 'Bytes') : 'Text'
+  return text === null ? (detectedFormat ?? 'Bytes') : 'Text'
 }
 
-function DecodingNotes({ payload, bytes, text, json, fixed, certain, problems }: Decodings): VNode {
+function DecodingNotes({ payload, bytes, text, json, fixed, detectedFormat, problems }: Decodings): VNode {
   return (
     <>
       {payload.decoded !== null && <p class="soft">Written with the {payload.decoded.schema}.</p>}
-      {json === null && certain === null && (text === null || bytes.length === payload.size) && (
+      {json === null && detectedFormat === null && (text === null || bytes.length === payload.size) && (
         <p class="soft">{whyNotJson(payload, text, Object.keys(fixed))}</p>
       )}
-      {certain === null &&
+      {detectedFormat === null &&
         problems.map((problem) => (
           <p key={problem} class="soft">
             {problem}

@@ -3,7 +3,7 @@ import { useEffect } from 'preact/hooks'
 import type { Unpacked } from '../../packed/unpack.ts'
 
 function emptyResult(...problems: string[]): Unpacked {
-  return { values: {}, certain: null, problems }
+  return { values: {}, detectedFormat: null, problems }
 }
 
 /** Decodes the bytes as MessagePack and CBOR. Returns null while the decoders load. Null `bytes` load nothing. */

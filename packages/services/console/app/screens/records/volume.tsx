@@ -11,7 +11,7 @@ interface VolumeProps {
   readonly records: readonly RecordRow[]
   readonly reached: number | null
   /** The selected record, as `partition:offset`. */
-  readonly chosen: string
+  readonly selectedPosition: string
 }
 
 const HEIGHT = 56
@@ -21,7 +21,7 @@ const MAX_MARKS = 5
 const DAY_MS = 86_400_000
 
 /** A histogram of records over time, with markers for the matches. */
-export function VolumeChart({ path, records, reached, chosen }: VolumeProps): VNode {
+export function VolumeChart({ path, records, reached, selectedPosition }: VolumeProps): VNode {
   // The time range grows when the search passes the first bar.
   const since = useSignal<number | null>(null)
   const { data } = useLive<Volume>(`${path}/volume${since.value === null ? '' : `?since=${since.value}`}`).value
@@ -41,7 +41,8 @@ export function VolumeChart({ path, records, reached, chosen }: VolumeProps): VN
   // Only a backward search from the newest record shows an unsearched region.
   const isSearching = isFiltered && reached !== null && query('start') === ''
   const seenFrom = isSearching ? barAt(reached) : 0
-  const record = chosen === '' ? undefined : records.find((one) => `${one.partition}:${one.offset}` === chosen)
+  const record =
+    selectedPosition === '' ? undefined : records.find((one) => `${one.partition}:${one.offset}` === selectedPosition)
   const time = record?.time ?? null
   const selectedBar = time === null ? -1 : barAt(time)
   const draw = (fits: (at: number) => boolean): string =>

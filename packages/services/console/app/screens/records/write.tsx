@@ -210,7 +210,7 @@ function useWriteForm({ topic, initial, isCopy }: FormProps): FormState {
           ...(text('partition') === '' ? {} : { partition: text('partition') }),
           copies: text('copies'),
           ...(fields.has('fillIn') ? { fillIn: true } : {}),
-          failed: to === topic ? null : initial.failed?.place,
+          failed: to === topic ? null : initial.failed?.position,
         },
       })
       target.value = to

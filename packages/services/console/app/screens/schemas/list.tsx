@@ -12,19 +12,19 @@ const columns: readonly Column<SubjectRow>[] = [
   {
     id: 'name',
     head: 'Subject',
-    by: ({ name }) => name,
+    sortKey: ({ name }) => name,
     cell: ({ name }) => (
       <a class="name" href={subjectPath(name)}>
         {name}
       </a>
     ),
   },
-  { id: 'type', head: 'Type', by: ({ type }) => type, cell: ({ type }) => TYPES[type] },
+  { id: 'type', head: 'Type', sortKey: ({ type }) => type, cell: ({ type }) => TYPES[type] },
   {
     id: 'topic',
     head: 'Topic',
     kind: 'wide',
-    by: ({ topic }) => topic,
+    sortKey: ({ topic }) => topic,
     cell: ({ topic, isEnforced }) => (
       <>
         {topic !== null && <a href={`/topics/${encodeURIComponent(topic)}`}>{topic}</a>}
@@ -32,8 +32,8 @@ const columns: readonly Column<SubjectRow>[] = [
       </>
     ),
   },
-  { id: 'version', head: 'Version', kind: 'n', by: ({ version }) => version, cell: ({ version }) => version },
-  { id: 'id', head: 'Id', kind: 'n wide soft', by: ({ id }) => id, cell: ({ id }) => id },
+  { id: 'version', head: 'Version', kind: 'n', sortKey: ({ version }) => version, cell: ({ version }) => version },
+  { id: 'id', head: 'Id', kind: 'n wide soft', sortKey: ({ id }) => id, cell: ({ id }) => id },
 ]
 
 export function Subjects(): VNode {

@@ -21,10 +21,10 @@ interface SettingsProps {
   /** Groups the rows by category, which works only for Kafka's own configs. */
   readonly hasCategories?: boolean
   /** Shows only the configs whose names match. */
-  readonly only?: RegExp
+  readonly nameFilter?: RegExp
 }
 
-export function SettingsTable({ path, hasCategories = false, only }: SettingsProps): VNode {
+export function SettingsTable({ path, hasCategories = false, nameFilter }: SettingsProps): VNode {
   const settings = useSignal<Settings | null>(null)
   const error = useSignal<string | null>(null)
   useEffect(() => {
@@ -40,7 +40,7 @@ export function SettingsTable({ path, hasCategories = false, only }: SettingsPro
   const change = async (body: object): Promise<void> => {
     settings.value = await call<Settings>(path, { method: 'PATCH', body })
   }
-  const all = settings.value?.entries.filter(({ name }) => only?.test(name) ?? true) ?? null
+  const all = settings.value?.entries.filter(({ name }) => nameFilter?.test(name) ?? true) ?? null
   const onlyChanged = query('show') === 'changed'
   const isSelected = pageFilter()
   const shown =

@@ -91,10 +91,10 @@ export function Queries({ queries }: { readonly queries: readonly SqlQueryRow[] 
 
 interface SourcesProps {
   readonly sources: readonly SqlSourceRow[]
-  readonly tryOut: (statement: string) => void
+  readonly runExample: (statement: string) => void
 }
 
-export function Sources({ sources, tryOut }: SourcesProps): VNode {
+export function Sources({ sources, runExample }: SourcesProps): VNode {
   const columns: readonly Column<SqlSourceRow>[] = [
     { id: 'name', head: 'Name', cell: ({ name }) => <span class="name">{name}</span> },
     { id: 'kind', head: 'Kind', kind: 'wide', cell: ({ kind }) => kind },
@@ -110,7 +110,7 @@ export function Sources({ sources, tryOut }: SourcesProps): VNode {
       head: 'Action',
       kind: 'n',
       cell: ({ name }) => (
-        <button class="button small" type="button" onClick={() => tryOut(`select * from \`${name}\` emit changes`)}>
+        <button class="button small" type="button" onClick={() => runExample(`select * from \`${name}\` emit changes`)}>
           Show rows
         </button>
       ),

@@ -71,7 +71,7 @@ export function Sql(): VNode {
   const text = useSignal(query('q'))
   const unmask = useSignal(false)
   const { run, start, stop } = useExecution(text, unmask)
-  const tryOut = (statement: string): void => {
+  const runExample = (statement: string): void => {
     text.value = statement
     window.scrollTo(0, 0)
     void start()
@@ -117,9 +117,9 @@ export function Sql(): VNode {
         </p>
       )}
       {result !== null && <Result result={result} isRunning={isRunning} />}
-      {run === NO_RUN && error === null && <Examples tryOut={tryOut} />}
+      {run === NO_RUN && error === null && <Examples runExample={runExample} />}
       {data !== null && <Queries queries={data.queries} />}
-      {data !== null && data.sources.length > 0 && <Sources sources={data.sources} tryOut={tryOut} />}
+      {data !== null && data.sources.length > 0 && <Sources sources={data.sources} runExample={runExample} />}
     </div>
   )
 }
@@ -136,7 +136,7 @@ function ConfirmDeletion({ warning, confirm }: { readonly warning: string; reado
 }
 
 /** The examples query the most recently written topic, so that they return rows. */
-function Examples({ tryOut }: { readonly tryOut: (statement: string) => void }): VNode | null {
+function Examples({ runExample }: { readonly runExample: (statement: string) => void }): VNode | null {
   const topics = useLive<TopicList>('/api/topics').value.data?.topics
   const chosen = useRef<string | undefined>(undefined)
   if (topics === undefined) return null
@@ -155,7 +155,7 @@ function Examples({ tryOut }: { readonly tryOut: (statement: string) => void }):
     <section aria-label="Examples">
       <p class="soft">A topic needs no declaration. The language is that of ksqlDB. Try one of these:</p>
       {examples.map((example) => (
-        <button key={example} class="button quiet example" type="button" onClick={() => tryOut(example)}>
+        <button key={example} class="button quiet example" type="button" onClick={() => runExample(example)}>
           {example}
         </button>
       ))}

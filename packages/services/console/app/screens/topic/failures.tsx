@@ -91,7 +91,13 @@ function columnsOf(shared: Pick<RedriveProps, 'path' | 'done'>): readonly Column
     { id: 'reason', head: 'Reason', kind: 'cut', cell: ({ reason }) => reason ?? <span class="dim">not known</span> },
     { id: 'group', head: 'Group', kind: 'wide cut', cell: ({ group }) => linkTo('groups', group) },
     { id: 'origin', head: 'Original topic', kind: 'wide cut', cell: ({ origin }) => linkTo('topics', origin) },
-    { id: 'waiting', head: 'Waiting', kind: 'n', by: ({ waiting }) => waiting, cell: ({ waiting }) => count(waiting) },
+    {
+      id: 'waiting',
+      head: 'Waiting',
+      kind: 'n',
+      sortKey: ({ waiting }) => waiting,
+      cell: ({ waiting }) => count(waiting),
+    },
     { id: 'redriven', head: 'Redriven', kind: 'n wide soft', cell: ({ redriven }) => count(redriven) },
     { id: 'newest', head: 'Newest', kind: 'n wide soft', cell: ({ newest }) => <Ago time={newest} now={Date.now()} /> },
     {

@@ -37,7 +37,7 @@ function Overview({ page }: { readonly page: TopicPage }): VNode {
             Read the records
           </a>
         </div>
-        <VolumeChart path={`/api${path}`} records={[]} reached={null} chosen="" />
+        <VolumeChart path={`/api${path}`} records={[]} reached={null} selectedPosition="" />
       </section>
     </>
   )

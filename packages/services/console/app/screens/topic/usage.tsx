@@ -21,20 +21,20 @@ function offsets({ partitions }: UsageRow): VNode {
 }
 
 const columns: readonly Column<UsageRow>[] = [
-  { id: 'user', head: 'User', by: (row) => row.principal, cell: (row) => row.principal.replace(/^User:/, '') },
-  { id: 'action', head: 'Action', by: (row) => row.action, cell: (row) => row.action },
-  { id: 'client', head: 'Client', by: (row) => row.clientId, cell: (row) => row.clientId || UNKNOWN },
+  { id: 'user', head: 'User', sortKey: (row) => row.principal, cell: (row) => row.principal.replace(/^User:/, '') },
+  { id: 'action', head: 'Action', sortKey: (row) => row.action, cell: (row) => row.action },
+  { id: 'client', head: 'Client', sortKey: (row) => row.clientId, cell: (row) => row.clientId || UNKNOWN },
   { id: 'hosts', head: 'From', kind: 'data wide', cell: (row) => row.hosts.join(', ') },
   { id: 'offsets', head: 'Partition: offsets', kind: 'data wide', cell: offsets },
-  { id: 'bytes', head: 'Size', kind: 'n', by: (row) => row.bytes, cell: (row) => <Size of={row.bytes} /> },
+  { id: 'bytes', head: 'Size', kind: 'n', sortKey: (row) => row.bytes, cell: (row) => <Size of={row.bytes} /> },
   {
     id: 'first',
     head: 'First',
     kind: 'wide',
-    by: (row) => row.firstTime,
+    sortKey: (row) => row.firstTime,
     cell: (row) => formatTimestamp(row.firstTime),
   },
-  { id: 'last', head: 'Last', by: (row) => row.lastTime, cell: (row) => formatTimestamp(row.lastTime) },
+  { id: 'last', head: 'Last', sortKey: (row) => row.lastTime, cell: (row) => formatTimestamp(row.lastTime) },
 ]
 
 export function TopicUsage({ name }: { readonly name: string }): VNode {

@@ -139,7 +139,7 @@ export class MySqlLog {
 
   /** Tools and hosted servers log statements for their own tables, so only a captured table stops the task. */
   #checkFormat(statement: Statement): void {
-    const { catalog, chosen } = this.#tables
+    const { catalog, tableFilter } = this.#tables
     const names = writtenTables(statement)
     if (names.length === 0) return
     const reason = 'a client has set another binlog_format than ROW, so the log has no rows for its changes'
@@ -150,7 +150,7 @@ export class MySqlLog {
       )
     }
     // A trigger or a view of another table can still change a captured one.
-    chosen.warnOnce('changes may be missing', { reason, database: statement.database })
+    tableFilter.warnOnce('changes may be missing', { reason, database: statement.database })
   }
 
   #onStatement(event: BinlogEvent, body: QueryEvent): readonly StreamItem[] {

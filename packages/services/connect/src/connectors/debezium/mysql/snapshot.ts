@@ -74,9 +74,9 @@ async function* readRows(
   current: readonly CurrentTable[],
 ): AsyncIterable<readonly { readonly table: CapturedTable; readonly values: TextRow }[]> {
   for (const { name, definition } of current) {
-    if (!tables.chosen.isInSnapshot(name)) continue
+    if (!tables.tableFilter.isInSnapshot(name)) continue
     const table = tables.captured(name, definition)
-    const customQuery = tables.chosen.snapshotQuery(name)
+    const customQuery = tables.tableFilter.snapshotQuery(name)
     const from = customQuery === null ? name.map(quoteIdentifier).join('.') : `(${customQuery}) AS chosen`
     const names = customQuery === null ? table.layout.names : await queryColumnNames(database, from)
     const selectList = columnReorderer(

@@ -23,7 +23,7 @@ const UNKNOWN_COLUMNS_ADVICE =
 
 export class MySqlTables {
   readonly catalog: Catalog
-  readonly chosen: TableFilter
+  readonly tableFilter: TableFilter
   readonly history: SchemaHistory
   readonly #config: MySqlConfig
   readonly #connector: ConnectorName
@@ -33,7 +33,7 @@ export class MySqlTables {
   /** `history` is the serialized schema history from an offset, or empty. */
   constructor(config: MySqlConfig, connector: ConnectorName, chosen: TableFilter, catalog: Catalog, history: string) {
     this.catalog = catalog
-    this.chosen = chosen
+    this.tableFilter = chosen
     this.history = new SchemaHistory(catalog.server, history)
     this.#config = config
     this.#connector = connector
@@ -44,7 +44,7 @@ export class MySqlTables {
   }
 
   captured(name: TableId, table: TableDefinition): CapturedTable {
-    return this.chosen.capture(name, table.columns, keyOf(table), (column) => capturedColumn(column, this.#config))
+    return this.tableFilter.capture(name, table.columns, keyOf(table), (column) => capturedColumn(column, this.#config))
   }
 
   /** Returns the changes of the captured tables and their databases. */
@@ -53,7 +53,7 @@ export class MySqlTables {
     for (const { name } of changes) this.#tableMaps.delete(this.history.keyOf(name))
     return changes.filter(({ name, oldName = name }) =>
       name[1] === ''
-        ? this.chosen.hasOwner(name[0])
+        ? this.tableFilter.hasOwner(name[0])
         : this.catalog.isCaptured(name) || this.catalog.isCaptured(oldName),
     )
   }
@@ -89,7 +89,7 @@ export class MySqlTables {
         : `the binary log at ${position.file}:${position.position} has other columns for ${name.join('.')} than the schema history. If the table was changed with sql_log_bin=0, set snapshot.mode=recovery once`
     const mode = this.#config['inconsistent.schema.handling.mode']
     if (mode === 'fail') throw new ConfigError(`${problem}. ${UNKNOWN_COLUMNS_ADVICE}`)
-    if (mode === 'warn') this.chosen.warnOnce('skipping change events', { reason: problem })
+    if (mode === 'warn') this.tableFilter.warnOnce('skipping change events', { reason: problem })
     return null
   }
 }

@@ -20,7 +20,7 @@ export async function preparePublication(
     isPublished || published.some((other) => other.ancestors.includes(id) || ancestors.includes(other.id))
   for (const { schema, table, isPartitioned } of listed.filter((one) => !isCovered(one))) {
     const advice = isPartitioned ? '. Set publish.via.partition.root=true, or choose its partitions' : ''
-    tables.chosen.warnOnce(`a chosen table is not read, because the publication does not have it${advice}`, {
+    tables.tableFilter.warnOnce(`a chosen table is not read, because the publication does not have it${advice}`, {
       table: `${schema}.${table}`,
     })
   }

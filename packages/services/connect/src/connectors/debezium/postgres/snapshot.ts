@@ -69,12 +69,12 @@ async function* readRows(
   const read = snapshotPlan(config).followsLog
     ? chosen.filter(({ isPublished }) => isPublished)
     : distinctTables(chosen, config['publish.via.partition.root'])
-  for (const listed of read.filter(({ schema, table }) => tables.chosen.isInSnapshot([schema, table]))) {
+  for (const listed of read.filter(({ schema, table }) => tables.tableFilter.isInSnapshot([schema, table]))) {
     const table = await tables.current(listed)
     const { columns } = table.captured.layout
     // The user may lack permission to read excluded columns.
     const selected = table.columns.map((name, at) => (columns[at] === null ? 'NULL' : quoteIdentifier(name)))
-    const customQuery = tables.chosen.snapshotQuery([table.schema, table.table])
+    const customQuery = tables.tableFilter.snapshotQuery([table.schema, table.table])
     await connection.query(
       `DECLARE page NO SCROLL CURSOR FOR ${customQuery ?? `SELECT ${selected.join(', ')} FROM ${fromClause(listed)}`}`,
     )

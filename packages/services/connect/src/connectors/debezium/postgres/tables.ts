@@ -97,7 +97,7 @@ export interface PostgresTable extends TableName {
 }
 
 export class PostgresTables {
-  readonly chosen: TableFilter
+  readonly tableFilter: TableFilter
   readonly #connection: PostgresConnection
   readonly #config: PostgresConfig
 
@@ -105,13 +105,18 @@ export class PostgresTables {
     const { config } = context
     this.#connection = connection
     this.#config = config
-    this.chosen = new TableFilter(context, SOURCE_SCHEMA, config['schema.include.list'], config['schema.exclude.list'])
+    this.tableFilter = new TableFilter(
+      context,
+      SOURCE_SCHEMA,
+      config['schema.include.list'],
+      config['schema.exclude.list'],
+    )
   }
 
   /** The captured tables, in the order of `table.include.list`. */
   async list(): Promise<readonly ListedTable[]> {
     const all = await this.#connection.query<ListedTable>(TABLES_QUERY, [this.#config['publication.name']])
-    return this.chosen.among(all, ({ schema, table }) => [schema, table])
+    return this.tableFilter.among(all, ({ schema, table }) => [schema, table])
   }
 
   /** A captured table as it is now. */
@@ -125,7 +130,7 @@ export class PostgresTables {
    * `nullable` lists the columns known to have allowed NULL at the time.
    */
   async logged(relation: Relation, transaction: number, nullable: readonly string[]): Promise<PostgresTable | null> {
-    if (!this.chosen.has([relation.schema, relation.table])) return null
+    if (!this.tableFilter.has([relation.schema, relation.table])) return null
     await this.#untilVisible(transaction)
     const now = await this.#connection.query<ColumnRow>(COLUMNS_QUERY, [null, relation.id])
     const columns = relation.columns.map((column) => {
@@ -148,7 +153,7 @@ export class PostgresTables {
   ): Promise<PostgresTable> {
     const rows = await this.#connection.query<TypeRow>(TYPES_QUERY, [columns.map(({ type }) => type)])
     const types = new Map(rows.map((row) => [row.id, row]))
-    const captured = this.chosen.capture([schema, table], columns, key, (column, isKey) => {
+    const captured = this.tableFilter.capture([schema, table], columns, key, (column, isKey) => {
       const typeName = types.get(column.type)?.name ?? 'dropped'
       const whole = {
         lacksOldValue: false,
@@ -167,7 +172,10 @@ export class PostgresTables {
     if (type !== null) return capturedColumn(column, type, config['unavailable.value.placeholder'])
     const advice = 'With include.unknown.datatypes=true, the connector sends the bytes of its string'
     if (isKey) throw new ConfigError(`the key column ${name} has the unknown type ${column.typeName}. ${advice}`)
-    this.chosen.warnOnce(`a column of an unknown type is left out. ${advice}`, { column: name, type: column.typeName })
+    this.tableFilter.warnOnce(`a column of an unknown type is left out. ${advice}`, {
+      column: name,
+      type: column.typeName,
+    })
     return null
   }
 

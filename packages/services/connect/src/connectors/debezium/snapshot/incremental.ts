@@ -106,19 +106,19 @@ export class IncrementalSnapshots {
   async #executeSignal(signal: Signal, database: SnapshotDatabase): Promise<void> {
     switch (signal.type) {
       case 'execute-snapshot': {
-        const { has, filterOf, surrogateKey } = parseSnapshotRequest(signal)
+        const { includesTable, filterOf, surrogateKey } = parseSnapshotRequest(signal)
         const names = (await database.names()).filter((name) => !isSignalTable(this.#context.config, name))
-        const tables = names.map((name) => name.join('.')).filter(has)
+        const tables = names.map((name) => name.join('.')).filter(includesTable)
         if (tables.length === 0) throw new ConfigError('data-collections matches no table that the connector reads')
         const jobs = tables.map((table) => ({ table, filter: filterOf(table), surrogateKey }))
         return this.#updateState({ jobs: [...this.#state.jobs, ...jobs] })
       }
       case 'stop-snapshot': {
-        const { isEmpty, has } = parseSnapshotRequest(signal)
+        const { isEmpty, includesTable } = parseSnapshotRequest(signal)
         const [first, ...later] = this.#state.jobs
         if (first === undefined) return
-        this.#updateState({ jobs: [first, ...later.filter(({ table }) => !isEmpty && !has(table))] })
-        if (isEmpty || has(first.table)) this.#endJob('an incremental snapshot is stopped')
+        this.#updateState({ jobs: [first, ...later.filter(({ table }) => !isEmpty && !includesTable(table))] })
+        if (isEmpty || includesTable(first.table)) this.#endJob('an incremental snapshot is stopped')
         return
       }
       case 'pause-snapshot':

@@ -13,7 +13,7 @@ export interface Signal {
 /** The data of `execute-snapshot` and `stop-snapshot`. Tables are named as `schema.table`. */
 export interface SnapshotRequest {
   readonly isEmpty: boolean
-  readonly has: (table: string) => boolean
+  readonly includesTable: (table: string) => boolean
   /** A condition in SQL, or an empty string. */
   readonly filterOf: (table: string) => string
   readonly surrogateKey: string
@@ -40,7 +40,7 @@ export function parseSnapshotRequest({ data }: Signal): SnapshotRequest {
   const common = requireString(fields['additional-condition'] ?? '', 'additional-condition')
   return {
     isEmpty: tables.length === 0,
-    has: (table) => tables.some((matches) => matches(table)),
+    includesTable: (table) => tables.some((matches) => matches(table)),
     filterOf: (table) => conditions.find(({ matches }) => matches(table))?.filter ?? common,
     surrogateKey: requireString(fields['surrogate-key'] ?? '', 'surrogate-key'),
   }
