@@ -124,7 +124,7 @@ describe('peer connection', () => {
       { reason: { code: 'ETIMEDOUT' } },
     ])
     expect([server.clock.monotonic(), peer.closed, told]).toEqual([5000, true, null])
-    await expect(peer.request(MetadataRequestType, MetadataResponseType, 9, METADATA)).rejects.toThrow('in time')
+    await expect(peer.request(MetadataRequestType, MetadataResponseType, 9, METADATA)).rejects.toThrow('timed out')
     await server.clock.settle()
     expect(server.clock.pendingTimers).toBe(0)
   })

@@ -82,7 +82,7 @@ it.each([
   [{ type: 'WASM', onFailure: 'NONE' }, 'the type WASM, which Ottla does not execute'],
   [{ onFailure: 'MAIL' }, 'has the action "MAIL"'],
   [{ onFailure: 'DLQ' }, 'needs the param `dlq.topic`'],
-  [{ expr: 'message.age.isOdd()' }, 'no function isOdd'],
+  [{ expr: 'message.age.isOdd()' }, 'unsupported function isOdd'],
   [{ expr: 'message.age >' }, 'is not valid CEL'],
   [{ expr: 'message.age' }, 'not a boolean'],
   [{ onSuccess: 'ERROR' }, 'its onSuccess is ERROR'],

@@ -120,7 +120,7 @@ it.each([
 
 it.each([
   ["parse_date('2026-02-30', 'yyyy-MM-dd')", 'does not fit the pattern'],
-  ["format_timestamp(at, 'QQ')", 'has QQ'],
+  ["format_timestamp(at, 'QQ')", 'contains the unsupported token QQ'],
   ['2147483647 + n', 'which is not a valid INTEGER'],
   ["lpad(note, 1000000000, 'x')", 'would have more than'],
   ['from_unixtime(rate / 0)', 'Infinity'],

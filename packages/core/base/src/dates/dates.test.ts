@@ -26,7 +26,7 @@ it('keeps nanoseconds before 1970, and prefers the offset in the text', () => {
 
 it('distinguishes the dialects', () => {
   expect(legacy('[u] z').format(instant('2026-03-01'))).toBe('[7] UTC')
-  expect(() => modern('[u]')).toThrow('has [')
+  expect(() => modern('[u]')).toThrow('unsupported token [')
   expect(legacy('yy-MM-dd').parse('99-1-2')).toEqual(instant('1999-01-02'))
   expect(modern('yy-MM-dd').parse('99-1-2')).toBeNull()
   expect(modern('yy-MM-dd').parse('99-01-02')).toEqual(instant('2099-01-02'))

@@ -104,7 +104,7 @@ it.each([
   ['status >', 'where an expression should be'],
   ['(a = 1', 'where ")" should be'],
   ['a = 1 b = 2', 'There is b where "and", "or" or the end should be'],
-  ['a = #', 'unexpected character "#" (character 5)'],
+  ['a = #', 'Unexpected character "#" (character 5)'],
   ['_key = 42', "_key = '42'"],
   ["_time > 'soon'", "'soon' is not a time"],
   ['array_length(generate_series(1, 1000000)) > 1', 'cannot have generate_series'],
