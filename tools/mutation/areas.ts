@@ -67,6 +67,11 @@ export const AREAS: Readonly<Record<string, Area>> = {
     tests: ['packages/cluster/log/src/wal/*.test.ts'],
     minScore: 69,
   },
+  producers: {
+    modules: ['packages/cluster/log/src/producer/producer-state.ts'],
+    tests: ['packages/cluster/log/src/append/append.test.ts', 'packages/cluster/log/src/producer/*.test.ts'],
+    minScore: 93,
+  },
   retention: {
     modules: ['packages/cluster/log/src/retention/retention.ts'],
     tests: ['packages/cluster/log/src/storage.test.ts', 'packages/cluster/log/src/retention/retention.test.ts'],
@@ -76,5 +81,15 @@ export const AREAS: Readonly<Record<string, Area>> = {
     modules: ['packages/services/gateway/src/tokens.ts'],
     tests: ['packages/services/gateway/src/tokens.test.ts'],
     minScore: 94,
+  },
+  'command-log': {
+    modules: ['packages/services/sql-server/src/statements/command-log.ts'],
+    tests: ['packages/services/sql-server/src/statements/command-log.test.ts'],
+    minScore: 52,
+  },
+  masking: {
+    modules: ['packages/clients/schema/src/masking/{mask,masks}.ts'],
+    tests: ['packages/clients/schema/src/masking/{mask,masks}.test.ts'],
+    minScore: 75,
   },
 }
