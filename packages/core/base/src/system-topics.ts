@@ -26,6 +26,10 @@ export const CONSOLE_TOPIC = '_ottla-console'
 /** The value of `ottla.audit.topic` in development. Other clusters choose their own name. */
 export const DEV_AUDIT_TOPIC = '_ottla_audit'
 
+/** The default group ids of the registries and of the Connect workers. */
+export const REGISTRY_GROUP = 'schema-registry'
+export const CONNECT_GROUP = 'connect-cluster'
+
 /**
  * The order in which a backup reads end offsets. Committed offsets come first, so that the cut contains everything that
  * was written before their commit. Schemas come last, so that it contains the schema of every record.
@@ -49,6 +53,13 @@ export interface TopicPolicy {
     | null
   /** The records may contain credentials, keys or audit events. MCP neither reads nor writes them. */
   readonly isSecret: boolean
+  /**
+   * The owner acts on the records with its own permissions, so a writer controls the owner. Wildcard and prefixed ACLs
+   * do not allow changes, and services never write to the topic on behalf of a user.
+   */
+  readonly isControl: boolean
+  /** A control topic that wildcard and prefixed ACLs do not open for reading either. */
+  readonly isReadRestricted: boolean
   /** The console and SHOW TOPICS treat the topic as internal, even if Kafka does not. */
   readonly isHidden: boolean
   /** The owner deletes records as soon as it has processed them. */
@@ -76,6 +87,8 @@ interface PolicyRow extends Partial<TopicPolicy> {
 const USER_TOPIC: TopicPolicy = {
   owner: null,
   isSecret: false,
+  isControl: false,
+  isReadRestricted: false,
   isHidden: false,
   isPurged: false,
   mirror: 'by-pattern',
@@ -92,6 +105,19 @@ const SERVICE_STATE = { isHidden: true, erase: 'skip' } as const
 const KEY_TOPIC_POLICY = { owner: 'Schema Registry', isSecret: true, ...SERVICE_STATE, backup: 'keyring' } as const
 const CONNECT_TOPIC_POLICY = { owner: 'Kafka Connect', ...SERVICE_STATE, mirror: 'opt-in', prune: 'keep' } as const
 const REDRIVE_HELPER = /\.(retry\.\d+|redriven)$/
+
+const KEY_TOPIC_VARIANTS = [/^_dek_registry_keys_/, /^_ottla_person_keys_/]
+
+const CONTROL_ROWS: readonly PolicyRow[] = [
+  { topics: [GROUP_TOPIC, TRANSACTION_TOPIC, SHARE_STATE_TOPIC, REMOTE_LOG_METADATA_TOPIC], isControl: true },
+  { topics: [SCHEMAS_TOPIC, DATA_KEY_TOPIC, PERSON_KEY_TOPIC, ...KEY_TOPIC_VARIANTS], isControl: true },
+  { topics: [CONNECT_OFFSETS_TOPIC, CONNECT_STATUS_TOPIC, MIRROR_STATUS_TOPIC, BACKUPS_TOPIC], isControl: true },
+  {
+    topics: [CONNECT_CONFIG_TOPIC, /^mm2-configs\..*\.internal$/, SQL_COMMANDS_TOPIC, DEV_AUDIT_TOPIC],
+    isControl: true,
+    isReadRestricted: true,
+  },
+]
 
 /** Every matching row applies, and later rows override earlier ones. */
 const POLICY_TABLE: readonly PolicyRow[] = [
@@ -127,13 +153,14 @@ const POLICY_TABLE: readonly PolicyRow[] = [
   // Without the keys, the encrypted fields of mirrored records would be unreadable.
   { topics: [DATA_KEY_TOPIC, PERSON_KEY_TOPIC], ...KEY_TOPIC_POLICY, mirror: 'with-schemas' },
   // A registry with a custom schema topic appends that topic's name.
-  { topics: [/^_dek_registry_keys_/, /^_ottla_person_keys_/], ...KEY_TOPIC_POLICY },
+  { topics: KEY_TOPIC_VARIANTS, ...KEY_TOPIC_POLICY },
   { topics: [CONNECT_CONFIG_TOPIC], ...CONNECT_TOPIC_POLICY, isSecret: true },
   { topics: [CONNECT_OFFSETS_TOPIC], ...CONNECT_TOPIC_POLICY, cutPhase: 'offsets' },
   { topics: [CONNECT_STATUS_TOPIC], ...CONNECT_TOPIC_POLICY },
   { topics: [/^mm2-.*\.internal$/], owner: 'MirrorMaker', mirror: 'opt-in' },
   { topics: [/^heartbeats$/, /\.checkpoints\.internal$/], owner: 'MirrorMaker', prune: 'keep' },
   { topics: [SQL_COMMANDS_TOPIC], owner: 'the SQL server', ...SERVICE_STATE, mirror: 'opt-in' },
+  ...CONTROL_ROWS,
 ]
 
 /** The default `exclude` pattern of a mirror, in RE2 syntax. */
@@ -144,11 +171,25 @@ export const DEFAULT_MIRROR_EXCLUDE: string = POLICY_TABLE.filter(({ mirror }) =
 export function topicPolicy(name: string): TopicPolicy {
   const policy = { ...USER_TOPIC }
   for (const row of POLICY_TABLE) {
-    if (!row.topics.some((topic) => (typeof topic === 'string' ? topic === name : topic.test(name)))) continue
+    if (!matches(row, name)) continue
     const { topics: _, ...overrides } = row
     Object.assign(policy, overrides)
   }
   return policy
+}
+
+function matches({ topics }: PolicyRow, name: string): boolean {
+  return topics.some((topic) => (typeof topic === 'string' ? topic === name : topic.test(name)))
+}
+
+/** Equals `isControl` of the topic's policy, but is fast enough for every request. */
+export function isControlTopic(name: string): boolean {
+  return CONTROL_ROWS.some((row) => matches(row, name))
+}
+
+/** True for the groups in which services elect a leader and divide their work. */
+export function isControlGroup(groupId: string): boolean {
+  return groupId === REGISTRY_GROUP || groupId === CONNECT_GROUP
 }
 
 /** True if a service or library manages the topic, so that a project file is not expected to declare it. */
