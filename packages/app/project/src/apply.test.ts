@@ -143,6 +143,21 @@ it('notices a changed secret, and never shows it', async () => {
   )
 })
 
+it.each(['transforms.r.exclude: [a, "${env:SECRET}"]', 'linger.ms: "${env:SECRET}"'])(
+  'never shows the variable in %s',
+  async (setting) => {
+    await using cluster = await startKafka({ connect: true })
+    use(cluster)
+    const text = `connectors:\n  c: { connector.class: FileStreamSink, topics: t, file: ${join(scratchDir(), 'out')}, transforms: r, transforms.r.type: org.apache.kafka.connect.transforms.ReplaceField$Value, ${setting} }\n`
+    for (const secret of ['1hunter', '2hunter']) {
+      vi.stubEnv('SECRET', secret)
+      const { out, err } = await apply(text)
+      expect(out + err).toMatch(/create connector|exclude: changed|invalid unit/)
+      expect(out + err).not.toContain('hunter')
+    }
+  },
+)
+
 it('prunes only when asked, and keeps internal topics and the access of the caller', async () => {
   const config = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
   const acls = `acls:

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -20,6 +20,14 @@ describe.each([
   ['the simulated bucket', async () => new SimBucket().connect({} as Clock)],
 ])('%s', (_name, open) => {
   it.each(Object.entries(conformance))('%s', async (_case, check) => await check(await open()))
+})
+
+it.skipIf(process.platform === 'win32')('lets only the owner read its files and folders', async () => {
+  const root = join(newFolder(), 'backup')
+  const store = await openObjectStore(root)
+  await store.put('topics/connect-configs', Buffer.from('password'))
+  store.close()
+  for (const path of ['', 'topics', 'topics/connect-configs']) expect(statSync(join(root, path)).mode & 0o077).toBe(0)
 })
 
 it('hides temporary files, and removes old ones and empty folders', async () => {

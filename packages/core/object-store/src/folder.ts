@@ -19,6 +19,9 @@ const STAGING_DIR = '.ottla-uploads'
 const ABANDONED_UPLOAD_AGE_MS = 24 * 3_600_000
 /** A deletion can remove an empty folder just before a file moves into it. */
 const MAX_PUBLISH_ATTEMPTS = 20
+/** Backups contain records and connector passwords, so they are as private as a broker's data directory. */
+const PRIVATE_MODES = { file: 0o600, folder: 0o700 }
+const SHARED_MODES = { file: 0o666, folder: 0o777 }
 const NOT_FOUND_CODES = ['ENOENT', 'ENOTDIR']
 const PERMANENT_ERRORS = [
   'EACCES',
@@ -46,9 +49,11 @@ export class FolderStore implements ObjectStore {
   readonly #root: string
   readonly #partSizeBytes: number
   readonly #deadlines: Deadlines
+  readonly #modes: typeof PRIVATE_MODES
   #isSwept = false
 
-  constructor(root: string, { partSizeBytes, timeoutMs }: Limits) {
+  constructor(root: string, { partSizeBytes, timeoutMs }: Limits, isShared: boolean) {
+    this.#modes = isShared ? SHARED_MODES : PRIVATE_MODES
     this.url = pathToFileURL(root).href
     this.#root = root
     this.#partSizeBytes = partSizeBytes
@@ -69,7 +74,7 @@ export class FolderStore implements ObjectStore {
           const bytes = await readRange(body, range)
           signal.throwIfAborted()
           // Each part is synced, so that the time of a step does not grow with the object.
-          const file = await open(temporary, range.position === 0 ? 'wx' : 'r+')
+          const file = await open(temporary, range.position === 0 ? 'wx' : 'r+', this.#modes.file)
           try {
             for (let done = 0; done < bytes.length; ) {
               done += (await file.write(bytes, done, bytes.length - done, range.position + done)).bytesWritten
@@ -164,7 +169,7 @@ export class FolderStore implements ObjectStore {
   /** Creates the staging directory, and removes abandoned uploads on first use. */
   async #prepareStagingDir(): Promise<void> {
     const folder = join(this.#root, STAGING_DIR)
-    const first = await mkdir(folder, { recursive: true })
+    const first = await mkdir(folder, { recursive: true, mode: this.#modes.folder })
     if (first !== undefined) await syncFolders(this.#root, dirname(first))
     if (this.#isSwept) return
     this.#isSwept = true
@@ -177,7 +182,7 @@ export class FolderStore implements ObjectStore {
   async #publish(temporary: string, path: string, key: string, { ifAbsent }: PutOptions): Promise<void> {
     for (let attempt = 1; ; attempt++) {
       try {
-        await mkdir(dirname(path), { recursive: true })
+        await mkdir(dirname(path), { recursive: true, mode: this.#modes.folder })
         await (ifAbsent ? link : rename)(temporary, path)
         break
       } catch (error) {

@@ -15,7 +15,7 @@ const configError = (message: string): Error => new ObjectStoreError('refused', 
  * `ObjectStoreError` if the URL or an option is wrong.
  */
 export async function openObjectStore(url: string, options: ObjectStoreOptions = {}): Promise<ObjectStore> {
-  const { partSizeBytes = 8 * 1024 * 1024, timeoutMs = 60_000, ...s3Options } = options
+  const { partSizeBytes = 8 * 1024 * 1024, timeoutMs = 60_000, isShared = false, ...s3Options } = options
   if (!Number.isSafeInteger(partSizeBytes) || partSizeBytes < MIN_PART_BYTES) {
     throw configError(`the part size is ${partSizeBytes} bytes. It must be at least ${MIN_PART_BYTES}`)
   }
@@ -33,7 +33,7 @@ export async function openObjectStore(url: string, options: ObjectStoreOptions =
   }
   const [unused] = Object.entries(s3Options).find(([, value]) => value !== undefined) ?? []
   if (unused !== undefined) throw configError(`the store is a folder, but ${unused} is a setting for S3. Remove it`)
-  return new FolderStore(scheme === 'file' ? pathOf(url) : resolve(url), limits)
+  return new FolderStore(scheme === 'file' ? pathOf(url) : resolve(url), limits, isShared)
 }
 
 function pathOf(url: string): string {

@@ -1,5 +1,7 @@
 /** A folder uses only `timeoutMs` and `partSizeBytes`, and refuses the others. */
 export interface ObjectStoreOptions {
+  /** In a folder, the umask decides who may read new files. By default, only their owner may. */
+  readonly isShared?: boolean | undefined
   /** Such as `http://localhost:9000`. Default: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, the profile, and then AWS. */
   readonly endpoint?: string | undefined
   /** Default: AWS_REGION, AWS_DEFAULT_REGION, the profile, and then the region that the bucket reports. */

@@ -65,6 +65,6 @@ export async function ignoreByGit(dir: string): Promise<void> {
     () => false,
   )
   if (exists) return
-  await mkdir(dir, { recursive: true })
+  await mkdir(dir, { recursive: true, mode: 0o700 })
   await writeFile(file, '*\n')
 }

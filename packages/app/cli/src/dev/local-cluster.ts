@@ -53,7 +53,7 @@ export async function prepareLocalCluster(options: LocalClusterOptions): Promise
   const clusterId = known?.clusterId ?? randomUuid(new NodeRandom())
   for (const node of nodes) {
     const logDir = join(node.dir, 'kafka')
-    await mkdir(logDir, { recursive: true })
+    await mkdir(logDir, { recursive: true, mode: 0o700 })
     const properties = propertiesOf(node.id, logDir, { kafkaPorts, controllerPorts, httpPorts }, voters, options)
     await writeFile(node.config, [...properties].map(([key, value]) => `${key}=${value}\n`).join(''))
     await formatStorage({

@@ -33,9 +33,8 @@ async function planConnector(connector: DeclaredConnector, exists: boolean, draf
     ([key, { value }]) => [key, value.replaceAll(REGISTRY_URL_PLACEHOLDER, () => draft.registryUrl)] as const,
   )
   const desired: Props = { ...Object.fromEntries(values), name }
-  const secrets = [...configs.values()].filter(({ isSecret, value }) => isSecret && value !== '')
-  const withoutSecrets = (text: string): string =>
-    secrets.reduce((all, { value }) => all.replaceAll(value, HIDDEN), text)
+  const secrets = [...configs.values()].flatMap((setting) => setting.secrets).filter((secret) => secret !== '')
+  const withoutSecrets = (text: string): string => secrets.reduce((all, secret) => all.replaceAll(secret, HIDDEN), text)
   const type = desired['connector.class']!
   const details = exists
     ? await diffConfigs(connector, desired, await callWorker<Props>(draft, 'GET', path), draft)
@@ -84,7 +83,7 @@ async function diffConfigs(
     const after = desired[key]
     if (before === after) return []
     if (after === undefined) return `${key}: removed`
-    const isSecret = isHidden(key) || configs.get(key)?.isSecret === true || after.includes('@')
+    const isSecret = isHidden(key) || (configs.get(key)?.secrets.length ?? 0) > 0 || after.includes('@')
     return isSecret ? `${key}: changed` : `${key}: ${before ?? 'not set'} -> ${after}`
   })
 }

@@ -42,9 +42,12 @@ export class Entry {
     return isScalar(this.#node)
   }
 
-  /** True if the value comes from the environment. */
-  get hasVariable(): boolean {
-    return isScalar(this.#node) && String(this.#node.value).includes('${env:')
+  /** The value, or its list items, if they refer to the environment. */
+  get valuesFromEnvironment(): string[] {
+    const hasReference = (item: Entry): boolean => isScalar(item.#node) && String(item.#node.value).includes('${env:')
+    return this.items()
+      .filter(hasReference)
+      .map((item) => item.string())
   }
 
   fail(message: string): never {

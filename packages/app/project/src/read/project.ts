@@ -28,7 +28,7 @@ export interface DeclaredConnector {
   readonly location: string
   readonly name: string
   /** Secret values are never printed. */
-  readonly configs: ReadonlyMap<string, Setting & { readonly isSecret: boolean }>
+  readonly configs: ReadonlyMap<string, Setting & { readonly secrets: readonly string[] }>
 }
 
 type Section = 'topics' | 'schemas' | 'acls' | 'connectors'
@@ -109,14 +109,27 @@ function parseTopic(entry: Entry): DeclaredTopic {
   }
 }
 
+function resolveUnit(setting: Entry, given: string): string {
+  try {
+    return configValueOf(setting.key, given)
+  } catch (error) {
+    // The parser's message quotes the value.
+    const isSecret = setting.valuesFromEnvironment.length > 0
+    return setting.fail(
+      isSecret ? `${setting.key}: the value from the environment has an invalid unit` : (error as Error).message,
+    )
+  }
+}
+
 function parseConnector(entry: Entry): DeclaredConnector {
   const settings = entry.entries().map((one) => {
     const given = one.setting()
-    // The error for a wrong unit would show a secret.
-    const value = isSecretName(one.key) ? given : one.attempt(() => configValueOf(one.key, given))
-    const isSecret = one.hasVariable || isSecretName(one.key) || hidePasswords(value) !== value
+    const fromEnvironment = one.valuesFromEnvironment
+    const value = isSecretName(one.key) ? given : resolveUnit(one, given)
+    const isSecret = fromEnvironment.length > 0 || isSecretName(one.key) || hidePasswords(value) !== value
+    const secrets = isSecret ? [value, ...fromEnvironment] : []
     if (one.key === 'name' && value !== entry.key) one.fail(`the name of this connector is its key, "${entry.key}"`)
-    return [one.key, { location: one.location, value, isSecret }] as const
+    return [one.key, { location: one.location, value, secrets }] as const
   })
   const configs = new Map(settings)
   if (!configs.has('connector.class')) entry.fail(`connector ${entry.key} needs a connector.class`)

@@ -4,7 +4,7 @@ import { ConfigError, RetriableError } from '../errors.ts'
 
 /** The store closes when the task stops. */
 export async function openStore(url: string, options: ObjectStoreOptions, signal: AbortSignal): Promise<ObjectStore> {
-  const store = await openObjectStore(url, options).catch(throwConnectorError)
+  const store = await openObjectStore(url, { ...options, isShared: true }).catch(throwConnectorError)
   if (signal.aborted) store.close()
   signal.addEventListener('abort', () => store.close(), { once: true })
   return store
