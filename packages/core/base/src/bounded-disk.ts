@@ -38,6 +38,8 @@ const WARNING_INTERVAL_MS = 60_000
 
 export class BoundedDisk implements Disk {
   readonly isAlwaysCaseSensitive: boolean
+  /** The limit of the whole process. */
+  readonly maxOpenFiles: number
   readonly #options: BoundedDiskOptions
   readonly #disk: Disk
   /** The files with a descriptor. `#evictionCandidate` moves recently used files to the end. */
@@ -50,6 +52,7 @@ export class BoundedDisk implements Disk {
   constructor(options: BoundedDiskOptions) {
     this.#options = options
     this.#disk = options.disk
+    this.maxOpenFiles = options.disk.maxOpenFiles ?? Infinity
     this.isAlwaysCaseSensitive = options.disk.isAlwaysCaseSensitive ?? false
   }
 

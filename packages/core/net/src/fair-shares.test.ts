@@ -1,6 +1,6 @@
 /** No client can fill the memory or the connections that others need. */
 import { expect, it } from 'vitest'
-import { FETCH, METADATA, PRODUCE, request, type TestClient, TestServer } from './connection.test-support.ts'
+import { answerTo, FETCH, METADATA, PRODUCE, request, type TestClient, TestServer } from './connection.test-support.ts'
 
 const LIMITS = { maxFrameBytesTotal: 4_000_000, maxRequestBytes: 2_000_000 }
 const LARGE = request(PRODUCE, 1, Buffer.alloc(1_000_000))
@@ -59,6 +59,26 @@ it('producers that wait for a slow disk are slowed down, and not closed', async 
   await server.clock.runFor(200_000)
   expect(server.lines).toEqual([])
   expect(clients.map((client) => client.answers().length)).toEqual(clients.map(() => 1))
+})
+
+it.each([false, true])('unread responses are charged to their client (closing connections: %s)', async (isClosing) => {
+  const server = await TestServer.start({ maxResponseBytesTotal: 5_000_000 })
+  let unsent = 0
+  server.handler.onRequest = (frame) => {
+    unsent++
+    frame.respond([answerTo(frame, 1_000_000)], () => unsent--)
+    if (isClosing) frame.connection.closeAfterSending({ kind: 'refused', detail: 'test' })
+  }
+  const clients = await connect(server, 31, (n) => (n === 0 ? 'alice' : 'eve'))
+  for (const client of clients) {
+    client.transport.pause()
+    client.send(request(METADATA, 0))
+  }
+  await server.clock.runFor(1000)
+  expect(unsent).toBeLessThan(10)
+  clients[0]!.transport.resume()
+  await server.clock.runFor(1000)
+  expect(clients[0]!.receivedBytes).toBeGreaterThan(1_000_000)
 })
 
 async function withLogin(maxConnections = 100): Promise<TestServer> {

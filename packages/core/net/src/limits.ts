@@ -28,6 +28,8 @@ export interface ConnectionLimits {
   readonly maxFrameBytesTotal: number
   /** Request processing pauses while unsent responses exceed this size. */
   readonly maxQueuedResponseBytes: number
+  /** The unsent responses of a listener, above which the heaviest client loses connections. */
+  readonly maxResponseBytesTotal: number
 }
 
 export const DEFAULT_CONNECTION_LIMITS: ConnectionLimits = {
@@ -42,6 +44,7 @@ export const DEFAULT_CONNECTION_LIMITS: ConnectionLimits = {
   maxPipelinedBytes: 8 * 1024 * 1024,
   maxFrameBytesTotal: 256 * 1024 * 1024,
   maxQueuedResponseBytes: 1024 * 1024,
+  maxResponseBytesTotal: 1024 * 1024 * 1024,
 }
 
 /** The largest frame of a request that carries no records. */

@@ -2,7 +2,7 @@ import { type BufferPool } from '@ottla/base'
 import type { ConnectionLimits } from './limits.ts'
 import type { CloseReason } from './server-connection.ts'
 
-interface Client {
+export interface Client {
   /** null before authentication. All unauthenticated connections count as one principal. */
   readonly principal: string | null
   readonly address: string

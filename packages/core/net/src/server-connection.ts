@@ -12,6 +12,7 @@ import { FrameReader, type FrameSink, type ReadBuffer } from './frame-reader.ts'
 import { type ConnectionLimits, MAX_UNAUTHENTICATED_REQUEST_BYTES } from './limits.ts'
 import { RequestFrame } from './request-frame.ts'
 import type { MemoryUser, RequestMemory } from './request-memory.ts'
+import type { ResponseMemory } from './response-memory.ts'
 
 /** Handles the requests of all connections of a listener. `C` is the context that it keeps for each connection. */
 export interface ConnectionHandler<C> {
@@ -64,6 +65,7 @@ export interface ConnectionHost<C> {
   readonly clock: Clock
   readonly pool: BufferPool
   readonly memory: RequestMemory
+  readonly responseMemory: ResponseMemory
   readonly readBuffer: ReadBuffer
   readonly limits: ConnectionLimits
   readonly handler: ConnectionHandler<C>
@@ -190,10 +192,17 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.transport.destroy()
   }
 
+  /** Also ends a connection that has been closed but is still sending. */
+  discardResponses(): void {
+    if (!this.closed) this.#finish({ kind: 'limit', detail: 'its unread responses use memory that other clients need' })
+    this.transport.destroy()
+  }
+
   /** Flushes the completed responses before closing, so that the client receives the final error. */
   closeAfterSending(reason: CloseReason): void {
     if (this.#closeReason !== null) return
     this.#sendResponses()
+    if (this.closed) return
     this.#finish(reason)
     this.transport.end()
     // A client that does not read its last response must not keep the connection open forever.
@@ -252,6 +261,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
   onDrain(): void {
     this.#activeAt = this.#host.clock.monotonic()
     this.#sendBlockedAt = Infinity
+    this.#host.responseMemory.release(this)
     this.#releaseSent()
     if (this.#closeReason === null) this.#advance()
   }
@@ -259,6 +269,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
   onClose(error: NetworkError | null): void {
     this.#timer?.cancel()
     this.#timer = null
+    this.#host.responseMemory.release(this)
     this.#releaseSent()
     if (this.#closeReason !== null) return
     const clean = error === null && this.idle
@@ -402,11 +413,14 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.#activeAt = this.#host.clock.monotonic()
     if (this.transport.queuedBytes === 0) {
       this.#releaseSent()
-    } else if (this.#sendBlockedAt === Infinity) {
+      return
+    }
+    if (this.#sendBlockedAt === Infinity) {
       this.#sendBlockedAt = this.#activeAt
       this.#sendBlockedBytes = this.transport.queuedBytes
       this.#arm(this.#activeAt + this.#host.limits.sendTimeoutMs)
     }
+    this.#host.responseMemory.update(this, this.transport.queuedBytes)
   }
 
   #releaseSent(): void {

@@ -14,6 +14,7 @@ import {
 import type { ReadBuffer } from './frame-reader.ts'
 import type { ConnectionLimits } from './limits.ts'
 import { largestClient, RequestMemory } from './request-memory.ts'
+import { ResponseMemory } from './response-memory.ts'
 import { type CloseReason, type ConnectionHandler, type ConnectionHost, ServerConnection } from './server-connection.ts'
 import { UnauthenticatedConnections } from './unauthenticated.ts'
 
@@ -51,6 +52,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
   readonly clock: Clock
   readonly pool: BufferPool
   readonly memory: RequestMemory
+  readonly responseMemory: ResponseMemory
   readonly readBuffer: ReadBuffer
   readonly limits: ConnectionLimits
   readonly handler: ConnectionHandler<C>
@@ -76,6 +78,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
     this.clock = options.clock
     this.pool = options.pool
     this.memory = options.memory ?? new RequestMemory(options.pool)
+    this.responseMemory = new ResponseMemory(options.limits.maxResponseBytesTotal)
     this.#unauthenticated = new UnauthenticatedConnections(options.clock)
     this.readBuffer = options.readBuffer
     this.limits = options.limits

@@ -136,6 +136,8 @@ export class NodeDisk implements Disk {
 /** The limit for this process, including connections. Infinity if the system has none. */
 function openFileLimit(): number {
   if (process.platform === 'win32') return Infinity
+  // Node raises its soft limit at startup, and macOS allows at least OPEN_MAX.
+  if (process.platform === 'darwin') return 10_240
   if (process.platform !== 'linux') return 1024
   try {
     const limit = /^Max open files\s+(\d+)/m.exec(fs.readFileSync('/proc/self/limits', 'latin1'))
