@@ -2,7 +2,7 @@
  * Every handler calls `authorize`, and omits or rejects unauthorized resources. Operation and resource names follow
  * Kafka's ACLs.
  */
-import { AclOperation } from '@ottla/protocol'
+import { AclOperation, CLUSTER_NAME } from '@ottla/protocol'
 
 export type Operation =
   | 'READ'
@@ -20,8 +20,7 @@ export type Operation =
 
 export type ResourceKind = 'TOPIC' | 'GROUP' | 'CLUSTER' | 'TRANSACTIONAL_ID' | 'DELEGATION_TOKEN' | 'USER'
 
-/** The name of the only resource with the kind CLUSTER. */
-export const CLUSTER_NAME = 'kafka-cluster'
+export { CLUSTER_NAME }
 
 /** The client that sends a request. */
 export interface Requester {

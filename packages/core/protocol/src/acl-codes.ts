@@ -31,5 +31,8 @@ export const AclOperation = {
 } as const
 export const PermissionType = { UNKNOWN: 0, ANY: 1, DENY: 2, ALLOW: 3 } as const
 
+/** The name of the only resource of type CLUSTER. */
+export const CLUSTER_NAME = 'kafka-cluster'
+
 /** Matches all resources, hosts or users. */
 export const WILDCARD = '*'

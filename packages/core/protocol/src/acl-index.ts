@@ -1,6 +1,7 @@
 /** The decision of Kafka's StandardAuthorizer. Brokers enforce it, and the console explains it. */
 import { type IpNetwork, isInNetwork, LruCache, parseIpNetwork } from '@ottla/base'
-import { AclOperation, PatternType, PermissionType, WILDCARD } from './acl-codes.ts'
+import { AclOperation, CLUSTER_NAME, PatternType, PermissionType, ResourceType, WILDCARD } from './acl-codes.ts'
+import { type ControlResources, requiresLiteralAcl } from './control-resources.ts'
 
 export interface AclBinding {
   readonly resourceType: number
@@ -17,6 +18,8 @@ export interface AuthorizerSettings {
   readonly superUsers: ReadonlySet<string>
   /** `allow.everyone.if.no.acl.found`: a resource without ACLs is open to everybody. */
   readonly allowsWithoutAcl: boolean
+  /** null if patterns also match control topics and groups, as in Apache Kafka. */
+  readonly controlResources: ControlResources | null
 }
 
 interface Requester {
@@ -25,11 +28,15 @@ interface Requester {
   readonly clientHost: string
 }
 
-/** The deciding ACL, or why there is none: the resource is open (`no rule about it`), or no ACL matches. */
-type Decision<T> = T | 'super user' | 'no rule about it' | 'no rule'
+/**
+ * The deciding ACL, or why there is none: the resource is open (`no rule about it`), no ACL matches (`no rule`), or
+ * only a pattern matches a control resource (`no literal rule`).
+ */
+type Decision<T> = T | 'super user' | 'no rule about it' | 'no rule' | 'no literal rule'
 
 export function isAllowed(decision: Decision<AclBinding>): boolean {
-  return typeof decision === 'string' ? decision !== 'no rule' : decision.permissionType === PermissionType.ALLOW
+  if (typeof decision === 'string') return decision === 'super user' || decision === 'no rule about it'
+  return decision.permissionType === PermissionType.ALLOW
 }
 
 /** An operation is also allowed by an ACL for one of these. A denial implies nothing. */
@@ -46,6 +53,7 @@ interface ResourceTypeIndex<T> {
   readonly prefixLengths: Set<number>
 }
 
+const KAFKA_DEFAULTS: AuthorizerSettings = { superUsers: new Set(), allowsWithoutAcl: false, controlResources: null }
 const MAX_CLIENT_HOSTS = 10_000
 
 /** Indexes ACLs by resource for per-request lookups. Rebuilt whenever the ACLs change. */
@@ -56,7 +64,7 @@ export class AclIndex<T extends AclBinding> {
   readonly #settings: AuthorizerSettings
   readonly #clientHosts = new LruCache<string, IpNetwork | null>({ maxSize: MAX_CLIENT_HOSTS })
 
-  constructor(acls: Iterable<T>, settings: AuthorizerSettings) {
+  constructor(acls: Iterable<T>, settings: AuthorizerSettings = KAFKA_DEFAULTS) {
     this.#settings = settings
     for (const acl of acls) this.#add(acl)
   }
@@ -76,10 +84,23 @@ export class AclIndex<T extends AclBinding> {
         direct ??= acl
       } else if (!isDenial && IMPLIED_BY[operation]?.includes(acl.operation) === true) implied ??= acl
     }
-    return direct ?? implied ?? 'no rule'
+    const grant = direct ?? implied
+    if (grant === undefined) return 'no rule'
+    // Exact matches come first, so a pattern is the grant only if none of them applies.
+    const isPattern = grant.patternType === PatternType.PREFIXED || grant.resourceName === WILDCARD
+    return isPattern && this.#ignoresPatterns(requester, operation, resourceType, name) ? 'no literal rule' : grant
   }
 
-  /** Returns the ACLs whose pattern matches the name. */
+  /** Administrators and nodes are exempt, because they can grant themselves any permission anyway. */
+  #ignoresPatterns(requester: Requester, operation: number, resourceType: number, name: string): boolean {
+    const { controlResources } = this.#settings
+    if (controlResources === null || !requiresLiteralAcl(controlResources, operation, resourceType, name)) return false
+    return ![AclOperation.ALTER, AclOperation.CLUSTER_ACTION].some((clusterOperation) =>
+      isAllowed(this.decide(requester, clusterOperation, ResourceType.CLUSTER, CLUSTER_NAME)),
+    )
+  }
+
+  /** Returns the ACLs whose pattern matches the name, exact matches first. */
   of(resourceType: number, name: string): T[] {
     const type = this.#byResourceType.get(resourceType)
     if (type === undefined) return []

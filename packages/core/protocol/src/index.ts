@@ -1,4 +1,4 @@
-export { AclOperation, PatternType, PermissionType, ResourceType, WILDCARD } from './acl-codes.ts'
+export { AclOperation, CLUSTER_NAME, PatternType, PermissionType, ResourceType, WILDCARD } from './acl-codes.ts'
 export { type AclBinding, AclIndex, type AuthorizerSettings, isAllowed } from './acl-index.ts'
 export { type ApiInfo, type VersionRange } from './api-info.ts'
 export { ProtocolError } from './bytes/protocol-error.ts'
@@ -7,6 +7,7 @@ export type { UnknownTag } from './bytes/unknown-tags.ts'
 export { type BytesLike, lengthOf, toSingleBuffer, Writer } from './bytes/writer.ts'
 export * from './compression/index.ts'
 export { decodeConsumerMessage, encodeConsumerMessage } from './consumer-messages.ts'
+export { type ControlResources } from './control-resources.ts'
 export { type ErrorInfo, errorInfo } from './errors.ts'
 export {
   defaultLevelsOf,

@@ -1,4 +1,4 @@
-import { DATA_KEY_TOPIC, PERSON_KEY_TOPIC, SCHEMAS_TOPIC } from '@ottla/base/system-topics'
+import { DATA_KEY_TOPIC, PERSON_KEY_TOPIC, REGISTRY_GROUP, SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { Election, type Identity } from './election.ts'
 import { type RegistryApp, registryApp } from './http/app.ts'
@@ -49,7 +49,7 @@ export class SchemaRegistry {
   /** Resolves when all schemas are read. `close` also closes the client. */
   static async open(
     kafka: Kafka,
-    { address, tls, checksPeers = false, topic = SCHEMAS_TOPIC, groupId = 'schema-registry' }: SchemaRegistryOptions,
+    { address, tls, checksPeers = false, topic = SCHEMAS_TOPIC, groupId = REGISTRY_GROUP }: SchemaRegistryOptions,
   ): Promise<SchemaRegistry> {
     const state = new State()
     const log = await SchemaLog.open(kafka, topic, state)

@@ -1,5 +1,5 @@
 /** `ottla registry`: a schema registry for any Kafka cluster. */
-import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
+import { REGISTRY_GROUP, SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import { Kafka } from '@ottla/client'
 import { startRegistry } from '@ottla/host'
 import { REGISTRY_PORT } from '@ottla/host/addresses'
@@ -24,7 +24,7 @@ export function registry(command: Command): void {
     .description('runs a schema registry for a cluster')
     .option('--port <port>', 'port of the registry', port, REGISTRY_PORT)
     .option('--topic <name>', 'the topic that has the schemas', SCHEMAS_TOPIC)
-    .option('--group <id>', 'the group of all registries with this topic', 'schema-registry')
+    .option('--group <id>', 'the group of all registries with this topic', REGISTRY_GROUP)
     .option('--host <address>', 'the address of the registry for its clients', '127.0.0.1')
     .option('--certificate <file>', 'a PEM file with the certificate and its private key: the registry has HTTPS')
     .option('--users <file>', 'who may use the registry: lines NAME=PASSWORD or NAME=PASSWORD,read')

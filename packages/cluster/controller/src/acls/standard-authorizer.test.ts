@@ -24,6 +24,7 @@ const acl = (operation: Operation | 'ALL', more: Partial<StandardAcl> = {}): Sta
   permissionType: PermissionType.ALLOW,
   ...more,
 })
+const CUSTOM = { topics: new Set(['audit']), groups: new Set(['workers']) }
 const DENY = { permissionType: PermissionType.DENY }
 const prefix = (resourceName: string): Partial<StandardAcl> => ({ resourceName, patternType: PatternType.PREFIXED })
 
@@ -38,7 +39,13 @@ function imageWith(acls: readonly StandardAcl[], lastContainedOffset = 9): Metad
 
 function authorizer(acls: readonly StandardAcl[], more = {}): StandardAuthorizer {
   const image = imageWith(acls)
-  return new StandardAuthorizer({ image: () => image, superUsers: new Set(), allowsWithoutAcl: false, ...more })
+  return new StandardAuthorizer({
+    image: () => image,
+    superUsers: new Set(),
+    allowsWithoutAcl: false,
+    controlResources: CUSTOM,
+    ...more,
+  })
 }
 
 /** The operations on the topic `orders` that alice may do. */
@@ -192,4 +199,61 @@ it.each([
   ['10.0.0.0/24', '10.0.0.0/8', false],
 ])('matches the host %s against %s: %s', (host, clientHost, expected) => {
   expect(authorizer([acl('READ', { host })]).authorizeAny({ ...ALICE, clientHost }, 'READ', 'TOPIC')).toBe(expected)
+})
+
+describe('control resources', () => {
+  const ANY = { resourceName: '*' }
+  const CLUSTER = { resourceType: ResourceType.CLUSTER, resourceName: 'kafka-cluster' }
+  const OPERATIONS = [
+    'READ',
+    'WRITE',
+    'CREATE',
+    'DELETE',
+    'ALTER',
+    'ALTER_CONFIGS',
+    'DESCRIBE',
+    'DESCRIBE_CONFIGS',
+  ] as const
+  const METADATA = ['DESCRIBE', 'DESCRIBE_CONFIGS']
+
+  it.each([
+    ['TOPIC', '_schemas', ['READ', ...METADATA]],
+    ['TOPIC', '_dek_registry_keys_other', ['READ', ...METADATA]],
+    ['TOPIC', '__remote_log_metadata', ['READ', ...METADATA]],
+    ['TOPIC', '__consumer_offsets', ['READ', ...METADATA]],
+    ['TOPIC', 'connect-configs', METADATA],
+    ['TOPIC', '_sql-commands', METADATA],
+    ['TOPIC', 'audit', METADATA],
+    ['GROUP', 'schema-registry', METADATA],
+    ['GROUP', 'connect-cluster', METADATA],
+    ['GROUP', 'workers', METADATA],
+    ['TOPIC', '_orders', OPERATIONS],
+    ['GROUP', 'audit', OPERATIONS],
+    ['TRANSACTIONAL_ID', '_schemas', OPERATIONS],
+  ] as const)('patterns that match %s %s grant %j', (kind, name, expected) => {
+    for (const pattern of [ANY, prefix(name[0]!), prefix(name)]) {
+      const rules = authorizer([acl('ALL', { resourceType: ResourceType[kind], ...pattern })])
+      expect(OPERATIONS.filter((operation) => rules.authorize(ALICE, operation, kind, [name]).has(name))).toEqual(
+        expected,
+      )
+    }
+  })
+
+  it.each<[string, StandardAcl[], object, boolean]>([
+    ['a literal grant', [acl('WRITE', { resourceName: '_schemas' })], {}, true],
+    ['a literal grant of another operation', [acl('READ', { resourceName: '_schemas' })], {}, false],
+    [
+      'a prefixed denial',
+      [acl('WRITE', { resourceName: '_schemas' }), acl('ALL', { ...prefix('_'), ...DENY })],
+      {},
+      false,
+    ],
+    ['an administrator', [acl('ALTER', CLUSTER)], {}, true],
+    ['a node', [acl('CLUSTER_ACTION', CLUSTER)], {}, true],
+    ['other cluster permissions', [acl('CREATE', CLUSTER), acl('DESCRIBE', CLUSTER)], {}, false],
+    ["Apache Kafka's behaviour", [], { controlResources: null }, true],
+  ])('WRITE for * with %s', (_title, acls, settings, expected) => {
+    const rules = authorizer([acl('WRITE', ANY), ...acls], settings)
+    expect(rules.authorize(ALICE, 'WRITE', 'TOPIC', ['_schemas']).has('_schemas')).toBe(expected)
+  })
 })

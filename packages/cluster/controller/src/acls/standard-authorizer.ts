@@ -20,6 +20,8 @@ import {
 
 export interface StandardAuthorizerOptions extends AuthorizerSettings {
   readonly image: () => MetadataImage
+  /** Called for each denial that Apache Kafka would have allowed. */
+  readonly onPatternIgnored?: (principal: string, operation: Operation, kind: ResourceKind, name: string) => void
 }
 
 /** Authorizes requests against the ACLs in the metadata log. */
@@ -61,10 +63,10 @@ export class StandardAuthorizer implements Authorizer {
   #allows(requester: Requester, operation: Operation, kind: ResourceKind, name: string): boolean {
     // Super users need no index. Everyone else is denied until the ACLs have loaded.
     if (this.#options.superUsers.has(requester.principal)) return true
-    return (
-      this.#isLoaded &&
-      isAllowed(this.#currentIndex().decide(requester, OPERATION_CODES[operation], ResourceType[kind], name))
-    )
+    if (!this.#isLoaded) return false
+    const decision = this.#currentIndex().decide(requester, OPERATION_CODES[operation], ResourceType[kind], name)
+    if (decision === 'no literal rule') this.#options.onPatternIgnored?.(requester.principal, operation, kind, name)
+    return isAllowed(decision)
   }
 
   get #isLoaded(): boolean {

@@ -8,8 +8,9 @@ import {
   MetadataImage,
   parseConnectionOverrides,
 } from '@ottla/metadata'
-import { authorizerOf } from '../security/authorizer.ts'
+import { authorizerOf, CONTROL_GROUPS_KEY, CONTROL_TOPICS_KEY, PROTECT_CONTROL_KEY } from '../security/authorizer.ts'
 import { requiresAuthentication } from '../security/listener-security.ts'
+import { flagOf } from './flag.ts'
 import { REMOTE_CACHE, REMOTE_STORAGE, remoteStorageOf } from './remote-storage.ts'
 
 export interface NodeSettings {
@@ -50,6 +51,9 @@ const OTTLA_KEYS: ReadonlySet<string> = new Set([
   'ottla.audit.first.access',
   'ottla.audit.topic',
   AUDIT_INTERVAL_KEY,
+  PROTECT_CONTROL_KEY,
+  CONTROL_TOPICS_KEY,
+  CONTROL_GROUPS_KEY,
   IGNORE_STORED_SECURITY,
   TRUSTED_PROXIES_KEY,
   DISK_TIMEOUT_KEY,
@@ -108,12 +112,6 @@ function auditIntervalOf({ properties }: BrokerConfig): number {
   const value = properties.get(AUDIT_INTERVAL_KEY)?.trim() ?? (properties.get('ottla.audit.topic') ? '60000' : '0')
   if (/^(?:0|[1-9]\d{2,7})$/.test(value)) return Number(value)
   throw ConfigError.invalid(AUDIT_INTERVAL_KEY, value, 'write a number of milliseconds from 100 to 99999999, or 0')
-}
-
-function flagOf({ properties }: BrokerConfig, key: string): boolean {
-  const value = properties.get(key) ?? 'false'
-  if (value !== 'true' && value !== 'false') throw ConfigError.invalid(key, value, 'choose true or false')
-  return value === 'true'
 }
 
 function diskTimeoutOf({ properties }: BrokerConfig): number {

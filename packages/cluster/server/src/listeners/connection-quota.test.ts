@@ -1,4 +1,6 @@
+import { ConfigResolver } from '@ottla/metadata'
 import { expect, it } from 'vitest'
+import { defaultMaxConnections } from '../storage/open-files.ts'
 import { connectionQuota } from './connection-quota.ts'
 
 it('takes the limit of an address from the overrides, and the lower limit of a listener', () => {
@@ -9,7 +11,7 @@ it('takes the limit of an address from the overrides, and the lower limit of a l
     ['max.connections.per.ip.overrides', '10.0.0.1:50, localhost:60,2001:DB8::1:70'],
   ])
   const configs = { brokerValue: (name: string) => values.get(name) ?? '2147483647' }
-  const quota = connectionQuota(configs, 'PLAINTEXT', { count: () => 0, from: () => 0 }, false)
+  const quota = connectionQuota(configs, 'PLAINTEXT', { count: () => 0, from: () => 0 }, false, 1)
   const limits = ['10.0.0.1', '127.0.0.1', '::1', '2001:db8::1', '10.0.0.2'].map((ip) => quota.maxConnectionsPerIp(ip))
   expect(limits).toEqual([50, 60, 60, 70, 5])
   expect(quota.maxConnections()).toBe(7)
@@ -26,9 +28,23 @@ it('counts the connections of other listeners, but lets brokers in', () => {
   ])
   const configs = { brokerValue: (name: string) => values.get(name) ?? (name.endsWith('overrides') ? '' : '100') }
   const others = { count: () => 8, from: (ip: string) => (ip === '10.0.0.1' ? 2 : 0) }
-  const quota = connectionQuota(configs, 'PLAINTEXT', others, false)
+  const quota = connectionQuota(configs, 'PLAINTEXT', others, false, 1)
   expect([quota.maxConnections(), quota.maxConnectionsPerIp('10.0.0.1'), quota.maxConnectionsPerIp('::1')]).toEqual([
     2, 3, 5,
   ])
-  expect(connectionQuota(configs, 'BROKERS', others, true).maxConnections()).toBe(100)
+  expect(connectionQuota(configs, 'BROKERS', others, true, 1).maxConnections()).toBe(100)
+})
+
+it.each([
+  [{}, 4096, 819],
+  [{}, 1_048_576, 20_000],
+  [{ 'max.connections': '50000' }, 4096, 49_000],
+  [{ 'listener.name.clients.max.connections': '50000' }, 4096, 50_000],
+])('with %j and %i descriptors, a listener accepts %i connections', (properties, descriptors, expected) => {
+  const none = new Map<string, string>()
+  const staticBroker = new Map(Object.entries<string>(properties))
+  const configs = new ConfigResolver(() => ({ dynamicBroker: none, dynamicDefault: none, staticBroker }))
+  const others = { count: () => 1000, from: () => 0 }
+  const quota = connectionQuota(configs, 'CLIENTS', others, false, defaultMaxConnections(descriptors, 2))
+  expect(quota.maxConnections()).toBe(expected)
 })

@@ -1,5 +1,8 @@
 import { type BrokerConfig, ConfigResolver, parseConnectionOverrides } from '@ottla/metadata'
 
+/** Kafka's default for `max.connections`. */
+const UNSET = 2 ** 31 - 1
+
 export interface ConnectionQuota {
   maxConnections(): number
   maxConnectionsPerIp(ip: string): number
@@ -27,6 +30,7 @@ export function connectionQuota(
   listener: string,
   others: OtherConnections,
   isInterBrokerOnly: boolean,
+  defaultLimit: number,
 ): ConnectionQuota {
   const number = (name: string): number => Number(configs.brokerValue(name))
   const listenerLimitKey = `listener.name.${listener.toLowerCase()}.max.connections`
@@ -34,6 +38,7 @@ export function connectionQuota(
   let overrides: ReadonlyMap<string, number> = new Map()
   return {
     maxConnections: () => {
+      if (number('max.connections') === UNSET && number(listenerLimitKey) === UNSET) return defaultLimit
       const available = isInterBrokerOnly ? Infinity : number('max.connections') - others.count()
       return Math.min(available, number(listenerLimitKey))
     },

@@ -26,6 +26,7 @@ import { bindHostOf, isWildcardAddress, nodeSettingsOf } from '../config/setting
 import type { Intercept, NodeWorld } from '../node-options.ts'
 import { authorizerOf } from '../security/authorizer.ts'
 import { authenticationOf, identifiesClients, networkOf, protocolCodeOf } from '../security/listener-security.ts'
+import { defaultMaxConnections } from '../storage/open-files.ts'
 import { BoundPort } from './bound-port.ts'
 import { connectionQuota, type OtherConnections, staticConfigs } from './connection-quota.ts'
 import { ConnectionRates } from './connection-rates.ts'
@@ -109,6 +110,7 @@ export class NodeListeners {
     this.#metadata.image = options.image
     const configs = options.broker?.metadata.configs ?? staticConfigs(config)
     const clientListeners = this.#boundListeners.filter((one) => one.kind === 'broker').length
+    const defaultLimit = defaultMaxConnections(world.disk.maxOpenFiles, clientListeners)
     const rates = (this.#rates ??= new ConnectionRates(config, world.clock))
     const topic = config.properties.get('ottla.audit.topic') ?? ''
     const auditTopic = topic === '' || options.broker === null ? null : new AuditTopic(options.broker, topic)
@@ -132,7 +134,7 @@ export class NodeListeners {
         pool: this.#pool,
         memory: this.#memory,
         readBuffer: this.#readBuffer,
-        ...connectionQuota(configs, name, this.#connectionsOfOthers(one), isInterBrokerOnly),
+        ...connectionQuota(configs, name, this.#connectionsOfOthers(one), isInterBrokerOnly, defaultLimit),
         admit: (ip) => rates.admit(ip, name, configs, options.image().clientQuotas, isInterBrokerOnly),
       })
     }
@@ -247,7 +249,7 @@ function createDispatcher(
 ): ConnectionHandler<ConnectionContext> {
   const logger = world.logger.child('requests')
   const { clock } = world
-  const authorizer = authorizerOf(config, image)
+  const authorizer = authorizerOf(config, image, logger)
   const common = {
     audit,
     node,

@@ -1,13 +1,15 @@
+import { type Logger, splitList } from '@ottla/base'
 import { StandardAuthorizer } from '@ottla/controller'
 import { type Authorizer, allowEverything } from '@ottla/dispatch'
 import { type BrokerConfig, ConfigError, type MetadataImage } from '@ottla/metadata'
+import type { AuthorizerSettings, ControlResources } from '@ottla/protocol'
+import { flagOf } from '../config/flag.ts'
 
-/** The authorizer settings that grant access without an ACL. */
-export interface AuthorizerSettings {
-  readonly superUsers: ReadonlySet<string>
-  /** `allow.everyone.if.no.acl.found` */
-  readonly allowsWithoutAcl: boolean
-}
+export const PROTECT_CONTROL_KEY = 'ottla.control.require.literal.acls'
+export const CONTROL_TOPICS_KEY = 'ottla.control.topics'
+export const CONTROL_GROUPS_KEY = 'ottla.control.groups'
+/** Bounds the log lines that clients can cause. */
+const MAX_PATTERN_WARNINGS = 100
 
 /** Throws ConfigError. */
 export function authorizerSettings({ properties }: BrokerConfig): AuthorizerSettings {
@@ -19,10 +21,37 @@ export function authorizerSettings({ properties }: BrokerConfig): AuthorizerSett
     if (!user.includes(':')) throw ConfigError.invalid('super.users', user, 'write User:NAME;User:NAME')
   }
   const allows = (properties.get('allow.everyone.if.no.acl.found') ?? '').trim().toLowerCase() === 'true'
-  return { superUsers: new Set(superUsers), allowsWithoutAcl: allows }
+  return { superUsers: new Set(superUsers), allowsWithoutAcl: allows, controlResources: controlResourcesOf(properties) }
+}
+
+function controlResourcesOf(properties: BrokerConfig['properties']): ControlResources | null {
+  if (!flagOf({ properties }, PROTECT_CONTROL_KEY, true)) return null
+  const namesOf = (key: string): string[] => {
+    const names = splitList(properties.get(key))
+    const pattern = names.find((name) => name.includes('*'))
+    if (pattern !== undefined) throw ConfigError.invalid(key, pattern, 'expected exact names, not patterns')
+    return names
+  }
+  return {
+    topics: new Set([...namesOf(CONTROL_TOPICS_KEY), ...namesOf('ottla.audit.topic')]),
+    groups: new Set(namesOf(CONTROL_GROUPS_KEY)),
+  }
 }
 
 /** Creates the authorizer that `authorizer.class.name` selects. Throws ConfigError. */
-export function authorizerOf(config: BrokerConfig, image: () => MetadataImage): Authorizer {
-  return config.hasAuthorizer ? new StandardAuthorizer({ image, ...authorizerSettings(config) }) : allowEverything
+export function authorizerOf(config: BrokerConfig, image: () => MetadataImage, logger?: Logger): Authorizer {
+  if (!config.hasAuthorizer) return allowEverything
+  const warned = new Set<string>()
+  return new StandardAuthorizer({
+    image,
+    ...authorizerSettings(config),
+    onPatternIgnored: (principal, operation, kind, name) => {
+      const key = `${kind} ${name} ${principal}`
+      if (warned.size >= MAX_PATTERN_WARNINGS || warned.has(key)) return
+      warned.add(key)
+      const message =
+        'wildcard and prefixed ACLs do not apply to this control resource: add a literal ACL if the principal needs it'
+      logger?.log('warn', message, { principal, operation, resourceType: kind, name })
+    },
+  })
 }

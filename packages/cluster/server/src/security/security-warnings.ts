@@ -1,7 +1,7 @@
 /** Startup warnings for settings that are valid, as in Apache Kafka, but less secure than they may appear. */
 import type { BrokerConfig } from '@ottla/metadata'
 import { bindHostOf, isLoopback } from '../config/settings.ts'
-import { authorizerSettings } from './authorizer.ts'
+import { authorizerSettings, PROTECT_CONTROL_KEY } from './authorizer.ts'
 import { requiresAuthentication } from './listener-security.ts'
 
 /** Mechanisms that send the secret in cleartext. */
@@ -26,6 +26,11 @@ export function securityWarnings(config: BrokerConfig): string[] {
   if (config.hasAuthorizer && authorizerSettings(config).allowsWithoutAcl) {
     warnings.push(
       'everybody may use topics and groups that no ACL names: add ACLs, and remove allow.everyone.if.no.acl.found=true',
+    )
+  }
+  if (config.hasAuthorizer && authorizerSettings(config).controlResources === null) {
+    warnings.push(
+      `a wildcard ACL lets its holder take over the registry, Connect and the SQL server: give these services literal ACLs, and remove ${PROTECT_CONTROL_KEY}=false`,
     )
   }
   for (const { name, securityProtocol } of config.listeners) {

@@ -6,6 +6,16 @@ import type { NodeWorld } from '../node-options.ts'
 const FILES_FRACTION = 0.5
 /** The minimum open file budget, however low the descriptor limit is. */
 const MIN_FILES = 16
+/** The remainder is for outgoing connections, other nodes and the runtime. */
+const CLIENTS_FRACTION = 0.4
+const MIN_CONNECTIONS = 100
+const MAX_CONNECTIONS = 20_000
+
+/** The limit of each listener unless `max.connections` is set. Separate limits keep one flood from closing them all. */
+export function defaultMaxConnections(descriptorLimit: number | undefined, clientListeners: number): number {
+  const share = Math.floor(((descriptorLimit ?? Infinity) * CLIENTS_FRACTION) / Math.max(1, clientListeners))
+  return Math.min(MAX_CONNECTIONS, Math.max(MIN_CONNECTIONS, share))
+}
 
 /** Wraps the disk so that the node can have more partitions than `ulimit -n` allows open files. */
 export function withDescriptorLimit(world: NodeWorld): NodeWorld {

@@ -1,5 +1,10 @@
 /** The settings of a worker: Kafka's `connect-distributed.properties`. */
-import { CONNECT_CONFIG_TOPIC, CONNECT_OFFSETS_TOPIC, CONNECT_STATUS_TOPIC } from '@ottla/base/system-topics'
+import {
+  CONNECT_CONFIG_TOPIC,
+  CONNECT_GROUP,
+  CONNECT_OFFSETS_TOPIC,
+  CONNECT_STATUS_TOPIC,
+} from '@ottla/base/system-topics'
 import { boolean, type ConfigKey, className, int, list, long, string } from '../config/key.ts'
 import { implemented, noEffect, type OtherSettings, refused } from '../config/other-settings.ts'
 import { type ConfigDefOf, type Props, withPrefix } from '../config/read.ts'
@@ -41,7 +46,7 @@ export interface WorkerConfig {
 }
 
 export const workerConfig: ConfigDefOf<WorkerConfig> = {
-  'group.id': string('Workers with the same group share the connectors.', { default: 'connect-cluster' }),
+  'group.id': string('Workers with the same group share the connectors.', { default: CONNECT_GROUP }),
   'session.timeout.ms': int('The group replaces a worker after this time without a heartbeat.', { default: 10_000 }),
   'heartbeat.interval.ms': int('The heartbeat interval.', { default: 3000 }),
   'rebalance.timeout.ms': int('The time that workers have to stop tasks when the group changes.', { default: 60_000 }),

@@ -31,5 +31,5 @@ export function aclsOfTopic(acls: readonly Acl[], topic: string): Acl[] {
 
 function indexOf(acls: readonly Acl[], settings: AuthorizerSettings | null): AclIndex<AclBinding & { acl: Acl }> {
   const bindings = acls.map((acl) => ({ ...bindingOf(acl), acl }))
-  return new AclIndex(bindings, settings ?? { superUsers: new Set(), allowsWithoutAcl: false })
+  return new AclIndex(bindings, settings ?? undefined)
 }

@@ -4,7 +4,7 @@ import type { TopicAccess } from '../api-types.ts'
 import { topicAccess } from './topic.ts'
 
 const RULE = { host: '*', permission: 'allow', resource: 'topic', pattern: 'literal', name: 'orders' } as const
-const SETTINGS = { superUsers: new Set(['User:admin']), allowsWithoutAcl: true }
+const SETTINGS = { superUsers: new Set(['User:admin']), allowsWithoutAcl: true, controlResources: null }
 
 /** A line for each entry, with the names of what is allowed. */
 function lines({ users }: TopicAccess): string[] {

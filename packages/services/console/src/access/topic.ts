@@ -19,14 +19,16 @@ export function topicAccess(
   const keyOf = (acl: Acl): string => Object.values(acl).join(' ')
   const rules = aclsOfTopic(acls, name).sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1))
   const byUser = Map.groupBy(rules, ({ principal }) => principal)
+  // Cluster ACLs decide whether patterns apply to a control topic.
+  const clusterRules = acls.filter(({ resource }) => resource === 'cluster')
   const named = [...byUser.keys()].filter((principal) => principal !== EVERYBODY).sort()
   const users = [...new Set([...(settings?.superUsers ?? []), ...named, EVERYBODY])].flatMap((principal) => {
     const own = [...new Set([principal, EVERYBODY])].flatMap((one) => byUser.get(one) ?? [])
     // Any ACL on the topic, even for another user, disables `allow.everyone.if.no.acl.found`.
-    const known = settings && { ...settings, allowsWithoutAcl: settings.allowsWithoutAcl && rules.length === 0 }
+    const relevant = [...own, ...rules.slice(0, 1), ...clusterRules]
     const from = (host: string): UserAccess => {
       const may = (operation: Acl['operation']): Verdict =>
-        explainDecision(own, known, { ...topic, principal, host, operation })
+        explainDecision(relevant, settings, { ...topic, principal, host, operation })
       return {
         principal,
         host,

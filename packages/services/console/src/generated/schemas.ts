@@ -2563,6 +2563,9 @@ export const schemas: Readonly<Record<string, object>> = {
             "const": "no rule"
           },
           {
+            "const": "no literal rule"
+          },
+          {
             "const": "no rule about it"
           },
           {
@@ -2682,6 +2685,9 @@ export const schemas: Readonly<Record<string, object>> = {
           },
           {
             "const": "no rule"
+          },
+          {
+            "const": "no literal rule"
           },
           {
             "const": "no rule about it"

@@ -104,6 +104,8 @@ function explainDecision({ reason, rule }: AccessResponse, user: string): string
       return `This rule decides: ${describeAcl(rule!)}.`
     case 'no rule':
       return 'No rule allows it.'
+    case 'no literal rule':
+      return 'This is a control topic or group, so only a rule with its exact name allows it.'
     case 'no rule about it':
       return 'There is no rule about it, and allow.everyone.if.no.acl.found=true allows everything else.'
     case 'super user':
