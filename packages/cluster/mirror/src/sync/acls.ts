@@ -1,31 +1,102 @@
-/** Copies the ACLs that apply to the mirrored topics and groups. Locally created ACLs are preserved. */
+/**
+ * Copies the source's ACLs as literal ACLs for each mirrored topic and group. A copied pattern would also match
+ * resources that only this cluster has. Locally created ACLs are preserved.
+ */
+import { isControlGroup, isControlTopic } from '@ottla/base/system-topics'
 import type { Acl, Admin } from '@ottla/client'
-import type { SyncPass } from './sync-pass.ts'
+import { bindingOf } from '@ottla/client/internal'
+import { AclIndex, ResourceType, WILDCARD } from '@ottla/protocol'
+import { chunksOf, type SyncPass } from './sync-pass.ts'
 
-/** `copied` lists the ACLs that earlier passes created. Resolves to the updated list. */
-export async function syncAcls(
-  pass: SyncPass,
-  source: Admin,
-  groups: readonly string[],
-  copied: readonly string[],
-): Promise<string[]> {
-  const names: Partial<Record<Acl['resource'], readonly string[]>> = {
-    topic: pass.topics().map(({ topic }) => topic.name),
-    group: groups,
+const CREATE_BATCH_SIZE = 1000
+/** Bounds the work of one pass. */
+const MAX_MATCHES = 50_000
+/** The list of copied ACLs must fit into one record of the status topic. */
+const MAX_REPORT_BYTES = 768 * 1024
+const TOO_MANY_ACLS =
+  'the mirrored topics and groups need too many literal ACLs. Create prefixed ACLs in this cluster, and turn off --acls'
+
+export class AclSync {
+  /** The ACLs that this mirror has created, by `keyOf`. */
+  readonly #copied: Map<string, Acl>
+
+  /** `report` is an earlier value of {@link report}. */
+  constructor(report: readonly string[]) {
+    this.#copied = byKey(report.flatMap(parseReportEntry))
   }
-  const applies = ({ resource, pattern, name }: Acl): boolean =>
-    (names[resource] ?? []).some((mirroredName) =>
-      pattern === 'prefixed' ? mirroredName.startsWith(name) : name === mirroredName || name === '*',
-    )
-  const sourceAcls = await source.acls.list({}, pass.call)
-  const existing = new Set((await pass.local.acls.list({}, pass.call)).map(keyOf))
-  const missing = sourceAcls.filter((acl) => applies(acl) && !existing.has(keyOf(acl)))
-  const sourceKeys = new Set(sourceAcls.map(keyOf))
-  for (const key of copied) if (!sourceKeys.has(key)) await pass.local.acls.delete(JSON.parse(key) as Acl, pass.call)
-  if (missing.length > 0) await pass.local.acls.create(missing, pass.call)
-  return [...new Set([...copied.filter((key) => sourceKeys.has(key)), ...missing.map(keyOf)])]
+
+  get report(): string[] {
+    return toReport([...this.#copied.values()])
+  }
+
+  /** The order of the steps ensures that no intermediate state allows more than the old or the new ACLs. */
+  async run(pass: SyncPass, source: Admin, groups: readonly string[]): Promise<void> {
+    const topics = pass.topics().map(({ topic }) => topic.name)
+    const desired = byKey(narrow(await source.acls.list({}, pass.call), topics, groups))
+    const existing = byKey(await pass.local.acls.list({}, pass.call))
+    const missing = [...desired].flatMap(([key, acl]) => (existing.has(key) ? [] : acl))
+    const obsolete = [...this.#copied].flatMap(([key, acl]) => (desired.has(key) ? [] : acl))
+    await this.#delete(pass, obsolete.filter(isGrant))
+    await this.#create(pass, missing.filter(isDenial))
+    await this.#create(pass, missing.filter(isGrant))
+    await this.#delete(pass, obsolete.filter(isDenial))
+  }
+
+  async #create(pass: SyncPass, acls: readonly Acl[]): Promise<void> {
+    if (acls.length === 0) return
+    const report = toReport([...byKey([...this.#copied.values(), ...acls]).values()])
+    if (Buffer.byteLength(JSON.stringify(report)) > MAX_REPORT_BYTES) throw new Error(TOO_MANY_ACLS)
+    for (const batch of chunksOf(acls, CREATE_BATCH_SIZE)) {
+      // A request that fails may still have created some of them.
+      for (const acl of batch) this.#copied.set(keyOf(acl), acl)
+      await pass.local.acls.create(batch, pass.call)
+    }
+  }
+
+  async #delete(pass: SyncPass, acls: readonly Acl[]): Promise<void> {
+    for (const acl of acls) {
+      await pass.local.acls.delete(acl, pass.call)
+      this.#copied.delete(keyOf(acl))
+    }
+  }
+}
+
+const isGrant = ({ permission }: Acl): boolean => permission === 'allow'
+const isDenial = (acl: Acl): boolean => !isGrant(acl)
+
+function narrow(acls: readonly Acl[], topics: readonly string[], groups: readonly string[]): Acl[] {
+  const index = new AclIndex(acls.map((acl) => ({ ...bindingOf(acl), acl })))
+  const narrowed: Acl[] = []
+  const add = (resourceType: number, name: string, isControl: boolean): void => {
+    for (const { acl } of index.of(resourceType, name)) {
+      const isPattern = acl.pattern === 'prefixed' || acl.name === WILDCARD
+      // Narrowing must not turn a pattern into the literal grant that opens a control resource.
+      if (!(isControl && isPattern && isGrant(acl))) narrowed.push({ ...acl, name, pattern: 'literal' })
+    }
+    if (narrowed.length > MAX_MATCHES) throw new Error(TOO_MANY_ACLS)
+  }
+  for (const name of topics) add(ResourceType.TOPIC, name, isControlTopic(name))
+  // `*` is a valid group id, but an ACL with that name matches every group. No ACL can have an empty name.
+  for (const name of groups) if (name !== WILDCARD && name !== '') add(ResourceType.GROUP, name, isControlGroup(name))
+  return narrowed
+}
+
+/** Each entry is an ACL as JSON whose `name` lists all resources that have it. */
+function toReport(acls: readonly Acl[]): string[] {
+  const groups = Map.groupBy(acls, (acl) => keyOf({ ...acl, name: '' }))
+  return Array.from(groups.values(), (group) => JSON.stringify({ ...group[0], name: group.map(({ name }) => name) }))
+}
+
+/** Earlier versions wrote a single name. */
+function parseReportEntry(json: string): Acl[] {
+  const entry = JSON.parse(json) as Omit<Acl, 'name'> & { readonly name: string | string[] }
+  return [entry.name].flat().map((name) => ({ ...entry, name }))
+}
+
+function byKey(acls: readonly Acl[]): Map<string, Acl> {
+  return new Map(acls.map((acl) => [keyOf(acl), acl]))
 }
 
 function keyOf({ resource, name, pattern, principal, host, operation, permission }: Acl): string {
-  return JSON.stringify({ resource, name, pattern, principal, host, operation, permission })
+  return JSON.stringify([resource, name, pattern, principal, host, operation, permission])
 }

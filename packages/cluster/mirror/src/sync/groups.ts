@@ -24,8 +24,6 @@ const ACTIVE_GROUP_ERRORS: ReadonlySet<string> = new Set([
 type OffsetRanges = ReadonlyMap<string, { readonly start: number; readonly end: number }>
 
 export class GroupSync {
-  /** The source groups that match the link's pattern. */
-  names: readonly string[] = []
   readonly #status: StatusTopic
   #written = new Map<string, { readonly offsets: string; readonly atMs: number }>()
 
@@ -33,13 +31,19 @@ export class GroupSync {
     this.#status = status
   }
 
+  /** The groups that have offsets in a mirrored topic. The reports survive a restart, but lag by one pass. */
+  mirroredGroups(linkId: string): string[] {
+    const prefix = groupReportKey(linkId, '')
+    const reported = this.#status.reports.keys().filter((key) => key.startsWith(prefix))
+    return [...new Set([...reported.map((key) => key.slice(prefix.length)), ...this.#written.keys()])]
+  }
+
   /** `healthy` has the partitions whose offsets mean the same in both clusters, as `topic-partition`. */
   async run(pass: SyncPass, source: Kafka, healthy: ReadonlySet<string>): Promise<void> {
     if (pass.link.groups === undefined) return
     const pattern = new Pattern(pass.link.groups)
     const groups = (await source.admin().groups.list(pass.call)).filter(({ groupId }) => pattern.matches(groupId))
-    this.names = groups.map(({ groupId }) => groupId)
-    const names = new Set(this.names)
+    const names = new Set(groups.map(({ groupId }) => groupId))
     this.#written = new Map([...this.#written].filter(([groupId]) => names.has(groupId)))
     const prefix = groupReportKey(pass.link.id, '')
     const obsoleteKeys = this.#status.reports

@@ -9,7 +9,7 @@ import { Loop } from '../loop.ts'
 import type { Source } from '../source.ts'
 import type { StatusTopic } from '../status-topic.ts'
 import { configsOf, type MirrorWorld } from '../world.ts'
-import { syncAcls } from './acls.ts'
+import { AclSync } from './acls.ts'
 import { GroupSync } from './groups.ts'
 import { Promotion } from './promotion.ts'
 import { advanceSwitchover, type Reports, reportsOf } from './switchover.ts'
@@ -31,7 +31,7 @@ export class LinkSync {
   readonly #loop: Loop
   readonly #groups: GroupSync
   readonly #promotion = new Promotion()
-  #acls: readonly string[] | null = null
+  #acls: AclSync | null = null
   #lastReportJson = ''
 
   constructor(world: MirrorWorld, status: StatusTopic, source: Source, name: string, link: MirrorLink) {
@@ -101,12 +101,13 @@ export class LinkSync {
     await pass.attempt('groups', () => this.#groups.run(pass, source, new Set(healthy)))
     if (!pass.link.acls) return
     await pass.attempt('ACLs', async () => {
-      this.#acls = await syncAcls(pass, source.admin(), this.#groups.names, this.#copiedAcls())
+      this.#acls ??= new AclSync(this.#copiedAcls())
+      await this.#acls.run(pass, source.admin(), this.#groups.mirroredGroups(pass.link.id))
     })
   }
 
   #copiedAcls(): readonly string[] {
-    return this.#acls ?? this.#status.reports.ofLink(this.#initialLink.id)?.acls ?? []
+    return this.#acls?.report ?? this.#status.reports.ofLink(this.#initialLink.id)?.acls ?? []
   }
 
   async #stop({ link, local, call }: SyncPass): Promise<void> {

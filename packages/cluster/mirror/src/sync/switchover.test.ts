@@ -1,7 +1,6 @@
-import type { Acl, Admin } from '@ottla/client'
+import type { Admin } from '@ottla/client'
 import { reportedName } from '@ottla/client/internal'
 import { describe, expect, it, vi } from 'vitest'
-import { syncAcls } from './acls.ts'
 import { Promotion } from './promotion.ts'
 import { advanceSwitchover, type Reports } from './switchover.ts'
 import type { SyncPass } from './sync-pass.ts'
@@ -71,17 +70,4 @@ it.each([
   await check()
   Object.assign(now, { nowMs: 3000 }, change)
   expect(await check()).toEqual(reason === null ? null : expect.stringContaining(reason))
-})
-
-it('copies only the ACLs of mirrored resources, and revokes only those that it copied', async () => {
-  const acl = (name: string, pattern = 'literal') => ({ resource: 'topic', name, pattern }) as Acl
-  const applicable = [acl('orders'), acl('*'), acl('ord', 'prefixed')]
-  const shared = acl('o', 'prefixed')
-  const acls = { list: async () => [shared], create: vi.fn(), delete: vi.fn() }
-  const sync = (source: Acl[], copied: string[]) =>
-    syncAcls(passWith({ local: { acls } }), { acls: { list: async () => source } } as unknown as Admin, [], copied)
-  const copied = await sync([...applicable, shared, acl('ord'), acl('pay', 'prefixed')], [])
-  expect(acls.create).toHaveBeenCalledExactlyOnceWith(applicable, undefined)
-  await sync(applicable.slice(1), copied)
-  expect(acls.delete).toHaveBeenCalledExactlyOnceWith(acl('orders'), undefined)
 })

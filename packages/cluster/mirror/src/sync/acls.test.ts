@@ -1,0 +1,75 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { Acl, Admin } from '@ottla/client'
+import { expect, it, vi } from 'vitest'
+import { AclSync } from './acls.ts'
+import type { SyncPass } from './sync-pass.ts'
+
+const acl = (name: string, fields: Partial<Acl> = {}): Acl => ({
+  resource: 'topic',
+  name,
+  pattern: 'literal',
+  principal: 'User:eve',
+  host: '*',
+  operation: 'read',
+  permission: 'allow',
+  ...fields,
+})
+const PREFIXED = { pattern: 'prefixed' } as const
+const DENY = { permission: 'deny' } as const
+const GROUP = { resource: 'group' } as const
+
+function target(topics: string[], stored: Acl[] = []) {
+  const acls = {
+    list: async () => [...stored],
+    create: vi.fn(async (created: Acl[]) => void stored.push(...created)),
+    delete: async (deleted: Acl) => void (stored = stored.filter((other) => !isDeepStrictEqual(other, deleted))),
+  }
+  const pass = { local: { acls }, topics: () => topics.map((name) => ({ topic: { name } })) } as unknown as SyncPass
+  const run = async (sync: AclSync, source: Acl[], groups: string[] = []): Promise<Acl[]> => {
+    await sync.run(pass, { acls: { list: async () => source } } as unknown as Admin, groups)
+    return stored
+  }
+  return { acls, run }
+}
+
+it.each<[Acl, Acl[]]>([
+  [acl('*'), [acl('orders')]],
+  [acl('ord', PREFIXED), [acl('orders')]],
+  [acl('ord'), []],
+  [acl('_', PREFIXED), []],
+  [acl('_schemas'), [acl('_schemas')]],
+  [acl('*', DENY), [acl('orders', DENY), acl('_schemas', DENY)]],
+  [acl('*', GROUP), [acl('billing', GROUP)]],
+  [acl('kafka-cluster', { resource: 'cluster' }), []],
+])('narrows %j to the mirrored resources', async (source, expected) => {
+  const { run } = target(['orders', '_schemas'])
+  expect(await run(new AclSync([]), [source], ['billing', '*', '', 'schema-registry'])).toEqual(expected)
+})
+
+it('revokes only what it has copied, also after a restart', async () => {
+  const { run } = target(['a', 'b', 'c'], [acl('a')])
+  const sync = new AclSync([])
+  await run(sync, [acl('*'), acl('c', DENY)])
+  expect(await run(new AclSync(sync.report), [acl('b')])).toEqual([acl('a'), acl('b')])
+})
+
+it('replaces a wildcard that an earlier version has copied', async () => {
+  const { run } = target(['orders'], [acl('*')])
+  expect(await run(new AclSync([JSON.stringify(acl('*'))]), [acl('*')])).toEqual([acl('orders')])
+})
+
+it('grants nothing if the denials fail, and remembers that they may exist', async () => {
+  const { run, acls } = target(['orders'])
+  const sync = new AclSync([])
+  acls.create.mockRejectedValueOnce(new Error('timeout'))
+  await expect(run(sync, [acl('*'), acl('orders', DENY)])).rejects.toThrow('timeout')
+  expect(acls.create).toHaveBeenCalledExactlyOnceWith([acl('orders', DENY)], undefined)
+  expect(sync.report).toHaveLength(1)
+})
+
+it.each([5, 60])('refuses to expand %i wildcards beyond what it can record', async (users) => {
+  const { run, acls } = target(Array.from({ length: 1000 }, (_, n) => `${n}`.padEnd(users === 5 ? 200 : 0, 'x')))
+  const source = Array.from({ length: users }, (_, n) => acl('*', { principal: `User:${n}` }))
+  await expect(run(new AclSync([]), source)).rejects.toThrow('too many literal ACLs')
+  expect(acls.create).not.toHaveBeenCalled()
+})
