@@ -161,7 +161,7 @@ describe('unsupported settings are rejected', () => {
   })
 
   it('unknown ottla.* keys and invalid values', () => {
-    expect(() => check({ 'ottla.durabilty': 'os' })).toThrow('ottla.durabilty is not a key of Ottla')
+    expect(() => check({ 'ottla.durabilty': 'os' })).toThrow('ottla.durabilty is not a known Ottla config')
     expect(() => check({ 'ottla.durability': 'maybe' })).toThrow('fsync, interval, os')
     expect(() => check({ 'ottla.allow.remote.plaintext': 'yes' })).toThrow('choose true or false')
   })

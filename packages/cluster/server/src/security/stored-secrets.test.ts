@@ -57,7 +57,7 @@ it('S40 S41 S42: no response, file, metric or line of the log has a secret', asy
   await using stranger = loginAs(node, 'stranger')
   await fails(stranger.admin().topics.list())
   expect(errors).toEqual(
-    [/in the clear/, /only from server.properties/, /Invalid username/].map(
+    [/stored unencrypted/, /only from server.properties/, /Invalid username/].map(
       (text) => expect.stringMatching(text) as string,
     ),
   )
