@@ -1,6 +1,6 @@
 /**
  * Sends small inputs with a large effect to one node, while a quiet client writes and reads:
- * `npm run fuzz:hostile -- [--seed N] [--inputs N]`. An input depends only on its seed, but its effect may depend on
+ * `npm run fuzz:hostile -- [--seed N] [--inputs N] [--only TEXT]`. An input depends only on its seed, but its effect may depend on
  * what earlier inputs have stored. Fails if the broker or the gateway ends, or the quiet client gets an error. Linux
  * only.
  */
@@ -40,7 +40,11 @@ interface Row {
 }
 
 const { values } = parseArgs({
-  options: { seed: { type: 'string', default: '1' }, inputs: { type: 'string', default: '10000' } },
+  options: {
+    seed: { type: 'string', default: '1' },
+    inputs: { type: 'string', default: '10000' },
+    only: { type: 'string' },
+  },
 })
 const [first, count] = [Number(values.seed), Number(values.inputs)]
 const generators = SHARES.flatMap(([generator, share]) => Array.from({ length: share }, () => generator))
@@ -54,6 +58,7 @@ node.take()
 for (let seed = first; seed < first + count; seed++) {
   const random = new SimRandom(seed)
   const { way, description, send } = random.pick(generators)(random)
+  if (values.only !== undefined && !`${way} ${description}`.includes(values.only)) continue
   await send(node.target)
   // The probe reports after the stretch that has sent the response.
   await sleep(3)
