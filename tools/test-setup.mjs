@@ -7,7 +7,7 @@ import { currentBundle } from './command.mjs'
 /** The entry points of worker threads, which tests start many times from their TypeScript sources. */
 const THREADS = [
   '../packages/services/console/src/search/worker.ts',
-  '../packages/services/registry/src/contract-checks/thread.ts',
+  '../packages/services/registry/src/contract-checks/checker.ts',
   '../packages/cluster/server/src/threads/summary-thread.ts',
 ]
 

@@ -34,8 +34,8 @@ export async function bundleCommand(outdir) {
       { in: join(root, 'packages', 'cluster', 'server', 'src', 'threads', 'summary-thread.ts'), out: 'summary-thread' },
       // Its thread for data contracts. `startKafka` uses it too.
       {
-        in: join(root, 'packages', 'services', 'registry', 'src', 'contract-checks', 'thread.ts'),
-        out: 'contract-thread',
+        in: join(root, 'packages', 'services', 'registry', 'src', 'contract-checks', 'checker.ts'),
+        out: 'contract-checker',
       },
     ],
     outdir,

@@ -3,10 +3,10 @@
  * thread, which starts with the first batch.
  */
 import { Worker } from 'node:worker_threads'
-import type { Job, JobResult } from './thread.ts'
+import type { Job, JobResult } from './checker.ts'
 
 /** In the published package, the worker's bundle is next to this file. */
-const WORKER_ENTRY = new URL(import.meta.url.endsWith('.ts') ? './thread.ts' : './contract-thread.js', import.meta.url)
+const WORKER_ENTRY = new URL(import.meta.url.endsWith('.ts') ? './checker.ts' : './contract-checker.js', import.meta.url)
 const MAX_HEAP_MB = 512
 /** Bounds how long one batch can block the others. */
 const MAX_BATCH_MS = 2000

@@ -3,7 +3,7 @@ import { enabledRules, sortedJson } from '@ottla/schema'
 import type { Content, Version } from '../entities.ts'
 import type { Schemas } from '../schemas.ts'
 import type { Contract } from './batch.ts'
-import type { Definition } from './thread.ts'
+import type { Definition } from './checker.ts'
 
 export const hasWriteRules = (content: Pick<Content, 'ruleSet'> | undefined): boolean =>
   enabledRules(content?.ruleSet ?? undefined, 'domainRules', 'encodingRules').length > 0
