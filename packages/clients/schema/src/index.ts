@@ -8,6 +8,7 @@ export { type ClassifiedField, classifiedFields } from './contract/classified-fi
 export { type Field, fieldsOf, mapFields, recordNameOf } from './contract/fields.ts'
 export { type Migration, migrationOf } from './contract/migration.ts'
 export { type Contract, contractChanges, registerContract } from './contract/register.ts'
+export { throttleRules } from './contract/rule-budget.ts'
 export { enabledRules, hasSecrets, type Metadata, RuleError, type RuleSet, rulesFor } from './contract/rule-set.ts'
 export { redactError } from './contract/secrets.ts'
 export { schemaForWriter, writerVersion } from './contract/writer-version.ts'

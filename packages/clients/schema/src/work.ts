@@ -12,8 +12,13 @@ const budget = new WorkBudget(
 )
 
 /** Throws a SchemaError that names `task` once `work` has spent more than `units`. */
-export function withBudget<T>(task: string, work: () => T, units: number = MAX_WORK): T {
-  return budget.run(task, units, work)
+export function withBudget<T>(
+  task: string,
+  work: () => T,
+  units: number = MAX_WORK,
+  onEnd?: (spent: number) => void,
+): T {
+  return budget.run(task, units, work, onEnd)
 }
 
 export function spend(units: number): void {

@@ -10,6 +10,8 @@ const TOKEN =
   /\\Q.*?(?:\\E|$)|\\x\{\w+\}|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]\\])*\]?|\(\?[\w-]*\)|\{\d+(?:,\d*)?\}|./gs
 /** A class such as `\pL` has hundreds of ranges, and the compiler copies them. */
 const UNICODE_CLASS_INSTRUCTIONS = 50
+const MAX_CASED_CODE_POINT = 0x1e943
+const CODE_POINTS_PER_INSTRUCTION = 32
 
 /** A pattern that is not valid in RE2's syntax, or that is too large. */
 export class PatternError extends Error {
@@ -31,7 +33,10 @@ export class Pattern {
   /** Throws PatternError. RE2 has no lookaround and no backreferences. */
   constructor(source: string, { ignoreCase = false, maxInstructions = MAX_INSTRUCTIONS }: PatternOptions = {}) {
     this.source = source
-    this.instructions = source.length > maxInstructions ? source.length : estimateInstructions(source, maxInstructions)
+    this.instructions =
+      source.length > maxInstructions
+        ? source.length
+        : estimateInstructions(source, maxInstructions) + estimateCaseFolding(source, ignoreCase)
     if (this.instructions > maxInstructions)
       throw new PatternError('the pattern is too long or its repetition counts are too large')
     try {
@@ -100,4 +105,16 @@ function estimateInstructions(source: string, max: number): number {
     if (count > max) break
   }
   return count
+}
+
+/** To ignore case, the compiler visits each code point of a range, which takes milliseconds for a wide one. */
+function estimateCaseFolding(source: string, ignoreCase: boolean): number {
+  if (!ignoreCase && !/\(\?[a-zU]*i/.test(source)) return 0
+  let codePoints = 0
+  for (const [token] of source.matchAll(TOKEN)) {
+    if (!token.startsWith('[')) continue
+    for (const [, hex, literal] of token.matchAll(/-(?:\\x\{([\da-fA-F]+)\}|(\P{ASCII}))/gu))
+      codePoints += Math.min(MAX_CASED_CODE_POINT, literal?.codePointAt(0) ?? Number.parseInt(hex!, 16))
+  }
+  return Math.floor(codePoints / CODE_POINTS_PER_INSTRUCTION)
 }

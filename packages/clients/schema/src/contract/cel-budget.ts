@@ -2,16 +2,34 @@
  * CEL always terminates, but nested loops and repeated string doubling can be arbitrarily expensive. The library has no
  * cost limit, so the AST is instrumented with calls that charge the work budget.
  */
-import { type CelFunc, CelScalar, type CelValue, celFunc, isCelList, isCelMap, type parse } from '@bufbuild/cel'
+import {
+  type CelFunc,
+  type CelList,
+  CelScalar,
+  type CelValue,
+  celFunc,
+  celList,
+  isCelList,
+  isCelMap,
+  listType,
+  type parse,
+} from '@bufbuild/cel'
 import { STEP, spend } from '../work.ts'
 
 type Expr = ReturnType<typeof parse>['expr']
 
 const { DYN, INT } = CelScalar
+const LIST = listType(DYN)
 /** One node of an expression takes about 200 ns. */
 const NODE_WORK = 20n
+/** Functions such as `size` and `lowerAscii` allocate an object for each character. */
+const CHARACTER_WORK = 4
+/** Creating an `Intl` formatter. */
+const FORMATTER_WORK = 10_000
+/** Creating an error with its stack trace. `||`, `&&` and loops continue after an error. */
+const ERROR_WORK = 1000
 /** Operators that take constant time, or whose result is charged instead. */
-const CHEAP = new Set(['_+_', '_[_]', '_&&_', '_||_', '_?_:_', '!_', '@not_strictly_false'])
+const CHEAP = new Set(['_+_', '_?_:_', '!_', '@not_strictly_false'])
 
 const sizeOf = (value: unknown): number =>
   typeof value === 'string' || value instanceof Uint8Array
@@ -21,7 +39,8 @@ const sizeOf = (value: unknown): number =>
       : 0
 
 function spendDeeply(value: CelValue): void {
-  spend(STEP + sizeOf(value))
+  spend(STEP + CHARACTER_WORK * sizeOf(value))
+  if (isCelMap(value)) for (const key of value.keys()) spend(sizeOf(key))
   if (isCelList(value) || isCelMap(value)) for (const one of value.values()) spendDeeply(one)
 }
 
@@ -30,7 +49,40 @@ const passThrough = (charge: (value: CelValue, units: bigint) => void) => (value
   return value
 }
 
+const itemsByList = new WeakMap<CelList, readonly CelValue[]>()
+
+function itemsOf(list: CelList): readonly CelValue[] {
+  const items = itemsByList.get(list)
+  spend(items === undefined ? 10 * list.size : 0)
+  return items ?? [...list]
+}
+
+/** The library chains the operands instead, so each access to a list that `map` has built would take linear time. */
+function concatLists(left: CelList, right: CelList): CelList {
+  const items = itemsOf(left).concat(itemsOf(right))
+  const list = celList(items)
+  itemsByList.set(list, items)
+  return list
+}
+
 export const BUDGET_FUNCTIONS: readonly CelFunc[] = [
+  celFunc('_+_', [LIST, LIST], LIST, concatLists),
+  // Functions never receive an error, so its cost is charged in advance and refunded on success.
+  celFunc('@reserve', [], INT, () => {
+    spend(ERROR_WORK)
+    return 0n
+  }),
+  celFunc('@refund', [INT, DYN], DYN, (_, value) => {
+    if (typeof value === 'boolean') spend(-ERROR_WORK)
+    return value
+  }),
+  // A map is scanned for a numeric key that it lacks.
+  celFunc(
+    '@indexed',
+    [DYN, INT],
+    DYN,
+    passThrough((value) => spend(isCelMap(value) ? value.size : 0)),
+  ),
   celFunc('@deep', [DYN, INT], DYN, passThrough(spendDeeply)),
   celFunc(
     '@size',
@@ -40,15 +92,50 @@ export const BUDGET_FUNCTIONS: readonly CelFunc[] = [
   ),
 ]
 
-/** The result of `replace` and `join` can be as large as the product of their operands. */
-export function withProductCost(func: CelFunc): CelFunc {
-  if (func.name !== 'replace' && func.name !== 'join') return func
-  const call: CelFunc['call'] = (id, target, args) => {
-    spend(sizeOf(target) * sizeOf(args[func.name === 'join' ? 0 : 1]))
-    return func.call(id, target, args)
+type Cost = (target: CelValue | undefined, args: readonly CelValue[]) => number
+
+const searchCost: Cost = (text, [part]) => (Math.max(0, sizeOf(text) - sizeOf(part) + 1) * sizeOf(part)) / 8
+const quadraticCost: Cost = (target, [text]) => sizeOf(target ?? text) ** 2 / 50
+const timeZoneCost: Cost = (_, args) => args.length * FORMATTER_WORK
+
+/** The library copies the whole result for each replacement, and an empty string matches any number of times. */
+const replaceCost: Cost = (text, args) => {
+  const [part, replacement, limit] = args
+  if (typeof text !== 'string' || typeof part !== 'string') return 0
+  spend(searchCost(text, args))
+  const matches = part === '' ? Infinity : text.split(part).length - 1
+  const count = Math.max(0, Math.min(matches, typeof limit === 'bigint' ? Number(limit) : text.length))
+  const length = text.length + count * sizeOf(replacement)
+  return CHARACTER_WORK * length + count * (STEP + length / 32)
+}
+
+/** The worst case of each function whose time or result is not linear in its operands. */
+const COSTS: Readonly<Record<string, Cost>> = {
+  contains: searchCost,
+  indexOf: searchCost,
+  lastIndexOf: searchCost,
+  split: searchCost,
+  replace: replaceCost,
+  join: (list, [separator]) => CHARACTER_WORK * sizeOf(list) * sizeOf(separator),
+  format: (_, [values]) => FORMATTER_WORK * sizeOf(values),
+  int: quadraticCost,
+  uint: quadraticCost,
+  // Converting an international host name to Punycode is quadratic.
+  isUri: quadraticCost,
+  isUriRef: quadraticCost,
+}
+
+/** Makes a function charge its worst case before it runs. */
+export function metered(func: CelFunc): CelFunc {
+  const { id, name, target, arguments: parameters, result } = func
+  const cost = name.startsWith('get') ? timeZoneCost : COSTS[name]
+  if (cost === undefined) return func
+  const call: CelFunc['call'] = (callId, self, args) => {
+    if (args.length !== parameters.length) return undefined
+    spend(cost(self, args))
+    return func.call(callId, self, args)
   }
-  const { id, name, target, arguments: args, result } = func
-  return { ...func, id, name, target, arguments: args, result, call }
+  return { ...func, id, name, target, arguments: parameters, result, call }
 }
 
 function wrap(expr: Expr, name: string, units = 1n): void {
@@ -57,6 +144,20 @@ function wrap(expr: Expr, name: string, units = 1n): void {
     exprKind: { case: 'constExpr', value: { constantKind: { case: 'int64Value', value: units } } },
   }
   expr.exprKind = { case: 'callExpr', value: { function: name, args: [{ ...expr }, constant] } } as Expr['exprKind']
+}
+
+function chargeErrors(expr: Expr): void {
+  const reserve = { ...expr, exprKind: { case: 'callExpr', value: { function: '@reserve', args: [] } } }
+  expr.exprKind = { case: 'callExpr', value: { function: '@refund', args: [reserve, { ...expr }] } } as Expr['exprKind']
+}
+
+function chargeOperands(name: string, operands: readonly Expr[]): void {
+  for (const [at, operand] of operands.entries()) {
+    if (name === '_&&_' || name === '_||_' || (name === '_?_:_' && at === 0)) chargeErrors(operand)
+    else if (name === '_[_]') wrap(operand, at === 0 ? '@indexed' : '@size')
+    else if (name === 'size') wrap(operand, '@size', BigInt(CHARACTER_WORK))
+    else if (!CHEAP.has(name)) wrap(operand, '@deep')
+  }
 }
 
 /** Instruments the AST in place and returns its node count. `onCall` receives each function name. */
@@ -69,13 +170,15 @@ export function addBudget(expr: Expr | undefined, onCall: (name: string) => void
       return all([kind.value.operand])
     case 'listExpr':
       return all(kind.value.elements)
-    case 'structExpr':
-      return all(
-        kind.value.entries.flatMap(({ keyKind, value }) => [
-          keyKind.case === 'mapKey' ? keyKind.value : undefined,
-          value,
-        ]),
-      )
+    case 'structExpr': {
+      const { entries, messageName } = kind.value
+      // `Any` would decode arbitrary bytes on each use, and the JSON types would copy arbitrary values.
+      if (/\.(?:Any|Struct|ListValue|Value)$/.test(messageName)) throw new Error(`unsupported type ${messageName}`)
+      const keys = entries.flatMap(({ keyKind }) => (keyKind.case === 'mapKey' ? [keyKind.value] : []))
+      const nodes = all([...keys, ...entries.map(({ value }) => value)])
+      for (const key of keys) wrap(key, '@size')
+      return nodes
+    }
     case 'comprehensionExpr': {
       const { iterRange, accuInit, loopCondition, loopStep, result } = kind.value
       const once = all([iterRange, accuInit, result])
@@ -91,8 +194,7 @@ export function addBudget(expr: Expr | undefined, onCall: (name: string) => void
       // In `strings.quote(x)`, the target is a part of the name.
       const isQualified = target?.exprKind.case === 'identExpr' && target.exprKind.value.name === 'strings'
       onCall(isQualified ? `strings.${name}` : name)
-      for (const one of CHEAP.has(name) ? [] : [isQualified ? undefined : target, ...args])
-        if (one !== undefined) wrap(one, name === 'size' ? '@size' : '@deep')
+      chargeOperands(name, isQualified || target === undefined ? args : [target, ...args])
       if (name === '_+_') wrap(expr!, '@size')
       return nodes
     }

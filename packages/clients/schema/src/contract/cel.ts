@@ -3,7 +3,7 @@ import { type CelInput, type CelValue, celEnv, isCelError, parse, plan } from '@
 import { strings } from '@bufbuild/cel/ext'
 import { matches } from '../json/pattern.ts'
 import { spend } from '../work.ts'
-import { addBudget, BUDGET_FUNCTIONS, withProductCost } from './cel-budget.ts'
+import { addBudget, BUDGET_FUNCTIONS, metered } from './cel-budget.ts'
 import { FORMAT_FUNCTIONS } from './cel-formats.ts'
 import { fieldToCel, fromCel, recordToCel } from './cel-values.ts'
 import { mapFields, type SchemaRoot, type Visit, type VisitedRecord } from './fields.ts'
@@ -18,7 +18,7 @@ const STRING_OR_DELIMITER =
 const OPERATORS = new Set(['_[_]', '_&&_', '_||_', '_?_:_', '@not_strictly_false'])
 
 const env = celEnv({
-  funcs: [...strings.map(withProductCost), ...FORMAT_FUNCTIONS, ...BUDGET_FUNCTIONS],
+  funcs: [...[...celEnv().funcs, ...strings, ...FORMAT_FUNCTIONS].map(metered), ...BUDGET_FUNCTIONS],
   re2: { compile: (pattern) => ({ test: (text) => matches(pattern, text) }) },
 })
 

@@ -3,6 +3,7 @@ import { formats } from '../formats.ts'
 import { encodeValue } from '../serde/encode.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { compileConditions } from './conditions.ts'
+import { throttleRules } from './rule-budget.ts'
 
 const home = {
   type: 'record',
@@ -65,4 +66,23 @@ it.each([
     skipped,
     checked: skipped.length === 0 ? [{ name: 'r' }] : [],
   })
+})
+
+const LIST = `[${Array(40).fill(1).join()}]`
+const SLOW = condition(`${LIST}.all(a, ${LIST}.all(b, a == b))`)
+
+it('the rules of a record share one budget, and their number is limited', () => {
+  const copies = (count: number): KnownSchema => knownOf(...Array.from({ length: count }, () => SLOW))
+  expect(check(copies(1), 1)).toBeUndefined()
+  expect(check(copies(50), 1)).toContain('takes too long')
+  expect(() => check(copies(5000), 1)).toThrow('exceeds the limit')
+})
+
+it('a schema with expensive rules yields between records, and other schemas do not wait', async () => {
+  const slow = knownOf(SLOW)
+  let checked = 0
+  const all = Array.from({ length: 20 }, () => throttleRules(slow, () => check(slow, checked++)))
+  expect(await throttleRules(knownOf(), () => checked)).toBeLessThan(5)
+  await Promise.all(all)
+  expect(checked).toBe(20)
 })

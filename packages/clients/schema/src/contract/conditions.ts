@@ -2,12 +2,12 @@
 import { SchemaError } from '../format.ts'
 import { decodeValue, type Framed } from '../serde/decode.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
-import { budgetForData, withBudget } from '../work.ts'
 import { ruleErrorOf } from './actions.ts'
 import { compileCel } from './cel.ts'
 import { allFields } from './check.ts'
 import type { Field } from './fields.ts'
-import { appliesTo, RULE_WORK, type Rule, RuleError, rulesFor } from './rule-set.ts'
+import { RuleBudget } from './rule-budget.ts'
+import { appliesTo, type Rule, RuleError, rulesFor } from './rule-set.ts'
 import { redactError } from './secrets.ts'
 
 export interface Conditions {
@@ -41,9 +41,10 @@ export function compileConditions(known: KnownSchema): Conditions {
     skipped: skipped.map(({ name }) => name),
     check(stored) {
       const value = steps.length === 0 ? null : valueOf(stored)
+      const budget = new RuleBudget(stored)
       for (const { rule, run } of steps) {
         try {
-          withBudget('it', () => run(stored, value), RULE_WORK + budgetForData(stored.data.length))
+          budget.run(() => run(stored, value))
         } catch (error) {
           if (error instanceof SchemaError) return ruleErrorOf(rule, error, known)
           return new RuleError(

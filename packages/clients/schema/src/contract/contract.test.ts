@@ -119,6 +119,11 @@ describe('CEL', () => {
     [`size(["aa"]${'.map(a, a + a)'.repeat(40)}) > 0`, 'takes too long'],
     [`[1]${'.map(a, [a, a])'.repeat(60)}.all(a, a == a)`, 'takes too long'],
     [`size(["${'a'.repeat(3000)}"].map(a, a.replace("a", a))) > 0`, 'takes too long'],
+    ['"a".replace("", "", 1000000) == "a"', 'takes too long'],
+    ['message.all.all(a, message.at.getHours("Europe/Paris") >= 0)', 'takes too long'],
+    ['message.all.all(a, "%f".format([1.0]) != "")', 'takes too long'],
+    [`message.all.all(a, ${'missing || '.repeat(10)}true)`, 'takes too long'],
+    ['message.all.all(a, !"0".matches(r"(?i)[a-\\x{ffff}]" + string(a)))', 'takes too long'],
     [`${'('.repeat(100)}true${')'.repeat(100)}`, 'levels of brackets'],
   ])('fails: %#', (expr, reason) => {
     expect(() => check(expr)).toThrow(reason)
@@ -137,10 +142,43 @@ describe('JSONata', () => {
   })
 
   it.each([
+    ['$substring(?, 1, 2)("abcd")', 'bc'],
+    ['$map([1, 2], $string)', ['1', '2']],
+    ['$sum([1..1000].$length($$.s))', 51_000],
+    ['$contains(a ?? b ?? (c ?: s), /(?:a)!/)', true],
+    ['$fromMillis(0, "[Y0001]-[M,2]")', '1970-01'],
+  ])('evaluates %s', async (expr, expected) => {
+    expect(await run(expr)).toEqual(expected)
+  })
+
+  it('rejects default operators that would take exponential time to parse', async () => {
+    const nested = `${'('.repeat(15)}1${') ?? 1'.repeat(15)}`
+    expect(() => run(nested)).toThrow('too many default operators')
+    await expect(run(`"${nested}" ~> $eval`)).rejects.toThrow('too many default operators')
+  })
+
+  it('lets the event loop turn, and fails only the expensive record', async () => {
+    const migrate = compileJsonata({
+      ...cel('true'),
+      expr: '($f := function($n) { $n = 0 ? 0 : $f($n - 1) }; [$f(n), $f(n)])',
+    })
+    let hasTurned = false
+    setTimeout(() => (hasTurned = true), 0)
+    const results = await Promise.allSettled([migrate({ n: -1 }), migrate({ n: 1000 })])
+    expect(results).toMatchObject([{ status: 'rejected' }, { value: [0, 0] }])
+    expect(hasTurned).toBe(true)
+  })
+
+  it.each([
     '($f := function($n) { $f($n + 1) }; $f(0))',
     '($f := function($s) { $f($s & $s) }; $f("a"))',
     '$string($reduce([1..80], function($a, $b) { {"a": $a, "b": $a} }))',
     '$pad("", 500000000)',
+    '$length($join([1..20000].$string(), $pad("", 90000)))',
+    '$replace($pad("", 90000), " ", $pad("", 90000))',
+    '$count($reduce([1..20000], $append))',
+    '$fromMillis(1, "[Y,999999999]")',
+    '$count($match($pad("", 3000, "a"), /a*b|a/))',
   ])('ends %s', async (expr) => {
     await expect(run(expr)).rejects.toThrow('takes too long')
   })

@@ -10,6 +10,7 @@ import { Actions, type Erasure, type RuleContext, subjectOf } from './actions.ts
 import { checkEncryptedFields } from './check.ts'
 import type { SchemaRoot } from './fields.ts'
 import { lazily, Pending, whenReady } from './pending.ts'
+import { RuleBudget } from './rule-budget.ts'
 import { isEncryption, RULE_WORK, type Rule, RuleError, rulesFor } from './rule-set.ts'
 import { redactError, redactedText } from './secrets.ts'
 
@@ -130,11 +131,13 @@ export class Contracts {
 class LazyPayload {
   readonly #original: Framed
   readonly erasure: Erasure = { isErased: false }
+  readonly #budget: RuleBudget
   #data: Buffer | null
   #decoded: { readonly value: unknown } | null = null
 
   constructor(given: Framed) {
     this.#original = given
+    this.#budget = new RuleBudget(given)
     this.#data = given.data
   }
 
@@ -151,11 +154,10 @@ class LazyPayload {
     }
     this.#decoded ??= { value: decodeValue({ ...this.#original, data: this.data }) }
     const { value: before } = this.#decoded
-    const value = withBudget(
-      'it',
-      () => run(this.#original, before, context, this.erasure),
-      RULE_WORK + budgetForData(this.#original.data.length),
-    )
+    const work = (): unknown => run(this.#original, before, context, this.erasure)
+    const value = isEncryption(rule)
+      ? withBudget('it', work, RULE_WORK + budgetForData(this.#original.data.length))
+      : this.#budget.run(work)
     if (rule.kind === 'CONDITION') return
     this.#decoded = { value }
     this.#data = null

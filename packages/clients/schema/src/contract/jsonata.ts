@@ -1,86 +1,131 @@
 /**
  * Migration rules. JSONata has recursion and patterns, so it gets a budget, and RE2 in place of JavaScript's engine.
  */
+import { Mutex } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import jsonata from 'jsonata'
 import { isPlainObject } from '../plain-object.ts'
+import { BUILTIN_COSTS, countCopiedNodes, JsonataBudget, MAX_STEPS } from './jsonata-budget.ts'
 import { type Rule, RuleError } from './rule-set.ts'
 
-/** Per record. A step is one AST node, or SIZE_OF_STEP characters or items of a result. */
-const MAX_STEPS = 200_000
-const SIZE_OF_STEP = 50
 const MAX_DEPTH = 300
-const MAX_LENGTH = 100_000
+/** RE2 may run each instruction for each character. */
+const INSTRUCTIONS_PER_STEP = 25
 
-const TOO_LONG = 'it takes too long'
+interface AstNode {
+  readonly type: string
+  readonly steps?: readonly AstNode[]
+}
 
-class SafeRegExp {
-  lastIndex = 0
-  readonly #pattern: Pattern
-
-  constructor({ source, flags }: RegExp) {
-    this.#pattern = new Pattern(flags.includes('m') ? `(?m)${source}` : source, {
-      ignoreCase: flags.includes('i'),
-      maxInstructions: 1000,
-    })
-  }
-
-  exec(text: string): (readonly (string | undefined)[] & { readonly index: number }) | null {
-    const found = this.#pattern.find(text, this.lastIndex)
-    this.lastIndex = found === null ? 0 : found.index + found.groups[0]!.length
-    return found && Object.assign(found.groups, { index: found.index })
-  }
+interface Builtin {
+  readonly implementation: (...args: unknown[]) => unknown
 }
 
 /** Throws RuleError. The result rejects with errors that may contain values. */
 export function compileJsonata({ name, expr }: Rule): (value: unknown) => Promise<unknown> {
-  if (expr.length > MAX_LENGTH) throw new RuleError('INVALID_RULE', name, `has more than ${MAX_LENGTH} characters`)
-  const options = { stack: MAX_DEPTH, sequence: MAX_STEPS, RegexEngine: SafeRegExp as unknown as RegExpConstructor }
+  const budget = new JsonataBudget()
   let expression: jsonata.Expression
   try {
-    expression = jsonata(expr, options)
+    countCopiedNodes(expr)
+    expression = jsonata(expr, { stack: MAX_DEPTH, sequence: MAX_STEPS, RegexEngine: regexEngine(budget) })
   } catch (error) {
     throw new RuleError('INVALID_RULE', name, `is not valid JSONata: ${(error as Error).message}`)
   }
-  // Records can be migrated concurrently, each with its own base environment.
-  const spent = new WeakMap<object, number>()
-  const spend = (run: object, steps: number): void => {
-    const all = (spent.get(run) ?? 0) + steps
-    spent.set(run, all)
-    if (all > MAX_STEPS) throw new Error(TOO_LONG)
-  }
-  type Frame = { readonly base: object }
-  const hook = (kind: string, call: (node: unknown, input: unknown, frame: Frame, result: unknown) => void): void =>
-    expression.assign(Symbol.for(`jsonata.__evaluate_${kind}`) as unknown as string, call)
-  hook('entry', (_node, _input, { base }) => spend(base, 1))
-  hook('exit', (node, _input, { base }, result) => {
-    // An object can contain another one twice, and so double in each step.
-    if ((node as { readonly type: string }).type === 'unary')
-      toPlainValue(result, (steps) => spend(base, steps / SIZE_OF_STEP))
-    else if (typeof result === 'string' || Array.isArray(result)) spend(base, result.length / SIZE_OF_STEP)
-  })
-  expression.registerFunction('pad', pad, '<s-ns?:s>')
-  return async (value) => {
-    const run = {}
-    const result: unknown = await expression.evaluate(value).catch((error: unknown) => {
-      throw new Error((error as Error).message)
+  const endRun = meterNodes(expression, budget)
+  const mutex = new Mutex()
+  let prepared: Promise<void> | undefined
+  return (value) =>
+    mutex.runExclusive(async () => {
+      await (prepared ??= meterBuiltins(expression, budget))
+      budget.reset(value)
+      try {
+        return toPlainValue(await expression.evaluate(value))
+      } catch (error) {
+        throw new Error((error as Error).message)
+      } finally {
+        endRun()
+      }
     })
-    return toPlainValue(result, (steps) => spend(run, steps / SIZE_OF_STEP))
+}
+
+/** Returns a function that cancels the remaining branches of a failed run, which would spend the next run's budget. */
+function meterNodes(expression: jsonata.Expression, budget: JsonataBudget): () => void {
+  type Frame = { readonly base: object }
+  const endedRuns = new WeakSet<object>()
+  let currentRun = {}
+  const hook = (kind: string, charge: (node: AstNode, input: unknown, result: unknown) => void): void =>
+    expression.assign(
+      Symbol.for(`jsonata.__evaluate_${kind}`) as unknown as string,
+      (node: AstNode, input: unknown, { base }: Frame, result: unknown) => {
+        if (endedRuns.has(base)) throw new Error('the evaluation has ended')
+        currentRun = base
+        budget.spend(0.5)
+        charge(node, input, result)
+        return budget.yieldIfDue()
+      },
+    )
+  // A path only navigates through the results of its steps, so `$$.rate` does not pay for the whole record.
+  const pathSteps = new WeakSet<AstNode>()
+  hook('entry', ({ type, steps = [] }, input) => {
+    for (const step of steps) if (step.type === 'name' || step.type === 'variable') pathSteps.add(step)
+    if (type === 'descendant' || type === 'wildcard') budget.spend(budget.sizeOf(input))
+    else if (type === 'name') budget.spend(budget.sizeOf(input, false))
+  })
+  hook('exit', (node, _input, result) => {
+    if ((node.type === 'lambda' || node.type === 'partial') && isClosure(result)) budget.closures.add(result)
+    budget.spend(budget.sizeOf(result, !pathSteps.has(node)))
+  })
+  return () => void endedRuns.add(currentRun)
+}
+
+async function meterBuiltins(expression: jsonata.Expression, budget: JsonataBudget): Promise<void> {
+  for (const [name, cost] of Object.entries(BUILTIN_COSTS)) {
+    const builtin = (await jsonata(`$${name}`).evaluate(null)) as Builtin
+    const original = builtin.implementation
+    function implementation(this: unknown, ...args: unknown[]): unknown {
+      const size = budget.sizeOf(args)
+      budget.spend(size)
+      budget.spend(cost(args, size))
+      return budget.yieldIfDue().then(() => original.apply(this, args))
+    }
+    // The library derives the arity from `length`, and the parameters of a partial application from the source.
+    Object.defineProperties(implementation, {
+      length: { value: original.length },
+      toString: { value: () => String(original) },
+    })
+    expression.assign(name, { ...builtin, implementation })
   }
 }
 
-/** The built-in `$pad` would allocate an unbounded string before the budget is charged. */
-function pad(text: string | undefined, width: number, filler = ' '): string | undefined {
-  if (Math.abs(width) > MAX_LENGTH) throw new Error(TOO_LONG)
-  if (text === undefined) return undefined
-  const length = Math.abs(width) + text.length - Array.from(text).length
-  return width < 0 ? text.padStart(length, filler || ' ') : text.padEnd(length, filler || ' ')
+function regexEngine(budget: JsonataBudget): RegExpConstructor {
+  return class {
+    lastIndex = 0
+    readonly #pattern: Pattern
+
+    constructor({ source, flags }: RegExp) {
+      this.#pattern = new Pattern(flags.includes('m') ? `(?m)${source}` : source, {
+        ignoreCase: flags.includes('i'),
+        maxInstructions: 1000,
+      })
+      budget.spend(this.#pattern.instructions)
+    }
+
+    exec(text: string): (readonly (string | undefined)[] & { readonly index: number }) | null {
+      if (typeof text !== 'string') throw new TypeError('a pattern can only match a string')
+      const from = Math.min(text.length, Math.max(0, Number(this.lastIndex) || 0))
+      budget.spend(1 + ((text.length - from) * this.#pattern.instructions) / INSTRUCTIONS_PER_STEP)
+      const found = this.#pattern.find(text, from)
+      this.lastIndex = found === null ? 0 : found.index + found.groups[0]!.length
+      return found && Object.assign(found.groups, { index: found.index })
+    }
+  } as unknown as RegExpConstructor
 }
+
+const isClosure = (value: unknown): value is object => isPlainObject(value) && '_jsonata_lambda' in value
 
 /** The library's objects have no prototype, and its lists have more properties. */
-function toPlainValue(value: unknown, spend: (size: number) => void): unknown {
-  spend(typeof value === 'string' ? 5 + value.length : 5)
-  if (Array.isArray(value)) return Array.from(value, (one) => toPlainValue(one, spend))
-  if (!isPlainObject(value) || '_jsonata_lambda' in value || '_jsonata_function' in value) return value
-  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, toPlainValue(one, spend)]))
+function toPlainValue(value: unknown): unknown {
+  if (Array.isArray(value)) return Array.from(value, toPlainValue)
+  if (isClosure(value) || !isPlainObject(value) || '_jsonata_function' in value) return value
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, toPlainValue(one)]))
 }

@@ -43,8 +43,12 @@ export class RuleError extends SchemaError {
   }
 }
 
-/** Each rule's work budget (about 50 ms), in addition to the allowance for the record's size. */
+/** The work budget for a record's rules (about 50 ms), in addition to the allowance for the record's size. */
 export const RULE_WORK = 5_000_000
+/** These bound the time for compiling the rules of one schema and mode. */
+const MAX_RULES = 200
+const MAX_CEL_LENGTH = 20_000
+const MAX_JSONATA_LENGTH = 100_000
 
 const RULE_TYPES_BY_GROUP: Readonly<Record<Group, readonly string[]>> = {
   domainRules: ['CEL', 'CEL_FIELD', 'ENCRYPT', 'ENCRYPT_PERSON'],
@@ -99,6 +103,7 @@ export function rulesFor(ruleSet: RuleSet | undefined, mode: RuleMode): Rule[] {
   const rules = groups.flatMap((group) =>
     enabledRules(ruleSet, group).flatMap((one) => parseRule(one, group, mode) ?? []),
   )
+  checkSize(rules)
   const { enableAt } = ruleSet ?? {}
   for (const [at, rule] of rules.entries()) {
     if (!['ALL', 'CLIENT'].includes(enableAt ?? 'ALL'))
@@ -117,6 +122,20 @@ export function rulesFor(ruleSet: RuleSet | undefined, mode: RuleMode): Rule[] {
       )
   }
   return mode === 'READ' || mode === 'DOWNGRADE' ? rules.toReversed() : rules
+}
+
+function checkSize(rules: readonly Rule[]): void {
+  let length = 0
+  for (const [at, { name, type, expr, tags }] of rules.entries()) {
+    const maxLength = type === 'JSONATA' ? MAX_JSONATA_LENGTH : MAX_CEL_LENGTH
+    length += expr.length + tags.join().length
+    if (at >= MAX_RULES || length > maxLength)
+      throw new RuleError(
+        'INVALID_RULE',
+        name,
+        `exceeds the limit of ${MAX_RULES} rules with ${maxLength} characters in total`,
+      )
+  }
 }
 
 function areDuplicates(one: Rule, other: Rule): boolean {

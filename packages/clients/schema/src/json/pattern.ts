@@ -10,6 +10,7 @@ type Compiled = Pick<Pattern, 'instructions' | 'isFoundIn'>
 const MAX_INSTRUCTIONS = 100_000
 /** The work for compiling one instruction. */
 const COMPILE_WORK = 2 * STEP
+const FAILURE_WORK = 500_000
 /** Small patterns count as this many instructions, which bounds their number. */
 const MIN_CACHED_SIZE = 100
 const cache = new LruCache<string, Compiled>({
@@ -39,6 +40,8 @@ function compilePattern(source: string): Compiled {
       ? { instructions: source.length, isFoundIn: compileLookahead(source) }
       : new Pattern(toRe2Syntax(source), { maxInstructions: MAX_INSTRUCTIONS })
   } catch (error) {
+    // Failures are not cached, and a rule can ignore them and try again.
+    spend(FAILURE_WORK + STEP * source.length)
     throw new SchemaError(
       'INVALID_SCHEMA',
       `the pattern ${source.slice(0, 80)} is not supported: ${(error as Error).message}`,

@@ -1,8 +1,10 @@
 /** Writes a value that a person has typed as JSON, with a schema from a registry. */
+
 import { parseJson, stringifyJson } from '@ottla/base'
 import { isAvro } from '../avro/avro.ts'
 import { encodeAvroRecord } from '../avro/encode.ts'
 import type { RuleContext } from '../contract/actions.ts'
+import { throttleRules } from '../contract/rule-budget.ts'
 import { redactError } from '../contract/secrets.ts'
 import { isJson } from '../json/json.ts'
 import { encodeProto } from '../protobuf/codec.ts'
@@ -41,7 +43,10 @@ export function encodeJsonText(text: string, id: number, known: KnownSchema, mes
 
 /** Executes the rules, and returns the key or value for a record. Rejects with SchemaError. */
 export async function bytesToSend(client: RegistryClient, unsent: PendingWrite, context: RuleContext): Promise<Buffer> {
-  return Buffer.concat([unsent.prefix, await client.contracts.write(unsent, context)])
+  return Buffer.concat([
+    unsent.prefix,
+    await throttleRules(unsent.known, () => client.contracts.write(unsent, context)),
+  ])
 }
 
 /** The inverse of `decodeValue`. It does not check JSON. Throws TypeError or RangeError. */

@@ -1,5 +1,6 @@
 import { type Clock, LruCache } from '@ottla/base'
 import type { RuleContext } from '../contract/actions.ts'
+import { throttleRules } from '../contract/rule-budget.ts'
 import { RuleError } from '../contract/rule-set.ts'
 import { SchemaError } from '../format.ts'
 import { type Framed, framed, mismatch } from './decode.ts'
@@ -65,7 +66,9 @@ export class RecordDecoder {
 
   /** Never rejects. */
   async decode<T>(payload: SchemaPayload, options: DecodeOptions<T>): Promise<DecodeResult<T>> {
-    return await this.decodeWith(await this.lookup(payload), payload, options)
+    const known = await this.lookup(payload)
+    const decode = (): DecodeResult<T> | Promise<DecodeResult<T>> => this.decodeWith(known, payload, options)
+    return await (known instanceof SchemaError ? decode() : throttleRules(known, decode))
   }
 
   /** Takes the result of a lookup. It is synchronous with `keepsCiphertext`, because then no rule waits for a key. */

@@ -20,6 +20,7 @@ import {
   redactError,
   SchemaError,
   schemaForWriter,
+  throttleRules,
   writerVersion,
 } from '@ottla/schema'
 import { type Data, NOTHING, type Schema } from '../../data/schema.ts'
@@ -111,7 +112,7 @@ export class RegistryConverter implements Converter {
   async #applyRules(client: RegistryClient, topic: string, stored: Framed): Promise<Framed> {
     const subject = subjectOf(this.#config, this.#part, topic, { name: recordNameOf(stored) })
     const context = this.#context(topic, subject)
-    const plain = await client.contracts.read(stored, context)
+    const plain = await throttleRules(stored.known, () => client.contracts.read(stored, context))
     const latest = this.#config['use.latest.version'] ? await client.latestContract(subject) : null
     if (latest === null) return plain
     const bySubject = this.#migrations.get(stored.known) ?? new Map<string, Migration | null>()
@@ -144,7 +145,9 @@ export class RegistryConverter implements Converter {
       const context = this.#context(topic, subject)
       return Buffer.concat([
         before,
-        await this.#withFailover(async (one) => await one.contracts.write({ known, message, data }, context)),
+        await this.#withFailover((one) =>
+          throttleRules(known, () => one.contracts.write({ known, message, data }, context)),
+        ),
       ])
     }
     const hasRules = known.ruleSet !== undefined || (known.foreignRules?.length ?? 0) > 0

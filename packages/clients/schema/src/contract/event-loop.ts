@@ -1,0 +1,5 @@
+/** Rules consume real CPU time, so they yield to the real event loop. */
+
+export const monotonicMs = (): number => performance.now()
+
+export const nextTurn = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 0))
