@@ -32,7 +32,7 @@ export async function bundleCommand(outdir) {
       { in: join(root, 'packages', 'services', 'console', 'src', 'search', 'worker.ts'), out: 'console-search' },
       // The threads of a broker for compressed batches.
       { in: join(root, 'packages', 'cluster', 'server', 'src', 'threads', 'summary-thread.ts'), out: 'summary-thread' },
-      // Its thread for data contracts. `startKafka` uses it too.
+      // Its child process for data contracts. `startKafka` uses it too.
       {
         in: join(root, 'packages', 'services', 'registry', 'src', 'contract-checks', 'checker.ts'),
         out: 'contract-checker',

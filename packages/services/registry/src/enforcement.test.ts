@@ -65,11 +65,14 @@ it('enforces a rule until its deletion commits, also across a restart', async ()
   await expect.poll(() => sendGarbage('orders'), WAIT).toBe('accepted')
 })
 
-it('replaces the rules when the schema topic is recreated', async () => {
+it('replaces the rules when the schema topic is recreated, and fails closed for the lost ones', async () => {
   const { kafka, sendGarbage, enforce } = await enforceOrders()
   await kafka.admin().topics.delete(SCHEMAS_TOPIC)
   await kafka.admin().topics.create(SCHEMAS_TOPIC)
   await enforce('payments', 1)
+  expect(await sendGarbage('orders')).toBe('INVALID_RECORD')
+  await kafka.admin().topics.delete('orders')
+  await kafka.admin().topics.create('orders')
   expect(await sendGarbage('orders')).toBe('accepted')
 })
 

@@ -9,7 +9,7 @@ export const MAX_KEY_LENGTH = 4096
 /** The subject prefix of ticket records, by which a registry attests that it has authorized a request. */
 export const TICKET_PREFIX = 'ottla.ticket.'
 
-type Rules = Pick<SchemaRules, 'apply' | 'checkOf' | 'checkedTopics' | 'hasRule'>
+type Rules = Pick<SchemaRules, 'apply' | 'checkOf' | 'checkedTopics' | 'hasRule' | 'isConfigured' | 'successor'>
 
 /** Streams joins write several schemas to one internal topic. The additional subjects have these suffixes. */
 const JOIN_SUBJECT = /^(.*subscription.*-(?:topic|changelog))-(?:pk|fk|vh)$|^(.*-store-changelog)-right$/i

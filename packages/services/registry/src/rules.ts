@@ -14,7 +14,7 @@ import { contractsOf, hasWriteRules } from './contract-checks/subject.ts'
 import { topicOf } from './enforcement.ts'
 import type { Metadata, Version } from './entities.ts'
 import { RegistryError } from './errors.ts'
-import { type CachedVersion, RuleState } from './rule-state.ts'
+import { type CachedVersion, RuleState, ruleOf } from './rule-state.ts'
 import { Schemas } from './schemas.ts'
 
 const ENFORCE = 'ottla.enforce'
@@ -77,32 +77,45 @@ interface PartCheck {
 const PARTS = ['key', 'value'] as const
 
 export class SchemaRules {
-  readonly #state = new RuleState()
-  readonly #schemas = new Schemas(this.#state)
+  readonly #state: RuleState
+  readonly #schemas: Schemas
   readonly #checks = new Map<string, readonly PartCheck[]>()
-  readonly #enforced = new Set<string>()
   /** Caches parse errors, so that parsing is not retried for every record. */
   #parseErrors = new WeakMap<Version, string>()
 
+  constructor(previous?: RuleState) {
+    this.#state = new RuleState((subject) => {
+      this.#checks.delete(topicOf(subject) ?? '')
+      this.#parseErrors = new WeakMap()
+    }, previous)
+    this.#schemas = new Schemas(this.#state)
+  }
+
   apply(key: string, value: string | null, timestamp: number): void {
-    const subject = this.#state.apply(key, value, timestamp)
-    if (subject === null) return
-    this.#checks.delete(topicOf(subject) ?? '')
-    this.#parseErrors = new WeakMap()
-    if (value?.includes(ENFORCE) !== true) return
-    this.#enforced.add(subject)
-    checkEnforcement((JSON.parse(value) as Version).metadata)
+    this.#state.apply(key, value, timestamp)
+    if (value?.includes(ENFORCE) === true && key.includes('"SCHEMA"'))
+      checkEnforcement((JSON.parse(value) as Version).metadata)
+  }
+
+  successor(): SchemaRules | null {
+    return this.#state.needsReplay ? new SchemaRules(this.#state) : null
+  }
+
+  isConfigured(topic: string): boolean {
+    return PARTS.some((part) => this.#versionsOf(`${topic}-${part}`).some((one) => one.hasEnforceProperty))
   }
 
   /** Also true if only an older version has a rule, which applies again once the newer versions are deleted. */
   hasRule(topic: string): boolean {
-    return PARTS.some((part) => this.#versionsOf(`${topic}-${part}`).some(ruleOf))
+    const subjects = PARTS.map((part) => `${topic}-${part}`)
+    return subjects.some(
+      (subject) => this.#versionsOf(subject).some(ruleOf) || this.#state.lastLostVersion(subject) > 0,
+    )
   }
 
   /** The topics whose records are validated. */
   checkedTopics(): string[] {
-    for (const subject of this.#enforced) if (!this.#state.subjects.has(subject)) this.#enforced.delete(subject)
-    const topics = new Set([...this.#enforced].flatMap((subject) => topicOf(subject) ?? []))
+    const topics = new Set([...this.#state.enforced].flatMap((subject) => topicOf(subject) ?? []))
     return [...topics].filter((topic) => this.#checksOf(topic).length > 0)
   }
 
@@ -129,7 +142,15 @@ export class SchemaRules {
 
   #checkOfPart(topic: string, part: 'key' | 'value'): PartCheck | null {
     const subject = `${topic}-${part}`
-    const versions = this.#versionsOf(subject).sort((a, b) => b.version - a.version)
+    // The rules for a version depend on all later versions.
+    const lost = this.#state.lastLostVersion(subject)
+    const versions = this.#versionsOf(subject)
+      .filter(({ version }) => version > lost)
+      .sort((a, b) => b.version - a.version)
+    if (lost > 0 && versions.length === 0) {
+      const reason = `the topic ${topic} refuses the ${part}, because version ${lost} of ${subject} is damaged or too large for this broker. Register a new version`
+      return { hasContract: false, check: (record) => (record[part] === null ? null : reason) }
+    }
     const level = ruleOf(versions[0])
     if (level === null) return null
     // If two versions share an id, the later one wins.
@@ -178,10 +199,6 @@ export class SchemaRules {
       return (error as Error).message
     }
   }
-}
-
-function ruleOf(version: CachedVersion | undefined): string | null {
-  return version?.hasEnforceProperty === true ? levelOf(version) : null
 }
 
 /** True if writers encrypt the whole value. */

@@ -5,6 +5,7 @@
  * - A client may have just registered a schema, so the broker catches up with that topic before rejecting a record.
  * - At startup, writes wait briefly for the rules. One leaderless topic must not block all others, so after that only
  *   previously validated topics reject writes until the rules have loaded.
+ * - If the schema topic is deleted, validated topics reject writes until their validation is configured again.
  */
 
 import { type Clock, type Logger, LoopBudget, settledWithin, sleep } from '@ottla/base'
@@ -62,7 +63,8 @@ export class RecordChecks {
   readonly #source: RecordRulesSource | null
   readonly #budget: LoopBudget
   readonly #checkedTopics: CheckedTopics | null
-  readonly #fairQueue = new FairQueue()
+  readonly #localQueue: FairQueue
+  readonly #checkerQueue: FairQueue
   /** null if no topic has a rule. */
   #rules: RecordRules | null = null
   /** null while the registry's topic does not exist. */
@@ -80,6 +82,8 @@ export class RecordChecks {
     this.#checkedTopics = checked
     this.#options = options
     this.#source = source
+    this.#localQueue = new FairQueue(options.clock)
+    this.#checkerQueue = new FairQueue(options.clock)
     this.#budget = LoopBudget.of(options.clock)
   }
 
@@ -87,23 +91,23 @@ export class RecordChecks {
   onMetadataUpdate(): void {
     if (this.#source === null || this.#isClosed) return
     const topic = this.#options.metadata.image.topics.topic(this.#source.topic)
+    const previousId = this.#topicId
+    this.#topicId = topic?.id ?? null
     if (topic === undefined) {
       this.#reader?.close()
       this.#reader = null
-      this.#checkedTopics?.clear()
       this.#activate(null)
       this.#wake()
-    } else if (topic.id !== this.#topicId) {
+    } else if (topic.id !== previousId) {
       this.#delayWrites()
       this.#replay(topic, null)
-    }
-    this.#topicId = topic?.id ?? null
+    } else if (this.#isLoaded && this.#checkedTopics?.hasOrphans(topic.id) === true) this.#activate(this.#rules)
     this.#reader?.update()
   }
 
   /** The synchronous fast path: false if all batches are accepted. Otherwise call `refusals`. */
   needsAsyncCheck(batches: () => readonly WrittenBatch[]): boolean {
-    if (this.#reader === null) return false
+    if (this.#source === null || (this.#reader === null && this.#checkedTopics?.hasOrphans(null) !== true)) return false
     if (this.#initialLoad !== null && batches().some(({ topic }) => topic !== this.#source?.topic)) return true
     return batches().some((batch) => {
       if (this.#mustWait(batch)) return true
@@ -145,7 +149,7 @@ export class RecordChecks {
 
   /**
    * Checks one batch at a time for all connections, so that few decompressed batches wait in memory. Batches that need
-   * the worker thread have their own queue.
+   * the child process have their own queue.
    */
   async #checkBatches(batches: readonly WrittenBatch[]): Promise<Refusals> {
     const refusals = new Map<Buffer, Refusal>()
@@ -154,8 +158,8 @@ export class RecordChecks {
       const check = this.#checkOf(batch)
       if (check === null) continue
       const isProvisional = batch.topic === this.#source?.topic && this.#mayHaveUnreadRules()
-      const path = [check.rest === null ? 'loop' : 'thread', batch.principal, batch.topic]
-      const refusal = await this.#fairQueue.run(path, () => this.#refusalOf(batch, check))
+      const queue = check.rest === null ? this.#localQueue : this.#checkerQueue
+      const refusal = await queue.run(batch.principal, batch.topic, () => this.#refusalOf(batch, check))
       if (refusal !== null) refusals.set(batch.records, isProvisional ? RULES_UNAVAILABLE : refusal)
     }
     return refusals
@@ -180,6 +184,14 @@ export class RecordChecks {
 
   /** A rule can block all producers of a topic, so changing one requires more than WRITE on the schema topic. */
   #checkOf({ topic, mayConfigure }: WrittenBatch): BatchCheck | null {
+    if (
+      this.#isLoaded &&
+      topic !== this.#source?.topic &&
+      this.#checkedTopics?.isOrphaned(topic, this.#topicId) === true
+    ) {
+      const reason = `the topic ${topic} refuses all records, because ${this.#source?.topic} was deleted with its enforced schemas. Register a schema and run \`ottla schema enforce\` again`
+      return { check: () => reason, rest: null }
+    }
     if (topic !== this.#source?.topic) return this.#rules?.checkOf(topic) ?? null
     const { configuredBy } = this.#source
     const mayHaveUnreadRules = this.#mayHaveUnreadRules()
@@ -254,8 +266,9 @@ export class RecordChecks {
     }
     const onProgress = (): void => {
       if ([...topic.partitions.keys()].every((index) => reader.isLoaded(index))) {
-        this.#checkedTopics?.set(rules?.checkedTopics() ?? [])
         this.#activate(rules)
+        const successor = rules?.successor() ?? null
+        if (successor !== null) this.#replay(topic, successor)
       }
       this.#wake()
     }
@@ -279,6 +292,9 @@ export class RecordChecks {
   }
 
   #activate(rules: RecordRules | null): void {
+    const { topics } = this.#options.metadata.image
+    const isReleased = (name: string): boolean => topics.topic(name) === undefined || rules?.isConfigured(name) === true
+    this.#checkedTopics?.set(rules?.checkedTopics() ?? [], this.#topicId, isReleased)
     this.#rules = rules
     this.#isLoaded = true
     this.#initialLoad = null

@@ -5,8 +5,8 @@ export interface BatchCheck {
   /** Returns the reason why the topic rejects the record, or null. */
   readonly check: (record: Pick<BatchRecord, 'key' | 'value' | 'headers'>, batchIndex: number) => string | null
   /**
-   * The remaining checks, which run in a worker thread once `check` has accepted all records. Resolves to a sample of
-   * the invalid records, or to null on timeout. Rejects if the worker fails.
+   * The remaining checks, which run in a child process once `check` has accepted all records. Resolves to a sample of
+   * the invalid records, or to null on timeout. Rejects if that process cannot start.
    */
   readonly rest: (() => Promise<readonly RecordError[] | null>) | null
 }
@@ -21,6 +21,10 @@ export interface RecordRules {
   checkedTopics(): readonly string[]
   /** True if a schema change can affect the validation of this topic. */
   hasRule(topic: string): boolean
+  /** True if a schema explicitly enables or disables the validation of this topic. */
+  isConfigured(topic: string): boolean
+  /** If these rules have skipped records that they now need, an empty rule set into which to replay the topic. */
+  successor(): RecordRules | null
 }
 
 export interface RecordRulesSource {

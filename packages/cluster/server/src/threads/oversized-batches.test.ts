@@ -45,7 +45,7 @@ async function start(config: Record<string, string> = {}, partitions = 1) {
   const recordRules = {
     topic: 'rules',
     marker: 'rule',
-    open: () => Promise.resolve({ ...rules, hasRule: () => false }),
+    open: () => Promise.resolve({ ...rules, hasRule: () => false, isConfigured: () => false, successor: () => null }),
     configuredBy: () => null,
   }
   const node = await clock.drive(machine.start(config, { recordRules }))

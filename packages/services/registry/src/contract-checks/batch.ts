@@ -1,16 +1,18 @@
 /**
- * Validates a batch against its data contracts. Conditions can be slow and cannot yield, so they run in a worker
- * thread, which starts with the first batch.
+ * Validates a batch against its data contracts. Conditions can be slow and cannot yield, so they run in a child
+ * process, which starts with the first batch. A thread would not do: it cannot be terminated inside a V8 builtin, and a
+ * large allocation beyond its heap limit aborts the whole process.
  */
-import { Worker } from 'node:worker_threads'
+import { type ChildProcess, fork } from 'node:child_process'
+import { Mutex } from '@ottla/base'
 import type { Job, JobResult } from './checker.ts'
 
-/** In the published package, the worker's bundle is next to this file. */
-const WORKER_ENTRY = new URL(import.meta.url.endsWith('.ts') ? './checker.ts' : './contract-checker.js', import.meta.url)
+/** In the published package, the checker's bundle is next to this file. */
+const ENTRY_POINT = new URL(import.meta.url.endsWith('.ts') ? './checker.ts' : './contract-checker.js', import.meta.url)
 const MAX_HEAP_MB = 512
 /** Bounds how long one batch can block the others. */
 const MAX_BATCH_MS = 2000
-/** Work budgets only estimate a rule's duration. After this timeout, the thread is replaced. */
+/** Work budgets only estimate a rule's duration. After this timeout, the process is killed. */
 const WATCHDOG_TIMEOUT_MS = 5000
 /** Time is counted in ticks, so that a pause of the whole process does not trigger the watchdog. */
 const TICK_MS = 250
@@ -42,7 +44,7 @@ export class ContractBatch {
     group.parts.push(header === null ? NO_HEADER : Buffer.from(header), Buffer.from(bytes))
   }
 
-  /** Resolves to some of the bad records, or to null if the check takes too long. Rejects if the thread fails. */
+  /** Resolves to some bad records, or to null if the check takes too long. Rejects if the checker cannot start. */
   async errors(): Promise<ContractError[] | null> {
     if (this.#values > MAX_VALUES) return null
     let maxMs = MAX_BATCH_MS
@@ -63,51 +65,53 @@ export class ContractBatch {
   }
 }
 
-interface Thread {
-  readonly worker: Worker
-  /** In the order of the jobs. */
-  readonly waiting: { readonly resolve: (verdict: JobResult) => void; readonly reject: (error: unknown) => void }[]
-}
+const ABORTED: JobResult = { errors: [], isComplete: false, spentMs: WATCHDOG_TIMEOUT_MS }
 
-let thread: Thread | null = null
+/** The checker holds one job at a time, so its death affects no other batch. */
+const mutex = new Mutex()
+let checker: ChildProcess | null = null
 
 function run(job: Job): Promise<JobResult> {
-  thread ??= startThread()
-  const { worker, waiting } = thread
-  worker.postMessage(job)
-  worker.ref()
-  return new Promise((resolve, reject) => waiting.push({ resolve, reject }))
+  return mutex.runExclusive(() => {
+    if (checker === null || !checker.connected || checker.killed) checker = startChecker()
+    return runIn(checker, job)
+  })
 }
 
-function startThread(): Thread {
-  const resourceLimits = { maxOldGenerationSizeMb: MAX_HEAP_MB }
-  const worker = new Worker(WORKER_ENTRY, { name: 'contracts', execArgv: [], resourceLimits })
-  const waiting: Thread['waiting'] = []
-  let failure: unknown = new Error('the thread has ended')
-  let watchdog: NodeJS.Timeout | undefined
-  const end = (): void => {
-    clearInterval(watchdog)
-    if (thread?.worker === worker) thread = null
-    for (const { reject } of waiting.splice(0)) reject(failure)
-  }
-  worker.on('message', (message: JobResult | 'begun') => {
-    clearInterval(watchdog)
-    if (waiting.length === 0) return
-    if (message !== 'begun') {
-      waiting.shift()!.resolve(message)
-      // A thread without work must not keep the process alive.
-      if (waiting.length === 0) worker.unref()
-      return
-    }
-    let ticks = 0
-    watchdog = setInterval(() => {
-      if (++ticks * TICK_MS < WATCHDOG_TIMEOUT_MS) return
-      waiting.shift()!.resolve({ errors: [], isComplete: false, spentMs: WATCHDOG_TIMEOUT_MS })
-      end()
-      void worker.terminate()
-    }, TICK_MS)
+function startChecker(): ChildProcess {
+  const child = fork(ENTRY_POINT, {
+    execArgv: [`--max-old-space-size=${MAX_HEAP_MB}`],
+    serialization: 'advanced',
+    stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
   })
-  worker.on('error', (error) => (failure = error))
-  worker.on('exit', end)
-  return { worker, waiting }
+  child.on('error', () => child.kill('SIGKILL'))
+  // An idle checker must not keep the broker alive. During a job, the watchdog does.
+  child.unref()
+  child.channel?.unref()
+  return child
+}
+
+async function runIn(child: ChildProcess, job: Job): Promise<JobResult> {
+  let cleanUp = (): void => {}
+  const result = new Promise<JobResult>((resolve, reject) => {
+    let hasBegun = false
+    let ticks = 0
+    const watchdog = setInterval(() => {
+      if (hasBegun && ++ticks * TICK_MS >= WATCHDOG_TIMEOUT_MS) child.kill('SIGKILL')
+    }, TICK_MS)
+    const onMessage = (message: JobResult | 'begun'): void => {
+      if (message === 'begun') hasBegun = true
+      else resolve(message)
+    }
+    const onClose = (code: number | null, signal: string | null): void => {
+      if (hasBegun) resolve(ABORTED)
+      else reject(new Error(`the contract checker has exited with ${signal ?? code}`))
+    }
+    cleanUp = () => {
+      clearInterval(watchdog)
+      child.off('message', onMessage).off('close', onClose).off('error', reject)
+    }
+    child.on('message', onMessage).on('close', onClose).on('error', reject).send(job)
+  })
+  return await result.finally(cleanUp)
 }

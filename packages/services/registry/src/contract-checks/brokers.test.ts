@@ -79,14 +79,14 @@ it('no error shows a value, and a slow or unknown rule refuses the record', asyn
   await refused('WASM', 'odd', await ruled(condition('true', { type: 'WASM' })), {})
 })
 
-it('a rule that gets around its budget is stopped, and the next batch is checked', { tags: 'long' }, async () => {
-  // The budget counts the lengths of the strings, but the search needs their product. It would take minutes.
-  const search = condition('message.list.all(one, message.text.lastIndexOf(message.part) < 0)')
-  const id = await declare('slow', { domainRules: [search] })
-  await refused('"check" has failed', 'slow', id, {})
-  const slow = { list: Array(20).fill(0), text: 'a'.repeat(600_000), part: `${'a'.repeat(300_000)}b` }
-  await expect(send('slow', id, slow)).rejects.toMatchObject({ code: 'MESSAGE_TOO_LARGE' })
-  await send('slow', id, { list: [] })
+it.each([
+  ['search', 'message.a.lastIndexOf(message.b) < 0', { a: 'a'.repeat(600_000), b: `${'a'.repeat(300_000)}b` }],
+  ['allocation', 'size(message.a.replace("€", message.b)) > 0', { a: '€'.repeat(80), b: '€'.repeat(300_000) }],
+])('refuses only the record that makes a rule expensive: %s', async (topic, expr, hostile) => {
+  const id = await declare(topic, { domainRules: [condition(expr)] })
+  await refused('"check" has failed', topic, id, {})
+  await expect(send(topic, id, hostile)).rejects.toThrow('takes too long, because')
+  await send(topic, id, { a: 'a', b: 'b' })
 })
 
 it('refuses headers that name two schemas, because clients do not agree which one counts', async () => {
@@ -150,4 +150,40 @@ it('without the rules, a broker refuses only the records of topics that had a ch
   await write('free')
   await cluster.broker(3).start()
   expect(await waiting).toMatchObject({ code: 'INVALID_RECORD' })
+})
+
+it('the schemas of another subject neither disable enforcement nor displace older versions', {
+  tags: 'long',
+}, async () => {
+  const sizes = [...Array<number>(7).fill(800_000), ...Array.from({ length: 23 }, (_, n) => 400_000 >> n)]
+  for (const [n, size] of sizes.entries()) {
+    const metadata = { properties: { 'ottla.enforce': 'off', n: n + ','.repeat(size) } }
+    await registry.call('POST', '/subjects/scratch-value/versions', { schema: '"string"', metadata })
+  }
+  const older = await declare('payments', {}, {}, 'off')
+  const id = await declare('payments', {})
+  await refused('is not registered for payments-value', 'payments', 250, {})
+  for (const one of [older, id]) await send('payments', one, {})
+})
+
+it('deleting or recreating the schema topic does not end enforcement', { tags: 'long' }, async () => {
+  await using cluster = await startKafka()
+  await using client = new Kafka({ brokers: cluster.brokers, logger: 'error' })
+  const enforce = async (topic: string, level: string): Promise<void> => {
+    const other = await serveRegistry(cluster.brokers)
+    await declare(topic, {}, {}, level, new RegistryClient(other.url))
+    await other.close()
+  }
+  const write = (topic: string): Promise<unknown> => client.producer().send(topic, { value: 'no schema' })
+  await enforce('people', 'id')
+  await vi.waitFor(() => expect(write('people')).rejects.toThrow('refuses'), WAIT)
+  await client.admin().topics.delete(['_schemas'])
+  await vi.waitFor(() => expect(write('people')).rejects.toThrow('was deleted'), WAIT)
+  await write('free')
+  await enforce('others', 'id')
+  await cluster.broker(1).stop()
+  await cluster.broker(1).start()
+  await expect(write('people')).rejects.toThrow('was deleted')
+  await enforce('people', 'off')
+  await write('people')
 })

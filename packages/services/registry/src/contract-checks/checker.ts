@@ -1,6 +1,5 @@
-/** The thread in which a broker checks records against their contract. */
+/** The child process in which a broker checks records against their contract. */
 
-import { parentPort } from 'node:worker_threads'
 import { LruCache } from '@ottla/base'
 import { formats, framed, type KnownSchema, type NamedSchema, namedSchema, SchemaError } from '@ottla/schema'
 import { compileStoredCheck, type Versions } from '@ottla/schema/stored-check'
@@ -77,8 +76,13 @@ function compileCheck(versions: Job['versions']): Check {
   }
 }
 
-parentPort!.on('message', ({ versions, bytes, lengths, maxMs }: Job) => {
-  parentPort!.postMessage('begun')
+// Signals for the process group must not interrupt the broker's shutdown. This process ends with its IPC channel.
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => {})
+
+const send = (message: JobResult | 'begun'): void => void process.send!(message, undefined, {}, () => {})
+
+process.on('message', ({ versions, bytes, lengths, maxMs }: Job) => {
+  send('begun')
   const began = performance.now()
   const check = checkOf(versions)
   const errors: [number, string][] = []
@@ -91,5 +95,5 @@ parentPort!.on('message', ({ versions, bytes, lengths, maxMs }: Job) => {
     if (reason !== null) errors.push([at, reason])
   } while (2 * ++at < lengths.length && errors.length < MAX_ERRORS && performance.now() - began < maxMs)
   const verdict: JobResult = { errors, isComplete: 2 * at === lengths.length, spentMs: performance.now() - began }
-  parentPort!.postMessage(verdict)
+  send(verdict)
 })
