@@ -10,7 +10,7 @@ export class SqlError extends Error {
   }
 }
 
-/** The text ends inside a string or a quoted identifier, so more input may complete it. */
+/** The text ends inside a string, a quoted identifier or a comment, so more input may complete it. */
 export class UnterminatedQuoteError extends SqlError {
   readonly code = 'UNTERMINATED_QUOTE'
 }

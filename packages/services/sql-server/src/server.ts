@@ -1,14 +1,18 @@
+import { LruCache } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { App } from '@ottla/http'
 import { Caller, type ImpersonationOptions } from '@ottla/service-kit'
+import { CpuQuota } from '@ottla/sql'
 import { sqlApp } from './http/app.ts'
 import { DEFAULT_LIMITS, type Limits } from './limits.ts'
 import { Peers } from './queries/peers.ts'
+import { QueryAuthorizer } from './queries/query-authorizer.ts'
 import { Runners } from './queries/runners.ts'
 import { TransientQueries } from './queries/transient-queries.ts'
 import { CommandLog } from './statements/command-log.ts'
 
 const SESSION_TIMEOUT_MS = 10_000
+const MAX_CPU_QUOTAS = 10_000
 
 /** `kafka` and `clients` must have the option `registry`. */
 export interface SqlServerOptions extends ImpersonationOptions {
@@ -30,6 +34,7 @@ export class SqlServer {
   readonly peers: Peers
   readonly runners: Runners
   readonly selects: TransientQueries
+  readonly #cpuQuotas = new LruCache<string, CpuQuota>({ maxSize: MAX_CPU_QUOTAS })
   #health: Promise<boolean> | null = null
 
   /** Resolves when the stored queries have been started. Rejects with KafkaError. */
@@ -55,10 +60,24 @@ export class SqlServer {
     const environment = () => ({ kafka, registry: own.registry! })
     this.log = log
     this.peers = new Peers(ownUrl, log, clock)
-    this.runners = new Runners({ environment, log, peers: this.peers, sessionTimeoutMs })
+    this.runners = new Runners({
+      environment,
+      log,
+      peers: this.peers,
+      sessionTimeoutMs,
+      authorizer: new QueryAuthorizer(kafka, log),
+      cpuOf: (principal) => this.cpuOf(principal),
+    })
     this.selects = new TransientQueries(this.limits)
     this.app = sqlApp(this)
     log.onChange = () => this.runners.reconcile()
+  }
+
+  /** Without authentication there is only one user, who needs no quota. */
+  cpuOf(principal: string): CpuQuota | undefined {
+    return principal === ''
+      ? undefined
+      : this.#cpuQuotas.getOrCompute(principal, () => new CpuQuota(this.options.clock))
   }
 
   /** True if the cluster and the command topic are reachable. Concurrent calls share one check. */

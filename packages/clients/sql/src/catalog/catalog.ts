@@ -62,6 +62,12 @@ export class Catalog {
     return this.sources.get(declaredName(name)) ?? this.sources.get(name.text)
   }
 
+  /** A view in which the names of these sources refer to topics. */
+  without(names: readonly string[]): Catalog {
+    if (names.length === 0) return this
+    return new Catalog(new Map([...this.sources].filter(([name]) => !names.includes(name))), this.queries, this.version)
+  }
+
   /** The queries that read or write a source. */
   queriesOf(name: string): { readonly readers: PersistentQuery[]; readonly writers: PersistentQuery[] } {
     const all = [...this.queries.values()]

@@ -1,5 +1,6 @@
 /** Turns a statement into a command. All cluster and registry access happens here, not during replay. */
 import { crc32c } from '@ottla/base'
+import { topicPolicy } from '@ottla/base/system-topics'
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { writerFor } from '../formats/writer.ts'
 import {
@@ -13,6 +14,7 @@ import {
 } from '../language/syntax.ts'
 import { tokenize } from '../language/tokens.ts'
 import { planQuery, type QueryPlan } from '../plan/query.ts'
+import { withQuota } from '../run/cpu-quota.ts'
 import { applicationIdOf, commitStart, type Environment } from '../run/environment.ts'
 import { resolveInputs } from '../run/inputs.ts'
 import { localRows } from '../run/local-topology.ts'
@@ -89,6 +91,7 @@ function dropCommand({ name, kind, ifExists, deletesTopic }: Drop, catalog: Cata
     throw new SqlError(`${source.name} is a ${source.kind}: write drop ${source.kind}`)
   if (source?.isReadOnly === true && deletesTopic)
     throw new SqlError(`${source.name} is read-only, so its topic cannot be deleted`)
+  if (deletesTopic && source !== undefined) refuseControlTopic(source.topic)
   const other = [...catalog.sources.values()].find((one) => one !== source && one.topic === source?.topic)
   if (deletesTopic && other !== undefined) throw new SqlError(`${other.name} has the same topic. Drop it first`)
   return { type: 'drop', name: source?.name ?? declaredName(name), deletesTopic }
@@ -110,7 +113,10 @@ async function planPersistent(
   )
   const sources = inputs.sources
   const options = { sources, read: localRows, now: () => 0, onProblem: () => {}, lifetime: 'persistent' } as const
-  return { sources, plan: withSourceLocation(text, () => planQuery(select, options)) }
+  return {
+    sources,
+    plan: await withQuota(environment.cpu, () => withSourceLocation(text, () => planQuery(select, options))),
+  }
 }
 
 async function planInsert(
@@ -155,7 +161,13 @@ export function requireWritable(name: Pick<Drop['name'], 'text' | 'isQuoted'>, c
   if (sink === undefined)
     throw new SqlError(`there is no stream or table ${declaredName(name)}. Declare it with "create stream"`)
   if (sink.isReadOnly) throw new SqlError(`${sink.name} is read-only`)
+  refuseControlTopic(sink.topic)
   return sink
+}
+
+/** Services act on the records of a control topic with their own permissions. Throws SqlError. */
+export function refuseControlTopic(topic: string): void {
+  if (topicPolicy(topic).isControl) throw new SqlError(`${topic} is a control topic, which SQL cannot change`)
 }
 
 function buildQuery(
@@ -165,6 +177,7 @@ function buildQuery(
 ): PersistentQuery {
   const { statement, sources, sink } = parts
   const { commitIntervalMs, cacheBytes } = environment
+  refuseControlTopic(sink.topic)
   if (sources.some(({ topic }) => topic === sink.topic))
     throw new SqlError(`a query cannot write to ${sink.topic}, because it reads that topic`)
   const declarations = [...sources, ...(parts.ownsSink ? [] : [sink])].map((source) => source.statement)
@@ -208,6 +221,7 @@ async function ensureTopic(
     ...(retentionMs !== undefined && { 'retention.ms': `${retentionMs}` }),
   }
   if (existing === undefined) {
+    refuseControlTopic(name)
     const partitions = expected ?? partitionCount(query?.sources[0]!.topic)
     if (partitions === undefined)
       throw new SqlError(`there is no topic "${name}". To create it, add for example partitions = 1 to "with"`)

@@ -7,6 +7,7 @@ import { functionNames } from '../functions/functions.ts'
 import { declaredName, type InspectStatement, type Statement } from '../language/syntax.ts'
 import { planQuery } from '../plan/query.ts'
 import type { JsonObject } from '../plan/row.ts'
+import { withQuota } from '../run/cpu-quota.ts'
 import type { Environment } from '../run/environment.ts'
 import { resolveInputs } from '../run/inputs.ts'
 import { localRows } from '../run/local-topology.ts'
@@ -96,7 +97,9 @@ async function explain(
       onProblem: () => {},
       lifetime: select.emit === null ? 'ends' : 'continuous',
     } as const
-    const { columns, builder } = withSourceLocation(text, () => planQuery(select, options))
+    const { columns, builder } = await withQuota(environment.cpu, () =>
+      withSourceLocation(text, () => planQuery(select, options)),
+    )
     return { type: 'plan', query: null, columns, topology: builder.build().describe() }
   }
   const query =

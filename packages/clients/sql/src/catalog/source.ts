@@ -1,3 +1,4 @@
+import { SqlError } from '../errors.ts'
 import type { ColumnDefinition, SourceKind } from '../language/syntax.ts'
 
 /** `AUTO`, for undeclared topics, detects JSON, a schema id or plain data in each record. */
@@ -32,6 +33,14 @@ export interface Source {
   readonly isReadOnly: boolean
   /** The `create` statement. Empty for an undeclared topic. */
   readonly statement: string
+  /** Other topics with this name that its owner was not authorized to shadow. A server sets this for its clients. */
+  readonly conflicts?: readonly string[]
+}
+
+export function ambiguousName(text: string, { kind, name, topic }: Source): SqlError {
+  return new SqlError(
+    `${text} is ambiguous: it is a topic, and another user has declared the ${kind} ${name} over the topic ${topic}. Drop that ${kind}, or quote the name with its exact case`,
+  )
 }
 
 /** False for undeclared topics and for results derived from them, whose types vary per record. */

@@ -53,7 +53,10 @@ export const collectionFunctions: Functions = {
   array_remove: define(
     ['array', 'any'],
     firstArgType,
-    (items, item) => items && items.filter((one) => identityOf(one) !== identityOf(item)),
+    (items, item) => {
+      const removed = identityOf(item)
+      return items && items.filter((one) => identityOf(one) !== removed)
+    },
     { acceptsNull: true },
   ),
   array_join: define(['array', 'text?'], STRING, (items, by = ',') => joinStrings(items.map(asText), by)),

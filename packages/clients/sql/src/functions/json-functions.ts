@@ -30,7 +30,10 @@ export const jsonFunctions: Functions = {
   json_array_contains: define(
     ['any', 'any'],
     BOOLEAN,
-    (json, target) => itemsOf(json)?.some((one) => identityOf(one) === identityOf(target)) ?? false,
+    (json, target) =>
+      itemsOf(json)
+        ?.map((one) => identityOf(one))
+        .includes(identityOf(target)) ?? false,
     { acceptsNull: true },
   ),
   json_keys: define(['any'], arrayOf(STRING), (json) => {

@@ -12,7 +12,7 @@ const MAX_CACHED_PATTERNS = 100
 const cache = new LruCache<string, Pattern>({ maxSize: MAX_CACHED_PATTERNS })
 
 const urlPart = (read: (url: URL) => string | null): SqlFunction =>
-  define(['text'], STRING, (text) => (URL.canParse(text) ? read(new URL(text)) || null : null))
+  define(['text'], STRING, (text) => (isUrl(text) ? read(new URL(text)) || null : null))
 
 export const patternFunctions: Functions = {
   regexp_extract: define(
@@ -49,7 +49,7 @@ export const patternFunctions: Functions = {
     return port === undefined ? null : Number(port)
   }),
   url_extract_parameter: define(['text', 'text'], STRING, (text, name) =>
-    URL.canParse(text) ? new URL(text).searchParams.get(name) : null,
+    isUrl(text) ? new URL(text).searchParams.get(name) : null,
   ),
   url_encode_param: define(['text'], STRING, (text) => new URLSearchParams({ '': text }).toString().slice(1)),
   url_decode_param: define(['text'], STRING, (text) => urlDecode(text.replaceAll('+', ' '))),
@@ -57,9 +57,17 @@ export const patternFunctions: Functions = {
 
 const urlDecode = (text: string): string => withSqlErrors(() => decodeURIComponent(text))
 
+/** Converting an international host name to or from Punycode is quadratic. */
+function isUrl(text: string): boolean {
+  spend(text.length ** 2 / 256)
+  return URL.canParse(text)
+}
+
 function patternOf(source: string): Pattern {
   const cached = cache.get(source)
   if (cached !== undefined) return cached
+  // An invalid pattern is compiled again for each use.
+  spend(source.length * 200)
   const pattern = withSqlErrors(() => Pattern.ofConfig(source))
   cache.set(source, pattern)
   spend(pattern.instructions * 20)

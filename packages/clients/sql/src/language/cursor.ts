@@ -1,6 +1,6 @@
 import { SqlError } from '../errors.ts'
 import type { Name } from './syntax.ts'
-import { type Token, tokenize } from './tokens.ts'
+import { MAX_TOKENS, type Token, tokenize } from './tokens.ts'
 
 const MAX_NESTING = 100
 
@@ -13,7 +13,7 @@ export class Cursor {
 
   constructor(query: string) {
     this.query = query
-    this.#tokens = tokenize(query)
+    this.#tokens = tokenize(query, MAX_TOKENS)
   }
 
   get next(): Token {

@@ -269,10 +269,13 @@ function list(cursor: Cursor, end = ')'): Expression[] {
   return items
 }
 
+const MAX_PATH_LENGTH = 100
+
 function column(cursor: Cursor): ColumnExpression {
   const { at, type, text } = cursor.take()
   const path: [string, ...string[]] = [text]
   while (cursor.accept('.')) path.push(cursor.name('a field', 'customer.address.city'))
+  if (path.length > MAX_PATH_LENGTH) throw new SqlError(`a name has more than ${MAX_PATH_LENGTH} parts`, at)
   return { type: 'column', path, isQuoted: type === 'name', at, text: cursor.query.slice(at, cursor.end) }
 }
 

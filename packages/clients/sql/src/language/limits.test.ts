@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
 import { ask } from '../ask.test-support.ts'
 import { SqlError } from '../errors.ts'
+import { parse } from './statements.ts'
 
 const notes = [{ s: 'a'.repeat(200) }]
 
@@ -23,4 +24,14 @@ it('treats the names of Object.prototype like other names', async () => {
   const row = '{"constructor":1,"__proto__":2}'
   const rows = await ask('select constructor, __proto__ from notes', { notes: [JSON.parse(row) as never] })
   expect(JSON.stringify(rows)).toBe(`[${row}]`)
+})
+
+it.each([
+  ['the comment is not closed', '/* '.repeat(10_000)],
+  ['tokens', `select s in (${'1,'.repeat(60_000)}1) from notes`],
+  ['parts', `select s${'.a'.repeat(5000)} from notes`],
+  ['joins', `select * from notes ${'join notes on s = s '.repeat(100)}`],
+  ['entries', `create stream s (${'a int,'.repeat(3000)} b int)`],
+])('rejects a text that would be expensive to parse or plan: %s', (reason, text) => {
+  expect(() => parse(text)).toThrow(reason)
 })

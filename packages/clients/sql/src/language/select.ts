@@ -17,6 +17,7 @@ import {
 import { window } from './windows.ts'
 
 export const EXAMPLE = 'select region, total from orders where total > 100'
+const MAX_JOINS = 32
 const JOIN_EXAMPLE = 'from orders o join customers c on o.customer = c._key'
 const WITHIN_EXAMPLE = 'join payments p within 1 hour grace period 5 minutes on o.id = p.id'
 const CLAUSE_KEYWORDS = new Set(
@@ -140,6 +141,7 @@ function parseJoins(cursor: Cursor): Join[] {
       (side) => cursor.accept(side, 'outer', 'join') || cursor.accept(side, 'join'),
     )
     if (outer === undefined && !cursor.accept('inner', 'join') && !cursor.accept('join')) return joins
+    if (joins.length === MAX_JOINS) throw new SqlError(`the query has more than ${MAX_JOINS} joins`, cursor.next.at)
     const joined = source(cursor)
     const within = cursor.accept('within') ? parseWithin(cursor) : null
     cursor.expect('on', JOIN_EXAMPLE)

@@ -15,6 +15,7 @@ import { tokenize } from './tokens.ts'
 import { sqlType } from './types.ts'
 import { Variables } from './variables.ts'
 
+const MAX_COLUMNS = 2000
 const CREATE_EXAMPLE =
   "create stream orders (id int key, total double) with (kafka_topic = 'orders', value_format = 'json')"
 const INSERT_EXAMPLE = 'insert into orders (id, total) values (1, 12.5)'
@@ -49,12 +50,16 @@ export function parse(text: string): Statement {
  * `values`, which is keyed by upper-case name, and are omitted from the result. Throws SqlError with the location in
  * the script.
  */
-export function parseScript(script: string, values: Map<string, string> = new Map()): Statement[] {
+export function parseScript(
+  script: string,
+  values: Map<string, string> = new Map(),
+  maxTokens: number = Infinity,
+): Statement[] {
   const variables = new Variables(values)
   return withSourceLocation(script, () => {
     const statements: Statement[] = []
     let [from, to] = [-1, 0]
-    for (const { type, text, at, end } of tokenize(script)) {
+    for (const { type, text, at, end } of tokenize(script, maxTokens)) {
       if (type !== 'end' && (type !== 'symbol' || text !== ';')) [from, to] = [from < 0 ? at : from, end]
       else if (from >= 0) {
         const substituted = withErrorOffset(from, () => variables.substitute(script.slice(from, to)))
@@ -206,6 +211,7 @@ function insert(cursor: Cursor): StatementBody {
 /** Parses a list and its closing bracket. */
 function inBrackets<T>(cursor: Cursor, example: string, read: (cursor: Cursor) => T): T[] {
   const all = cursor.list(read)
+  if (all.length > MAX_COLUMNS) throw new SqlError(`this list has more than ${MAX_COLUMNS} entries`, cursor.next.at)
   cursor.expect(')', example)
   return all
 }

@@ -10,7 +10,9 @@ export interface Token {
   readonly end: number
 }
 
-const SPACE = /(?:\s+|--[^\n]*|\/\*[\s\S]*?\*\/)*/y
+/** For a statement, and for a script in a shared process. */
+export const MAX_TOKENS = 100_000
+const SPACE = /\s+|--[^\n]*/y
 const PATTERNS: readonly [Token['type'], RegExp][] = [
   ['word', /[\p{L}_][\p{L}\p{N}_$]*/uy],
   ['number', /(?:\d+(?:\.\d+)?|\.\d+)(?:e[+-]?\d+)?/iy],
@@ -20,18 +22,26 @@ const PATTERNS: readonly [Token['type'], RegExp][] = [
   ['symbol', /->|=>|:=|<>|!=|<=|>=|\|\||::|[-+*/%=<>(),.;[\]]/y],
 ]
 
-export function tokenize(query: string): Token[] {
+export function tokenize(query: string, maxTokens: number = Infinity): Token[] {
   const tokens: Token[] = []
   for (let at = skip(query, 0); at < query.length; at = skip(query, tokens.at(-1)!.end)) {
+    if (tokens.length === maxTokens) throw new SqlError(`the text has more than ${maxTokens} tokens. Split it`, at)
     tokens.push(tokenAt(query, at))
   }
   tokens.push({ type: 'end', text: '', at: query.length, end: query.length })
   return tokens
 }
 
-function skip(query: string, at: number): number {
-  SPACE.lastIndex = at
-  return at + SPACE.exec(query)![0].length
+function skip(query: string, from: number): number {
+  for (let at = from; ; ) {
+    SPACE.lastIndex = at
+    if (SPACE.test(query)) at = SPACE.lastIndex
+    else if (query.startsWith('/*', at)) {
+      const end = query.indexOf('*/', at + 2)
+      if (end < 0) throw new UnterminatedQuoteError('the comment is not closed', at)
+      at = end + 2
+    } else return at
+  }
 }
 
 function tokenAt(query: string, at: number): Token {

@@ -26,6 +26,7 @@ it.each([
   ['many searches', "instr(s, lpad('', 200, 'a'), 1, 1000000) + instr(s, lpad('', 100000, 'a'), 1, 1000000)"],
   ['a large pattern', "regexp_extract('(?:a?){1000}(?:a?){1000}[bc]', s)"],
   ['a pattern that looks far for each match', "regexp_extract_all('a*b|a', s)"],
+  ['a huge host name', "url_extract_host('http://' || s)"],
   ['huge decimals', each("cast(lpad('', 100000, '7') as decimal) % 3")],
 ])('limits the work for a row: %s', async (_name, items) => {
   await expect(ask(`select ${items} from notes`, { notes })).rejects.toThrow(/steps|levels/)

@@ -3,6 +3,7 @@ import type { Mask, RegistryClient } from '@ottla/schema'
 import type { PersistentQuery } from '../catalog/catalog.ts'
 import { SqlError } from '../errors.ts'
 import type { Start, Statement } from '../language/syntax.ts'
+import type { CpuQuota } from './cpu-quota.ts'
 import { boundsOf, historyOf } from './history.ts'
 
 /** A statement's execution context. It runs with the permissions of the `kafka` and `registry` clients. */
@@ -21,6 +22,8 @@ export interface Environment {
   /** For new persistent queries: the time between commits, and the size of the record cache. */
   readonly commitIntervalMs?: number | undefined
   readonly cacheBytes?: number | undefined
+  /** The user's share of a process that serves several users. */
+  readonly cpu?: CpuQuota | undefined
   /** Called for each masked key or value. */
   readonly onMask?: ((topic: string, mask: Mask) => void) | undefined
   /** Gets each skipped record and each failed expression, as ksqlDB's processing log does. */

@@ -2,7 +2,7 @@
 import type { Kafka } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
 import type { Catalog } from '../catalog/catalog.ts'
-import { type Column, isTyped, type Source, undeclaredSource } from '../catalog/source.ts'
+import { ambiguousName, type Column, isTyped, type Source, undeclaredSource } from '../catalog/source.ts'
 import type { Select, Value } from '../language/syntax.ts'
 import { isObject } from '../plan/row.ts'
 import { inferType, refineType } from '../types/infer.ts'
@@ -29,6 +29,8 @@ export async function resolveInputs(
 ): Promise<Inputs> {
   const names = [from, ...joins.map(({ source }) => source)]
   const known = names.map(({ name }) => catalog.source(name) ?? undeclaredSource(name.text, []))
+  for (const [at, { name }] of names.entries())
+    if (known[at]!.conflicts?.includes(name.text) === true) throw ambiguousName(name.text, known[at]!)
   const inputs: Inputs = { sources: [], bounds: [], reader: await readerFor(known.map(({ topic }) => topic)) }
   for (const [at, source] of known.entries()) {
     const bounds = await boundsOf(kafka, source.topic)

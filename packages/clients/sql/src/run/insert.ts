@@ -4,11 +4,13 @@ import { keyColumns, type Source } from '../catalog/source.ts'
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { rowTime } from '../formats/reader.ts'
 import { type Writer, writerFor } from '../formats/writer.ts'
+import { chargeFor, withStepLimit } from '../functions/work.ts'
 import type { Statement, Value } from '../language/syntax.ts'
 import { compileExpression, type Resolver } from '../plan/evaluate.ts'
 import type { JsonObject } from '../plan/row.ts'
 import { coerce } from '../types/coerce.ts'
 import { BIGINT, type Field, findByName } from '../types/type.ts'
+import { withQuota } from './cpu-quota.ts'
 import type { Environment } from './environment.ts'
 
 const ROWTIME = { name: 'ROWTIME', type: BIGINT }
@@ -19,7 +21,7 @@ type SinkRecord = Awaited<ReturnType<Writer>> & { readonly topic: string; readon
 export async function insertValues(
   { name, columns, values, text }: Extract<Statement, { type: 'insert values' }>,
   catalog: Catalog,
-  { kafka, registry, producer }: Environment,
+  { kafka, registry, producer, cpu }: Environment,
 ): Promise<void> {
   const sink = resolveSink(name, catalog)
   const writableColumns = sink.columns.filter(({ role }) => role !== 'header')
@@ -30,7 +32,7 @@ export async function insertValues(
       throw new SqlError(`"values" cannot have columns. If it is a string, write it in single quotes`, column.at)
     },
   }
-  const row = withSourceLocation(text, () => {
+  const evaluate = (): JsonObject => {
     const targets = columns.map((column) => resolveColumn(sink, column.text, column.at))
     if (targets.length === 0) targets.push(...writableColumns)
     if (targets.length !== values.length || new Set(targets).size < targets.length)
@@ -40,10 +42,11 @@ export async function insertValues(
     return Object.fromEntries(
       targets.map(({ name, type }, at): [string, Value] => [
         name,
-        coerce(compileExpression(values[at]!, resolver).evaluate(null), type, name),
+        coerce(chargeFor(compileExpression(values[at]!, resolver).evaluate(null)), type, name),
       ]),
     )
-  })
+  }
+  const row = await withQuota(cpu, () => withSourceLocation(text, () => withStepLimit(evaluate)))
   const { topic, ...record } = await recordOf(row, sink, await writerFor(sink, registry))
   await using temporaryProducer = producer === undefined ? kafka.producer() : null
   await (producer ?? temporaryProducer!).send(topic, record)
@@ -58,8 +61,7 @@ export async function rowEncoder(
   catalog: Catalog,
   { registry }: Environment,
 ): Promise<(row: JsonObject) => Promise<SinkRecord>> {
-  const text = unquoted(target)
-  const sink = resolveSink({ text, isQuoted: text !== target }, catalog)
+  const sink = resolveSink(targetName(target), catalog)
   const write = await writerFor(sink, registry)
   return async (row) => {
     const fields = Object.entries(row).map(([field, value]): [string, Value] => {
@@ -68,6 +70,11 @@ export async function rowEncoder(
     })
     return await recordOf(Object.fromEntries(fields), sink, write)
   }
+}
+
+export function targetName(target: string): { readonly text: string; readonly isQuoted: boolean } {
+  const text = unquoted(target)
+  return { text, isQuoted: text !== target }
 }
 
 function unquoted(name: string): string {

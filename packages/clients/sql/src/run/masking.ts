@@ -6,6 +6,9 @@ import type { Select } from '../language/syntax.ts'
 import type { Environment } from './environment.ts'
 import { RecordReader } from './records.ts'
 
+/** A running query checks the permission to unmask again after this time. */
+const UNMASK_LEASE_MS = 5000
+
 /** For a `select`. Rejects with SqlError if the user wants to unmask, but may not do that for each topic. */
 export async function queryReader(
   select: Select | null,
@@ -13,11 +16,20 @@ export async function queryReader(
   environment: Environment,
 ): Promise<RecordReader> {
   const { onMask, unmask } = environment
-  if (unmask === true) await checkUnmask(topics, environment)
-  return new RecordReader(decoderFor(environment), select, {
-    masks: unmask === true ? null : await masksFor(environment),
-    onMask,
-  })
+  const decoder = decoderFor(environment)
+  // The process may hold KMS credentials that its user does not.
+  if (unmask !== true)
+    return new RecordReader(decoder, select, { keepsCiphertext: true, masks: await masksFor(environment), onMask })
+  const { clock } = environment.kafka.engine.world
+  let expiresAtMs = -Infinity
+  const authorize = async (): Promise<void> => {
+    const nowMs = clock.monotonic()
+    if (nowMs < expiresAtMs) return
+    await checkUnmask(topics, environment)
+    expiresAtMs = nowMs + UNMASK_LEASE_MS
+  }
+  await authorize()
+  return new RecordReader(decoder, select, { keepsCiphertext: false, masks: null, authorize })
 }
 
 /**

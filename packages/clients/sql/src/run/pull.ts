@@ -1,13 +1,15 @@
 /** A pull query by key, from the store of a table. */
 
-import { type Column, keyColumns } from '../catalog/source.ts'
+import { type Column, keyColumns, type Source } from '../catalog/source.ts'
 import { SqlError, withSourceLocation } from '../errors.ts'
+import { SCHEMA_TYPES } from '../formats/schemas.ts'
 import { MAX_STEPS } from '../functions/work.ts'
 import { type Expression, mentionsColumn, type Statement, type Value } from '../language/syntax.ts'
 import { planQuery } from '../plan/query.ts'
 import type { JsonObject } from '../plan/row.ts'
 import { coerce, coerceFields } from '../types/coerce.ts'
 import { findByName } from '../types/type.ts'
+import { withQuota } from './cpu-quota.ts'
 import { type Environment } from './environment.ts'
 import { LocalTopology, localRows } from './local-topology.ts'
 import { queryReader } from './masking.ts'
@@ -23,8 +25,8 @@ const RECORD_PSEUDO_COLUMNS = 'ROWTIME ROWPARTITION ROWOFFSET _TIME _PARTITION _
 
 /**
  * Queries the table that `running` materializes. Resolves to null, so that the caller scans the topic with `Query`, if
- * `where` does not fix every key column with `=` or `in`, if the table has classified fields, or if the result is
- * large. The caller checks read permission.
+ * `where` does not fix every key column with `=` or `in`, if the table has classified fields or rules, or if the
+ * result is large. The caller checks read permission.
  */
 export async function pull(
   { select, text }: Extract<Statement, { type: 'select' }>,
@@ -42,13 +44,18 @@ export async function pull(
   const now = (): number => environment.kafka.engine.world.clock.now()
   const options = { sources: [sink], read: localRows, now, onProblem: environment.onProblem, lifetime: 'ends' } as const
   let steps = 0
-  const plan = withSourceLocation(text, () =>
-    planQuery(select, { ...options, onSteps: (more) => void (steps += more) }),
+  const onSteps = (more: number): void => {
+    steps += more
+    environment.cpu?.chargeSteps(more)
+  }
+  const plan = await withQuota(environment.cpu, () =>
+    withSourceLocation(text, () => planQuery(select, { ...options, onSteps })),
   )
   const choices = keyColumns(sink).map((column) => allowedValues(column, sink.columns, select.where))
   if (choices.length === 0 || choices.includes(null) || sink.key.format === 'AUTO') return null
   const reader = await queryReader(select, [sink.topic], { ...environment, onMask: undefined })
   for (const part of ['key', 'value'] as const) if (await reader.isMasked(sink.topic, null, {}, part)) return null
+  if (await hasRules(sink, environment)) return null
   if (choices.reduce((count, values) => count * values!.length, 1) > MAX_KEYS)
     throw new SqlError(`a pull query has at most ${MAX_KEYS} keys`)
   const keys = choices.reduce<Value[][]>(
@@ -58,7 +65,7 @@ export async function pull(
   const table = new ResultTable(plan.select, true)
   plan.results.forEach((key, result) => void table.change(key, result))
   const topology = new LocalTopology(plan.builder.build())
-  const timeSlice = new TimeSlice(environment.kafka.engine.world.clock)
+  const timeSlice = new TimeSlice(environment.kafka.engine.world.clock, environment.cpu)
   for (const key of keys) {
     for (const row of await running.rows(key)) {
       await topology.process(0, { ...row, value: coerceFields(row.value as JsonObject, sink.columns) })
@@ -67,6 +74,15 @@ export async function pull(
     }
   }
   return { columns: plan.columns, rows: table.rows() }
+}
+
+/** The store holds rows as they were before the sink's rules encrypted or redacted them. */
+async function hasRules(sink: Source, { registry }: Environment): Promise<boolean> {
+  for (const part of ['key', 'value'] as const) {
+    if (SCHEMA_TYPES[sink[part].format] === undefined) continue
+    if ((await registry.latestVersion(`${sink.topic}-${part}`))?.ruleSet) return true
+  }
+  return false
 }
 
 /** The only values that the condition allows for a column. null if it does not list them. */

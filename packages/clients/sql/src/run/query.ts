@@ -9,6 +9,7 @@ import { MAX_STEPS } from '../functions/work.ts'
 import type { Select, SourceKind, Statement } from '../language/syntax.ts'
 import { planQuery, type QueryPlan } from '../plan/query.ts'
 import type { JsonObject, Result } from '../plan/row.ts'
+import { withQuota } from './cpu-quota.ts'
 import { type Environment, startOf } from './environment.ts'
 import { historyOf } from './history.ts'
 import { type Inputs, resolveInputs } from './inputs.ts'
@@ -105,10 +106,13 @@ export class Query {
     const work = { steps: 0 }
     const count = (steps: number): void => {
       work.steps += steps
+      environment.cpu?.chargeSteps(steps)
       if (work.steps > MAX_STEPS_PER_RECORD) throw new TooManyRows('the rows of this record need too many steps')
     }
-    const plan = withSourceLocation(text, () =>
-      planQuery(select, { ...options, onSteps: onMemory && count, lifetime: ends ? 'ends' : 'continuous' }),
+    const plan = await withQuota(environment.cpu, () =>
+      withSourceLocation(text, () =>
+        planQuery(select, { ...options, onSteps: onMemory && count, lifetime: ends ? 'ends' : 'continuous' }),
+      ),
     )
     // As in ksqlDB, the limit of a push query counts its changes.
     const emitsChangelog = select.emit !== null && select.orderBy.length === 0 && (allChanges || select.limit !== null)
@@ -219,7 +223,7 @@ export class Query {
     isCaughtUp: boolean,
   ): Promise<ConsumerRecord | null> {
     const { sources, reader } = this.#inputs
-    const timeSlice = new TimeSlice(this.#environment.kafka.engine.world.clock)
+    const timeSlice = new TimeSlice(this.#environment.kafka.engine.world.clock, this.#environment.cpu)
     for (const record of records) {
       if (this.#onMemory !== undefined && timeSlice.isOver) {
         await this.#emit(view, isCaughtUp)

@@ -31,6 +31,8 @@ const UNMASK_HINT = 'It has tagged fields, so the details need --unmask'
 
 interface ReaderOptions {
   readonly keepsCiphertext?: boolean
+  /** Called before each key or value is decoded. Rejects once the user may no longer unmask. */
+  readonly authorize?: () => Promise<void>
   /** null shows classified fields. */
   readonly masks: Pick<Masks, 'of'> | null
   /** Called for each masked key or value. */
@@ -136,7 +138,8 @@ export class RecordReader {
   /** Returns undefined if the bytes only look as if they had a schema. */
   async #decode(source: PayloadContext, payload: SchemaPayload, mayBeBinary: boolean): Promise<Value | undefined> {
     const { topic, part } = source
-    const { keepsCiphertext = false } = this.#options
+    const { keepsCiphertext = true, authorize } = this.#options
+    await authorize?.()
     const result = await this.#decoder.decode(payload, { topic, part, keepsCiphertext, mayBeBinary, read })
     if (result.kind === 'lookup-failed')
       throw new SqlError(`the record has a schema, but ${result.error.message}. Name the registry with --registry URL`)

@@ -1,24 +1,28 @@
 import { type Clock } from '@ottla/base'
+import { type CpuQuota, withQuota } from './cpu-quota.ts'
 
 const TIME_SLICE_MS = 5
 
-/** Yields to the event loop every few ms. */
+/** Yields to the event loop every few ms, and for as long as the CPU quota is exceeded. */
 export class TimeSlice {
   readonly #clock: Clock
+  readonly #quota: CpuQuota | undefined
   #endMs: number
   #lastDelivery: Promise<unknown> = Promise.resolve()
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, quota?: CpuQuota) {
+    this.#quota = quota
     this.#clock = clock
     this.#endMs = clock.monotonic() + TIME_SLICE_MS
   }
 
   get isOver(): boolean {
-    return this.#clock.monotonic() > this.#endMs
+    return this.#clock.monotonic() > this.#endMs || this.#quota?.isExceeded === true
   }
 
   async pause(): Promise<void> {
     await new Promise<void>((resolve) => this.#clock.defer(resolve))
+    await withQuota(this.#quota, () => {})
     this.#endMs = this.#clock.monotonic() + TIME_SLICE_MS
   }
 

@@ -4,6 +4,7 @@ import { bytes, partitionOfKey, type Serde, topic } from '@ottla/client'
 import { headerName } from '@ottla/schema'
 import type { KStream, Processor, StreamsBuilder, Topology } from '@ottla/streams'
 import type { PersistentQuery } from '../catalog/catalog.ts'
+import { refuseControlTopic } from '../catalog/commands.ts'
 import { isTyped, valueColumns } from '../catalog/source.ts'
 import { BadRecord, withSourceLocation } from '../errors.ts'
 import { readRow, rowTime } from '../formats/reader.ts'
@@ -13,6 +14,7 @@ import type { InsertSelect } from '../language/syntax.ts'
 import { planQuery, type QueryPlan } from '../plan/query.ts'
 import type { Result, Row } from '../plan/row.ts'
 import { findByName } from '../types/type.ts'
+import { withQuota } from './cpu-quota.ts'
 import { type Environment } from './environment.ts'
 import { copyReader } from './masking.ts'
 import { TimeSlice } from './time-slice.ts'
@@ -36,10 +38,11 @@ const keyBytes: Serde<string> = {
  */
 export async function topologyOf(query: PersistentQuery, environment: Environment): Promise<QueryTopology> {
   const { statement, sources, sink, unmask } = query
-  const { select } = parse(statement) as InsertSelect
+  refuseControlTopic(sink.topic)
+  const { select } = (await withQuota(environment.cpu, () => parse(statement))) as InsertSelect
   const reader = await copyReader(select, [], { ...environment, unmask }, false)
-  const { onProblem } = environment
-  const timeSlice = new TimeSlice(environment.kafka.engine.world.clock)
+  const { onProblem, cpu } = environment
+  const timeSlice = new TimeSlice(environment.kafka.engine.world.clock, cpu)
   const topics = new Map<string, KStream<string, Buffer>>()
   const read = (builder: StreamsBuilder, at: number): KStream<string, Row> => {
     const source = sources[at]!
@@ -58,8 +61,17 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
     return topics.get(source.topic)!.processValues(decode, { name: `read-${at}-${source.topic}` })
   }
   const now = (): number => environment.kafka.engine.world.clock.now()
-  const { builder, results, stored } = withSourceLocation(statement, () =>
-    planQuery(select, { sources, read, now, onProblem, lifetime: 'persistent' }),
+  const { builder, results, stored } = await withQuota(cpu, () =>
+    withSourceLocation(statement, () =>
+      planQuery(select, {
+        sources,
+        read,
+        now,
+        onProblem,
+        onSteps: (steps) => cpu?.chargeSteps(steps),
+        lifetime: 'persistent',
+      }),
+    ),
   )
   const window = windowSuffixBytes(sink)
   // Partition by the key without its window, so that all windows of a key stay together.

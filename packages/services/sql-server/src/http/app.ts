@@ -22,6 +22,7 @@ import { concurrencyQuota } from '../limits.ts'
 import { SIGNATURE_HEADER } from '../queries/peers.ts'
 import type { SqlServer } from '../server.ts'
 import { execute, statementsOf } from '../statements/execute.ts'
+import { mayShadow, shadowedTopics } from '../statements/names.ts'
 import { Rights } from '../statements/rights.ts'
 import { BodyWriter } from './body-writer.ts'
 import { insertStream, Target } from './inserts.ts'
@@ -114,20 +115,30 @@ async function closeQuery(call: Call, c: SqlContext): Promise<object> {
   return {}
 }
 
-async function commandStatus({ server: { log } }: Call, c: SqlContext): Promise<object> {
+async function commandStatus({ server: { log }, caller }: Call, c: SqlContext): Promise<object> {
   const { type, entity, action } = c.req.param()
   await log.catchUp()
-  const [status] = [entity, `\`${entity}\``].flatMap((name) => log.statuses.get(`${type}/${name}/${action}`) ?? [])
-  if (status === undefined) throw new ServerError(40_400, 'there is no such command')
-  return status
+  const [found] = [entity, `\`${entity}\``].flatMap((name) => log.statuses.get(`${type}/${name}/${action}`) ?? [])
+  const rights = await Rights.of(caller.kafka, found?.topics ?? [])
+  if (found?.topics.every((topic) => rights.maySee(topic)) !== true)
+    throw new ServerError(40_400, 'there is no such command')
+  return found.status
 }
 
-async function visibleSources({ server: { log }, caller }: Call): Promise<object> {
+async function visibleSources(call: Call): Promise<object> {
+  const { caller } = call
+  const { log } = call.server
   await log.catchUp()
   const sources = [...log.catalog.sources.values()]
   const topics = sources.map(({ topic }) => topic)
   const rights = await Rights.of(caller.kafka, topics)
-  return sources.filter(({ topic }) => rights.maySee(topic))
+  const shadowedBy = await shadowedTopics(caller.kafka)
+  return sources
+    .filter(({ topic }) => rights.maySee(topic))
+    .map((source) => {
+      const conflicts = shadowedBy(source).filter((topic) => !mayShadow(source, topic, call))
+      return conflicts.length === 0 ? source : { ...source, conflicts }
+    })
 }
 
 async function select(path: '/query' | '/query-stream', c: SqlContext, call: Call, requests: Quota): Promise<Response> {
@@ -143,7 +154,9 @@ async function select(path: '/query' | '/query-stream', c: SqlContext, call: Cal
   const writer = new BodyWriter(c.env.outgoing, type, options.clock, limits.clientTimeoutMs)
   const output = outputFor(path, type, writer)
   try {
-    const [statement, ...others] = statementsOf(sql, sessionVariables)
+    // Waiting for the CPU quota holds the text in memory, so it counts as a request too.
+    const release = requests.acquire(call.caller)
+    const [statement, ...others] = await statementsOf(sql, sessionVariables, call).finally(release)
     if (statement?.type !== 'select' || others.length > 0)
       throw new ServerError(40_001, `${path} takes one "select". Send other statements to /ksql`)
     await selects.run(statement, await withProperties(call, properties), output)

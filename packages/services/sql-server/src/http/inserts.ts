@@ -1,10 +1,11 @@
 /** `POST /inserts-stream`: a line with the target, and then a line of JSON for each row. Each row gets an ack. */
 import { parseJson } from '@ottla/base'
 import { anyObject, jsonObject, validateInput } from '@ottla/http'
-import { type JsonObject, rowEncoder } from '@ottla/sql'
+import { type JsonObject, rowEncoder, targetName, withQuota } from '@ottla/sql'
 import * as v from 'valibot'
 import type { Call } from '../call.ts'
 import { ServerError, serverError } from '../errors.ts'
+import { catalogFor } from '../statements/names.ts'
 import { BodyWriter } from './body-writer.ts'
 import { DELIMITED_TYPE } from './outputs.ts'
 import { MAX_BODY_BYTES, Properties, type SqlContext, withProperties } from './requests.ts'
@@ -14,7 +15,7 @@ export const Target: v.GenericSchema<unknown, { target: string; properties: Read
 
 export async function insertStream(c: SqlContext, call: Call): Promise<void> {
   const { incoming, outgoing } = c.env
-  const { log, options, limits } = call.server
+  const { options, limits } = call.server
   const isArray = c.req.header('accept')?.includes('application/json') === true
   const writer = new BodyWriter(
     outgoing,
@@ -39,7 +40,7 @@ export async function insertStream(c: SqlContext, call: Call): Promise<void> {
       try {
         const { target, properties } = validateInput(Target, objectOf(first))
         const { environment } = await withProperties(call, properties)
-        encode = await rowEncoder(target, log.catalog, environment)
+        encode = await rowEncoder(target, await catalogFor([targetName(target)], call), environment)
       } catch (error) {
         throw serverError(error, '')
       }
@@ -49,7 +50,7 @@ export async function insertStream(c: SqlContext, call: Call): Promise<void> {
     const sent: Promise<unknown>[] = []
     for (const line of lines) {
       try {
-        const { topic, ...record } = await encode(objectOf(line))
+        const { topic, ...record } = await withQuota(call.environment.cpu, () => encode!(objectOf(line)))
         sent.push(call.caller.producer.send(topic, record).then(() => null, serverError))
       } catch (error) {
         sent.push(Promise.resolve(error))

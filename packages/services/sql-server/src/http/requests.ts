@@ -25,7 +25,14 @@ export async function withCall<T>(c: SqlContext, server: SqlServer, work: (call:
     return await work({
       server,
       caller,
-      environment: { kafka, registry: registry!, producer, runner: server.options.kafka, onProblem: () => {} },
+      environment: {
+        kafka,
+        registry: registry!,
+        producer,
+        cpu: server.cpuOf(caller.principal),
+        runner: server.options.kafka,
+        onProblem: () => {},
+      },
       signal: ended.signal,
       onChange: (type, commandId) => onChange?.(`SQL ${type}`, 'SQL', commandId),
     })

@@ -1,8 +1,9 @@
 /** Each server runs each persistent query. The group of a query divides its partitions among them. */
 import { backoffMs, sleep } from '@ottla/base'
-import { cleanUp, type Environment, type PersistentQuery, RunningQuery } from '@ottla/sql'
+import { type CpuQuota, cleanUp, type Environment, type PersistentQuery, RunningQuery } from '@ottla/sql'
 import type { CommandLog } from '../statements/command-log.ts'
 import type { Peers } from './peers.ts'
+import { type QueryAuthorizer, RECHECK_INTERVAL_MS } from './query-authorizer.ts'
 
 const INITIAL_BACKOFF_MS = 1000
 const MAX_BACKOFF_MS = 60_000
@@ -15,6 +16,8 @@ export interface RunnersOptions {
   readonly environment: () => Omit<Environment, 'onProblem'>
   readonly log: CommandLog
   readonly peers: Peers
+  readonly authorizer: QueryAuthorizer
+  readonly cpuOf: (principal: string) => CpuQuota | undefined
   readonly sessionTimeoutMs: number
 }
 
@@ -67,7 +70,9 @@ class Runner {
   }
 
   async #run(query: PersistentQuery): Promise<void> {
-    const { environment, peers, sessionTimeoutMs } = this.#options
+    const { environment, peers, sessionTimeoutMs, authorizer, cpuOf, log } = this.#options
+    await authorizer.authorize(query)
+    const cpu = cpuOf(log.queryEntries.get(query.id)?.principal ?? '')
     const onProblem = (message: string): void => {
       if (this.problems.push(message.slice(0, MAX_MESSAGE_LENGTH)) > MAX_PROBLEMS) this.problems.shift()
     }
@@ -76,7 +81,7 @@ class Runner {
     await peers.announce()
     const running = await RunningQuery.open(
       query,
-      { ...environment(), onProblem },
+      { ...environment(), onProblem, cpu },
       {
         sessionTimeoutMs,
         transactionTimeoutMs,
@@ -86,12 +91,20 @@ class Runner {
     )
     if (this.#isStopped) return
     this.running = running
+    const ended = new AbortController()
+    const watchPermissions = async (): Promise<void> => {
+      while (!ended.signal.aborted) {
+        await authorizer.authorize(query)
+        await sleep(environment().kafka.engine.world.clock, RECHECK_INTERVAL_MS, ended.signal)
+      }
+    }
     try {
       const recover = async (): Promise<void> => {
         if (this.error !== null && (await running.caughtUp())) this.error = null
       }
-      await Promise.all([running.run(), recover()])
+      await Promise.race([Promise.all([running.run(), recover()]), watchPermissions()])
     } finally {
+      ended.abort()
       this.running = null
       await running.close()
     }

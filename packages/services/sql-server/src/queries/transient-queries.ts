@@ -3,11 +3,22 @@
 import { randomUuid, sleep } from '@ottla/base'
 import { KafkaError } from '@ottla/client'
 import type { Quota } from '@ottla/http/light'
-import { type Column, type JsonObject, type Progress, pull, Query, SqlError, type Statement } from '@ottla/sql'
+import {
+  type Catalog,
+  type Column,
+  type JsonObject,
+  type Progress,
+  pull,
+  Query,
+  SqlError,
+  type Statement,
+} from '@ottla/sql'
 import type { Call } from '../call.ts'
 import { ServerError } from '../errors.ts'
 import { concurrencyQuota, type Limits } from '../limits.ts'
+import { catalogFor, namesIn } from '../statements/names.ts'
 import { Rights } from '../statements/rights.ts'
+import { auditRead } from './read-audit.ts'
 
 type Select = Extract<Statement, { type: 'select' }>
 
@@ -58,13 +69,14 @@ export class TransientQueries {
     const call = { ...given, signal, environment: { ...given.environment, ...notesFor(output) } }
     this.#running.set(queryId, running)
     try {
-      const found = await fromStore(statement, call)
+      const catalog = await catalogFor(namesIn(statement), call)
+      const found = await fromStore(statement, catalog, call)
       if (found !== null) {
         await output.begin(queryId, found.columns, true)
         await output.rows(found.rows)
         return await output.end(false)
       }
-      const query = await Query.open(statement, call.server.log.catalog, call.environment, {
+      const query = await Query.open(statement, catalog, call.environment, {
         allChanges: output.table === undefined,
         onMemory: (bytes) => this.#trackMemory(running, bytes),
       })
@@ -111,8 +123,11 @@ function notesFor({ note = () => {} }: Output): Pick<Call['environment'], 'onPro
 }
 
 /** Resolves to null if the query must read the topic. */
-async function fromStore(statement: Select, { server, caller, environment }: Call): ReturnType<typeof pull> {
-  const { catalog } = server.log
+async function fromStore(
+  statement: Select,
+  catalog: Catalog,
+  { server, caller, environment }: Call,
+): ReturnType<typeof pull> {
   const source = catalog.source(statement.select.from.name)
   const writer = source && catalog.queriesOf(source.name).writers.find(({ ownsSink }) => ownsSink)
   if (writer === undefined || statement.select.emit !== null) return null
@@ -120,6 +135,7 @@ async function fromStore(statement: Select, { server, caller, environment }: Cal
   if (running === null || error !== null) return null
   const rights = await Rights.of(caller.kafka, [writer.sink.topic])
   rights.authorize('READ', writer.sink.topic)
+  if (caller.id !== '' && !(await auditRead(caller, writer.sink.topic))) return null
   return await pull(statement, running, environment).catch((failure: unknown) => {
     // A new query has not created its store yet.
     if (failure instanceof KafkaError && failure.code === 'UNKNOWN_TOPIC_OR_PARTITION') return null

@@ -1,19 +1,36 @@
 /** `create`, `insert into ... select`, `drop` and `terminate`. */
-import { type Catalog, type Change, type Command, commandOf, deleteTopic, SqlError } from '@ottla/sql'
+import {
+  type Catalog,
+  type Change,
+  type Command,
+  commandOf,
+  deleteTopic,
+  type PersistentQuery,
+  type Source,
+  SqlError,
+} from '@ottla/sql'
 import type { EntityBody } from '@ottla/sql/client'
 import type { Call } from '../call.ts'
 import { FORBIDDEN, ServerError, serverError } from '../errors.ts'
-import { statusOf } from './command-log.ts'
+import { grantsFor, topicAcls } from '../queries/grants.ts'
+import { type Entry, statusOf } from './command-log.ts'
+import { catalogFor, namesIn, shadowedTopics } from './names.ts'
 import { Rights, topicsOf } from './rights.ts'
 
 const MAX_ATTEMPTS = 10
+
+type Authorization = Pick<Entry, 'grants' | 'shadows'>
 
 export async function change(statement: Change, call: Call): Promise<EntityBody> {
   const { log, runners } = call.server
   for (let tries = 0; tries < MAX_ATTEMPTS; tries++) {
     await runners.cleanUp(0)
     const { catalog } = log
-    const command = await commandOf(statement, catalog, call.environment, (draft) => check(draft, catalog, call))
+    const visible = await catalogFor(namesIn(statement), call, catalog)
+    let authorization: Authorization = {}
+    const command = await commandOf(statement, visible, call.environment, async (draft) => {
+      authorization = await check(draft, catalog, call)
+    })
     if (command === null) {
       const message = statement.type === 'drop' ? 'There is nothing to drop.' : 'A source with this name exists.'
       return { '@type': 'warning_entity', message }
@@ -21,7 +38,8 @@ export async function change(statement: Change, call: Call): Promise<EntityBody>
     const commandId = idOf(command, catalog)
     const removes = command.type !== 'insert' && (command.type !== 'create' || command.replaces)
     const version = removes ? catalog.version : null
-    const offset = await log.append({ command, commandId, author: call.caller.id, version })
+    const { id: author, principal } = call.caller
+    const offset = await log.append({ command, commandId, author, principal, version, ...authorization })
     if (offset === null) continue
     call.onChange(statement.type, commandId)
     if (removes) await finish(command, catalog, call)
@@ -31,8 +49,12 @@ export async function change(statement: Change, call: Call): Promise<EntityBody>
 }
 
 /** Authorizes the command and checks limits, before anything changes in the cluster. */
-async function check(command: Command, catalog: Catalog, { caller, server }: Call): Promise<void> {
+async function check(command: Command, catalog: Catalog, call: Call): Promise<Authorization> {
+  const { caller, server } = call
   const { limits, log } = server
+  // The statement was planned without the declarations that the caller may not see.
+  const problem = catalog.validate(command)
+  if (problem !== null) throw new SqlError(problem)
   const after = catalog.with(command)
   const missingIn = (one: Catalog, other: Catalog) =>
     [...one.queries.values()].filter(({ id }) => !other.queries.has(id))
@@ -41,20 +63,57 @@ async function check(command: Command, catalog: Catalog, { caller, server }: Cal
   const added = command.type === 'create' ? command.source : undefined
   const removed = catalog.sources.get(command.type === 'drop' ? command.name : (added?.name ?? ''))
   const topics = [...[...started, ...ended].flatMap(topicsOf), ...[added, removed].flatMap((one) => one?.topic ?? [])]
-  const rights = await Rights.of(caller.kafka, topics)
-  // The message names no topic of a query that the caller may not see.
-  if (command.type === 'terminate' && ended.some(({ sink }) => !rights.maySee(sink.topic)))
-    throw new ServerError(FORBIDDEN, 'this would end a query that you may not see. `show queries` lists the others')
-  for (const query of [...started, ...ended]) rights.authorizeQuery(query)
+  const shadows = added === undefined || caller.id === '' ? [] : (await shadowedTopics(server.options.kafka))(added)
+  const rights = await Rights.of(caller.kafka, [...topics, ...shadows])
+  for (const query of ended) authorizeTermination(query, rights, call)
+  for (const query of started) rights.authorizeQuery(query)
   if (added !== undefined && !rights.maySee(added.topic)) rights.authorize('READ', added.topic)
-  if (removed !== undefined && (caller.id === '' || log.authors.get(removed.name) !== caller.id))
-    rights.authorize('WRITE', removed.topic)
+  if (removed !== undefined) authorizeRemoval(removed, rights, call)
+  if (shadows.some((topic) => !rights.mayRead(topic) || !rights.mayWrite(topic)))
+    throw new ServerError(
+      FORBIDDEN,
+      `${added!.name} would shadow a topic for which you lack READ or WRITE. Choose another name`,
+    )
   if (started.length > 0 && after.queries.size > limits.persistentQueries)
     throw new SqlError(`there are ${limits.persistentQueries} persistent queries already. Terminate one of them`)
   if (added !== undefined && after.sources.size > limits.sources)
     throw new SqlError(`there are ${limits.sources} streams and tables already. Drop one of them`)
   if (started.some(({ applicationId }) => log.leftovers.has(applicationId)))
     throw new ServerError(50_300, 'the state of a previous run of this query is still being deleted. Try again soon')
+  const [query] = started
+  if (query === undefined) return { shadows }
+  // The server deletes the internal topics of a query by their prefix, with its own permissions.
+  const overlaps = (id: string): boolean =>
+    id.startsWith(`${query.applicationId}-`) || query.applicationId.startsWith(`${id}-`)
+  if ([...catalog.queries.values()].some(({ applicationId }) => overlaps(applicationId)))
+    throw new SqlError('the internal topics of this query would overlap with those of another. Choose another topic')
+  const acls = caller.id === '' ? null : await topicAcls(server.options.kafka)
+  return { shadows, grants: acls === null ? undefined : await grantsFor(query, caller, acls) }
+}
+
+function authorizeTermination(query: PersistentQuery, rights: Rights, { caller, server }: Call): void {
+  const isAuthor = server.log.queryEntries.get(query.id)?.author === caller.id
+  if (isAuthor && caller.id !== '') return
+  // The message names no topic of a query that the caller may not see.
+  if (!rights.maySee(query.sink.topic))
+    throw new ServerError(FORBIDDEN, 'this would end a query that you may not see. `show queries` lists the others')
+  rights.authorizeQuery(query)
+  if (!isAuthor) requireTopicOwner(query.id, query.sink.topic, rights)
+}
+
+function authorizeRemoval({ name, topic }: Source, rights: Rights, { caller, server }: Call): void {
+  const isAuthor = server.log.sourceEntries.get(name)?.author === caller.id
+  if (isAuthor && caller.id !== '') return
+  rights.authorize('WRITE', topic)
+  if (!isAuthor) requireTopicOwner(name, topic, rights)
+}
+
+function requireTopicOwner(name: string, topic: string, rights: Rights): void {
+  if (rights.owns(topic)) return
+  throw new ServerError(
+    FORBIDDEN,
+    `${name} belongs to another user, so you need the permission ALTER_CONFIGS for the topic ${topic}`,
+  )
 }
 
 async function finish(command: Command, before: Catalog, { server, environment }: Call): Promise<void> {

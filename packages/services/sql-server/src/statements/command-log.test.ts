@@ -39,7 +39,7 @@ it('records the author of valid commands, and never marks the state of a running
   const create = { type: 'create', source, query: null, replaces: false } as const
   expect(await append(create)).not.toBeNull()
   expect(await append(create, 'eve')).toBeNull()
-  expect(log.authors.get('COPY')).toBe('bob')
+  expect(log.sourceEntries.get('COPY')?.author).toBe('bob')
 
   const query = [...log.catalog.queries.values()][0]!
   await append({ type: 'terminate', ids: [query.id] })

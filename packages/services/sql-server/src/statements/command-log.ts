@@ -7,6 +7,7 @@ import { TopicLog, topicRights } from '@ottla/client/internal'
 import { PeerAuthenticator } from '@ottla/service-kit'
 import { Catalog, type Command } from '@ottla/sql'
 import type { CommandStatus } from '@ottla/sql/client'
+import type { Grant } from '../queries/grants.ts'
 
 /** How often to check for the topic while it does not exist. */
 const POLL_INTERVAL_MS = 2000
@@ -18,6 +19,12 @@ export interface Entry {
   readonly commandId: string
   /** The id of the caller. Empty without a login. */
   readonly author: string
+  /** The principal whose CPU quota the query uses. */
+  readonly principal?: string
+  /** The ACLs on which the query depends. Missing if the cluster had no authorizer, and in older commands. */
+  readonly grants?: readonly Grant[] | undefined
+  /** The other topics with the declaration's name, which the author was allowed to read and write. */
+  readonly shadows?: readonly string[]
   /** The catalog version against which the command was authorized. At any other version, it is ignored. */
   readonly version: number | null
 }
@@ -28,10 +35,12 @@ export interface Peer {
 
 export class CommandLog {
   catalog: Catalog = Catalog.EMPTY
-  /** Who has declared each source. */
-  readonly authors: Map<string, string> = new Map()
-  /** By command id. */
-  readonly statuses: Map<string, CommandStatus> = new Map()
+  /** The entry that created each source, by name. Its author owns the source. */
+  readonly sourceEntries: Map<string, Entry> = new Map()
+  /** The same for each query, by id. */
+  readonly queryEntries: Map<string, Entry> = new Map()
+  /** By command id. Only users who may see all of `topics` may see the status. */
+  readonly statuses: Map<string, { readonly status: CommandStatus; readonly topics: readonly string[] }> = new Map()
   /** The application ids of ended queries whose state is not deleted yet. */
   readonly leftovers: Set<string> = new Set()
   /** The servers that have run queries, by `host:port`. */
@@ -134,18 +143,30 @@ export class CommandLog {
     else if (this.#applyCommand(value as Entry) && this.#inFlight.has(key)) this.#inFlight.set(key, offset)
   }
 
-  #applyCommand({ command, commandId, author, version }: Entry): boolean {
+  #applyCommand(entry: Entry): boolean {
+    const { command, commandId, version } = entry
     const before = this.catalog
     if ((version ?? before.version) !== before.version || before.validate(command) !== null) return false
-    this.statuses.set(commandId, statusOf(command))
+    this.statuses.set(commandId, { status: statusOf(command), topics: affectedTopics(command, before) })
     this.catalog = before.with(command)
-    if (command.type === 'create') this.authors.set(command.source.name, author)
-    for (const { id, applicationId } of before.queries.values())
-      if (!this.catalog.queries.has(id)) this.leftovers.add(applicationId)
+    if (command.type === 'create') this.sourceEntries.set(command.source.name, entry)
+    if (command.type === 'drop') this.sourceEntries.delete(command.name)
+    if ('query' in command && command.query !== null) this.queryEntries.set(command.query.id, entry)
+    for (const { id, applicationId } of before.queries.values()) {
+      if (this.catalog.queries.has(id)) continue
+      this.leftovers.add(applicationId)
+      this.queryEntries.delete(id)
+    }
     for (const { applicationId } of this.catalog.queries.values()) this.leftovers.delete(applicationId)
     if (this.#isOpen) this.onChange()
     return true
   }
+}
+
+function affectedTopics(command: Command, before: Catalog): string[] {
+  if (command.type === 'terminate') return command.ids.map((id) => before.queries.get(id)!.sink.topic)
+  if (command.type === 'drop') return [before.sources.get(command.name)!.topic]
+  return [command.type === 'create' ? command.source.topic : command.query.sink.topic]
 }
 
 export function statusOf(command: Command): CommandStatus {

@@ -1,16 +1,17 @@
-import { insertValues, parseScript, type Statement, withSetting } from '@ottla/sql'
+import { insertValues, MAX_TOKENS, parseScript, type Statement, withQuota, withSetting } from '@ottla/sql'
 import type { Entity, EntityBody } from '@ottla/sql/client'
 import type { Call } from '../call.ts'
 import { ServerError, serverError } from '../errors.ts'
 import { change } from './changes.ts'
 import { inspectionResponse } from './inspection.ts'
+import { catalogFor, namesIn } from './names.ts'
 
 const MAX_STATEMENTS = 1000
 
-/** Throws ServerError. */
-export function statementsOf(script: string, variables: Map<string, string>): Statement[] {
+/** Rejects with ServerError. */
+export async function statementsOf(script: string, variables: Map<string, string>, call: Call): Promise<Statement[]> {
   try {
-    const statements = parseScript(script, variables)
+    const statements = await withQuota(call.environment.cpu, () => parseScript(script, variables, MAX_TOKENS))
     if (statements.length > 0 && statements.length <= MAX_STATEMENTS) return statements
     throw new ServerError(40_001, `a request must have between 1 and ${MAX_STATEMENTS} statements`)
   } catch (error) {
@@ -20,7 +21,7 @@ export function statementsOf(script: string, variables: Map<string, string>): St
 
 /** Runs the statements of `POST /ksql`. An error includes the results of the preceding statements. */
 export async function execute(script: string, variables: Map<string, string>, given: Call): Promise<Entity[]> {
-  const statements = statementsOf(script, variables)
+  const statements = await statementsOf(script, variables, given)
   const select = statements.find(({ type }) => type === 'select')
   if (select !== undefined)
     throw serverError(new ServerError(40_002, 'send a "select" to /query or to /query-stream'), select.text)
@@ -45,7 +46,7 @@ async function bodyOf(statement: Statement, call: Call): Promise<EntityBody | nu
     case 'select':
       return null
     case 'insert values':
-      await insertValues(statement, call.server.log.catalog, call.environment)
+      await insertValues(statement, await catalogFor(namesIn(statement), call), call.environment)
       return null
     case 'show':
     case 'describe':

@@ -11,6 +11,7 @@ import {
 } from '@ottla/sql'
 import type { Entity, EntityBody, FieldInfo, QueryInfo, SchemaInfo, SourceInfo } from '@ottla/sql/client'
 import type { Call } from '../call.ts'
+import { catalogFor, namesIn } from './names.ts'
 import { Rights, topicsOf } from './rights.ts'
 
 type Inspection = Extract<Statement, { type: 'show' | 'describe' | 'explain' }>
@@ -19,8 +20,8 @@ export async function inspectionResponse(
   inspection: Inspection,
   call: Call,
 ): Promise<EntityBody & Pick<Entity, 'rows'>> {
-  const { log, runners } = call.server
-  const all = await inspectCatalog(inspection, log.catalog, call.environment)
+  const { runners } = call.server
+  const all = await inspectCatalog(inspection, await catalogFor(namesIn(inspection), call), call.environment)
   const rights = await Rights.of(call.caller.kafka, topicsIn(all))
   const shown = visible(all, rights)
   const infoOf = (query: PersistentQuery): QueryInfo => {

@@ -26,6 +26,16 @@ export class Rights {
     return this.#byTopic.get(topic)?.isMissing === true
   }
 
+  /** Meaningful only for a topic that the caller may see. */
+  exists(topic: string): boolean {
+    return /^[\w.-]{1,249}$/.test(topic) && !this.isMissing(topic)
+  }
+
+  /** ALTER_CONFIGS marks the owner of a topic. */
+  owns(topic: string): boolean {
+    return this.#byTopic.get(topic)?.mayAlterConfigs === true
+  }
+
   mayWrite(topic: string): boolean {
     return this.#byTopic.get(topic)?.mayWrite === true
   }

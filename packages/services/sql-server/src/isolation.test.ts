@@ -1,0 +1,158 @@
+import { type Acl, topic } from '@ottla/client'
+import { readRanges } from '@ottla/client/internal'
+import { SimClock } from '@ottla/io-sim'
+import { RegistryClient } from '@ottla/schema'
+import { avro } from '@ottla/schema/serdes'
+import { Catalog, CpuQuota, parse, Query } from '@ottla/sql'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { clientOf, inserts, ORDERS, queriesOf, rowsOf, SALES, SECURED, SOON, setUp } from './servers.test-support.ts'
+
+const UNMASK = { properties: { 'ottla.unmask': 'true' } }
+
+const declare = (name: string, on: string, verb = 'create'): string =>
+  `${verb} stream ${name} (text string) with (kafka_topic = '${on}', value_format = 'json');`
+
+/** Each permission is an operation and a topic, such as `read orders`. */
+async function withBob(permissions: readonly string[], config: Record<string, string> = {}) {
+  const setup = await setUp({ config: { ...SECURED, ...config } })
+  const { acls, topics } = setup.kafka.admin()
+  const aclOf = (permission: string) => {
+    const [operation, name] = permission.split(' ') as [Acl['operation'], string]
+    return { principal: 'User:bob', operation, resource: 'topic', name } as const
+  }
+  await topics.create(['payments', 'scratch'].map((name) => ({ name })))
+  if (permissions.length > 0) await acls.create(permissions.map(aclOf))
+  return {
+    ...setup,
+    acls,
+    aclOf,
+    bob: clientOf(setup.first, 'bob'),
+    registry: new RegistryClient(setup.cluster.registryUrl),
+  }
+}
+
+describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
+  it('a declaration has an owner, and cannot shadow the topic of another user', async () => {
+    const { sql, bob, kafka, registry, acls, aclOf } = await withBob(['read scratch', 'write payments'])
+    for (const name of ['payments', '`payments`'])
+      await expect(bob.execute(declare(name, 'scratch'))).rejects.toThrow('would shadow')
+    await sql.execute(declare('pay', 'payments'))
+    for (const statement of [declare('pay', 'scratch', 'create or replace'), 'drop stream pay'])
+      await expect(bob.execute(statement)).rejects.toThrow('belongs to another user')
+
+    await bob.execute(declare('later', 'scratch'))
+    await kafka.producer().send('later', { value: '{"text":"real"}' })
+    await expect(rowsOf(sql, 'select * from later')).rejects.toThrow('ambiguous')
+    for (const statement of ["insert into later values ('x')", 'create stream c as select * from later'])
+      await expect(sql.execute(statement)).rejects.toThrow('ambiguous')
+    // The command line and MCP run queries themselves, with the server's catalog.
+    const catalog = Catalog.of(
+      (await sql.sources()).map((source) => ({ type: 'create', source, query: null, replaces: false })),
+    )
+    const local = Query.open(parse('select * from later') as never, catalog, { kafka, registry, onProblem: () => {} })
+    await expect(local).rejects.toThrow('ambiguous')
+
+    await sql.execute(declare('later', '_schemas', 'create or replace'))
+    await acls.create([aclOf('read later')])
+    expect(await vi.waitFor(() => rowsOf(bob, 'select * from later'), SOON)).toEqual([{ text: 'real' }])
+  })
+
+  it('reveals neither the columns nor the status of a hidden stream, and changes no control topic', async () => {
+    const { sql, bob, first } = await withBob(['read scratch'])
+    await sql.execute(declare('pay', 'payments') + declare('commands', '_sql-commands'))
+    for (const statement of ['insert into pay (x) values (1)', 'explain insert into pay select 1 as x from scratch'])
+      await expect(bob.execute(statement)).rejects.toMatchObject({ code: 40_301 })
+    const statusFor = async (user: string): Promise<number> =>
+      (
+        await fetch(`${first.url}/status/stream/PAY/create`, {
+          headers: { authorization: `Basic ${btoa(`${user}:secret`)}` },
+        })
+      ).status
+    expect([await statusFor('admin'), await statusFor('bob')]).toEqual([200, 404])
+    for (const statement of [
+      "insert into commands values ('x')",
+      'insert into commands select * from pay',
+      "create stream c with (kafka_topic = 'connect-configs') as select * from pay",
+      'drop stream commands delete topic',
+    ])
+      await expect(sql.execute(statement)).rejects.toThrow('control topic')
+  })
+
+  it('a persistent query stops while its author lacks a permission, also after a restart', async () => {
+    const { sql, bob, first, another, acls, aclOf } = await withBob(['read orders', 'create SALES', 'write SALES'])
+    await sql.execute(ORDERS + inserts('EU'))
+    await bob.execute(SALES)
+    await sql.caughtUp()
+    await acls.delete(aclOf('read orders'))
+    await expect.poll(async () => (await queriesOf(sql))[0]!.error, SOON).toContain('READ for the topic orders')
+    await sql.execute(inserts('US'))
+    await first.close()
+    const second = await another()
+    const admin = clientOf(second, 'admin')
+    const error = async (): Promise<unknown> => (await queriesOf(admin))[0]!.error
+    await expect.poll(error, SOON).toContain('READ for the topic orders')
+    expect(await rowsOf(admin, 'select * from sales')).toHaveLength(1)
+    await acls.create([aclOf('read orders')])
+    await expect.poll(() => rowsOf(admin, 'select * from sales'), SOON).toHaveLength(2)
+    await acls.create([{ ...aclOf('all SA'), pattern: 'prefixed', permission: 'deny', host: '127.0.0.1' }])
+    await expect.poll(error, SOON).toContain('WRITE for the topic SALES')
+    await clientOf(second, 'bob').execute('terminate all')
+  })
+
+  it('the audit log names the reader of a pull query', async () => {
+    const { sql, bob, kafka } = await withBob(['read SALES'], {
+      'ottla.audit.topic': 'audit',
+      'ottla.audit.interval.ms': '1000',
+    })
+    await sql.execute(ORDERS + SALES + inserts('EU'))
+    await sql.caughtUp()
+    expect(await rowsOf(bob, "select * from sales where region = 'EU'")).toHaveLength(1)
+    const events = async (): Promise<unknown[]> => {
+      const all: unknown[] = []
+      const ends = await kafka.admin().offsets.list(['audit'], 'end')
+      await readRanges(
+        kafka,
+        ends.map(({ partition, offset }) => ({ topic: 'audit', partition, from: 0, to: offset })),
+        (records) => {
+          for (const { value } of records) all.push(JSON.parse(String(value)))
+          return Promise.resolve(null)
+        },
+      )
+      return all
+    }
+    const read = { event: 'consumed', principal: 'User:bob', resource: { type: 'TOPIC', name: 'SALES' } }
+    await expect.poll(events, SOON).toContainEqual(expect.objectContaining(read))
+  })
+
+  it('decrypts only for a user who may unmask', async () => {
+    vi.stubEnv('LOCAL_SECRET', 'for tests')
+    onTestFinished(() => void vi.unstubAllEnvs())
+    const { sql, bob, kafka, registry } = await withBob(['read payments', 'read scratch'])
+    const value = avro({ type: 'record', name: 'P', fields: [{ name: 'text', type: 'string' }] })
+    const params = { 'encrypt.kek.name': 'main', 'encrypt.kms.type': 'local-kms', 'encrypt.kms.key.id': 'id' }
+    const rule = { name: 'hide', kind: 'TRANSFORM', mode: 'WRITEREAD', params }
+    for (const [name, ruleSet] of [
+      ['payments', { encodingRules: [{ ...rule, type: 'ENCRYPT_PAYLOAD' }] }],
+      ['scratch', { domainRules: [{ ...rule, type: 'ENCRYPT' }] }],
+    ] as const) {
+      await registry.call('POST', `/subjects/${name}-value/versions`, { schema: value.definition.text, ruleSet })
+      await kafka.producer().send(topic(name, { value }), { value: { text: 'secret' } })
+      expect(await rowsOf(sql, `select * from ${name}`, UNMASK)).toEqual([{ text: 'secret' }])
+    }
+    await bob.execute(declare('pay', 'payments'))
+    for (const name of ['payments', 'pay'])
+      await expect(rowsOf(bob, `select * from ${name}`)).rejects.toThrow('encrypted')
+    expect(await rowsOf(bob, "select * from scratch where text = 'secret'")).toEqual([])
+  })
+})
+
+it('a principal waits for the CPU time that its earlier work has overdrawn', async () => {
+  const clock = new SimClock()
+  const quota = new CpuQuota(clock)
+  const order: string[] = []
+  quota.chargeSteps(10_000_000)
+  await clock.drive(
+    Promise.all([quota.run(() => order.push('greedy')), new CpuQuota(clock).run(() => order.push('quiet'))]),
+  )
+  expect(order).toEqual(['quiet', 'greedy'])
+})

@@ -1,0 +1,59 @@
+/** Resolves the names in a statement for one caller. All users share one catalog, and its names overlap with topics. */
+import type { Kafka } from '@ottla/client'
+import { ambiguousName, type Catalog, type Source, type Statement } from '@ottla/sql'
+import type { Call } from '../call.ts'
+import { Rights } from './rights.ts'
+
+type Name = Parameters<Catalog['source']>[0]
+
+/** The names that a statement reads from, writes to or describes. */
+export function namesIn(statement: Statement): Name[] {
+  if (statement.type === 'explain') return 'type' in statement.subject ? namesIn(statement.subject) : []
+  const select = 'select' in statement ? statement.select : null
+  const sources = select === null ? [] : [select.from, ...select.joins.map(({ source }) => source)]
+  const hasTarget =
+    statement.type === 'insert values' || statement.type === 'insert select' || statement.type === 'describe'
+  return [...sources.map(({ name }) => name), ...(hasTarget ? [statement.name] : [])]
+}
+
+/**
+ * The catalog in which the caller may resolve these names. Call it before planning, whose errors reveal columns.
+ * Rejects if the caller may not see a declaration, or if one would silently take the place of a topic.
+ */
+export async function catalogFor(
+  names: readonly Name[],
+  call: Call,
+  catalog: Catalog = call.server.log.catalog,
+): Promise<Catalog> {
+  if (call.caller.id === '') return catalog
+  const declared = names.flatMap((name) => {
+    const source = catalog.source(name)
+    return source === undefined ? [] : { text: name.text, source }
+  })
+  const rights = await Rights.of(
+    call.caller.kafka,
+    declared.flatMap(({ text, source }) => [text, source.topic]),
+  )
+  const hidden: string[] = []
+  for (const { text, source } of declared) {
+    const isAlsoTopic = text !== source.topic && rights.maySee(text) && rights.exists(text)
+    if (rights.maySee(source.topic)) {
+      if (isAlsoTopic && !mayShadow(source, text, call)) throw ambiguousName(text, source)
+    } else if (isAlsoTopic) hidden.push(source.name)
+    else rights.authorize('READ', source.topic)
+  }
+  return catalog.without(hidden)
+}
+
+export function mayShadow({ name }: Source, topic: string, { server, caller }: Call): boolean {
+  const entry = server.log.sourceEntries.get(name)
+  return caller.id === '' || entry?.author === caller.id || entry?.shadows?.includes(topic) === true
+}
+
+/** Returns a lookup of the existing topics whose names resolve to a declaration over another topic. */
+export async function shadowedTopics(kafka: Kafka): Promise<(source: Source) => string[]> {
+  const byName = new Map<string, string[]>()
+  for (const { name } of await kafka.admin().topics.list({ internal: true }))
+    for (const key of new Set([name, name.toUpperCase()])) byName.set(key, [...(byName.get(key) ?? []), name])
+  return ({ name, topic }) => (byName.get(name) ?? []).filter((one) => one !== topic)
+}
