@@ -20,6 +20,7 @@ const REGISTRY_OPTIONS: OptionRules<RegistryOptions> = {
   headers: option.object,
   requestTimeoutMs: option.knownAs(option.number, 'timeout'),
   kms: option.object,
+  dlqTopics: option.arrayOf(option.string),
 }
 const AUTHENTICATION_OPTIONS = {
   username: option.string,

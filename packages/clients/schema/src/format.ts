@@ -4,6 +4,7 @@ export type SchemaErrorCode =
   | 'TOO_COMPLEX'
   | 'INVALID_USAGE'
   | 'WRONG_FORMAT'
+  | 'FOREIGN_SCHEMA'
   | 'NO_REGISTRY'
   | 'REGISTRY_FAILED'
   | 'INVALID_RULE'

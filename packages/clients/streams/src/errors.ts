@@ -1,3 +1,4 @@
+import { readFailureCause } from '@ottla/base'
 import type { Origin } from './record.ts'
 
 /** Stable across versions, unlike messages. docs/streams.md describes each code. */
@@ -53,13 +54,7 @@ export function causeOf(error: unknown, predicate: (one: Error) => boolean): Err
 
 /** True if the schema registry failed. The record is not at fault and must not be skipped. */
 export function isRegistryFailure(error: unknown): boolean {
-  const isOfRegistry = ({
-    name,
-    retriable,
-    status,
-    code,
-  }: Error & { retriable?: boolean; status?: number; code?: string }): boolean =>
-    name === 'SchemaError' && (retriable === true || status === 401 || status === 403 || code === 'NO_KEY')
+  const isOfRegistry = (one: Error): boolean => one.name === 'SchemaError' && readFailureCause(one) !== 'record'
   return causeOf(error, (one) => one instanceof SchemaNotCachedError || isOfRegistry(one)) !== undefined
 }
 

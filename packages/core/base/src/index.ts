@@ -99,6 +99,7 @@ export {
   type RegistryAuthentication,
   type RegistryConnection,
   type RuleDeadLetter,
+  readFailureCause,
 } from './registry-connection.ts'
 export { responseText } from './response-text.ts'
 export type {

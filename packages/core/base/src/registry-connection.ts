@@ -20,6 +20,8 @@ export interface RegistryAddress {
    * `VAULT_ADDR` and `VAULT_TOKEN`. Default: the environment.
    */
   readonly kms?: Readonly<Record<string, string | undefined>> | undefined
+  /** The topics to which rules with the action `DLQ` may write with this client's permissions. Default: none. */
+  readonly dlqTopics?: readonly string[] | undefined
 }
 
 /** A record that a rule with the action DLQ has rejected. */
@@ -38,12 +40,25 @@ export interface RegistryConnection {
   readonly isInMemory?: boolean
   /** As in `RegistryAddress`. */
   readonly kms?: RegistryAddress['kms']
+  /** As in `RegistryAddress`. */
+  readonly dlqTopics?: RegistryAddress['dlqTopics']
   /** Used for key expiry. Default: the system clock. */
   readonly clock?: Pick<Clock, 'now' | 'monotonic'> | undefined
   /** Resolves when the record is stored. */
   readonly sendDeadLetter?: ((letter: RuleDeadLetter) => Promise<unknown>) | undefined
   /** `body` is JSON. Rejects if there is no response. */
   request(method: string, path: string, body?: string): Promise<{ readonly status: number; readonly body: string }>
+}
+
+/**
+ * Classifies an error from reading a record. Only `record` allows skipping it: an `outage` passes, and a fault in the
+ * reader's `setup` would affect every record. Errors are matched structurally, because `ottla/schema` is optional.
+ */
+export function readFailureCause(error: unknown): 'outage' | 'setup' | 'record' {
+  const { name, code, status, retriable } = Object(error) as Readonly<Record<string, unknown>>
+  if (retriable === true) return 'outage'
+  const isDenied = name === 'SchemaError' && (status === 401 || status === 403)
+  return isDenied || code === 'NO_REGISTRY' || code === 'NO_KEY' ? 'setup' : 'record'
 }
 
 /** The subset of `fetch` that this module uses. */
@@ -66,6 +81,7 @@ export function connectRegistry(address: RegistryAddress, send: Fetch = (...all)
   return {
     url,
     kms: address.kms,
+    dlqTopics: address.dlqTopics,
     async request(method, path, body) {
       const headers = {
         'content-type': 'application/vnd.schemaregistry.v1+json',

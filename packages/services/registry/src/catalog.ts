@@ -178,7 +178,7 @@ function isSame(one: Metadata | Content['ruleSet'], requested: Metadata | Conten
 }
 
 /** Normalizes rules, because clients reorder properties, and add or drop those that are null, false or empty. */
-function normalizeRules(value: unknown, depth = 0): unknown {
+export function normalizeRules(value: unknown, depth = 0): unknown {
   if (typeof value !== 'object' || value === null) return value === false ? null : value
   if (depth > MAX_RULE_DEPTH) return value
   const entries = Object.entries(value)

@@ -29,7 +29,7 @@ export interface Bench {
   readonly served: Served
   readonly client: RegistryClient
   /** A client with its own caches. */
-  readonly connect: (kms?: Record<string, string>) => Kafka
+  readonly connect: (kms?: Record<string, string>, dlqTopics?: string[]) => Kafka
   /** Moves the clock by which the keys of a client expire. */
   readonly skip: (kafka: Kafka, ms: number) => void
   /** Registers the schema of a serde for the values of a topic. */
@@ -63,8 +63,12 @@ export async function startBench(): Promise<Bench> {
     broker,
     served,
     client,
-    connect(kms = KMS) {
-      const kafka = new Kafka({ brokers: broker.brokers, logger: 'error', registry: { url: served.url, kms } })
+    connect(kms = KMS, dlqTopics = []) {
+      const kafka = new Kafka({
+        brokers: broker.brokers,
+        logger: 'error',
+        registry: { url: served.url, kms, dlqTopics },
+      })
       const ahead = (): number => skipped.get(kafka) ?? 0
       const clock = { now: () => Date.now() + ahead(), monotonic: () => performance.now() + ahead() }
       Object.assign(kafka.engine.options.registry!, { clock })

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { condition, encryption, SECRET, startBench } from './contracts.test-support.ts'
 
 const { client, served, connect, declare, write, read } = await startBench()
-const kafka = connect()
+const kafka = connect(undefined, ['fields-dlq', 'payload-dlq'])
 
 const email = { name: 'email', type: 'string', 'confluent:tags': ['PII'] }
 const record = (...fields: object[]): ReturnType<typeof avro<string>> =>

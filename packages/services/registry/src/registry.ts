@@ -2,13 +2,14 @@
 
 import { Mutex } from '@ottla/base'
 import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
-import { findRuleBypass, hasSecrets, isJson, type KnownSchema, SchemaError, sortedJson } from '@ottla/schema'
+import { isJson } from '@ottla/schema'
 import { Catalog } from './catalog.ts'
 import { describeIncompatibility, type Incompatibility, incompatibilities } from './compatibility.ts'
 import { hasWriteRules } from './contract-checks/subject.ts'
 import type { Content, Metadata, Mode, Reference, RuleSet, Settings, Version } from './entities.ts'
 import { invalidSchema, noSubject, notPermitted, noVersion, RegistryError } from './errors.ts'
 import { guidOf } from './guid.ts'
+import { changesContractSettings, Ownership, requireOwner } from './ownership.ts'
 import {
   configRecord,
   contextRecord,
@@ -31,12 +32,15 @@ export interface Log {
   append(records: readonly SchemaRecord[]): Promise<void>
 }
 
+type Contract = Pick<Content, 'metadata' | 'ruleSet'>
+
 const MAX_SCHEMA_LENGTH = 900_000
 
 export class Registry {
   readonly catalog: Catalog
   readonly #state: State
   readonly #schemas: Schemas
+  readonly #ownership: Ownership
   readonly #log: Log
   readonly #topic: string
   readonly #mutex = new Mutex()
@@ -47,6 +51,7 @@ export class Registry {
     this.#log = log
     this.#schemas = new Schemas(state)
     this.catalog = new Catalog(state, this.#schemas)
+    this.#ownership = new Ownership(this.catalog)
   }
 
   /** Resolves once all writes made so far by other registries are applied. */
@@ -71,14 +76,14 @@ export class Registry {
       if (existing !== null && (request.id === null || request.id === existing.id)) return existing
       // Inherited metadata is checked only for a new version, so that producers can still re-register an existing one.
       this.#checkEnforceable(content)
-      // An import can replace any version.
-      if (isImport) this.#checkNotEnforced(subject, permission)
-      const latest = isImport ? undefined : this.catalog.versions(subject).at(-1)
-      // Even a version with the same rules can disable them, by omitting a tag.
-      const hasContract = levelOf(latest) === 'value' && [latest, content].some(hasWriteRules)
-      if (hasContract || levelOf(content) !== levelOf(latest)) authorizeEnforcement(permission, subject, content)
-      if (permission !== 'any' && latest !== undefined && this.#changesEncryption(latest, content))
-        authorizeEnforcement(permission, subject, undefined, 'has in plain text')
+      const reserved = permission === 'any' ? null : this.#reservedChange(subject, request, content, permission)
+      if (reserved !== null) {
+        // Tags alone do not affect writers, so a producer can keep a version from before they were added.
+        const older = this.catalog.findByContent(subject, { ...content, metadata: request.metadata }, options)
+        if (older !== null && content.ruleSet === null && request.version === null && !isImport) return older
+        requireOwner(permission, subject, reserved)
+      }
+      this.#authorizeEnforcement(subject, content, permission)
       if (!isImport) this.#checkCompatible(subject, content)
       const version = this.#nextVersion(subject, request, isImport)
       const { context } = parseSubject(subject)
@@ -122,7 +127,8 @@ export class Registry {
   /** Returns the numbers of the deleted versions. */
   async deleteSubject(subject: string, isPermanent: boolean, permission: EnforcementPermission): Promise<number[]> {
     return await this.#exclusive(async () => {
-      this.#checkNotEnforced(subject, permission)
+      this.#authorizeRemoval(subject, permission)
+      if (permission !== 'off') this.#authorizeSettings(subject, null, permission)
       this.#checkWritable(subject)
       const all = this.catalog.versions(subject, { deleted: true })
       const live = all.filter(({ deleted }) => !deleted)
@@ -157,7 +163,7 @@ export class Registry {
     permission: EnforcementPermission,
   ): Promise<number> {
     return await this.#exclusive(async () => {
-      this.#checkNotEnforced(subject, permission)
+      this.#authorizeRemoval(subject, permission)
       this.#checkWritable(subject)
       // The latest version is one that is not deleted yet. A number may also name a deleted one.
       const isNumber = /^\d+$/.test(requested)
@@ -184,19 +190,25 @@ export class Registry {
   }
 
   /** `subject` is null for the whole registry. Returns the new settings. */
-  async changeSettings(subject: string | null, request: SettingsRequest): Promise<Settings> {
+  async changeSettings(
+    subject: string | null,
+    request: SettingsRequest,
+    permission: EnforcementPermission,
+  ): Promise<Settings> {
     return await this.#exclusive(async () => {
       const settings = changedSettings(this.#state.settingsOf(subject), request)
+      this.#authorizeSettings(subject, settings, permission)
       await this.#log.append([configRecord(subject, settings)])
       return settings
     })
   }
 
   /** Returns the old settings. */
-  async removeSettings(subject: string | null): Promise<Settings> {
+  async removeSettings(subject: string | null, permission: EnforcementPermission): Promise<Settings> {
     return await this.#exclusive(async () => {
       const old = this.#state.settingsOf(subject)
       if (old === null && subject !== null) throw noSubject(subject)
+      this.#authorizeSettings(subject, null, permission)
       if (old !== null) await this.#log.append([configRecord(subject, null)])
       return this.catalog.settings(subject)
     })
@@ -230,26 +242,47 @@ export class Registry {
   }
 
   /** Once a version is removed, brokers may reject its records or enforce an older version's rule. */
-  #checkNotEnforced(subject: string, permission: EnforcementPermission): void {
+  #authorizeRemoval(subject: string, permission: EnforcementPermission): void {
+    if (permission === 'any' || permission === 'off') return
     if (this.catalog.versions(subject).some(levelOf)) authorizeEnforcement(permission, subject, undefined)
+    if (this.#ownership.isGoverned(subject)) requireOwner(permission, subject, 'delete or import versions')
   }
 
-  /** Other producers follow a new version. Even an added rule can leak a value, by copying it to another field. */
-  #changesEncryption(latest: Version, content: Content): boolean {
-    if (!hasSecrets(latest.ruleSet ?? undefined)) return false
-    if (sortedJson(content.ruleSet) !== sortedJson(latest.ruleSet)) return true
-    const knownOf = (one: Content): KnownSchema => ({
-      schemaType: one.schemaType,
-      schema: this.#schemas.parse(one, latest.subject, true),
-      metadata: one.metadata ?? undefined,
-      ruleSet: one.ruleSet ?? undefined,
-    })
-    try {
-      return findRuleBypass(knownOf(content), knownOf(latest)) !== null
-    } catch (error) {
-      if (error instanceof SchemaError) return true
-      throw error
-    }
+  #authorizeSettings(subject: string | null, settings: Settings | null, permission: EnforcementPermission): void {
+    if (changesContractSettings(this.#state.settingsOf(subject), settings))
+      requireOwner(permission, subject, 'change its alias, compatibility group, metadata or rules')
+  }
+
+  #authorizeEnforcement(subject: string, content: Content, permission: EnforcementPermission): void {
+    const isImport = this.catalog.mode(subject) === 'IMPORT'
+    // An import can replace any version.
+    if (isImport) this.#authorizeRemoval(subject, permission)
+    const latest = isImport ? undefined : this.catalog.versions(subject).at(-1)
+    const hasContract = levelOf(latest) === 'value' && [latest, content].some(hasWriteRules)
+    if (hasContract || levelOf(content) !== levelOf(latest)) authorizeEnforcement(permission, subject, content)
+  }
+
+  /** Describes what only the owner may do in this registration, or returns null. */
+  #reservedChange(
+    subject: string,
+    request: SchemaRequest,
+    content: Content,
+    permission: EnforcementPermission,
+  ): string | null {
+    const replaced = this.#state.subjects.get(subject)?.get(request.version ?? 0)
+    if (replaced !== undefined && this.catalog.referencing(replaced, { deleted: true }).length > 0)
+      return 'replace a version that other schemas refer to'
+    // A new reference could give its owner a say in this subject's tags, and stops readers that may not fetch it.
+    const accepted = new Set(
+      this.catalog.versions(subject).flatMap(({ references }) => references.map((one) => one.subject)),
+    )
+    if (permission === 'producer' && content.references.some((one) => !accepted.has(one.subject)))
+      return 'add a reference to another subject'
+    return this.#ownership.reservedChange(
+      subject,
+      content,
+      this.#contractOf(subject, { metadata: null, ruleSet: null }),
+    )
   }
 
   #checkEnforceable(schema: Pick<Content, 'metadata'>): void {
@@ -268,30 +301,29 @@ export class Registry {
   /** Completes the request with values inherited from the settings and the previous version. */
   #contentOf(subject: string, request: SchemaRequest, normalize: boolean): Content {
     const settings = this.catalog.settings(subject)
-    const previous = this.catalog.versions(subject).at(-1)
     const references = this.#resolveReferences(request, subject)
     const parsed = this.#schemas.parse({ ...request, references }, subject)
     const schema = normalize || settings.normalize === true ? parsed.normalized : parsed.text
     if (schema.length > MAX_SCHEMA_LENGTH) {
       throw new RegistryError(42209, `the schema has more than ${MAX_SCHEMA_LENGTH} characters`)
     }
-    const metadata = mergeMetadata([
-      settings.defaultMetadata,
-      request.metadata ?? previous?.metadata,
-      settings.overrideMetadata,
-    ])
+    const { metadata, ruleSet } = this.#contractOf(subject, request)
     try {
       checkEnforcement(metadata)
       if (levelOf({ metadata }) === 'value' && isJson(parsed)) parsed.refuseUnchecked()
     } catch (error) {
       throw invalidSchema((error as Error).message)
     }
-    const ruleSet = mergeRules([
-      settings.defaultRuleSet,
-      request.ruleSet ?? previous?.ruleSet,
-      settings.overrideRuleSet,
-    ])
     return { schemaType: request.schemaType, schema, references, metadata, ruleSet }
+  }
+
+  #contractOf(subject: string, { metadata, ruleSet }: Contract): Contract {
+    const settings = this.catalog.settings(subject)
+    const previous = this.catalog.versions(subject).at(-1)
+    return {
+      metadata: mergeMetadata([settings.defaultMetadata, metadata ?? previous?.metadata, settings.overrideMetadata]),
+      ruleSet: mergeRules([settings.defaultRuleSet, ruleSet ?? previous?.ruleSet, settings.overrideRuleSet]),
+    }
   }
 
   /** Resolves reference version -1 to the latest version. */

@@ -27,8 +27,15 @@ export function checkEnforcement(metadata: Metadata | null): void {
   throw new Error(`the property ${ENFORCE} must be ${LEVELS.join(', ')}, not "${level}"`)
 }
 
-/** How a user may change a subject's enforcement. `off`: only disable it, because its topic was deleted. */
-export type EnforcementPermission = 'any' | 'off' | 'none'
+/**
+ * How a user may change a subject's contract and enforcement.
+ *
+ * - `any`: the owner, who has ALTER_CONFIGS for the topic.
+ * - `off`: may write all subjects, and may remove this one's contract, because its topic was deleted.
+ * - `none`: may write all subjects, but not change their contracts.
+ * - `producer`: may only write the topic.
+ */
+export type EnforcementPermission = 'any' | 'off' | 'none' | 'producer'
 
 type WithMetadata = Pick<Version, 'metadata'> | undefined
 
@@ -39,15 +46,10 @@ export function levelOf(version: WithMetadata): string | null {
 }
 
 /** Authorizes a change that affects which records brokers reject. Throws RegistryError. */
-export function authorizeEnforcement(
-  permission: EnforcementPermission,
-  subject: string,
-  added: WithMetadata,
-  change = 'accepts',
-): void {
+export function authorizeEnforcement(permission: EnforcementPermission, subject: string, added: WithMetadata): void {
   const topic = topicOf(subject)
   if (topic === null || permission === 'any' || (permission === 'off' && levelOf(added) === null)) return
-  const what = `This changes which records the topic ${topic} ${change}`
+  const what = `This changes which records the topic ${topic} accepts`
   throw new RegistryError(
     40301,
     `${what}. That topic must exist, and you need the permissions DESCRIBE and ALTER_CONFIGS for it`,

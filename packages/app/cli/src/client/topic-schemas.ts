@@ -36,6 +36,12 @@ const REGISTRY_PROBE_TIMEOUT_MS = 2000
 const READ_TIMEOUT_MS = 2000
 const RAW_FLAG_HINT = 'To send the bytes as they are, add --raw'
 
+interface EncodingOptions extends RegistryOption {
+  readonly json?: boolean
+  readonly message?: string
+  readonly dlqTopic?: string
+}
+
 export interface TopicSchemas {
   /** For example `orders-value`. */
   readonly subjects: readonly string[]
@@ -44,11 +50,7 @@ export interface TopicSchemas {
 }
 
 /** With `json`, input bytes that already carry a schema id are passed through. */
-export async function schemasOf(
-  kafka: Kafka,
-  topic: string,
-  options: RegistryOption & { readonly json?: boolean; readonly message?: string },
-): Promise<TopicSchemas> {
+export async function schemasOf(kafka: Kafka, topic: string, options: EncodingOptions): Promise<TopicSchemas> {
   const registry = await registryFor(kafka, options)
   const encoders = new Map<KeyOrValue, Encode>()
   if (registry === null) {
@@ -56,7 +58,7 @@ export async function schemasOf(
     if (last !== null && hasSchemaId(last)) encoders.set('value', () => throwMissingRegistry(topic))
   } else {
     for (const part of PARTS) {
-      const encode = await encoderOf(kafka, registry, topic, part, part === 'value' ? options.message : undefined)
+      const encode = await encoderOf(kafka, registry, topic, part, options)
       if (encode !== null) encoders.set(part, encode)
     }
   }
@@ -102,8 +104,10 @@ async function encoderOf(
   registry: RegistryClient,
   topic: string,
   part: KeyOrValue,
-  named: string | undefined,
+  options: EncodingOptions,
 ): Promise<Encode | null> {
+  const named = part === 'value' ? options.message : undefined
+  const dlqTopics = options.dlqTopic === undefined ? [] : [options.dlqTopic]
   const subject = `${topic}-${part}`
   let id: number
   try {
@@ -126,7 +130,12 @@ async function encoderOf(
   }
   return async (text) => {
     try {
-      return await bytesToSend(registry, encodePrintedText(text, id, known, message), { topic, part, sendDeadLetter })
+      return await bytesToSend(registry, encodePrintedText(text, id, known, message), {
+        topic,
+        part,
+        sendDeadLetter,
+        dlqTopics,
+      })
     } catch (error) {
       if (error instanceof SchemaError)
         throw new CliError(`the ${part} is not sent: ${error.message}`, {

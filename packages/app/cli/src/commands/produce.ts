@@ -22,6 +22,7 @@ interface ProduceOptions extends ClusterOptions {
   readonly quiet?: boolean
   readonly raw?: boolean
   readonly message?: string
+  readonly dlqTopic?: string
   readonly registry?: string
 }
 
@@ -42,6 +43,7 @@ export function produce(command: Command): void {
       '--message <name>',
       'the Protobuf message of the values (default: that of the last record, or the first one)',
     )
+    .option('--dlq-topic <topic>', 'let rules with the action DLQ write refused records to this topic')
     .option('--raw', 'send the bytes of the lines, also if the topic has a schema')
     .option('-q, --quiet', 'do not say how many records were sent')
     .addHelpText(

@@ -1,9 +1,10 @@
-/** `ottla schema rules` and `ottla schema tag`: the data contract of a subject. */
+/** `ottla schema rules`, `keys` and `tag`: the data contract of a subject. */
 import { readFile } from 'node:fs/promises'
 import { CliError } from '@ottla/host/process'
 import {
   type Contract,
   checkContract,
+  createDataKeys,
   fieldsOf,
   isObject,
   type RegistryClient,
@@ -24,6 +25,13 @@ export function addContract(command: Command): void {
       if (file === undefined) print(`${JSON.stringify((await versionOf(registry, subject)).ruleSet ?? {}, null, 2)}\n`)
       else await change(registry, subject, { ruleSet: await readRuleSet(file) })
     })
+  withRegistry(
+    command.command('keys').description('creates missing data keys, and rotates expired ones').argument('<subject>'),
+  ).action(async (subject: string, options: RegistryOption) => {
+    if (!(await createDataKeys(registryOf(options), subject)))
+      throw new CliError(`${subject} has no rule that encrypts`)
+    print(`${subject} has its data keys\n`)
+  })
   withOutput(
     withRegistry(command.command('tag').description('lists the fields with their tags, or sets the tags of one')),
   )

@@ -83,7 +83,8 @@ it('`ottla schema` sets tags and rules, and `produce` and `consume` execute them
   expect(await output('schema', 'rules', 'typed-value', rules)).toContain('has version 3')
   expect(JSON.parse(await output('schema', 'rules', 'typed-value'))).toMatchObject({ domainRules: [adult, HIDE] })
 
-  expect(await runWith(CHILD, 'produce', 'typed')).toMatchObject({
+  expect(await output('schema', 'keys', 'typed-value')).toContain('has its data keys')
+  expect(await runWith(CHILD, 'produce', 'typed', '--dlq-topic', 'refused')).toMatchObject({
     code: 2,
     err: expect.stringContaining('"adult"') as string,
   })

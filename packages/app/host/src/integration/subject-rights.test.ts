@@ -61,12 +61,15 @@ it('the permissions of a topic apply to its keys, but an erasure needs those for
   ]
   await allow('write', 'orders')
   expect([await send(ALICE, `POST ${keks}`, kek), await send(ADMIN, `POST ${keks}`, kek)]).toEqual([403, 200])
-  for (const [topic, status] of [
-    ['orders', 200],
-    ['payments', 403],
-  ] as const)
-    for (const path of keysOf(topic))
-      expect([await send(ALICE, `POST ${path}`, key), await send(ALICE, `GET ${path}`)]).toEqual([status, status])
+  const access = async (path: string): Promise<number[]> => [
+    await send(ALICE, `POST ${path}`, key),
+    await send(ALICE, `GET ${path}`),
+  ]
+  const [dataKey, personKey] = keysOf('orders') as [string, string]
+  expect(await send(ADMIN, `POST ${dataKey}`, key)).toBe(200)
+  expect(await access(dataKey)).toEqual([403, 200])
+  expect(await access(personKey)).toEqual([200, 200])
+  for (const path of keysOf('payments')) expect(await access(path)).toEqual([403, 403])
   const list = `GET /person-keys/v1/${person}`
   expect([await send(ALICE, list), await send(ADMIN, list)]).toEqual([403, 200])
   for (const [path, status] of [

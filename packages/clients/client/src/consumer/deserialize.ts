@@ -1,4 +1,4 @@
-import type { RegistryConnection } from '@ottla/base'
+import { type RegistryConnection, readFailureCause } from '@ottla/base'
 import { KafkaError } from '../errors.ts'
 import type { Serde, Topic } from '../topic.ts'
 import type { ConsumerRecord } from './record.ts'
@@ -54,27 +54,14 @@ export function deserialize(
   return pending.length === 0 ? { records, error } : Promise.all(pending).then(() => ({ records, error }))
 }
 
-/** Serde errors are matched structurally, because the client does not depend on `ottla/schema`. */
-type SerdeFailure = { readonly code?: unknown; readonly retriable?: unknown } | null | undefined
-
-/** True if no registry is configured, which makes every record of the topic unreadable. */
-export function lacksRegistry(cause: unknown): boolean {
-  const code = (cause as SerdeFailure)?.code
-  return code === 'NO_REGISTRY' || code === 'NO_KEY'
-}
-
-/** True if the record may be readable later, for example because the registry cannot be reached now. */
-export function isTemporary(cause: unknown): boolean {
-  return (cause as SerdeFailure)?.retriable === true
-}
-
 function deserializationError(
   part: 'key' | 'value',
   { topic, partition, offset }: ConsumerRecord,
   cause: unknown,
 ): KafkaError {
   const reason = cause instanceof Error ? cause.message : String(cause)
-  if (lacksRegistry(cause)) return new KafkaError('INVALID_ARGUMENT', reason, { topic, partition, cause })
+  if (readFailureCause(cause) === 'setup')
+    return new KafkaError('INVALID_ARGUMENT', reason, { topic, partition, cause })
   const message =
     `the ${part} of the record at offset ${offset} of topic "${topic}" partition ${partition} cannot be read: ${reason}. ` +
     `To skip this record, seek to offset ${offset + 1}.`

@@ -1,11 +1,18 @@
-import { type Clock, type RegistryConnection, scheduleAt, settledWithin, type Timer } from '@ottla/base'
+import {
+  type Clock,
+  type RegistryConnection,
+  readFailureCause,
+  scheduleAt,
+  settledWithin,
+  type Timer,
+} from '@ottla/base'
 import type { Engine } from '../engine/engine.ts'
 import type { KafkaError } from '../errors.ts'
 import type { Topic } from '../topic.ts'
 import type { Spans } from '../tracing/spans.ts'
 import type { AssignedPartition } from './assigned-partition.ts'
 import { Batch } from './batch.ts'
-import { type Deserialized, deserialize, isTemporary, lacksRegistry } from './deserialize.ts'
+import { type Deserialized, deserialize } from './deserialize.ts'
 import type { Fetcher } from './fetcher.ts'
 import type { ConsumerRecord } from './record.ts'
 import type { RetryPolicy } from './retry.ts'
@@ -174,12 +181,13 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   }
 
   async #handleUnreadable(partition: AssignedPartition, error: KafkaError): Promise<void> {
-    if (this.retry === null || lacksRegistry(error.cause)) throw error
+    const cause = readFailureCause(error.cause)
+    if (this.retry === null || cause === 'setup') throw error
     const { version } = partition
     const [unreadable, ...others] = partition.read(1)
     const span = this.spans.process(this.retry.original(unreadable!))
     span?.fail(error)
-    await this.retry.routeFailure(unreadable!, error, isTemporary(error.cause), span)
+    await this.retry.routeFailure(unreadable!, error, cause === 'outage', span)
     if (partition.version !== version) return
     partition.requeue(others)
     partition.resolve(unreadable!.offset + 1, unreadable!.leaderEpoch, unreadable!.timestamp)

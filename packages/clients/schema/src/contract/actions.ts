@@ -1,4 +1,4 @@
-import type { RegistryConnection, RuleDeadLetter } from '@ottla/base'
+import { type RegistryConnection, type RuleDeadLetter, readFailureCause } from '@ottla/base'
 import { SchemaError } from '../format.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { hasSecrets, isEncryption, type Rule, RuleError } from './rule-set.ts'
@@ -13,6 +13,10 @@ export interface RuleContext {
   readonly isInternal?: boolean | undefined
   /** If absent, the DLQ action only throws. */
   readonly sendDeadLetter?: RegistryConnection['sendDeadLetter']
+  /** The only topics to which the DLQ action may write. They come from the application, never from a schema. */
+  readonly dlqTopics?: RegistryConnection['dlqTopics']
+  /** If true, the reader gets the record as it is stored. */
+  readonly skipsRules?: boolean
   /** If true, the reader fetches no keys and leaves encrypted fields as ciphertext. */
   readonly keepsCiphertext?: boolean
 }
@@ -23,6 +27,9 @@ export interface Erasure {
 }
 
 export const subjectOf = ({ subject, topic, part }: RuleContext): string => subject ?? `${topic}-${part}`
+
+/** Retrying such a dead letter would let one record block its reader forever. */
+const RECORD_REJECTIONS: readonly unknown[] = ['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE']
 
 /** `onSuccess` and `onFailure` for one record. */
 export class Actions {
@@ -45,7 +52,13 @@ export class Actions {
     if (action === 'NONE' && !(failure !== null && isEncryption(rule) && rule.mode === 'WRITE')) return
     const error = ruleErrorOf(rule, failure, this.#known)
     if (action === 'DLQ') {
-      const { topic, part } = this.#context
+      const { topic, part, sendDeadLetter, dlqTopics = [] } = this.#context
+      const target = rule.params['dlq.topic']!
+      if (sendDeadLetter === undefined || readFailureCause(error) !== 'record') throw error
+      if (!dlqTopics.includes(target)) {
+        error.message += `. No dead letter was written, because the application does not allow the topic ${target}. List it in registry.dlqTopics (client), dlq.topics (converter) or --dlq-topic (command line)`
+        throw error
+      }
       const about = {
         name: rule.name,
         mode: rule.mode,
@@ -56,7 +69,7 @@ export class Actions {
       const headers = Object.fromEntries(Object.entries(about).map(([name, one]) => [`__rule.${name}`, one]))
       // Copy, because the consumer may reuse its record buffers.
       const content = Buffer.from(this.#content())
-      this.#deadLetter = { topic: rule.params['dlq.topic']!, key: null, value: null, [part]: content, headers }
+      this.#deadLetter = { topic: target, key: null, value: null, [part]: content, headers }
     }
     throw error
   }
@@ -71,7 +84,8 @@ export class Actions {
     if (letter === undefined || sendDeadLetter === undefined) throw cause
     const failed = (error: unknown): never => {
       const reason = `${(cause as Error).message}. Its dead letter was not written to ${letter.topic}: ${(error as Error).message}`
-      throw new SchemaError('DEAD_LETTER_FAILED', reason, null, true)
+      const isRecordRejected = RECORD_REJECTIONS.includes((error as { readonly code?: unknown }).code)
+      throw new SchemaError('DEAD_LETTER_FAILED', reason, null, !isRecordRejected)
     }
     return sendDeadLetter(letter).then(() => {
       throw cause

@@ -1,5 +1,7 @@
 /** Executes a schema's rules. Input and output are encoded, so callers can use any value representation. */
 import type { RegistryConnection } from '@ottla/base'
+import { machineClock } from '../encryption/environment.ts'
+import { KeyCache } from '../encryption/key-cache.ts'
 import type { Keys } from '../encryption/keys.ts'
 import { SchemaError } from '../format.ts'
 import { decodeValue, type Framed } from '../serde/decode.ts'
@@ -11,7 +13,7 @@ import { checkEncryptedFields } from './check.ts'
 import type { SchemaRoot } from './fields.ts'
 import { lazily, Pending, whenReady } from './pending.ts'
 import { RuleBudget } from './rule-budget.ts'
-import { isEncryption, RULE_WORK, type Rule, RuleError, rulesFor } from './rule-set.ts'
+import { enabledRules, isEncryption, RULE_WORK, type Rule, RuleError, rulesFor } from './rule-set.ts'
 import { redactError, redactedText } from './secrets.ts'
 
 /** A rule with its compiled expression. The value of ENCRYPT_PAYLOAD is the encoded data. */
@@ -21,6 +23,9 @@ interface Step {
 }
 
 type Mode = 'WRITE' | 'READ'
+
+/** How long a schema counts as foreign before the subject is checked again. */
+const FOREIGN_TTL_MS = 1000
 
 const cel = lazily(() => import('./cel.ts'))
 const encryption = lazily(() => import('../encryption/encrypt.ts'))
@@ -33,6 +38,7 @@ export class Contracts {
     READ: new WeakMap<KnownSchema, readonly Step[]>(),
   }
   readonly #checked = new WeakSet<KnownSchema>()
+  readonly #subjects = new WeakMap<KnownSchema, KeyCache<boolean>>()
   #keys: Keys | undefined
 
   constructor(client: RegistryClient, connection: RegistryConnection) {
@@ -56,10 +62,10 @@ export class Contracts {
     return ruleSet === undefined ? plain.data : whenReady(() => this.#execute('WRITE', plain, context))
   }
 
-  /** Applies the writer schema's read rules. Fails like `write`. */
+  /** Applies the writer schema's read rules, if it is a version of the reader's subject. Fails like `write`. */
   read(stored: Framed, context: RuleContext): Framed | Promise<Framed> {
     if (stored.known.ruleSet === undefined) return stored
-    const data = whenReady(() => this.#execute('READ', stored, context))
+    const data = whenReady(() => this.#read(stored, context))
     return data instanceof Promise ? data.then((one) => ({ ...stored, data: one })) : { ...stored, data }
   }
 
@@ -75,6 +81,40 @@ export class Contracts {
       return this.#keys?.loading()
     }
     return whenReady<void>(load) ?? undefined
+  }
+
+  /** A record can name any schema, including one whose rules the owner of another topic has written. */
+  #read(stored: Framed, context: RuleContext): Buffer | Promise<Buffer> {
+    const { known, data } = stored
+    const rules = enabledRules(known.ruleSet, 'domainRules', 'encodingRules').filter(({ mode }) => mode !== 'WRITE')
+    if (rules.length === 0) return data
+    const { isInternal = false, skipsRules = false, keepsCiphertext = false } = context
+    const subject = subjectOf(context)
+    // Only the application itself writes its internal topics, and state stores cannot wait for the registry.
+    if (!skipsRules && (isInternal || this.#isVersionOf(subject, known))) return this.#execute('READ', stored, context)
+    if (skipsRules || keepsCiphertext) {
+      const [encoding] = enabledRules(known.ruleSet, 'encodingRules')
+      if (encoding !== undefined) throw encryptedPayload(String(encoding['name']))
+      return data
+    }
+    // Skipping a transform would deliver a wrong value, such as a ciphertext.
+    const transform = rules.find(({ kind }) => kind !== 'CONDITION')
+    if (transform === undefined) return data
+    throw new RuleError(
+      'FOREIGN_SCHEMA',
+      String(transform['name']),
+      `is not executed, because the record's schema is not a version of ${subject}. Read a copied record with the subject that wrote it`,
+    )
+  }
+
+  /** Throws `Pending` until the registry has responded. */
+  #isVersionOf(subject: string, known: KnownSchema): boolean {
+    if (!this.#subjects.has(known)) this.#subjects.set(known, new KeyCache(this.#connection.clock ?? machineClock))
+    return this.#subjects.get(known)!.get(
+      subject,
+      () => this.#client.isVersionOf(subject, known),
+      (isVersion) => (isVersion ? Infinity : FOREIGN_TTL_MS),
+    )
   }
 
   #stepsOf(known: KnownSchema, mode: Mode): readonly Step[] {
@@ -113,11 +153,7 @@ export class Contracts {
           failureOf(() => value.apply(step, context)),
         )
         if (step.rule.type === 'ENCRYPT_PAYLOAD' && mode === 'READ' && value.data === given.data)
-          throw new RuleError(
-            'RULE_FAILED',
-            step.rule.name,
-            'has encrypted the whole value, and this program does not have the key',
-          )
+          throw encryptedPayload(step.rule.name)
       }
       return value.data
     } catch (error) {
@@ -125,6 +161,10 @@ export class Contracts {
       return actions.fail(redactError(error, known))
     }
   }
+}
+
+function encryptedPayload(rule: string): RuleError {
+  return new RuleError('RULE_FAILED', rule, 'has encrypted the whole value, and this program does not have the key')
 }
 
 /** Decodes and encodes only if a rule needs it. */

@@ -2,7 +2,7 @@
 import { SchemaError } from '../format.ts'
 import { sortedJson } from '../json-text.ts'
 import type { RegistryClient, StoredVersion } from '../serde/registry-client.ts'
-import { allRules, isEncryption, type Metadata, type RuleSet } from './rule-set.ts'
+import { allRules, hasSecrets, isEncryption, type Metadata, type RuleSet } from './rule-set.ts'
 
 /** Undefined properties are inherited from the latest version. */
 export interface Contract {
@@ -21,7 +21,7 @@ export function contractChanges({ tags, ruleSet }: Contract, version: StoredVers
 }
 
 /**
- * Registers a schema with a contract, which `checkContract` has accepted. It also registers the KEKs, because a
+ * Registers a schema with a contract, which `checkContract` has accepted. It also creates the keys, because a
  * producer may lack the permission for that. Rejects with SchemaError.
  */
 export async function registerContract(
@@ -46,8 +46,24 @@ export async function registerContract(
   }
   const body = { schema, schemaType, references, ruleSet, metadata: tags && { ...latest?.metadata, tags } }
   const same = await client.call<StoredVersion>('POST', path, body).catch(orNull)
-  if (same !== null && same.version === latest?.version) return
-  // Without a number, the registry would return an older version with this content, and the latest would stay.
-  const all = same === null ? null : await client.call<number[]>('GET', `${path}/versions?deleted=true`)
-  await client.call('POST', `${path}/versions`, { ...body, version: all && all.at(-1)! + 1 })
+  if (same === null || same.version !== latest?.version) {
+    // Without a number, the registry would return an older version with this content, and the latest would stay.
+    const all = same === null ? null : await client.call<number[]>('GET', `${path}/versions?deleted=true`)
+    await client.call('POST', `${path}/versions`, { ...body, version: all && all.at(-1)! + 1 })
+  }
+  await createDataKeys(client, subject).catch((error: unknown) => {
+    // The owner may have no access to the KMS here. A producer's error then names the command that creates the keys.
+    if (!(error instanceof SchemaError)) throw error
+  })
+}
+
+/**
+ * Creates the data keys that the latest version needs, and rotates expired ones. Resolves to false if it encrypts
+ * nothing. Needs access to the KMS. Rejects with SchemaError.
+ */
+export async function createDataKeys(client: RegistryClient, subject: string): Promise<boolean> {
+  const latest = await client.latestVersion(subject)
+  if (latest === null || !hasSecrets(latest.ruleSet)) return false
+  await client.contracts.prepare(await client.byId(latest.id, subject), 'WRITE', { topic: '', part: 'value', subject })
+  return true
 }

@@ -6,7 +6,7 @@
 import { SchemaError } from '../format.ts'
 import type { Registered } from '../serde/frame.ts'
 import type { KnownSchema, RegistryClient } from '../serde/registry-client.ts'
-import { findRuleBypass } from './check.ts'
+import { findRuleBypass, writeRuleNames } from './check.ts'
 
 export interface WriterVersion extends Registered {
   /** With the tags and rules that the registry has for the id. */
@@ -22,11 +22,12 @@ function rejectRuleBypass(subject: string, writerSchema: KnownSchema, latest: Kn
   )
 }
 
-/** The schema of an id, for a writer. Rejects with SchemaError if it lacks rules of the subject. */
+/** The schema of an id, for a writer. Rejects with SchemaError if its rules are not those of the subject. */
 export async function schemaForWriter(client: RegistryClient, subject: string, id: number): Promise<KnownSchema> {
   const known = await client.byId(id, subject)
   rejectRuleBypass(subject, known, await client.latestContract(subject))
-  return known
+  if (writeRuleNames(known).length === 0 || (await client.isVersionOf(subject, known))) return known
+  throw new SchemaError('FOREIGN_SCHEMA', `the schema ${id} has rules, but is not a version of the subject ${subject}`)
 }
 
 /** Without `autoRegister`, the schema must already be registered under the subject. Rejects with SchemaError. */
@@ -48,5 +49,7 @@ export async function writerVersion(
     rejectRuleBypass(subject, { ...latest, schemaType: writerSchema.schemaType, schema: writerSchema.schema }, latest)
   }
   const { id, guid } = await client.register(subject, writerSchema.schemaType, writerSchema.schema.text, autoRegister)
-  return { id, guid, known: await schemaForWriter(client, subject, id) }
+  const known = await client.byId(id, subject)
+  rejectRuleBypass(subject, known, latest)
+  return { id, guid, known }
 }

@@ -1,7 +1,7 @@
 /** Ciphers that are wire-compatible with Google Tink, which Confluent's clients use. */
 import { aessiv } from '@noble/ciphers/aes.js'
 import { SchemaError } from '../format.ts'
-import { createCipheriv, createDecipheriv, randomBytes } from './environment.ts'
+import { createCipheriv, createDecipheriv, createHash, randomBytes } from './environment.ts'
 
 export const ALGORITHMS = ['AES256_GCM', 'AES128_GCM', 'AES256_SIV'] as const
 export type Algorithm = (typeof ALGORITHMS)[number]
@@ -45,13 +45,23 @@ export function decrypt(key: Buffer, sealed: Buffer): Buffer | null {
 const keyPrefix = (algorithm: Algorithm): Buffer =>
   Buffer.of(algorithm === 'AES256_SIV' ? 0x12 : 0x1a, KEY_LENGTHS[algorithm])
 
-/** A new data key, in the form that a KMS wraps. */
-export function newKeyMaterial(algorithm: Algorithm): Buffer {
-  return Buffer.concat([keyPrefix(algorithm), randomBytes(KEY_LENGTHS[algorithm])])
+/** The tag and length of field 2047 in Tink's key message. Other clients skip it as an unknown Protobuf field. */
+const BINDING_PREFIX = Buffer.of(0xfa, 0x7f, 32)
+
+const bindingOf = (subject: string): Buffer =>
+  Buffer.concat([BINDING_PREFIX, createHash('sha256').update(subject).digest()])
+
+/** A new data key, in the form that a KMS wraps. Its subject is sealed with it, so it cannot be changed or removed. */
+export function newKeyMaterial(algorithm: Algorithm, subject: string): Buffer {
+  return Buffer.concat([keyPrefix(algorithm), randomBytes(KEY_LENGTHS[algorithm]), bindingOf(subject)])
 }
 
-export function extractKey(material: Buffer, algorithm: Algorithm): Buffer {
-  const key = material.subarray(2)
-  if (key.length === KEY_LENGTHS[algorithm] && material.subarray(0, 2).equals(keyPrefix(algorithm))) return key
+/** Keys from other clients name no subject. For those, the registry refuses copies. */
+export function extractKey(material: Buffer, algorithm: Algorithm, subject: string): Buffer {
+  const end = 2 + KEY_LENGTHS[algorithm]
+  if (material.length >= end && material.subarray(0, 2).equals(keyPrefix(algorithm))) {
+    if (material.length === end || material.subarray(end).equals(bindingOf(subject))) return material.subarray(2, end)
+    throw new SchemaError('ENCRYPTION_FAILED', `the data key of ${subject} was created for another subject`)
+  }
   throw new SchemaError('ENCRYPTION_FAILED', `the data key is not valid for ${algorithm}`)
 }

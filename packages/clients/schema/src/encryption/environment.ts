@@ -7,6 +7,8 @@ export type Environment = Readonly<Record<string, string | undefined>>
 
 export const environment = (): Environment => process.env
 
+export const warn = (message: string): void => process.emitWarning(message)
+
 export type KeyClock = Pick<Clock, 'now' | 'monotonic'>
 
 /** For a connection without a clock. */

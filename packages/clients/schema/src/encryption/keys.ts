@@ -8,7 +8,7 @@ import { whenReady } from '../contract/pending.ts'
 import { SchemaError } from '../format.ts'
 import type { RegistryClient } from '../serde/registry-client.ts'
 import { decrypt, encrypt, extractKey, newKeyMaterial } from './cipher.ts'
-import { type Environment, environment, type KeyClock, machineClock, randomBytes } from './environment.ts'
+import { type Environment, environment, type KeyClock, machineClock, randomBytes, warn } from './environment.ts'
 import { KeyCache } from './key-cache.ts'
 import { createKms, type Kms } from './kms.ts'
 import { PERSON_KEY_MS } from './person.ts'
@@ -86,7 +86,7 @@ export class Keys {
     return loading.length === 0 ? undefined : Promise.all(loading).then(() => {})
   }
 
-  /** Creates the subject's first DEK, and rotates it on expiry. */
+  /** Creates the subject's first DEK, and rotates it on expiry, if the user owns the subject. */
   forWriting(settings: Settings, subject: string): Dek {
     const { expiryDays } = settings
     const ttlMs = ({ ts }: Dek): number =>
@@ -100,9 +100,12 @@ export class Keys {
 
   forReading(settings: Settings, subject: string, version: number): Dek {
     const load = async (): Promise<Dek> => {
-      const kms = await this.#kms(settings, false).catch(rethrowAsNoKey)
+      // A key that does not exist is the record's fault, so the reader's access to the KMS is checked afterwards.
       const stored = await this.#fetchDek(settings, subject, version, true).catch(rethrowAsNoKey)
-      if (stored !== null) return await this.#unwrapDek(stored, kms, settings).catch(rethrowAsNoKey)
+      if (stored !== null) {
+        const kms = await this.#kms(settings, false).catch(rethrowAsNoKey)
+        return await this.#unwrapDek(stored, kms, settings, subject).catch(rethrowAsNoKey)
+      }
       throw new SchemaError(
         'ENCRYPTION_FAILED',
         `the subject ${subject} has no data key with the version ${version} for the KEK ${settings.kekName}`,
@@ -143,22 +146,28 @@ export class Keys {
     const kms = await this.#kms(settings, true)
     const latest = await this.#fetchDek(settings, subject, expiryDays === 0 ? 1 : -1, false)
     if (latest !== null && (expiryDays === 0 || this.#clock.now() - latest.ts <= expiryDays * DAY_MS))
-      return await this.#unwrapDek(latest, kms, settings)
+      return await this.#unwrapDek(latest, kms, settings, subject)
     const version = (latest?.version ?? 0) + 1
-    const encryptedKeyMaterial = (await kms.wrap(newKeyMaterial(algorithm))).toString('base64')
+    const encryptedKeyMaterial = (await kms.wrap(newKeyMaterial(algorithm, subject))).toString('base64')
     const body = { subject, version, algorithm, encryptedKeyMaterial }
     // Another writer may win the race. The stored key is authoritative.
     const created = await nullOnStatus(
       409,
       this.#client.call<StoredDek>('POST', `${kekPath(kekName)}/deks/${encodeSegment(subject)}`, body),
-    )
+    ).catch((error: unknown) => {
+      if (!(error instanceof SchemaError) || error.status !== 403) throw error
+      const remedy = `A user with ALTER_CONFIGS for the topic must run: ottla schema keys ${subject}`
+      if (latest === null) throw new SchemaError('NO_KEY', `${subject} has no data key yet. ${remedy}`, 403)
+      warn(`The data key of ${subject} has expired, and stays in use until it is rotated. ${remedy}`)
+      return latest
+    })
     const stored = created ?? (await this.#fetchDek(settings, subject, version, false))
     if (stored === null)
       throw new SchemaError(
         'ENCRYPTION_FAILED',
         `version ${version} of the data key of ${subject} is deleted. Undelete it in the registry`,
       )
-    return await this.#unwrapDek(stored, kms, settings)
+    return await this.#unwrapDek(stored, kms, settings, subject)
   }
 
   #fetchDek(
@@ -171,8 +180,17 @@ export class Keys {
     return nullOnStatus(404, this.#client.call<StoredDek>('GET', path))
   }
 
-  async #unwrapDek({ version, encryptedKeyMaterial, ts }: StoredDek, kms: Kms, { algorithm }: Settings): Promise<Dek> {
-    return { version, ts, key: extractKey(await kms.unwrap(Buffer.from(encryptedKeyMaterial, 'base64')), algorithm) }
+  async #unwrapDek(
+    { version, encryptedKeyMaterial, ts }: StoredDek,
+    kms: Kms,
+    { algorithm }: Settings,
+    subject: string,
+  ): Promise<Dek> {
+    return {
+      version,
+      ts,
+      key: extractKey(await kms.unwrap(Buffer.from(encryptedKeyMaterial, 'base64')), algorithm, subject),
+    }
   }
 
   async #kms(settings: Settings, isWriter: boolean): Promise<Kms> {

@@ -1,5 +1,5 @@
 import { type Clock, LruCache } from '@ottla/base'
-import type { RuleContext } from '../contract/actions.ts'
+import { type RuleContext, subjectOf } from '../contract/actions.ts'
 import { throttleRules } from '../contract/rule-budget.ts'
 import { RuleError } from '../contract/rule-set.ts'
 import { SchemaError } from '../format.ts'
@@ -23,7 +23,7 @@ export type DecodeResult<T> =
   | { readonly kind: 'plain'; readonly schemaExists: boolean }
   | DecodeFailure
 
-export interface DecodeOptions<T> extends Pick<RuleContext, 'topic' | 'part' | 'keepsCiphertext'> {
+export interface DecodeOptions<T> extends Pick<RuleContext, 'topic' | 'part' | 'keepsCiphertext' | 'skipsRules'> {
   /** Whether the bytes may be arbitrary binary data. Default: true for keys. Eight bytes may always be a long. */
   readonly mayBeBinary?: boolean
   /** Converts the data after the read rules have run, usually with `decodeValue`. */
@@ -64,14 +64,18 @@ export class RecordDecoder {
     this.#isRegistryOptional = isRegistryOptional
   }
 
-  /** Never rejects. */
+  /** Never rejects. `readFailureCause` tells whether a failure is the record's fault. */
   async decode<T>(payload: SchemaPayload, options: DecodeOptions<T>): Promise<DecodeResult<T>> {
     const known = await this.lookup(payload)
-    const decode = (): DecodeResult<T> | Promise<DecodeResult<T>> => this.decodeWith(known, payload, options)
-    return await (known instanceof SchemaError ? decode() : throttleRules(known, decode))
+    if (!(known instanceof SchemaError))
+      return await throttleRules(known, () => this.decodeWith(known, payload, options))
+    const result = await this.decodeWith(known, payload, options)
+    if (result.kind !== 'lookup-failed') return result
+    const error = await this.#registry.lookupFailure(known, payload.frame.schema, subjectOf(options))
+    return error instanceof SchemaError ? await this.decodeWith(error, payload, options) : result
   }
 
-  /** Takes the result of a lookup. It is synchronous with `keepsCiphertext`, because then no rule waits for a key. */
+  /** Takes the result of a lookup. It is synchronous with `skipsRules`. */
   decodeWith<T>(
     known: Lookup['result'],
     payload: SchemaPayload,
@@ -121,8 +125,6 @@ export class RecordDecoder {
     try {
       const known = await this.#registry.schema(frame.schema)
       this.#hasLoadedSchema = true
-      // Loads the libraries for its rules. An invalid rule fails again with each record, and is reported there.
-      await (async () => await this.#registry.contracts.prepare(known, 'READ'))().catch(() => {})
       return { result: known, expiresAt: Infinity }
     } catch (error) {
       const result = error instanceof SchemaError ? error : new SchemaError('REGISTRY_FAILED', (error as Error).message)

@@ -1,12 +1,14 @@
 /** A caching schema registry client. */
 
-import { connectRegistry, type RegistryConnection } from '@ottla/base'
+import { connectRegistry, LruCache, type RegistryConnection } from '@ottla/base'
 import { writeRuleNames } from '../contract/check.ts'
 import { Contracts } from '../contract/contracts.ts'
+import { hasInlineRules } from '../contract/inline.ts'
 import type { Metadata, RuleSet } from '../contract/rule-set.ts'
 import { type Schema, SchemaError } from '../format.ts'
 import { formats } from '../formats.ts'
-import type { Registered, SchemaName } from './frame.ts'
+import { sortedJson } from '../json-text.ts'
+import { type Registered, type SchemaName, schemaKey } from './frame.ts'
 
 interface Reference {
   readonly name: string
@@ -39,11 +41,19 @@ export interface KnownSchema {
   readonly foreignRules?: readonly string[]
 }
 
+type IdentifiedVersion = StoredVersion & Registered
+
+const MAX_CACHED_SUBJECTS = 1000
+
 export class RegistryClient {
   /** Executes the rules of this registry's schemas, and caches its keys. */
   readonly contracts: Contracts
   readonly #connection: RegistryConnection
   readonly #cache = new Map<string, Promise<unknown>>()
+  readonly #histories = new LruCache<
+    string,
+    { readonly state: string; readonly versions: readonly IdentifiedVersion[] }
+  >({ maxSize: MAX_CACHED_SUBJECTS })
 
   /** A URL may contain a name and a password: `https://name:password@host`. `timeoutMs` limits a request to it. */
   constructor(registry: string | RegistryConnection, timeoutMs?: number) {
@@ -91,13 +101,38 @@ export class RegistryClient {
 
   /** The ids of all versions of a subject, including deleted ones. */
   async idsOf(subject: string): Promise<number[]> {
-    const path = `/subjects/${encodeURIComponent(subject)}/versions`
-    return await this.#memoize(`ids ${path}`, async () => {
-      const ids: number[] = []
-      for (const version of await this.call<number[]>('GET', `${path}?deleted=true`))
-        ids.push((await this.call<StoredVersion>('GET', `${path}/${version}?deleted=true`)).id)
-      return ids
-    })
+    return (await this.#history(subject)).map(({ id }) => id)
+  }
+
+  /** True if the schema, with exactly these tags and rules, is a version of the subject, even a soft-deleted one. */
+  async isVersionOf(subject: string, known: KnownSchema): Promise<boolean> {
+    const contractOf = ({ references, metadata, ruleSet }: KnownSchema | Stored): string =>
+      sortedJson([references ?? [], metadata?.tags ?? {}, ruleSet ?? {}])
+    const contract = contractOf(known)
+    for (const version of (await this.#history(subject)).toReversed()) {
+      if (contractOf(version) === contract && (await this.byId(version.id, subject)).schema.text === known.schema.text)
+        return true
+    }
+    return false
+  }
+
+  /**
+   * Attributes a failed lookup of the schema that a record names. Registries respond with 403 to unknown ids and to
+   * those of other users. That is the reader's fault only if it is denied a schema of its own subject.
+   */
+  async lookupFailure(error: unknown, name: SchemaName, subject: string): Promise<unknown> {
+    if (!(error instanceof SchemaError) || error.status !== 403) return error
+    try {
+      const versions = await this.#history(subject)
+      if (versions.some(({ id, guid }) => ('id' in name ? id === name.id : guid === name.guid))) return error
+    } catch (failure) {
+      return failure
+    }
+    return new SchemaError(
+      'FOREIGN_SCHEMA',
+      `the schema ${schemaKey(name)} is not a version of ${subject}, and does not exist or may not be read`,
+      404,
+    )
   }
 
   /** Ids are scoped to a context, so a context-qualified `subject` changes the result. */
@@ -130,7 +165,7 @@ export class RegistryClient {
       )
     })
     if (status === 204) return undefined as T
-    if (status >= 200 && status < 300) return JSON.parse(text) as T
+    if (status >= 200 && status < 300) return parseResponse(text, url) as T
     throw new SchemaError(
       'REGISTRY_FAILED',
       `the schema registry at ${url} refuses: ${reasonOf(text)} (${status})`,
@@ -138,6 +173,30 @@ export class RegistryClient {
       status >= 500 || status === 408 || status === 429,
       reasonOf(text),
     )
+  }
+
+  /** The subject's current versions, including soft-deleted ones. Concurrent calls share their requests. */
+  #history(subject: string): Promise<readonly IdentifiedVersion[]> {
+    const key = `history ${subject}`
+    return this.#memoize(key, () => this.#loadHistory(subject).finally(() => this.#cache.delete(key)))
+  }
+
+  async #loadHistory(subject: string): Promise<readonly IdentifiedVersion[]> {
+    const path = `/subjects/${encodeURIComponent(subject)}/versions`
+    const load = (version: number): Promise<IdentifiedVersion | null> =>
+      this.call<IdentifiedVersion>('GET', `${path}/${version}?deleted=true`).catch(nullOnStatus(404))
+    const numbers = (await this.call<number[]>('GET', `${path}?deleted=true`).catch(nullOnStatus(404))) ?? []
+    if (numbers.length === 0) return []
+    // After a permanent deletion, the same numbers can have other schemas.
+    const last = await load(numbers.at(-1)!)
+    const state = `${numbers.join()} ${last?.id}`
+    const cached = this.#histories.get(subject)
+    if (cached?.state === state) return cached.versions
+    const earlier: (IdentifiedVersion | null)[] = []
+    for (const number of numbers.slice(0, -1)) earlier.push(await load(number))
+    const versions = [...earlier, last].filter((one) => one !== null)
+    this.#histories.set(subject, { state, versions })
+    return versions
   }
 
   async #loadSchema(path: string): Promise<KnownSchema> {
@@ -187,8 +246,13 @@ export class RegistryClient {
   }
 }
 
-function hasInlineRules({ schema }: Stored): boolean {
-  return schema.includes('"confluent:rules"') || (schema.includes('_meta)') && /\brules ?[:=]/.test(schema))
+/** A proxy's error page must not make a record look malformed. */
+function parseResponse(text: string, url: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    throw new SchemaError('REGISTRY_FAILED', `the schema registry at ${url} does not respond with JSON`, null, true)
+  }
 }
 
 function nullOnStatus(...statuses: readonly number[]): (error: unknown) => null {

@@ -16,7 +16,8 @@ export interface SchemaSource {
   migration(subject: string, writer: KnownSchema, own: KnownSchema): Migration | null | Promise<Migration | null>
   /** The id with which a subject's records are written. With `register` false, the subject must have the schema. */
   idOf(subject: string, own: KnownSchema, register: boolean): WriterVersion | Promise<WriterVersion>
-  schema(name: SchemaName): KnownSchema | Promise<KnownSchema>
+  /** The schema that a record of this subject names. */
+  schema(name: SchemaName, subject: string): KnownSchema | Promise<KnownSchema>
   /** Caches the schemas of all versions of a subject. Returns undefined if that is done. */
   loadVersions(subject: string): Promise<void> | undefined
 }
@@ -80,8 +81,13 @@ class RegistrySource implements SchemaSource {
     return this.#ids.get(own)?.get(subject) ?? this.#register(subject, own, register)
   }
 
-  schema(name: SchemaName): KnownSchema | Promise<KnownSchema> {
-    return this.#schemas.get(keyOf(name)) ?? this.#load(name)
+  schema(name: SchemaName, subject: string): KnownSchema | Promise<KnownSchema> {
+    return (
+      this.#schemas.get(keyOf(name)) ??
+      this.#load(name).catch(async (error: unknown) => {
+        throw await this.#client.lookupFailure(error, name, subject)
+      })
+    )
   }
 
   loadVersions(subject: string): Promise<void> | undefined {

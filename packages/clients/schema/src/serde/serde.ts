@@ -136,7 +136,7 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
       const payload = namedSchema(bytes, headers?.[headerName(part)])
       if (payload === null)
         throw new SchemaError('WRONG_FORMAT', `the ${part} has no schema id, so it was produced without a schema`)
-      return andThen(sourceFor(context).schema(payload.frame.schema), (known) => {
+      return andThen(sourceFor(context).schema(payload.frame.schema, subjectOf(context)), (known) => {
         if (known.schemaType === format.schemaType) return read(framed(payload, known), bind(context)) as T
         throw new SchemaError(
           'WRONG_FORMAT',
@@ -152,9 +152,9 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
       const frame = frameOf(bytes)
       if (frame === null) return undefined
       const source = sourceFor(context)
-      return andThen(source.schema(frame.schema), (known) => source.contracts?.prepare(known, 'READ')) as
-        | Promise<void>
-        | undefined
+      return andThen(source.schema(frame.schema, subjectOf(context)), (known) =>
+        source.contracts?.prepare(known, 'READ'),
+      ) as Promise<void> | undefined
     },
   }
 }
@@ -177,7 +177,7 @@ interface SerdeBinding {
 }
 
 function ruleContext({ subject, context: { topic, part, isInternal, registry } }: SerdeBinding): RuleContext {
-  return { topic, part, isInternal, subject, sendDeadLetter: registry?.sendDeadLetter }
+  return { topic, part, isInternal, subject, sendDeadLetter: registry?.sendDeadLetter, dlqTopics: registry?.dlqTopics }
 }
 
 const hasRules = ({ ruleSet, foreignRules }: KnownSchema): boolean =>

@@ -66,7 +66,7 @@ export class SchemaTexts {
       return this.#library!.readableText(shown(value, writer))
     }
     // With its own keys, the console would show secrets to users who have none.
-    const options = { topic: '', part: 'value', keepsCiphertext: true, mayBeBinary, read } as const
+    const options = { topic: '', part: 'value', skipsRules: true, mayBeBinary, read } as const
     const result = this.#decoder!.decodeWith(known, named, options) as DecodeResult<string>
     if (result.kind === 'plain') return null
     if (result.kind === 'decoded')

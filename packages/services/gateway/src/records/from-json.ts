@@ -103,8 +103,7 @@ export async function encodeWith(
   } catch (error) {
     throw new GatewayError(42_203, `The ${part} does not fit the schema ${id}: ${reasonOf(error)}`)
   }
-  const { sendDeadLetter } = caller.kafka.engine.options.registry!
-  return await bytesToSend(registryOf(caller), unsent, { topic, part, subject, sendDeadLetter })
+  return await bytesToSend(registryOf(caller), unsent, { topic, part, subject })
 }
 
 /** The inverse of `partJson` for a key or value without a schema. `name` appears in errors. Throws GatewayError. */

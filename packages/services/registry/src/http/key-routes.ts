@@ -4,6 +4,7 @@ import * as v from 'valibot'
 import { RegistryError } from '../errors.ts'
 import { type DataKeys, type Dek, type Kek, noKey, type Stored } from '../keys/data-keys.ts'
 import type { PersonKey, PersonKeyName, PersonKeys } from '../keys/person-keys.ts'
+import { requireOwner } from '../ownership.ts'
 import { type Call, flag, page, type Route } from './call.ts'
 
 const KEKS = '/dek-registry/v1/keks'
@@ -50,16 +51,20 @@ function deletionRoutes(
   find: (call: Call) => Stored<Kek | Dek>[],
   more: Partial<Route> = {},
 ): Route[] {
+  const mark = (call: Call, state: Parameters<DataKeys['mark']>[1]): Promise<void> => {
+    requireOwner(call.enforcing, call.path['subject'] ?? null, 'delete or undelete its keys')
+    return keys.mark(() => find(call), state)
+  }
   return [
-    {
-      ...more,
-      method: 'DELETE',
-      path,
-      run: (call) => keys.mark(() => find(call), flag(call, 'permanent') ? 'destroyed' : 'deleted'),
-    },
-    // A producer of the topic must not bring a deleted key back, so this needs the permission for all subjects.
-    { method: 'POST', path: `${path}/undelete`, run: (call) => keys.mark(() => find(call), 'live') },
+    { ...more, method: 'DELETE', path, run: (call) => mark(call, flag(call, 'permanent') ? 'destroyed' : 'deleted') },
+    { ...more, method: 'POST', path: `${path}/undelete`, run: (call) => mark(call, 'live') },
   ]
+}
+
+/** Without access to the KMS, the registry cannot tell a key from garbage that would stop all producers. */
+function createDek(keys: DataKeys, { path, body, enforcing }: Call): Promise<Stored<Dek>> {
+  requireOwner(enforcing, path['subject']!, 'create its data keys')
+  return keys.create({ ...validateInput(DekBody, body, invalid), kekName: path['kek']!, subject: path['subject']! })
 }
 
 export function dataKeyRoutes(keys: DataKeys): Route[] {
@@ -106,8 +111,7 @@ export function dataKeyRoutes(keys: DataKeys): Route[] {
       path: DEKS,
       subjects,
       body: DekBody,
-      run: ({ path, body }) =>
-        keys.create({ ...validateInput(DekBody, body, invalid), kekName: path['kek']!, subject: path['subject']! }),
+      run: (call) => createDek(keys, call),
     },
     { method: 'GET', path: DEKS, subjects, run: (call) => deksOf(call, undefined, '1')[0] },
     {

@@ -2,6 +2,7 @@
  * Authorization. ACLs on the schemas topic apply to all subjects. Otherwise, a topic's ACLs apply to its subjects
  * `TOPIC-key` and `TOPIC-value`.
  */
+import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import type { TopicRights } from '@ottla/client/internal'
 import { topicOf } from '../enforcement.ts'
 import { RegistryError } from '../errors.ts'
@@ -30,6 +31,8 @@ export async function authorize(
   const hasAll = changes ? mayChange : mayRead
   if (hasAll && (!changes || rightsForTopics === undefined)) return 'any'
   const topics = [...new Set(subjectsOf(route, call).flatMap((one) => topicOf(one) ?? []))].slice(0, MAX_TOPICS)
+  // Global settings, and subjects without a topic, belong to the owner of the schemas topic.
+  if (hasAll && topics.length === 0) topics.push(SCHEMAS_TOPIC)
   const found = topics.length === 0 ? [] : ((await rightsForTopics?.(topics)) ?? [])
   const [needed, isEnough] = requiredPermission(route)
   if (!hasAll && !found.some(isEnough)) {
@@ -40,7 +43,9 @@ export async function authorize(
       `This needs the permission ${changes ? 'WRITE' : 'READ'} for the topic of the schemas${own}`,
     )
   }
-  return found[0]?.mayAlterConfigs === true ? 'any' : found[0]?.isMissing === true ? 'off' : 'none'
+  if (found[0]?.mayAlterConfigs === true) return 'any'
+  if (!hasAll) return 'producer'
+  return found[0]?.isMissing === true && topics[0] !== SCHEMAS_TOPIC ? 'off' : 'none'
 }
 
 function requiredPermission({ changes, method }: Route): [string, (rights: TopicRights) => boolean] {

@@ -33,10 +33,10 @@ export const settingRoutes: readonly Route[] = [
   }),
   ...globalAndSubjectRoutes('/config', 'PUT', async (call) => {
     const request = settingsRequest(call.body)
-    return echoedSettings(await call.registry.changeSettings(subjectOf(call), request))
+    return echoedSettings(await call.registry.changeSettings(subjectOf(call), request, call.enforcing))
   }),
   ...globalAndSubjectRoutes('/config', 'DELETE', async (call) => {
-    return echoedSettings(await call.registry.removeSettings(subjectOf(call)))
+    return echoedSettings(await call.registry.removeSettings(subjectOf(call), call.enforcing))
   }),
   ...globalAndSubjectRoutes('/mode', 'GET', (call) => {
     const { catalog } = call.registry

@@ -38,6 +38,19 @@ const keyOf = (one: Kek | Dek): string => ('name' in one ? kekKey(one.name) : de
 
 export const noKey = (what: string): RegistryError => new RegistryError(40470, `Key '${what}' not found`)
 
+const TAG_BYTES = 16
+
+/**
+ * The authentication tag at the end of a wrapped key, which identifies it however the rest is spelled. null if the
+ * material is too short to be a key.
+ */
+function fingerprintOf({ encryptedKeyMaterial }: Dek): string | null {
+  const wrapped = Buffer.from(encryptedKeyMaterial ?? '', 'base64')
+  const ofVault = /^vault:[^:]*:(.*)$/s.exec(wrapped.toString('latin1'))?.[1]
+  const sealed = ofVault === undefined ? wrapped : Buffer.from(ofVault, 'base64')
+  return sealed.length < TAG_BYTES ? null : sealed.toString('hex', sealed.length - TAG_BYTES)
+}
+
 export class DataKeys {
   readonly topic: KeyTopic
   /** Every producer can add keys, so each subject gets a fair share. */
@@ -46,6 +59,7 @@ export class DataKeys {
   readonly #keys = new Map<string, Stored<Kek | Dek>>()
   /** Compaction compares the text of keys, and another registry may have written its properties in another order. */
   readonly #writtenKeys = new Map<string, string>()
+  readonly #fingerprints = new WeakMap<Kek | Dek, string | null>()
 
   constructor(kafka: Kafka, topic: string, maxKeys: number = MAX_KEYS) {
     this.#quota = new Quota({ resource: 'keys', capacity: maxKeys })
@@ -84,6 +98,7 @@ export class DataKeys {
       if (!('name' in given)) this.kek(given.kekName, false)
       if (this.#keys.has(keyOf(key)))
         throw new RegistryError(40971, `Key '${'name' in given ? given.name : given.subject}' already exists`)
+      if (!('name' in given)) this.#refuseCopy(given)
       const owner = 'name' in given ? KEKS : given.subject
       if (this.#quota.violation({ principal: owner }) !== null) throw tooManyKeys(owner, 'Delete old keys permanently')
       const stored = { ...key, ts: this.#now(), deleted: false }
@@ -115,6 +130,16 @@ export class DataKeys {
     })
   }
 
+  /** Keys from Confluent's clients do not name their subject, so services would decrypt with a copy. */
+  #refuseCopy(dek: Dek): void {
+    const fingerprint = fingerprintOf(dek)
+    if (fingerprint === null) return
+    for (const other of this.#keys.values()) {
+      if (this.#fingerprints.get(other) === fingerprint && 'subject' in other && other.subject !== dek.subject)
+        throw new RegistryError(42271, 'Invalid key: it belongs to another subject')
+    }
+  }
+
   #record(one: Kek | Dek, value: Stored<Kek | Dek> | null): [string, string | null] {
     const key = keyOf(one)
     return [
@@ -132,9 +157,9 @@ export class DataKeys {
     if (value === null) this.#keys.delete(key)
     else {
       const { type: _type, offset: _offset, ...stored } = JSON.parse(value) as Readonly<Record<string, unknown>>
-      this.#keys.set(key, { ...(type === 'DEK' && { version: 1 }), deleted: false, ...stored } as unknown as Stored<
-        Kek | Dek
-      >)
+      const added = { ...(type === 'DEK' && { version: 1 }), deleted: false, ...stored } as unknown as Stored<Kek | Dek>
+      this.#keys.set(key, added)
+      if (!('name' in added)) this.#fingerprints.set(added, fingerprintOf(added))
     }
     this.#quota.charge({ principal: type === 'KEK' ? KEKS : name.subject }, this.#keys.size - before)
   }

@@ -12,6 +12,7 @@ export interface RegistryConfig {
   readonly 'auto.register.schemas': boolean
   readonly 'use.latest.version': boolean
   readonly 'use.schema.id': number
+  readonly 'dlq.topics': readonly string[]
   readonly 'key.subject.name.strategy': string
   readonly 'value.subject.name.strategy': string
 }
@@ -47,6 +48,7 @@ export const registryConfig: ConfigDefOf<RegistryConfig> = {
     default: false,
   }),
   'use.schema.id': int('Without `auto.register.schemas`: writes with the schema that has this id.', { default: -1 }),
+  'dlq.topics': list('The topics to which rules with the action `DLQ` may write.', { default: [] }),
   'key.subject.name.strategy': strategy('keys'),
   'value.subject.name.strategy': strategy('values'),
 }
@@ -58,6 +60,10 @@ export function addressesOf(config: RegistryConfig): readonly string[] {
   const [name, ...secret] = login.split(':')
   const both = `${encodeURIComponent(name!)}:${encodeURIComponent(secret.join(':'))}`
   return config['schema.registry.url'].map((url) => url.replace('://', `://${both}@`))
+}
+
+export function usesTopicSubject(config: RegistryConfig, part: 'key' | 'value'): boolean {
+  return config[`${part}.subject.name.strategy`] === STRATEGIES[0]
 }
 
 export function subjectOf(
@@ -73,5 +79,9 @@ export function subjectOf(
       `${part}.subject.name.strategy needs a schema with a name. The transformation SetSchemaMetadata gives it one`,
     )
   }
-  return chosen === 1 ? name : `${topic}-${name}`
+  const subject = chosen === 1 ? name : `${topic}-${name}`
+  // The title of a JSON Schema is free text, with which a record could select the rules and keys of another topic.
+  if (/-(?:key|value)$/.test(subject) && subject !== `${topic}-${part}`)
+    throw new DataError(`the schema name ${name} selects the subject ${subject}, which belongs to another topic`)
+  return subject
 }

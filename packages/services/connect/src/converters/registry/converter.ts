@@ -1,4 +1,5 @@
 /** The base of Confluent's converters, whose records refer to a schema in the registry by id. */
+import { readFailureCause } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
 import {
   type Framed,
@@ -26,7 +27,7 @@ import {
 import { type Data, NOTHING, type Schema } from '../../data/schema.ts'
 import { ConfigError, DataError, RetriableError, RuleFailedError } from '../../errors.ts'
 import type { Converter } from '../converter.ts'
-import { addressesOf, type RegistryConfig, subjectOf } from './config.ts'
+import { addressesOf, type RegistryConfig, subjectOf, usesTopicSubject } from './config.ts'
 
 /** Avro, JSON Schema or Protobuf. */
 export interface Format {
@@ -92,7 +93,13 @@ export class RegistryConverter implements Converter {
         `the ${this.#part} does not begin with the id of a schema. Set ${this.#part}.converter to the format in which it was written`,
       )
     }
-    const known = await this.#withFailover((client) => client.schema(named.frame.schema))
+    const known = await this.#withFailover((client) =>
+      client.schema(named.frame.schema).catch(async (error: unknown) => {
+        // The other strategies need access to all subjects, so a refusal is never the record's fault.
+        if (!usesTopicSubject(this.#config, this.#part)) throw error
+        throw await client.lookupFailure(error, named.frame.schema, `${topic}-${this.#part}`)
+      }),
+    )
     this.#checkType(known)
     const stored = framed(named, known)
     this.hasSecrets ||= hasSecrets(known.ruleSet)
@@ -123,7 +130,13 @@ export class RegistryConverter implements Converter {
   }
 
   #context(topic: string, subject: string): RuleContext {
-    return { topic, part: this.#part, subject, sendDeadLetter: this.sendDeadLetter }
+    return {
+      topic,
+      part: this.#part,
+      subject,
+      sendDeadLetter: this.sendDeadLetter,
+      dlqTopics: this.#config['dlq.topics'],
+    }
   }
 
   async #createWriter(client: RegistryClient, topic: string, schema: Schema): Promise<Write> {
@@ -182,7 +195,7 @@ export class RegistryConverter implements Converter {
         throw new ConfigError(`${error.message}. Check ${this.#part}.converter.basic.auth.user.info`)
       }
       // A missing encryption key must fail the task, or error tolerance would drop every record.
-      if ((error as { readonly code?: string }).code === 'NO_KEY') throw new ConfigError(error.message)
+      if (readFailureCause(error) === 'setup') throw new ConfigError(error.message)
       if (error instanceof RuleError) throw new RuleFailedError(error.message)
       if (!error.retriable) throw new DataError(error.message)
       this.#clients.push(this.#clients.shift()!)
