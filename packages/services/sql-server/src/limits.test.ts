@@ -1,6 +1,6 @@
 import { request } from 'node:http'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { clientOf, inserts, ORDERS, rowsOf, SALES, SECURED, SOON, setUp } from './servers.test-support.ts'
+import { clientOf, inserts, ORDERS, queriesOf, rowsOf, SALES, SECURED, SOON, setUp } from './servers.test-support.ts'
 
 const PUSH = 'select * from orders emit changes'
 
@@ -62,4 +62,24 @@ it('serves a small query while a heavy one runs', async () => {
   await heavy.next()
   const small = rowsOf(sql, 'select id from orders')
   expect(await Promise.race([heavy.next().catch(() => null), small])).toEqual([{ ID: 0 }])
+})
+
+it('fails only the persistent query whose state fills the memory', { tags: 'long', timeout: 60_000 }, async () => {
+  const { sql } = await setUp({}, { limits: { stateBytes: 200_000 } })
+  const large = "create table large as select id, max(lpad(region, 90000, 'x')) as text from orders group by id;"
+  await sql.execute(ORDERS + SALES + large + inserts('a', 'b', 'c', 'd'))
+  await expect
+    .poll(() => queriesOf(sql), SOON)
+    .toMatchObject([{ error: null }, { error: expect.stringContaining('max.state.bytes') as string }])
+  await sql.execute(inserts('e'))
+  await expect.poll(() => rowsOf(sql, 'select * from sales'), SOON).toHaveLength(5)
+})
+
+it('a throttled persistent query processes every record', { tags: 'long', timeout: 60_000 }, async () => {
+  const { sql } = await setUp({ config: SECURED })
+  const slow =
+    'create table slow as select region, array_length(generate_series(1, 500000 + sum(total))) as n from orders group by region;'
+  await sql.execute(ORDERS + inserts(...Array.from({ length: 30 }, (_, n) => `r${n}`)) + slow)
+  await expect.poll(() => rowsOf(sql, 'select * from slow'), SOON).toHaveLength(30)
+  expect(await queriesOf(sql)).toMatchObject([{ error: null, problems: [] }])
 })

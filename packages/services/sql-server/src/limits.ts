@@ -12,6 +12,8 @@ export interface Limits {
   readonly queryBytes: number
   /** The total for all `select`s. When it is exceeded, the largest query is aborted. */
   readonly allQueriesBytes: number
+  /** The state of all persistent queries on this server, in bytes. */
+  readonly stateBytes: number
   /** A client is disconnected if it reads nothing for this long, or takes this long to send its request. */
   readonly clientTimeoutMs: number
 }
@@ -25,6 +27,7 @@ export const DEFAULT_LIMITS: Limits = {
   queriesPerUser: 20,
   queryBytes: 128 * MIB,
   allQueriesBytes: 512 * MIB,
+  stateBytes: 1024 * MIB,
   clientTimeoutMs: 30_000,
 }
 

@@ -8,6 +8,7 @@ import { DEFAULT_LIMITS, type Limits } from './limits.ts'
 import { Peers } from './queries/peers.ts'
 import { QueryAuthorizer } from './queries/query-authorizer.ts'
 import { Runners } from './queries/runners.ts'
+import { StateMemory } from './queries/state-memory.ts'
 import { TransientQueries } from './queries/transient-queries.ts'
 import { CommandLog } from './statements/command-log.ts'
 
@@ -65,6 +66,7 @@ export class SqlServer {
       log,
       peers: this.peers,
       sessionTimeoutMs,
+      memory: new StateMemory(this.limits.stateBytes),
       authorizer: new QueryAuthorizer(kafka, log),
       cpuOf: (principal) => this.cpuOf(principal),
     })

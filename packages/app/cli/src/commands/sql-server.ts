@@ -23,6 +23,7 @@ const LIMITS = {
   'max.queries.per.user': 'queriesPerUser',
   'max.query.bytes': 'queryBytes',
   'max.all.queries.bytes': 'allQueriesBytes',
+  'max.state.bytes': 'stateBytes',
   'client.timeout.ms': 'clientTimeoutMs',
   'session.timeout.ms': 'sessionTimeoutMs',
 } as const satisfies Record<string, keyof Limits | 'sessionTimeoutMs'>

@@ -55,6 +55,10 @@ export class RunningQuery {
       kafka,
       applicationId,
       waitingTopics,
+      mayProcess: () => {
+        parts.steps.reset()
+        return options.mayProcess?.() ?? true
+      },
     })
   }
 

@@ -5,7 +5,6 @@ import type { Catalog } from '../catalog/catalog.ts'
 import type { Column } from '../catalog/source.ts'
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { readRow } from '../formats/reader.ts'
-import { MAX_STEPS } from '../functions/work.ts'
 import type { Select, SourceKind, Statement } from '../language/syntax.ts'
 import { planQuery, type QueryPlan } from '../plan/query.ts'
 import type { JsonObject, Result } from '../plan/row.ts'
@@ -15,21 +14,13 @@ import { historyOf } from './history.ts'
 import { type Inputs, resolveInputs } from './inputs.ts'
 import { LocalTopology, localRows } from './local-topology.ts'
 import { queryReader } from './masking.ts'
+import { RecordSteps, TooManyRows } from './record-steps.ts'
 import { ResultTable } from './result-table.ts'
 import { sizeOf } from './size.ts'
 import { TimeSlice } from './time-slice.ts'
 import { TimestampMerger } from './timestamp-merger.ts'
 
-/** A join can expand one record into many rows, blocking the event loop meanwhile. */
-const MAX_STEPS_PER_RECORD = 4 * MAX_STEPS
 const SMALL_FETCHES = { fetchMaxBytes: 1024 * 1024, bufferBytes: 2 * 1024 * 1024 }
-
-class TooManyRows extends Error {}
-
-/** The steps spent on the current record. */
-interface StepCounter {
-  steps: number
-}
 
 export interface Progress {
   readonly topic: string
@@ -82,7 +73,7 @@ export class Query {
   #results: (readonly [key: string, result: Result])[] = []
   #changes: JsonObject[] = []
   readonly #onMemory: OpenOptions['onMemory']
-  readonly #stepCounter: StepCounter
+  readonly #stepCounter: RecordSteps
   #stateBytes = 0
   /** The size of the undelivered results and changes. */
   #pendingBytes = 0
@@ -103,15 +94,10 @@ export class Query {
     const now = (): number => environment.kafka.engine.world.clock.now()
     const ends = exit || select.emit === null
     const options = { sources: inputs.sources, read: localRows, now, onProblem: environment.onProblem }
-    const work = { steps: 0 }
-    const count = (steps: number): void => {
-      work.steps += steps
-      environment.cpu?.chargeSteps(steps)
-      if (work.steps > MAX_STEPS_PER_RECORD) throw new TooManyRows('the rows of this record need too many steps')
-    }
+    const work = new RecordSteps(environment.cpu)
     const plan = await withQuota(environment.cpu, () =>
       withSourceLocation(text, () =>
-        planQuery(select, { ...options, onSteps: onMemory && count, lifetime: ends ? 'ends' : 'continuous' }),
+        planQuery(select, { ...options, onSteps: onMemory && work.add, lifetime: ends ? 'ends' : 'continuous' }),
       ),
     )
     // As in ksqlDB, the limit of a push query counts its changes.
@@ -128,7 +114,7 @@ export class Query {
       isLog: emitsChangelog,
       onMemory,
       work,
-    }: { ends: boolean; isLog: boolean; onMemory: OpenOptions['onMemory']; work: StepCounter },
+    }: { ends: boolean; isLog: boolean; onMemory: OpenOptions['onMemory']; work: RecordSteps },
   ) {
     const { select, kind, columns, builder, results } = plan
     this.select = select
@@ -231,7 +217,7 @@ export class Query {
         if (this.#signal?.aborted === true) break
       }
       if (this.#isLimitReached) break
-      this.#stepCounter.steps = 0
+      this.#stepCounter.reset()
       for (const at of sourceIndexes) {
         if (sources[at]!.topic !== record.topic) continue
         if (at === 0) this.#progress.records++

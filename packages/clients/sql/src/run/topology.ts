@@ -17,10 +17,12 @@ import { findByName } from '../types/type.ts'
 import { withQuota } from './cpu-quota.ts'
 import { type Environment } from './environment.ts'
 import { copyReader } from './masking.ts'
+import { RecordSteps } from './record-steps.ts'
 import { TimeSlice } from './time-slice.ts'
 
 export interface QueryTopology extends Pick<QueryPlan, 'stored'> {
   readonly topology: Topology
+  readonly steps: RecordSteps
   readonly hasWindows: boolean
   /** The table-side topics of joins, whose existing records must be loaded first. */
   readonly lookups: readonly string[]
@@ -42,6 +44,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
   const { select } = (await withQuota(environment.cpu, () => parse(statement))) as InsertSelect
   const reader = await copyReader(select, [], { ...environment, unmask }, false)
   const { onProblem, cpu } = environment
+  const steps = new RecordSteps(cpu)
   const timeSlice = new TimeSlice(environment.kafka.engine.world.clock, cpu)
   const topics = new Map<string, KStream<string, Buffer>>()
   const read = (builder: StreamsBuilder, at: number): KStream<string, Row> => {
@@ -56,6 +59,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
         const row = await timeSlice.inOrder(
           readRow(source, { ...origin, topic: source.topic, key: raw, value, timestamp, headers }, reader, onProblem),
         )
+        steps.reset()
         if (row !== null) context.forward({ key, value: row, timestamp: row.time })
       }
     return topics.get(source.topic)!.processValues(decode, { name: `read-${at}-${source.topic}` })
@@ -68,7 +72,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
         read,
         now,
         onProblem,
-        onSteps: (steps) => cpu?.chargeSteps(steps),
+        onSteps: cpu && steps.add,
         lifetime: 'persistent',
       }),
     ),
@@ -85,6 +89,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
   return {
     topology: builder.build(),
     stored,
+    steps,
     hasWindows: select.window !== null,
     lookups: lookups.map((source) => source.topic),
   }

@@ -33,10 +33,11 @@ export class ActiveTask {
   }
 
   /** Processes up to `limit` records, and fewer if they are slow. Returns their number. */
-  process(limit: number, consumer: Consumer, now: number, clock: Clock): number {
+  process(limit: number, consumer: Consumer, now: number, clock: Clock, mayProcess?: () => boolean): number {
     let count = 0
     for (; count < limit && !this.task.isFull; count++) {
       if (count % 4 === 3 && clock.monotonic() > now + TIME_SLICE_MS) break
+      if (mayProcess?.() === false) break
       const input = this.#nextInput(consumer, now)
       if (input === null) break
       this.task.process(input.take())

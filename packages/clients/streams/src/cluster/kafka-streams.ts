@@ -258,6 +258,8 @@ export class KafkaStreams {
           applicationServer: this.#options.applicationServer,
           numStandbyReplicas: this.#options.numStandbyReplicas ?? 0,
           waitingTopics: this.#options.waitingTopics,
+          mayProcess: this.#options.mayProcess,
+          onStateChange: this.#options.onStateChange,
           globals: this.#globals,
           stateDir: this.#stateDir,
         })

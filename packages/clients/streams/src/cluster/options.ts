@@ -82,6 +82,10 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
    * once per commit interval.
    */
   readonly waitingTopics?: () => readonly string[]
+  /** @internal Called before each record. While it returns false, processing pauses. May throw to fail the instance. */
+  readonly mayProcess?: (() => boolean) | undefined
+  /** @internal Receives each change in the size of the active tasks' in-memory state, in bytes. May throw on growth. */
+  readonly onStateChange?: ((bytes: number) => void) | undefined
 }
 
 const OPTIONS: OptionRules<KafkaStreamsOptions> = {
@@ -102,6 +106,8 @@ const OPTIONS: OptionRules<KafkaStreamsOptions> = {
   repartitionPurgeIntervalMs: option.number,
   reportIntervalMs: option.number,
   waitingTopics: option.function,
+  mayProcess: option.function,
+  onStateChange: option.function,
   ...HANDLER_OPTIONS,
 }
 

@@ -50,6 +50,8 @@ export interface ThreadOptions {
   readonly applicationServer: string | undefined
   readonly numStandbyReplicas: number
   readonly waitingTopics: (() => readonly string[]) | undefined
+  readonly mayProcess: (() => boolean) | undefined
+  readonly onStateChange: ((bytes: number) => void) | undefined
   readonly handlers: ExceptionHandlers
   readonly metrics: StreamsMetrics
 }
@@ -74,6 +76,8 @@ export class StreamThread {
   readonly #standbys: Standbys
   readonly #subTopologies: readonly (SubTopology & SubTopologyTasks)[]
   readonly #purge: RepartitionPurge
+  /** By task id. */
+  readonly #stateBytes = new Map<string, number>()
   readonly #inputs = new Map<string, RecordQueue>()
   readonly #stepCounts = new Map<string, StepCounts>()
   readonly #reports: Reports
@@ -222,7 +226,9 @@ export class StreamThread {
     for (const input of this.#inputs.values()) input.releaseIfStale()
     const hasWork = !this.#recordCollector.isEmpty || tasks.some(({ isWaiting }) => isWaiting)
     if (hasWork) await this.#ensureTransaction()
-    const counts = tasks.map((task) => task.process(MAX_RECORDS_PER_TASK, this.#consumer, now, this.#clock))
+    const counts = tasks.map((task) =>
+      task.process(MAX_RECORDS_PER_TASK, this.#consumer, now, this.#clock, this.#options.mayProcess),
+    )
     if (counts.every((count) => count === 0)) this.#flushIfIdle(now)
     await this.#recordCollector.send(this.#transaction)
     // Commit early if the write buffer is full, because only committed state is persisted.
@@ -367,6 +373,8 @@ export class StreamThread {
     const { kafka, topology, applicationId, handlers, metrics } = this.#options
     const saved = this.#savedState
     const id = taskId(part.id, partition)
+    // An earlier attempt may have restored a part of the state.
+    this.#releaseState(id)
     const task: Task = new Task({
       topology,
       nodes: part.nodes,
@@ -382,6 +390,7 @@ export class StreamThread {
       metrics,
       counts: this.#stepCounts,
       cache: this.#cache,
+      onStateChange: this.#options.onStateChange && ((bytes) => this.#resizeState(id, bytes)),
       spans: new Spans(kafka.engine, applicationId),
       partitionCount: (topic) =>
         kafka.engine.metadata.topic(topic)?.partitions.length ??
@@ -441,6 +450,15 @@ export class StreamThread {
     return [...this.tasks].filter(([, { inputs }]) => inputs.some(has)).map(([id]) => id)
   }
 
+  #resizeState(id: string, bytes: number): void {
+    this.#stateBytes.set(id, (this.#stateBytes.get(id) ?? 0) + bytes)
+    this.#options.onStateChange?.(bytes)
+  }
+
+  #releaseState(id: string): void {
+    this.#resizeState(id, -(this.#stateBytes.get(id) ?? 0))
+  }
+
   #closeTasks(ids: readonly string[]): void {
     for (const id of ids) {
       for (const input of this.tasks.get(id)!.inputs) {
@@ -448,6 +466,7 @@ export class StreamThread {
         this.#inputs.delete(`${input.topic}/${input.partition}`)
       }
       this.tasks.delete(id)
+      this.#releaseState(id)
       this.#standbys.deactivate(id)
     }
   }

@@ -4,6 +4,7 @@ import { type CpuQuota, cleanUp, type Environment, type PersistentQuery, Running
 import type { CommandLog } from '../statements/command-log.ts'
 import type { Peers } from './peers.ts'
 import { type QueryAuthorizer, RECHECK_INTERVAL_MS } from './query-authorizer.ts'
+import type { StateMemory } from './state-memory.ts'
 
 const INITIAL_BACKOFF_MS = 1000
 const MAX_BACKOFF_MS = 60_000
@@ -16,6 +17,7 @@ export interface RunnersOptions {
   readonly environment: () => Omit<Environment, 'onProblem'>
   readonly log: CommandLog
   readonly peers: Peers
+  readonly memory: StateMemory
   readonly authorizer: QueryAuthorizer
   readonly cpuOf: (principal: string) => CpuQuota | undefined
   readonly sessionTimeoutMs: number
@@ -72,7 +74,9 @@ class Runner {
   async #run(query: PersistentQuery): Promise<void> {
     const { environment, peers, sessionTimeoutMs, authorizer, cpuOf, log } = this.#options
     await authorizer.authorize(query)
-    const cpu = cpuOf(log.queryEntries.get(query.id)?.principal ?? '')
+    const principal = log.queryEntries.get(query.id)?.principal ?? ''
+    const cpu = cpuOf(principal)
+    using state = this.#options.memory.open(principal)
     const onProblem = (message: string): void => {
       if (this.problems.push(message.slice(0, MAX_MESSAGE_LENGTH)) > MAX_PROBLEMS) this.problems.shift()
     }
@@ -85,6 +89,11 @@ class Runner {
       {
         sessionTimeoutMs,
         transactionTimeoutMs,
+        onStateChange: state.resize,
+        mayProcess: () => {
+          state.check()
+          return cpu?.isExceeded !== true
+        },
         applicationServer: peers.address,
         askServer: (to, path) => peers.queryPeer(to, query.id, path),
       },

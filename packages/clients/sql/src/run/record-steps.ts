@@ -1,0 +1,28 @@
+import { MAX_STEPS } from '../functions/work.ts'
+import type { CpuQuota } from './cpu-quota.ts'
+
+/** A join can expand one record into many rows, blocking the event loop meanwhile. */
+const MAX_STEPS_PER_RECORD = 4 * MAX_STEPS
+
+export class TooManyRows extends Error {}
+
+/** Limits the steps for all rows of one record, and charges them to the user. */
+export class RecordSteps {
+  readonly #cpu: CpuQuota | undefined
+  #steps = 0
+
+  constructor(cpu: CpuQuota | undefined) {
+    this.#cpu = cpu
+  }
+
+  reset(): void {
+    this.#steps = 0
+  }
+
+  /** Throws TooManyRows. */
+  readonly add = (steps: number): void => {
+    this.#cpu?.chargeSteps(steps)
+    this.#steps += steps
+    if (this.#steps > MAX_STEPS_PER_RECORD) throw new TooManyRows('the rows of this record need too many steps')
+  }
+}
