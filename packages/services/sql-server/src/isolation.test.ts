@@ -99,6 +99,33 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
     await clientOf(second, 'bob').execute('terminate all')
   })
 
+  it('a persistent query skips records that name an unknown or foreign schema', async () => {
+    const { sql, kafka, registry } = await withBob([])
+    const schema = JSON.stringify({ type: 'record', name: 'P', fields: [{ name: 'text', type: 'string' }] })
+    const register = async (name: string, contract: object): Promise<number> =>
+      (await registry.call<{ id: number }>('POST', `/subjects/${name}-value/versions`, { schema, ...contract })).id
+    const hide = {
+      name: 'hide',
+      kind: 'TRANSFORM',
+      mode: 'WRITEREAD',
+      type: 'ENCRYPT_PAYLOAD',
+      params: { 'encrypt.kek.name': 'none' },
+    }
+    const ids = [
+      250,
+      await register('scratch', { metadata: { tags: { '**.text': ['PII'] } } }),
+      await register('other', { ruleSet: { encodingRules: [hide] } }),
+    ]
+    await sql.execute(`${declare('pay', 'payments')} create stream copy as select * from pay`)
+    const producer = kafka.producer()
+    for (const id of ids) await producer.send('payments', { value: Buffer.of(0, 0, 0, 0, id, 2, 97) })
+    await producer.send('payments', { value: '{"text":"a"}', headers: { '__connect.errors.topic': 'scratch' } })
+    await producer.send('payments', { value: '{"text":"good"}' })
+    await sql.caughtUp()
+    expect(await rowsOf(sql, 'select * from copy')).toEqual([{ TEXT: 'good' }])
+    expect((await queriesOf(sql))[0]!.problems).toHaveLength(4)
+  })
+
   it('the audit log names the reader of a pull query', async () => {
     const { sql, bob, kafka } = await withBob(['read SALES'], {
       'ottla.audit.topic': 'audit',

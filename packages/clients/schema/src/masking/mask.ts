@@ -17,13 +17,20 @@ export class Mask {
   readonly isNeeded: boolean
   /** Why the tags could not be loaded. If set, everything is masked. */
   readonly problem: string | null
+  /** True if `problem` is temporary. */
+  readonly isOutage: boolean
   readonly #versions: readonly KnownSchema[]
   readonly #tags: Readonly<Record<string, readonly string[]>>
   readonly #taggedFieldNames: ReadonlySet<string>
   readonly #roots = new WeakMap<object, MaskNode>()
 
   /** A field is masked if one of the versions tags it, or any version of a subject that they refer to. */
-  constructor(versions: readonly KnownSchema[], referred: readonly KnownSchema[] = [], problem: string | null = null) {
+  constructor(
+    versions: readonly KnownSchema[],
+    referred: readonly KnownSchema[] = [],
+    problem: string | null = null,
+    isOutage = false,
+  ) {
     const entries = [...versions.flatMap(patternsOf), ...referredTags(versions, referred)]
     const tags = Object.fromEntries(entries.filter(([, all]) => all.length > 0))
     const texts = new Map(versions.map((one) => [one.schema.text + JSON.stringify(one.references), one]))
@@ -40,6 +47,7 @@ export class Mask {
     this.fields = [...new Set(tagged.map(({ fullName }) => fullName))]
     this.isNeeded = problem !== null || all.length > 0 || versions.some(hasTagsInMetadata)
     this.problem = problem
+    this.isOutage = isOutage
     this.#versions = all.length > 0 ? all.map(({ known }) => known) : versions.slice(-1)
     this.#tags = tags
     this.#taggedFieldNames = new Set(tagged.map(({ name }) => name))

@@ -1,6 +1,6 @@
 /** Looks up the tags that apply to a record. Used by every component that displays records. */
 
-import { LruCache } from '@ottla/base'
+import { LruCache, readFailureCause } from '@ottla/base'
 import { SchemaError } from '../format.ts'
 import { type SchemaName, schemaKey } from '../serde/frame.ts'
 import type { KnownSchema, RegistryClient, StoredVersion } from '../serde/registry-client.ts'
@@ -96,7 +96,9 @@ export class Masks {
         entry.isUnresponsive = this.#now() - startedAt >= UNRESPONSIVE_AFTER_MS
         const isOptional = source.schema === null && !this.#hasResponded && !entry.isUnresponsive
         if (entry.mask === null || entry.mask === EMPTY_MASK)
-          entry.mask = isOptional ? EMPTY_MASK : new Mask([], [], (error as Error).message)
+          entry.mask = isOptional
+            ? EMPTY_MASK
+            : new Mask([], [], (error as Error).message, readFailureCause(error) === 'outage')
       }
       entry.until = entry.isUnresponsive ? 0 : this.#now() + CACHE_TTL_MS
       entry.refreshing = null

@@ -15,11 +15,16 @@ export async function queryReader(
   topics: readonly string[],
   environment: Environment,
 ): Promise<RecordReader> {
-  const { onMask, unmask } = environment
+  const { onMask, unmask, registry } = environment
   const decoder = decoderFor(environment)
   // The process may hold KMS credentials that its user does not.
   if (unmask !== true)
-    return new RecordReader(decoder, select, { keepsCiphertext: true, masks: await masksFor(environment), onMask })
+    return new RecordReader(decoder, select, {
+      keepsCiphertext: true,
+      registry,
+      masks: await masksFor(environment),
+      onMask,
+    })
   const { clock } = environment.kafka.engine.world
   let expiresAtMs = -Infinity
   const authorize = async (): Promise<void> => {
@@ -42,10 +47,15 @@ export async function copyReader(
   environment: Environment,
   checksPermission: boolean,
 ): Promise<RecordReader> {
-  const { unmask } = environment
+  const { unmask, registry } = environment
   if (unmask === true && checksPermission) await checkUnmask(topics, environment)
   const masks = unmask === true ? null : await masksFor(environment)
-  return new RecordReader(decoderFor(environment), select, { keepsCiphertext: true, masks, onMask: refuseCopy })
+  return new RecordReader(decoderFor(environment), select, {
+    keepsCiphertext: true,
+    masks,
+    refusesMasks: true,
+    registry,
+  })
 }
 
 function decoderFor({ kafka, registry }: Environment): RecordDecoder {
@@ -63,10 +73,4 @@ async function checkUnmask(topics: readonly string[], { kafka }: Environment): P
     const refusal = await unmaskRefusal(kafka.engine, topic)
     if (refusal !== null) throw new SqlError(`you may not see tagged fields: ${refusal}`)
   }
-}
-
-function refuseCopy(topic: string): never {
-  throw new SqlError(
-    `${topic} may have tagged fields, and the new topic would have them without their tags. To allow that, add --unmask`,
-  )
 }

@@ -1,15 +1,19 @@
+import { readFailureCause } from '@ottla/base'
 import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
 import { originOf, quotesRecord } from '@ottla/client/dead-letter-headers'
 import {
   decodeValue,
   detectSchema,
+  enabledRules,
   type Framed,
   framed,
   headerName,
+  type KnownSchema,
   MASKED,
   type Mask,
   type Masks,
   type RecordDecoder,
+  type RegistryClient,
   type SchemaPayload,
 } from '@ottla/schema'
 import { BadRecord, SqlError } from '../errors.ts'
@@ -30,6 +34,10 @@ type KeyOrValue = 'key' | 'value'
 const UNMASK_HINT = 'It has tagged fields, so the details need --unmask'
 
 interface ReaderOptions {
+  /** Tells the topic's own schemas from those that only a record names. */
+  readonly registry?: Pick<RegistryClient, 'isVersionOf'>
+  /** Fails instead of masking, because masks must not be written as data. */
+  readonly refusesMasks?: boolean
   readonly keepsCiphertext?: boolean
   /** Called before each key or value is decoded. Rejects once the user may no longer unmask. */
   readonly authorize?: () => Promise<void>
@@ -121,7 +129,8 @@ export class RecordReader {
   }
 
   /** null if no tag applies. */
-  async #maskOf({ topic, part, headers }: PayloadContext, payload: SchemaPayload | null): Promise<Mask | null> {
+  async #maskOf(source: PayloadContext, payload: SchemaPayload | null): Promise<Mask | null> {
+    const { topic, part, headers } = source
     const { masks, onMask } = this.#options
     if (masks === null) return null
     const origin = originOf(
@@ -130,9 +139,37 @@ export class RecordReader {
     const topics = origin === null ? [topic] : [topic, origin]
     const mask = await masks.of({ topics, part, schema: payload?.frame.schema ?? null })
     if (!mask.isNeeded) return null
-    if (mask.problem !== null) throw new SqlError(`the tags of ${topic} are not known, because ${mask.problem}`)
-    onMask?.(topic, mask)
-    return mask
+    const refusal = this.#refusalOf(topic, mask)
+    if (refusal === null) {
+      onMask?.(topic, mask)
+      return mask
+    }
+    if (mask.isOutage) throw new SqlError(refusal)
+    // Any writer can name a foreign schema or origin, so only the topic's own tags may stop a query.
+    const isOwn = payload !== null && (await this.#ownSchema(source, payload)) !== null
+    const ownMask = await masks.of({ topics: [topic], part, schema: isOwn ? payload.frame.schema : null })
+    throw this.#refusalOf(topic, ownMask) === null ? new BadRecord(refusal) : new SqlError(refusal)
+  }
+
+  #refusalOf(topic: string, { isNeeded, problem }: Mask): string | null {
+    if (problem !== null) return `the tags of ${topic} are not known, because ${problem}`
+    if (!isNeeded || this.#options.refusesMasks !== true) return null
+    return `${topic} may have tagged fields, and the new topic would have them without their tags. To allow that, add --unmask`
+  }
+
+  /** The schema that a record names, if it is a version of the topic's subject. */
+  async #ownSchema({ topic, part }: PayloadContext, payload: SchemaPayload): Promise<KnownSchema | null> {
+    const known = await this.#decoder.lookup(payload)
+    if (known instanceof Error) return null
+    return (await this.#options.registry?.isVersionOf(`${topic}-${part}`, known)) === false ? null : known
+  }
+
+  /** A topic whose payloads stay encrypted is not readable at all, so skipping its records would hide the reason. */
+  async #ruleFailure(source: PayloadContext, payload: SchemaPayload, error: Error, message: string): Promise<SqlError> {
+    if (readFailureCause(error) !== 'record') return new SqlError(message)
+    const own = this.#options.keepsCiphertext === false ? null : await this.#ownSchema(source, payload)
+    if (enabledRules(own?.ruleSet, 'encodingRules').length === 0) return new BadRecord(message)
+    return new SqlError(`the whole ${source.part} is encrypted, and only a "select" with --unmask decrypts it`)
   }
 
   /** Returns undefined if the bytes only look as if they had a schema. */
@@ -141,6 +178,8 @@ export class RecordReader {
     const { keepsCiphertext = true, authorize } = this.#options
     await authorize?.()
     const result = await this.#decoder.decode(payload, { topic, part, keepsCiphertext, mayBeBinary, read })
+    if (result.kind === 'lookup-failed' && readFailureCause(result.error) === 'record')
+      throw new BadRecord(`the record has a schema, but ${result.error.message}`)
     if (result.kind === 'lookup-failed')
       throw new SqlError(`the record has a schema, but ${result.error.message}. Name the registry with --registry URL`)
     if (result.kind === 'plain' && !result.schemaExists) return undefined
@@ -152,7 +191,10 @@ export class RecordReader {
       case 'plain':
         return mask === null ? undefined : MASKED
       case 'rule-failed':
-        throw new SqlError(
+        throw await this.#ruleFailure(
+          source,
+          payload,
+          result.error,
           mask === null ? result.error.message : `the rule "${result.error.rule}" has failed. ${UNMASK_HINT}`,
         )
       case 'malformed':
