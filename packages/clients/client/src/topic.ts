@@ -1,5 +1,6 @@
 /** Typed topics. A typed topic has the serdes of its keys and values. Producers and consumers can use the same one. */
 
+import type { EncryptionObserver } from '@ottla/base'
 import {
   assertOptions,
   option,
@@ -21,6 +22,8 @@ export interface SerdeContext {
   readonly registry?: RegistryConnection | undefined
   /** True for a state store or repartition topic of Streams. The application must read back the same value. */
   readonly isInternal?: boolean
+  /** @internal Lets Streams keep decrypted data out of its internal topics. */
+  readonly encryption?: EncryptionObserver | undefined
   /** The headers of a record that was read. */
   readonly headers?: RecordHeaders
   /** Adds a header to a record that is sent. */

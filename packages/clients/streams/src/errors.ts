@@ -13,6 +13,7 @@ export type StreamsErrorCode =
   | 'ASSIGNMENT_FAILED'
   | 'PROCESSING_FAILED'
   | 'SERIALIZATION_FAILED'
+  | 'PLAINTEXT_STATE'
   | 'SCHEMA_NOT_LOADED'
   | 'BUFFER_FULL'
   | 'TIMED_OUT'
@@ -56,6 +57,12 @@ export function causeOf(error: unknown, predicate: (one: Error) => boolean): Err
 export function isRegistryFailure(error: unknown): boolean {
   const isOfRegistry = (one: Error): boolean => one.name === 'SchemaError' && readFailureCause(one) !== 'record'
   return causeOf(error, (one) => one instanceof SchemaNotCachedError || isOfRegistry(one)) !== undefined
+}
+
+/** True if no exception handler may skip the record, because the next one would fail in the same way. */
+export function isFatal(error: unknown): boolean {
+  const isPlaintext = (one: Error): boolean => one instanceof StreamsError && one.code === 'PLAINTEXT_STATE'
+  return isRegistryFailure(error) || causeOf(error, isPlaintext) !== undefined
 }
 
 /** A step has failed. Names the step and the input record, so that you can look at it. */

@@ -94,6 +94,8 @@ export { Pump } from './pump.ts'
 export type { Random } from './random.ts'
 export {
   connectRegistry,
+  type EncryptedFields,
+  type EncryptionObserver,
   type Fetch,
   type RegistryAddress,
   type RegistryAuthentication,

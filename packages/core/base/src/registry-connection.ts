@@ -32,6 +32,19 @@ export interface RuleDeadLetter {
   readonly headers: Readonly<Record<string, string>>
 }
 
+/** What the rules of a schema encrypt. Field names are unqualified. */
+export interface EncryptedFields {
+  readonly isPayload: boolean
+  readonly encrypted: readonly string[]
+  readonly plain: readonly string[]
+}
+
+/** Serdes call it for each key or value whose schema has encryption. */
+export interface EncryptionObserver {
+  encrypted(location: { readonly topic: string; readonly part: 'key' | 'value' }, fields: EncryptedFields): void
+  decrypted(location: { readonly topic: string; readonly part: 'key' | 'value' }, fields: EncryptedFields): void
+}
+
 /** Schemas and ids are cached per connection. */
 export interface RegistryConnection {
   /** The URL without credentials, for error messages. */

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { condition, encryption, SECRET, startBench } from './contracts.test-support.ts'
 
 const { client, served, connect, declare, write, read } = await startBench()
-const kafka = connect(undefined, ['fields-dlq', 'payload-dlq'])
+const kafka = connect(undefined, ['fields-dlq', 'payload-dlq', 'masked-dlq'])
 
 const email = { name: 'email', type: 'string', 'confluent:tags': ['PII'] }
 const record = (...fields: object[]): ReturnType<typeof avro<string>> =>
@@ -132,6 +132,18 @@ it.each([
     expect([bytes.includes(SECRET), await read(connect(), name, person, bytes)]).toEqual([false, ADA])
   },
 )
+
+it('keeps tagged values out of errors and dead letters, also without encryption', async () => {
+  const rule = condition('int(message.email) > 0', { onFailure: 'DLQ', params: { 'dlq.topic': 'masked-dlq' } })
+  await declare('masked', person, { ruleSet: { domainRules: [rule] } })
+  await kafka.admin().topics.create('masked-dlq')
+  await expect(write(kafka, 'masked', person, ADA)).rejects.toThrow('hidden')
+  const { value, headers } = await firstOf('masked-dlq')
+  expect([value, ...Object.values(headers)].map(String).join()).not.toContain(SECRET)
+  const untagged = record({ name: 'email', type: 'string' })
+  await declare('labelled', untagged, { metadata: { tags: { '**.email': ['PII'] } } })
+  await expect(write(kafka, 'labelled', untagged, { email: [SECRET] })).rejects.toThrow('hidden')
+})
 
 describe('a writer cannot bypass the rules', () => {
   const ruleSet = { domainRules: [encryption()] }

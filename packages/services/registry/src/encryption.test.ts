@@ -5,7 +5,7 @@ import { personOf, RegistryClient } from '@ottla/schema'
 import { avro, json, protobuf } from '@ottla/schema/serdes'
 import { KafkaStreams, StreamsBuilder } from '@ottla/streams'
 import { startKafka } from '@ottla/testing'
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { condition, encryption, SECRET, startBench } from './contracts.test-support.ts'
 import { serveRegistry } from './served.test-support.ts'
 
@@ -178,6 +178,100 @@ it('encrypts the state of Streams if its subject has a rule', async () => {
     await streams.close()
   }
   expect((await recordsOf('app-latest-changelog', 1))[0]!.value!.includes(SECRET)).toBe(false)
+})
+
+describe('Streams with decrypted input', () => {
+  const input = topic('people', { key: string(), value: person })
+  const visits = topic('visits', { key: string(), value: string() })
+  const store = { name: 's', store: 's' }
+  beforeAll(async () => {
+    await declare('people', person, rules(encryption()))
+    await kafka.admin().topics.create(['people', 'visits', 'failed'].map((name) => ({ name, partitions: 1 })))
+    await kafka.producer().send(input, { key: 'a', value: ADA })
+    await kafka.producer().send(visits, { key: 'a', value: 'home' })
+  })
+  type Build = (builder: StreamsBuilder) => { peek(action: () => void): unknown }
+
+  /** Resolves when a record has passed the topology. */
+  async function run(applicationId: string, build: Build, options: object = {}): Promise<void> {
+    const builder = new StreamsBuilder()
+    const passed = new Promise<void>((resolve) => void build(builder).peek(() => resolve()))
+    const lenient = { processingExceptionHandler: 'continue', productionExceptionHandler: 'continue' } as const
+    const streams = new KafkaStreams(builder.build(), {
+      kafka: connect(),
+      applicationId,
+      commitIntervalMs: 50,
+      ...lenient,
+      ...options,
+    })
+    onTestFinished(() => streams.close().catch(() => {}))
+    await Promise.race([streams.run(), passed])
+  }
+  const latest: Build = (builder) =>
+    builder
+      .stream(input)
+      .groupByKey()
+      .reduce((first) => first, store)
+      .toStream()
+  const emailOf = (value: unknown): string => (value as typeof ADA).email
+
+  it.each<[string, string, Build]>([
+    ['store', 's-changelog-value', latest],
+    ['mapped', 's-changelog-value', (builder) => builder.stream(input).mapValues(emailOf).toTable(store).toStream()],
+    [
+      'keyed',
+      'r-repartition-key',
+      (builder) =>
+        builder
+          .stream(input)
+          .selectKey((_key, value) => emailOf(value))
+          .repartition({ name: 'r' }),
+    ],
+    [
+      'global',
+      's-changelog-value',
+      (builder) =>
+        builder
+          .stream(visits)
+          .join(
+            builder.globalTable(input),
+            (key) => key,
+            (_page, value) => emailOf(value),
+          )
+          .toTable(store)
+          .toStream(),
+    ],
+  ])('refuses plaintext in an internal topic: %s', async (name, subject, build) => {
+    await expect(run(name, build)).rejects.toThrow(`'${name}-${subject}' to \`allowPlaintext\``)
+    const [end] = await kafka.admin().offsets.list(`${name}-${subject.replace(/-\w+$/, '')}`, 'end')
+    expect(end!.offset).toBe(0)
+  })
+
+  it('refuses a rule that misses the encrypted field', async () => {
+    await declare('partial-s-changelog', person, {
+      ...rules(encryption({ tags: ['ID'] })),
+      metadata: { tags: { '**.id': ['ID'] } },
+    })
+    await expect(run('partial', latest)).rejects.toThrow('allowPlaintext')
+  })
+
+  it('stores counts, and what the application allows', async () => {
+    await expect(
+      run('counted', (builder) => builder.stream(input).groupByKey().count(store).toStream()),
+    ).resolves.toBeUndefined()
+    await expect(run('allowed', latest, { allowPlaintext: ['allowed-s-changelog-value'] })).resolves.toBeUndefined()
+  })
+
+  it('keeps values out of dead letters', async () => {
+    const failing: Build = (builder) => {
+      const stream = builder.stream(input)
+      stream.mapValues((value) => BigInt(emailOf(value)))
+      return stream
+    }
+    await run('failing', failing, { errorsDeadLetterQueueTopicName: 'failed' })
+    const [letter] = await recordsOf('failed', 1)
+    expect(Object.values(letter!.headers).map(String).join()).not.toContain(SECRET)
+  })
 })
 
 describe('per-person keys', () => {

@@ -317,4 +317,9 @@ it('whatever only a record names makes it a bad record, but a wrong login drops 
     })
     expect(result).toMatchObject({ kind: 'lookup-failed', error: { status } })
   }
+  const decodeNext = () =>
+    decoder.decode(namedSchema(framed(forbidden + 1), null)!, { topic: 'orders', part: 'value', read: decodeValue })
+  await decodeNext()
+  await register('eve', record('first', 'second'))
+  expect(await decodeNext(), 'an id that was refused before its registration').toMatchObject({ kind: 'decoded' })
 })

@@ -1,8 +1,8 @@
 import { type RegistryConnection, type RuleDeadLetter, readFailureCause } from '@ottla/base'
 import { SchemaError } from '../format.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
-import { hasSecrets, isEncryption, type Rule, RuleError } from './rule-set.ts'
-import { HIDDEN } from './secrets.ts'
+import { isEncryption, type Rule, RuleError } from './rule-set.ts'
+import { HIDDEN, isSensitive } from './secrets.ts'
 
 export interface RuleContext {
   readonly topic: string
@@ -98,7 +98,7 @@ export function ruleErrorOf(rule: Rule, failure: Error | null, known: KnownSchem
   if (failure instanceof RuleError) return failure
   if (failure === null)
     return new RuleError('RULE_FAILED', rule.name, `refuses the record, because its onSuccess is ${rule.onSuccess}`)
-  if (!(failure instanceof SchemaError) && hasSecrets(known.ruleSet))
+  if (!(failure instanceof SchemaError) && isSensitive(known))
     return new RuleError('RULE_FAILED', rule.name, `has failed. ${HIDDEN}`)
   const status = failure instanceof SchemaError && failure.status !== 404 ? failure.status : null
   const code = failure instanceof SchemaError && failure.code === 'NO_KEY' ? 'NO_KEY' : 'RULE_FAILED'

@@ -1,6 +1,7 @@
 /** The rules of the types CEL and CEL_FIELD. The library is large, so this file is loaded only when it is needed. */
 import { type CelInput, type CelValue, celEnv, isCelError, parse, plan } from '@bufbuild/cel'
 import { strings } from '@bufbuild/cel/ext'
+import { SchemaError } from '../format.ts'
 import { matches } from '../json/pattern.ts'
 import { spend } from '../work.ts'
 import { addBudget, BUDGET_FUNCTIONS, metered } from './cel-budget.ts'
@@ -59,7 +60,7 @@ function splitGuard({ name, expr }: Rule): [guard: string, body: string] {
 }
 
 function requireBoolean(result: CelValue): boolean {
-  if (typeof result !== 'boolean') throw new TypeError('its result is not a boolean')
+  if (typeof result !== 'boolean') throw new SchemaError('RULE_FAILED', 'its result is not a boolean')
   return result
 }
 

@@ -83,10 +83,18 @@ export class Contracts {
     return whenReady<void>(load) ?? undefined
   }
 
+  /** Loads what `read` needs for this schema, except keys. Never rejects, because `read` reports the same failure. */
+  async prepareRead(known: KnownSchema, context: RuleContext): Promise<void> {
+    if (readRulesOf(known).length === 0) return
+    const load = async (): Promise<unknown> =>
+      await whenReady(() => this.#isVersionOf(subjectOf(context), known) && this.#stepsOf(known, 'READ'))
+    await load().catch(() => {})
+  }
+
   /** A record can name any schema, including one whose rules the owner of another topic has written. */
   #read(stored: Framed, context: RuleContext): Buffer | Promise<Buffer> {
     const { known, data } = stored
-    const rules = enabledRules(known.ruleSet, 'domainRules', 'encodingRules').filter(({ mode }) => mode !== 'WRITE')
+    const rules = readRulesOf(known)
     if (rules.length === 0) return data
     const { isInternal = false, skipsRules = false, keepsCiphertext = false } = context
     const subject = subjectOf(context)
@@ -161,6 +169,10 @@ export class Contracts {
       return actions.fail(redactError(error, known))
     }
   }
+}
+
+function readRulesOf({ ruleSet }: KnownSchema): ReturnType<typeof enabledRules> {
+  return enabledRules(ruleSet, 'domainRules', 'encodingRules').filter(({ mode }) => mode !== 'WRITE')
 }
 
 function encryptedPayload(rule: string): RuleError {

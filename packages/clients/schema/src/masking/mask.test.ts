@@ -113,16 +113,18 @@ it('a registry failure keeps existing masks and hides topics with unknown tags',
   expect([await shown('users'), await shown('others')]).toEqual([{ email: MASKED }, MASKED])
 })
 
-it('applies a later tag of a referenced subject although an unrelated tagged field has the same name', () => {
-  const home = { properties: { street: { type: 'string' } } }
-  const tagged = { properties: { street: PII } }
-  const user = { properties: { home: { $ref: 'Home' }, work: tagged } }
-  const schema = formats['JSON']!.parse(JSON.stringify(user), [{ name: 'Home', schema: JSON.stringify(home) }])
-  const writer = { schemaType: 'JSON', schema }
-  const mask = new Mask([writer], [known('JSON', home), known('JSON', tagged)])
-  const value = (street: string): object => ({ home: { street }, work: { street } })
-  expect(mask.apply(value('a'), { known: writer })).toEqual(value(MASKED))
-})
+it.each([{ properties: { street: { type: 'string' } } }, {}])(
+  'applies a later tag of the referenced schema %j although an unrelated tagged field has the same name',
+  (home) => {
+    const tagged = { properties: { street: PII } }
+    const user = { properties: { home: { $ref: 'Home' }, work: tagged } }
+    const schema = formats['JSON']!.parse(JSON.stringify(user), [{ name: 'Home', schema: JSON.stringify(home) }])
+    const writer = { schemaType: 'JSON', schema }
+    const mask = new Mask([writer], [known('JSON', home), known('JSON', tagged)])
+    const value = (street: string): object => ({ home: { street }, work: { street } })
+    expect(mask.apply(value('a'), { known: writer })).toEqual(value(MASKED))
+  },
+)
 
 it('masks an undeclared property whose pattern is the only tag, also in an object without a prototype', () => {
   const writer = known('JSON', { type: 'object' }, '**.email')

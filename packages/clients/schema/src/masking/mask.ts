@@ -107,14 +107,13 @@ const tagEntriesOf = (known: KnownSchema): TagEntry[] =>
 /** In JSON, the names of a referenced schema begin at its own root, which can be anywhere in the value. */
 function referredTags(versions: readonly KnownSchema[], referred: readonly KnownSchema[]): TagEntry[] {
   const exact = referred.length === 0 ? [] : [...new Set(versions.flatMap(tagEntriesOf).map(([name]) => name))]
-  const fields = referred.flatMap((known) => allFields({ ...known, metadata: {} }))
-  const untagged = new Set(fields.filter(({ tags }) => tags.length === 0).map(({ fullName }) => fullName))
+  const taggedNames = referred.map((known) => new Set(tagEntriesOf({ ...known, metadata: {} }).map(([name]) => name)))
   return referred.flatMap((known) => {
     if (known.schemaType !== 'JSON') return [...patternsOf(known), ...tagEntriesOf(known)]
-    // Tags in the referenced version itself are already resolved to exact paths. If any version lacks the tag, it
-    // may be the referenced one, and the exact path may belong to an unrelated field.
+    // Tags in the referenced version itself are already resolved to exact paths. If any version lacks the tag or
+    // the property, it may be the referenced one, and the exact path may belong to an unrelated field.
     const inline = tagEntriesOf({ ...known, metadata: {} }).filter(
-      ([name]) => untagged.has(name) || !exact.some((one) => one.endsWith(name.slice(1))),
+      ([name]) => taggedNames.some((names) => !names.has(name)) || !exact.some((one) => one.endsWith(name.slice(1))),
     )
     return [...patternsOf(known), ...inline].map(([name, tags]): TagEntry => [name.replace(/^[$*]\./, '**.'), tags])
   })

@@ -66,13 +66,25 @@ export class RecordDecoder {
 
   /** Never rejects. `readFailureCause` tells whether a failure is the record's fault. */
   async decode<T>(payload: SchemaPayload, options: DecodeOptions<T>): Promise<DecodeResult<T>> {
-    const known = await this.lookup(payload)
-    if (!(known instanceof SchemaError))
-      return await throttleRules(known, () => this.decodeWith(known, payload, options))
-    const result = await this.decodeWith(known, payload, options)
-    if (result.kind !== 'lookup-failed') return result
-    const error = await this.#registry.lookupFailure(known, payload.frame.schema, subjectOf(options))
-    return error instanceof SchemaError ? await this.decodeWith(error, payload, options) : result
+    let known = await this.lookup(payload)
+    if (known instanceof SchemaError && known.status === 403) {
+      const result = await this.decodeWith(known, payload, options)
+      if (result.kind === 'plain') return result
+      known = await this.#attributeRefusal(known, payload, subjectOf(options))
+    }
+    const decode = (): DecodeResult<T> | Promise<DecodeResult<T>> => this.decodeWith(known, payload, options)
+    if (known instanceof SchemaError) return await decode()
+    // Otherwise all records that wait for the same lookup would pass the throttle together.
+    if (known.ruleSet !== undefined) await this.#registry.contracts.prepareRead(known, options)
+    return await throttleRules(known, decode)
+  }
+
+  async #attributeRefusal(refusal: SchemaError, payload: SchemaPayload, subject: string): Promise<Lookup['result']> {
+    const error = await this.#registry.lookupFailure(refusal, payload.frame.schema, subject)
+    if (error !== refusal) return error instanceof SchemaError ? error : refusal
+    // The subject has the schema, so the refusal may date from before its registration.
+    this.#failures.delete(failureKey(payload))
+    return await this.lookup(payload)
   }
 
   /** Takes the result of a lookup. It is synchronous with `skipsRules`. */

@@ -3,7 +3,7 @@
 import { connectRegistry, LruCache, type RegistryConnection } from '@ottla/base'
 import { writeRuleNames } from '../contract/check.ts'
 import { Contracts } from '../contract/contracts.ts'
-import { hasInlineRules } from '../contract/inline.ts'
+import { hasInlineRules, hasTags } from '../contract/inline.ts'
 import type { Metadata, RuleSet } from '../contract/rule-set.ts'
 import { type Schema, SchemaError } from '../format.ts'
 import { formats } from '../formats.ts'
@@ -37,6 +37,7 @@ export interface KnownSchema {
   readonly references?: readonly Reference[] | undefined
   readonly metadata?: Metadata | undefined
   readonly ruleSet?: RuleSet | undefined
+  readonly hasReferencedTags?: boolean
   /** Write rules that would never run, because they are defined in a reference or inline in the schema. */
   readonly foreignRules?: readonly string[]
 }
@@ -215,7 +216,16 @@ export class RegistryClient {
       const named = Array.from(referenced, ([name, one]) => ({ name, schema: one.schema }))
       const metadata = stored.metadata ?? undefined
       const ruleSet = stored.ruleSet ?? undefined
-      return { schemaType, schema: format.parse(schema, named, true), references, metadata, ruleSet, foreignRules }
+      const hasReferencedTags = [...referenced.values()].some((one) => hasTags(one.schema, one.metadata))
+      return {
+        schemaType,
+        schema: format.parse(schema, named, true),
+        references,
+        metadata,
+        ruleSet,
+        foreignRules,
+        hasReferencedTags,
+      }
     })
   }
 

@@ -10,7 +10,7 @@ import { type KnownSchema, RegistryClient } from './registry-client.ts'
 export interface SchemaSource {
   /** null in memory, where schemas have no rules. */
   readonly contracts: Contracts | null
-  /** The rules of a subject, for a writer that may not have an id yet. */
+  /** The rules and tags of a subject, for a writer that may not have an id yet. */
   rulesOf(subject: string, own: KnownSchema): SubjectRules | Promise<SubjectRules>
   /** null if a reader with the schema `own` needs no migration for the records of `writer`. */
   migration(subject: string, writer: KnownSchema, own: KnownSchema): Migration | null | Promise<Migration | null>
@@ -22,7 +22,7 @@ export interface SchemaSource {
   loadVersions(subject: string): Promise<void> | undefined
 }
 
-type SubjectRules = Pick<KnownSchema, 'ruleSet'>
+type SubjectRules = Partial<KnownSchema>
 
 const sources = new WeakMap<RegistryConnection, SchemaSource>()
 
@@ -56,7 +56,10 @@ class RegistrySource implements SchemaSource {
 
   rulesOf(subject: string, own: KnownSchema): SubjectRules | Promise<SubjectRules> {
     return (
-      this.#ids.get(own)?.get(subject)?.known ?? this.#client.latestContract(subject).then((latest) => latest ?? {})
+      this.#ids.get(own)?.get(subject)?.known ??
+      this.#client
+        .latestVersion(subject)
+        .then((latest) => ({ ...own, metadata: latest?.metadata, ruleSet: latest?.ruleSet }))
     )
   }
 

@@ -1,9 +1,15 @@
 /** Format-independent serde logic: registry access, subject naming and schema id framing. */
 
-import { connectRegistry, type OptionRules, option, type RegistryConnection } from '@ottla/base'
+import {
+  connectRegistry,
+  type EncryptionObserver,
+  type OptionRules,
+  option,
+  type RegistryConnection,
+} from '@ottla/base'
 import type { RuleContext } from '../contract/actions.ts'
-import { enabledRules, RuleError } from '../contract/rule-set.ts'
-import { redactError } from '../contract/secrets.ts'
+import { enabledRules, hasSecrets, RuleError } from '../contract/rule-set.ts'
+import { encryptedFields, isSensitive, redactError } from '../contract/secrets.ts'
 import type { WriterVersion } from '../contract/writer-version.ts'
 import { SchemaError } from '../format.ts'
 import type { ProtobufSchema } from '../protobuf/protobuf.ts'
@@ -42,6 +48,8 @@ export interface Context {
   readonly part: 'key' | 'value'
   readonly registry?: RegistryConnection | undefined
   readonly isInternal?: boolean
+  /** @internal */
+  readonly encryption?: EncryptionObserver | undefined
   readonly headers?: Headers
   readonly addHeader?: (name: string, value: Buffer) => void
 }
@@ -184,7 +192,8 @@ const hasRules = ({ ruleSet, foreignRules }: KnownSchema): boolean =>
   ruleSet !== undefined || (foreignRules?.length ?? 0) > 0
 
 function withRules(data: Buffer, { known }: WriterVersion, binding: SerdeBinding): Buffer | Promise<Buffer> {
-  const { source, format } = binding
+  const { source, format, context } = binding
+  if (hasSecrets(known.ruleSet)) context.encryption?.encrypted(context, encryptedFields(known))
   const message = format.indexes && messageAt(known.schema as ProtobufSchema, format.indexes)
   return source.contracts!.write({ known, message, data }, ruleContext(binding))
 }
@@ -194,7 +203,7 @@ function read(stored: Framed, binding: SerdeBinding): unknown {
   const { source, subject, format, context } = binding
   const { known } = stored
   const migration = context.isInternal === true ? null : source.migration(subject, known, format)
-  if (migration === null && known.ruleSet === undefined) return format.decode(stored)
+  if (migration === null && known.ruleSet === undefined && !isSensitive(known)) return format.decode(stored)
   const decode = (plain: Framed): unknown =>
     orElse(
       () => format.decode(plain),
@@ -202,12 +211,16 @@ function read(stored: Framed, binding: SerdeBinding): unknown {
         throw redactError(error, known)
       },
     )
+  if (migration === null && known.ruleSet === undefined) return decode(stored)
   const rules = ruleContext(binding)
   const message = format.indexes && messageAt(format.schema as ProtobufSchema, format.indexes)
   return andThen(migration, (migrate) =>
-    andThen(source.contracts!.read(stored, rules), (plain) =>
-      migrate === null ? decode(plain) : migrate(plain, { known: format, message }, rules).then(decode),
-    ),
+    andThen(source.contracts!.read(stored, rules), (plain) => {
+      // Unchanged data means that no rule has run, as for a schema of another subject.
+      if (plain.data !== stored.data && hasSecrets(known.ruleSet))
+        context.encryption?.decrypted(context, encryptedFields(known))
+      return migrate === null ? decode(plain) : migrate(plain, { known: format, message }, rules).then(decode)
+    }),
   )
 }
 

@@ -7,10 +7,13 @@ import type { InputRecord, Origin, OutputRecord, StreamRecord } from '../record.
 import { encodeMaybeAsync, SessionWindowedSerde, toBuffer, WindowedSerde } from '../serdes.ts'
 import type { SinkNode, SourceNode } from '../topology/topology.ts'
 import { isPromise, markHandled } from './ordered-calls.ts'
+import type { PlaintextGuard } from './plaintext-guard.ts'
 import type { ProcessorContext, Step } from './processor.ts'
 
 /** What serdes know about a topic. */
-export type TopicContext = Pick<SerdeContext, 'topic' | 'registry' | 'isInternal'>
+export type TopicContext = Pick<SerdeContext, 'topic' | 'registry' | 'isInternal'> & {
+  readonly encryption: PlaintextGuard
+}
 
 export function originOf(input: InputRecord): Origin {
   return { topic: input.topic, partition: input.partition, offset: input.offset, record: input }
@@ -19,7 +22,7 @@ export function originOf(input: InputRecord): Origin {
 /** Returns the topic's record deserializer, which also applies the source's timestamp extractor. */
 export function reader(
   node: SourceNode,
-  { topic, registry }: TopicContext,
+  { topic, registry, encryption }: TopicContext,
 ): (input: InputRecord, origin: Origin) => Awaitable<StreamRecord> {
   const { timestampExtractor } = node
   const finish = (key: unknown, value: unknown, { timestamp, headers }: InputRecord, origin: Origin): StreamRecord => {
@@ -34,8 +37,10 @@ export function reader(
   }
   return (input, origin) => {
     const { headers } = input
-    const key = input.key && markHandled(node.key.deserialize(input.key, { topic, part: 'key', registry, headers }))
-    const value = input.value && node.value.deserialize(input.value, { topic, part: 'value', registry, headers })
+    const key =
+      input.key && markHandled(node.key.deserialize(input.key, { topic, part: 'key', registry, headers, encryption }))
+    const value =
+      input.value && node.value.deserialize(input.value, { topic, part: 'value', registry, headers, encryption })
     if (!isPromise(key) && !isPromise(value)) return finish(key, value, input, origin)
     return Promise.all([key, value]).then((both) => finish(...both, input, origin))
   }
@@ -111,16 +116,29 @@ export function sinkStep(node: SinkNode, context: ProcessorContext, output: Sink
   }
   const write = (record: StreamRecord): Awaitable<OutputRecord[]> => {
     const topic = typeof output.topic === 'string' ? output.topic : chosenTopic(output.topic, record)
-    const { registry, isInternal = false } = output.topicContextOf(topic)
+    const { registry, isInternal = false, encryption } = output.topicContextOf(topic)
     let sent = record
     const addHeader: SerdeContext['addHeader'] = (name, one) => {
       sent = { ...sent, headers: { ...sent.headers, [name]: toBuffer(one) } }
     }
     const key = markHandled(
-      encodeMaybeAsync(node.key, record.key, { topic, part: 'key', registry, isInternal, addHeader }),
+      encodeMaybeAsync(node.key, record.key, { topic, part: 'key', registry, isInternal, addHeader, encryption }),
     )
-    const value = encodeMaybeAsync(node.value, record.value, { topic, part: 'value', registry, isInternal, addHeader })
-    return after(bothOf(key, value), (both) => toOutputRecords(sent, topic, ...both))
+    const value = encodeMaybeAsync(node.value, record.value, {
+      topic,
+      part: 'value',
+      registry,
+      isInternal,
+      addHeader,
+      encryption,
+    })
+    return after(bothOf(key, value), (both) => {
+      if (isInternal) {
+        encryption.check({ topic, part: 'key' }, record.key)
+        encryption.check({ topic, part: 'value' }, record.value)
+      }
+      return toOutputRecords(sent, topic, ...both)
+    })
   }
   const sendAll = (records: readonly OutputRecord[]): void => {
     for (const record of records) send(record)

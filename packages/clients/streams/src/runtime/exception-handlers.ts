@@ -1,6 +1,6 @@
 import { type OptionRules, option } from '@ottla/base'
 import type { RecordHeaders } from '@ottla/client'
-import type { ProcessingError } from '../errors.ts'
+import { ProcessingError } from '../errors.ts'
 import type { Origin, OutputRecord } from '../record.ts'
 import type { TopologyNode } from '../topology/topology.ts'
 
@@ -26,6 +26,11 @@ export interface ExceptionHandlers {
    * the headers.
    */
   readonly errorsDeadLetterQueueTopicName?: string | undefined
+  /**
+   * Subjects of internal topics, such as `app-by-city-repartition-key`, that may be written unencrypted although their
+   * input has encrypted fields. For any other such topic, the application stops with PLAINTEXT_STATE.
+   */
+  readonly allowPlaintext?: readonly string[] | undefined
 }
 
 const HANDLER = option.anyOf(option.oneOf('fail', 'continue'), option.function)
@@ -35,6 +40,7 @@ export const HANDLER_OPTIONS: OptionRules<ExceptionHandlers> = {
   processingExceptionHandler: HANDLER,
   productionExceptionHandler: HANDLER,
   errorsDeadLetterQueueTopicName: option.string,
+  allowPlaintext: option.arrayOf(option.string),
 }
 
 const HANDLER_BY_NODE_TYPE = {
@@ -46,6 +52,13 @@ const HANDLER_BY_NODE_TYPE = {
 export function canContinue(handlers: ExceptionHandlers, type: TopologyNode['type'], error: ProcessingError): boolean {
   const handler = handlers[HANDLER_BY_NODE_TYPE[type]] ?? 'fail'
   return (typeof handler === 'function' ? handler(error) : handler) === 'continue'
+}
+
+/** For logs and dead letters of a task that has decrypted data, which any error could quote. */
+export function withoutDetails({ step, origin, cause }: ProcessingError): ProcessingError {
+  const hidden = new Error('the details are hidden, because the input has encrypted data')
+  if (cause instanceof Error) hidden.name = cause.name
+  return new ProcessingError(step, origin, hidden)
 }
 
 /** Returns the input record for the dead letter topic. The headers match Java's (KIP-1034). */

@@ -24,6 +24,7 @@ export class GlobalStore {
     const send = (): void => {}
     this.#task = new Task({
       ...options,
+      isGlobal: true,
       storeRegistry: GLOBAL_STORE_REGISTRY,
       nodes,
       partition: 0,

@@ -2,7 +2,7 @@ import type { Clock, Logger, RegistryConnection } from '@ottla/base'
 import type { Spans } from '@ottla/client/internal'
 import type { StateTable } from '@ottla/streams-state'
 import type { Awaitable } from '../dsl/stream-steps.ts'
-import { isRegistryFailure, ProcessingError } from '../errors.ts'
+import { isFatal, ProcessingError } from '../errors.ts'
 import {
   type InputRecord,
   NO_HEADERS,
@@ -18,9 +18,10 @@ import { MeasuredTable, MemoryTable } from '../state/table.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
 import { matches, type SinkNode, type SourceNode, type Topology, type TopologyNode } from '../topology/topology.ts'
 import { originOf, reader, sinkStep, sourceStep, type TopicContext } from './edges.ts'
-import { canContinue, deadLetter, type ExceptionHandlers } from './exception-handlers.ts'
+import { canContinue, deadLetter, type ExceptionHandlers, withoutDetails } from './exception-handlers.ts'
 import { OffsetMetadata } from './offset-metadata.ts'
 import { type CallOwner, isPromise, OrderedCalls } from './ordered-calls.ts'
+import { PlaintextGuard } from './plaintext-guard.ts'
 import type { ProcessorContext, Step } from './processor.ts'
 import { Punctuations } from './punctuations.ts'
 import { TaskSpans } from './task-spans.ts'
@@ -38,6 +39,8 @@ export interface TaskOptions {
   /** The stores of global tables. All tasks share them. */
   readonly globalStores: ReadonlyMap<string, StateStore>
   readonly registry?: RegistryConnection | undefined
+  /** True for the task of a global store, which is in memory and has no changelog. */
+  readonly isGlobal?: boolean
   /** For the serdes of stores. Default: `registry`. */
   readonly storeRegistry?: RegistryConnection
   readonly logger: Logger
@@ -86,6 +89,9 @@ interface Source {
   readonly read: ReturnType<typeof reader> | undefined
 }
 
+/** The guard of the task that fills each global store. */
+const globalGuards = new WeakMap<StateStore, PlaintextGuard>()
+
 /** Processes one partition of one sub-topology. */
 export class Task {
   readonly partition: number
@@ -97,6 +103,7 @@ export class Task {
   /** The caller must prepare these codecs before the task starts. */
   readonly codecs: Codecs
   readonly #options: TaskOptions
+  readonly #guard: PlaintextGuard
   readonly #internalTopics: ReadonlySet<string>
   readonly #steps = new Map<string, Step>()
   readonly #sources = new Map<string, Source>()
@@ -119,6 +126,7 @@ export class Task {
   constructor(options: TaskOptions) {
     this.#options = options
     this.partition = options.partition
+    this.#guard = new PlaintextGuard(options.isGlobal === true ? 'all' : (options.handlers.allowPlaintext ?? []))
     this.codecs = new Codecs(options.storeRegistry ?? options.registry)
     const { applicationId, topology } = options
     this.#internalTopics = new Set(
@@ -127,6 +135,7 @@ export class Task {
     this.#counts = options.counts ?? new Map<string, StepCounts>()
     for (const node of options.nodes)
       if (node.type === 'processor') for (const name of node.stores) this.#openStore(name)
+    if (options.isGlobal === true) for (const store of this.stores.values()) globalGuards.set(store, this.#guard)
     // Build in reverse, because each step refers to its children.
     for (const node of options.nodes.toReversed()) this.#addStep(node)
     if (!options.defersStart) this.start()
@@ -254,7 +263,7 @@ export class Task {
     const isCached = builder.isCached === true && budget !== undefined && budget.maxBytes > 0
     const cache = isCached ? new StoreCache(budget, log, () => this.isFull) : undefined
     if (cache !== undefined) this.#caches.push(cache)
-    this.stores.set(name, builder.create(this.codecs.of(topic), log, table ?? inMemory(), cache))
+    this.stores.set(name, builder.create(this.codecs.of(topic, this.#guard), log, table ?? inMemory(), cache))
   }
 
   #addStep(node: TopologyNode): void {
@@ -277,7 +286,12 @@ export class Task {
   }
 
   #topicContextOf(topic: string): TopicContext {
-    return { topic, registry: this.#options.registry, isInternal: this.#internalTopics.has(topic) }
+    return {
+      topic,
+      registry: this.#options.registry,
+      isInternal: this.#internalTopics.has(topic),
+      encryption: this.#guard,
+    }
   }
 
   #countsOf({ name }: TopologyNode): StepCounts {
@@ -315,8 +329,7 @@ export class Task {
         this.#spans === null
           ? calls.call(record, run, use)
           : calls.call(record, ...this.#spans.call(record.origin, run, use)),
-      store: <S extends StateStore>(name: string) =>
-        (this.stores.get(name) ?? this.#options.globalStores.get(name)) as S,
+      store: <S extends StateStore>(name: string) => (this.stores.get(name) ?? this.#globalStore(name)) as S,
       codecOf: (topic) => this.codecs.of(topicName(this.#options.applicationId, this.#options.topology, topic)),
       onStart: (run) => void this.#startCallbacks.push(run),
       schedule: (type, intervalMs, run) => {
@@ -332,6 +345,13 @@ export class Task {
       limitPending: (limit) => void this.#pendingLimits.push(limit),
       drop: ({ origin }, reason) => this.#drop(node, origin, reason),
     }
+  }
+
+  #globalStore(name: string): StateStore | undefined {
+    const store = this.#options.globalStores.get(name)
+    const guard = store && globalGuards.get(store)
+    if (guard !== undefined) this.#guard.include(guard)
+    return store
   }
 
   #ownerOf(node: TopologyNode): CallOwner {
@@ -362,13 +382,14 @@ export class Task {
     // A downstream step's handler has already decided to fail.
     if (cause instanceof ProcessingError) throw cause
     const { handlers, send } = this.#options
-    this.#spans?.fail(origin, cause)
     const error = new ProcessingError(node.name, origin, cause)
-    if (isRegistryFailure(cause) || !canContinue(handlers, node.type, error)) throw error
-    this.#drop(node, origin, error.message)
+    const reported = this.#guard.hasDecrypted ? withoutDetails(error) : error
+    this.#spans?.fail(origin, reported.cause)
+    if (isFatal(cause) || !canContinue(handlers, node.type, error)) throw error
+    this.#drop(node, origin, reported.message)
     const topic = handlers.errorsDeadLetterQueueTopicName
     if (topic === undefined) return
-    const letter = deadLetter(topic, origin, error)
+    const letter = deadLetter(topic, origin, reported)
     send(this.#spans?.adopt(letter, origin) ?? letter)
   }
 

@@ -2,6 +2,7 @@ import type { RegistryConnection } from '@ottla/base'
 import type { Serde, SerdeContext } from '@ottla/client'
 import { isRegistryFailure, StreamsError } from '../errors.ts'
 import { isPromise, markHandled } from '../runtime/ordered-calls.ts'
+import type { PlaintextGuard } from '../runtime/plaintext-guard.ts'
 import { decode, encode, type KeyValueSerdes, toBuffer } from '../serdes.ts'
 import type { Serialized, Stored, ValueAndTimestamp } from './store.ts'
 
@@ -16,9 +17,9 @@ export class Codecs {
   }
 
   /** A subject has one schema, so other data in the same topic needs a `suffix`, which only changes the subject. */
-  of(topic: string): CodecOf {
+  of(topic: string, guard?: PlaintextGuard): CodecOf {
     return (serdes, suffix = '') => {
-      const codec = new StoreCodec(serdes, topic + suffix, this.#registry)
+      const codec = new StoreCodec(serdes, topic + suffix, this.#registry, guard)
       if (codec.needsRegistry)
         this.#byTopic.set(topic, [...(this.#byTopic.get(topic) ?? []), codec as StoreCodec<unknown, unknown>])
       return codec
@@ -52,14 +53,21 @@ export type CodecOf = <K, V>(serdes: KeyValueSerdes<K, V>, suffix?: string) => S
 export class StoreCodec<K, V> {
   readonly #keyContext: SerdeContext
   readonly #valueContext: SerdeContext
+  readonly #guard: PlaintextGuard | undefined
   readonly #key: Serde<K>
   readonly #value: Serde<V>
 
-  constructor({ key, value }: KeyValueSerdes<K, V>, topic: string, registry: RegistryConnection | undefined) {
+  constructor(
+    { key, value }: KeyValueSerdes<K, V>,
+    topic: string,
+    registry: RegistryConnection | undefined,
+    guard?: PlaintextGuard,
+  ) {
+    this.#guard = guard
     this.#key = key
     this.#value = value
-    this.#keyContext = { topic, part: 'key', registry, isInternal: true }
-    this.#valueContext = { topic, part: 'value', registry, isInternal: true }
+    this.#keyContext = { topic, part: 'key', registry, isInternal: true, encryption: guard }
+    this.#valueContext = { topic, part: 'value', registry, isInternal: true, encryption: guard }
   }
 
   /** True if a serde must be prepared before it can run synchronously. */
@@ -81,7 +89,9 @@ export class StoreCodec<K, V> {
   }
 
   encodeKey(key: K): Buffer {
-    return encode(this.#key, key, this.#keyContext)!
+    const bytes = encode(this.#key, key, this.#keyContext)!
+    this.#guard?.checkStoreKey(this.#keyContext, key)
+    return bytes
   }
 
   decodeKey(bytes: Buffer): K {
@@ -91,6 +101,7 @@ export class StoreCodec<K, V> {
   /** Encodes a key as a table id. */
   idOf(key: K): string {
     const encoded = key === null || key === undefined ? null : this.#key.serialize(key, this.#keyContext)
+    if (!isPromise(encoded)) this.#guard?.checkStoreKey(this.#keyContext, key)
     // An ASCII string is already its own latin1 encoding, which saves two copies per store access.
     if (typeof encoded === 'string' && Buffer.byteLength(encoded) === encoded.length) return encoded
     if (encoded !== null && !isPromise(encoded)) return toBuffer(encoded).toString('latin1')
@@ -118,7 +129,9 @@ export class StoreCodec<K, V> {
   }
 
   encodeValue(value: V | null | undefined): Buffer | null {
-    return encode(this.#value, value, this.#valueContext)
+    const bytes = encode(this.#value, value, this.#valueContext)
+    this.#guard?.check(this.#valueContext, value)
+    return bytes
   }
 
   decodeValue(bytes: Buffer | null): V | null {

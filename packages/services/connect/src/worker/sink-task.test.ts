@@ -1,4 +1,5 @@
-import { Consumer, Kafka, KafkaError } from '@ottla/client'
+import { Consumer, Kafka, KafkaError, topic } from '@ottla/client'
+import { avro } from '@ottla/schema/serdes'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { sinkConnector } from '../connector.ts'
@@ -49,4 +50,49 @@ it('a sink continues after a failed commit, and a repeatedly rejected record yie
   expect(attempts).toBe(3)
   expect(await kafka.admin().offsets.list('dead', 'end')).toMatchObject([{ offset: 1 }])
   expect(worker.host.statuses.get('c', 0)?.state).toBe('RUNNING')
+})
+
+it('the status of a failed sink does not quote a tagged value', async () => {
+  const sink = sinkConnector({
+    class: 'Quoting',
+    version: '1',
+    config: {},
+    open: () => ({
+      write: (records) =>
+        Promise.reject(
+          Object.assign(new Error(`duplicate key ${JSON.stringify(records[0]!.value)}`), { code: '23505' }),
+        ),
+    }),
+  })
+  const broker = await startKafka({
+    topics: ['t'],
+    registry: true,
+    config: { 'group.initial.rebalance.delay.ms': '0' },
+  })
+  const kafka = new Kafka({ brokers: broker.brokers, logger: 'error', registry: broker.registryUrl })
+  const props = {
+    'value.converter': 'io.confluent.connect.avro.AvroConverter',
+    'value.converter.schema.registry.url': broker.registryUrl,
+  }
+  const worker = await Worker.start({ kafka, props, plugins: new Plugins([sink]), address: 'here:8083' })
+  onTestFinished(async () => {
+    await worker.close()
+    await kafka.close()
+    await broker.stop()
+  })
+  const value = avro({
+    type: 'record',
+    name: 'User',
+    fields: [{ name: 'email', type: 'string', 'confluent:tags': ['PII'] }],
+  })
+  await kafka.producer().send(topic('t', { value }), { value: { email: 'ada@example.com' } })
+  await worker.configs.write({
+    type: 'connector',
+    connector: 'c',
+    config: { name: 'c', 'connector.class': 'Quoting', topics: 't' },
+  })
+  await expect.poll(() => worker.host.statuses.get('c', 0)?.state, { timeout: 20_000 }).toBe('FAILED')
+  const status = JSON.stringify(worker.host.statuses.get('c', 0))
+  expect(status).not.toContain('ada@')
+  expect(status).toContain('23505')
 })

@@ -182,7 +182,7 @@ class WorkerSinkTask {
         this.#task.reportRetry(null)
         return
       } catch (error) {
-        if (!(error instanceof RetriableError) || this.#task.signal.aborted) throw error
+        if (!(error instanceof RetriableError) || this.#task.signal.aborted) throw this.#redactSinkError(error)
         this.#task.reportRetry(error.message)
         batch.touch()
         await sleep(
@@ -228,6 +228,20 @@ class WorkerSinkTask {
     return key.hasSecrets === true || value.hasSecrets === true ? withoutSecrets(error) : error
   }
 
+  /** A sink's error becomes the trace in the task's status, and databases quote the rows that they reject. */
+  #redactSinkError(error: unknown): unknown {
+    if (!(error instanceof Error) || error instanceof StageError || error === this.#task.signal.reason) return error
+    return this.#redact(new StageError('TASK_PUT', error)).reason
+  }
+
+  async #flush(sink: SinkTask): Promise<readonly TopicOffset[] | undefined> {
+    try {
+      return (await sink.flush?.()) ?? undefined
+    } catch (error) {
+      throw this.#redactSinkError(error)
+    }
+  }
+
   async #reject(record: SinkRecord, given: StageError): Promise<void> {
     const error = this.#redact(given)
     await InternalSinkRecord.reject(record, async (original) => {
@@ -265,7 +279,7 @@ class WorkerSinkTask {
     // A buffering sink may have offsets to commit even if no new records arrived.
     if (this.#sink === null || (this.#writtenOffsets.size === 0 && this.#sink.flush === undefined)) return
     const written = [...this.#writtenOffsets.values()]
-    const offsets = (await this.#sink.flush?.()) ?? written
+    const offsets = (await this.#flush(this.#sink)) ?? written
     try {
       if (offsets.length > 0) await this.#consumer.commit(offsets)
       this.#writtenOffsets.clear()

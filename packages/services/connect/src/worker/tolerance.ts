@@ -32,12 +32,16 @@ export class StageError extends Error {
   }
 }
 
-/** The message of a transformation or a database may quote a value that was encrypted in the record. */
+/** The message of a transformation or a database may quote a value that was encrypted or tagged in the record. */
 export function withoutSecrets(error: StageError): StageError {
   const { stage, reason, transformation } = error
   const isSafe = reason instanceof ConfigError || reason instanceof RetriableError || reason instanceof RuleFailedError
   if (isSafe) return error
-  const hidden = new DataError('the record has failed. The details are hidden, because it has encrypted data')
+  const { code } = reason as { readonly code?: unknown }
+  const hint = typeof code === 'string' ? ` (${code})` : ''
+  const hidden = new DataError(
+    `the record has failed${hint}. The details are hidden, because it has encrypted or tagged data`,
+  )
   return new StageError(stage, hidden, transformation)
 }
 

@@ -5,8 +5,8 @@ import {
   type Framed,
   formats,
   framed,
-  hasSecrets,
   headerName,
+  isSensitive,
   type KnownSchema,
   type Migration,
   messageAt,
@@ -102,7 +102,7 @@ export class RegistryConverter implements Converter {
     )
     this.#checkType(known)
     const stored = framed(named, known)
-    this.hasSecrets ||= hasSecrets(known.ruleSet)
+    this.hasSecrets ||= isSensitive(known)
     const hasRules = known.ruleSet !== undefined || this.#config['use.latest.version']
     const value = hasRules ? await this.#withFailover((client) => this.#applyRules(client, topic, stored)) : stored
     return this.#toData(value)
@@ -144,7 +144,7 @@ export class RegistryConverter implements Converter {
     const id = await this.#idOf(client, subject, schema)
     const known = await schemaForWriter(client, subject, id)
     this.#checkType(known)
-    this.hasSecrets ||= hasSecrets(known.ruleSet)
+    this.hasSecrets ||= isSensitive(known)
     const { indexes, encode } = this.#format.writer(schema, known)
     const before = prefix({ id }, indexes)
     const message = indexes && messageAt(known.schema as ProtobufSchema, indexes)
