@@ -43,9 +43,17 @@ export async function authorize(
       `This needs the permission ${changes ? 'WRITE' : 'READ'} for the topic of the schemas${own}`,
     )
   }
-  if (found[0]?.mayAlterConfigs === true) return 'any'
-  if (!hasAll) return 'producer'
-  return found[0]?.isMissing === true && topics[0] !== SCHEMAS_TOPIC ? 'off' : 'none'
+  return permissionOf(topics[0], found[0], hasAll)
+}
+
+function permissionOf(
+  topic: string | undefined,
+  rights: TopicRights | undefined,
+  hasAllSubjects: boolean,
+): EnforcementPermission {
+  if (rights?.mayAlterConfigs === true) return 'any'
+  if (!hasAllSubjects) return 'producer'
+  return rights?.isMissing === true && topic !== SCHEMAS_TOPIC ? 'off' : 'none'
 }
 
 function requiredPermission({ changes, method }: Route): [string, (rights: TopicRights) => boolean] {
