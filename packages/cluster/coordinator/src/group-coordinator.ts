@@ -280,16 +280,14 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
 
   /** The caller fills in the authorized operations. */
   async describeConsumerGroups(groupIds: readonly string[]): Promise<DescribedConsumerGroup[]> {
-    return await Promise.all(
-      groupIds.map(async (groupId) => {
-        const result = await this.#hosts.write(this.partitionFor(groupId), (shard) => ({
-          records: [],
-          reply: shard.describeConsumerGroup(groupId),
-        }))
-        if (!('error' in result)) return result.reply
-        return createConsumerGroupDescribeResponseDescribedGroup({ groupId, errorCode: result.error })
-      }),
-    )
+    return await this.#hosts.budget.map(groupIds, async (groupId) => {
+      const result = await this.#hosts.write(this.partitionFor(groupId), (shard) => ({
+        records: [],
+        reply: shard.describeConsumerGroup(groupId),
+      }))
+      if (!('error' in result)) return result.reply
+      return createConsumerGroupDescribeResponseDescribedGroup({ groupId, errorCode: result.error })
+    })
   }
 
   /** A heartbeat of a Kafka Streams application (KIP-1071). */
@@ -303,16 +301,14 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
 
   /** The caller fills in the authorized operations. */
   async describeStreamsGroups(groupIds: readonly string[]): Promise<DescribedStreamsGroup[]> {
-    return await Promise.all(
-      groupIds.map(async (groupId) => {
-        const result = await this.#hosts.write(this.partitionFor(groupId), (shard) => ({
-          records: [],
-          reply: shard.describeStreamsGroup(groupId),
-        }))
-        if (!('error' in result)) return result.reply
-        return createStreamsGroupDescribeResponseDescribedGroup({ groupId, errorCode: result.error })
-      }),
-    )
+    return await this.#hosts.budget.map(groupIds, async (groupId) => {
+      const result = await this.#hosts.write(this.partitionFor(groupId), (shard) => ({
+        records: [],
+        reply: shard.describeStreamsGroup(groupId),
+      }))
+      if (!('error' in result)) return result.reply
+      return createStreamsGroupDescribeResponseDescribedGroup({ groupId, errorCode: result.error })
+    })
   }
 
   async offsetCommit(request: OffsetCommitRequest, context: GroupRequestContext): Promise<OffsetCommitResponse> {
@@ -354,10 +350,8 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
 
   async offsetFetch(request: OffsetFetchRequest, context: GroupRequestContext): Promise<OffsetFetchResponse> {
     const { apiVersion } = context
-    const groups = await Promise.all(
-      fetchGroupsOf(request, apiVersion).map((group) =>
-        fetchFromGroup(group, apiVersion, this.#topics, (known) => this.#readOffsets(known, request.requireStable)),
-      ),
+    const groups = await this.#hosts.budget.map(fetchGroupsOf(request, apiVersion), (group) =>
+      fetchFromGroup(group, apiVersion, this.#topics, (known) => this.#readOffsets(known, request.requireStable)),
     )
     return fetchResponse(groups, apiVersion)
   }
@@ -409,26 +403,22 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
 
   /** The caller fills in the authorized operations. */
   async describeGroups(request: DescribeGroupsRequest, context: GroupRequestContext): Promise<DescribeGroupsResponse> {
-    const groups = await Promise.all(
-      request.groups.map(async (groupId) => {
-        const result = await this.#hosts.write(this.partitionFor(groupId), (shard) => ({
-          records: [],
-          reply: shard.describeGroups([groupId], context.apiVersion),
-        }))
-        if (!('error' in result)) return result.reply
-        return [createDescribeGroupsResponseDescribedGroup({ groupId, errorCode: result.error })]
-      }),
-    )
+    const groups = await this.#hosts.budget.map(request.groups, async (groupId) => {
+      const result = await this.#hosts.write(this.partitionFor(groupId), (shard) => ({
+        records: [],
+        reply: shard.describeGroups([groupId], context.apiVersion),
+      }))
+      if (!('error' in result)) return result.reply
+      return [createDescribeGroupsResponseDescribedGroup({ groupId, errorCode: result.error })]
+    })
     return createDescribeGroupsResponse({ groups: groups.flat() })
   }
 
   async deleteGroups(request: DeleteGroupsRequest): Promise<DeleteGroupsResponse> {
-    const results = await Promise.all(
-      [...new Set(request.groupsNames)].map(async (groupId) => {
-        const errorCode = await this.#deleteGroup(groupId)
-        return createDeleteGroupsResponseDeletableGroupResult({ groupId, errorCode })
-      }),
-    )
+    const results = await this.#hosts.budget.map([...new Set(request.groupsNames)], async (groupId) => {
+      const errorCode = await this.#deleteGroup(groupId)
+      return createDeleteGroupsResponseDeletableGroupResult({ groupId, errorCode })
+    })
     return createDeleteGroupsResponse({ results })
   }
 

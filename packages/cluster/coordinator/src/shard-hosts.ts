@@ -1,5 +1,5 @@
 /** The shards of one coordinator on this broker: one for each partition of its internal topic that the broker leads. */
-import type { Clock, Logger } from '@ottla/base'
+import { type Clock, type Logger, LoopBudget } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import {
   AppendError,
@@ -38,11 +38,14 @@ interface Host<R, S extends Shard<R>> {
 }
 
 export class ShardHosts<R, S extends Shard<R>> {
+  /** Spreads requests with thousands of entries over several turns of the event loop. */
+  readonly budget: LoopBudget
   readonly #options: ShardHostsOptions<R, S>
   readonly #hosts = new Map<number, Host<R, S>>()
 
   constructor(options: ShardHostsOptions<R, S>) {
     this.#options = options
+    this.budget = LoopBudget.of(options.clock)
   }
 
   /** Resolves when the shard serves requests, or when loading it has failed. */

@@ -167,20 +167,16 @@ export class ShareCoordinator implements Coordinator<ShareRecord> {
     ) => Decision<ShareRecord, T | Outcome>,
   ): Promise<Results<{ partition: number } & (T | Outcome)>[]> {
     if (groupId === '') return []
-    return await Promise.all(
-      topics.map(async ({ topicId, partitions }) => ({
-        topicId,
-        partitions: await Promise.all(
-          partitions.map(async (data) => {
-            const { partition } = data
-            const key = { groupId, topicId, partition }
-            const result = await this.#hosts.write(this.partitionFor(shareCoordinatorKey(key)), (shard, now) =>
-              operation(shard, key, data, now),
-            )
-            return { partition, ...('error' in result ? failure(result.error) : result.reply) }
-          }),
-        ),
-      })),
-    )
+    return await this.#hosts.budget.map(topics, async ({ topicId, partitions }) => ({
+      topicId,
+      partitions: await this.#hosts.budget.map(partitions, async (data) => {
+        const { partition } = data
+        const key = { groupId, topicId, partition }
+        const result = await this.#hosts.write(this.partitionFor(shareCoordinatorKey(key)), (shard, now) =>
+          operation(shard, key, data, now),
+        )
+        return { partition, ...('error' in result ? failure(result.error) : result.reply) }
+      }),
+    }))
   }
 }

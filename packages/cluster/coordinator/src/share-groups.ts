@@ -103,13 +103,11 @@ export class ShareGroups {
 
   /** The caller fills in the authorized operations. */
   async describe(groupIds: readonly string[]): Promise<DescribedShareGroup[]> {
-    return await Promise.all(
-      groupIds.map(async (groupId) => {
-        const result = await this.#write(groupId, (shard) => ({ records: [], reply: shard.shares.describe(groupId) }))
-        if (!('error' in result)) return result.reply
-        return createShareGroupDescribeResponseDescribedGroup({ groupId, errorCode: result.error })
-      }),
-    )
+    return await this.#options.hosts.budget.map(groupIds, async (groupId) => {
+      const result = await this.#write(groupId, (shard) => ({ records: [], reply: shard.shares.describe(groupId) }))
+      if (!('error' in result)) return result.reply
+      return createShareGroupDescribeResponseDescribedGroup({ groupId, errorCode: result.error })
+    })
   }
 
   /** If the request has no topics, the response has all partitions that the group reads. */
@@ -121,8 +119,10 @@ export class ShareGroups {
       return createDescribeShareGroupOffsetsResponseGroup({ groupId, ...failure(ErrorCode.INVALID_GROUP_ID) })
     }
     if (topics !== null) {
-      const described = topics.map(({ topicName, partitions }) => this.#describeTopic(groupId, topicName, partitions))
-      return createDescribeShareGroupOffsetsResponseGroup({ groupId, topics: await Promise.all(described) })
+      const described = this.#options.hosts.budget.map(topics, ({ topicName, partitions }) =>
+        this.#describeTopic(groupId, topicName, partitions),
+      )
+      return createDescribeShareGroupOffsetsResponseGroup({ groupId, topics: await described })
     }
     const result = await this.#write(groupId, (shard) => ({
       records: [],
@@ -277,14 +277,12 @@ export class ShareGroups {
     return createDescribeShareGroupOffsetsResponseTopic({
       topicName,
       topicId: topicId ?? ZERO_UUID,
-      partitions: await Promise.all(
-        partitions.map(async (partitionIndex) =>
-          createDescribeShareGroupOffsetsResponsePartition({
-            partitionIndex,
-            startOffset: UNKNOWN,
-            ...(topicId === null ? {} : await this.#describePartition({ groupId, topicId, partition: partitionIndex })),
-          }),
-        ),
+      partitions: await this.#options.hosts.budget.map(partitions, async (partitionIndex) =>
+        createDescribeShareGroupOffsetsResponsePartition({
+          partitionIndex,
+          startOffset: UNKNOWN,
+          ...(topicId === null ? {} : await this.#describePartition({ groupId, topicId, partition: partitionIndex })),
+        }),
       ),
     })
   }

@@ -164,21 +164,19 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
   }
 
   async describe(transactionalIds: readonly string[]): Promise<DescribeTransactionsResponse['transactionStates']> {
-    return await Promise.all(
-      transactionalIds.map(async (transactionalId) => {
-        const refused = (errorCode: number) =>
-          createDescribeTransactionsResponseTransactionState({ transactionalId, errorCode })
-        if (transactionalId === '') return refused(ErrorCode.INVALID_REQUEST)
-        const result = await this.#write(transactionalId, (shard) => ({
-          records: [],
-          reply: shard.transactions.get(transactionalId),
-        }))
-        if ('error' in result) return refused(result.error)
-        return result.reply === undefined
-          ? refused(ErrorCode.TRANSACTIONAL_ID_NOT_FOUND)
-          : describeTransaction(transactionalId, result.reply)
-      }),
-    )
+    return await this.#hosts.budget.map(transactionalIds, async (transactionalId) => {
+      const refused = (errorCode: number) =>
+        createDescribeTransactionsResponseTransactionState({ transactionalId, errorCode })
+      if (transactionalId === '') return refused(ErrorCode.INVALID_REQUEST)
+      const result = await this.#write(transactionalId, (shard) => ({
+        records: [],
+        reply: shard.transactions.get(transactionalId),
+      }))
+      if ('error' in result) return refused(result.error)
+      return result.reply === undefined
+        ? refused(ErrorCode.TRANSACTIONAL_ID_NOT_FOUND)
+        : describeTransaction(transactionalId, result.reply)
+    })
   }
 
   /** The transactional ids of this broker. */

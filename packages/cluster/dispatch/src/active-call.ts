@@ -21,7 +21,7 @@ export interface ListenerContext {
   readonly audit: AuditLog | null
 }
 
-const NO_DENIALS: Denial[] = []
+const NO_DENIALS: readonly Denial[] = []
 
 /** The context of a request received directly, rather than forwarded by another node. */
 export class ActiveCall implements BaseCall {
@@ -38,7 +38,7 @@ export class ActiveCall implements BaseCall {
   readonly #close: (detail: string) => void
   #onSentCallbacks: (() => void)[] | null = null
   #refused = false
-  #denials: Denial[] = NO_DENIALS
+  #denials: Denial[] | null = null
 
   /** `close` closes the connection without a response. Its argument is the reason. */
   constructor(
@@ -62,7 +62,7 @@ export class ActiveCall implements BaseCall {
 
   /** The denied permissions. Empty unless auditing is enabled. */
   get denials(): readonly Denial[] {
-    return this.#denials
+    return this.#denials ?? NO_DENIALS
   }
 
   /** True if the handler closed the connection with `refuse`. Then no response is sent. */
@@ -80,7 +80,10 @@ export class ActiveCall implements BaseCall {
     const allowed = authorizer.authorize(this, operation, kind, names)
     if (audit !== null) {
       const denied = names.filter((name) => !allowed.has(name))
-      if (denied.length > 0) this.#denials = [...this.#denials, { operation, kind, names: denied }]
+      if (denied.length > 0) {
+        this.#denials ??= []
+        this.#denials.push({ operation, kind, names: denied })
+      }
       const api = kind === 'TOPIC' ? audit.accessApi(this.frame.apiKey, operation) : null
       if (api !== null) {
         for (const name of names) if (allowed.has(name)) audit.accessed(api, name, this.principal, this.clientHost)

@@ -3,7 +3,7 @@
  * the dispatcher logs it, counts it as UNKNOWN_SERVER_ERROR, and closes the connection. It sends no response, because
  * the request may be partly executed.
  */
-import type { Clock, Histogram, Logger, Meter, Metrics } from '@ottla/base'
+import { type Clock, type Histogram, KeyedMutex, type Logger, LoopBudget, type Meter, type Metrics } from '@ottla/base'
 import {
   type ConnectionHandler,
   MAX_SMALL_REQUEST_BYTES,
@@ -23,8 +23,10 @@ import {
   writeResponseFrame,
 } from '@ottla/protocol'
 import { ActiveCall, type ListenerContext } from './active-call.ts'
+import { amplificationOf } from './amplification.ts'
 import type { AuditLog } from './audit/audit-log.ts'
-import { auditCall, UNKNOWN_ERROR_RESPONSE } from './audit/call.ts'
+import { auditCall, auditSteps, UNKNOWN_ERROR_RESPONSE } from './audit/call.ts'
+import { senderOf } from './audit/event.ts'
 import { type Authentication, noAuthentication } from './authentication.ts'
 import type { Authorizer } from './authorization.ts'
 import type { ClientEvents } from './client-events.ts'
@@ -72,6 +74,14 @@ interface ApiRoute<Services> {
   readonly totalTimeMs: Histogram
 }
 
+interface DecodedRequest<Services> {
+  readonly route: ApiRoute<Services>
+  readonly frame: Frame
+  readonly reader: Reader
+  readonly clientId: string
+  readonly request: never
+}
+
 type Frame = RequestFrame<ConnectionContext>
 type Connection = ServerConnection<ConnectionContext>
 
@@ -81,10 +91,13 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
   readonly #idleWriters: Writer[] = []
   readonly #routes = new Map<number, ApiRoute<Services>>()
   readonly #listenerContext: ListenerContext
+  readonly #budget: LoopBudget
+  readonly #largeRequests = new KeyedMutex()
 
   constructor(options: DispatcherOptions<Services>) {
     this.#options = options
     const { node, clock, authorizer, events } = options
+    this.#budget = LoopBudget.of(clock)
     const apis = offeredApis(options.handlers, options.listenerKind)
     this.#listenerContext = { node, clock, authorizer, events, apis, audit: options.audit ?? null }
     for (const { apiKey } of apis) this.#routes.set(apiKey, this.#createRoute(apiKey, options.handlers.get(apiKey)!))
@@ -138,40 +151,63 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
       : route.policy
   }
 
-  handle(frame: Frame, connection: Connection): void {
+  handle(frame: Frame): void {
     const route = this.#routes.get(frame.apiKey)!
     route.requests[Math.max(0, Math.min(frame.apiVersion, route.max))]!.mark(1)
-    let request: never
-    let clientId: string
+    if (isLarge(frame)) {
+      frame.own()
+      this.#handleLarge(route, frame).catch((error: unknown) => this.#handleUnexpectedError(route, frame, error, null))
+      return
+    }
+    const decoded = this.#decode(route, frame)
+    if (decoded !== null && this.#admit(decoded)) this.#run(decoded)
+  }
+
+  /**
+   * Each step waits for the budget of the event loop. The requests of one principal start one at a time, so more
+   * connections do not give it more CPU time.
+   */
+  #handleLarge(route: ApiRoute<Services>, frame: Frame): Promise<void> {
+    const { connection } = frame
+    const { principal, clientHost } = connection.context
+    return this.#largeRequests.runExclusive(senderOf({ principal, host: clientHost }), async () => {
+      if (connection.closed) return frame.respond(null)
+      const decoded = await this.#budget.schedule(() => this.#decode(route, frame))
+      if (decoded === null) return
+      this.#budget.spend(decoded.reader.elementCount * BUDGET_BYTES_PER_ELEMENT)
+      if (!(await this.#budget.schedule(() => this.#admit(decoded)))) return
+      await this.#budget.schedule(() => (connection.closed ? frame.respond(null) : this.#run(decoded)))
+    })
+  }
+
+  /** Returns null if it has already responded. */
+  #decode(route: ApiRoute<Services>, frame: Frame): DecodedRequest<Services> | null {
     try {
       const reader = Reader.ofRequest(frame.bytes, MANY_PARTITION_APIS.has(frame.apiKey))
-      clientId = readRequestHeader(reader).clientId ?? ''
+      const clientId = readRequestHeader(reader).clientId ?? ''
+      if (frame.apiVersion >= route.min && frame.apiVersion <= route.max)
+        return { route, frame, reader, clientId, request: route.handler.request.read(reader, frame.apiVersion) }
       // This can only be ApiVersions, because `policy` rejects unknown versions of other APIs. The server cannot read
       // the body of an unknown version.
-      if (frame.apiVersion < route.min || frame.apiVersion > route.max) {
-        this.#respond(route, frame, 0, unsupportedApiVersions(this.#listenerContext.apis), null)
-        return
-      }
-      request = route.handler.request.read(reader, frame.apiVersion)
+      this.#respond(route, frame, 0, unsupportedApiVersions(this.#listenerContext.apis), null)
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error
-      this.#close(frame, connection, 'protocol', `${route.name} v${frame.apiVersion}: ${error.message}`)
-      return
+      this.#close(frame, 'protocol', `${route.name} v${frame.apiVersion}: ${error.message}`)
     }
+    return null
+  }
+
+  /** Returns false if it has closed the connection. */
+  #admit({ route, frame, reader, clientId, request }: DecodedRequest<Services>): boolean {
     const refusal = this.#options.refusal?.(clientId) ?? null
-    if (refusal !== null) return this.#close(frame, connection, 'shutdown', refusal)
-    this.#reportClient(connection, clientId, frame.apiKey)
-    const names = route.handler.requestedNames?.(request)
-    if (names !== undefined && names.length - new Set(names).size > MAX_DUPLICATE_NAMES) {
-      this.#close(
-        frame,
-        connection,
-        'refused',
-        `${route.name}: the request contains more than ${MAX_DUPLICATE_NAMES} duplicate names`,
-      )
-      return
+    if (refusal !== null) {
+      this.#close(frame, 'shutdown', refusal)
+      return false
     }
-    this.#run(route, request, clientId, frame, connection)
+    if (!frame.connection.closed) this.#reportClient(frame.connection, clientId, frame.apiKey)
+    const amplification = amplificationOf(request, reader, route.handler)
+    if (amplification !== null) this.#close(frame, 'refused', `${route.name}: ${amplification}`)
+    return amplification === null
   }
 
   closed(connection: Connection): void {
@@ -180,23 +216,32 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     if (client !== null) this.#options.events.clientDisconnected?.(client)
   }
 
-  #run(route: ApiRoute<Services>, request: never, clientId: string, frame: Frame, connection: Connection): void {
+  #run({ route, frame, reader, clientId, request }: DecodedRequest<Services>): void {
     const active = new ActiveCall(this.#listenerContext, frame, clientId, (detail) =>
-      this.#close(frame, connection, 'refused', `${route.name}: ${detail}`),
+      this.#close(frame, 'refused', `${route.name}: ${detail}`),
     )
     const call: ActiveCall & Services = Object.assign(active, this.#options.services)
     const { clock, audit } = this.#listenerContext
     const startMs = clock.monotonic()
     let busyMs = 0
-    const finish = (response: object | null): void => {
-      if (audit !== null) auditCall(audit, active, request, response)
+    const respond = (response: object | null): void => {
       if (active.refused) return active.release()
-      this.#throttle(active, request, busyMs, response, connection)
+      this.#throttle(active, request, busyMs, response, frame.connection)
       this.#respond(route, frame, frame.apiVersion, response, active)
     }
     const fail = (error: unknown): void => {
-      this.#handleUnexpectedError(route, frame, connection, error, active)
+      this.#handleUnexpectedError(route, frame, error, active)
       if (audit !== null) auditCall(audit, active, request, UNKNOWN_ERROR_RESPONSE)
+    }
+    const finish = (response: object | null): void => {
+      if (reader.elementCount > LARGE_REQUEST_ELEMENTS) {
+        this.#auditLarge(active, request, response)
+          .then(() => this.#budget.schedule(() => respond(response)))
+          .catch(fail)
+        return
+      }
+      if (audit !== null) auditCall(audit, active, request, response)
+      respond(response)
     }
     try {
       const result = route.handler.handle(request, call)
@@ -206,6 +251,12 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     } catch (error) {
       fail(error)
     }
+  }
+
+  async #auditLarge(call: ActiveCall, request: object, response: object | null): Promise<void> {
+    const { audit } = this.#listenerContext
+    const steps = audit === null ? null : auditSteps(audit, call, request, response)
+    if (steps !== null) await this.#budget.runSteps(steps)
   }
 
   /** Sets the throttle time in the response, and mutes the connection, because not every client honors it. */
@@ -256,18 +307,13 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     return writer
   }
 
-  #close(frame: Frame, connection: Connection, kind: 'protocol' | 'refused' | 'shutdown', detail: string): void {
-    connection.closeInOrder({ kind, detail })
+  #close(frame: Frame, kind: 'protocol' | 'refused' | 'shutdown', detail: string): void {
+    frame.connection.closeInOrder({ kind, detail })
     frame.respond(null)
   }
 
-  #handleUnexpectedError(
-    route: ApiRoute<Services>,
-    frame: Frame,
-    connection: Connection,
-    error: unknown,
-    call: ActiveCall,
-  ): void {
+  #handleUnexpectedError(route: ApiRoute<Services>, frame: Frame, error: unknown, call: ActiveCall | null): void {
+    const { connection } = frame
     route.errors.mark(1)
     this.#options.logger.log('error', 'a request failed with an unexpected error; its connection is closed', {
       api: route.name,
@@ -275,7 +321,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
       client: connection.context.clientHost,
       error,
     })
-    call.release()
+    call?.release()
     connection.close({ kind: 'refused', detail: `${route.name} v${frame.apiVersion} failed; the log says why` })
     if (frame.response === null) frame.respond(null)
   }
@@ -334,8 +380,12 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
 const MAX_THROTTLE_MS = 2 ** 31 - 1
 const MAX_IDLE_WRITERS = 16
 const MAX_IDLE_WRITER_BYTES = 512 * 1024
-/** The maximum number of duplicate names in a request. See `Handler.requestedNames`. */
-const MAX_DUPLICATE_NAMES = 64
+const LARGE_REQUEST_BYTES = 16 * 1024
+/** Clients without fetch sessions list all their partitions in every Fetch. */
+const LARGE_FETCH_BYTES = 256 * 1024
+/** Above this size, auditing a request and encoding its response also wait for the budget. */
+const LARGE_REQUEST_ELEMENTS = 5000
+const BUDGET_BYTES_PER_ELEMENT = 100
 /** APIs whose requests can list all partitions of a broker or consumer. */
 const MANY_PARTITION_APIS: ReadonlySet<number> = new Set([
   ApiKey.Produce,
@@ -355,4 +405,9 @@ const MAX_GROUP_REQUEST_BYTES = 16 * 1024 * 1024
 
 function maxBytesOf(key: number): number {
   return key === ApiKey.JoinGroup || key === ApiKey.SyncGroup ? MAX_GROUP_REQUEST_BYTES : 4 * MAX_SMALL_REQUEST_BYTES
+}
+
+/** The size of Produce says nothing about its cost, and its handler has its own budget for batches. */
+function isLarge({ apiKey, size }: Frame): boolean {
+  return apiKey !== ApiKey.Produce && size > (apiKey === ApiKey.Fetch ? LARGE_FETCH_BYTES : LARGE_REQUEST_BYTES)
 }

@@ -45,6 +45,7 @@ export class SimMachine {
   readonly clock: SimClock
   readonly disk: SimDisk
   readonly host: SimHost
+  readonly network: SimNetwork
   readonly client: SimHost
   readonly random: SimRandom
   /** The logger of nodes that are started from now on. */
@@ -65,6 +66,7 @@ export class SimMachine {
       latency: () => delays.float(),
     })
     const network = new SimNetwork({ clock: this.clock, latency: () => delays.float(), trace: this.trace })
+    this.network = network
     this.host = network.host('kafka')
     this.client = network.host('client')
   }

@@ -7,6 +7,11 @@ const REFILL_THRESHOLD_BYTES = BYTES_PER_TURN / 4
 
 const BYTES_PER_MS = BYTES_PER_TURN / 10
 
+/** The cost of one entry of a request, such as a group to describe. */
+const BYTES_PER_ENTRY = 4096
+/** Shorter lists never wait, so ordinary requests do not queue behind expensive ones. */
+const MAX_UNTHROTTLED_ENTRIES = 64
+
 const budgets = new WeakMap<Clock, LoopBudget>()
 
 /**
@@ -55,6 +60,34 @@ export class LoopBudget {
     } finally {
       this.spend((this.#clock.monotonic() - startMs) * BYTES_PER_MS)
     }
+  }
+
+  /** Runs a step in the next turn that has budget left, and charges its duration. */
+  async schedule<T>(step: () => T): Promise<T> {
+    while (this.isSpent) await this.refilled()
+    return this.timed(step)
+  }
+
+  /** Runs a generator that yields between short steps. */
+  async runSteps(steps: Iterator<unknown>): Promise<void> {
+    do {
+      while (this.isSpent) await this.refilled()
+    } while (this.timed(() => steps.next()).done !== true)
+  }
+
+  /** Like `Promise.all(entries.map(start))`, but spreads the calls for a long list over several turns. */
+  async map<T, R>(entries: readonly T[], start: (entry: T) => R | Promise<R>): Promise<R[]> {
+    const results: (R | Promise<R>)[] = []
+    const mayWait = entries.length > MAX_UNTHROTTLED_ENTRIES
+    for (const entry of entries) {
+      if (mayWait) while (this.isSpent) await this.refilled()
+      if (entries.length > 1) this.spend(BYTES_PER_ENTRY)
+      const result = mayWait ? this.timed(() => start(entry)) : start(entry)
+      // A rejection must not count as unhandled while this loop waits. `Promise.all` reports it.
+      if (result instanceof Promise) result.catch(() => {})
+      results.push(result)
+    }
+    return await Promise.all(results)
   }
 
   /** Call it only if the budget is spent. Another task may spend the new budget first, so check `isSpent` again. */

@@ -13,7 +13,7 @@
  *   the topic is `__share_group_state`.
  */
 
-import { settledWithin } from '@ottla/base'
+import { LoopBudget, settledWithin } from '@ottla/base'
 import { GROUP_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import { isShareCoordinatorKey } from '@ottla/coordinator'
 import { isAllowed, isAllowedOnCluster } from '@ottla/dispatch'
@@ -51,7 +51,9 @@ async function findCoordinator(request: FindCoordinatorRequest, call: Call): Pro
   const isBatched = call.apiVersion >= BATCHED_SINCE
   await coordinatorsReady(request.keyType, isBatched ? request.coordinatorKeys : [request.key], call)
   if (isBatched) {
-    const coordinators = request.coordinatorKeys.map((key) => find(request.keyType, key, call))
+    const coordinators = await LoopBudget.of(call.clock).map(request.coordinatorKeys, (key) =>
+      find(request.keyType, key, call),
+    )
     return createFindCoordinatorResponse({ coordinators })
   }
   const { nodeId, host, port, errorCode, errorMessage } = find(request.keyType, request.key, call)
@@ -72,12 +74,13 @@ function coordinatorForKeyType(keyType: number, { broker }: Call) {
 /** Waits until the coordinators are ready. If all keys are rejected, it neither waits nor creates the topic. */
 async function coordinatorsReady(keyType: number, keys: readonly string[], call: Call): Promise<void> {
   const kind = coordinatorForKeyType(keyType, call)
-  const accepted = keys.filter((key) => keyError(keyType, key, call) === ErrorCode.NONE)
+  const errors = await LoopBudget.of(call.clock).map(keys, (key) => keyError(keyType, key, call))
+  const accepted = keys.filter((_, index) => errors[index] === ErrorCode.NONE)
   if (kind === undefined || accepted.length === 0) return
   const { topic, coordinator } = kind
   const { metadata, autoTopics, clock } = call.broker
   if (metadata.image.topics.topic(topic) === undefined) await autoTopics.create([topic])
-  await settledWithin(clock, LOAD_TIMEOUT_MS, Promise.all(accepted.map((key) => coordinator.whenLoaded(key))))
+  await settledWithin(clock, LOAD_TIMEOUT_MS, Promise.all(new Set(accepted.map((key) => coordinator.whenLoaded(key)))))
 }
 
 function find(keyType: number, key: string, call: Call): FindCoordinatorResponseCoordinator {

@@ -6,6 +6,7 @@
  * - If the group has not begun to read a partition, the start offset is -1. This is not an error.
  * - v1: the lag. It is -1 if it is unknown.
  */
+import { LoopBudget } from '@ottla/base'
 import {
   createDescribeShareGroupOffsetsResponse,
   createDescribeShareGroupOffsetsResponseGroup,
@@ -42,14 +43,12 @@ export const describeShareGroupOffsetsHandler: AnyHandler = handler<
       groups.map(({ groupId }) => groupId),
     )
     return createDescribeShareGroupOffsetsResponse({
-      groups: await Promise.all(
-        groups.map(async (group) => {
-          const { groupId } = group
-          const refused = (errorCode: number) => createDescribeShareGroupOffsetsResponseGroup({ groupId, errorCode })
-          if (!hasShareGroups(call)) return refused(ErrorCode.UNSUPPORTED_VERSION)
-          return allowed.has(groupId) ? await describe(group, call) : refused(ErrorCode.GROUP_AUTHORIZATION_FAILED)
-        }),
-      ),
+      groups: await LoopBudget.of(call.clock).map(groups, async (group) => {
+        const { groupId } = group
+        const refused = (errorCode: number) => createDescribeShareGroupOffsetsResponseGroup({ groupId, errorCode })
+        if (!hasShareGroups(call)) return refused(ErrorCode.UNSUPPORTED_VERSION)
+        return allowed.has(groupId) ? await describe(group, call) : refused(ErrorCode.GROUP_AUTHORIZATION_FAILED)
+      }),
     })
   },
 })

@@ -15,7 +15,17 @@ function start(): [AuditLog, AuditEvent[]] {
 function refuse(audit: AuditLog, principal: string, names: string[]): void {
   const response = { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }
   const denials = [{ operation: 'DESCRIBE', kind: 'TOPIC', names }] as const
-  audit.denied({ ...EVE, apiKey: ApiKey.Metadata, api: 'Metadata', request: {}, response, principal, denials })
+  Array.from(
+    audit.recordDenials({
+      ...EVE,
+      apiKey: ApiKey.Metadata,
+      api: 'Metadata',
+      request: {},
+      response,
+      principal,
+      denials,
+    }),
+  )
 }
 
 it("a flood exhausts only its sender's quota, is counted, and hides no change", () => {
@@ -47,13 +57,15 @@ it('an error of another topic or partition does not hide a change', () => {
     topic('pay', 0, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION),
     topic('decoy', ErrorCode.TOPIC_AUTHORIZATION_FAILED),
   ]
-  audit.changed({
-    ...EVE,
-    apiKey: ApiKey.DeleteRecords,
-    api: 'DeleteRecords',
-    request: { topics },
-    response: { topics },
-  })
+  Array.from(
+    audit.recordChanges({
+      ...EVE,
+      apiKey: ApiKey.DeleteRecords,
+      api: 'DeleteRecords',
+      request: { topics },
+      response: { topics },
+    }),
+  )
   expect(events).toMatchObject([
     { event: 'change', resource: { name: 'pay' }, errors: [], details: { partitions: [{ partitionIndex: 0 }] } },
     { event: 'change', resource: { name: 'pay' }, errors: ['UNKNOWN_TOPIC_OR_PARTITION'] },
@@ -69,7 +81,7 @@ it('regular commits from outside a group are one event, and a rewind is reported
       topics: [{ name: 'pay', partitions: [{ partitionIndex: 0, committedOffset }] }],
     }
     const response = { topics: [{ name: 'pay', partitions: [{ partitionIndex: 0, errorCode: 0 }] }] }
-    audit.changed({ ...EVE, apiKey: ApiKey.OffsetCommit, api: 'OffsetCommit', request, response })
+    Array.from(audit.recordChanges({ ...EVE, apiKey: ApiKey.OffsetCommit, api: 'OffsetCommit', request, response }))
   }
   const at = (committedOffset: number, count: number): object => ({
     count,

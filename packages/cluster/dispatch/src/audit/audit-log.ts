@@ -77,20 +77,24 @@ export class AuditLog {
     this.topic = topic
   }
 
-  /** Records a request for which `isChange` is true. */
-  changed(audited: AuditedRequest): void {
+  /** Records a request for which `isChange` is true. Yields after each event. */
+  *recordChanges(audited: AuditedRequest): Generator<void> {
     const { apiKey, api, principal, host } = audited
     for (const outcome of changeOutcomes(audited, this.#options.topicName ?? (() => undefined))) {
       const init = { principal, host, api, ...outcome }
       if (isCommit(apiKey) && isSuccessfulChange(init)) this.#recordCommit(this.#createEvent(init))
       else this.record(init)
+      yield
     }
   }
 
-  /** Records any other request that was denied a permission. */
-  denied(audited: AuditedRequest): void {
+  /** Records any other request that was denied a permission. Yields after each event. */
+  *recordDenials(audited: AuditedRequest): Generator<void> {
     const { api, principal, host } = audited
-    for (const outcome of refusalOutcomes(audited)) this.record({ principal, host, api, ...outcome })
+    for (const outcome of refusalOutcomes(audited)) {
+      this.record({ principal, host, api, ...outcome })
+      yield
+    }
   }
 
   /** Records an automatic topic creation like a CreateTopics request. */

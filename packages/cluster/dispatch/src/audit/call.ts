@@ -8,6 +8,17 @@ export const UNKNOWN_ERROR_RESPONSE: object = { errorCode: ErrorCode.UNKNOWN_SER
 
 /** Records the events of a finished request. `response` is null if the client gets none. */
 export function auditCall(audit: AuditLog, call: ActiveCall, request: object, response: object | null): void {
+  const steps = auditSteps(audit, call, request, response)
+  if (steps !== null) Array.from(steps)
+}
+
+/** Like `auditCall`, but the caller runs the remaining steps. null if there are none. */
+export function auditSteps(
+  audit: AuditLog,
+  call: ActiveCall,
+  request: object,
+  response: object | null,
+): Generator<void> | null {
   const { frame, connection, principal, clientHost: host, denials } = call
   const { apiKey } = frame
   if (apiKey === ApiKey.SaslAuthenticate) {
@@ -19,11 +30,11 @@ export function auditCall(audit: AuditLog, call: ActiveCall, request: object, re
       // A session accepts a new handshake only once authentication is complete.
       audit.loggedIn('SaslAuthenticate', connection.principal, host)
     }
-    return
+    return null
   }
   const isMutation = isChange(apiKey, request as Fields, call.clientId)
-  if (!isMutation && denials.length === 0) return
+  if (!isMutation && denials.length === 0) return null
   const audited = { apiKey, api: apiInfo(apiKey)!.name, request, response, principal, host, denials }
-  if (isMutation) audit.changed({ ...audited, response: response ?? UNKNOWN_ERROR_RESPONSE })
-  else audit.denied(audited)
+  if (isMutation) return audit.recordChanges({ ...audited, response: response ?? UNKNOWN_ERROR_RESPONSE })
+  return audit.recordDenials(audited)
 }

@@ -16,7 +16,8 @@ export interface Change {
 /** Returns the name of a topic, or undefined if there is none with this id. */
 export type TopicNameLookup = (id: string) => string | undefined
 
-type Splitter = (request: Fields, response: Fields, topicName: TopicNameLookup) => Change[]
+/** Splitters are lazy where that saves work, so that a large request can be audited in several turns. */
+type Splitter = (request: Fields, response: Fields, topicName: TopicNameLookup) => Iterable<Change>
 
 const CONFIG_TYPES: Readonly<Record<number, string>> = {
   2: 'TOPIC',
@@ -55,25 +56,23 @@ function pairByResource(
   results: string,
   resource: (item: Fields, topicName: TopicNameLookup) => AuditResource,
 ): Splitter {
-  return (request, response, topicName) => {
+  return function* (request, response, topicName) {
     const byResource = new Map<string, { resource: AuditResource; requested: Fields[]; results: Fields[] }>()
     const entryOf = (item: Fields): { requested: Fields[]; results: Fields[] } => {
       const own = resource(item, topicName)
       const key = `${own.type} ${own.name}`
-      if (!byResource.has(key)) byResource.set(key, { resource: own, requested: [], results: [] })
-      return byResource.get(key)!
+      let entry = byResource.get(key)
+      if (entry === undefined) byResource.set(key, (entry = { resource: own, requested: [], results: [] }))
+      return entry
     }
     for (const item of typeof requested === 'string' ? asList(request[requested]) : requested(request))
       entryOf(item).requested.push(item)
     for (const item of asList(response[results])) entryOf(item).results.push(item)
     const flags = request['validateOnly'] === true ? { validateOnly: true } : {}
-    return [...byResource.values()].flatMap((entry) =>
-      groupByErrorCode(entry.requested, entry.results, errorCodeOf(response)).map(([errorCode, details]) => ({
-        resource: entry.resource,
-        errorCode,
-        details: { ...flags, ...details },
-      })),
-    )
+    for (const entry of byResource.values()) {
+      for (const [errorCode, details] of groupByErrorCode(entry.requested, entry.results, errorCodeOf(response)))
+        yield { resource: entry.resource, errorCode, details: { ...flags, ...details } }
+    }
   }
 }
 
@@ -139,23 +138,21 @@ const ACL_CODES: Readonly<Record<string, Readonly<Record<string, number>>>> = {
 function withAclNames(split: Splitter): Splitter {
   const nameOf = (field: string, value: unknown): unknown =>
     Object.entries(ACL_CODES[field.replace(/Filter$/, '')] ?? {}).find(([, code]) => code === value)?.[0] ?? value
-  return (...args) =>
-    split(...args).map(({ details, ...change }) => ({
-      ...change,
-      details: Object.fromEntries(Object.entries(details).map(([field, value]) => [field, nameOf(field, value)])),
-    }))
+  return function* (...args) {
+    for (const change of split(...args)) {
+      const fields = Object.entries(change.details).map(([field, value]) => [field, nameOf(field, value)] as const)
+      yield { ...change, details: Object.fromEntries(fields) }
+    }
+  }
 }
 
 /** One change for each topic of the group. */
 function perGroupTopic(results: string): Splitter {
   const split = pairByResource('topics', results, topicOf)
-  return (request, response, topicName) => {
+  return function* (request, response, topicName) {
     const resource = resourceOf('GROUP', request['groupId'])
-    return split(request, response, topicName).map((item) => ({
-      resource,
-      errorCode: item.errorCode,
-      details: { topic: item.resource.name, ...item.details, name: undefined },
-    }))
+    for (const { resource: topic, errorCode, details } of split(request, response, topicName))
+      yield { resource, errorCode, details: { topic: topic.name, ...details, name: undefined } }
   }
 }
 
@@ -252,9 +249,17 @@ export function isCommit(apiKey: number): boolean {
 }
 
 /** For requests for which `isChange` is true. The response may be only an `errorCode`. */
-export function changesOf(apiKey: number, request: Fields, response: Fields, topicName: TopicNameLookup): Change[] {
-  const changes = SPLITTERS.get(apiKey)!(request, response, topicName)
-  return changes.length > 0 || errorCodeOf(response) === ErrorCode.NONE
-    ? changes
-    : singleResource('CLUSTER')(request, response, topicName)
+export function* changesOf(
+  apiKey: number,
+  request: Fields,
+  response: Fields,
+  topicName: TopicNameLookup,
+): Generator<Change> {
+  let isEmpty = true
+  for (const change of SPLITTERS.get(apiKey)!(request, response, topicName)) {
+    isEmpty = false
+    yield change
+  }
+  if (isEmpty && errorCodeOf(response) !== ErrorCode.NONE)
+    yield* singleResource('CLUSTER')(request, response, topicName)
 }

@@ -53,7 +53,11 @@ export type AuditEventInit = Omit<AuditEvent, 'time' | 'count'>
  * The key of the quota that an event is charged to. Anyone can cause a failed login for any user, so failed logins are
  * charged to the client address, like the events of anonymous clients.
  */
-export function senderOf({ event, principal, host }: Pick<AuditEvent, 'event' | 'principal' | 'host'>): string {
+export function senderOf({
+  event,
+  principal,
+  host,
+}: Pick<AuditEvent, 'principal' | 'host'> & Partial<AuditEvent>): string {
   return event === 'login failed' || principal === '' || principal === ANONYMOUS ? host : principal
 }
 

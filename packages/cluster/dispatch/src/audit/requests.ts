@@ -44,25 +44,34 @@ const NAME_FIELDS = ['name', 'topic', 'topicName', 'groupId', 'resourceName', 't
 /** Redacted fields. Bytes may be keys, config values may be passwords, and offset metadata is private. */
 const REDACTED_FIELDS: ReadonlySet<string> = new Set(['value', 'committedMetadata', 'unknownTags', 'timeoutMs'])
 
+/** Per request. Far fewer events fit into a sender's quota. */
+const MAX_DENIED_RESOURCES = 5000
+/** More list items than an abridged event can hold. */
+const MAX_LIST_ITEMS = 4000
+
 /** The outcomes of a mutating request. */
-export function changeOutcomes(audited: AuditedRequest, topicName: TopicNameLookup): Outcome[] {
+export function* changeOutcomes(audited: AuditedRequest, topicName: TopicNameLookup): Generator<Outcome> {
   const { apiKey, request, response, denials } = audited
   const missing = missingByResource(denials)
-  return changesOf(apiKey, request as Fields, response as Fields, topicName).map(({ resource, errorCode, details }) => {
+  for (const { resource, errorCode, details } of changesOf(apiKey, request as Fields, response as Fields, topicName)) {
     const errors = errorCode === ErrorCode.NONE ? [] : [errorInfo(errorCode).name]
-    if (!AUTHORIZATION_ERROR_CODES.has(errorCode)) return { event: 'change', resource, errors, details }
+    if (!AUTHORIZATION_ERROR_CODES.has(errorCode)) {
+      yield { event: 'change', resource, errors, details }
+      continue
+    }
     const permissions =
       missing.get(`${resource.type} ${resource.name}`) ?? missing.get(`TOPIC ${String(details['topic'])}`)
-    return { event: 'refused', resource, errors, details: permissions ?? details }
-  })
+    yield { event: 'refused', resource, errors, details: permissions ?? details }
+  }
 }
 
 /** The outcomes of other requests. Many checks only filter a response, so a denial counts only with an error. */
 export function refusalOutcomes({ request, response, denials }: AuditedRequest): Outcome[] {
-  const refusedNames = new Map<string, boolean>()
+  const missing = [...missingByResource(denials).values()]
+  const refusedNames = new Map<string, boolean | null>(missing.map(([first]) => [first!.name, null]))
   const codes = response === null ? AUTHORIZATION_ERROR_CODES : findAuthorizationErrors(response, refusedNames)
   const outcomes: Outcome[] = []
-  for (const details of missingByResource(denials).values()) {
+  for (const details of missing) {
     const { kind, name } = details[0]!
     if (!codes.has(AUTHORIZATION_ERRORS[kind]) || refusedNames.get(name) === false) continue
     outcomes.push({
@@ -82,6 +91,7 @@ function missingByResource(denials: readonly Denial[]): Map<string, MissingPermi
   const missing = new Map<string, MissingPermission[]>()
   for (const { operation, kind, names } of denials) {
     for (const name of names) {
+      if (missing.size >= MAX_DENIED_RESOURCES) return missing
       const permissions = missing.get(`${kind} ${name}`) ?? []
       if (!permissions.some((one) => one.operation === operation)) permissions.push({ operation, kind, name })
       missing.set(`${kind} ${name}`, permissions)
@@ -90,17 +100,22 @@ function missingByResource(denials: readonly Denial[]): Map<string, MissingPermi
   return missing
 }
 
-/** Returns the authorization error codes in a response, and records in `byName` which resources have one. */
-function findAuthorizationErrors(response: object, byName: Map<string, boolean>): Set<number> {
+/** Returns the authorization error codes in a response, and records which of the resources in `byName` have one. */
+function findAuthorizationErrors(response: object, byName: Map<string, boolean | null>): Set<number> {
   const codes = new Set<number>()
   const visit = (value: unknown): boolean => {
     if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return false
+    if (Array.isArray(value)) return value.reduce<boolean>((isRefused, item) => visit(item) || isRefused, false)
     const { errorCode } = value as { readonly errorCode?: number }
     let isRefused = errorCode !== undefined && AUTHORIZATION_ERROR_CODES.has(errorCode)
     if (isRefused) codes.add(errorCode!)
-    for (const field of Object.values(value)) if (visit(field)) isRefused = true
-    const name = NAME_FIELDS.map((field) => (value as Fields)[field]).find((one) => typeof one === 'string')
-    if (name !== undefined) byName.set(name, isRefused || byName.get(name) === true)
+    let name: string | undefined
+    for (const key in value) {
+      const field = (value as Fields)[key]
+      if (typeof field === 'string' && NAME_FIELDS.includes(key)) name ??= field
+      else if (visit(field)) isRefused = true
+    }
+    if (name !== undefined && byName.has(name)) byName.set(name, isRefused || byName.get(name) === true)
     return isRefused
   }
   visit(response)
@@ -110,7 +125,7 @@ function findAuthorizationErrors(response: object, byName: Map<string, boolean>)
 export function withoutSecrets(value: unknown): unknown {
   if (typeof value === 'bigint') return Number(value)
   if (typeof value !== 'object' || value === null) return value
-  if (Array.isArray(value)) return value.map(withoutSecrets)
+  if (Array.isArray(value)) return value.map((item, index) => (index < MAX_LIST_ITEMS ? withoutSecrets(item) : null))
   const visible = Object.entries(value).filter(
     ([key, field]) => field !== null && field !== undefined && !ArrayBuffer.isView(field) && !REDACTED_FIELDS.has(key),
   )

@@ -39,6 +39,7 @@ export class Reader {
   readonly end: number
   #memoryBudgetBytes: number
   #elementCount = 0
+  #longestStringBytes = 0
   #maxElements = Number.POSITIVE_INFINITY
   #dataView: DataView | null = null
 
@@ -56,6 +57,15 @@ export class Reader {
     reader.#maxElements = isWide ? MAX_WIDE_REQUEST_ELEMENTS : MAX_REQUEST_ELEMENTS
     reader.#memoryBudgetBytes = Math.min(reader.#memoryBudgetBytes, 2 * MEMORY_ALLOWANCE)
     return reader
+  }
+
+  /** The number of array elements read so far, at any depth. */
+  get elementCount(): number {
+    return this.#elementCount
+  }
+
+  get longestStringBytes(): number {
+    return this.#longestStringBytes
   }
 
   get remaining(): number {
@@ -261,6 +271,7 @@ export class Reader {
     if (length > MAX_STRING_BYTES) throw new ProtocolError(`string of ${length} bytes`)
     const at = this.#advance(length)
     if (length === 0) return ''
+    if (length > this.#longestStringBytes) this.#longestStringBytes = length
     this.#chargeMemory(STRING_BYTES + length)
     return this.buffer.toString('utf8', at, at + length)
   }
