@@ -49,6 +49,76 @@ export function wideRequest(random: SimRandom): Input {
   }
 }
 
+export const REQUEST_TYPES: readonly string[] = [...new Set(VECTORS.map(({ type }) => type))]
+
+/** Just below the broker's limits. A name that accompanies each element multiplies the work. */
+const EXTREMES = [
+  { count: 49_900, isDistinct: true, nameLength: 0 },
+  { count: 49_900, isDistinct: false, nameLength: 0 },
+  { count: 199_900, isDistinct: true, nameLength: 0 },
+  { count: 49_900, isDistinct: true, nameLength: 32_000 },
+  { count: 1900, isDistinct: true, nameLength: 32_000 },
+]
+
+/** The extremes of each array in a request. Old versions use topic names where new ones use ids. */
+export function* widestRequests(
+  name: string,
+  isOldestVersion: boolean,
+): Generator<{ description: string; frame: Buffer }> {
+  const type: AnyMessageType = messageTypeByName(name)!
+  const vectors = VECTORS.filter((vector) => vector.type === name && vector.version <= apiInfo(type.key)!.broker!.max)
+  const { version, bytes } = vectors.sort(
+    (a, b) => (isOldestVersion ? a.version - b.version : b.version - a.version) || b.bytes.length - a.bytes.length,
+  )[0]!
+  const arraysIn = (request: Struct) =>
+    growableFields(request).filter(([struct, field]) => Array.isArray(struct[field]))
+  const smallest = (): Struct => {
+    const request = decodeMessage(type, bytes, version) as Struct
+    for (const [struct, field] of arraysIn(request)) struct[field] = (struct[field] as unknown[]).slice(0, 1)
+    for (const struct of structsIn(request)) shorten(struct)
+    nameRealTopics(request, 'plain')
+    return request
+  }
+  for (const index of arraysIn(smallest()).keys()) {
+    for (const { count: elements, isDistinct, nameLength } of EXTREMES) {
+      const request = smallest()
+      const [struct, field] = arraysIn(request)[index]!
+      const [element] = struct[field] as unknown[]
+      struct[field] = []
+      if (nameLength > 0 && !lengthenNames(request, nameLength)) continue
+      const count = Math.floor(elements / (1 + (isStruct(element) ? arraysIn(element).length : 0)))
+      const variant = (at: number): unknown =>
+        typeof element === 'number' && /partition|replica|broker|id/i.test(field) ? at : variantOf(element, at)
+      struct[field] = Array.from({ length: count }, (_, at) => (isDistinct ? variant(at) : element))
+      const shape = `${count} ${isDistinct ? 'different' : 'equal'} ${field}${nameLength > 0 ? ' and long names' : ''}`
+      yield { description: `${name} v${version} with ${shape}`, frame: frameOf(type, request, version) }
+    }
+  }
+}
+
+/** Short values let more elements fit, and plausible ones pass the first checks. UUIDs have 22 characters. */
+function shorten(struct: Struct): void {
+  for (const [field, value] of Object.entries(struct)) {
+    if (field === 'unknownTags') struct[field] = null
+    else if (typeof value === 'string' && value !== '' && value.length !== 22) struct[field] = 'a'
+    else if (Buffer.isBuffer(value)) struct[field] = value.subarray(0, 1)
+    else if (/^(keyType|memberEpoch|shareSessionEpoch|isolationLevel|maxWaitMs|sessionId|sessionEpoch)$/.test(field))
+      struct[field] = 0
+    else if (/^(acks|replicaId|generationIdOrMemberEpoch)$/.test(field)) struct[field] = -1
+    else if (field === 'resourceType') struct[field] = 2
+  }
+}
+
+function lengthenNames(request: Struct, length: number): boolean {
+  const names = structsIn(request).flatMap((struct) =>
+    ['groupId', 'transactionalId', 'name', 'topic', 'topicName', 'resourceName'].flatMap((field) =>
+      struct[field] ? { struct, field } : [],
+    ),
+  )
+  for (const { struct, field } of names) struct[field] = 'a'.repeat(length)
+  return names.length > 0
+}
+
 function isStruct(value: unknown): value is Struct {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !Buffer.isBuffer(value)
 }
