@@ -1,6 +1,6 @@
 import { ErrorCode, type MetadataResponse, MetadataResponseType } from '@ottla/protocol'
 import { expect, it } from 'vitest'
-import { Metadata } from './metadata.ts'
+import { Metadata, topicInfo } from './metadata.ts'
 
 const ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
 
@@ -64,4 +64,15 @@ it('discards deleted and unused topics', () => {
   metadata.learn(partitionResponse(1, 5))
   for (let i = 0; i < 3; i++) metadata.dropUnused()
   expect(metadata.names()).toEqual([])
+})
+
+it.each([-1, 1, 1000])('rejects a topic whose only partition has the index %i', (index) => {
+  const metadata = new Metadata()
+  metadata.learn(partitionResponse(1, 5))
+  const forged = partitionResponse(2, 6)
+  forged.topics[0]!.partitions[0]!.partitionIndex = index
+  metadata.learn(forged)
+  expect(metadata.topic('t')!.partitions).toMatchObject([{ index: 0, leader: 1 }])
+  expect(metadata.topicError('t')).toBe(ErrorCode.CORRUPT_MESSAGE)
+  expect(() => topicInfo(forged.topics[0]!)).toThrow('not numbered consecutively')
 })

@@ -1,5 +1,6 @@
 import { type Uuid, ZERO_UUID } from '@ottla/base'
 import { ErrorCode, type MetadataResponse, type MetadataResponseTopic } from '@ottla/protocol'
+import { KafkaError } from '../errors.ts'
 
 export interface BrokerInfo {
   readonly id: number
@@ -152,7 +153,8 @@ export class Metadata {
 
   /** Returns false if the response is stale. */
   #updateTopic(topic: MetadataResponseTopic): boolean {
-    const { name, errorCode, topicId } = topic
+    const { name, topicId } = topic
+    const errorCode = hasConsecutivePartitions(topic) ? topic.errorCode : ErrorCode.CORRUPT_MESSAGE
     if (name === null) return true
     const known = this.#topics.get(name) ?? {
       info: null,
@@ -202,11 +204,22 @@ interface KnownTopic {
   lastUsedCycle: number
 }
 
+/** Partition numbers index an array, so a single forged one could exhaust the heap. */
+function hasConsecutivePartitions({ partitions }: MetadataResponseTopic): boolean {
+  const indexes = Int32Array.from(partitions, ({ partitionIndex }) => partitionIndex).sort()
+  return indexes.every((index, position) => index === position)
+}
+
 /**
  * Creates a TopicInfo. The broker may have older metadata than this client, so a leader with a later epoch in `old` is
- * kept, and so are partitions that the broker does not know yet.
+ * kept, and so are partitions that the broker does not know yet. Throws a KafkaError if the response is malformed.
  */
 export function topicInfo(topic: MetadataResponseTopic, old: TopicInfo | null = null): TopicInfo {
+  if (!hasConsecutivePartitions(topic))
+    throw new KafkaError(
+      'CORRUPT_MESSAGE',
+      `the broker lists partitions of ${topic.name} that are not numbered consecutively from 0`,
+    )
   // Without ids, fewer partitions may also mean that the topic was recreated.
   const partitions = old?.id === topic.topicId && old.id !== ZERO_UUID ? [...old.partitions] : []
   for (const partition of [...topic.partitions].sort((a, b) => a.partitionIndex - b.partitionIndex)) {
