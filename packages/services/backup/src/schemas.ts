@@ -11,7 +11,7 @@ const open = v.strictObject({ producerId, epoch: v.number(), first: count })
 const marker = v.strictObject({ producerId, epoch: v.number(), isCommit: v.boolean(), atMs: v.number() })
 
 const chunk = v.strictObject({
-  key: v.string(),
+  key: v.pipe(v.string(), v.regex(/^records(\/(?!\.\.?(\/|$))[\w.-]+)+$/)),
   size: count,
   crc32c: count,
   from: count,
