@@ -10,6 +10,7 @@
  *   than the request's timeout, it is REQUEST_TIMED_OUT.
  * - If the request names a partition twice, the last offset wins.
  */
+import { LoopBudget } from '@ottla/base'
 import {
   createDeleteRecordsResponse,
   createDeleteRecordsResponseDeleteRecordsPartitionResult,
@@ -42,8 +43,9 @@ async function deleteRecords(request: DeleteRecordsRequest, call: Call): Promise
     for (const { partitionIndex, offset } of partitions) topicOffsets.set(partitionIndex, offset)
   }
   const allowed = call.authorize('DELETE', 'TOPIC', [...offsets.keys()])
-  const topics = [...offsets].map(async ([name, partitions]) => {
-    const results = [...partitions].map(async ([partitionIndex, offset]) =>
+  const budget = LoopBudget.of(call.clock)
+  const topics = await budget.map([...offsets], async ([name, partitions]) => {
+    const results = await budget.map([...partitions], async ([partitionIndex, offset]) =>
       allowed.has(name)
         ? await deleteTo(call.broker, name, partitionIndex, offset, request.timeoutMs)
         : createDeleteRecordsResponseDeleteRecordsPartitionResult({
@@ -52,9 +54,9 @@ async function deleteRecords(request: DeleteRecordsRequest, call: Call): Promise
             errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
           }),
     )
-    return createDeleteRecordsResponseDeleteRecordsTopicResult({ name, partitions: await Promise.all(results) })
+    return createDeleteRecordsResponseDeleteRecordsTopicResult({ name, partitions: results })
   })
-  return createDeleteRecordsResponse({ topics: await Promise.all(topics) })
+  return createDeleteRecordsResponse({ topics })
 }
 
 async function deleteTo(
