@@ -8,6 +8,7 @@ import { parseArgs } from 'node:util'
 import { SimRandom } from '@ottla/io-sim'
 import { sleep } from '../interop/harness/process.ts'
 import { compressedBatch, readOfStoredBatches } from './hostile/batches.ts'
+import { hostileFilter, hostileQuery, hostileRule, hostileToolCall } from './hostile/computation.ts'
 import { gatewayRead, gatewayWrite } from './hostile/gateway.ts'
 import { hostileDocument, hostileSchema, unfinished } from './hostile/http.ts'
 import type { Generator } from './hostile/input.ts'
@@ -15,11 +16,11 @@ import { mqttPackets } from './hostile/mqtt.ts'
 import { WatchedNode } from './hostile/node.ts'
 import { wideRequest } from './hostile/requests.ts'
 
-const AIM_STRETCH_MS = 100
+const TARGET_STALL_MS = 100
 const AIM_EXTRA_MEGABYTES = 256
 const QUIET_MS = 5000
 const PROGRESS_EVERY = 500
-/** Each generator with its share of 100 inputs. */
+/** Each generator with its relative frequency. */
 const SHARES: readonly (readonly [Generator, number])[] = [
   [wideRequest, 55],
   [compressedBatch, 12],
@@ -30,12 +31,17 @@ const SHARES: readonly (readonly [Generator, number])[] = [
   [gatewayRead, 4],
   [mqttPackets, 3],
   [unfinished, 2],
+  [hostileQuery, 5],
+  [hostileToolCall, 3],
+  [hostileFilter, 2],
+  [hostileRule, 2],
 ]
 
 interface Row {
   inputs: number
-  'above the aim': number
-  'longest stretch (ms)': number
+  'broker stalls': number
+  'service stalls': number
+  'longest stall (ms)': number
   'highest latency (ms)': number
 }
 
@@ -60,7 +66,7 @@ for (let seed = first; seed < first + count; seed++) {
   const { way, description, send } = random.pick(generators)(random)
   if (values.only !== undefined && !`${way} ${description}`.includes(values.only)) continue
   await send(node.target)
-  // The probe reports after the stretch that has sent the response.
+  // The probe reports after the turn that has sent the response.
   await sleep(3)
   if (node.lastWords !== null) {
     console.log(`seed ${seed}: the broker has ended after ${description}\n${node.lastWords}`)
@@ -68,18 +74,26 @@ for (let seed = first; seed < first + count; seed++) {
     process.exit(1)
   }
   if (!(await node.isGatewayIntact())) {
-    console.log(`seed ${seed}: the gateway has ended or hangs after ${description}`)
+    console.log(`seed ${seed}: a service has exited or hangs after ${description}`)
     await node.stop()
     process.exit(1)
   }
-  const { stretchMs, latencyMs } = node.take()
-  const row = (rows[way] ??= { inputs: 0, 'above the aim': 0, 'longest stretch (ms)': 0, 'highest latency (ms)': 0 })
+  for (const name of node.restarts.splice(0)) console.log(`seed ${seed}: ${name} has restarted after ${description}`)
+  const { stallsMs, latencyMs } = node.take()
+  const row = (rows[way] ??= {
+    inputs: 0,
+    'broker stalls': 0,
+    'service stalls': 0,
+    'longest stall (ms)': 0,
+    'highest latency (ms)': 0,
+  })
   row.inputs++
-  row['longest stretch (ms)'] = Math.max(row['longest stretch (ms)'], Math.round(stretchMs))
+  row['longest stall (ms)'] = Math.round(Math.max(row['longest stall (ms)'], ...stallsMs.values()))
   row['highest latency (ms)'] = Math.max(row['highest latency (ms)'], Math.round(latencyMs))
-  if (stretchMs > AIM_STRETCH_MS) {
-    row['above the aim']++
-    console.log(`seed ${seed}: a stretch of ${stretchMs.toFixed(0)} ms at ${description}`)
+  for (const [name, stallMs] of stallsMs) {
+    if (stallMs <= TARGET_STALL_MS) continue
+    row[name === 'broker' ? 'broker stalls' : 'service stalls']++
+    console.log(`seed ${seed}: ${name} stalled for ${stallMs.toFixed(0)} ms at ${description}`)
   }
   const before = peakMegabytes
   peakMegabytes = node.peakMegabytes
@@ -90,7 +104,7 @@ for (let seed = first; seed < first + count; seed++) {
 await node.stop()
 console.table(rows)
 const aimMegabytes = 2 * quietMegabytes + AIM_EXTRA_MEGABYTES
-console.log(`The aim for a stretch of the event loop is ${AIM_STRETCH_MS} ms of processor time.`)
+console.log(`A stall is more than ${TARGET_STALL_MS} ms of CPU time in one turn of the event loop.`)
 console.log(`Peak memory: ${peakMegabytes.toFixed(0)} MB. The aim is ${aimMegabytes.toFixed(0)} MB.`)
 for (const error of new Set(node.errors)) console.log(`The quiet client failed: ${error}`)
 process.exitCode = node.errors.length > 0 ? 1 : 0

@@ -10,6 +10,8 @@ export interface Target {
   /** It belongs to a second gateway, because that of `ottla dev` has no MQTT. */
   readonly mqtt: string
   readonly connect: string
+  readonly sql: string
+  readonly mcp: string
   readonly clusterId: string
 }
 

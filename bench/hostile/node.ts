@@ -1,4 +1,4 @@
-/** `ottla dev` with a probe in its event loop, and a quiet client that writes and reads all the time. */
+/** `ottla dev` with a probe in every process, and a quiet client that writes and reads all the time. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,6 +6,7 @@ import { createInterface } from 'node:readline'
 import { Kafka } from '@ottla/client'
 import { type Child, sleep, startChild, stopChild, until } from '../../interop/harness/process.ts'
 import { currentBundle } from '../../tools/command.mjs'
+import { SAMPLE } from './computation.ts'
 import { type Target, TOPICS } from './input.ts'
 
 const START_MS = 120_000
@@ -13,7 +14,8 @@ const QUIET_PAUSE_MS = 20
 
 /** The worst values since the last call of `take`, in ms. */
 export interface Worst {
-  stretchMs: number
+  /** By process. */
+  readonly stallsMs: Map<string, number>
   /** From the quiet client's `send` until its consumer has the record. */
   latencyMs: number
 }
@@ -22,35 +24,43 @@ export class WatchedNode {
   readonly target: Target
   /** The errors of the quiet client. */
   readonly errors: string[] = []
+  /** The child processes that had to be replaced. */
+  readonly restarts: string[] = []
   readonly #child: Child
-  readonly #devices: Child
+  /** The processes that run beside `ottla dev`. */
+  readonly #standalone: readonly Child[]
+  readonly #started = new Set<string>()
   readonly #dir: string
   readonly #kafka: Kafka
-  #worst: Worst = { stretchMs: 0, latencyMs: 0 }
+  #worst: Worst = { stallsMs: new Map(), latencyMs: 0 }
   #isStopping = false
 
-  private constructor(child: Child, devices: Child, dir: string, target: Target) {
+  private constructor(child: Child, standalone: readonly Child[], dir: string, target: Target) {
     this.#child = child
-    this.#devices = devices
+    this.#standalone = standalone
     this.#dir = dir
     this.target = target
     this.#kafka = new Kafka({ brokers: [target.kafka], logger: 'error' })
-    createInterface({ input: child.process.stdout }).on('line', (line) => {
-      if (line.startsWith('stretch ')) this.#note('stretchMs', Number(line.slice('stretch '.length)))
-    })
+    for (const line of child.output().split('\n')) this.#onProbeLine(line)
+    for (const { process } of [child, ...standalone])
+      createInterface({ input: process.stdout }).on('line', (line) => this.#onProbeLine(line))
   }
 
   static async start(): Promise<WatchedNode> {
     const dir = mkdtempSync(join(tmpdir(), 'ottla-hostile-'))
-    const program = ['--import', join(import.meta.dirname, 'probe.mjs'), join(await currentBundle(), 'command.js')]
-    const ports = ['kafka', 'http', 'registry', 'gateway', 'connect'].flatMap((name) => [`--${name}-port`, '0'])
-    const child = startChild(process.execPath, [...program, 'dev', '--json', ...ports], {}, dir)
+    const program = join(await currentBundle(), 'command.js')
+    const env = { NODE_OPTIONS: `--import ${import.meta.resolve('./probe.mjs')}` }
+    const spawn = (...args: string[]): Child => startChild(process.execPath, [program, ...args], env, dir)
+    const ports = ['kafka', 'http', 'registry', 'gateway', 'connect', 'sql'].flatMap((name) => [`--${name}-port`, '0'])
+    const child = spawn('dev', '--json', ...ports)
     const line = await until('ottla dev', START_MS, () => /^.*"kafka":.*$/m.exec(child.output())?.[0])
-    const target = JSON.parse(line) as Omit<Target, 'mqtt'>
+    const target = JSON.parse(line) as Omit<Target, 'mqtt' | 'mcp'>
     const gateway = ['gateway', '-b', target.kafka, '--port', '0', '--mqtt-port', '0']
-    const devices = startChild(process.execPath, [...program, ...gateway], {}, dir)
+    const devices = spawn(...gateway)
     const mqtt = await until('ottla gateway', START_MS, () => /mqtt:\/\/\S+/.exec(devices.output())?.[0])
-    const node = new WatchedNode(child, devices, dir, { ...target, mqtt })
+    const agent = spawn('mcp', '-b', target.kafka, '--port', '0', '--registry', target.registry, '--no-server')
+    const mcp = await until('ottla mcp', START_MS, () => /http:\S+\/mcp/.exec(agent.output())?.[0])
+    const node = new WatchedNode(child, [devices, agent], dir, { ...target, mqtt, mcp })
     await node.#prepare()
     return node
   }
@@ -65,33 +75,34 @@ export class WatchedNode {
     return Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${this.#child.process.pid}/status`, 'utf8'))![1]) / 1024
   }
 
-  /** False if a gateway has ended or hangs, or has lost its consumer, because its process has started again. */
+  /** False if a standalone service has exited, or if the gateway hangs or has lost its consumer in a restart. */
   async isGatewayIntact(): Promise<boolean> {
     const url = `${this.target.gateway}/consumers/quiet/instances/quiet/subscription`
     const response = await fetch(url, { signal: AbortSignal.timeout(START_MS) }).catch(() => null)
     await response?.arrayBuffer()
-    return response?.ok === true && !this.#devices.ended()
+    return response?.ok === true && !this.#standalone.some((child) => child.ended())
   }
 
   take(): Worst {
     const worst = this.#worst
-    this.#worst = { stretchMs: 0, latencyMs: 0 }
+    this.#worst = { stallsMs: new Map(), latencyMs: 0 }
     return worst
   }
 
   async stop(): Promise<void> {
     this.#isStopping = true
     if (!this.#child.ended()) await this.#kafka.close()
-    await stopChild(this.#devices)
+    for (const child of this.#standalone) await stopChild(child)
     await stopChild(this.#child)
     rmSync(this.#dir, { recursive: true, force: true })
   }
 
   async #prepare(): Promise<void> {
     const { topics } = this.#kafka.admin()
-    for (const [name, configs] of Object.entries({ ...TOPICS, quiet: {} })) {
+    for (const [name, configs] of Object.entries({ ...TOPICS, quiet: {}, sample: {}, ruled: {} })) {
       await topics.create({ name, partitions: 1, configs })
     }
+    await this.#kafka.producer().send('sample', { value: JSON.stringify(SAMPLE) })
     const rule = {
       schemaType: 'JSON',
       schema: '{"type":"array"}',
@@ -106,8 +117,9 @@ export class WatchedNode {
     await fetch(`${this.target.gateway}/consumers/quiet`, { method: 'POST', body: '{"name":"quiet"}' })
     const failed = (error: Error): void => void (this.#isStopping || this.errors.push(error.message))
     const consumer = this.#kafka.consumer({ topics: ['quiet'], autoOffsetReset: 'earliest' })
-    const eachRecord = ({ value }: { value: unknown }): void =>
-      this.#note('latencyMs', performance.now() - Number(String(value)))
+    const eachRecord = ({ value }: { value: unknown }): void => {
+      this.#worst.latencyMs = Math.max(this.#worst.latencyMs, performance.now() - Number(String(value)))
+    }
     consumer.run({ eachRecord }).catch(failed)
     void this.#write(failed)
   }
@@ -120,7 +132,15 @@ export class WatchedNode {
     }
   }
 
-  #note(name: keyof Worst, ms: number): void {
-    this.#worst[name] = Math.max(this.#worst[name], ms)
+  #onProbeLine(line: string): void {
+    const [kind, value = '', command = ''] = line.split(' ')
+    if (kind === 'started') {
+      if (this.#started.has(value)) this.restarts.push(value)
+      this.#started.add(value)
+    } else if (kind === 'stall') {
+      const name = command === 'dev' ? 'broker' : command
+      const { stallsMs } = this.#worst
+      stallsMs.set(name, Math.max(stallsMs.get(name) ?? 0, Number(value)))
+    }
   }
 }

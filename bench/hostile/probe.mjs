@@ -1,16 +1,18 @@
-// Runs inside the broker. Prints the processor time in ms of each long stretch of the event loop. Other programs on
-// the machine do not change this time much.
+// Runs inside each process under test. Prints the CPU time in ms of each stall of the event loop, which other programs
+// on the machine hardly change.
 import { writeSync } from 'node:fs'
 import { isMainThread } from 'node:worker_threads'
 
 const SHORTEST_MS = 10
 
 if (isMainThread) {
+  const name = process.argv[2]
+  writeSync(1, `started ${name}\n`)
   let last = process.threadCpuUsage()
   setInterval(() => {
     const now = process.threadCpuUsage()
     const ms = (now.user + now.system - last.user - last.system) / 1000
     last = now
-    if (ms >= SHORTEST_MS) writeSync(1, `stretch ${ms}\n`)
+    if (ms >= SHORTEST_MS) writeSync(1, `stall ${ms} ${name}\n`)
   }, 1).unref()
 }

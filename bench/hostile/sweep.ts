@@ -70,7 +70,7 @@ async function sweep(api: string, dir: string): Promise<void> {
   const broker = await startBroker(dir, port, api)
   let stallMs = 0
   createInterface({ input: broker.process.stdout }).on('line', (line) => {
-    stallMs = Math.max(stallMs, Number(/^stretch (.*)/.exec(line)?.[1] ?? 0))
+    stallMs = Math.max(stallMs, Number(/^stall (\S+)/.exec(line)?.[1] ?? 0))
   })
   await using kafka = new Kafka({ brokers: [address], logger: 'error' })
   const admin = kafka.admin()
