@@ -1,8 +1,8 @@
 /**
  * Sends small inputs with a large effect to one node, while a quiet client writes and reads:
- * `npm run fuzz:hostile -- [--seed N] [--inputs N] [--only TEXT]`. An input depends only on its seed, but its effect may depend on
- * what earlier inputs have stored. Fails if the broker or the gateway ends, or the quiet client gets an error. Linux
- * only.
+ * `npm run fuzz:hostile -- [--seed N] [--inputs N] [--only TEXT]`. An input depends only on its seed, but its effect
+ * may depend on what earlier inputs have stored. Fails if the broker or the gateway ends, or the quiet client gets an
+ * error. Linux only.
  */
 import { parseArgs } from 'node:util'
 import { SimRandom } from '@ottla/io-sim'

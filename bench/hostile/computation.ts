@@ -29,7 +29,7 @@ const RULES: Shapes = {
 }
 
 /** The value of the record in the topic `sample`. */
-export const SAMPLE = { n: 1, text: 'a'.repeat(20_000) }
+export const SAMPLE: object = { n: 1, text: 'a'.repeat(20_000) }
 
 function pickShape(random: SimRandom, shapes: Shapes): { text: string; shape: string } {
   const [name, [maxSize, build]] = random.pick(Object.entries(shapes))
