@@ -1,5 +1,6 @@
+import { LoopBudget } from '@ottla/base'
 import type { Kafka, Producer } from '@ottla/client'
-import { type Credentials, principalOf } from '@ottla/http/auth'
+import { type Credentials, loginNameOf, principalOf } from '@ottla/http/auth'
 import type { HttpError } from '@ottla/http/light'
 import { RegistryClient } from '@ottla/schema'
 
@@ -9,12 +10,14 @@ const REGISTRY_TTL_MS = 60_000
 export class Caller {
   /** null without authentication. */
   readonly credentials: Credentials | null
-  /** Empty without authentication. */
+  /** For quotas and audit events. Empty without authentication. */
   readonly principal: string
   /** The principal as it is stored in SQL commands and hashed into idempotency keys. This format must not change. */
   readonly id: string
   readonly kafka: Kafka
-  /** Called once, when the cluster rejects the credentials or the service stops. */
+  /** The principal's share of each turn of the event loop. Work on records and request bodies runs through it. */
+  readonly cpu: LoopBudget
+  /** Called once, when the cluster rejects the credentials, their lease expires, or the service stops. */
   readonly onEnd: Set<(reason: HttpError) => void> = new Set()
   /** The number of `hold` calls without a `release`. */
   references = 0
@@ -24,10 +27,16 @@ export class Caller {
   #producer: Producer | null = null
   #registry: { readonly client: RegistryClient; readonly untilMs: number } | null = null
 
-  constructor(credentials: Credentials | null, kafka: Kafka) {
+  constructor(
+    credentials: Credentials | null,
+    kafka: Kafka,
+    cpu: LoopBudget = new LoopBudget(kafka.engine.world.clock),
+  ) {
+    this.cpu = cpu
     this.credentials = credentials
     this.principal = credentials === null ? '' : principalOf(credentials)
-    this.id = this.principal.replace(/^(\w+):/, (_, type: string) => `${type.toLowerCase()} `)
+    const loginName = credentials === null ? '' : loginNameOf(credentials)
+    this.id = loginName.replace(/^(\w+):/, (_, type: string) => `${type.toLowerCase()} `)
     this.kafka = kafka
   }
 

@@ -1,4 +1,5 @@
-import { SECURED, startCluster } from '@ottla/host/test-support'
+import { bearer, SECURED, SECURED_WITH_OAUTH, startCluster } from '@ottla/host/test-support'
+import { SimClock } from '@ottla/io-sim'
 import { expect, it, onTestFinished } from 'vitest'
 import { ClientPool } from './client-pool.ts'
 
@@ -15,4 +16,35 @@ it('shares a client among the requests of a user, and closes an unused one when 
   second.release()
   expect((await acquire('bob')).id).toBe('user bob')
   expect(first.endReason).not.toBeNull()
+})
+
+it('ends a login that the cluster has not confirmed for a minute', async () => {
+  const { serviceOptions, cluster } = await startCluster({ config: SECURED })
+  const clock = new SimClock()
+  const pool = new ClientPool({ ...serviceOptions, clock })
+  onTestFinished(() => pool.close())
+  const credentials = { name: 'bob', password: 'secret' }
+  const caller = (await pool.acquire(credentials, ''))!
+  await cluster.stop()
+  await clock.runFor(59_000)
+  expect(caller.endReason).toBeNull()
+  await clock.runFor(1000)
+  expect(caller.endReason).toMatchObject({ status: 503 })
+  expect(pool.acquireExisting(credentials)).toBeNull()
+})
+
+it('charges all bearer tokens of a subject to one principal', async () => {
+  const { serviceOptions, kafka } = await startCluster({ config: SECURED_WITH_OAUTH })
+  const pool = new ClientPool({ ...serviceOptions, clock: kafka.engine.world.clock, maxClients: 4 })
+  onTestFinished(() => pool.close())
+  const acquire = async (subject: string, serial: number) =>
+    (await pool.acquire({ bearer: bearer(subject, 4e9 + serial).authorization.split(' ')[1]! }, ''))!
+  const first = await acquire('eve', 1)
+  const second = await acquire('eve', 2)
+  await expect(acquire('eve', 3)).rejects.toMatchObject({ status: 429 })
+  expect(second.cpu).toBe(first.cpu)
+  expect(second.id).not.toBe(first.id)
+  second.release()
+  expect((await acquire('eve', 3)).principal).toBe('Bearer:eve')
+  expect((await acquire('bob', 1)).cpu).not.toBe(first.cpu)
 })

@@ -1,14 +1,22 @@
 import type { Clock, Timer } from '@ottla/base'
 import { Kafka, type KafkaOptions, type RegistryOptions, type SaslOptions } from '@ottla/client'
 import type { AuditSink } from '@ottla/http'
-import { type Authenticator, type Credentials, credentialsKey } from '@ottla/http/auth'
-import { HttpError } from '@ottla/http/light'
+import {
+  type Authenticator,
+  type Credentials,
+  credentialsKey,
+  LOGIN_LEASE_MS,
+  LOGIN_RENEWAL_INTERVAL_MS,
+  principalOf,
+} from '@ottla/http/auth'
+import { HttpError, Quota } from '@ottla/http/light'
 import { Caller } from './caller.ts'
+import { LoginQueue } from './login-queue.ts'
 import { ping } from './probes.ts'
 
 const MAX_CLIENTS = 1000
 const IDLE_TIMEOUT_MS = 5 * 60_000
-const REVALIDATION_INTERVAL_MS = 30_000
+const RENEWAL_RETRY_MS = 2000
 
 /** What the host provides to a service that acts with the credentials of each caller. */
 export interface ImpersonationOptions {
@@ -35,19 +43,32 @@ interface ClientPoolOptions {
   readonly onOpen?: (caller: Caller, address: string) => void
 }
 
-/** Keeps one Kafka client per set of credentials, so that the broker applies each principal's ACLs and quotas. */
+interface Lease {
+  readonly caller: Caller
+  renewal?: Timer
+  expiry?: Timer
+}
+
+/**
+ * Keeps one Kafka client per set of credentials, so that the broker applies each principal's ACLs and quotas. A client
+ * is leased: it ends with its streams unless the cluster keeps confirming the credentials.
+ */
 export class ClientPool {
   /** How often the credentials of pooled clients are verified again. */
   readonly revalidationIntervalMs: number
+  /** Every check of untrusted credentials at the cluster must pass through this queue. */
+  readonly logins: LoginQueue
+  readonly #quota: Quota
   readonly #options: ClientPoolOptions
-  readonly #callers = new Map<string, Caller>()
+  readonly #leases = new Map<string, Lease>()
   readonly #closing = new Set<Promise<void>>()
-  #timer: Timer | null = null
   #isClosed = false
 
   constructor(options: ClientPoolOptions) {
     this.#options = options
-    this.revalidationIntervalMs = options.revalidationIntervalMs ?? REVALIDATION_INTERVAL_MS
+    this.revalidationIntervalMs = options.revalidationIntervalMs ?? LOGIN_RENEWAL_INTERVAL_MS
+    this.logins = new LoginQueue(options.clock)
+    this.#quota = new Quota({ resource: 'logins in use', capacity: options.maxClients ?? MAX_CLIENTS })
   }
 
   /** Returns a client outside the pool. With null, it has the service's own credentials. */
@@ -64,46 +85,54 @@ export class ClientPool {
 
   /**
    * Resolves to a held caller, or to null if the cluster rejects the credentials. Untrusted credentials must come
-   * through an Authenticator, which throttles guessing. Rejects with HttpError 503 or a KafkaError.
+   * through an Authenticator, which throttles guessing. Rejects with HttpError 429 or 503, or a KafkaError.
    */
   async acquire(credentials: Credentials, address: string): Promise<Caller | null> {
-    const pooled = this.acquireExisting(credentials)
-    if (pooled !== null || !(await this.#isAccepted(credentials))) return pooled
-    const caller = this.acquireExisting(credentials) ?? this.#add(credentials)
-    this.#options.onOpen?.(caller, address)
-    return caller
+    const logIn = async (): Promise<Caller | null> => {
+      const startedAtMs = this.#options.clock.monotonic()
+      // Another request may have logged in while this one was queued.
+      const pooled = this.acquireExisting(credentials)
+      if (pooled !== null || !(await this.#isAccepted(credentials))) return pooled
+      const caller = this.acquireExisting(credentials) ?? this.#add(credentials, startedAtMs)
+      this.#options.onOpen?.(caller, address)
+      return caller
+    }
+    return this.acquireExisting(credentials) ?? (await this.logins.run(credentials, address, logIn))
   }
 
   acquireExisting(credentials: Credentials | null): Caller | null {
-    return this.#callers.get(credentialsKey(credentials))?.hold() ?? null
+    return this.#leases.get(credentialsKey(credentials))?.caller.hold() ?? null
   }
 
   /** Only for a cluster without authentication, where all callers share one client. */
   acquireAnonymous(): Caller {
-    return this.acquireExisting(null) ?? this.#add(null)
+    return this.acquireExisting(null) ?? this.#add(null, this.#options.clock.monotonic())
   }
 
   async close(): Promise<void> {
     this.#isClosed = true
-    this.#timer?.cancel()
-    for (const key of this.#callers.keys()) this.#remove(key, shuttingDown())
+    for (const key of this.#leases.keys()) this.#remove(key, shuttingDown())
     await Promise.all(this.#closing)
   }
 
-  #add(credentials: Credentials | null): Caller {
+  #add(credentials: Credentials | null, verifiedAtMs: number): Caller {
     if (this.#isClosed) throw shuttingDown()
-    const { maxClients = MAX_CLIENTS } = this.#options
-    if (this.#callers.size >= maxClients) {
-      const idle = [...this.#callers].filter(([, { references }]) => references === 0)
-      const [oldest] = idle.sort(([, a], [, b]) => a.lastUsedAtMs - b.lastUsedAtMs)
-      const full = new HttpError(503, `This server has reached its limit of ${maxClients} users. Use another server`)
-      if (oldest === undefined) throw full
-      this.#remove(oldest[0], full)
+    const principal = credentials === null ? '' : principalOf(credentials)
+    const callers = Array.from(this.#leases.values(), ({ caller }) => caller)
+    const idle = callers.filter(({ references }) => references === 0).sort((a, b) => a.lastUsedAtMs - b.lastUsedAtMs)
+    const isOwn = (caller: Caller): boolean => caller.principal === principal
+    for (const evicted of new Set([...idle.filter(isOwn), ...idle])) {
+      const violation = this.#quota.violation({ principal })
+      if (violation === null) break
+      this.#remove(credentialsKey(evicted.credentials), violation)
     }
-    const caller = new Caller(credentials, this.connect(credentials))
-    this.#callers.set(credentialsKey(credentials), caller)
-    this.#timer ??= this.#scheduleRevalidation()
-    return caller.hold()
+    this.#quota.check({ principal })
+    const lease = { caller: new Caller(credentials, this.connect(credentials), callers.find(isOwn)?.cpu) }
+    const key = credentialsKey(credentials)
+    this.#quota.charge({ principal }, 1)
+    this.#leases.set(key, lease)
+    this.#extend(key, lease, verifiedAtMs)
+    return lease.caller.hold()
   }
 
   /** Needs a new connection, because a broker checks credentials only during the handshake. */
@@ -112,26 +141,37 @@ export class ClientPool {
     return await ping(kafka)
   }
 
-  #scheduleRevalidation(): Timer {
-    return this.#options.clock.schedule(this.revalidationIntervalMs, () => {
-      this.#timer = this.#scheduleRevalidation()
-      for (const [key, caller] of this.#callers) void this.#revalidate(key, caller)
-    })
+  #extend(key: string, lease: Lease, verifiedAtMs: number): void {
+    const { clock } = this.#options
+    const after = (ms: number, task: () => void): Timer =>
+      clock.schedule(Math.max(0, verifiedAtMs + ms - clock.monotonic()), task)
+    lease.renewal = after(this.revalidationIntervalMs, () => void this.#renew(key, lease))
+    if (lease.caller.credentials === null) return
+    lease.expiry?.cancel()
+    lease.expiry = after(LOGIN_LEASE_MS, () =>
+      this.#remove(key, new HttpError(503, 'No broker has confirmed these credentials for a minute. Try again')),
+    )
   }
 
-  async #revalidate(key: string, caller: Caller): Promise<void> {
-    const { credentials, references, lastUsedAtMs, kafka } = caller
+  async #renew(key: string, lease: Lease): Promise<void> {
+    const { clock } = this.#options
+    const { credentials, references, lastUsedAtMs, kafka } = lease.caller
     const unusedMs = kafka.engine.world.clock.monotonic() - lastUsedAtMs
     if (references === 0 && unusedMs > IDLE_TIMEOUT_MS) return this.#remove(key, shuttingDown())
-    // If no broker responds, the next revalidation decides.
-    if (credentials === null || (await this.#isAccepted(credentials).catch(() => true))) return
-    if (this.#callers.get(key) !== caller) return
-    this.#remove(key, new HttpError(401, 'The cluster no longer accepts these credentials'))
+    const startedAtMs = clock.monotonic()
+    const isAccepted = credentials === null || (await this.#isAccepted(credentials).catch(() => null))
+    if (this.#leases.get(key) !== lease) return
+    if (isAccepted === null) lease.renewal = clock.schedule(RENEWAL_RETRY_MS, () => void this.#renew(key, lease))
+    else if (isAccepted) this.#extend(key, lease, startedAtMs)
+    else this.#remove(key, new HttpError(401, 'The cluster no longer accepts these credentials'))
   }
 
   #remove(key: string, reason: HttpError): void {
-    const caller = this.#callers.get(key)!
-    this.#callers.delete(key)
+    const { caller, renewal, expiry } = this.#leases.get(key)!
+    this.#leases.delete(key)
+    renewal?.cancel()
+    expiry?.cancel()
+    this.#quota.release(caller)
     caller.endReason = reason
     for (const listener of caller.onEnd) listener(reason)
     // The producer reports its errors to the requests that sent the records.

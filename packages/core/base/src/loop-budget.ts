@@ -26,7 +26,8 @@ export class LoopBudget {
   #usedBytes = 0
   #waiters: (() => void)[] = []
 
-  private constructor(clock: Clock) {
+  /** A separate budget, such as that of one principal. */
+  constructor(clock: Clock) {
     this.#clock = clock
   }
 
@@ -63,9 +64,9 @@ export class LoopBudget {
   }
 
   /** Runs a step in the next turn that has budget left, and charges its duration. */
-  async schedule<T>(step: () => T): Promise<T> {
+  async schedule<T>(step: () => T | Promise<T>): Promise<T> {
     while (this.isSpent) await this.refilled()
-    return this.timed(step)
+    return await this.timed(step)
   }
 
   /** Runs a generator that yields between short steps. */

@@ -10,6 +10,7 @@ import type { KnownUser, OwnListener } from '@ottla/server'
 import type { Remote } from '../children/channel.ts'
 import { type AuditFunctions, SENDER_HEADER } from '../children/messages.ts'
 import type { Service } from '../services/lazy-service.ts'
+import { auditExports } from './export-audit.ts'
 
 /** The settings shared by all users' consoles. */
 export interface ConsolesSettings extends Pick<ConsoleOptions, 'command' | 'authorizer'> {
@@ -54,17 +55,8 @@ export async function openConsoles(settings: ConsolesSettings, parent: Parent): 
   const app = createApp().all('*', async ({ req, env }) => {
     const sender = JSON.parse(Buffer.from(req.header(SENDER_HEADER)!, 'base64').toString()) as Sender | null
     if (sender === null) return await sendPage(req.path)
-    const onExport = (name: string, details: object, errorCode: string | null): void => {
-      const actor = { principal: sender.user?.principal ?? 'User:ANONYMOUS', host: sender.host }
-      const event = errorCode?.endsWith('AUTHORIZATION_FAILED') === true ? 'refused' : 'export'
-      const operation = {
-        api: 'Export',
-        resource: { type: 'TOPIC', name },
-        errors: errorCode === null ? [] : [errorCode],
-        details,
-      }
-      parent.record({ event, ...actor, ...operation }).catch(() => {})
-    }
+    const actor = { principal: sender.user?.principal ?? 'User:ANONYMOUS', host: sender.host }
+    const onExport = auditExports(actor, (event) => void parent.record(event).catch(() => {}))
     return await (await consoles.of(sender.user)).app.fetch(req.raw, { ...env, rights: sender.rights, onExport })
   })
   return { app, releaseUser: (user) => consoles.leave(user), close: () => consoles.close() }

@@ -280,3 +280,9 @@ it('the gateway audits issued tokens and denied requests, but never logs a token
   await expect.poll(() => service.err, EVENTUALLY).toMatch(/POST \/tokens.*refused principal=User:admin .*HTTP_403/s)
   expect(service.err).not.toContain('ottla_')
 })
+
+it('a standalone console audits an export with its user', async () => {
+  const { service, url } = await start('console')
+  expect(await statusOf(`${url}/api/topics/orders/export`, ADMIN)).toBe(200)
+  await expect.poll(() => service.err, EVENTUALLY).toMatch(/principal=User:admin .*Export.*orders/)
+})

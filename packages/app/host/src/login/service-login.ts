@@ -3,6 +3,7 @@
  * bearer token, and the ACLs of the service's topic decide who may read and who may make changes. A cluster that
  * identifies clients by certificate cannot verify either, so the users then come from a file.
  */
+
 import { randomBytes } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { IpNetwork } from '@ottla/base'
@@ -12,6 +13,7 @@ import { HttpError, jsonResponse } from '@ottla/http'
 import { Authenticator, type Credentials, principalOf, type Verify } from '@ottla/http/auth'
 import { NodeClock, networksOf } from '@ottla/server'
 import { ClientPool, unlessRejected } from '@ottla/service-kit'
+import { auditExports } from '../console/export-audit.ts'
 import type { FetchHandler } from '../http/server.ts'
 import { CliError } from '../process/cli-error.ts'
 import { createListVerifier, hasCredentials, type ListedUser, readUsers, type ServiceUser } from './listed-users.ts'
@@ -100,6 +102,11 @@ export class ServiceLogin {
 
   protectConsole(webConsole: FetchHandler): FetchHandler {
     const app = protectedConsole(this.#authenticator, this.#audit.sink(this.#authenticator))
+    app.get('/api/*', (c) => {
+      const actor = { principal: c.get('user').principal, host: this.#authenticator.addressOf(c.env.incoming) }
+      const onExport = auditExports(actor, (event) => this.#audit.record(event))
+      return webConsole.fetch(c.req.raw, { ...c.env, onExport })
+    })
     return app.all('*', ({ req, env }) => webConsole.fetch(req.raw, env))
   }
 
@@ -111,7 +118,9 @@ export class ServiceLogin {
     return protectedApp('*', identify, this.#audit.sink(this.#authenticator)).all('*', (c) => {
       const { mayRead, mayChange, credentials } = c.get('user')
       const rightsForTopics =
-        'users' in source || credentials === undefined ? undefined : rightsLookup(source.clients, credentials)
+        'users' in source || credentials === undefined
+          ? undefined
+          : rightsLookup(source.clients, credentials, this.#authenticator.addressOf(c.env.incoming))
       return registry.fetch(c.req.raw, { ...c.env, rights: { mayRead, mayChange, rightsForTopics } })
     })
   }
@@ -137,7 +146,7 @@ export class ServiceLogin {
 }
 
 function verifyAtCluster(clients: ClientPool, topic: string): Verify<ServiceUser> {
-  return async (credentials) => {
+  const verify = async (credentials: Credentials): Promise<ServiceUser | null> => {
     // A pooled connection would stay authenticated after a password change.
     await using kafka = clients.connect(credentials)
     const rights = await unlessRejected(topicRights(kafka.engine, topic))
@@ -150,11 +159,12 @@ function verifyAtCluster(clients: ClientPool, topic: string): Verify<ServiceUser
       }
     )
   }
+  return (credentials, address) => clients.logins.run(credentials, address, () => verify(credentials))
 }
 
-function rightsLookup(clients: ClientPool, credentials: Credentials) {
+function rightsLookup(clients: ClientPool, credentials: Credentials, address: string) {
   return async (topics: readonly string[]): Promise<TopicRights[]> => {
-    using caller = await clients.acquire(credentials, '')
+    using caller = await clients.acquire(credentials, address)
     if (caller === null) throw new HttpError(401, 'The cluster no longer accepts these credentials')
     return await rightsOfTopics(caller.kafka.engine, topics)
   }

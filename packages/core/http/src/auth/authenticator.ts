@@ -5,8 +5,8 @@ import { HttpError } from '../http-error.ts'
 import {
   type Credentials,
   credentialsKey,
+  loginNameOf,
   parseAuthorization,
-  principalOf,
   type User,
   type Verify,
 } from './credentials.ts'
@@ -115,16 +115,10 @@ export class Authenticator<U extends User> {
 
   /** A cache hit also confirms a guessed password, so cache lookups belong inside `lookup`. */
   async #throttled(credentials: Credentials, address: string, lookup: () => Promise<U | null>): Promise<U> {
-    const user = await this.#throttle.attempt(principalOf(credentials), address, lookup, (found) => found === null)
+    const user = await this.#throttle.attempt(loginNameOf(credentials), address, lookup, (found) => found === null)
     if (user === null) throw unauthorized(credentials)
     if (user !== THROTTLED) return user
-    const error = new HttpError(
-      429,
-      'Too many logins from this address have failed. Try again in a minute',
-      'TOO_MANY_LOGINS',
-    )
-    error.headers['retry-after'] = '60'
-    throw error
+    throw tooManyLogins()
   }
 
   #cookie(request: IncomingMessage, value: string, maxAgeSeconds: number): string {
@@ -147,6 +141,12 @@ function cookieKey(request: IncomingMessage): string {
 
 function rejectCrossSite(request: IncomingMessage): void {
   if (isCrossSite(request)) throw new HttpError(403, 'Another website has sent this request', 'OTHER_SITE')
+}
+
+export function tooManyLogins(): HttpError {
+  const error = new HttpError(429, 'Too many logins have failed. Try again in a minute', 'TOO_MANY_LOGINS')
+  error.headers['retry-after'] = '60'
+  return error
 }
 
 function unauthorized(credentials: Credentials | null): HttpError {

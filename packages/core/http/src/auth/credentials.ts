@@ -1,6 +1,10 @@
 import { createHash } from 'node:crypto'
 import { HttpError } from '../http-error.ts'
 
+/** A cached login expires this long after the start of its last successful verification. */
+export const LOGIN_LEASE_MS = 60_000
+export const LOGIN_RENEWAL_INTERVAL_MS = 30_000
+
 /** A user name and password, or an OAuth bearer token. */
 export type Credentials = { readonly name: string; readonly password: string } | { readonly bearer: string }
 
@@ -25,8 +29,26 @@ export function parseAuthorization(header: string | undefined): Credentials | nu
   throw new HttpError(401, message, 'LOGIN_REQUIRED')
 }
 
-/** A broker does not reveal whom a bearer token belongs to, so each token counts as a principal of its own. */
+/**
+ * Names verified credentials in quotas and audit events. All JWTs of one subject share a principal, so that more tokens
+ * do not bring more quota. Never authorize by it: the broker may derive its own principal from another claim.
+ */
 export function principalOf(credentials: Credentials): string {
+  const subject = 'bearer' in credentials ? subjectOf(credentials.bearer) : null
+  return subject === null ? loginNameOf(credentials) : `Bearer:${subject}`
+}
+
+function subjectOf(token: string): string | null {
+  try {
+    const { sub } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as { sub?: unknown }
+    return typeof sub === 'string' && sub !== '' ? sub : null
+  } catch {
+    return null
+  }
+}
+
+/** Trusts no claim of a bearer token, so each token has a name of its own. */
+export function loginNameOf(credentials: Credentials): string {
   return 'name' in credentials ? `User:${credentials.name}` : `Bearer:${sha256(credentials.bearer)}`
 }
 

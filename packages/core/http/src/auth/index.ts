@@ -1,8 +1,11 @@
 /** Authentication without Hono and valibot, so that a starting broker can load it. */
-export { Authenticator } from './authenticator.ts'
+export { Authenticator, tooManyLogins } from './authenticator.ts'
 export {
   type Credentials,
   credentialsKey,
+  LOGIN_LEASE_MS,
+  LOGIN_RENEWAL_INTERVAL_MS,
+  loginNameOf,
   parseAuthorization,
   principalOf,
   type User,

@@ -1,14 +1,15 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type Clock, settledWithin, type Timer } from '@ottla/base'
-import type { Credentials, User, Verify } from './credentials.ts'
+import { type Credentials, LOGIN_LEASE_MS, LOGIN_RENEWAL_INTERVAL_MS, type User, type Verify } from './credentials.ts'
 
 export const MAX_SESSION_MS: number = 12 * 3_600_000
 const IDLE_TIMEOUT_MS = 30 * 60_000
+/** For sessions that each request verifies anyway. */
 const REVALIDATION_INTERVAL_MS = 5 * 60_000
 const DELETION_POLL_INTERVAL_MS = 1000
 /** A read accepts a verification of this age. A write always needs a new one. */
 const READ_MAX_AGE_MS = 1000
-/** A read waits only this long for its verification, so that reads continue while the cluster is down. */
+/** Within the lease, a read waits only this long for its verification, so that reads survive a brief outage. */
 const READ_WAIT_MS = 1000
 const MAX_SESSIONS = 1000
 
@@ -71,7 +72,7 @@ export class SessionStore<U extends User> {
     const isFresh = ageMs <= 0 || (isRead && ageMs < READ_MAX_AGE_MS)
     if (!isFresh && this.#options.isDeleted === undefined) {
       const revalidation = this.#revalidate(key, session)
-      await (isRead && ageMs <= IDLE_TIMEOUT_MS ? settledWithin(this.#clock, READ_WAIT_MS, revalidation) : revalidation)
+      await (isRead && ageMs < LOGIN_LEASE_MS ? settledWithin(this.#clock, READ_WAIT_MS, revalidation) : revalidation)
     }
     return this.#touch(key)
   }
@@ -115,8 +116,9 @@ export class SessionStore<U extends User> {
     const delayMs = isDeleted === undefined ? REVALIDATION_INTERVAL_MS : DELETION_POLL_INTERVAL_MS
     session.revalidationTimer = this.#clock.schedule(delayMs, () => {
       this.#scheduleRevalidation(key, session)
-      if (isDeleted?.(session.user) === true) this.end(key)
-      else if (isDeleted === undefined || this.#clock.monotonic() >= session.verifiedAtMs + REVALIDATION_INTERVAL_MS) {
+      const ageMs = this.#clock.monotonic() - session.verifiedAtMs
+      if (isDeleted !== undefined && (isDeleted(session.user) || ageMs >= LOGIN_LEASE_MS)) this.end(key)
+      else if (ageMs >= LOGIN_RENEWAL_INTERVAL_MS) {
         this.#revalidate(key, session).catch(() => {})
       }
     })

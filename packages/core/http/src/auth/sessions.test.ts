@@ -73,7 +73,7 @@ it('ends an active session after twelve hours', async () => {
 
 it.each([
   [{}, 1001],
-  [{ isDeleted: () => false }, 6 * MINUTE],
+  [{ isDeleted: () => false }, 31_000],
 ])('with %o, stops reads %i ms after a password change', async (sessions, ms) => {
   const { clock, cluster, identify, logIn } = setUp({ sessions })
   const cookie = await logIn()
@@ -82,12 +82,12 @@ it.each([
   expect(await identify({ cookie })).toMatchObject({ status: 401 })
 })
 
-it('serves reads for at most half an hour while it cannot verify the session', async () => {
-  const { clock, cluster, identify, logIn } = setUp()
+it.each([{}, { isDeleted: () => false }])('with %o, an unverifiable session reads for a minute', async (sessions) => {
+  const { clock, cluster, identify, logIn } = setUp({ sessions })
   const cookie = await logIn()
   cluster.isDown = true
-  await clock.runFor(20 * MINUTE)
+  await clock.runFor(MINUTE - 2000)
   expect(await identify({ cookie })).toBe('alice')
-  await clock.runFor(20 * MINUTE)
+  await clock.runFor(2000)
   expect(await identify({ cookie })).toBeInstanceOf(Error)
 })
