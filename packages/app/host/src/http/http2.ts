@@ -2,10 +2,12 @@
  * HTTP/2 beside HTTP/1.1 on one port. Clients of ksqlDB use it, also without TLS. Each stream becomes an HTTP/1.1
  * request over a connection in memory, so the guard, the apps and the proxy to a child know only one protocol.
  */
+
 import { createServer, type RequestListener, type Server } from 'node:http'
 import type { Http2Server, IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2'
 import type { Socket } from 'node:net'
 import { duplexPair } from 'node:stream'
+import { ByAddress } from '@ottla/base'
 import { forward, HttpError, type UpstreamResponse } from '@ottla/http/light'
 
 /** No HTTP/1.1 method begins like the HTTP/2 preface. */
@@ -54,16 +56,41 @@ export function addHttp2(
 function createHttp2Bridge(onRequest: RequestListener): Http2Server {
   const { createServer: createServer2 } = process.getBuiltinModule('node:http2')
   const http1Server = createServer(onRequest)
-  let streams = 0
+  const streams = new ByAddress<OpenStream>()
   return createServer2({ settings: SETTINGS }).on(
     'stream',
     (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
-      stream.on('error', () => {}).once('close', () => streams--)
-      if (++streams > MAX_STREAMS) stream.close(REFUSED_STREAM)
+      stream.on('error', () => {})
+      if (!admit(streams, stream)) stream.close(REFUSED_STREAM)
       // Unlike `close`, `destroy` resets the stream without first ending its body as if it were complete.
       else serve(stream, headers, http1Server).catch((error: Error) => stream.destroy(error))
     },
   )
+}
+
+interface OpenStream {
+  readonly stream: ServerHttp2Stream
+  readonly address: string
+}
+
+/**
+ * Streams exist before any login, so they are charged to their address. On a full server, the busiest address loses a
+ * stream, preferably one that waits for its client. That address cannot displace its own working streams.
+ */
+function admit(streams: ByAddress<OpenStream>, stream: ServerHttp2Stream): boolean {
+  const address = stream.session?.socket.remoteAddress ?? ''
+  if (streams.size >= MAX_STREAMS) {
+    const busiest = [...streams.busiest()]
+    const stalled = busiest.find((open) => open.stream.writableLength > 0 || open.stream.writableEnded)
+    if (stalled === undefined && streams.countOf(address) === busiest.length) return false
+    const evicted = stalled ?? busiest.at(-1)!
+    streams.delete(evicted.address, evicted)
+    evicted.stream.destroy(new Error('this address has too many open streams'))
+  }
+  const admitted = { stream, address }
+  streams.add(address, admitted)
+  stream.once('close', () => streams.delete(address, admitted))
+  return true
 }
 
 async function serve(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, http1Server: Server): Promise<void> {

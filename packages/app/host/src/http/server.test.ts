@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { get } from 'node:http'
+import { connect as connectHttp2 } from 'node:http2'
 import { connect } from 'node:net'
 import { MetricRegistry } from '@ottla/base'
 import { expect, it, onTestFinished } from 'vitest'
@@ -74,4 +75,18 @@ it.each([
   onTestFinished(() => http.close())
   const sent = get({ ...http.address, path: '/metrics', headers: { host: 'evil.example' } })
   expect(await once(sent, 'response')).toMatchObject([{ statusCode: status }])
+})
+
+it('HTTP/2 streams that nobody reads do not keep other clients out', async () => {
+  const options = { metrics: new MetricRegistry(), notReady: () => null, hasHttp2: true }
+  const http = await startHttp({ host: '127.0.0.1', port: 0, ...options })
+  onTestFinished(() => http.close())
+  const request = (count: number, initialWindowSize: number): Promise<unknown[]> => {
+    const session = connectHttp2(`http://127.0.0.1:${http.address.port}`, { settings: { initialWindowSize } })
+    session.on('error', () => {})
+    const streams = Array.from({ length: count }, () => session.request({ ':path': '/healthz' }).on('error', () => {}))
+    return Promise.all(streams.map((stream) => once(stream, 'response')))
+  }
+  for (let n = 0; n < 10; n++) await request(100, 0)
+  expect(await request(1, 65_535)).toMatchObject([{ 0: { ':status': 200 } }])
 })
