@@ -25,6 +25,8 @@ export const CATALOG_TOPIC = '_ottla_catalog'
 export const CONSOLE_TOPIC = '_ottla-console'
 /** The value of `ottla.audit.topic` in development. Other clusters choose their own name. */
 export const DEV_AUDIT_TOPIC = '_ottla_audit'
+/** ALTER_CONFIGS for this prefix plus a topic's name allows unmasking that topic. No such topic exists. */
+export const UNMASK_PREFIX = '_unmask.'
 
 /** The default group ids of the registries and of the Connect workers. */
 export const REGISTRY_GROUP = 'schema-registry'

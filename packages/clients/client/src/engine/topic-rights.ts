@@ -1,5 +1,5 @@
 import { settledWithin } from '@ottla/base'
-import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
+import { SCHEMAS_TOPIC, UNMASK_PREFIX } from '@ottla/base/system-topics'
 import {
   AclOperation,
   createMetadataRequestTopic,
@@ -73,7 +73,7 @@ export async function mayAlterCluster(engine: Engine): Promise<boolean | null> {
  * topics does not include it. Rejects with a KafkaError.
  */
 export async function unmaskRefusal(engine: Engine, topic: string, user: string | null = null): Promise<string | null> {
-  const name = `_unmask.${topic}`
+  const name = UNMASK_PREFIX + topic
   if ((await topicRights(engine, name)).mayAlterConfigs) return null
   const command = `ottla acl add alter-configs --user ${user ?? 'NAME'} --topic ${name}`
   return `that needs the permission ALTER_CONFIGS for the topic name ${name}. An administrator grants it with \`${command}\``

@@ -19,7 +19,9 @@
  *   topics without an id, as in Kafka.
  * - v13: an error for the whole request, in addition to the errors of topics.
  */
+
 import { type Uuid, ZERO_UUID } from '@ottla/base'
+import { UNMASK_PREFIX } from '@ottla/base/system-topics'
 import { allowedOperations, CLUSTER_NAME, isAllowedOnCluster, OPERATIONS_NOT_REQUESTED } from '@ottla/dispatch'
 import type { MetadataImage, PartitionRegistration, TopicImage } from '@ottla/metadata'
 import {
@@ -159,6 +161,9 @@ function topicsByName(
     request.allowAutoTopicCreation && call.broker.autoTopics.isBeingCreated(name)
   const errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED
   const denied = [...uncreatable, ...names.filter((name) => !allowed.has(name))]
+  // ALTER_CONFIGS does not imply DESCRIBE, but it alone allows unmasking. Users learn only their own permissions.
+  const isUnmaskName = (name: string): boolean => name.startsWith(UNMASK_PREFIX)
+  const unmaskOperationsOn = topicOperations(denied.filter(isUnmaskName), request, call)
   return [
     ...describeTopics(known, request, call),
     ...missing
@@ -171,7 +176,13 @@ function topicsByName(
           topicAuthorizedOperations: operationsOn(name),
         }),
       ),
-    ...denied.map((name) => createMetadataResponseTopic({ errorCode, name })),
+    ...denied.map((name) =>
+      createMetadataResponseTopic({
+        errorCode,
+        name,
+        topicAuthorizedOperations: isUnmaskName(name) ? unmaskOperationsOn(name) : OPERATIONS_NOT_REQUESTED,
+      }),
+    ),
   ]
 }
 
