@@ -89,6 +89,18 @@ it('shows the cluster, masks tagged fields, and leaves no trace', async () => {
   await expect(call('search_records', { topic: 'none' })).rejects.toThrow('none')
 })
 
+it('omits control topics and the groups of services', async () => {
+  const { call } = await agent('--allow-writes')
+  for (const topic of ['connect-offsets', 'connect-status', '_sql-commands']) {
+    await expect(call('produce_record', { topic, value: '{}' })).rejects.toThrow('internal topic')
+    await expect(call('search_records', { topic })).rejects.toThrow('internal topic')
+    await expect(call('describe_topic', { topic })).rejects.toThrow('omits')
+  }
+  expect(await call('list_topics', { internal: true })).not.toContain('_schemas')
+  expect(await call('list_groups')).not.toContain('schema-registry')
+  await expect(call('describe_group', { group: 'schema-registry' })).rejects.toThrow('omits')
+})
+
 it('reads the streams of the SQL server, but not those over internal topics', { tags: 'long' }, async () => {
   const script = `create stream prices (n int) with (kafka_topic = 'price-list', partitions = 1, value_format = 'json');
     insert into prices values (7);
@@ -161,7 +173,7 @@ it('writes only if that is allowed, and then with the schema of the topic', asyn
 
 it('starts while the cluster is down, and gives the reason', { tags: 'long' }, async () => {
   const { call } = await agent('-b', '127.0.0.1:1', '--timeout', '1s')
-  await expect(call('cluster_health')).rejects.toThrow(/127\.0\.0\.1:1|within 1000 ms/)
+  await expect(call('cluster_health')).rejects.toThrow(/127\.0\.0\.1:1|after 1000 ms/)
 })
 
 it('serves HTTP with a token, and not to websites', async () => {

@@ -1,4 +1,5 @@
 /** The tools about brokers, topics and groups. */
+import { isControlGroup, isControlTopic } from '@ottla/base/system-topics'
 import type { Problem, Settings } from '@ottla/console'
 import * as v from 'valibot'
 import { CONTAINS, orReason, TOPIC, type Tool, text, tool, withoutCharts } from './tool.ts'
@@ -33,7 +34,7 @@ export const clusterTools: readonly Tool[] = [
     { contains: CONTAINS, internal: v.optional(v.pipe(v.boolean(), v.description('Also list internal topics'))) },
     async ({ contains = '', internal = false }, { get }) => ({
       topics: (await get('listTopics', {})).topics
-        .filter(({ name, isInternal }) => name.includes(contains) && (internal || !isInternal))
+        .filter(({ name, isInternal }) => name.includes(contains) && (internal || !isInternal) && !isControlTopic(name))
         .map(({ name, partitions, replicas, records, bytes, lastWrite, health }) => ({
           name,
           partitions,
@@ -50,6 +51,7 @@ export const clusterTools: readonly Tool[] = [
     'One topic: its owner and description, the schemas of its keys and values, its configs that are not defaults, the groups that read it, and the offsets and replicas of its partitions',
     { topic: TOPIC },
     async (path, { get }) => {
+      if (isControlTopic(path.topic)) throw new Error(`${path.topic} is a control topic, which this server omits`)
       const { topic, parts, readers } = await get('getTopic', path)
       const [catalog, schemas, configs] = await Promise.all([
         orReason(
@@ -77,7 +79,7 @@ export const clusterTools: readonly Tool[] = [
     { contains: CONTAINS },
     async ({ contains = '' }, { get }) => ({
       groups: (await get('listGroups', {})).groups
-        .filter(({ id }) => id.includes(contains))
+        .filter(({ id }) => id.includes(contains) && !isControlGroup(id))
         .toSorted((one, other) => Number(other.unread) - Number(one.unread))
         .map(withoutCharts),
     }),
@@ -87,6 +89,7 @@ export const clusterTools: readonly Tool[] = [
     `One consumer group: its members, and its committed offset and lag in each partition. ${LAG}`,
     { group: text('The id of a group') },
     async (path, { get }) => {
+      if (isControlGroup(path.group)) throw new Error(`${path.group} is a service's group, which this server omits`)
       const { group, state, members, parts, deadLetters } = await get('getGroup', path)
       return { group: withoutCharts(group), state, deadLetterTopic: deadLetters, members, partitions: parts }
     },

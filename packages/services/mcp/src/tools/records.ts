@@ -55,9 +55,10 @@ export const recordTools: readonly Tool[] = [
   ),
 ]
 
-/** Keeps connector passwords, encryption keys and the audit log out of prompts. */
+/** Keeps connector passwords, encryption keys and the audit log out of prompts, and agents out of the services. */
 export function checkTopic(topic: string): void {
-  if (!topicPolicy(topic).isSecret) return
+  const { isSecret, isControl } = topicPolicy(topic)
+  if (!isSecret && !isControl) return
   throw new Error(
     `${topic} is an internal topic, which can hold secrets. This server neither reads nor writes its records`,
   )
