@@ -1,4 +1,4 @@
-import type { Clock, Logger } from '@ottla/base'
+import { type Clock, type Logger, Semaphore } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { TopicCatalog } from '@ottla/platform'
 import type { AuthorizerSettings } from '@ottla/protocol'
@@ -22,6 +22,8 @@ import { Volumes } from './records/volume.ts'
 import { SearchThread } from './search/thread.ts'
 import { AlertLog } from './watch/alert-log.ts'
 import { Watcher } from './watch/watcher.ts'
+
+const MAX_CONCURRENT_FETCHES = 32
 
 export interface ConsoleOptions {
   /** Creates a client, which the console closes. */
@@ -54,6 +56,7 @@ export interface ConsoleRequest<Id extends keyof Operations> {
   readonly path: Operations[Id]['path']
   readonly query?: Readonly<Record<string, string>>
   readonly body?: unknown
+  /** Abort it after the call, which releases the memory quota of a search. */
   readonly signal: AbortSignal
 }
 
@@ -71,6 +74,7 @@ export class Console {
     | 'watcher'
     | 'alerts'
     | 'thread'
+    | 'fetchSlots'
     | 'leaders'
     | 'volumes'
     | 'declared'
@@ -98,6 +102,7 @@ export class Console {
       watcher,
       alerts,
       thread: new SearchThread(clock, registry),
+      fetchSlots: new Semaphore(MAX_CONCURRENT_FETCHES),
       connectWorker,
       failedConnectors: connectWorker === null ? null : new FailedConnectors(connectWorker, clock),
       leaders,

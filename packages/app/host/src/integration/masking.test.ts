@@ -137,6 +137,10 @@ it('a scan proposes tags, and then only a user with the permission sees these fi
   expect(await api('json.dlq/export')).not.toContain('secret')
   expect(await api('json.dlq/failures')).toContain(`"reason":"${MASKED}"`)
 
+  await topics.create({ name: 'crowded.dlq', partitions: 1 })
+  await producer.send('crowded.dlq', { value: ADA, headers: { ...headers, padding: Array<string>(1000).fill('') } })
+  expect(await exported('crowded.dlq/export')).toEqual([MASKED])
+
   const keyTags = { schemaType: 'JSON', schema: SCHEMAS.json[1], metadata: { tags: { '$.email': ['PII'] } } }
   await topics.create({ name: 'keyed', partitions: 1 })
   const { id } = await new RegistryClient(urlOf('admin')).call<{ id: number }>(

@@ -10,7 +10,8 @@ import { UnreadableError } from '../records/leaders.ts'
 import { tail } from '../records/live.ts'
 import { merge } from '../records/merge.ts'
 import { parseNumber, rangesOf } from '../records/ranges.ts'
-import { PartitionScan } from '../records/scan.ts'
+import { sizeOfRows } from '../records/row-size.ts'
+import { PartitionScan, type ScanOptions } from '../records/scan.ts'
 import { wholeRecord } from '../records/single-record.ts'
 import { maskingOf, UNMASK } from '../records/unmask.ts'
 import type { SearchJob } from '../search/batches.ts'
@@ -123,7 +124,7 @@ async function* searchByName(call: Call, isUntruncated: boolean, isInternalUse: 
   const isCommitted = wantsCommitted(call)
   const masking = isInternalUse ? { isUnmasked: true } : await maskingOf(call)
   const admin = kafka.admin()
-  const options = {
+  const options: ScanOptions = {
     engine: kafka.engine,
     leaders,
     search: (job: SearchJob) => thread.run({ ...job, ...masking }),
@@ -135,17 +136,30 @@ async function* searchByName(call: Call, isUntruncated: boolean, isInternalUse: 
     isUntruncated,
     isBackwards,
     isCommitted,
-    searchLimit,
+    searchLimit: { read: (fetch) => call.fetchSlots.runExclusive(() => searchLimit.read(fetch, signal)) },
+    charge: searchLimit.memoryAccount(call.user, signal),
     signal,
   }
   if (start === 'live') {
-    yield* tail(leaders, clock, options, partition)
+    if (isUntruncated) throw new ApiError(400, 'INVALID_REQUEST', 'An export must end, so `start` cannot be `live`')
+    yield* releasingSent(tail(leaders, clock, options, partition), options)
     return
   }
   const requested = { topic, start, at: query.get('at') ?? '', partition, after: query.get('after') ?? '', isCommitted }
   const { ranges, leftOut } = await rangesOf(leaders, watcher, requested)
   const scans = ranges.map(({ partition: one, position, end }) => new PartitionScan(options, one, position, end))
-  yield* merge(scans, leftOut, isBackwards, limit, clock)
+  yield* releasingSent(merge(scans, leftOut, isBackwards, limit, clock), options)
+}
+
+/** Records stay charged until the client has read enough to request the next line. */
+async function* releasingSent(
+  lines: AsyncIterable<FoundRecords>,
+  { charge }: ScanOptions,
+): AsyncGenerator<FoundRecords> {
+  for await (const line of lines) {
+    yield line
+    charge(-sizeOfRows(line.records))
+  }
 }
 
 function wantsCommitted({ query }: Call): boolean {

@@ -16,7 +16,7 @@ export async function letterSource(call: Call, deadLetters: DeadLetterJob): Prom
     for (let from = first; from < to; ) {
       const range = { topic, partition, from, to }
       const fetched = await committedAt(kafka.engine, range, { lane: LANE, signal }, (fetch) =>
-        searchLimit.read(fetch, signal),
+        call.fetchSlots.runExclusive(() => searchLimit.read(fetch, signal)),
       )
       if (typeof fetched === 'number') {
         from = fetched

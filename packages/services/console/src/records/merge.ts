@@ -5,6 +5,8 @@ import { mergeSkipped } from './left-out.ts'
 import type { PartitionScan } from './scan.ts'
 
 const CONCURRENCY = 6
+/** Above this total, each scan keeps only its share of the matches that wait for other partitions. */
+const MAX_BUFFERED_BYTES = 32 * 1024 * 1024
 const PROGRESS_INTERVAL_MS = 250
 
 /** Ends after `limit` records, or when all scans are done. `leftOut` lists the partitions without a scan. */
@@ -18,17 +20,20 @@ export async function* merge(
   const direction = isBackwards ? -1 : 1
   /** The sort key of a timestamp in the scan direction. */
   const rank = (time: number | null): number => (time === null ? -Infinity : time * direction)
+  /** A scan emits in offset order, so a first match with an outlying timestamp holds back all later ones. */
+  const progressOf = ({ reached, found }: PartitionScan): number =>
+    Math.max(rank(reached), rank(found[0]?.time ?? null))
   const records: RecordRow[] = []
   let remaining = limit
   let reported = clock.monotonic()
   for (;;) {
-    const activeScans = scans.filter(({ isDone }) => !isDone).sort((a, b) => rank(a.reached) - rank(b.reached))
+    const activeScans = scans.filter(({ isDone }) => !isDone).sort((a, b) => progressOf(a) - progressOf(b))
     // Records can be emitted only up to the position of the slowest scan.
-    const safeRank = activeScans[0] === undefined ? Infinity : rank(activeScans[0].reached)
+    const safeRank = activeScans[0] === undefined ? Infinity : progressOf(activeScans[0])
     for (; remaining > 0; remaining--) {
       const first = firstOf(scans, rank)
       if (first === null || (rank(first.found[0]!.time) > safeRank && activeScans.length > 0)) break
-      records.push(first.found.shift()!)
+      records.push(first.take())
     }
     const isEnd = remaining === 0 || activeScans.length === 0
     if (isEnd || records.length > 0 || clock.monotonic() - reported > PROGRESS_INTERVAL_MS) {
@@ -41,8 +46,15 @@ export async function* merge(
     if (isEnd) return
     // Advance only the slower half. Otherwise a small partition would be scanned years ahead of a large one.
     const behind = Math.min(CONCURRENCY, Math.ceil(activeScans.length / 2))
-    await Promise.all(activeScans.slice(0, behind).map((scan) => scan.read()))
+    await advance(activeScans.slice(0, behind), scans)
   }
+}
+
+async function advance(slowest: readonly PartitionScan[], all: readonly PartitionScan[]): Promise<void> {
+  const shareBytes = MAX_BUFFERED_BYTES / all.length / 2
+  await Promise.all(slowest.filter(({ foundBytes }) => foundBytes < shareBytes).map((scan) => scan.read()))
+  if (all.reduce((sum, { foundBytes }) => sum + foundBytes, 0) <= MAX_BUFFERED_BYTES) return
+  for (const scan of all) scan.trim(shareBytes)
 }
 
 function firstOf(scans: readonly PartitionScan[], rank: (time: number | null) => number): PartitionScan | null {

@@ -1,4 +1,5 @@
 /** Scans one partition, forwards or backwards. */
+
 import { sleep } from '@ottla/base'
 import { KafkaError } from '@ottla/client'
 import { type Engine, type FetchedBatches, fetchBatches } from '@ottla/client/internal'
@@ -6,6 +7,7 @@ import type { RecordRow, SkippedPartition } from '../record-types.ts'
 import type { SearchJob, SearchResult } from '../search/batches.ts'
 import { type Leaders, UnreadableError } from './leaders.ts'
 import { type Batches, committedBatches } from './outcomes.ts'
+import { sizeOfRow, sizeOfRows } from './row-size.ts'
 import type { SearchLimit } from './search-limit.ts'
 
 export interface ScanOptions {
@@ -22,6 +24,8 @@ export interface ScanOptions {
   /** Skips aborted records. The scan must end at or before the last stable offset. */
   readonly isCommitted: boolean
   readonly searchLimit: Pick<SearchLimit, 'read'>
+  /** See `SearchLimit.memoryAccount`. A scan charges its matches, and whoever sends them releases them. */
+  readonly charge: (bytes: number) => void
   readonly signal: AbortSignal
 }
 
@@ -29,6 +33,8 @@ export interface ScanOptions {
 const FIRST_READ_BYTES = 32 * 1024
 const MAX_READ_BYTES = 512 * 1024
 const FIRST_WINDOW = 16
+/** The memory for the matches of one backward read. */
+const MAX_WINDOW_BYTES = 8 * 1024 * 1024
 const MAX_GROWTH = 8
 const WINDOW_FILL_RATIO = 0.85
 const NEW_LEADER_BACKOFF_MS = 200
@@ -38,6 +44,8 @@ export class PartitionScan {
   readonly partition: number
   /** Matches that have not been emitted yet, in scan order. */
   found: RecordRow[] = []
+  /** The estimated memory of `found`. */
+  foundBytes = 0
   searched = 0
   bytes = 0
   /** The time of the last record that was searched. */
@@ -92,6 +100,29 @@ export class PartitionScan {
     return first === undefined ? this.searched : this.#ranks.get(first)!
   }
 
+  /** Removes the first match. */
+  take(): RecordRow {
+    const row = this.found.shift()!
+    this.foundBytes -= sizeOfRow(row)
+    return row
+  }
+
+  /** Drops the matches beyond `maxBytes`, except the first, and rewinds so that a later read finds them again. */
+  trim(maxBytes: number): void {
+    if (this.foundBytes <= maxBytes || this.found.length < 2 || this.leftOut.length > 0) return
+    let keptBytes = 0
+    const firstExcess = this.found.findIndex((row) => (keptBytes += sizeOfRow(row)) > maxBytes)
+    const dropped = this.found.splice(Math.max(1, firstExcess))
+    const droppedBytes = sizeOfRows(dropped)
+    this.foundBytes -= droppedBytes
+    this.#options.charge(-droppedBytes)
+    this.#position = Number(dropped[0]!.offset) + (this.#options.isBackwards ? 1 : 0)
+    this.searched = this.#ranks.get(dropped[0]!)!
+    this.reached = this.found.at(-1)!.time
+    this.#readBytes = FIRST_READ_BYTES
+    this.#window = Math.min(this.#window, this.found.length)
+  }
+
   async read(): Promise<void> {
     try {
       await (this.#options.isBackwards ? this.#readBackwards() : this.#readForwards())
@@ -118,6 +149,7 @@ export class PartitionScan {
   async #readForwards(): Promise<void> {
     const result = await this.#searchAt(this.#position, this.#position, this.#end)
     this.found = this.found.concat(result.records)
+    this.foundBytes += sizeOfRows(result.records)
     this.reached = result.newest ?? this.reached
     this.#position = result.next ?? this.#end
   }
@@ -127,6 +159,7 @@ export class PartitionScan {
     const from = Math.max(this.#end, to - this.#window)
     let usedBytes = 0
     let found: RecordRow[] = []
+    let foundBytes = 0
     let begin = from
     let oldest = Infinity
     const { searched } = this
@@ -134,10 +167,14 @@ export class PartitionScan {
     const lowest = this.#wasTruncated ? from : this.#end
     for (let at: number | null = from; at !== null && at < to; ) {
       const result: SearchResult = await this.#searchAt(at, at === from ? lowest : at, to)
-      this.#wasTruncated = result.isTruncated
-      if (result.isTruncated) {
+      foundBytes += sizeOfRows(result.records)
+      // The window was estimated from other records, which may have been much smaller.
+      const isTooLarge = at > from && foundBytes > MAX_WINDOW_BYTES
+      this.#wasTruncated = result.isTruncated || isTooLarge
+      if (this.#wasTruncated) {
+        this.#options.charge(-foundBytes)
         // The newest records are missing, but they must come first. The next read tries a smaller window.
-        this.#window = Math.min(this.#window, result.searched)
+        this.#window = Math.min(this.#window, result.isTruncated ? result.searched : at - from)
         this.searched = searched
         return
       }
@@ -149,6 +186,7 @@ export class PartitionScan {
     }
     for (const row of found) this.#ranks.set(row, searched + Math.max(0, this.searched - 1 - this.#ranks.get(row)!))
     this.found = this.found.concat(found.reverse())
+    this.foundBytes += foundBytes
     if (oldest !== Infinity) this.reached = oldest
     this.#position = begin
     // Keep the window slightly smaller than a fetch, or its last records would often need a second fetch.
@@ -182,6 +220,7 @@ export class PartitionScan {
         await sleep(engine.world.clock, NEW_LEADER_BACKOFF_MS)
         continue
       }
+      this.#options.charge(sizeOfRows(result.records))
       for (const [at, row] of result.records.entries()) this.#ranks.set(row, this.searched + result.ranks[at]!)
       this.searched += result.searched
       this.undecoded ??= result.undecoded

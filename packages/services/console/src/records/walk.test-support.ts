@@ -15,6 +15,7 @@ export function walkOptions(engine: Engine, changes: Partial<ScanOptions>): Scan
     isUntruncated: false,
     isBackwards: false,
     isCommitted: false,
+    charge: () => {},
     searchLimit: { read: (fetch) => fetch() },
     signal: new AbortController().signal,
     ...changes,

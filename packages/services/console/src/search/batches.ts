@@ -8,6 +8,7 @@ import type { Candidate } from '../filter/fields.ts'
 import { compileFilter } from '../filter/filter.ts'
 import { TooLargeError } from '../filter/too-large.ts'
 import type { RecordRow, SchemaText, TransactionState } from '../record-types.ts'
+import { sizeOfRow } from '../records/row-size.ts'
 import { type DeadLetterJob, DeadLetters } from './dead-letters.ts'
 import { eachRecord, headerProblem, type ReadRecord } from './each-record.ts'
 import { internalText } from './internal-topics.ts'
@@ -63,7 +64,6 @@ const PREVIEW_BYTES = 400
 const MAX_STEPS = 250_000
 /** Limits the memory of a job. */
 const MAX_ROW_BYTES = 8 * 1024 * 1024
-const OBJECT_BYTES = 200
 
 export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking: Masking | null = null): SearchResult {
   const { bytes, topic, partition, from, to, filter, isCommitted, deadLetters } = job
@@ -110,7 +110,7 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
     const row = rowIfMatching(raw, record)
     if (row === null) return true
     keep(row, searched - 1)
-    rowBytes += bytesOf(row)
+    rowBytes += sizeOfRow(row)
     return true
   }
   for (let at = 0, size = nextBatch(buffer, 0); size > 0 && !isTruncated; at += size, size = nextBatch(buffer, at)) {
@@ -204,14 +204,6 @@ function bytesFor(stored: Buffer | null, read: SchemaText | Undecoded | null): B
 
 function finite(time: number): number | null {
   return Number.isFinite(time) ? time : null
-}
-
-/** Estimates the memory of a row. */
-function bytesOf({ key, value, fields = [], allHeaders = [] }: RecordRow): number {
-  let bytes = OBJECT_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
-  for (const field of fields) bytes += field?.length ?? 0
-  for (const header of allHeaders) bytes += OBJECT_BYTES + header.name.length + (header.value?.length ?? 0)
-  return bytes
 }
 
 function wholeRow(record: Candidate): RecordRow {

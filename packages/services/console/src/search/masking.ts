@@ -8,6 +8,7 @@ import { detectSchema, isLikelySchema } from '@ottla/schema/frame'
 import type { Candidate } from '../filter/fields.ts'
 import { checkJson } from '../filter/too-large.ts'
 import type { SchemaText } from '../record-types.ts'
+import { MAX_HEADERS, type ReadRecord } from './each-record.ts'
 import { isUndecoded, type SchemaTexts, schemaHeader, type Undecoded } from './schema-texts.ts'
 
 /** The timeout for each tag lookup. */
@@ -77,7 +78,7 @@ export class Masking {
   }
 
   /** Returns null if no tag applies to the record. */
-  of(record: Candidate): MaskedRecord | null {
+  of(record: ReadRecord): MaskedRecord | null {
     const origin = record.headers.length === 0 ? null : originOf(record.headers)
     const key = this.#maskPart(record, 'key', origin)
     const value = this.#maskPart(record, 'value', origin)
@@ -86,9 +87,11 @@ export class Masking {
     return { key, value, headers: record.headers.map((one) => (quotesRecord(one) ? { ...one, value: masked } : one)) }
   }
 
-  #maskPart(record: Candidate, part: 'key' | 'value', origin: string | null): MaskedPart | null {
+  #maskPart(record: ReadRecord, part: 'key' | 'value', origin: string | null): MaskedPart | null {
     const bytes = record[part]
     if (bytes === null) return null
+    // The unread headers may name a schema or an original topic with tags.
+    if (record.headerCount > MAX_HEADERS) return this.#maskEntirely(part, 'the record has too many headers')
     const header = schemaHeader(record.headers, part)
     const named = detectSchema(bytes, header)
     const known = named === null ? null : this.#texts.schemaOf(named, part === 'key')
