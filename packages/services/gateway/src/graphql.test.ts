@@ -102,3 +102,12 @@ it('reports deleted records, a forged cursor, a missing topic and a filter that 
   expect(await failureOf({ from: 'earliest', filter: () => Promise.reject(new Error('no')) })).toEqual(new Error('no'))
   expect(subscriptions.size).toBe(0)
 })
+
+it('skips a record that is too large, instead of delivering it empty', async () => {
+  const { kafka, subscriptions } = await start()
+  const texts = topic('numbers', { key: string(), value: string() })
+  const producer = kafka.producer({ compression: 'gzip' })
+  for (const value of ['x'.repeat(17_000_000), 'last']) await producer.send(texts, { value })
+  const [first] = await take(subscriptions.subscribe(texts, { from: 'earliest' }), 1)
+  expect(first!.offset).toBe(1)
+})

@@ -64,8 +64,15 @@ export class RecordDecoder {
     this.#isRegistryOptional = isRegistryOptional
   }
 
-  /** Never rejects. `readFailureCause` tells whether a failure is the record's fault. */
-  async decode<T>(payload: SchemaPayload, options: DecodeOptions<T>): Promise<DecodeResult<T>> {
+  /**
+   * Never rejects. `readFailureCause` tells whether a failure is the record's fault. `schedule` runs the CPU-bound
+   * step, so that a service can charge it to the reader.
+   */
+  async decode<T>(
+    payload: SchemaPayload,
+    options: DecodeOptions<T>,
+    schedule = <R>(step: () => Promise<R>): Promise<R> => step(),
+  ): Promise<DecodeResult<T>> {
     let known = await this.lookup(payload)
     if (known instanceof SchemaError && known.status === 403) {
       const result = await this.decodeWith(known, payload, options)
@@ -76,7 +83,8 @@ export class RecordDecoder {
     if (known instanceof SchemaError) return await decode()
     // Otherwise all records that wait for the same lookup would pass the throttle together.
     if (known.ruleSet !== undefined) await this.#registry.contracts.prepareRead(known, options)
-    return await throttleRules(known, decode)
+    const schema = known
+    return await schedule(() => throttleRules(schema, decode))
   }
 
   async #attributeRefusal(refusal: SchemaError, payload: SchemaPayload, subject: string): Promise<Lookup['result']> {

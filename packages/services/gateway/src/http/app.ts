@@ -1,4 +1,5 @@
 /** The request pipeline: CORS, authentication, audit, limits, routing and the response. */
+
 import {
   type App,
   audit,
@@ -16,6 +17,7 @@ import type { ImpersonationOptions } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
 import type { Meters } from '../meters.ts'
 import { TokenProducers, type Tokens } from '../tokens.ts'
+import { EventMemory } from './event-memory.ts'
 import { Exchange } from './exchange.ts'
 import { checkParameters } from './parameters.ts'
 import { RequestMemory } from './request-memory.ts'
@@ -49,8 +51,9 @@ export function gatewayApp(routes: readonly Route[], options: AppOptions): App<o
     return respond(status, 'application/json', json)
   }
   const app = createApi<object, Sender>({ onError })
-  const shared = { meters, clock, tokenProducers: new TokenProducers() }
   const memoryQuota = new Quota(MEMORY_QUOTA)
+  const eventMemory = new EventMemory(memoryQuota, MEMORY_QUOTA.perToken)
+  const shared = { meters, clock, eventMemory, tokenProducers: new TokenProducers() }
   const middleware = [
     authenticate((request) => identifySender(request, tokens, options)),
     audit<Sender>(options.audit),

@@ -1,22 +1,17 @@
 /** Server-sent events, and the tokens for them. */
-import type { ServerResponse } from 'node:http'
-import { type Clock, type Meter, stringifyJson, type Timer } from '@ottla/base'
+import { stringifyJson } from '@ottla/base'
 import { rightsOfTopics } from '@ottla/client/internal'
-import { SAFE_HEADERS, waitForDrain } from '@ottla/http'
+import { SAFE_HEADERS } from '@ottla/http'
 import * as v from 'valibot'
 import { GatewayError } from '../errors.ts'
-import type { Listener, LiveEvent } from '../live/listener.ts'
 import type { FeedManager, ListenOptions } from '../live/live.ts'
-import { checkGrant, grantedKeys, type Tokens, tokenExpiredError } from '../tokens.ts'
+import { checkGrant, grantedKeys, type Tokens } from '../tokens.ts'
+import { EventStream } from './event-stream.ts'
 import type { Exchange } from './exchange.ts'
 import { FORMAT_QUERY, formatsOf, keysOf, RECORD_EXAMPLE } from './formats.ts'
 import { topicName } from './parameters.ts'
 import { fields, integerRange, list, type Reply, type Route, reply, topicField } from './route.ts'
 
-/** Proxies close idle connections. */
-const HEARTBEAT_MS = 15_000
-/** A client that reads nothing for this many heartbeats is disconnected. */
-const MAX_STALLED_HEARTBEATS = 4
 const STREAM_HEADERS = {
   ...SAFE_HEADERS,
   'content-type': 'text/event-stream',
@@ -81,7 +76,7 @@ async function newToken(exchange: Exchange, tokens: Tokens): Promise<Reply> {
 }
 
 async function stream(exchange: Exchange, live: FeedManager): Promise<null> {
-  const { incoming, outgoing, caller, grant, query, params, clock } = exchange
+  const { incoming, outgoing, caller, grant, query, params } = exchange
   const topics = params['topic']!.split(',').map(topicName)
   for (const topic of topics) checkGrant(grant, 'read', topic)
   const listener = await live.listen(caller, {
@@ -96,47 +91,8 @@ async function stream(exchange: Exchange, live: FeedManager): Promise<null> {
   // A client that disconnects before the first record resumes from this id.
   outgoing.write(`retry: 1000\nid: ${listener.cursor}\n\n`)
   // Return from the handler, so that an open stream retains less memory.
-  void send(listener, outgoing, clock, grant?.expiresAt ?? null, exchange.shared.meters.streamed)
+  void new EventStream(listener, exchange).run()
   return null
-}
-
-async function send(
-  listener: Listener,
-  outgoing: ServerResponse,
-  clock: Clock,
-  endMs: number | null,
-  streamed: Meter,
-): Promise<void> {
-  let stalled = 0
-  const beat = (): void => {
-    stalled = outgoing.writableNeedDrain ? stalled + 1 : 0
-    heartbeat = clock.schedule(HEARTBEAT_MS, beat)
-    if (stalled >= MAX_STALLED_HEARTBEATS) outgoing.destroy()
-    // With a filter, the cursor moves on without events.
-    else if (stalled === 0) outgoing.write(`: still here\nid: ${listener.cursor}\n\n`)
-  }
-  let heartbeat: Timer = clock.schedule(HEARTBEAT_MS, beat)
-  const expiry =
-    endMs === null ? null : clock.schedule(Math.max(0, endMs - clock.now()), () => listener.end(tokenExpiredError()))
-  listener.onEnd = ({ json }) => {
-    heartbeat.cancel()
-    expiry?.cancel()
-    if (outgoing.writableNeedDrain) outgoing.destroy()
-    else outgoing.end(`event: end\ndata: ${json}\n\n`)
-  }
-  outgoing.on('close', () => listener.end())
-  if (outgoing.destroyed) listener.end()
-  for (let events = await listener.next(); events !== null; events = await listener.next()) {
-    if (outgoing.writableEnded) return
-    if (events[0]!.type === 'record') streamed.mark(events.length)
-    if (outgoing.write(events.map(eventText).join(''))) continue
-    await waitForDrain(outgoing)
-    stalled = 0
-  }
-}
-
-function eventText({ type, json, cursor }: LiveEvent): string {
-  return `${type === 'record' ? '' : `event: ${type}\n`}${cursor === null ? '' : `id: ${cursor}\n`}data: ${json}\n\n`
 }
 
 function startOf(from: string): ListenOptions['from'] {

@@ -6,6 +6,7 @@ import type * as v from 'valibot'
 import { GatewayError } from '../errors.ts'
 import type { Meters } from '../meters.ts'
 import type { Grant, TokenProducers } from '../tokens.ts'
+import type { EventMemory } from './event-memory.ts'
 import { partitionIndex, queryOf, topicName } from './parameters.ts'
 import type { RequestMemory } from './request-memory.ts'
 import type { Sender } from './sender.ts'
@@ -20,6 +21,7 @@ const NO_BODY = Buffer.alloc(0)
 interface SharedState {
   readonly clock: Clock
   readonly meters: Meters
+  readonly eventMemory: EventMemory
   readonly tokenProducers: TokenProducers
 }
 
@@ -69,7 +71,9 @@ export class Exchange {
   async json<T>(schema: v.GenericSchema<unknown, T>, code = 422): Promise<T> {
     const timeout = { clock: this.clock, ms: TRANSFER_TIMEOUT_MS }
     this.body = await readBody(this, { timeout, reserve: this.memory.reserve })
-    return validateInput(schema, parseJsonBody(this.body, 'exact'), (message) => new GatewayError(code, message))
+    return await this.caller.cpu.schedule(() =>
+      validateInput(schema, parseJsonBody(this.body, 'exact'), (message) => new GatewayError(code, message)),
+    )
   }
 
   /** A large response is charged to the sender until it has been sent. Throws like `Quota.acquire`. */

@@ -5,8 +5,8 @@ import { anyObject } from '@ottla/http'
 import * as v from 'valibot'
 import { GatewayError } from '../errors.ts'
 import { encodeWith, plainBytes, writerOfTopic } from '../records/from-json.ts'
-import { readAt, requirePartition } from '../records/read.ts'
-import { type KeyOrValue, mayDecrypt, partJson, recordJson } from '../records/to-json.ts'
+import { readAt, requirePartition, sizeOf } from '../records/read.ts'
+import { type KeyOrValue, MAX_RECORD_BYTES, mayDecrypt, partJson, recordJson } from '../records/to-json.ts'
 import type { Outgoing } from '../records/write.ts'
 import { checkGrant, grantedKeys, tokenExpiredError } from '../tokens.ts'
 import type { Exchange } from './exchange.ts'
@@ -130,12 +130,18 @@ async function read(exchange: Exchange): Promise<Reply> {
   const rendered: string[] = []
   for (let length = 0; ; ) {
     const offset = next
-    const found = await readAt(caller.kafka, location, offset, FETCH_BYTES)
+    const found = await readAt(caller, location, offset, FETCH_BYTES)
     if (grant !== null && clock.now() >= grant.expiresAt) throw tokenExpiredError()
     next = found.next
     if (found.gap !== null) {
       return { json: JSON.stringify({ records: [], next, gap: { from: offset, to: next, reason: found.gap } }) }
     }
+    // The records stay in memory while the request waits for CPU time. The cap keeps every batch readable.
+    const heldBytes = Math.min(
+      MAX_RECORD_BYTES,
+      found.records.reduce((sum, record) => sum + sizeOf(record), 0),
+    )
+    exchange.memory.reserve(heldBytes)
     for (const record of found.records) {
       if (rendered.length === limit || length > MAX_RESPONSE_CHARS) {
         next = record.offset
@@ -146,6 +152,7 @@ async function read(exchange: Exchange): Promise<Reply> {
       rendered.push(json)
       length += json.length
     }
+    exchange.memory.reserve(-heldBytes)
     if (rendered.length > 0 || clock.monotonic() >= untilMs || exchange.isDisconnected) break
     if (next === offset) await sleep(clock, Math.min(POLL_INTERVAL_MS, untilMs - clock.monotonic()))
   }

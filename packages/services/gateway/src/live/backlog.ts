@@ -1,4 +1,4 @@
-/** Catch-up reads for listeners that have fallen behind the shared buffer. Each uses its own client. */
+/** Catch-up reads for listeners that have fallen behind the shared buffer. */
 import { Semaphore } from '@ottla/base'
 import type { TopicPartition } from '@ottla/client'
 import type { Caller } from '@ottla/service-kit'
@@ -34,19 +34,20 @@ export class Backlog {
   #size = 0
   readonly #semaphores = new WeakMap<Caller, Semaphore>()
 
-  /** Call `drop` after use. The chunk is empty if `isStillNeeded` returns false when the read is dequeued. */
-  read(
+  /** Limits a caller's concurrent reads. `task` includes rendering, during which eviction cannot free the chunk. */
+  runLimited<T>(caller: Caller, task: () => Promise<T>): Promise<T> {
+    const semaphore = this.#semaphores.get(caller) ?? new Semaphore(READS_PER_CALLER)
+    this.#semaphores.set(caller, semaphore)
+    return semaphore.runExclusive(task)
+  }
+
+  /** Call it inside `runLimited`, and `drop` after use. */
+  async read(
     caller: Caller,
     location: TopicPartition & { readonly offset: number },
     state: SnapshotRange | null,
-    isStillNeeded: () => boolean,
   ): Promise<Chunk> {
-    const semaphore = this.#semaphores.get(caller) ?? new Semaphore(READS_PER_CALLER)
-    this.#semaphores.set(caller, semaphore)
-    return semaphore.runExclusive(async () => {
-      if (!isStillNeeded()) return { entries: null, next: location.offset, gap: null, size: 0 }
-      return this.#retain(await (state === null ? readChunk(caller, location) : readSnapshot(caller, location, state)))
-    })
+    return this.#retain(await (state === null ? readChunk(caller, location) : readSnapshot(caller, location, state)))
   }
 
   drop(chunk: Chunk): void {
@@ -65,8 +66,8 @@ export class Backlog {
   }
 }
 
-async function readChunk({ kafka }: Caller, location: TopicPartition & { readonly offset: number }): Promise<Chunk> {
-  const { records, next, gap } = await readAt(kafka, location, location.offset, FETCH_BYTES)
+async function readChunk(caller: Caller, location: TopicPartition & { readonly offset: number }): Promise<Chunk> {
+  const { records, next, gap } = await readAt(caller, location, location.offset, FETCH_BYTES)
   const entries = records.map((record) => new Entry(record))
   return { entries, next, gap, size: entries.reduce((sum, { size }) => sum + size, 0) }
 }

@@ -6,7 +6,7 @@ import { partJson, type Rendered, recordJson, type View } from '../records/to-js
 /** Cached JSON is limited to this multiple of the record size. Many views or long field names could exceed it. */
 const MAX_GROWTH = 4
 
-/** A record with its JSON. All listeners with the same view share one encoding. */
+/** A record with its JSON. Listeners with the same view share one encoding, but decrypted data is never kept. */
 export class Entry {
   readonly record: ConsumerRecord
   /** The estimated memory with one encoding, in bytes. */
@@ -20,18 +20,18 @@ export class Entry {
   }
 
   /** Rejects if the registry is unavailable. */
-  json(caller: Caller, view: View): string | Promise<string> {
+  json(caller: Caller, view: View): Rendered | Promise<Rendered> {
     return this.#renderCached(`${view.key} ${view.value} ${view.decrypts}`, () => recordJson(caller, this.record, view))
   }
 
   /** The JSON of the key in the format `auto`. Filters compare it. */
-  key(caller: Caller, { decrypts }: View): string | Promise<string> {
+  key(caller: Caller, { decrypts }: View): Rendered | Promise<Rendered> {
     return this.#renderCached(decrypts ? 'plain key' : 'key', () =>
       partJson(caller, this.record, 'key', { key: 'auto', value: 'auto', decrypts }),
     )
   }
 
-  #renderCached(name: string, render: () => Promise<Rendered>): string | Promise<string> {
+  #renderCached(name: string, render: () => Promise<Rendered>): Rendered | Promise<Rendered> {
     const known = this.#rendered.get(name)
     if (known === undefined) {
       const rendering = render()
@@ -39,12 +39,12 @@ export class Entry {
       return rendering.then(
         (rendered) => {
           const length = this.#cachedChars + rendered.json.length
-          if (rendered.isCallerSpecific === true || length > MAX_GROWTH * this.size) this.#rendered.delete(name)
+          if (rendered.isVolatile === true || length > MAX_GROWTH * this.size) this.#rendered.delete(name)
           else {
             this.#rendered.set(name, rendered)
             this.#cachedChars = length
           }
-          return rendered.json
+          return rendered
         },
         (error: unknown) => {
           this.#rendered.delete(name)
@@ -52,7 +52,6 @@ export class Entry {
         },
       )
     }
-    if (!(known instanceof Promise)) return known.json
-    return known.then(async (rendered) => (rendered.isCallerSpecific === true ? await render() : rendered).json)
+    return known
   }
 }

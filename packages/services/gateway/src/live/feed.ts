@@ -1,4 +1,7 @@
-/** One consumer for all listeners of a topic. It keeps the newest records, and never waits for a listener. */
+/**
+ * One consumer for a caller's listeners of a topic. It keeps the newest records, and never waits for a listener.
+ * Callers never share a feed, because the broker must authorize, audit and throttle each reader.
+ */
 import { setImmediate } from 'node:timers'
 import type { Timer } from '@ottla/base'
 import { type Consumer, type ConsumerRecord, KafkaError, type TopicInfo } from '@ottla/client'
@@ -9,8 +12,6 @@ import { fetchTopic } from '../records/read.ts'
 import { mayDecrypt } from '../records/to-json.ts'
 import { Entry } from './entry.ts'
 
-/** The memory for the newest records of a topic. */
-const TAIL_BYTES = 8 * 1024 * 1024
 const WAKE_BATCH_SIZE = 200
 const MIB = 1024 * 1024
 
@@ -22,14 +23,15 @@ export interface Tail {
 }
 
 export interface Subscriber {
-  readonly caller: Caller
   wake(): void
   end(reason: GatewayError): void
 }
 
-interface SubscriberGroup {
-  readonly subscribers: Set<Subscriber>
-  decrypts: boolean
+interface FeedOptions {
+  readonly revalidationMs: number
+  /** The current memory limit for the newest records. */
+  readonly tailBytes: () => number
+  readonly onEmpty: () => void
 }
 
 /** Resolves to true if the caller also sees encrypted fields. Rejects with GatewayError or a KafkaError. */
@@ -43,61 +45,49 @@ export async function checkReader(caller: Caller, topic: string): Promise<boolea
 export class Feed {
   /** By partition. */
   readonly tails: Tail[]
+  /** The latest result of `checkReader`. */
+  decrypts = false
+  readonly #caller: Caller
   readonly #topic: TopicInfo
-  readonly #revalidationMs: number
-  readonly #onEmpty: () => void
-  readonly #groups = new Map<Caller, SubscriberGroup>()
+  readonly #options: FeedOptions
+  readonly #subscribers = new Set<Subscriber>()
   /** The batches of all tails, oldest first. */
   readonly #evictionQueue: { readonly tail: Tail; readonly size: number }[] = []
   #size = 0
   #waking: Subscriber[] | null = null
   #wakeAgain = false
-  /** The gateway has no permissions of its own, so the consumer uses one listener's credentials. */
-  #reader: { readonly caller: Caller; readonly consumer: Consumer } | null = null
+  #consumer: Consumer | null = null
   #timer: Timer | null = null
-  #revalidateAtMs: number | null = null
 
-  constructor(topic: TopicInfo, ends: readonly number[], revalidationMs: number, onEmpty: () => void) {
+  constructor(caller: Caller, topic: TopicInfo, ends: readonly number[], options: FeedOptions) {
     this.tails = ends.map((end) => ({ from: end, to: end, batches: [] }))
+    this.#caller = caller
     this.#topic = topic
-    this.#revalidationMs = revalidationMs
-    this.#onEmpty = onEmpty
+    this.#options = options
   }
 
   get listeners(): number {
-    return [...this.#groups.values()].reduce((sum, { subscribers }) => sum + subscribers.size, 0)
+    return this.#subscribers.size
   }
 
   /** The caller has passed `checkReader`. */
   join(subscriber: Subscriber, decrypts: boolean, partitionCount: number): void {
-    const group = this.#groups.get(subscriber.caller) ?? { subscribers: new Set(), decrypts }
-    this.#groups.set(subscriber.caller, group)
-    group.decrypts = decrypts
-    group.subscribers.add(subscriber)
-    if (this.#reader === null) this.#startConsumer(subscriber.caller)
+    this.decrypts = decrypts
+    this.#subscribers.add(subscriber)
+    if (this.#consumer === null) this.#startConsumer()
     this.#addPartitions(partitionCount)
   }
 
   leave(subscriber: Subscriber): void {
-    const { caller } = subscriber
-    const subscribers = this.#groups.get(caller)?.subscribers
-    if (subscribers?.delete(subscriber) !== true || subscribers.size > 0) return
-    this.#groups.delete(caller)
-    if (this.#reader?.caller !== caller) return
-    this.#reader.consumer.close().catch(() => {})
-    this.#reader = null
+    if (!this.#subscribers.delete(subscriber) || this.#subscribers.size > 0) return
+    this.#consumer?.close().catch(() => {})
+    this.#consumer = null
     this.#timer?.cancel()
-    const [other] = this.#groups.keys()
-    if (other === undefined) this.#onEmpty()
-    else this.#startConsumer(other)
+    this.#options.onEmpty()
   }
 
-  decrypts(caller: Caller): boolean {
-    return this.#groups.get(caller)?.decrypts === true
-  }
-
-  #startConsumer(caller: Caller): void {
-    const consumer = caller.kafka.consumer({
+  #startConsumer(): void {
+    const consumer = this.#caller.kafka.consumer({
       isolationLevel: 'read_committed',
       autoOffsetReset: 'none',
       fetchMaxBytes: MIB,
@@ -106,21 +96,18 @@ export class Feed {
       // Listeners report the gap when they fetch this offset themselves.
       onOversizedBatch: ({ partition, nextOffset }) => this.#skip(partition, nextOffset),
     })
-    this.#reader = { caller, consumer }
+    this.#consumer = consumer
     consumer.assign(this.tails.map(({ to }, partition) => ({ topic: this.#topic.name, partition, offset: to })))
-    consumer
-      .run({ eachBatch: ({ records }) => this.#reader?.consumer === consumer && this.#add(records) })
-      .catch((error: unknown) => {
-        if (this.#reader?.consumer !== consumer) return
-        // On reconnecting, each listener validates its own offsets.
-        const isLost = error instanceof KafkaError && error.code === 'OFFSET_OUT_OF_RANGE'
-        this.#endSubscribers(caller, isLost ? new GatewayError(503, error.message) : gatewayError(error))
-      })
-    this.#scheduleRevalidation(caller)
+    consumer.run({ eachBatch: ({ records }) => this.#add(records) }).catch((error: unknown) => {
+      // On reconnecting, each listener validates its own offsets.
+      const isLost = error instanceof KafkaError && error.code === 'OFFSET_OUT_OF_RANGE'
+      this.#endSubscribers(isLost ? new GatewayError(503, error.message) : gatewayError(error))
+    })
+    this.#scheduleRevalidation()
   }
 
   #add(records: readonly ConsumerRecord[]): void {
-    while (this.#size > TAIL_BYTES) {
+    while (this.#size > this.#options.tailBytes()) {
       const { tail, size } = this.#evictionQueue.shift()!
       tail.from = Math.max(tail.from, tail.batches.shift()!.at(-1)!.record.offset + 1)
       this.#size -= size
@@ -147,7 +134,7 @@ export class Feed {
   #wake(): void {
     this.#wakeAgain = this.#waking !== null
     if (this.#waking !== null) return
-    this.#waking = [...this.#groups.values()].flatMap(({ subscribers }) => [...subscribers])
+    this.#waking = [...this.#subscribers]
     const slice = (): void => {
       for (const subscriber of this.#waking!.splice(-WAKE_BATCH_SIZE)) subscriber.wake()
       if (this.#waking!.length > 0) return void setImmediate(slice)
@@ -158,42 +145,33 @@ export class Feed {
   }
 
   #addPartitions(partitionCount: number): void {
-    if (partitionCount <= this.tails.length || this.#reader === null) return
+    if (partitionCount <= this.tails.length || this.#consumer === null) return
     const known = this.tails.length
     while (this.tails.length < partitionCount) this.tails.push({ from: 0, to: 0, batches: [] })
     const topic = this.#topic.name
-    this.#reader.consumer.assign(
+    this.#consumer.assign(
       this.tails.map((_, partition) => (partition < known ? { topic, partition } : { topic, partition, offset: 0 })),
     )
   }
 
-  /** The interval runs from the last check, even if the consumer has been replaced since. */
-  #scheduleRevalidation({ kafka }: Caller): void {
-    const { clock } = kafka.engine.world
-    this.#revalidateAtMs ??= clock.monotonic() + this.#revalidationMs
-    this.#timer = clock.schedule(Math.max(0, this.#revalidateAtMs - clock.monotonic()), () => {
-      this.#revalidateAtMs = null
-      this.#scheduleRevalidation(this.#reader!.caller)
-      for (const [caller, group] of this.#groups) void this.#revalidate(caller, group)
+  #scheduleRevalidation(): void {
+    this.#timer = this.#caller.kafka.engine.world.clock.schedule(this.#options.revalidationMs, () => {
+      this.#scheduleRevalidation()
+      // Fail closed, even if no broker responds: a caller with unknown permissions must receive no records.
+      this.#revalidate().catch((error: unknown) => this.#endSubscribers(gatewayError(error)))
     })
   }
 
-  async #revalidate(caller: Caller, group: SubscriberGroup): Promise<void> {
+  async #revalidate(): Promise<void> {
     const { name, id } = this.#topic
-    try {
-      group.decrypts = await checkReader(caller, name)
-      if (caller !== this.#reader?.caller) return
-      const now = await fetchTopic(caller.kafka, name)
-      if (now.id === id) return this.#addPartitions(now.partitions.length)
-      for (const one of this.#groups.keys()) this.#endSubscribers(one, topicRecreatedError(name))
-    } catch (error) {
-      // Fail closed, even if no broker responds: a caller with unknown permissions must receive no records.
-      this.#endSubscribers(caller, gatewayError(error))
-    }
+    this.decrypts = await checkReader(this.#caller, name)
+    const current = await fetchTopic(this.#caller.kafka, name)
+    if (current.id !== id) throw topicRecreatedError(name)
+    this.#addPartitions(current.partitions.length)
   }
 
-  #endSubscribers(caller: Caller, reason: GatewayError): void {
-    for (const subscriber of this.#groups.get(caller)?.subscribers ?? []) subscriber.end(reason)
+  #endSubscribers(reason: GatewayError): void {
+    for (const subscriber of this.#subscribers) subscriber.end(reason)
   }
 }
 

@@ -1,7 +1,7 @@
 import { sleep } from '@ottla/base'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
-import type { View } from '../records/to-json.ts'
+import type { Rendered, View } from '../records/to-json.ts'
 import type { Backlog, Chunk } from './backlog.ts'
 import { cursorText, type TopicCursor } from './cursor.ts'
 import type { Entry } from './entry.ts'
@@ -18,6 +18,8 @@ export interface LiveEvent {
   /** `ready` follows the state of a compacted topic. `gap` has `topic`, `partition`, `from`, `to` and `reason`. */
   readonly type: 'record' | 'ready' | 'gap'
   readonly json: string
+  /** The same object for all listeners that share the memory of `json`. */
+  readonly source?: Rendered
   /** The position after this event. */
   readonly cursor: string | null
 }
@@ -74,7 +76,7 @@ export class Listener implements Subscriber {
   async next(): Promise<LiveEvent[] | null> {
     try {
       while (this.#endReason === null) {
-        const events = await this.#step()
+        const events = await this.caller.cpu.schedule(() => this.#step())
         if (events.length > 0 && this.#endReason === null) return events
       }
     } catch (error) {
@@ -102,6 +104,7 @@ export class Listener implements Subscriber {
 
   /** Checks for work and starts waiting synchronously, so that no `wake` is lost. */
   #step(): Promise<LiveEvent[]> {
+    if (this.#endReason !== null) return Promise.resolve([])
     if (this.#chunk !== null) return this.#fromChunk()
     const count = this.#topics.reduce((sum, { feed }) => sum + feed.tails.length, 0)
     for (let left = count; left > 0; left--) {
@@ -115,7 +118,7 @@ export class Listener implements Subscriber {
       while (topic.offsets.length <= partition) topic.offsets.push(0)
       const offset = topic.offsets[partition]!
       if (offset < (this.#isInSnapshot ? (topic.snapshotEnds[partition] ?? 0) : tail.from))
-        return this.#readBacklog(topic, partition)
+        return this.#backlog.runLimited(this.caller, () => this.#readBacklog(topic, partition))
       if (!this.#isInSnapshot && offset < tail.to) return this.#render(topic, partition, batchAt(tail, offset), null)
     }
     if (!this.#isInSnapshot) return new Promise((resolve) => (this.#wake = () => resolve([])))
@@ -124,11 +127,12 @@ export class Listener implements Subscriber {
   }
 
   async #readBacklog(topic: TopicSubscription, partition: number): Promise<LiveEvent[]> {
+    if (this.#endReason !== null) return []
     const offset = topic.offsets[partition]!
     const needsTombstones = offset !== topic.starts[partition]
     const state = this.#isInSnapshot ? { until: topic.snapshotEnds[partition]!, needsTombstones } : null
     const location = { topic: topic.name, partition, offset }
-    const chunk = await this.#backlog.read(this.caller, location, state, () => this.#endReason === null)
+    const chunk = await this.#backlog.read(this.caller, location, state)
     this.#chunk = { chunk, topic, partition }
     if (this.#endReason !== null) this.#dropChunk()
     // A new leader's high watermark may still lag.
@@ -159,25 +163,30 @@ export class Listener implements Subscriber {
   ): Promise<LiveEvent[]> {
     const { caller } = this
     const { key, value, keys } = this.#view
-    const view = { key, value, decrypts: topic.feed.decrypts(caller) }
+    const view = { key, value, decrypts: topic.feed.decrypts }
     const first = lowerBound(entries, topic.offsets[partition]!, (entry) => entry)
-    const rendered: (readonly [offset: number, json: string])[] = []
+    const rendered: (readonly [offset: number, source: Rendered])[] = []
     let at = first
     for (let length = 0; at < entries.length && at < first + MAX_BATCH_RECORDS && length < MAX_BATCH_CHARS; at++) {
       const entry = entries[at]!
       if (keys !== null) {
         const name = entry.key(caller, view)
-        if (!keys.has(typeof name === 'string' ? name : await name)) continue
+        if (!keys.has((name instanceof Promise ? await name : name).json)) continue
       }
       const rendering = entry.json(caller, view)
-      const json = typeof rendering === 'string' ? rendering : await rendering
-      rendered.push([entry.record.offset, json])
-      length += json.length
+      const source = rendering instanceof Promise ? await rendering : rendering
+      rendered.push([entry.record.offset, source])
+      length += source.json.length
     }
     const isShort = this.#topics.reduce((sum, { offsets }) => sum + offsets.length, 0) <= FEW_PARTITIONS
-    const events = rendered.map(([offset, json], index): LiveEvent => {
+    const events = rendered.map(([offset, source], index): LiveEvent => {
       topic.offsets[partition] = offset + 1
-      return { type: 'record', json, cursor: isShort || index === rendered.length - 1 ? this.cursor : null }
+      return {
+        type: 'record',
+        json: source.json,
+        source,
+        cursor: isShort || index === rendered.length - 1 ? this.cursor : null,
+      }
     })
     topic.offsets[partition] = entries[at]?.record.offset ?? next ?? entries.at(-1)!.record.offset + 1
     return events

@@ -116,7 +116,7 @@ describe('server-sent events', () => {
     expect(sent()).toBeGreaterThan(shared)
   })
 
-  it('checks the rights of each listener, also when the fetch belongs to another one', async () => {
+  it('checks the rights of each listener', async () => {
     const { kafka, url } = await setUp({ topics: ['a'], config: SECURED })
     const { acls } = kafka.admin()
     const events = `${url}/topics/a/events`
@@ -128,7 +128,6 @@ describe('server-sent events', () => {
     await acls.create(acl)
     await expect.poll(() => ask(`POST ${url}/tokens`, { read: ['a'] }, basic('bob'))).toMatchObject({ status: 200 })
     const bob = await listen(events, basic('bob'))
-    // The fetch moves to bob's client.
     admin.close()
     await kafka.producer().send('a', { value: '1' })
     expect(valuesOf(await bob.take(1))).toEqual([1])

@@ -1,5 +1,7 @@
 /** Fans out live records to many listeners, independently of the transport. */
+
 import type { Kafka, OffsetPosition, TopicInfo } from '@ottla/client'
+import { credentialsKey } from '@ottla/http/auth'
 import { Quota } from '@ottla/http/light'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError } from '../errors.ts'
@@ -13,7 +15,10 @@ const MAX_TOPICS = 10
 /** The cursor must fit into a header. */
 const MAX_PARTITIONS = 500
 /** Each feed has its own connections and buffer. */
-const MAX_FEEDS = 200
+const FEED_QUOTA = { resource: 'topics with listeners', capacity: 1000, perPrincipal: 100 }
+/** The memory for the newest records of one feed, and of all feeds. */
+const TAIL_BYTES = 8 * 1024 * 1024
+const TOTAL_TAIL_BYTES = 64 * TAIL_BYTES
 
 export interface ListenOptions extends ListenerView {
   readonly topics: readonly string[]
@@ -30,9 +35,9 @@ interface Start extends Omit<TopicSubscription, 'feed'> {
 }
 
 export class FeedManager {
-  /** By name and id of the topic. */
+  /** By credentials, and by name and id of the topic. */
   readonly #feeds = new Map<string, Feed>()
-  readonly #feedQuota = new Quota({ resource: 'topics with listeners', capacity: MAX_FEEDS })
+  readonly #feedQuota = new Quota(FEED_QUOTA)
   readonly #backlog = new Backlog()
   readonly #revalidationMs: number
 
@@ -59,7 +64,7 @@ export class FeedManager {
     if (starts.reduce((sum, { ends }) => sum + ends.length, 0) > MAX_PARTITIONS) {
       throw new GatewayError(400, `One stream has at most ${MAX_PARTITIONS} partitions. Read by offset instead`)
     }
-    this.#feedQuota.check(caller, starts.filter(({ info }) => !this.#feeds.has(keyOf(info))).length)
+    this.#feedQuota.check(caller, starts.filter(({ info }) => !this.#feeds.has(keyOf(caller, info))).length)
     if (caller.endReason !== null) throw caller.endReason
     const topics = starts.map(({ info, ends, name, id, offsets, snapshotEnds, starts: first }) => {
       return { name, id, offsets, snapshotEnds, starts: first, feed: this.#feedOf(caller, info, ends) }
@@ -69,23 +74,26 @@ export class FeedManager {
     return listener
   }
 
-  /** A feed is charged to the user who created it. */
-  #feedOf({ principal }: Caller, topic: TopicInfo, ends: readonly number[]): Feed {
-    const key = keyOf(topic)
+  #feedOf(caller: Caller, topic: TopicInfo, ends: readonly number[]): Feed {
+    const key = keyOf(caller, topic)
     const known = this.#feeds.get(key)
     if (known !== undefined) return known
-    const feed = new Feed(topic, ends, this.#revalidationMs, () => {
-      this.#feeds.delete(key)
-      this.#feedQuota.release({ principal })
+    const feed = new Feed(caller, topic, ends, {
+      revalidationMs: this.#revalidationMs,
+      tailBytes: () => Math.min(TAIL_BYTES, TOTAL_TAIL_BYTES / this.#feeds.size),
+      onEmpty: () => {
+        this.#feeds.delete(key)
+        this.#feedQuota.release(caller)
+      },
     })
     this.#feeds.set(key, feed)
-    this.#feedQuota.charge({ principal }, 1)
+    this.#feedQuota.charge(caller, 1)
     return feed
   }
 }
 
-function keyOf({ name, id }: TopicInfo): string {
-  return `${name} ${id}`
+function keyOf({ credentials }: Caller, { name, id }: TopicInfo): string {
+  return `${credentialsKey(credentials)} ${name} ${id}`
 }
 
 async function startOf(

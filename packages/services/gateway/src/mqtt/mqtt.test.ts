@@ -340,3 +340,8 @@ it('logs a limited number of warnings, and counts the others', async () => {
   warnings.log({ ...silentLogger, log }, 'refused', {})
   expect([log.mock.calls.length, log.mock.lastCall]).toEqual([61, ['warn', 'refused', { warningsLeftOut: 40 }]])
 })
+
+it('routes nothing to a control topic', () => {
+  expect(() => new Routes([]).topicOf('connect-configs/a')).toThrow('control topic')
+  expect(() => new Routes(['#=_schemas'])).toThrow('control topic')
+})

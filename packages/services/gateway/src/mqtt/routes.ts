@@ -1,4 +1,5 @@
 /** Maps MQTT topics to Kafka topics. */
+import { requireUserTopic } from '../control-resources.ts'
 import { GatewayError } from '../errors.ts'
 import { MqttError, Reason } from './errors.ts'
 
@@ -15,12 +16,12 @@ export class Routes {
       const topic = route.slice(at + 1)
       const isLevel = (level: string, index: number): boolean =>
         level === '+' || (level === '#' && index === filter.length - 1) || !/[+#]/.test(level)
-      if (at > 0 && filter.every(isLevel) && KAFKA_TOPIC.test(topic)) return { filter, topic }
+      if (at > 0 && filter.every(isLevel) && KAFKA_TOPIC.test(topic)) return { filter, topic: requireUserTopic(topic) }
       throw new GatewayError(400, `"${route}" is not a route: use MQTT_FILTER=TOPIC, such as rooms/+/heat=heat`)
     })
   }
 
-  /** The first matching route wins. Without routes, the first level names the Kafka topic. Throws MqttError. */
+  /** The first matching route wins. Without routes, the first level names the Kafka topic. Throws if there is none. */
   topicOf(name: string): string {
     // U+FFFD indicates invalid UTF-8.
     if (name === '' || /[+#\uFFFD]/.test(name) || name.includes('\0')) {
@@ -28,7 +29,7 @@ export class Routes {
     }
     const levels = name.split('/')
     if (this.#routes.length === 0) {
-      if (KAFKA_TOPIC.test(levels[0]!)) return levels[0]!
+      if (KAFKA_TOPIC.test(levels[0]!)) return requireUserTopic(levels[0]!)
       throw new MqttError(
         Reason.badTopic,
         'The first topic level must name a Kafka topic, unless the gateway has a route',

@@ -102,25 +102,25 @@ export class MqttServer {
     socket.once('close', () => this.#forget(socket))
     let leave = (): void => {}
     const enter = (entering: Device, caller: Caller, clientId: string): ByteLimits => {
-      const own = this.#users.get(caller.id)?.devices
+      const own = this.#users.get(caller.principal)?.devices
       // The fair share of `Quota`, except that connections without a login count as free, because they can be evicted.
       const free = this.#maxConnections - this.#sockets.size + this.#unauthenticated.size
-      if (caller.id !== '' && own !== undefined && !own.has(clientId) && own.size >= free)
+      if (caller.principal !== '' && own !== undefined && !own.has(clientId) && own.size >= free)
         throw new MqttError(Reason.busy, 'This user has too many connections here. Use more gateways, or more users')
       this.#unauthenticated.delete(address, socket)
-      const user = this.#users.get(caller.id) ?? {
+      const user = this.#users.get(caller.principal) ?? {
         unacknowledged: new ByteSemaphore(USER_BYTES, this.#budget),
         partialPackets: new ByteSemaphore(USER_BYTES, this.#partialPackets),
         devices: new Map(),
       }
-      this.#users.set(caller.id, user)
+      this.#users.set(caller.principal, user)
       const { devices }: User = user
       devices.get(clientId)?.end(new MqttError(Reason.takenOver, 'Another connection has the same client id'))
       devices.set(clientId, entering)
       leave = (): void => {
         if (devices.get(clientId) !== entering) return
         devices.delete(clientId)
-        if (devices.size === 0) this.#users.delete(caller.id)
+        if (devices.size === 0) this.#users.delete(caller.principal)
       }
       return user
     }

@@ -1,6 +1,8 @@
 /** Reads one partition at an offset, with no state between two calls. */
+
 import { type ConsumerRecord, type Kafka, KafkaError, type TopicInfo, type TopicPartition } from '@ottla/client'
 import { BatchReader, fetchBatches } from '@ottla/client/internal'
+import type { Caller } from '@ottla/service-kit'
 import { GatewayError } from '../errors.ts'
 
 const MAX_RECORDS = 10_000
@@ -20,7 +22,7 @@ export interface ReadResult {
  * offset after the end, or with a KafkaError.
  */
 export async function readAt(
-  kafka: Kafka,
+  { kafka, cpu }: Caller,
   location: TopicPartition,
   offset: number,
   maxBytes: number,
@@ -42,7 +44,7 @@ export async function readAt(
   const records: ConsumerRecord[] = []
   reader.position = offset
   reader.start(fetched)
-  reader.read(records, MAX_RECORDS)
+  await cpu.schedule(() => reader.read(records, MAX_RECORDS))
   const { error } = reader
   if (error === null || reader.position > offset) return { records, next: reader.position, gap: null }
   if (!reader.exceedsLimit) throw new GatewayError(50_002, `Offset ${offset} of ${topic}-${partition}: ${error}`)

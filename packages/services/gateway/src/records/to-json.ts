@@ -1,6 +1,7 @@
 /** Renders records as JSON by concatenating strings, so that numbers keep all their digits. */
+
 import { isUtf8 } from 'node:buffer'
-import { checkJsonSize, exceedsJsonLength } from '@ottla/base'
+import { checkJsonSize, exceedsJsonLength, KeyedMutex } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
 import { unmaskRefusal } from '@ottla/client/internal'
 import {
@@ -16,9 +17,16 @@ import {
   withBudget,
 } from '@ottla/schema'
 import type { Caller } from '@ottla/service-kit'
+import { sizeOf } from './read.ts'
 
 /** The maximum number of characters that a schema's field names may add to one record. */
 const MAX_NAMES_LENGTH = 16 * 1024 * 1024
+/** A record beyond these limits would exceed its reader's memory quota at every attempt, and block its partition. */
+export const MAX_RECORD_BYTES: number = 16 * 1024 * 1024
+export const MAX_JSON_CHARS: number = 32 * 1024 * 1024
+export const TOO_LARGE = 'the record is too large for the gateway. Read it with a Kafka client'
+const LARGE_RECORD_BYTES = 64 * 1024
+const OMITTED = '{"base64":""}'
 
 export type KeyOrValue = 'key' | 'value'
 
@@ -42,8 +50,8 @@ export interface Rendered {
   readonly json: string
   /** Why the bytes could not be decoded. */
   readonly error?: string
-  /** True if the registry denied this caller, so the result must not be shared with others. */
-  readonly isCallerSpecific?: boolean
+  /** True if the result must not be cached: it may contain decrypted data, which can be erased, or a lookup failed. */
+  readonly isVolatile?: boolean
 }
 
 /** The gateway may have the keys for all callers. So decryption needs the same permission as in the console. */
@@ -51,17 +59,30 @@ export async function mayDecrypt({ kafka, registry }: Caller, topic: string): Pr
   return registry !== null && (await unmaskRefusal(kafka.engine, topic)) === null
 }
 
+/** JSON is charged only when it is complete, so each principal renders one large record at a time. */
+const largeRecords = new KeyedMutex()
+
 /** `more` is extra JSON fields, with a leading comma. Rejects only if the registry or a KMS is unavailable. */
-export async function recordJson(caller: Caller, record: ConsumerRecord, view: View, more = ''): Promise<Rendered> {
+export function recordJson(caller: Caller, record: ConsumerRecord, view: View, more = ''): Promise<Rendered> {
+  const render = (): Promise<Rendered> => renderRecord(caller, record, view, more)
+  return sizeOf(record) > LARGE_RECORD_BYTES ? largeRecords.runExclusive(caller.principal, render) : render()
+}
+
+async function renderRecord(caller: Caller, record: ConsumerRecord, view: View, more: string): Promise<Rendered> {
   const { topic, partition, offset, timestamp } = record
+  const position = `"topic":"${topic}","partition":${partition},"offset":${offset},"timestamp":${timestamp}`
+  const omitted = (): Rendered => ({
+    json: `{${position},"key":${OMITTED},"value":${OMITTED},"headers":{}${more},"error":"${TOO_LARGE}"}`,
+  })
+  if (sizeOf(record) > MAX_RECORD_BYTES) return omitted()
+  const headers = await caller.cpu.schedule(() => headersJson(record))
   const key = await partJson(caller, record, 'key', view)
   const value = await partJson(caller, record, 'value', view)
   const error = value.error ?? key.error
   const rest = error === undefined ? more : `${more},"error":${JSON.stringify(error)}`
-  return {
-    json: `{"topic":"${topic}","partition":${partition},"offset":${offset},"timestamp":${timestamp},"key":${key.json},"value":${value.json},"headers":${headersJson(record)}${rest}}`,
-    isCallerSpecific: key.isCallerSpecific === true || value.isCallerSpecific === true,
-  }
+  const json = `{${position},"key":${key.json},"value":${value.json},"headers":${headers}${rest}}`
+  if (json.length > MAX_JSON_CHARS) return omitted()
+  return { json, isVolatile: key.isVolatile === true || value.isVolatile === true }
 }
 
 export async function partJson(
@@ -73,19 +94,25 @@ export async function partJson(
   const bytes = record[part]
   const format = view[part]
   if (bytes === null) return { json: 'null' }
+  if (bytes.length > MAX_RECORD_BYTES) return { json: OMITTED, error: TOO_LARGE }
+  try {
+    const options = { part, keepsCiphertext: !view.decrypts, read: decodedJson }
+    const decoded = format === 'auto' ? await withSchema(caller, record, options) : null
+    if (decoded !== null) return decoded
+  } catch (error) {
+    if (error instanceof SchemaError && error.retriable) throw error
+    const json = await caller.cpu.schedule(() => binaryJson(bytes))
+    return { json, error: `the ${part} cannot be decoded: ${reasonOf(error)}`, isVolatile: true }
+  }
+  return await caller.cpu.schedule(() => withoutSchema(bytes, part, format))
+}
+
+function withoutSchema(bytes: Buffer, part: KeyOrValue, format: Format): Rendered {
   if (format === 'binary') return { json: binaryJson(bytes) }
   if (format === 'string') return { json: textJson(bytes) }
   if (format === 'json') {
     const json = validJson(bytes)
     return json === null ? { json: binaryJson(bytes), error: `the ${part} is not JSON` } : { json }
-  }
-  try {
-    const json = await withSchema(caller, record, { part, keepsCiphertext: !view.decrypts, read: decodedJson })
-    if (json !== null) return { json }
-  } catch (error) {
-    if (error instanceof SchemaError && error.retriable) throw error
-    const isCallerSpecific = error instanceof SchemaError && (error.status === 401 || error.status === 403)
-    return { json: binaryJson(bytes), error: `the ${part} cannot be decoded: ${reasonOf(error)}`, isCallerSpecific }
   }
   const json = part === 'value' ? validJson(bytes) : null
   // Only a tombstone is null.
@@ -96,17 +123,20 @@ const decoders = new WeakMap<RegistryClient, RecordDecoder>()
 
 /** Resolves to null if the part has no schema, or if there is no registry. Rejects if it cannot be decoded. */
 export async function withSchema(
-  { kafka, registry }: Caller,
+  { kafka, registry, cpu }: Caller,
   record: ConsumerRecord,
   options: Omit<DecodeOptions<string>, 'topic'>,
-): Promise<string | null> {
+): Promise<Rendered | null> {
   const named = detectSchema(record[options.part]!, record.headers[headerName(options.part)])
   if (registry === null || named === null) return null
   if (!decoders.has(registry))
     decoders.set(registry, new RecordDecoder(registry, kafka.engine.world.clock, { isRegistryOptional: false }))
-  const result = await decoders.get(registry)!.decode(named, { ...options, topic: record.topic })
+  const result = await decoders
+    .get(registry)!
+    .decode(named, { ...options, topic: record.topic }, (step) => cpu.schedule(step))
   if ('error' in result) throw result.error
-  return result.kind === 'decoded' ? result.value : null
+  if (result.kind !== 'decoded') return null
+  return { json: result.value, isVolatile: options.keepsCiphertext !== true && result.writer.known.ruleSet != null }
 }
 
 /** Throws SchemaError or RangeError. */

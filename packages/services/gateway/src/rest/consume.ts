@@ -2,14 +2,26 @@
 
 import { isUtf8 } from 'node:buffer'
 import { finished } from 'node:stream/promises'
+import { readFailureCause } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
-import { SchemaError, toAvroJson, withBudget } from '@ottla/schema'
+import { toAvroJson, withBudget } from '@ottla/schema'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError } from '../errors.ts'
 import type { Exchange } from '../http/exchange.ts'
 import { integerParameter } from '../http/parameters.ts'
 import { registryOf } from '../records/from-json.ts'
-import { decodedJson, type KeyOrValue, mayDecrypt, reasonOf, validJson, withSchema } from '../records/to-json.ts'
+import { sizeOf } from '../records/read.ts'
+import {
+  decodedJson,
+  type KeyOrValue,
+  MAX_JSON_CHARS,
+  MAX_RECORD_BYTES,
+  mayDecrypt,
+  reasonOf,
+  TOO_LARGE,
+  validJson,
+  withSchema,
+} from '../records/to-json.ts'
 import type { Instance } from './instance.ts'
 import { checkAccept, type EmbeddedFormat, SCHEMA_TYPES, typeOf } from './media-types.ts'
 
@@ -58,15 +70,18 @@ async function renderRecords(
   for (const record of records) {
     const { topic, partition, offset, timestamp } = record
     if (!decrypts.has(topic)) decrypts.set(topic, format in SCHEMA_TYPES && (await mayDecrypt(caller, topic)))
-    const key = await jsonOf(caller, record, 'key', format, decrypts.get(topic)!)
-    const value = await jsonOf(caller, record, 'value', format, decrypts.get(topic)!)
-    if (typeof value !== 'string') {
-      const message = `Offset ${offset} of ${topic}-${partition} is skipped, because ${value.problem}. The format binary can read it`
-      return { shown, error: new GatewayError(42_203, message) }
-    }
+    const skipped = (reason: string) => ({
+      shown,
+      error: new GatewayError(42_203, `Offset ${offset} of ${topic}-${partition} is skipped, because ${reason}`),
+    })
+    if (sizeOf(record) > MAX_RECORD_BYTES) return skipped(TOO_LARGE)
+    const key = await caller.cpu.schedule(() => jsonOf(caller, record, 'key', format, decrypts.get(topic)!))
+    const value = await caller.cpu.schedule(() => jsonOf(caller, record, 'value', format, decrypts.get(topic)!))
+    if (typeof value !== 'string') return skipped(`${value.problem}. The format binary can read it`)
     // Many topics have a schema only for their values.
     const keyJson = typeof key === 'string' ? key : `"${record.key!.toString('base64')}","key_format":"binary"`
     const json = `{"topic":"${topic}","key":${keyJson},"value":${value},"partition":${partition},"offset":${offset},"timestamp":${timestamp}}`
+    if (json.length > MAX_JSON_CHARS) return skipped(TOO_LARGE)
     shown.push(json)
     length += json.length
     if (length > MAX_RESPONSE_CHARS) break
@@ -87,16 +102,16 @@ async function jsonOf(
   if (format === 'json') return validJson(bytes) ?? { problem: `its ${part} is not JSON` }
   if (format === 'string') return isUtf8(bytes) ? JSON.stringify(bytes.toString()) : { problem: 'it is not UTF-8' }
   try {
-    const json = await withSchema(caller, record, {
+    const decoded = await withSchema(caller, record, {
       part,
       keepsCiphertext: !decrypts,
       mayBeBinary: false,
       read: (plain) => withBudget('decoding', () => toAvroJson(plain.known.schema, plain.data)) ?? decodedJson(plain),
     })
-    return json ?? { problem: `its ${part} names no schema` }
+    return decoded?.json ?? { problem: `its ${part} names no schema` }
   } catch (error) {
-    // Otherwise an authentication or authorization failure at the registry would skip every record.
-    if (error instanceof SchemaError && (error.retriable || error.status === 401 || error.status === 403)) throw error
+    // An outage or a missing permission must not skip every record.
+    if (readFailureCause(error) !== 'record') throw error
     return { problem: `its ${part} cannot be decoded: ${reasonOf(error)}` }
   }
 }

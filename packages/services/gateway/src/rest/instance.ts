@@ -1,6 +1,8 @@
 /** A consumer instance of the REST Proxy. It lives in one gateway. */
+
 import { type Clock, Mutex, settledWithin } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
+import { isControlTopic } from '@ottla/base/system-topics'
 import type { Consumer, ConsumerRecord, OffsetAndMetadata, StartOffset, TopicPartition } from '@ottla/client'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
@@ -33,6 +35,8 @@ export class Instance {
   #consumer: Consumer | null = null
   #subscription: Subscription | null = null
   #failure: Error | null = null
+  /** Reports skipped batches to the next read. */
+  #skipNotice: GatewayError | null = null
   /** At most one prefetched batch per partition. The partition stays paused until its batch is consumed. */
   readonly #prefetched = new Map<string, { readonly records: readonly ConsumerRecord[]; at: number; size: number }>()
   /** Offsets that have been delivered but not committed. */
@@ -60,7 +64,9 @@ export class Instance {
     if (subscription === null || 'topics' in subscription) return subscription?.topics ?? []
     const pattern = new Pattern(subscription.pattern)
     const all = await this.caller.kafka.engine.allTopics()
-    return all.filter(({ name, isInternal }) => !isInternal && pattern.matches(name)).map(({ name }) => name)
+    return all
+      .filter(({ name, isInternal }) => !isInternal && !isControlTopic(name) && pattern.matches(name))
+      .map(({ name }) => name)
   }
 
   async subscribe(subscription: Subscription): Promise<void> {
@@ -114,6 +120,7 @@ export class Instance {
     let bytes = 0
     let memory = 0
     for (;;) {
+      if (taken.length === 0) this.#reportSkipped()
       for (const [key, batch] of this.#prefetched) {
         for (; batch.at < batch.records.length; batch.at++) {
           const record = batch.records[batch.at]!
@@ -130,6 +137,12 @@ export class Instance {
       if (leftMs <= 0 || isDisconnected() || (taken.length > 0 && bytes >= this.settings.minBytes)) return taken
       await settledWithin(this.#clock, Math.min(leftMs, 500), new Promise<void>((resolve) => (this.#wake = resolve)))
     }
+  }
+
+  #reportSkipped(): void {
+    const notice = this.#skipNotice
+    this.#skipNotice = null
+    if (notice !== null) throw notice
   }
 
   /** The first `count` records have reached the caller. The others are read again. */
@@ -171,6 +184,7 @@ export class Instance {
       this.#consumer = null
       this.#subscription = null
       this.#failure = null
+      this.#skipNotice = null
       this.#prefetched.clear()
       this.#delivered.clear()
       await consumer?.close()
@@ -195,6 +209,11 @@ export class Instance {
       onPartitionsAssigned,
       onPartitionsRevoked: forget,
       onPartitionsLost: forget,
+      onOversizedBatch: ({ topic, partition, nextOffset }) => {
+        const message = `Batches that are too large to read are skipped. The first ends before offset ${nextOffset} of ${topic}-${partition}`
+        this.#skipNotice ??= new GatewayError(42_203, message)
+        this.#wake?.()
+      },
     })
     this.#consumer = consumer
     return consumer
@@ -237,7 +256,7 @@ class LinearRegExp extends RegExp {
   }
 
   override [Symbol.search](name: string): number {
-    return this.#pattern.matches(name) ? 0 : -1
+    return !isControlTopic(name) && this.#pattern.matches(name) ? 0 : -1
   }
 }
 

@@ -1,4 +1,5 @@
 /** Brokers, topics and partitions, as in version 2 of the REST Proxy. */
+import { isControlTopic } from '@ottla/base/system-topics'
 import { type PartitionInfo, partial } from '@ottla/client'
 import type { Exchange } from '../http/exchange.ts'
 import { type Reply, type Route, reply } from '../http/route.ts'
@@ -22,7 +23,7 @@ export const metadataRoutes: readonly Route[] = [
     example: ['orders'],
     handle: async ({ caller }) => {
       const topics = await caller.kafka.engine.allTopics()
-      return reply(topics.flatMap(({ name, isInternal }) => (isInternal ? [] : name)).sort())
+      return reply(topics.flatMap(({ name, isInternal }) => (isInternal || isControlTopic(name) ? [] : name)).sort())
     },
   },
   {

@@ -1,0 +1,15 @@
+/**
+ * Whoever writes a control topic or joins a service's group controls that service. The gateway is exposed to pages and
+ * devices, also on clusters without ACLs, so it serves neither to anyone. Both functions throw GatewayError 403.
+ */
+import { isControlGroup, isControlTopic } from '@ottla/base/system-topics'
+import { GatewayError } from './errors.ts'
+
+export function requireUserTopic(name: string): string {
+  if (!isControlTopic(name)) return name
+  throw new GatewayError(40_301, `${name} is a control topic, which the gateway does not serve. Use a Kafka client`)
+}
+
+export function requireUserGroup(groupId: string): void {
+  if (isControlGroup(groupId)) throw new GatewayError(40_301, `The group ${groupId} belongs to a service. Use another`)
+}
