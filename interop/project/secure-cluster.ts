@@ -20,7 +20,7 @@ export async function startSecureCluster(project: string, database: Env): Promis
   const properties = readFileSync(join(project, 'secure', 'client.properties'), 'utf8')
   const password = /password="(.*)"/.exec(properties)![1]!
   const [registryPort, connectPort] = [await freePort(), await freePort()]
-  const common = { ...database, NODE_EXTRA_CA_CERTS: join(project, 'secure', 'ca.pem') }
+  const common = { ...database, LOCAL_SECRET: 'demo', NODE_EXTRA_CA_CERTS: join(project, 'secure', 'ca.pem') }
   const admin = {
     ...common,
     OTTLA_REGISTRY: `https://admin:${password}@localhost:${registryPort}`,
@@ -42,7 +42,6 @@ export async function startSecureCluster(project: string, database: Env): Promis
     ...common,
     OTTLA_BROKERS: brokers,
     OTTLA_REGISTRY: `https://shop:shop-secret@localhost:${registryPort}`,
-    LOCAL_SECRET: 'demo',
     KAFKA_USER: 'shop',
     KAFKA_PASSWORD: 'shop-secret',
   }
