@@ -81,14 +81,21 @@ async function check(command: Command, catalog: Catalog, call: Call): Promise<Au
   if (started.some(({ applicationId }) => log.leftovers.has(applicationId)))
     throw new ServerError(50_300, 'the state of a previous run of this query is still being deleted. Try again soon')
   const [query] = started
-  if (query === undefined) return { shadows }
+  return { shadows, grants: query && (await checkNewQuery(query, catalog, call)) }
+}
+
+async function checkNewQuery(
+  query: PersistentQuery,
+  catalog: Catalog,
+  { caller, server }: Call,
+): Promise<Entry['grants']> {
   // The server deletes the internal topics of a query by their prefix, with its own permissions.
   const overlaps = (id: string): boolean =>
     id.startsWith(`${query.applicationId}-`) || query.applicationId.startsWith(`${id}-`)
   if ([...catalog.queries.values()].some(({ applicationId }) => overlaps(applicationId)))
     throw new SqlError('the internal topics of this query would overlap with those of another. Choose another topic')
   const acls = caller.id === '' ? null : await topicAcls(server.options.kafka)
-  return { shadows, grants: acls === null ? undefined : await grantsFor(query, caller, acls) }
+  return acls === null ? undefined : await grantsFor(query, caller, acls)
 }
 
 function authorizeTermination(query: PersistentQuery, rights: Rights, { caller, server }: Call): void {
