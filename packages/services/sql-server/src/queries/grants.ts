@@ -3,6 +3,7 @@
  * on the author's behalf later. Instead, it records which ACLs applied when a broker authorized the author, and watches
  * for changes that could revoke the permission.
  */
+import { UNMASK_PREFIX } from '@ottla/base/system-topics'
 import { type Acl, type Kafka, KafkaError } from '@ottla/client'
 import { mayAlterCluster } from '@ottla/client/internal'
 import type { Caller } from '@ottla/service-kit'
@@ -40,7 +41,9 @@ export async function topicAcls(kafka: Kafka): Promise<Acl[] | null> {
 function permissionsOf({ sources, sink, unmask }: PersistentQuery): Permission[] {
   return [
     ...sources.map(({ topic }) => ({ operation: 'read', topic }) as const),
-    ...(unmask ? sources : []).map(({ topic }) => ({ operation: 'alter-configs', topic: `_unmask.${topic}` }) as const),
+    ...(unmask ? sources : []).map(
+      ({ topic }) => ({ operation: 'alter-configs', topic: UNMASK_PREFIX + topic }) as const,
+    ),
     { operation: 'write', topic: sink.topic },
   ]
 }
