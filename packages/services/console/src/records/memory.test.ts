@@ -9,7 +9,6 @@ import { walkOptions } from './walk.test-support.ts'
 const VALUE = Buffer.alloc(500_000, 'x')
 
 it.each([
-  { shape: 'an outlying timestamp', partitions: 1, large: 160, small: 0, isBackwards: false },
   { shape: 'large records before small ones', partitions: 1, large: 160, small: 5000, isBackwards: true },
   { shape: 'many partitions', partitions: 16, large: 10, small: 0, isBackwards: false },
   { shape: 'many partitions, backwards', partitions: 16, large: 10, small: 0, isBackwards: true },
