@@ -54,3 +54,11 @@ it('aborts a small record that is expensive to decode', () => {
   expect(mismatch(record('JSON', {}, Buffer.from(`[${'1e100,'.repeat(500_000)}1]`)))).toMatch(/takes too long/)
   expect(() => decodeValue(record('JSON', {}, Buffer.from(`[${'0,'.repeat(1_000_001)}0]`)))).toThrow(/1000000 values/)
 })
+
+it('compares two large Avro unions without comparing every pair of branches', () => {
+  const branches = Array.from({ length: 3000 }, (_, n) => ({ type: 'fixed', name: `F${n}`, size: 1 }))
+  const parse = (union: object[]) => formats['AVRO']!.parse(JSON.stringify(union), [])
+  const renamed = { type: 'fixed', name: 'Renamed', aliases: ['F0'], size: 1 }
+  expect(parse([...branches.slice(1), renamed]).problemsReading(parse(branches))).toEqual([])
+  expect(parse(branches.slice(1)).problemsReading(parse(branches))).toMatchObject([{ rule: 'MISSING_UNION_BRANCH' }])
+})

@@ -21,6 +21,8 @@ export function avroProblems(reader: Avro, writer: Avro): Problem[] {
 class Comparison {
   /** Memoized per pair of named types. A pair in progress maps to an empty list, which ends recursion. */
   readonly #memo = new Map<NamedType, Map<NamedType, readonly Problem[]>>()
+  /** By short name or alias. Unnamed branches have the empty name. */
+  readonly #branchesByName = new Map<Union, Map<string, Avro[]>>()
 
   compare(reader: Avro, writer: Avro, path: string): Problem[] {
     spend(STEP)
@@ -47,8 +49,26 @@ class Comparison {
   }
 
   #compareReaderUnion(reader: Union, writer: Avro, path: string): Problem[] {
-    if (reader.branches.some((branch) => this.compare(branch, writer, path).length === 0)) return []
+    if (this.#candidatesFor(reader, writer).some((branch) => this.compare(branch, writer, path).length === 0)) return []
     return [problem('MISSING_UNION_BRANCH', path, `reader union lacking writer type: ${nameOf(writer)}`)]
+  }
+
+  /** The branches that might read the writer's type. The index avoids comparing every pair of two large unions. */
+  #candidatesFor(reader: Union, writer: Avro): readonly Avro[] {
+    let index = this.#branchesByName.get(reader)
+    if (index === undefined) {
+      const entries = reader.branches.flatMap((branch) =>
+        (isNamed(branch) ? [branch.name, ...branch.aliases].map(shortName) : ['']).map((name) => ({ name, branch })),
+      )
+      spend(STEP * entries.length)
+      index = new Map()
+      for (const { name, branch } of entries) {
+        if (!index.has(name)) index.set(name, [])
+        index.get(name)!.push(branch)
+      }
+      this.#branchesByName.set(reader, index)
+    }
+    return index.get(isNamed(writer) ? shortName(writer.name) : '') ?? []
   }
 
   #compareNamed(reader: NamedType, writer: NamedType, path: string): Problem[] {

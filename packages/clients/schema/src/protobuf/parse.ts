@@ -1,6 +1,7 @@
 import protobuf from 'protobufjs'
 import descriptor from 'protobufjs/ext/descriptor.js'
 import { type NamedSchema, SchemaError } from '../format.ts'
+import { chargeTokens } from './bounded-parser.ts'
 import type { ProtoEnum, ProtoField, ProtoFile, ProtoMessage } from './descriptor.ts'
 import { enumOf, messageOf, optionsOf, serviceOf } from './reflect.ts'
 import { WELL_KNOWN } from './well-known.ts'
@@ -19,6 +20,7 @@ export interface ParsedProto {
 export function parseProto(text: string, references: readonly NamedSchema[]): ParsedProto {
   const root = new protobuf.Root()
   try {
+    for (const source of [text, ...references.map(({ schema }) => schema)]) chargeTokens(source)
     for (const { schema } of references) {
       addWellKnown(root, protobuf.parse(schema, root, { keepCase: true }).imports, references)
     }
@@ -61,7 +63,7 @@ function memoize<T>(make: (name: string) => T): (name: string) => T {
 }
 
 function editionOf(text: string): string {
-  return /^\s*syntax\s*=\s*["']proto3["']/m.test(text) ? 'proto3' : 'proto2'
+  return /^[^\S\n\r\u2028\u2029]*syntax\s*=\s*["']proto3["']/m.test(text) ? 'proto3' : 'proto2'
 }
 
 function fileOf(

@@ -1,6 +1,7 @@
 import type { NamedSchema, Problem, Schema, SchemaFormat } from '../format.ts'
 import { checkSize } from '../size.ts'
 import { withBudget } from '../work.ts'
+import { withBoundedParser } from './bounded-parser.ts'
 import { protoProblems } from './compatibility.ts'
 import { fromSerialized, type ParsedProto, parseProto, toSerialized } from './parse.ts'
 import { writeProto } from './write.ts'
@@ -37,7 +38,6 @@ export function isProtobuf(schema: Schema): schema is ProtobufSchema {
   return schema instanceof ProtobufSchema
 }
 
-/** The parser of protobufjs needs quadratic time for the fields of a message. */
 const MAX_STATEMENTS = 10_000
 
 function countStatements(text: string): number {
@@ -50,6 +50,9 @@ export const protobufFormat: SchemaFormat = {
     const file = fromSerialized(given)
     const text = file === null ? given : writeProto(file)
     if (file !== null) checkSize(text, references, MAX_STATEMENTS, countStatements)
-    return new ProtobufSchema(text, parseProto(text, references))
+    return new ProtobufSchema(
+      text,
+      withBoundedParser(() => parseProto(text, references)),
+    )
   },
 }
