@@ -135,10 +135,15 @@ function openProcessorStore<K, V>(
       `the processor cannot use the store "${name}": add it to the option \`stores\``,
     )
   }
+  const put = (key: K, value: V | null): void => {
+    const { timestamp, origin } = current()
+    store.checkDerivedKey(key, origin.record?.key ?? null)
+    store.put(key, value, timestamp)
+  }
   return {
     get: (key) => store.get(key)?.value ?? null,
-    put: (key, value) => void store.put(key, value, current().timestamp),
-    delete: (key) => void store.put(key, null, current().timestamp),
+    put,
+    delete: (key) => put(key, null),
     *all() {
       for (const { key, value } of store.all()) yield [key, value]
     },

@@ -1,9 +1,9 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { type ConsumerRecord, Kafka, string, topic } from '@ottla/client'
+import { type ConsumerRecord, Kafka, json as plainJson, string, topic } from '@ottla/client'
 import { personOf, RegistryClient } from '@ottla/schema'
 import { avro, json, protobuf } from '@ottla/schema/serdes'
-import { KafkaStreams, StreamsBuilder } from '@ottla/streams'
+import { KafkaStreams, keyValueStore, StreamsBuilder } from '@ottla/streams'
 import { startKafka } from '@ottla/testing'
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { condition, encryption, SECRET, startBench } from './contracts.test-support.ts'
@@ -214,8 +214,25 @@ describe('Streams with decrypted input', () => {
       .reduce((first) => first, store)
       .toStream()
   const emailOf = (value: unknown): string => (value as typeof ADA).email
+  const countBy =
+    (keyOf: (key: string | null, value: unknown) => string): Build =>
+    (builder) => {
+      const counts = keyValueStore('s', { key: string(), value: plainJson<number>() })
+      return builder
+        .stream(input)
+        .selectKey(keyOf)
+        .process<string, number>(
+          (context) =>
+            ({ key }) => {
+              context.getStateStore(counts).put(key, 1)
+              context.forward({ key, value: 1 })
+            },
+          { stores: [counts] },
+        )
+    }
 
   it.each<[string, string, Build]>([
+    ['custom', 's-changelog-key', countBy((_key, value) => emailOf(value))],
     ['store', 's-changelog-value', latest],
     ['mapped', 's-changelog-value', (builder) => builder.stream(input).mapValues(emailOf).toTable(store).toStream()],
     [
@@ -258,6 +275,12 @@ describe('Streams with decrypted input', () => {
   it('stores counts, and what the application allows', async () => {
     await expect(
       run('counted', (builder) => builder.stream(input).groupByKey().count(store).toStream()),
+    ).resolves.toBeUndefined()
+    await expect(
+      run(
+        'same-key',
+        countBy((key) => key!),
+      ),
     ).resolves.toBeUndefined()
     await expect(run('allowed', latest, { allowPlaintext: ['allowed-s-changelog-value'] })).resolves.toBeUndefined()
   })

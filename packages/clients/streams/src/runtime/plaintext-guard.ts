@@ -58,7 +58,7 @@ export class PlaintextGuard implements EncryptionObserver {
     }
   }
 
-  /** A store has the keys of its input. Derived keys are checked at their repartition topic. */
+  /** A DSL store has the keys of its input. Derived keys are checked at their repartition topic. */
   checkStoreKey(location: Location, key: unknown): void {
     if (this.#hasDecryptedKey) this.check(location, key)
   }

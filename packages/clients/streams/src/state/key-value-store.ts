@@ -52,6 +52,11 @@ export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
     return result
   }
 
+  /** @internal Throws StreamsError if the key could expose decrypted data. One that Kafka already stores cannot. */
+  checkDerivedKey(key: K, inputKey: Buffer | null): void {
+    this.codec.checkDerivedKey(key, (id) => id === inputKey?.toString('latin1') || this.getById(id) !== null)
+  }
+
   /** @internal Like `put`, but buffers the change in the record cache, if there is one. */
   update(key: K, value: V | null, timestamp: number, cause: RecordContext): PutResult {
     if (this.cache === null) return this.put(key, value, timestamp)

@@ -94,6 +94,11 @@ export class StoreCodec<K, V> {
     return bytes
   }
 
+  /** Throws StreamsError if a key that a processor has chosen could expose decrypted data. */
+  checkDerivedKey(key: K, isStored: (id: string) => boolean): void {
+    if (this.#guard?.hasDecrypted === true && !isStored(this.idOf(key))) this.#guard.check(this.#keyContext, key)
+  }
+
   decodeKey(bytes: Buffer): K {
     return decode(this.#key, bytes, this.#keyContext)!
   }
