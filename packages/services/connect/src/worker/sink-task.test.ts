@@ -52,7 +52,10 @@ it('a sink continues after a failed commit, and a repeatedly rejected record yie
   expect(worker.host.statuses.get('c', 0)?.state).toBe('RUNNING')
 })
 
-it('the status of a failed sink does not quote a tagged value', async () => {
+it.each([
+  ['failed', Error],
+  ['retrying', RetriableError],
+])('the status of a %s sink does not quote a tagged value', async (_state, Failure) => {
   const sink = sinkConnector({
     class: 'Quoting',
     version: '1',
@@ -60,7 +63,7 @@ it('the status of a failed sink does not quote a tagged value', async () => {
     open: () => ({
       write: (records) =>
         Promise.reject(
-          Object.assign(new Error(`duplicate key ${JSON.stringify(records[0]!.value)}`), { code: '23505' }),
+          Object.assign(new Failure(`duplicate key ${JSON.stringify(records[0]!.value)}`), { code: '23505' }),
         ),
     }),
   })
@@ -91,7 +94,8 @@ it('the status of a failed sink does not quote a tagged value', async () => {
     connector: 'c',
     config: { name: 'c', 'connector.class': 'Quoting', topics: 't' },
   })
-  await expect.poll(() => worker.host.statuses.get('c', 0)?.state, { timeout: 20_000 }).toBe('FAILED')
+  await expect.poll(() => worker.host.statuses.get('c', 0)?.trace, { timeout: 20_000 }).toBeTruthy()
+  expect(worker.host.statuses.get('c', 0)?.state).toBe(Failure === Error ? 'FAILED' : 'RUNNING')
   const status = JSON.stringify(worker.host.statuses.get('c', 0))
   expect(status).not.toContain('ada@')
   expect(status).toContain('23505')

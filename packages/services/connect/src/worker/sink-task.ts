@@ -102,7 +102,7 @@ class WorkerSinkTask {
       name: this.#task.connector,
       signal,
       logger: this.#host.logger,
-      reportRetry: this.#task.reportRetry,
+      reportRetry: (reason) => this.#reportSinkRetry(reason === null ? null : new RetriableError(reason)),
       reject: (record, error) => this.#reject(record, new StageError('TASK_PUT', error)),
       touch: () => this.#batch?.touch(),
     })
@@ -183,7 +183,7 @@ class WorkerSinkTask {
         return
       } catch (error) {
         if (!(error instanceof RetriableError) || this.#task.signal.aborted) throw this.#redactSinkError(error)
-        this.#task.reportRetry(error.message)
+        this.#reportSinkRetry(error)
         batch.touch()
         await sleep(
           this.#host.kafka.engine.world.clock,
@@ -232,6 +232,10 @@ class WorkerSinkTask {
   #redactSinkError(error: unknown): unknown {
     if (!(error instanceof Error) || error instanceof StageError || error === this.#task.signal.reason) return error
     return this.#redact(new StageError('TASK_PUT', error)).reason
+  }
+
+  #reportSinkRetry(error: RetriableError | null): void {
+    this.#task.reportRetry(error && this.#redact(new StageError('TASK_PUT', error)).message)
   }
 
   async #flush(sink: SinkTask): Promise<readonly TopicOffset[] | undefined> {

@@ -35,13 +35,17 @@ export class StageError extends Error {
 /** The message of a transformation or a database may quote a value that was encrypted or tagged in the record. */
 export function withoutSecrets(error: StageError): StageError {
   const { stage, reason, transformation } = error
-  const isSafe = reason instanceof ConfigError || reason instanceof RetriableError || reason instanceof RuleFailedError
-  if (isSafe) return error
-  const { code } = reason as { readonly code?: unknown }
-  const hint = typeof code === 'string' ? ` (${code})` : ''
-  const hidden = new DataError(
-    `the record has failed${hint}. The details are hidden, because it has encrypted or tagged data`,
-  )
+  const isRetriable = reason instanceof RetriableError
+  const isRegistryOutage = isRetriable && (stage === 'KEY_CONVERTER' || stage === 'VALUE_CONVERTER')
+  if (reason instanceof ConfigError || reason instanceof RuleFailedError || isRegistryOutage) return error
+  const { code, cause } = reason as { readonly code?: unknown; readonly cause?: { readonly code?: unknown } }
+  const shownCode = code ?? cause?.code
+  const hint = typeof shownCode === 'string' ? ` (${shownCode})` : ''
+  const hidden = isRetriable
+    ? new RetriableError(
+        `a temporary failure${hint}. The details are hidden, because records have encrypted or tagged data`,
+      )
+    : new DataError(`the record has failed${hint}. The details are hidden, because it has encrypted or tagged data`)
   return new StageError(stage, hidden, transformation)
 }
 
