@@ -22,7 +22,7 @@ export interface SerdeContext {
   readonly registry?: RegistryConnection | undefined
   /** True for a state store or repartition topic of Streams. The application must read back the same value. */
   readonly isInternal?: boolean
-  /** @internal Lets Streams keep decrypted data out of its internal topics. */
+  /** @internal Keeps decrypted data out of dead letters and the internal topics of Streams. */
   readonly encryption?: EncryptionObserver | undefined
   /** The headers of a record that was read. */
   readonly headers?: RecordHeaders

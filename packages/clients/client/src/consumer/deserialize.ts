@@ -1,4 +1,4 @@
-import { type RegistryConnection, readFailureCause } from '@ottla/base'
+import { type EncryptionObserver, type RegistryConnection, readFailureCause } from '@ottla/base'
 import { KafkaError } from '../errors.ts'
 import type { Serde, Topic } from '../topic.ts'
 import type { ConsumerRecord } from './record.ts'
@@ -17,6 +17,7 @@ export function deserialize(
   topic: Topic<unknown, unknown>,
   raw: readonly ConsumerRecord[],
   registry: RegistryConnection | undefined,
+  encryption?: EncryptionObserver,
 ): Deserialized | Promise<Deserialized> {
   const records: ConsumerRecord<unknown, unknown>[] = []
   const pending: Promise<void>[] = []
@@ -38,6 +39,7 @@ export function deserialize(
           part,
           registry,
           headers: record.headers,
+          encryption,
         })
         if (result instanceof Promise) {
           const store = (value: unknown): void => {

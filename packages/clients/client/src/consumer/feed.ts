@@ -163,7 +163,9 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
       return new Batch<R>(partition, raw, originals as readonly unknown[] as R[])
     const { version } = partition
     let result =
-      redriveError === null ? deserialize(typedTopic!, originals, this.#registry) : { records: [], error: redriveError }
+      redriveError === null
+        ? deserialize(typedTopic!, originals, this.#registry, this.retry?.encryption)
+        : { records: [], error: redriveError }
     if (result instanceof Promise) result = await result
     const { records, error } = result as Deserialized & { readonly records: R[] }
     if (partition.version === version) {

@@ -1,4 +1,4 @@
-import { backoffMs, sleep } from '@ottla/base'
+import { backoffMs, type EncryptionObserver, sleep } from '@ottla/base'
 import { partial } from '../admin/partial.ts'
 import { Topics } from '../admin/topics.ts'
 import { checkOptions } from '../check-options.ts'
@@ -53,6 +53,12 @@ export class RetryPolicy {
   readonly #delayByTopic: ReadonlyMap<string, number>
   /** null if there is no dead letter topic. */
   readonly #redriveTopic: string | null
+  readonly #decryptedTopics = new Set<string>()
+  /** Learns from serdes for which topics a handler's error could quote a decrypted value. */
+  readonly encryption: EncryptionObserver = {
+    encrypted: () => {},
+    decrypted: ({ topic }) => void this.#decryptedTopics.add(topic),
+  }
   #hasWarned = false
 
   constructor(engine: Engine, groupId: string, options: RetryOptions, subscription: readonly Subscription[]) {
@@ -169,7 +175,7 @@ export class RetryPolicy {
   /**
    * Moves a record to the next retry topic, or to the dead letter topic. If `isRetriable` is false, another attempt is
    * useless, so the record goes to the dead letter topic. Throws the error if there is no such topic. The record
-   * stays in the trace of `span`, the failed attempt.
+   * stays in the trace of `span`, the failed attempt. `attempt` is absent if the record never reached the handler.
    */
   async routeFailure(
     raw: ConsumerRecord,
@@ -183,7 +189,7 @@ export class RetryPolicy {
     const to = next ?? this.#options.deadLetterTopic
     if (to === undefined) throw error
     const { topic, partition, offset, attempt: first } = this.original(raw)
-    const reason = error instanceof Error ? error.message : String(error)
+    const reason = reasonOf(error, attempt !== undefined && this.#decryptedTopics.has(topic))
     const { [HEADER.redrivenFrom]: _, ...otherHeaders } = raw.headers
     const headers = {
       ...otherHeaders,
@@ -203,6 +209,12 @@ export class RetryPolicy {
   close(): Promise<void> {
     return this.#producer.close()
   }
+}
+
+function reasonOf(error: unknown, mayQuotePlaintext: boolean): string {
+  if (!mayQuotePlaintext) return error instanceof Error ? error.message : String(error)
+  const name = error instanceof Error ? error.name : 'Error'
+  return `${name}: the details are hidden, because the topic has encrypted data`
 }
 
 export function retryPolicyOf(engine: Engine, options: ConsumerOptions<Subscription>): RetryPolicy | null {
