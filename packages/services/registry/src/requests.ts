@@ -63,12 +63,12 @@ export function schemaRequest(body: unknown): SchemaRequest {
     field.startsWith('references.') ? invalidSchema(message) : unprocessable(message),
   )
   // The rules are stored as the client has sent them.
-  validateInput(
-    RuleSetBody,
-    request.ruleSet ?? {},
-    (message) => new RegistryError(42210, `Invalid ruleset: ${message}`),
-  )
+  validateRuleSet(request.ruleSet)
   return request
+}
+
+function validateRuleSet(ruleSet: unknown): void {
+  validateInput(RuleSetBody, ruleSet ?? {}, (message) => new RegistryError(42210, `Invalid ruleset: ${message}`))
 }
 
 /** Clients may write these names in any case. */
@@ -101,6 +101,7 @@ export function settingsRequest(body: unknown): SettingsRequest {
   validateInput(SettingsBody, body, unprocessable)
   // Settings that this registry does not know are stored, too.
   const { compatibility, compatibilityLevel, ...otherSettings } = body as JsonObject
+  for (const name of ['defaultRuleSet', 'overrideRuleSet']) validateRuleSet(otherSettings[name])
   const requested = compatibility ?? compatibilityLevel
   const level = validateInput(v.optional(oneOf(LEVELS)), requested, () => new RegistryError(42203, WRONG_LEVEL))
   return { otherSettings, level: level ?? null }

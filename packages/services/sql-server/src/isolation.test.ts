@@ -126,6 +126,23 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
     expect((await queriesOf(sql))[0]!.problems).toHaveLength(4)
   })
 
+  it('a source with a schema format stops instead of skipping all of its records', async () => {
+    const { sql, kafka, cluster } = await withBob([])
+    const declareAvro = (name: string, on: string): string => declare(name, on).replace('json', 'avro')
+    await sql.execute(declareAvro('lost', 'scratch') + declareAvro('pay', 'payments'))
+    await kafka.producer().send('scratch', { value: Buffer.of(0, 0, 0, 0, 250, 2, 97) })
+    await expect.soft(rowsOf(sql, 'select * from lost')).rejects.toThrow('wrong registry')
+
+    await sql.execute("create stream copy with (value_format = 'json') as select * from pay")
+    const fields = [{ name: 'text', type: 'string', 'confluent:tags': ['PII'] }] as const
+    const byRecordName = avro(
+      { type: 'record', name: 'Payment', fields },
+      { subject: 'Payment', registry: cluster.registryUrl },
+    )
+    await kafka.producer().send(topic('payments', { value: byRecordName }), { value: { text: 'valid' } })
+    await expect.poll(async () => (await queriesOf(sql))[0]!.state, SOON).toBe('ERROR')
+  })
+
   it('the audit log names the reader of a pull query', async () => {
     const { sql, bob, kafka } = await withBob(['read SALES'], {
       'ottla.audit.topic': 'audit',

@@ -65,6 +65,8 @@ export class Contracts {
   /** Applies the writer schema's read rules, if it is a version of the reader's subject. Fails like `write`. */
   read(stored: Framed, context: RuleContext): Framed | Promise<Framed> {
     if (stored.known.ruleSet === undefined) return stored
+    // State stores cannot wait for another lookup.
+    if (context.isInternal !== true) this.#keys?.forgetMissing()
     const data = whenReady(() => this.#read(stored, context))
     return data instanceof Promise ? data.then((one) => ({ ...stored, data: one })) : { ...stored, data }
   }
@@ -107,10 +109,19 @@ export class Contracts {
     }
     // Skipping a transform would deliver a wrong value, such as a ciphertext.
     const transform = rules.find(({ kind }) => kind !== 'CONDITION')
-    if (transform === undefined) return data
+    return transform === undefined ? data : this.#readIfRegistered(stored, context, String(transform['name']))
+  }
+
+  /** A cached verdict must not fail a record, because any writer can name a schema just before the subject gets it. */
+  async #readIfRegistered(stored: Framed, context: RuleContext, transform: string): Promise<Buffer> {
+    const subject = subjectOf(context)
+    if (await this.#client.isVersionOf(subject, stored.known)) {
+      this.#subjects.delete(stored.known)
+      return await whenReady(() => this.#execute('READ', stored, context))
+    }
     throw new RuleError(
       'FOREIGN_SCHEMA',
-      String(transform['name']),
+      transform,
       `is not executed, because the record's schema is not a version of ${subject}. Read a copied record with the subject that wrote it`,
     )
   }

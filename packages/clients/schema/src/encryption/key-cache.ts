@@ -10,10 +10,14 @@ type Entry<T> =
   | { readonly ready: Promise<void> }
   | (({ readonly value: T } | { readonly error: unknown }) & { readonly end: number })
 
+/** The key does not exist, but may be created at any moment. */
+export class MissingKeyError extends SchemaError {}
+
 /** Lookups return synchronously or throw `Pending`. */
 export class KeyCache<T> {
   readonly #entries = new Map<string, Entry<T>>()
   readonly #loading = new Set<Promise<void>>()
+  readonly #missing = new Set<string>()
   readonly #clock: KeyClock
 
   constructor(clock: KeyClock) {
@@ -37,6 +41,14 @@ export class KeyCache<T> {
     throw new Pending(ready)
   }
 
+  /** Makes the next lookup reload the entries that failed with MissingKeyError. */
+  forgetMissing(): void {
+    for (const name of this.#missing) {
+      this.#missing.delete(name)
+      if ('error' in (this.#entries.get(name) ?? {})) this.#entries.delete(name)
+    }
+  }
+
   get loading(): readonly Promise<void>[] {
     return [...this.#loading]
   }
@@ -46,6 +58,7 @@ export class KeyCache<T> {
       const value = await load()
       this.#entries.set(name, { value, end: this.#clock.monotonic() + ttlMs(value) })
     } catch (error) {
+      if (error instanceof MissingKeyError) this.#missing.add(name)
       if (error instanceof SchemaError && !error.retriable)
         this.#entries.set(name, { error, end: this.#clock.monotonic() + FAILURE_TTL_MS })
       else {

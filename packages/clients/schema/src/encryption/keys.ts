@@ -9,7 +9,7 @@ import { SchemaError } from '../format.ts'
 import type { RegistryClient } from '../serde/registry-client.ts'
 import { decrypt, encrypt, extractKey, newKeyMaterial } from './cipher.ts'
 import { type Environment, environment, type KeyClock, machineClock, randomBytes, warn } from './environment.ts'
-import { KeyCache } from './key-cache.ts'
+import { KeyCache, MissingKeyError } from './key-cache.ts'
 import { createKms, type Kms } from './kms.ts'
 import { PERSON_KEY_MS } from './person.ts'
 import type { Settings } from './settings.ts'
@@ -86,6 +86,12 @@ export class Keys {
     return loading.length === 0 ? undefined : Promise.all(loading).then(() => {})
   }
 
+  /** Call it before each record, because any writer can name a key version just before it is created. */
+  forgetMissing(): void {
+    this.#deks.forgetMissing()
+    this.#persons.forgetMissing()
+  }
+
   /** Creates the subject's first DEK, and rotates it on expiry, if the user owns the subject. */
   forWriting(settings: Settings, subject: string): Dek {
     const { expiryDays } = settings
@@ -106,7 +112,7 @@ export class Keys {
         const kms = await this.#kms(settings, false).catch(rethrowAsNoKey)
         return await this.#unwrapDek(stored, kms, settings, subject).catch(rethrowAsNoKey)
       }
-      throw new SchemaError(
+      throw new MissingKeyError(
         'ENCRYPTION_FAILED',
         `the subject ${subject} has no data key with the version ${version} for the KEK ${settings.kekName}`,
       )

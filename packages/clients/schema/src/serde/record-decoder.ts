@@ -26,6 +26,8 @@ export type DecodeResult<T> =
 export interface DecodeOptions<T> extends Pick<RuleContext, 'topic' | 'part' | 'keepsCiphertext' | 'skipsRules'> {
   /** Whether the bytes may be arbitrary binary data. Default: true for keys. Eight bytes may always be a long. */
   readonly mayBeBinary?: boolean
+  /** If true, a cached miss never fails a record, because any writer can name an id just before it is registered. */
+  readonly skipsBadRecords?: boolean
   /** Converts the data after the read rules have run, usually with `decodeValue`. */
   readonly read: (writer: Framed) => T
 }
@@ -73,6 +75,7 @@ export class RecordDecoder {
     options: DecodeOptions<T>,
     schedule = <R>(step: () => Promise<R>): Promise<R> => step(),
   ): Promise<DecodeResult<T>> {
+    if (options.skipsBadRecords === true) this.#forgetMiss(payload)
     let known = await this.lookup(payload)
     if (known instanceof SchemaError && known.status === 403) {
       const result = await this.decodeWith(known, payload, options)
@@ -85,6 +88,11 @@ export class RecordDecoder {
     if (known.ruleSet !== undefined) await this.#registry.contracts.prepareRead(known, options)
     const schema = known
     return await schedule(() => throttleRules(schema, decode))
+  }
+
+  #forgetMiss(payload: SchemaPayload): void {
+    const result = this.cached(payload)?.result
+    if (result instanceof SchemaError && result.status === 404) this.#failures.delete(failureKey(payload))
   }
 
   async #attributeRefusal(refusal: SchemaError, payload: SchemaPayload, subject: string): Promise<Lookup['result']> {

@@ -55,6 +55,7 @@ export class RegistryClient {
     string,
     { readonly state: string; readonly versions: readonly IdentifiedVersion[] }
   >({ maxSize: MAX_CACHED_SUBJECTS })
+  #hasLoadedSchema = false
 
   /** A URL may contain a name and a password: `https://name:password@host`. `timeoutMs` limits a request to it. */
   constructor(registry: string | RegistryConnection, timeoutMs?: number) {
@@ -136,6 +137,19 @@ export class RegistryClient {
     )
   }
 
+  /**
+   * For readers that expect every record to have a schema. If the registry shows them no schema at all, a miss says
+   * nothing about the record, so the result is retriable. Returns any other `error` unchanged.
+   */
+  async confirmMiss(error: unknown, subject: string): Promise<unknown> {
+    if (!(error instanceof SchemaError) || error.status !== 404 || this.#hasLoadedSchema) return error
+    if ((await this.#history(subject)).length > 0) return error
+    const subjects = await this.call<string[]>('GET', '/subjects?deleted=true&limit=1').catch(nullOnStatus(403, 404))
+    if (subjects !== null && subjects.length > 0) return error
+    const advice = `The registry has no subject ${subject}, and lists no others. It may be the wrong registry, or the user may need READ for _schemas`
+    return new SchemaError('REGISTRY_FAILED', `${error.message}. ${advice}`, 404, true)
+  }
+
   /** Ids are scoped to a context, so a context-qualified `subject` changes the result. */
   async byId(id: number, subject = ''): Promise<KnownSchema> {
     const context = subject.startsWith(':.') ? `?subject=${encodeURIComponent(subject)}` : ''
@@ -177,9 +191,11 @@ export class RegistryClient {
   }
 
   /** The subject's current versions, including soft-deleted ones. Concurrent calls share their requests. */
-  #history(subject: string): Promise<readonly IdentifiedVersion[]> {
+  async #history(subject: string): Promise<readonly IdentifiedVersion[]> {
     const key = `history ${subject}`
-    return this.#memoize(key, () => this.#loadHistory(subject).finally(() => this.#cache.delete(key)))
+    // A request in flight may predate the version that the caller is looking for.
+    await this.#cache.get(key)
+    return await this.#memoize(key, () => this.#loadHistory(subject).finally(() => this.#cache.delete(key)))
   }
 
   async #loadHistory(subject: string): Promise<readonly IdentifiedVersion[]> {
@@ -202,8 +218,14 @@ export class RegistryClient {
 
   async #loadSchema(path: string): Promise<KnownSchema> {
     // The prefix avoids a collision with the cached raw response.
-    return await this.#memoize(`parsed ${path}`, async () => {
+    const key = `parsed ${path}`
+    // A request in flight may predate the registration, so only its success is shared.
+    const shared = this.#cache.get(key) as Promise<KnownSchema> | undefined
+    const known = shared && (await shared.catch(nullOnStatus(403, 404)))
+    if (known) return known
+    return await this.#memoize(key, async () => {
       const stored = await this.call<Stored>('GET', path)
+      this.#hasLoadedSchema = true
       const { schema, schemaType = 'AVRO', references = [] } = stored
       const format = formats[schemaType]
       if (format === undefined)

@@ -88,7 +88,7 @@ class RegistrySource implements SchemaSource {
     return (
       this.#schemas.get(keyOf(name)) ??
       this.#load(name).catch(async (error: unknown) => {
-        throw await this.#client.lookupFailure(error, name, subject)
+        throw await this.#client.confirmMiss(await this.#client.lookupFailure(error, name, subject), subject)
       })
     )
   }

@@ -107,7 +107,7 @@ async function readColumns(
       format === 'KAFKA' ? [fromKafka(bytes, columns[0]!.type)] : fromDelimited(bytes.toString(), columns, delimiter),
     )
   }
-  const value = await reader.value(source.topic, bytes, headers, part)
+  const value = await reader.value(source.topic, bytes, headers, part, format)
   if (value === null || value === MASKED) return value && maskedRow()
   if (isUnwrapped === true) return all([value])
   if (!isObject(value)) throw new BadRecord(`the ${part} is not an object in the format ${format}`)

@@ -34,7 +34,7 @@ export async function queryReader(
     expiresAtMs = nowMs + UNMASK_LEASE_MS
   }
   await authorize()
-  return new RecordReader(decoder, select, { keepsCiphertext: false, masks: null, authorize })
+  return new RecordReader(decoder, select, { keepsCiphertext: false, registry, masks: null, authorize })
 }
 
 /**

@@ -16,8 +16,10 @@ import {
   type RegistryClient,
   type SchemaPayload,
 } from '@ottla/schema'
+import type { Format } from '../catalog/source.ts'
 import { BadRecord, SqlError } from '../errors.ts'
 import { typeOfSchema } from '../formats/schema-types.ts'
+import { SCHEMA_TYPES } from '../formats/schemas.ts'
 import { valueOf } from '../functions/json.ts'
 import { asText, stringOrBytes } from '../functions/text.ts'
 import { Time } from '../functions/time.ts'
@@ -35,7 +37,7 @@ const UNMASK_HINT = 'It has tagged fields, so the details need --unmask'
 
 interface ReaderOptions {
   /** Tells the topic's own schemas from those that only a record names. */
-  readonly registry?: Pick<RegistryClient, 'isVersionOf'>
+  readonly registry?: Pick<RegistryClient, 'isVersionOf' | 'idsOf' | 'confirmMiss'>
   /** Fails instead of masking, because masks must not be written as data. */
   readonly refusesMasks?: boolean
   readonly keepsCiphertext?: boolean
@@ -51,6 +53,8 @@ interface PayloadContext {
   readonly topic: string
   readonly part: KeyOrValue
   readonly headers: RecordHeaders
+  /** The declared format. Only declared sources skip records. */
+  readonly format?: Format | undefined
 }
 
 /** Reads keys and values: JSON, strings, bytes, and the formats of a schema registry. */
@@ -71,9 +75,15 @@ export class RecordReader {
   }
 
   /** Decodes a value or, if `part` is 'key', the key of a declared source. */
-  async value(topic: string, bytes: Buffer, headers: RecordHeaders, part: KeyOrValue = 'value'): Promise<Value> {
+  async value(
+    topic: string,
+    bytes: Buffer,
+    headers: RecordHeaders,
+    part: KeyOrValue = 'value',
+    format?: Format,
+  ): Promise<Value> {
     const payload = detectSchema(bytes, headers[headerName(part)])
-    const source = { topic, part, headers }
+    const source = { topic, part, headers, format }
     const value = payload === null ? undefined : await this.#decode(source, payload, false)
     if (value !== undefined) return value
     const mask = await this.#maskOf(source, null)
@@ -158,10 +168,22 @@ export class RecordReader {
   }
 
   /** The schema that a record names, if it is a version of the topic's subject. */
-  async #ownSchema({ topic, part }: PayloadContext, payload: SchemaPayload): Promise<KnownSchema | null> {
+  async #ownSchema({ topic, part, format }: PayloadContext, payload: SchemaPayload): Promise<KnownSchema | null> {
     const known = await this.#decoder.lookup(payload)
     if (known instanceof Error) return null
-    return (await this.#options.registry?.isVersionOf(`${topic}-${part}`, known)) === false ? null : known
+    const { registry } = this.#options
+    const subject = `${topic}-${part}`
+    if (registry === undefined || (await registry.isVersionOf(subject, known))) return known
+    // With RecordNameStrategy, and in a topic of copied records, all valid records have schemas of other subjects.
+    return usesSchemas(format) && (await registry.idsOf(subject)).length === 0 ? known : null
+  }
+
+  async #lookupFailure({ topic, part, format }: PayloadContext, failure: Error): Promise<SqlError> {
+    const { registry } = this.#options
+    const error = usesSchemas(format) && registry ? await registry.confirmMiss(failure, `${topic}-${part}`) : failure
+    const message = `the record has a schema, but ${(error as Error).message}`
+    if (readFailureCause(error) === 'record') return new BadRecord(message)
+    return new SqlError(`${message}. Name the registry with --registry URL`)
   }
 
   /** A topic whose payloads stay encrypted is not readable at all, so skipping its records would hide the reason. */
@@ -177,11 +199,15 @@ export class RecordReader {
     const { topic, part } = source
     const { keepsCiphertext = true, authorize } = this.#options
     await authorize?.()
-    const result = await this.#decoder.decode(payload, { topic, part, keepsCiphertext, mayBeBinary, read })
-    if (result.kind === 'lookup-failed' && readFailureCause(result.error) === 'record')
-      throw new BadRecord(`the record has a schema, but ${result.error.message}`)
-    if (result.kind === 'lookup-failed')
-      throw new SqlError(`the record has a schema, but ${result.error.message}. Name the registry with --registry URL`)
+    const result = await this.#decoder.decode(payload, {
+      topic,
+      part,
+      keepsCiphertext,
+      mayBeBinary,
+      skipsBadRecords: source.format !== undefined,
+      read,
+    })
+    if (result.kind === 'lookup-failed') throw await this.#lookupFailure(source, result.error)
     if (result.kind === 'plain' && !result.schemaExists) return undefined
     const mask = await this.#maskOf(source, payload)
     // The errors of decoders and rules may quote the record, so they are hidden wherever a mask applies.
@@ -203,6 +229,10 @@ export class RecordReader {
         )
     }
   }
+}
+
+function usesSchemas(format: Format | undefined): boolean {
+  return format !== undefined && format in SCHEMA_TYPES
 }
 
 function read(writer: Framed): unknown {

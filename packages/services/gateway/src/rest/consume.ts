@@ -106,6 +106,7 @@ async function jsonOf(
       part,
       keepsCiphertext: !decrypts,
       mayBeBinary: false,
+      skipsBadRecords: true,
       read: (plain) => withBudget('decoding', () => toAvroJson(plain.known.schema, plain.data)) ?? decodedJson(plain),
     })
     return decoded?.json ?? { problem: `its ${part} names no schema` }

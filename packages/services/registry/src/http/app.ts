@@ -85,6 +85,7 @@ export function registryApp(
         }
         return authorize(c.env.rights ?? ALL_RIGHTS, route, call)
       }
+      if (route.needsCatchUp?.(callOf(c, registry, route, Buffer.alloc(0))) === true) await registry.catchUp()
       let enforcing = c.get('user')
       if (route.hasSubjectInBody !== true) enforcing ??= await check(Buffer.alloc(0))
       const bytes = route.method === 'GET' ? Buffer.alloc(0) : await readBody(c.env)

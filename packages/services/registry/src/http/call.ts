@@ -1,4 +1,5 @@
 import type { RouteSpec } from '@ottla/http'
+import { RegistryError } from '../errors.ts'
 import type { Registry } from '../registry.ts'
 import type { EnforcementPermission } from '../rules.ts'
 
@@ -18,6 +19,11 @@ export interface Route extends RouteSpec {
   readonly changes?: boolean
   /** Permission on any of these subjects suffices. If absent, the user needs permission on all subjects. */
   readonly subjects?: (call: Call) => readonly string[]
+  /**
+   * True if this replica must catch up before it authorizes and serves the request. Readers skip a record whose schema
+   * is missing, so replication lag must not cause a miss.
+   */
+  readonly needsCatchUp?: (call: Call) => boolean
   /** True if any authenticated user may call the route. */
   readonly isForAllUsers?: boolean
   /** True if `subjects` needs the body. Otherwise the body of a user without permissions is not read. */
@@ -34,6 +40,19 @@ export class PlainText {
 
   constructor(text: string) {
     this.text = text
+  }
+}
+
+/** A `needsCatchUp` for a lookup that throws RegistryError if it finds nothing. */
+export function onMiss(lookUp: (call: Call) => unknown): (call: Call) => boolean {
+  return (call) => {
+    try {
+      lookUp(call)
+      return false
+    } catch (error) {
+      if (error instanceof RegistryError) return error.status === 404
+      throw error
+    }
   }
 }
 

@@ -2,7 +2,7 @@ import { formats } from '@ottla/schema'
 import { matchesFilter } from '../catalog.ts'
 import type { Version } from '../entities.ts'
 import { noSchema, RegistryError } from '../errors.ts'
-import { type Call, deletedOf, flag, PlainText, page, type Route } from './call.ts'
+import { type Call, deletedOf, flag, onMiss, PlainText, page, type Route } from './call.ts'
 import { schemaResponse, versionResponse } from './responses.ts'
 
 function versionsOf({ registry, path, query }: Call): readonly Version[] {
@@ -36,6 +36,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/schemas/ids/:id',
+    needsCatchUp: onMiss(versionsOf),
     subjects: (call) => versionsOf(call).map(({ subject }) => subject),
     run: (call) => {
       const [first] = versionsOf(call)
@@ -71,6 +72,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/schemas/guids/:guid',
+    needsCatchUp: (call) => idsOf(call).length === 0,
     subjects: (call) =>
       idsOf(call)
         .flatMap(({ context, id }) => call.registry.catalog.state.contexts.get(context)!.byId.get(id)!)

@@ -1,7 +1,7 @@
 import { describeIncompatibility } from '../compatibility.ts'
 import { noSubject } from '../errors.ts'
 import { SchemaBody, schemaRequest } from '../requests.ts'
-import { type Call, deletedOf, flag, PlainText, page, type Route } from './call.ts'
+import { type Call, deletedOf, flag, onMiss, PlainText, page, type Route } from './call.ts'
 import { versionResponse } from './responses.ts'
 
 const subjectOf = ({ registry, path }: Call): string => registry.catalog.resolveAlias(path['subject']!)
@@ -44,6 +44,8 @@ const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/subjects/:subject/versions',
+    // Readers use the complete list to decide that a schema is foreign.
+    needsCatchUp: (call) => flag(call, 'deleted'),
     run: (call) => {
       const versions = call.registry.catalog.versions(subjectOf(call), deletedOf(call))
       if (versions.length === 0) throw noSubject(call.path['subject']!)
@@ -73,6 +75,7 @@ const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/subjects/:subject/versions/:version',
+    needsCatchUp: onMiss(versionOf),
     run: (call) => versionResponse(call, versionOf(call)),
   },
   {

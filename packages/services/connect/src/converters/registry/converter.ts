@@ -95,9 +95,12 @@ export class RegistryConverter implements Converter {
     }
     const known = await this.#withFailover((client) =>
       client.schema(named.frame.schema).catch(async (error: unknown) => {
+        const subject = `${topic}-${this.#part}`
         // The other strategies need access to all subjects, so a refusal is never the record's fault.
-        if (!usesTopicSubject(this.#config, this.#part)) throw error
-        throw await client.lookupFailure(error, named.frame.schema, `${topic}-${this.#part}`)
+        const failure = usesTopicSubject(this.#config, this.#part)
+          ? await client.lookupFailure(error, named.frame.schema, subject)
+          : error
+        throw await client.confirmMiss(failure, subject)
       }),
     )
     this.#checkType(known)

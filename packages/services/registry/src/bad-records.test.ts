@@ -1,0 +1,123 @@
+/** Readers skip bad records, so a valid record must never look like one. */
+import { readFailureCause } from '@ottla/base'
+import { topic } from '@ottla/client'
+import { decodeValue, namedSchema, prefix, RecordDecoder, RegistryClient } from '@ottla/schema'
+import { avro } from '@ottla/schema/serdes'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { encryption, SECRET, startBench } from './contracts.test-support.ts'
+import { registryApp } from './http/app.ts'
+import type { SchemaRecord } from './records.ts'
+import { Registry } from './registry.ts'
+import { schemaRequest } from './requests.ts'
+import { serveRegistry } from './served.test-support.ts'
+import { State } from './state.ts'
+
+const { broker, client, served, connect, declare, write, read, skip } = await startBench()
+
+const person = avro({
+  type: 'record',
+  name: 'Person',
+  fields: [{ name: 'email', type: 'string', 'confluent:tags': ['PII'] }],
+})
+const ADA = { email: SECRET }
+const rules = (...domainRules: unknown[]) => ({ ruleSet: { domainRules } })
+const framed = (id: number, text: string): Buffer =>
+  Buffer.concat([prefix({ id }, null), Buffer.of(2 * text.length), Buffer.from(text)])
+
+it('a record that names the next schema id does not hide that schema', async () => {
+  const { id } = await client.register('previous-value', 'AVRO', '"int"', true)
+  const decoder = new RecordDecoder(new RegistryClient(served.url), { monotonic: () => 0 })
+  const options = { topic: 'next', part: 'value', read: decodeValue, skipsBadRecords: true } as const
+  const decode = () => decoder.decode(namedSchema(framed(id + 1, 'valid'), null)!, options)
+  expect(await decode()).toMatchObject({ kind: 'lookup-failed' })
+  await client.register('next-value', 'AVRO', '"string"', true)
+  expect(await decode()).toMatchObject({ value: 'valid' })
+})
+
+it('a lookup does not inherit the miss of a request that began before it', async () => {
+  const statuses = [404, 200]
+  const request = async () => ({ status: statuses.shift()!, body: '{"schema":"\\"int\\""}' })
+  const registry = new RegistryClient({ url: 'http://registry', request })
+  const results = await Promise.allSettled([registry.byId(1), registry.byId(1), registry.byId(1)])
+  expect(results.map(({ status }) => status)).toEqual(['rejected', 'fulfilled', 'fulfilled'])
+})
+
+it('a schema stops being foreign as soon as the subject has it', async () => {
+  const reader = connect()
+  Object.assign(reader.engine.options.registry!, { clock: { now: Date.now, monotonic: () => 0 } })
+  await declare('staging', person, rules(encryption()))
+  const probe = await write(connect(), 'staging', person, ADA)
+  await expect(read(reader, 'live', person, probe)).rejects.toMatchObject({ code: 'FOREIGN_SCHEMA' })
+  await declare('live', person, rules(encryption()))
+  expect(await read(reader, 'live', person, await write(connect(), 'live', person, ADA))).toEqual(ADA)
+})
+
+it('a record that names the next key version does not hide that key', async () => {
+  await declare('rotated', person, rules(encryption({}, { 'encrypt.dek.expiry.days': '1' })))
+  const reader = connect()
+  const writer = connect()
+  const id = (await write(writer, 'rotated', person, ADA)).readInt32BE(1)
+  const probe = framed(id, Buffer.of(0, 0, 0, 0, 2, 0).toString('base64'))
+  await expect(read(reader, 'rotated', person, probe)).rejects.toThrow('no data key with the version 2')
+  skip(writer, 2 * 86_400_000)
+  expect(await read(reader, 'rotated', person, await write(writer, 'rotated', person, ADA))).toEqual(ADA)
+})
+
+it('a lagging replica catches up before it denies that a schema exists', async () => {
+  const log: SchemaRecord[] = []
+  const replica = (): Registry => {
+    const state = new State()
+    let applied = 0
+    const catchUp = async (): Promise<void> => {
+      for (const { key, value } of log.slice(applied)) state.apply(state.keyText(key), JSON.stringify(value), 0)
+      applied = log.length
+    }
+    const append = (records: readonly SchemaRecord[]): Promise<void> => {
+      log.push(...records)
+      return catchUp()
+    }
+    return new Registry(state, { catchUp, append }, '_schemas')
+  }
+  const { id, guid } = await replica().register('t-value', schemaRequest({ schema: '"int"' }), false, 'any')
+  const rights = { mayRead: false, mayChange: false, rightsForTopics: async () => [{ mayRead: true }] }
+  const versions = '/subjects/t-value/versions'
+  const paths = [`/schemas/ids/${id}`, `/schemas/guids/${guid}`, `${versions}?deleted=true`, `${versions}/1`]
+  for (const path of paths) {
+    const app = registryApp(replica(), {} as never, async () => null, [])
+    expect((await app.request(path, {}, { rights })).status, path).toBe(200)
+  }
+})
+
+it('an empty registry or a wrong URL does not make records bad', async () => {
+  const empty = await serveRegistry(broker.brokers, '_empty')
+  onTestFinished(() => empty.close())
+  await declare('any', person, {})
+  const causeAt = (registry: string): Promise<unknown> =>
+    read(connect(), 'unknown', avro('"string"', { registry }), framed(999, 'valid')).catch(readFailureCause)
+  expect(await causeAt(empty.url)).toBe('outage')
+  expect(await causeAt(`${served.url}/wrong`)).toBe('outage')
+  expect(await causeAt(served.url)).toBe('record')
+})
+
+it.each(['defaultRuleSet', 'overrideRuleSet'])('%s cannot bypass the validation of rules', async (name) => {
+  const change = client.call('PUT', '/config/malformed-value', { [name]: rules(null).ruleSet })
+  await expect(change).rejects.toMatchObject({ status: 422 })
+})
+
+it("a handler's error does not put a decrypted value into dead letters or the log", async () => {
+  await declare('handled', person, rules(encryption()))
+  const kafka = connect()
+  const log = vi.spyOn(kafka.engine.world.logger, 'log')
+  const handled = topic('handled', { value: person })
+  await kafka.admin().topics.create(['handled', 'dead'].map((name) => ({ name, partitions: 1 })))
+  await kafka.producer().send(handled, { value: ADA })
+  const retry = { delaysMs: [1], deadLetterTopic: 'dead' }
+  await using consumer = kafka.consumer({ groupId: 'g', topics: [handled], autoOffsetReset: 'earliest', retry })
+  void consumer.run({ eachRecord: ({ value }) => void BigInt(value!.email) })
+  for await (const { headers } of kafka.consumer({ topics: ['dead'], autoOffsetReset: 'earliest' })) {
+    const text = Object.values(headers).map(String).join()
+    expect(text + JSON.stringify(log.mock.calls)).not.toContain(SECRET)
+    expect(text).toContain('SyntaxError')
+    break
+  }
+})
