@@ -32,3 +32,10 @@ it('accepts a large ordinary file', () => {
     'M999',
   )
 })
+
+it('accepts a thousand messages that use hundreds of imported types', () => {
+  const schema = `syntax = "proto3"; package acme.common; ${repeat(300, (n) => `message T${n} {}`)}`
+  const messages = repeat(1000, (n) => `message M${n} { acme.common.T${n % 300} a = 1; common.T${n % 300} b = 2; }`)
+  const text = `syntax = "proto3"; package acme.shop; import "common.proto"; ${messages}`
+  expect(protobufFormat.parse(text, [{ name: 'common.proto', schema }]).text).toBe(text)
+})

@@ -7,7 +7,9 @@ import { SchemaError } from '../format.ts'
 import { spend, withBudget } from '../work.ts'
 
 const MAX_PARSE_WORK = 20_000_000
-const LOOKUP_WORK = 300
+/** Schemas that another registry or an earlier version has accepted should stay readable. */
+const MAX_STORED_PARSE_WORK = 10 * MAX_PARSE_WORK
+const LOOKUP_WORK = 100
 const TOKEN_WORK = 100
 /** A package or message name is repeated in the full name of everything inside it. */
 const MAX_NAME_LENGTH = 500
@@ -43,6 +45,16 @@ function keepFieldIndex(type: protobuf.Type, add: () => unknown, [added]: unknow
   return result
 }
 
+/** A name that a namespace neither declares nor has cached is searched among all its children. */
+function meterLookup(namespace: protobuf.Namespace, lookup: () => unknown, [path, fullPath]: unknown[]): unknown {
+  const isDeclared = namespace.get((path as string[])[0]!) !== null
+  // Most messages have no children. Skipping their caches keeps large ordinary files within the budget.
+  if (!isDeclared && namespace.nested === undefined) return null
+  const isCached = Object.hasOwn(Reflect.get(namespace, '_lookupCache') as object, fullPath as string)
+  spend(LOOKUP_WORK + (isDeclared || isCached ? 0 : 10 * namespace.nestedArray.length))
+  return lookup()
+}
+
 const reservedCost = ({ reserved }: protobuf.Type | protobuf.Enum): number => 2 * (reserved?.length ?? 0)
 
 /** Charges the work that no method reveals: each entry of an option's `{...}` value copies the entries before it. */
@@ -70,12 +82,12 @@ export function chargeTokens(text: string): void {
  * Runs synchronous calls into the library under a work budget. The library is unchanged afterwards, so an application
  * that shares it is not affected. Throws SchemaError.
  */
-export function withBoundedParser<T>(parse: () => T): T {
+export function withBoundedParser<T>(isStored: boolean, parse: () => T): T {
   const restores = [
     intercept(protobuf.Type.prototype, 'add', keepFieldIndex),
     charge(protobuf.Type.prototype, 'isReservedId', reservedCost),
     charge(protobuf.Enum.prototype, 'isReservedId', reservedCost),
-    charge(protobuf.Namespace.prototype, '_lookupImpl', () => LOOKUP_WORK),
+    intercept(protobuf.Namespace.prototype, '_lookupImpl', meterLookup),
     charge(
       protobuf.ReflectionObject.prototype,
       'setParsedOption',
@@ -83,7 +95,7 @@ export function withBoundedParser<T>(parse: () => T): T {
     ),
   ]
   try {
-    return withBudget('parsing', parse, MAX_PARSE_WORK)
+    return withBudget('parsing', parse, isStored ? MAX_STORED_PARSE_WORK : MAX_PARSE_WORK)
   } finally {
     for (const restore of restores) restore()
   }

@@ -45,14 +45,14 @@ function countStatements(text: string): number {
 }
 
 export const protobufFormat: SchemaFormat = {
-  parse: (given: string, references: readonly NamedSchema[]): ProtobufSchema => {
+  parse: (given: string, references: readonly NamedSchema[], isStored = false): ProtobufSchema => {
     checkSize(given, references, MAX_STATEMENTS, countStatements)
     const file = fromSerialized(given)
     const text = file === null ? given : writeProto(file)
     if (file !== null) checkSize(text, references, MAX_STATEMENTS, countStatements)
     return new ProtobufSchema(
       text,
-      withBoundedParser(() => parseProto(text, references)),
+      withBoundedParser(isStored, () => parseProto(text, references)),
     )
   },
 }
