@@ -1,4 +1,4 @@
-import { LoopBudget } from '@ottla/base'
+import { CpuQuota } from '@ottla/base'
 import type { Kafka, Producer } from '@ottla/client'
 import { type Credentials, loginNameOf, principalOf } from '@ottla/http/auth'
 import type { HttpError } from '@ottla/http/light'
@@ -15,8 +15,8 @@ export class Caller {
   /** The principal as it is stored in SQL commands and hashed into idempotency keys. This format must not change. */
   readonly id: string
   readonly kafka: Kafka
-  /** The principal's share of each turn of the event loop. Work on records and request bodies runs through it. */
-  readonly cpu: LoopBudget
+  /** The principal's share of the event loop. Work on records and request bodies runs through it. */
+  readonly cpu: CpuQuota
   /** Called once, when the cluster rejects the credentials, their lease expires, or the service stops. */
   readonly onEnd: Set<(reason: HttpError) => void> = new Set()
   /** The number of `hold` calls without a `release`. */
@@ -30,7 +30,7 @@ export class Caller {
   constructor(
     credentials: Credentials | null,
     kafka: Kafka,
-    cpu: LoopBudget = new LoopBudget(kafka.engine.world.clock),
+    cpu: CpuQuota = new CpuQuota(kafka.engine.world.clock, Infinity),
   ) {
     this.cpu = cpu
     this.credentials = credentials

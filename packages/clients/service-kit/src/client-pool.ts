@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '@ottla/base'
+import { type Clock, CpuQuotas, type Timer } from '@ottla/base'
 import { Kafka, type KafkaOptions, type RegistryOptions, type SaslOptions } from '@ottla/client'
 import type { AuditSink } from '@ottla/http'
 import {
@@ -17,6 +17,8 @@ import { ping } from './probes.ts'
 const MAX_CLIENTS = 1000
 const IDLE_TIMEOUT_MS = 5 * 60_000
 const RENEWAL_RETRY_MS = 2000
+/** A gateway often serves a single principal, so it reserves little time for others. */
+const CPU_SHARE = 0.9
 
 /** What the host provides to a service that acts with the credentials of each caller. */
 export interface ImpersonationOptions {
@@ -59,6 +61,7 @@ export class ClientPool {
   /** Every check of untrusted credentials at the cluster must pass through this queue. */
   readonly logins: LoginQueue
   readonly #quota: Quota
+  readonly #cpuQuotas: CpuQuotas
   readonly #options: ClientPoolOptions
   readonly #leases = new Map<string, Lease>()
   readonly #closing = new Set<Promise<void>>()
@@ -67,6 +70,7 @@ export class ClientPool {
   constructor(options: ClientPoolOptions) {
     this.#options = options
     this.revalidationIntervalMs = options.revalidationIntervalMs ?? LOGIN_RENEWAL_INTERVAL_MS
+    this.#cpuQuotas = new CpuQuotas(options.clock, CPU_SHARE)
     this.logins = new LoginQueue(options.clock)
     this.#quota = new Quota({ resource: 'logins in use', capacity: options.maxClients ?? MAX_CLIENTS })
   }
@@ -127,7 +131,7 @@ export class ClientPool {
       this.#remove(credentialsKey(evicted.credentials), violation)
     }
     this.#quota.check({ principal })
-    const lease = { caller: new Caller(credentials, this.connect(credentials), callers.find(isOwn)?.cpu) }
+    const lease = { caller: new Caller(credentials, this.connect(credentials), this.#cpuQuotas.of(principal)) }
     const key = credentialsKey(credentials)
     this.#quota.charge({ principal }, 1)
     this.#leases.set(key, lease)

@@ -15,6 +15,7 @@ export {
   hasPlaceholder,
   hasPlaceholderCredential,
 } from './config-references.ts'
+export { CpuQuota, CpuQuotas } from './cpu-quota.ts'
 export { crc32, crc32c, crc32cByTable, hasNativeCrc32c } from './crc32c.ts'
 export type { Cryptography, HashAlgorithm } from './cryptography.ts'
 export { Decimal, fitsNumber, jsonNumber, type Rounding } from './decimal.ts'

@@ -26,8 +26,7 @@ export class LoopBudget {
   #usedBytes = 0
   #waiters: (() => void)[] = []
 
-  /** A separate budget, such as that of one principal. */
-  constructor(clock: Clock) {
+  private constructor(clock: Clock) {
     this.#clock = clock
   }
 

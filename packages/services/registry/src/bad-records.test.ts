@@ -1,6 +1,7 @@
 /** Readers skip bad records, so a valid record must never look like one. */
-import { readFailureCause } from '@ottla/base'
+import { CpuQuotas, readFailureCause } from '@ottla/base'
 import { topic } from '@ottla/client'
+import { SimClock } from '@ottla/io-sim'
 import { decodeValue, namedSchema, prefix, RecordDecoder, RegistryClient } from '@ottla/schema'
 import { avro } from '@ottla/schema/serdes'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -78,12 +79,19 @@ it('a lagging replica catches up before it denies that a schema exists', async (
     }
     return new Registry(state, { catchUp, append }, '_schemas')
   }
-  const { id, guid } = await replica().register('t-value', schemaRequest({ schema: '"int"' }), false, 'any')
+  const cpuQuotas = new CpuQuotas(new SimClock())
+  const { id, guid } = await replica().register(
+    't-value',
+    schemaRequest({ schema: '"int"' }),
+    false,
+    'any',
+    cpuQuotas.of(''),
+  )
   const rights = { mayRead: false, mayChange: false, rightsForTopics: async () => [{ mayRead: true }] }
   const versions = '/subjects/t-value/versions'
   const paths = [`/schemas/ids/${id}`, `/schemas/guids/${guid}`, `${versions}?deleted=true`, `${versions}/1`]
   for (const path of paths) {
-    const app = registryApp(replica(), {} as never, async () => null, [])
+    const app = registryApp(replica(), {} as never, async () => null, [], cpuQuotas)
     expect((await app.request(path, {}, { rights })).status, path).toBe(200)
   }
 })

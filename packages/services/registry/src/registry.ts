@@ -1,6 +1,6 @@
 /** Registers and deletes schemas, and changes settings. Writes are serialized, and catch up with the topic first. */
 
-import { Mutex } from '@ottla/base'
+import { type CpuQuota, Mutex } from '@ottla/base'
 import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import { isJson } from '@ottla/schema'
 import { Catalog } from './catalog.ts'
@@ -44,6 +44,7 @@ export class Registry {
   readonly #log: Log
   readonly #topic: string
   readonly #mutex = new Mutex()
+  readonly #registrationQueues = new WeakMap<CpuQuota, Mutex>()
 
   constructor(state: State, log: Log, topic: string) {
     this.#topic = topic
@@ -64,37 +65,51 @@ export class Registry {
     request: SchemaRequest,
     normalize: boolean,
     permission: EnforcementPermission,
+    cpu: CpuQuota,
   ): Promise<Version> {
-    return await this.#exclusive(async () => {
-      const mode = this.#checkWritable(subject)
-      const content = this.#contentOf(subject, request, normalize)
-      const options = { normalize: normalize || this.catalog.settings(subject).normalize === true }
-      const isImport = mode === 'IMPORT'
-      if (!isImport && request.id !== null) throw notPermitted(`Subject ${subject} is not in import mode`)
-      this.#checkEnforceable(request)
-      const existing = request.version === null ? this.catalog.findByContent(subject, content, options) : null
-      if (existing !== null && (request.id === null || request.id === existing.id)) return existing
-      // Inherited metadata is checked only for a new version, so that producers can still re-register an existing one.
-      this.#checkEnforceable(content)
-      const reserved = permission === 'any' ? null : this.#reservedChange(subject, request, content, permission)
-      if (reserved !== null) {
-        // Tags alone do not affect writers, so a producer can keep a version from before they were added.
-        const older = this.catalog.findByContent(subject, { ...content, metadata: request.metadata }, options)
-        if (older !== null && content.ruleSet === null && request.version === null && !isImport) return older
-        requireOwner(permission, subject, reserved)
-      }
-      this.#authorizeEnforcement(subject, content, permission)
-      if (!isImport) this.#checkCompatible(subject, content)
-      const version = this.#nextVersion(subject, request, isImport)
-      const { context } = parseSubject(subject)
-      const id = this.#idFor(context, content, request)
-      const isNewContext = !this.#state.contexts.has(context)
-      await this.#log.append([
-        ...(isNewContext ? [contextRecord(context)] : []),
-        schemaRecord({ ...content, subject, version, id, deleted: false }),
-      ])
-      return this.#state.subjects.get(subject)!.get(version)!
-    })
+    const queue = this.#registrationQueues.get(cpu) ?? new Mutex()
+    this.#registrationQueues.set(cpu, queue)
+    const register = (): Promise<Version> => cpu.measure(() => this.#register(subject, request, normalize, permission))
+    // A user waits for its quota outside the shared lock. Without its own queue, all of its concurrent registrations
+    // would pass the quota before the first is charged.
+    return await queue.runExclusive(() => cpu.run(() => this.#exclusive(register)))
+  }
+
+  /** Only the work before the first `await` is charged to the user. */
+  async #register(
+    subject: string,
+    request: SchemaRequest,
+    normalize: boolean,
+    permission: EnforcementPermission,
+  ): Promise<Version> {
+    const mode = this.#checkWritable(subject)
+    const content = this.#contentOf(subject, request, normalize)
+    const options = { normalize: normalize || this.catalog.settings(subject).normalize === true }
+    const isImport = mode === 'IMPORT'
+    if (!isImport && request.id !== null) throw notPermitted(`Subject ${subject} is not in import mode`)
+    this.#checkEnforceable(request)
+    const existing = request.version === null ? this.catalog.findByContent(subject, content, options) : null
+    if (existing !== null && (request.id === null || request.id === existing.id)) return existing
+    // Inherited metadata is checked only for a new version, so that producers can still re-register an existing one.
+    this.#checkEnforceable(content)
+    const reserved = permission === 'any' ? null : this.#reservedChange(subject, request, content, permission)
+    if (reserved !== null) {
+      // Tags alone do not affect writers, so a producer can keep a version from before they were added.
+      const older = this.catalog.findByContent(subject, { ...content, metadata: request.metadata }, options)
+      if (older !== null && content.ruleSet === null && request.version === null && !isImport) return older
+      requireOwner(permission, subject, reserved)
+    }
+    this.#authorizeEnforcement(subject, content, permission)
+    if (!isImport) this.#checkCompatible(subject, content)
+    const version = this.#nextVersion(subject, request, isImport)
+    const { context } = parseSubject(subject)
+    const id = this.#idFor(context, content, request)
+    const isNewContext = !this.#state.contexts.has(context)
+    await this.#log.append([
+      ...(isNewContext ? [contextRecord(context)] : []),
+      schemaRecord({ ...content, subject, version, id, deleted: false }),
+    ])
+    return this.#state.subjects.get(subject)!.get(version)!
   }
 
   /** Finds the version with this schema. Throws RegistryError. */

@@ -1,3 +1,4 @@
+import { CpuQuotas } from '@ottla/base'
 import { DATA_KEY_TOPIC, PERSON_KEY_TOPIC, REGISTRY_GROUP, SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { Election, type Identity } from './election.ts'
@@ -41,7 +42,8 @@ export class SchemaRegistry {
       ...dataKeyRoutes(dataKeys),
       ...personKeyRoutes(new PersonKeys(kafka, `${PERSON_KEY_TOPIC}${suffix}`, dataKeys)),
     ]
-    this.app = registryApp(registry, peers, async () => (await kafka.admin().cluster.describe()).clusterId, keyRoutes)
+    const clusterId = async (): Promise<string | null> => (await kafka.admin().cluster.describe()).clusterId
+    this.app = registryApp(registry, peers, clusterId, keyRoutes, new CpuQuotas(kafka.engine.world.clock))
     this.#kafka = kafka
     this.#election = peers.election
   }

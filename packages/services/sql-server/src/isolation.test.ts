@@ -1,9 +1,8 @@
 import { type Acl, topic } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
-import { SimClock } from '@ottla/io-sim'
 import { RegistryClient } from '@ottla/schema'
 import { avro } from '@ottla/schema/serdes'
-import { Catalog, CpuQuota, parse, Query } from '@ottla/sql'
+import { Catalog, parse, Query } from '@ottla/sql'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { clientOf, inserts, ORDERS, queriesOf, rowsOf, SALES, SECURED, SOON, setUp } from './servers.test-support.ts'
 
@@ -188,15 +187,4 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
       await expect(rowsOf(bob, `select * from ${name}`)).rejects.toThrow('encrypted')
     expect(await rowsOf(bob, "select * from scratch where text = 'secret'")).toEqual([])
   })
-})
-
-it('a principal waits for the CPU time that its earlier work has overdrawn', async () => {
-  const clock = new SimClock()
-  const quota = new CpuQuota(clock)
-  const order: string[] = []
-  quota.chargeSteps(10_000_000)
-  await clock.drive(
-    Promise.all([quota.run(() => order.push('greedy')), new CpuQuota(clock).run(() => order.push('quiet'))]),
-  )
-  expect(order).toEqual(['quiet', 'greedy'])
 })

@@ -1,8 +1,7 @@
-import { LruCache } from '@ottla/base'
+import { type CpuQuota, CpuQuotas } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { App } from '@ottla/http'
 import { Caller, type ImpersonationOptions } from '@ottla/service-kit'
-import { CpuQuota } from '@ottla/sql'
 import { sqlApp } from './http/app.ts'
 import { DEFAULT_LIMITS, type Limits } from './limits.ts'
 import { Peers } from './queries/peers.ts'
@@ -13,7 +12,6 @@ import { TransientQueries } from './queries/transient-queries.ts'
 import { CommandLog } from './statements/command-log.ts'
 
 const SESSION_TIMEOUT_MS = 10_000
-const MAX_CPU_QUOTAS = 10_000
 
 /** `kafka` and `clients` must have the option `registry`. */
 export interface SqlServerOptions extends ImpersonationOptions {
@@ -35,7 +33,7 @@ export class SqlServer {
   readonly peers: Peers
   readonly runners: Runners
   readonly selects: TransientQueries
-  readonly #cpuQuotas = new LruCache<string, CpuQuota>({ maxSize: MAX_CPU_QUOTAS })
+  readonly #cpuQuotas: CpuQuotas
   #health: Promise<boolean> | null = null
 
   /** Resolves when the stored queries have been started. Rejects with KafkaError. */
@@ -54,6 +52,7 @@ export class SqlServer {
   private constructor(options: SqlServerOptions, clusterId: string) {
     const { kafka, ownUrl, clock, sessionTimeoutMs = SESSION_TIMEOUT_MS } = options
     this.options = options
+    this.#cpuQuotas = new CpuQuotas(options.clock)
     this.clusterId = clusterId
     this.limits = { ...DEFAULT_LIMITS, ...options.limits }
     const log = new CommandLog(kafka)
@@ -77,9 +76,7 @@ export class SqlServer {
 
   /** Without authentication there is only one user, who needs no quota. */
   cpuOf(principal: string): CpuQuota | undefined {
-    return principal === ''
-      ? undefined
-      : this.#cpuQuotas.getOrCompute(principal, () => new CpuQuota(this.options.clock))
+    return principal === '' ? undefined : this.#cpuQuotas.of(principal)
   }
 
   /** True if the cluster and the command topic are reachable. Concurrent calls share one check. */

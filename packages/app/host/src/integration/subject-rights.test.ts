@@ -1,3 +1,4 @@
+import { CpuQuotas } from '@ottla/base'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { startRegistry } from '@ottla/host'
 import { ServiceLogin } from '@ottla/host/login'
@@ -155,4 +156,27 @@ it('S63: enforcement needs ALTER_CONFIGS for the topic, at each registry and at 
   expect(await send(ALICE, register, { schema: '["string","null"]' })).toBe(200)
   for (const operation of ['read', 'alter-configs'] as const) await allow(operation, 'payments')
   expect(await send(ALICE, 'DELETE /subjects/payments-value')).toBe(200)
+})
+
+it('a user that has overdrawn its CPU quota waits alone, whichever registry forwards its schema', async () => {
+  const { allow, send } = await start(2)
+  await allow('write', 'orders')
+  const register = (user: object) => send(user, 'POST /subjects/orders-value/versions', PLAIN)
+  await expect.poll(() => register(ALICE), { timeout: 15_000 }).toBe(200)
+  const quotaOf = vi.spyOn(CpuQuotas.prototype, 'of')
+  onTestFinished(() => quotaOf.mockRestore())
+  expect([await register(ALICE), await register(ALICE)]).toEqual([200, 200])
+  // The primary must not treat the forwarded request as anonymous.
+  expect(new Set(quotaOf.mock.calls.flat())).toEqual(new Set(['User:alice']))
+
+  const overdrafts = quotaOf.mock.results.map(({ value }) => vi.spyOn(value, 'isExceeded', 'get').mockReturnValue(true))
+  const statuses: number[] = []
+  const waiting = [register(ALICE), send(ALICE, 'POST /compatibility/subjects/orders-value/versions', PLAIN)].map(
+    async (response) => statuses.push(await response),
+  )
+  expect([await register(ADMIN), await register(ADMIN)]).toEqual([200, 200])
+  expect(statuses).toEqual([])
+  for (const overdraft of overdrafts) overdraft.mockRestore()
+  await Promise.all(waiting)
+  expect(statuses).toEqual([200, 200])
 })

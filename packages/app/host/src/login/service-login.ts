@@ -116,12 +116,12 @@ export class ServiceLogin {
     const identify = (request: IncomingMessage) =>
       ticketHeader in request.headers ? PEER : this.#authenticator.identify(request)
     return protectedApp('*', identify, this.#audit.sink(this.#authenticator)).all('*', (c) => {
-      const { mayRead, mayChange, credentials } = c.get('user')
+      const { principal, mayRead, mayChange, credentials } = c.get('user')
       const rightsForTopics =
         'users' in source || credentials === undefined
           ? undefined
           : rightsLookup(source.clients, credentials, this.#authenticator.addressOf(c.env.incoming))
-      return registry.fetch(c.req.raw, { ...c.env, rights: { mayRead, mayChange, rightsForTopics } })
+      return registry.fetch(c.req.raw, { ...c.env, principal, rights: { mayRead, mayChange, rightsForTopics } })
     })
   }
 

@@ -1,9 +1,9 @@
+import { type CpuQuota } from '@ottla/base'
 import type { Kafka, Producer } from '@ottla/client'
 import type { Mask, RegistryClient } from '@ottla/schema'
 import type { PersistentQuery } from '../catalog/catalog.ts'
 import { SqlError } from '../errors.ts'
 import type { Start, Statement } from '../language/syntax.ts'
-import type { CpuQuota } from './cpu-quota.ts'
 import { boundsOf, historyOf } from './history.ts'
 
 /** A statement's execution context. It runs with the permissions of the `kafka` and `registry` clients. */

@@ -9,7 +9,7 @@ import { planQuery } from '../plan/query.ts'
 import type { JsonObject } from '../plan/row.ts'
 import { coerce, coerceFields } from '../types/coerce.ts'
 import { findByName } from '../types/type.ts'
-import { withQuota } from './cpu-quota.ts'
+import { STEPS_PER_MS, withQuota } from './cpu-quota.ts'
 import { type Environment } from './environment.ts'
 import { LocalTopology, localRows } from './local-topology.ts'
 import { queryReader } from './masking.ts'
@@ -46,7 +46,7 @@ export async function pull(
   let steps = 0
   const onSteps = (more: number): void => {
     steps += more
-    environment.cpu?.chargeSteps(more)
+    environment.cpu?.charge(more / STEPS_PER_MS)
   }
   const plan = await withQuota(environment.cpu, () =>
     withSourceLocation(text, () => planQuery(select, { ...options, onSteps })),

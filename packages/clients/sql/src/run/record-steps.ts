@@ -1,5 +1,6 @@
+import { type CpuQuota } from '@ottla/base'
 import { MAX_STEPS } from '../functions/work.ts'
-import type { CpuQuota } from './cpu-quota.ts'
+import { STEPS_PER_MS } from './cpu-quota.ts'
 
 /** A join can expand one record into many rows, blocking the event loop meanwhile. */
 const MAX_STEPS_PER_RECORD = 4 * MAX_STEPS
@@ -21,7 +22,7 @@ export class RecordSteps {
 
   /** Throws TooManyRows. */
   readonly add = (steps: number): void => {
-    this.#cpu?.chargeSteps(steps)
+    this.#cpu?.charge(steps / STEPS_PER_MS)
     this.#steps += steps
     if (this.#steps > MAX_STEPS_PER_RECORD) throw new TooManyRows('the rows of this record need too many steps')
   }

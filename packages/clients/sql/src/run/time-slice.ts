@@ -1,5 +1,5 @@
-import { type Clock } from '@ottla/base'
-import { type CpuQuota, withQuota } from './cpu-quota.ts'
+import { type Clock, type CpuQuota } from '@ottla/base'
+import { withQuota } from './cpu-quota.ts'
 
 const TIME_SLICE_MS = 5
 

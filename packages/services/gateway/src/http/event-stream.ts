@@ -82,7 +82,7 @@ export class EventStream {
     for (let at = 0; at < json.length && !this.#outgoing.destroyed; ) {
       const splitsSurrogatePair = (json.codePointAt(at + SLICE_CHARS - 1) ?? 0) > 0xffff
       const slice = json.slice(at, at + SLICE_CHARS + (splitsSurrogatePair ? 1 : 0))
-      await this.#listener.caller.cpu.schedule(() => this.#write(slice))
+      await this.#listener.caller.cpu.run(() => this.#write(slice))
       at += slice.length
     }
     this.#isInsideEvent = false

@@ -71,7 +71,7 @@ export class Exchange {
   async json<T>(schema: v.GenericSchema<unknown, T>, code = 422): Promise<T> {
     const timeout = { clock: this.clock, ms: TRANSFER_TIMEOUT_MS }
     this.body = await readBody(this, { timeout, reserve: this.memory.reserve })
-    return await this.caller.cpu.schedule(() =>
+    return await this.caller.cpu.run(() =>
       validateInput(schema, parseJsonBody(this.body, 'exact'), (message) => new GatewayError(code, message)),
     )
   }

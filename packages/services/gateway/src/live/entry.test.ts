@@ -1,4 +1,4 @@
-import { LoopBudget } from '@ottla/base'
+import { CpuQuota } from '@ottla/base'
 import { SimClock } from '@ottla/io-sim'
 import type { Caller } from '@ottla/service-kit'
 import { expect, it } from 'vitest'
@@ -19,23 +19,23 @@ it('bounds cached JSON by the record size, regardless of the number of views', a
     attempt: 1,
   })
   const views = FORMATS.flatMap((key) => FORMATS.map((one) => ({ key, value: one, decrypts: false })))
-  const caller = { registry: null, cpu: new LoopBudget(new SimClock()) } as Caller
+  const caller = { registry: null, cpu: new CpuQuota(new SimClock()) } as Caller
   for (const view of views) await entry.json(caller, view)
   const kept = views.map((view) => entry.json(caller, view)).flatMap((one) => ('json' in one ? one.json : []))
   expect(kept.length).toBeGreaterThan(0)
   expect(kept.join('').length).toBeLessThan(5 * entry.size)
 })
 
-it('a principal that has spent its CPU budget waits for the next turn, and others do not', async () => {
+it('a principal that has overdrawn its CPU quota waits, and others do not', async () => {
   const clock = new SimClock({ barrier: () => new Promise((resolve) => setImmediate(resolve)) })
   const record = { key: null, value: Buffer.from('1'), headers: {} } as Entry['record']
   const finished: string[] = []
-  const render = async (principal: string, spentBytes: number): Promise<void> => {
-    const caller = { principal, registry: null, cpu: new LoopBudget(clock) } as Caller
-    caller.cpu.spend(spentBytes)
+  const render = async (principal: string, spentMs: number): Promise<void> => {
+    const caller = { principal, registry: null, cpu: new CpuQuota(clock) } as Caller
+    caller.cpu.charge(spentMs)
     await new Entry(record).json(caller, { key: 'auto', value: 'auto', decrypts: false })
     finished.push(principal)
   }
-  await clock.drive(Promise.all([render('eve', 1e9), render('bob', 0)]))
+  await clock.drive(Promise.all([render('eve', 1000), render('bob', 0)]))
   expect(finished).toEqual(['bob', 'eve'])
 })

@@ -76,7 +76,7 @@ export class Listener implements Subscriber {
   async next(): Promise<LiveEvent[] | null> {
     try {
       while (this.#endReason === null) {
-        const events = await this.caller.cpu.schedule(() => this.#step())
+        const events = await this.caller.cpu.run(() => this.#step())
         if (events.length > 0 && this.#endReason === null) return events
       }
     } catch (error) {

@@ -99,13 +99,13 @@ export async function encodeWith(
 ): Promise<Buffer> {
   let unsent: ReturnType<typeof encodeJsonText>
   try {
-    unsent = await caller.cpu.schedule(() =>
+    unsent = await caller.cpu.run(() =>
       encodeJsonText(stringifyJson(isAvroJson ? fromAvroJson(known.schema, value) : value), id, known),
     )
   } catch (error) {
     throw new GatewayError(42_203, `The ${part} does not fit the schema ${id}: ${reasonOf(error)}`)
   }
-  return await caller.cpu.schedule(() => bytesToSend(registryOf(caller), unsent, { topic, part, subject }))
+  return await caller.cpu.run(() => bytesToSend(registryOf(caller), unsent, { topic, part, subject }))
 }
 
 /** The inverse of `partJson` for a key or value without a schema. `name` appears in errors. Throws GatewayError. */

@@ -44,7 +44,7 @@ export async function readAt(
   const records: ConsumerRecord[] = []
   reader.position = offset
   reader.start(fetched)
-  await cpu.schedule(() => reader.read(records, MAX_RECORDS))
+  await cpu.run(() => reader.read(records, MAX_RECORDS))
   const { error } = reader
   if (error === null || reader.position > offset) return { records, next: reader.position, gap: null }
   if (!reader.exceedsLimit) throw new GatewayError(50_002, `Offset ${offset} of ${topic}-${partition}: ${error}`)

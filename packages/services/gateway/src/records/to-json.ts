@@ -75,7 +75,7 @@ async function renderRecord(caller: Caller, record: ConsumerRecord, view: View, 
     json: `{${position},"key":${OMITTED},"value":${OMITTED},"headers":{}${more},"error":"${TOO_LARGE}"}`,
   })
   if (sizeOf(record) > MAX_RECORD_BYTES) return omitted()
-  const headers = await caller.cpu.schedule(() => headersJson(record))
+  const headers = await caller.cpu.run(() => headersJson(record))
   const key = await partJson(caller, record, 'key', view)
   const value = await partJson(caller, record, 'value', view)
   const error = value.error ?? key.error
@@ -101,10 +101,10 @@ export async function partJson(
     if (decoded !== null) return decoded
   } catch (error) {
     if (error instanceof SchemaError && error.retriable) throw error
-    const json = await caller.cpu.schedule(() => binaryJson(bytes))
+    const json = await caller.cpu.run(() => binaryJson(bytes))
     return { json, error: `the ${part} cannot be decoded: ${reasonOf(error)}`, isVolatile: true }
   }
-  return await caller.cpu.schedule(() => withoutSchema(bytes, part, format))
+  return await caller.cpu.run(() => withoutSchema(bytes, part, format))
 }
 
 function withoutSchema(bytes: Buffer, part: KeyOrValue, format: Format): Rendered {
@@ -133,7 +133,7 @@ export async function withSchema(
     decoders.set(registry, new RecordDecoder(registry, kafka.engine.world.clock, { isRegistryOptional: false }))
   const result = await decoders
     .get(registry)!
-    .decode(named, { ...options, topic: record.topic }, (step) => cpu.schedule(step))
+    .decode(named, { ...options, topic: record.topic }, (step) => cpu.run(step))
   if ('error' in result) throw result.error
   if (result.kind !== 'decoded') return null
   return { json: result.value, isVolatile: options.keepsCiphertext !== true && result.writer.known.ruleSet != null }

@@ -75,8 +75,8 @@ async function renderRecords(
       error: new GatewayError(42_203, `Offset ${offset} of ${topic}-${partition} is skipped, because ${reason}`),
     })
     if (sizeOf(record) > MAX_RECORD_BYTES) return skipped(TOO_LARGE)
-    const key = await caller.cpu.schedule(() => jsonOf(caller, record, 'key', format, decrypts.get(topic)!))
-    const value = await caller.cpu.schedule(() => jsonOf(caller, record, 'value', format, decrypts.get(topic)!))
+    const key = await caller.cpu.run(() => jsonOf(caller, record, 'key', format, decrypts.get(topic)!))
+    const value = await caller.cpu.run(() => jsonOf(caller, record, 'value', format, decrypts.get(topic)!))
     if (typeof value !== 'string') return skipped(`${value.problem}. The format binary can read it`)
     // Many topics have a schema only for their values.
     const keyJson = typeof key === 'string' ? key : `"${record.key!.toString('base64')}","key_format":"binary"`

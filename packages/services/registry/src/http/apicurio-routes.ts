@@ -127,7 +127,7 @@ function versionMetadata({ id, version, schemaType }: Version, groupId: unknown,
   return { groupId, artifactId, version: String(version), ...ids, artifactType: schemaType, state: 'ENABLED' }
 }
 
-async function register({ registry, path, query, body, enforcing }: Call): Promise<object> {
+async function register({ registry, path, query, body, enforcing, cpu }: Call): Promise<object> {
   if (query.get('ifExists') !== 'FIND_OR_CREATE_VERSION') {
     throw new RegistryError(400, 'auto-register.if-exists supports only FIND_OR_CREATE_VERSION in this registry')
   }
@@ -142,7 +142,7 @@ async function register({ registry, path, query, body, enforcing }: Call): Promi
       version: Number(one.version),
     })),
   })
-  const found = await registry.register(subjectOf(path['group'], artifactId), request, false, enforcing)
+  const found = await registry.register(subjectOf(path['group'], artifactId), request, false, enforcing, cpu)
   return { version: versionMetadata(found, path['group'], artifactId) }
 }
 

@@ -1,5 +1,6 @@
 /** The registry's HTTP API. */
 
+import { type CpuQuotas } from '@ottla/base'
 import { KafkaError } from '@ottla/client'
 import {
   type App,
@@ -18,7 +19,7 @@ import type { EnforcementPermission } from '../rules.ts'
 import { DEFAULT_CONTEXT, qualifySubject } from '../subject-name.ts'
 import { APICURIO, apicurioRoutes } from './apicurio-routes.ts'
 import { type Call, PlainText, type Route } from './call.ts'
-import { forwardToPrimary, type Peers, redeemTicket } from './forward.ts'
+import { type ForwardedUser, forwardToPrimary, type Peers, redeemTicket } from './forward.ts'
 import { bodyText, responseType } from './media-types.ts'
 import { authorize, type Rights } from './rights.ts'
 import { schemaRoutes } from './schema-routes.ts'
@@ -39,10 +40,12 @@ const routes: readonly Route[] = [
 type Bindings = {
   /** Default: everything is allowed. */
   readonly rights?: Rights
+  /** Whom the request's CPU time is charged to. Absent without authentication. */
+  readonly principal?: string
 }
-/** The permission in the ticket of a forwarded request. null for a request that comes directly from a client. */
-type ForwardedUser = EnforcementPermission | null
-export type RegistryApp = App<Bindings, ForwardedUser>
+/** null for a request that comes directly from a client. */
+type Sender = ForwardedUser | null
+export type RegistryApp = App<Bindings, Sender>
 
 const ALL_RIGHTS: Rights = { mayRead: true, mayChange: true }
 
@@ -51,8 +54,9 @@ export function registryApp(
   peers: Peers,
   clusterId: () => Promise<string | null>,
   keyRoutes: readonly Route[],
+  cpuQuotas: CpuQuotas,
 ): RegistryApp {
-  const app = createApi<Bindings, ForwardedUser>({ onError })
+  const app = createApi<Bindings, Sender>({ onError })
   // A request with a ticket bypasses the login, so no route may run before the ticket is verified.
   app.use(async (c, next) => {
     c.set('user', await redeemTicket(peers, c.req.raw))
@@ -73,9 +77,11 @@ export function registryApp(
     const paths = [route.path, `/contexts/:context${route.path === '/' ? '' : route.path}`]
     app.on(route.method, paths, async (c) => {
       const type = responseType(c.req.header('accept'))
+      const principal = c.get('user')?.principal ?? c.env.principal ?? ''
+      const cpu = cpuQuotas.of(principal)
       // A request with a ticket has already been authorized and audited by the forwarding registry.
       const check = (body: Buffer): Promise<EnforcementPermission> => {
-        const call = callOf(c, registry, route, body)
+        const call = callOf(c, { registry, cpu }, route, body)
         if (route.changes === true) {
           c.env.onChange?.(
             `${route.method} ${route.path}`,
@@ -85,19 +91,19 @@ export function registryApp(
         }
         return authorize(c.env.rights ?? ALL_RIGHTS, route, call)
       }
-      if (route.needsCatchUp?.(callOf(c, registry, route, Buffer.alloc(0))) === true) await registry.catchUp()
-      let enforcing = c.get('user')
+      if (route.needsCatchUp?.(callOf(c, { registry, cpu }, route, Buffer.alloc(0))) === true) await registry.catchUp()
+      let enforcing = c.get('user')?.enforcing
       if (route.hasSubjectInBody !== true) enforcing ??= await check(Buffer.alloc(0))
       const bytes = route.method === 'GET' ? Buffer.alloc(0) : await readBody(c.env)
-      enforcing ??= await check(bytes)
+      enforcing ??= await cpu.run(() => check(bytes))
       const runLocally = async (): Promise<Response> => {
-        const result = await route.run({ ...callOf(c, registry, route, bytes), enforcing })
+        const result = await cpu.run(() => route.run({ ...callOf(c, { registry, cpu }, route, bytes), enforcing }))
         if (result === undefined) return new Response(null, { status: 204 })
-        return respond(200, type, result instanceof PlainText ? result.text : JSON.stringify(result))
+        return respond(200, type, result instanceof PlainText ? result.text : cpu.measure(() => JSON.stringify(result)))
       }
       if (route.changes !== true) return await runLocally()
       return await peers.election.change(runLocally, async (primary) => {
-        const { status, text } = await forwardToPrimary(peers, primary, c.req.raw, bytes, enforcing)
+        const { status, text } = await forwardToPrimary(peers, primary, c.req.raw, bytes, { principal, enforcing })
         // Read-your-writes: the client may query this registry next.
         await registry.catchUp()
         return status === 204 ? new Response(null, { status }) : respond(status, type, text)
@@ -113,7 +119,12 @@ function onError(error: Error, path: string): Response {
   return respond(status, ERROR_TYPE, JSON.stringify(body))
 }
 
-function callOf({ req }: Context<Bindings, ForwardedUser>, registry: Registry, { isText }: Route, bytes: Buffer): Call {
+function callOf(
+  { req }: Context<Bindings, Sender>,
+  { registry, cpu }: Pick<Call, 'registry' | 'cpu'>,
+  { isText }: Route,
+  bytes: Buffer,
+): Call {
   const given: Call['path'] = req.param()
   const context = given['context']?.replaceAll(':', '') ?? DEFAULT_CONTEXT
   const { subject } = given
@@ -122,6 +133,7 @@ function callOf({ req }: Context<Bindings, ForwardedUser>, registry: Registry, {
   if (query.has('subject')) query.set('subject', qualifySubject(context, query.get('subject')!))
   return {
     registry,
+    cpu,
     path,
     query,
     enforcing: 'none',

@@ -1,3 +1,4 @@
+import { type CpuQuota } from '@ottla/base'
 import type { RouteSpec } from '@ottla/http'
 import { RegistryError } from '../errors.ts'
 import type { Registry } from '../registry.ts'
@@ -12,6 +13,8 @@ export interface Call {
   readonly body: unknown
   /** How the user may change the subject's enforcement. */
   readonly enforcing: EnforcementPermission
+  /** The user's quota. The synchronous part of `Route.run` is already charged to it. */
+  readonly cpu: CpuQuota
 }
 
 export interface Route extends RouteSpec {

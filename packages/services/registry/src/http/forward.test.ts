@@ -15,7 +15,10 @@ it('S54: forwards only to the primary, without the password, and never from HTTP
     headers: { authorization: 'secret' },
   })
   const send = (tls: Peers['tls']): Promise<unknown> =>
-    forwardToPrimary({ tickets: null, tls } as Peers, primary, request, Buffer.alloc(0), 'none')
+    forwardToPrimary({ tickets: null, tls } as Peers, primary, request, Buffer.alloc(0), {
+      principal: '',
+      enforcing: 'none',
+    })
   await expect(send({})).rejects.toThrow('this registry uses HTTPS')
   expect(await send(undefined)).toEqual({ status: 200, text: '1' })
   expect(seen.map(({ url, headers }) => [url, headers.authorization])).toEqual([['//127.0.0.1:1/config', undefined]])

@@ -14,6 +14,8 @@ import type { EnforcementPermission } from '../rules.ts'
 const FORWARDED = 'x-forward'
 /** A random ticket that replaces the password. It is valid for one request to one registry. */
 export const TICKET = 'ottla-ticket'
+/** The user's principal in base64url, for quotas. It is trusted only together with a valid ticket. */
+const PRINCIPAL = 'ottla-principal'
 const TIMEOUT_MS = 60_000
 const FORWARDED_HEADERS: readonly string[] = ['accept', 'content-type']
 
@@ -25,13 +27,18 @@ export interface Peers {
   readonly tls: { readonly ca?: string | Buffer | undefined } | undefined
 }
 
+export interface ForwardedUser {
+  readonly principal: string
+  readonly enforcing: EnforcementPermission
+}
+
 /** Sends a request to the primary registry, and returns its response. */
 export async function forwardToPrimary(
   { tickets, tls }: Peers,
   primary: Primary,
   request: Request,
   body: Buffer,
-  enforcing: EnforcementPermission,
+  { principal, enforcing }: ForwardedUser,
 ): Promise<{ readonly status: number; readonly text: string }> {
   const { method, headers } = request
   if (headers.has(FORWARDED)) {
@@ -44,7 +51,7 @@ export async function forwardToPrimary(
       `this registry uses HTTPS, but the primary ${primary.url} does not. Configure a certificate on the primary`,
     )
   }
-  const own: Record<string, string> = { [FORWARDED]: 'true' }
+  const own: Record<string, string> = { [FORWARDED]: 'true', [PRINCIPAL]: Buffer.from(principal).toString('base64url') }
   if (tickets !== null) own[TICKET] = await tickets.issueTicket(scopeOf(primary.memberId, request), enforcing)
   const upstream = { url: target.origin, ca: tls?.ca, headers: own, idleTimeoutMs: TIMEOUT_MS }
   const passed = Object.fromEntries([...headers].filter(([name]) => FORWARDED_HEADERS.includes(name)))
@@ -57,17 +64,15 @@ export async function forwardToPrimary(
 }
 
 /**
- * Redeems a peer's ticket, and returns the user's enforcement permission. Returns null for a direct client request.
+ * Redeems a peer's ticket, and returns the user that the peer has authorized. Returns null for a direct client request.
  * Rejects with RegistryError for an invalid ticket.
  */
-export async function redeemTicket(
-  { election, tickets }: Peers,
-  request: Request,
-): Promise<EnforcementPermission | null> {
+export async function redeemTicket({ election, tickets }: Peers, request: Request): Promise<ForwardedUser | null> {
   const ticket = request.headers.get(TICKET)
   if (ticket === null || tickets === null) return null
   const claim = await tickets.redeemTicket(scopeOf(election.memberId, request), ticket)
-  if (claim !== null) return claim as EnforcementPermission
+  const principal = Buffer.from(request.headers.get(PRINCIPAL) ?? '', 'base64url').toString()
+  if (claim !== null) return { principal, enforcing: claim as EnforcementPermission }
   throw new RegistryError(40101, 'the request is not from a registry of this cluster, or the primary has changed')
 }
 

@@ -67,6 +67,7 @@ const routes: readonly Route[] = [
         request,
         flag(call, 'normalize'),
         call.enforcing,
+        call.cpu,
       )
       // Omit the schema text. Clients would cache it instead of their own, and its format may differ.
       return { id: found.id, version: found.version, guid: found.guid }

@@ -1,6 +1,6 @@
 /** Each server runs each persistent query. The group of a query divides its partitions among them. */
-import { backoffMs, sleep } from '@ottla/base'
-import { type CpuQuota, cleanUp, type Environment, type PersistentQuery, RunningQuery } from '@ottla/sql'
+import { backoffMs, type CpuQuota, sleep } from '@ottla/base'
+import { cleanUp, type Environment, type PersistentQuery, RunningQuery } from '@ottla/sql'
 import type { CommandLog } from '../statements/command-log.ts'
 import type { Peers } from './peers.ts'
 import { type QueryAuthorizer, RECHECK_INTERVAL_MS } from './query-authorizer.ts'

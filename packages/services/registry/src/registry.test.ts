@@ -1,0 +1,27 @@
+import { CpuQuota } from '@ottla/base'
+import { SimClock } from '@ottla/io-sim'
+import { expect, it } from 'vitest'
+import { Registry } from './registry.ts'
+import { schemaRequest } from './requests.ts'
+import { State } from './state.ts'
+
+it('concurrent expensive registrations wait for their quota without holding up other users', async () => {
+  const clock = new SimClock({ barrier: () => new Promise((resolve) => setImmediate(resolve)) })
+  const registry = new Registry(new State(), { catchUp: async () => {}, append: async () => {} }, '_schemas')
+  const order: string[] = []
+  const register = async (user: string, cpu: CpuQuota): Promise<void> => {
+    const request = {
+      ...schemaRequest({ schema: '"string"' }),
+      // Simulated time stands still during parsing.
+      get schema(): string {
+        cpu.charge(1000)
+        return 'invalid'
+      },
+    }
+    await expect(registry.register(user, request, false, 'any', cpu)).rejects.toMatchObject({ code: 42201 })
+    order.push(user)
+  }
+  const eve = new CpuQuota(clock)
+  await clock.drive(Promise.all([register('eve', eve), register('eve', eve), register('bob', new CpuQuota(clock))]))
+  expect(order).toEqual(['eve', 'bob', 'eve'])
+})
