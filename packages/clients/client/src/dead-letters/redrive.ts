@@ -1,5 +1,6 @@
 /** Routes and redrives dead letters. Headers can be forged, so they never select an arbitrary target topic. */
 import { sleep } from '@ottla/base'
+import { isControlTopic } from '@ottla/base/system-topics'
 import type { AdminCallOptions } from '../admin/partial.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
@@ -17,7 +18,8 @@ export interface RedriveOptions extends AdminCallOptions {
   readonly filter?: (letter: DeadLetter) => boolean
   /**
    * Writes the records to this original topic instead, without the headers about their failure. Then every group of
-   * that topic gets them again: `groupsOf` names these. Records that came from another topic are skipped.
+   * that topic gets them again: `groupsOf` names these. Records that came from another topic are skipped. A
+   * control topic is rejected.
    */
   readonly toOriginal?: string
   /** The maximum number of records per second. Default: no limit. */
@@ -53,6 +55,11 @@ export async function redrive(
 ): Promise<RedriveResult> {
   const { toOriginal, perSecond = Infinity, dryRun = false, call } = options
   if (!(perSecond > 0)) throw new KafkaError('INVALID_ARGUMENT', '`perSecond` must be more than 0')
+  // Tools suggest the topic from the headers, and any writer of the dead letter topic can forge those.
+  if (toOriginal !== undefined && isControlTopic(toOriginal)) {
+    const message = `"${toOriginal}" is a control topic, so dead letters that name it as their origin may be forged`
+    throw new KafkaError('INVALID_ARGUMENT', message, { topic: toOriginal })
+  }
   const logRanges = await currentRanges(engine, topic, call)
   const topics = new Set((await engine.allTopics(call)).map(({ name }) => name))
   if (toOriginal !== undefined && (!topics.has(toOriginal) || toOriginal === topic)) {

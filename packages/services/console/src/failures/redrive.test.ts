@@ -51,6 +51,17 @@ it('creates no topic for a wrong target or an origin that is gone, and keeps the
   expect(await valuesOf('orders.dlq')).toEqual(['a', 'b'])
 })
 
+it('never redrives to a control topic that a forged header names as the origin', async () => {
+  const { kafka, redrive, valuesOf } = await setUp()
+  const name = 'connect-configs'
+  await kafka.admin().topics.create([{ name, partitions: 1 }])
+  await kafka
+    .producer()
+    .send('orders.dlq', { key: 'connector-x', value: '{}', headers: { '__dlq.errors.topic': name } })
+  expect(await redrive({ delete: false, toOriginal: name })).toMatchObject({ error: { code: 'INVALID_ARGUMENT' } })
+  expect(await valuesOf(name)).toEqual([])
+})
+
 it('leaves out aborted transactions, and does not wait for an open one', async () => {
   const { kafka, failures, redrive, valuesOf } = await setUp()
   const producer = kafka.producer({ transactionalId: 'billing' })
@@ -101,9 +112,9 @@ it('keeps a record with too many headers, and sends the others', async () => {
 
 it('writes to an internal topic only if the user names it as the target', async () => {
   const { kafka, redrive, valuesOf } = await setUp()
-  await kafka.admin().topics.create([{ name: '_schemas', partitions: 1 }])
-  await kafka.producer().send('orders.dlq', { value: 'forged', headers: { '__dlq.errors.topic': '_schemas' } })
+  await kafka.admin().topics.create([{ name: '_internal', partitions: 1 }])
+  await kafka.producer().send('orders.dlq', { value: 'forged', headers: { '__dlq.errors.topic': '_internal' } })
   expect(await redrive({ delete: true })).toMatchObject({ redriven: 0, skipped: [{ records: 1 }], deleted: false })
-  expect(await valuesOf('_schemas')).toEqual([])
-  expect(await redrive({ toOriginal: '_schemas' })).toMatchObject({ redriven: 1 })
+  expect(await valuesOf('_internal')).toEqual([])
+  expect(await redrive({ toOriginal: '_internal' })).toMatchObject({ redriven: 1 })
 })
