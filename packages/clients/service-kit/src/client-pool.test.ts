@@ -48,3 +48,16 @@ it('charges all bearer tokens of a subject to one principal', async () => {
   expect((await acquire('eve', 3)).principal).toBe('Bearer:eve')
   expect((await acquire('bob', 1)).cpu).not.toBe(first.cpu)
 })
+
+it('a principal at its limit cannot evict the idle logins of others', async () => {
+  const { serviceOptions, kafka } = await startCluster({ config: SECURED_WITH_OAUTH })
+  const pool = new ClientPool({ ...serviceOptions, clock: kafka.engine.world.clock, maxClients: 4 })
+  onTestFinished(() => pool.close())
+  const acquire = async (subject: string, serial: number) =>
+    (await pool.acquire({ bearer: bearer(subject, 4e9 + serial).authorization.split(' ')[1]! }, ''))!
+  for (const serial of [1, 2]) await acquire('eve', serial)
+  const idle = [await acquire('bob', 1), await acquire('carol', 1)]
+  for (const caller of idle) caller.release()
+  await expect(acquire('eve', 3)).rejects.toMatchObject({ status: 429 })
+  expect(idle.map(({ endReason }) => endReason)).toEqual([null, null])
+})

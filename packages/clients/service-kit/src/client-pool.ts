@@ -60,7 +60,6 @@ export class ClientPool {
   readonly revalidationIntervalMs: number
   /** Every check of untrusted credentials at the cluster must pass through this queue. */
   readonly logins: LoginQueue
-  readonly #quota: Quota
   readonly #cpuQuotas: CpuQuotas
   readonly #options: ClientPoolOptions
   readonly #leases = new Map<string, Lease>()
@@ -72,7 +71,6 @@ export class ClientPool {
     this.revalidationIntervalMs = options.revalidationIntervalMs ?? LOGIN_RENEWAL_INTERVAL_MS
     this.#cpuQuotas = new CpuQuotas(options.clock, CPU_SHARE)
     this.logins = new LoginQueue(options.clock)
-    this.#quota = new Quota({ resource: 'logins in use', capacity: options.maxClients ?? MAX_CLIENTS })
   }
 
   /** Returns a client outside the pool. With null, it has the service's own credentials. */
@@ -122,21 +120,28 @@ export class ClientPool {
   #add(credentials: Credentials | null, verifiedAtMs: number): Caller {
     if (this.#isClosed) throw shuttingDown()
     const principal = credentials === null ? '' : principalOf(credentials)
-    const callers = Array.from(this.#leases.values(), ({ caller }) => caller)
-    const idle = callers.filter(({ references }) => references === 0).sort((a, b) => a.lastUsedAtMs - b.lastUsedAtMs)
-    const isOwn = (caller: Caller): boolean => caller.principal === principal
-    for (const evicted of new Set([...idle.filter(isOwn), ...idle])) {
-      const violation = this.#quota.violation({ principal })
-      if (violation === null) break
-      this.#remove(credentialsKey(evicted.credentials), violation)
-    }
-    this.#quota.check({ principal })
+    this.#admit(principal)
     const lease = { caller: new Caller(credentials, this.connect(credentials), this.#cpuQuotas.of(principal)) }
     const key = credentialsKey(credentials)
-    this.#quota.charge({ principal }, 1)
     this.#leases.set(key, lease)
     this.#extend(key, lease, verifiedAtMs)
     return lease.caller.hold()
+  }
+
+  /** Idle clients count as free capacity. A full pool evicts one of them, preferably the principal's own. */
+  #admit(principal: string): void {
+    const { maxClients = MAX_CLIENTS } = this.#options
+    const inUse = new Quota({ resource: 'logins in use', capacity: maxClients })
+    const idle: Caller[] = []
+    for (const { caller } of this.#leases.values()) {
+      if (caller.references === 0) idle.push(caller)
+      else inUse.charge(caller, 1)
+    }
+    inUse.check({ principal })
+    if (this.#leases.size < maxClients) return
+    idle.sort((a, b) => a.lastUsedAtMs - b.lastUsedAtMs)
+    const evicted = idle.find((caller) => caller.principal === principal) ?? idle[0]!
+    this.#remove(credentialsKey(evicted.credentials), new HttpError(503, 'This idle login was closed. Try again'))
   }
 
   /** Needs a new connection, because a broker checks credentials only during the handshake. */
@@ -175,7 +180,6 @@ export class ClientPool {
     this.#leases.delete(key)
     renewal?.cancel()
     expiry?.cancel()
-    this.#quota.release(caller)
     caller.endReason = reason
     for (const listener of caller.onEnd) listener(reason)
     // The producer reports its errors to the requests that sent the records.
