@@ -12,6 +12,8 @@ import { fetchTopic } from '../records/read.ts'
 import { mayDecrypt } from '../records/to-json.ts'
 import { Entry } from './entry.ts'
 
+/** The memory for the records before a feed's newest batch. */
+const TAIL_BYTES = 8 * 1024 * 1024
 const WAKE_BATCH_SIZE = 200
 const MIB = 1024 * 1024
 
@@ -29,8 +31,7 @@ export interface Subscriber {
 
 interface FeedOptions {
   readonly revalidationMs: number
-  /** The current memory limit for the newest records. */
-  readonly tailBytes: () => number
+  readonly onGrow: () => void
   readonly onEmpty: () => void
 }
 
@@ -70,6 +71,19 @@ export class Feed {
     return this.#subscribers.size
   }
 
+  /** The estimated memory of the tails, in bytes. */
+  get size(): number {
+    return this.#size
+  }
+
+  /** Returns the size of the evicted batch. Listeners that still need its records fetch them again. */
+  evictOldest(): number {
+    const { tail, size } = this.#evictionQueue.shift()!
+    tail.from = Math.max(tail.from, tail.batches.shift()!.at(-1)!.record.offset + 1)
+    this.#size -= size
+    return size
+  }
+
   /** The caller has passed `checkReader`. */
   join(subscriber: Subscriber, decrypts: boolean, partitionCount: number): void {
     this.decrypts = decrypts
@@ -107,11 +121,7 @@ export class Feed {
   }
 
   #add(records: readonly ConsumerRecord[]): void {
-    while (this.#size > this.#options.tailBytes()) {
-      const { tail, size } = this.#evictionQueue.shift()!
-      tail.from = Math.max(tail.from, tail.batches.shift()!.at(-1)!.record.offset + 1)
-      this.#size -= size
-    }
+    while (this.#size > TAIL_BYTES) this.evictOldest()
     const entries = records.map((record) => new Entry(record))
     const { partition, offset } = records.at(-1)!
     const tail = this.tails[partition]!
@@ -120,6 +130,7 @@ export class Feed {
     tail.to = Math.max(tail.to, offset + 1)
     this.#evictionQueue.push({ tail, size })
     this.#size += size
+    this.#options.onGrow()
     this.#wake()
   }
 

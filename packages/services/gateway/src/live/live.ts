@@ -16,9 +16,8 @@ const MAX_TOPICS = 10
 const MAX_PARTITIONS = 500
 /** Each feed has its own connections and buffer. */
 const FEED_QUOTA = { resource: 'topics with listeners', capacity: 1000, perPrincipal: 100 }
-/** The memory for the newest records of one feed, and of all feeds. */
-const TAIL_BYTES = 8 * 1024 * 1024
-const TOTAL_TAIL_BYTES = 64 * TAIL_BYTES
+/** The memory for the newest records of all feeds. */
+const TOTAL_TAIL_BYTES = 512 * 1024 * 1024
 
 export interface ListenOptions extends ListenerView {
   readonly topics: readonly string[]
@@ -40,9 +39,11 @@ export class FeedManager {
   readonly #feedQuota = new Quota(FEED_QUOTA)
   readonly #backlog = new Backlog()
   readonly #revalidationMs: number
+  readonly #totalTailBytes: number
 
   /** Each listener's permissions are revalidated every `revalidationMs`. */
-  constructor(revalidationMs: number) {
+  constructor(revalidationMs: number, totalTailBytes: number = TOTAL_TAIL_BYTES) {
+    this.#totalTailBytes = totalTailBytes
     this.#revalidationMs = revalidationMs
   }
 
@@ -80,7 +81,7 @@ export class FeedManager {
     if (known !== undefined) return known
     const feed = new Feed(caller, topic, ends, {
       revalidationMs: this.#revalidationMs,
-      tailBytes: () => Math.min(TAIL_BYTES, TOTAL_TAIL_BYTES / this.#feeds.size),
+      onGrow: () => this.#limitMemory(),
       onEmpty: () => {
         this.#feeds.delete(key)
         this.#feedQuota.release(caller)
@@ -89,6 +90,16 @@ export class FeedManager {
     this.#feeds.set(key, feed)
     this.#feedQuota.charge(caller, 1)
     return feed
+  }
+
+  /** One compressed batch can expand to 100 MiB in every feed of its topic, so even a newest batch can be evicted. */
+  #limitMemory(): void {
+    let totalBytes = 0
+    for (const { size } of this.#feeds.values()) totalBytes += size
+    while (totalBytes > this.#totalTailBytes) {
+      const largest = [...this.#feeds.values()].reduce((a, b) => (b.size > a.size ? b : a))
+      totalBytes -= largest.evictOldest()
+    }
   }
 }
 
