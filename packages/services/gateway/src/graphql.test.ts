@@ -2,7 +2,7 @@ import { json, Kafka, string, topic } from '@ottla/client'
 import { avro } from '@ottla/schema/serdes'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { Subscriptions, type TopicEvent } from './graphql.ts'
+import { type SubscriptionError, Subscriptions, type TopicEvent } from './graphql.ts'
 
 const WAIT = { timeout: 60_000, interval: 5 }
 const numbers = topic('numbers', { key: string(), value: json<number>() })
@@ -103,11 +103,13 @@ it('reports deleted records, a forged cursor, a missing topic and a filter that 
   expect(subscriptions.size).toBe(0)
 })
 
-it('skips a record that is too large, instead of delivering it empty', async () => {
-  const { kafka, subscriptions } = await start()
+it.each([1, 65])('reports an oversized record as a gap, and resumes after it, with %i partitions', async (count) => {
+  const { kafka, subscriptions } = await start(count)
   const texts = topic('numbers', { key: string(), value: string() })
   const producer = kafka.producer({ compression: 'gzip' })
-  for (const value of ['x'.repeat(17_000_000), 'last']) await producer.send(texts, { value })
-  const [first] = await take(subscriptions.subscribe(texts, { from: 'earliest' }), 1)
-  expect(first!.offset).toBe(1)
+  for (const value of ['x'.repeat(17_000_000), 'last']) await producer.send(texts, { value, partition: 0 })
+  const gap = await take(subscriptions.subscribe(texts, { from: 'earliest' }), 1).catch((error: unknown) => error)
+  expect(gap).toMatchObject({ extensions: { code: 'GAP' } })
+  const after = (gap as SubscriptionError).extensions.cursor
+  expect(await take(subscriptions.subscribe(texts, { after }), 1)).toMatchObject([{ value: 'last' }])
 })

@@ -131,9 +131,10 @@ export class Subscriptions {
     signal.addEventListener('abort', end)
     if (signal.aborted || this.#isClosed) end()
     try {
-      for await (const { type, json, cursor } of withCursors(listener)) {
+      for await (const { type, json, source, cursor } of withCursors(listener)) {
         if (signal.aborted) return
-        if (type === 'gap') throw new SubscriptionError(`Records are missing: ${json}`, { code: 'GAP', cursor })
+        if (type === 'gap' || source?.isOmitted === true)
+          throw new SubscriptionError(`Records are missing: ${json}`, { code: 'GAP', cursor })
         const event = await this.#decode(topic, json, cursor)
         if (event !== null && (filter === undefined || (await filter(event)))) yield event
       }
@@ -145,16 +146,7 @@ export class Subscriptions {
 
   async #decode<K, V>(topic: Topic<K, V>, json: string, cursor: string): Promise<TopicEvent<K, V> | null> {
     const { options, world } = this.#caller.kafka.engine
-    const rendered = JSON.parse(json) as Rendered
-    if (rendered.error !== undefined) {
-      world.logger.log('warn', 'a subscription skips a record', { error: rendered.error })
-      return null
-    }
-    const { records, error } = await deserialize(
-      topic as Topic<unknown, unknown>,
-      [recordOf(rendered)],
-      options.registry,
-    )
+    const { records, error } = await deserialize(topic as Topic<unknown, unknown>, [recordOf(json)], options.registry)
     if (error === null) return { ...(records[0] as ConsumerRecord<K, V>), cursor }
     const { retriable, status } = (error.cause ?? {}) as { retriable?: boolean; status?: number }
     if (retriable === true) throw new SubscriptionError('The schema registry is unavailable', { code: 'UNAVAILABLE' })
@@ -186,17 +178,16 @@ function errorOf({ status, message }: GatewayError, hasCursor: boolean): Subscri
 
 type Bytes = string | { readonly base64: string } | null
 type Rendered = Omit<ConsumerRecord, 'key' | 'value' | 'headers'> & {
-  /** Set if the record is too large, and its content was omitted. */
-  readonly error?: string
   readonly key: Bytes
   readonly value: Bytes
   readonly headers: Readonly<Record<string, Bytes | Bytes[]>>
 }
 
 /** Each subscriber gets its own copy, so a resolver may change it. */
-function recordOf({ key, value, headers, ...location }: Rendered): ConsumerRecord {
+function recordOf(json: string): ConsumerRecord {
   const bytesOf = (shown: Bytes): Buffer | null =>
     shown === null ? null : typeof shown === 'string' ? Buffer.from(shown) : Buffer.from(shown.base64, 'base64')
+  const { key, value, headers, ...location } = JSON.parse(json) as Rendered
   const all = Object.entries(headers).map(
     ([name, one]) => [name, Array.isArray(one) ? one.map(bytesOf) : bytesOf(one)] as const,
   )

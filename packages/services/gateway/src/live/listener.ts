@@ -181,11 +181,13 @@ export class Listener implements Subscriber {
     const isShort = this.#topics.reduce((sum, { offsets }) => sum + offsets.length, 0) <= FEW_PARTITIONS
     const events = rendered.map(([offset, source], index): LiveEvent => {
       topic.offsets[partition] = offset + 1
+      // A client that stops at an omitted record must be able to resume after it.
+      const hasCursor = isShort || index === rendered.length - 1 || source.isOmitted === true
       return {
         type: 'record',
         json: source.json,
         source,
-        cursor: isShort || index === rendered.length - 1 ? this.cursor : null,
+        cursor: hasCursor ? this.cursor : null,
       }
     })
     topic.offsets[partition] = entries[at]?.record.offset ?? next ?? entries.at(-1)!.record.offset + 1

@@ -52,6 +52,8 @@ export interface Rendered {
   readonly error?: string
   /** True if the result must not be cached: it may contain decrypted data, which can be erased, or a lookup failed. */
   readonly isVolatile?: boolean
+  /** True if the record is too large, so that `json` has only its position. */
+  readonly isOmitted?: boolean
 }
 
 /** The gateway may have the keys for all callers. So decryption needs the same permission as in the console. */
@@ -73,6 +75,7 @@ async function renderRecord(caller: Caller, record: ConsumerRecord, view: View, 
   const position = `"topic":"${topic}","partition":${partition},"offset":${offset},"timestamp":${timestamp}`
   const omitted = (): Rendered => ({
     json: `{${position},"key":${OMITTED},"value":${OMITTED},"headers":{}${more},"error":"${TOO_LARGE}"}`,
+    isOmitted: true,
   })
   if (sizeOf(record) > MAX_RECORD_BYTES) return omitted()
   const headers = await caller.cpu.run(() => headersJson(record))

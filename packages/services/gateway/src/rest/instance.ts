@@ -120,7 +120,7 @@ export class Instance {
     let bytes = 0
     let memory = 0
     for (;;) {
-      if (taken.length === 0) this.#reportSkipped()
+      if (this.#skipNotice !== null) return this.#stopAtSkip(this.#skipNotice, taken, isDisconnected())
       for (const [key, batch] of this.#prefetched) {
         for (; batch.at < batch.records.length; batch.at++) {
           const record = batch.records[batch.at]!
@@ -139,10 +139,11 @@ export class Instance {
     }
   }
 
-  #reportSkipped(): void {
-    const notice = this.#skipNotice
+  /** The client must learn of a skip before it commits past it, so the notice waits for a read that can report it. */
+  #stopAtSkip(notice: GatewayError, taken: ConsumerRecord[], isDisconnected: boolean): ConsumerRecord[] {
+    if (taken.length > 0 || isDisconnected) return taken
     this.#skipNotice = null
-    if (notice !== null) throw notice
+    throw notice
   }
 
   /** The first `count` records have reached the caller. The others are read again. */

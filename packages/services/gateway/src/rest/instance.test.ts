@@ -1,0 +1,55 @@
+import { startCluster } from '@ottla/host/test-support'
+import { Caller } from '@ottla/service-kit'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { Instance } from './instance.ts'
+
+const TIMEOUT_MS = 15_000
+
+/** A lower header limit makes any record with two headers an oversized batch. */
+async function setUp(minBytes: number) {
+  const { kafka } = await startCluster({ topics: ['a'] })
+  const createConsumer = kafka.consumer.bind(kafka)
+  const consumers = vi
+    .spyOn(kafka, 'consumer')
+    .mockImplementation((options) => createConsumer({ ...options, maxHeaders: 1 }))
+  const settings = { format: 'string', autoOffsetReset: 'earliest', autoCommit: false, minBytes, timeoutMs: 0 } as const
+  const instance = new Instance(new Caller(null, kafka), 'g', settings)
+  onTestFinished(() => instance.stop())
+  await instance.assign([{ topic: 'a', partition: 0 }])
+  // The instance pauses a partition when it has prefetched records.
+  const pause = vi.spyOn(consumers.mock.results[0]!.value, 'pause')
+  const producer = kafka.producer()
+  return {
+    prefetched: () => vi.waitUntil(() => pause.mock.calls.length > 0, TIMEOUT_MS),
+    send: (value: string) => producer.send('a', { value }),
+    sendOversized: () => producer.send('a', { value: '', headers: { a: '1', b: '2' } }),
+    /** Resolves to the offsets, or to the error. */
+    read: (isDisconnected = (): boolean => false) =>
+      instance.take(TIMEOUT_MS, Infinity, isDisconnected).then(
+        (records) => records.map(({ offset }) => offset),
+        (error: unknown) => error,
+      ),
+  }
+}
+
+it('does not report a skipped batch to a client that has disconnected', async () => {
+  const { send, sendOversized, prefetched, read } = await setUp(1)
+  await sendOversized()
+  await send('last')
+  await prefetched()
+  expect(await read(() => true)).toEqual([])
+  expect(await read()).toMatchObject({ status: 422 })
+  expect(await read()).toEqual([1])
+})
+
+it('reports a skipped batch before later records, also while a read waits for more bytes', async () => {
+  const { send, sendOversized, prefetched, read } = await setUp(4)
+  await send('1')
+  await prefetched()
+  const first = read()
+  await sendOversized()
+  await send('last')
+  expect(await first).toEqual([0])
+  expect(await read()).toMatchObject({ status: 422 })
+  expect(await read()).toEqual([2])
+})
