@@ -1,5 +1,6 @@
 import { type Acl, topic } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
+import { bearer, SECURED_WITH_OAUTH } from '@ottla/host/test-support'
 import { RegistryClient } from '@ottla/schema'
 import { avro } from '@ottla/schema/serdes'
 import { Catalog, parse, Query } from '@ottla/sql'
@@ -12,7 +13,7 @@ const declare = (name: string, on: string, verb = 'create'): string =>
   `${verb} stream ${name} (text string) with (kafka_topic = '${on}', value_format = 'json');`
 
 /** Each permission is an operation and a topic, such as `read orders`. */
-async function withBob(permissions: readonly string[], config: Record<string, string> = {}) {
+async function withBob(permissions: readonly string[], config: typeof SECURED = {}) {
   const setup = await setUp({ config: { ...SECURED, ...config } })
   const { acls, topics } = setup.kafka.admin()
   const aclOf = (permission: string) => {
@@ -96,6 +97,43 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
     await acls.create([{ ...aclOf('all SA'), pattern: 'prefixed', permission: 'deny', host: '127.0.0.1' }])
     await expect.poll(error, SOON).toContain('WRITE for the topic SALES')
     await clientOf(second, 'bob').execute('terminate all')
+  })
+
+  it('a declaration cannot capture a name that another user has declared in another case', async () => {
+    const { sql, bob } = await withBob(['read scratch'])
+    await sql.execute(declare('`pay`', 'payments'))
+    await expect(bob.execute(declare('pay', 'scratch'))).rejects.toThrow('only in case')
+    await bob.execute(declare('early', 'scratch'))
+    await expect(sql.execute(declare('`early`', 'payments'))).rejects.toThrow('only in case')
+    await sql.execute(declare('pay', 'payments'))
+  })
+
+  it('a wildcard does not keep a query on a control topic running', async () => {
+    const { sql, bob, acls, aclOf } = await withBob(['all *', 'read _sql-commands'])
+    await bob.execute(declare('pay', 'payments'))
+    await bob.execute(`${declare('commands', '_sql-commands')} insert into pay select * from commands`)
+    await acls.delete(aclOf('read _sql-commands'))
+    await expect.poll(async () => (await queriesOf(sql))[0]!.error, SOON).toContain('READ for the topic _sql-commands')
+  })
+
+  it('the query of a former administrator stops', async () => {
+    const { sql, bob, acls, aclOf } = await withBob([], { 'allow.everyone.if.no.acl.found': 'true' })
+    const alter = { ...aclOf('alter kafka-cluster'), resource: 'cluster' } as const
+    await acls.create([alter, { ...alter, principal: 'User:carol' }])
+    await bob.execute(ORDERS + SALES)
+    await sql.execute('create stream copy as select * from orders')
+    await acls.delete(alter)
+    await acls.create({ ...aclOf('read orders'), permission: 'deny' })
+    await expect.poll(() => queriesOf(sql), SOON).toMatchObject([{ state: 'ERROR' }, { state: 'RUNNING' }])
+  })
+
+  it('the query of a bearer token stops when its subject loses a permission', async () => {
+    const { sql, first, acls, aclOf } = await withBob(['read orders', 'all SALES'], SECURED_WITH_OAUTH)
+    await sql.execute(ORDERS)
+    const body = JSON.stringify({ ksql: SALES })
+    expect((await fetch(`${first.url}/ksql`, { method: 'POST', headers: bearer('bob'), body })).status).toBe(200)
+    await acls.delete(aclOf('read orders'))
+    await expect.poll(async () => (await queriesOf(sql))[0]!.error, SOON).toContain('READ for the topic orders')
   })
 
   it('a persistent query skips records that name an unknown or foreign schema', async () => {

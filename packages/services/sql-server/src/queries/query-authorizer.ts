@@ -1,8 +1,8 @@
 import { LruCache, settledWithin } from '@ottla/base'
-import type { Acl, Kafka } from '@ottla/client'
+import type { Kafka } from '@ottla/client'
 import type { PersistentQuery } from '@ottla/sql'
 import type { CommandLog } from '../statements/command-log.ts'
-import { assumedGrants, findRevoked, topicAcls } from './grants.ts'
+import { type Acls, assumedGrants, findRevoked, listAcls } from './grants.ts'
 
 export const RECHECK_INTERVAL_MS = 2500
 const TIMEOUT_MS = 30_000
@@ -12,7 +12,7 @@ export class QueryAuthorizer {
   readonly #kafka: Kafka
   readonly #log: CommandLog
   /** Keyed by catalog version, so that a new query is not checked against ACLs that predate it. */
-  readonly #listings: LruCache<number, Promise<Acl[] | null>>
+  readonly #listings: LruCache<number, Promise<Acls | null>>
 
   constructor(kafka: Kafka, log: CommandLog) {
     this.#kafka = kafka
@@ -26,7 +26,7 @@ export class QueryAuthorizer {
     if (entry === undefined) throw new Error('the query has been terminated')
     const grants = entry.author === '' ? [] : (entry.grants ?? assumedGrants(query, entry.author))
     if (grants.length === 0) return
-    const listing = this.#listings.getOrCompute(this.#log.catalog.version, () => topicAcls(this.#kafka))
+    const listing = this.#listings.getOrCompute(this.#log.catalog.version, () => listAcls(this.#kafka))
     let problem: string | null = 'the permissions of its author cannot be checked, because no broker responds'
     const checked = listing.then(
       (acls) => (problem = acls && findRevoked(grants, acls)),

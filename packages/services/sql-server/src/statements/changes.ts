@@ -12,9 +12,9 @@ import {
 import type { EntityBody } from '@ottla/sql/client'
 import type { Call } from '../call.ts'
 import { FORBIDDEN, ServerError, serverError } from '../errors.ts'
-import { grantsFor, topicAcls } from '../queries/grants.ts'
+import { grantsFor, listAcls } from '../queries/grants.ts'
 import { type Entry, statusOf } from './command-log.ts'
-import { catalogFor, namesIn, shadowedTopics } from './names.ts'
+import { catalogFor, namesIn, refuseCaseVariant, shadowedTopics } from './names.ts'
 import { Rights, topicsOf } from './rights.ts'
 
 const MAX_ATTEMPTS = 10
@@ -55,6 +55,7 @@ async function check(command: Command, catalog: Catalog, call: Call): Promise<Au
   // The statement was planned without the declarations that the caller may not see.
   const problem = catalog.validate(command)
   if (problem !== null) throw new SqlError(problem)
+  refuseCaseVariant(command, call)
   const after = catalog.with(command)
   const missingIn = (one: Catalog, other: Catalog) =>
     [...one.queries.values()].filter(({ id }) => !other.queries.has(id))
@@ -94,7 +95,7 @@ async function checkNewQuery(
     id.startsWith(`${query.applicationId}-`) || query.applicationId.startsWith(`${id}-`)
   if ([...catalog.queries.values()].some(({ applicationId }) => overlaps(applicationId)))
     throw new SqlError('the internal topics of this query would overlap with those of another. Choose another topic')
-  const acls = caller.id === '' ? null : await topicAcls(server.options.kafka)
+  const acls = caller.id === '' ? null : await listAcls(server.options.kafka)
   return acls === null ? undefined : await grantsFor(query, caller, acls)
 }
 

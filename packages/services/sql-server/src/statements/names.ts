@@ -1,6 +1,6 @@
 /** Resolves the names in a statement for one caller. All users share one catalog, and its names overlap with topics. */
 import type { Kafka } from '@ottla/client'
-import { ambiguousName, type Catalog, type Source, type Statement } from '@ottla/sql'
+import { ambiguousName, type Catalog, type Command, type Source, SqlError, type Statement } from '@ottla/sql'
 import type { Call } from '../call.ts'
 import { Rights } from './rights.ts'
 
@@ -43,6 +43,16 @@ export async function catalogFor(
     else rights.authorize('READ', source.topic)
   }
   return catalog.without(hidden)
+}
+
+/** An unquoted name prefers the upper-case declaration, which would capture the statements meant for another. */
+export function refuseCaseVariant(command: Command, { server, caller }: Call): void {
+  if (command.type !== 'create') return
+  const { name } = command.source
+  for (const [other, { author }] of server.log.sourceEntries) {
+    if (author !== caller.id && other !== name && other.toUpperCase() === name.toUpperCase())
+      throw new SqlError(`${name} differs only in case from a declaration of another user. Choose another name`)
+  }
 }
 
 export function mayShadow({ name }: Source, topic: string, { server, caller }: Call): boolean {
