@@ -1,4 +1,5 @@
-import { ErrorCode, readRecords } from '@ottla/protocol'
+import { ConfigResourceType } from '@ottla/metadata'
+import { createConfigRecord, ErrorCode, readRecords } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
 import type { TestNode } from '../handler.test-support.ts'
 import { batch } from '../replication/partition.test-support.ts'
@@ -106,6 +107,21 @@ describe('the dead letter queue of a share group', () => {
     expect(await member.acknowledge({ '1-1': REJECT })).toBe(0)
     await node.clock.runFor(5000)
     expect([responses.length, node.errors]).toEqual([0, []])
+  })
+
+  it('is never a control topic', async () => {
+    const { node, member } = await started({ 'errors.deadletterqueue.topic.name': '_sql-commands' })
+    for (const [name, value] of Object.entries({
+      'errors.deadletterqueue.topic.name.prefix': '',
+      'errors.deadletterqueue.auto.create.topics.enable': 'true',
+    })) {
+      const record = createConfigRecord({ resourceType: ConfigResourceType.BROKER, resourceName: '', name, value })
+      await node.replay({ type: 'ConfigRecord', version: 0, record })
+    }
+    expect(await member.acknowledge({ '0-2': REJECT })).toBe(0)
+    await node.settle()
+    expect(node.broker.metadata.image.topics.topic('_sql-commands')).toBeUndefined()
+    expect(String(node.errors[0]!['error'])).toContain('control topic')
   })
 
   it('if the topic cannot be used, the group continues, and the log says what to do', async () => {
