@@ -256,6 +256,7 @@ export class TestNode {
       clientHost: context.clientHost,
       authorize: (operation, kind, names) => this.authorizer.authorize(context, operation, kind, names),
       authorizeAny: (operation, kind) => this.authorizer.authorizeAny(context, operation, kind),
+      isControlTopic: (name) => this.authorizer.isControlTopic?.(name) === true,
       notServed: (what) => void this.notServed.push(what),
       apis: offeredApis(brokerHandlers, 'broker'),
       apiVersion,

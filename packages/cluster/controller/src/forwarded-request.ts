@@ -25,6 +25,7 @@ export async function runForwarded(
     apiVersion,
     authorize: (operation, kind, names) => access.authorize(operation, kind, names),
     authorizeAny: (operation, kind) => access.authorizeAny(operation, kind),
+    isControlTopic: (name) => access.isControlTopic(name),
     nodeId,
     clusterId,
     configs,
@@ -42,5 +43,6 @@ export function accessOf(client: ForwardedClient, { authorizer }: ControllerServ
   return {
     authorize: (operation, kind, names) => authorizer.authorize(client, operation, kind, names),
     authorizeAny: (operation, kind) => authorizer.authorizeAny(client, operation, kind),
+    isControlTopic: (name) => authorizer.isControlTopic?.(name) === true,
   }
 }

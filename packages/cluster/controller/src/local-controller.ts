@@ -20,6 +20,7 @@ export class LocalController implements ActiveController {
     const access = {
       authorize: allowEverything.authorize.bind(null, node),
       authorizeAny: allowEverything.authorizeAny.bind(null, node),
+      isControlTopic: () => false,
     }
     return (await runForwarded(controllerHandlers.get(type.key)!, request, node, access, this.#services)) as S
   }

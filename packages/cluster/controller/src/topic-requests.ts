@@ -2,7 +2,7 @@
  * Request-level handling of CreateTopics, DeleteTopics and CreatePartitions: duplicates, responses and validateOnly.
  */
 import { ZERO_UUID } from '@ottla/base'
-import { type AllowedNames, isAllowedOnCluster, type RequestContext } from '@ottla/dispatch'
+import { type AllowedNames, authorizeOnClusterOrTopics, isAllowedOnCluster, type RequestContext } from '@ottla/dispatch'
 import {
   type CreatePartitionsRequest,
   type CreatePartitionsRequestCreatePartitionsTopic,
@@ -83,10 +83,10 @@ export class TopicRequests {
       return { records, response: createCreateTopicsResponse({ topics }) }
     }
     const names = candidates.map(({ name }) => name)
-    const creatable = isAllowedOnCluster(context, 'CREATE') ? null : context.authorize('CREATE', 'TOPIC', names)
+    const creatable = authorizeOnClusterOrTopics(context, 'CREATE', names)
     const describable = context.authorize('DESCRIBE_CONFIGS', 'TOPIC', names)
     const allowance = this.#quota.of(context, context.apiVersion >= CREATE_QUOTA_ERROR_SINCE, nowMs)
-    const mayCreate = ({ name }: CreateTopicsRequestCreatableTopic) => creatable === null || creatable.has(name)
+    const mayCreate = ({ name }: CreateTopicsRequestCreatableTopic) => creatable.has(name)
     const takenNames = this.#options.hasCaseInsensitiveDisk
       ? new CaseInsensitiveNames([METADATA_TOPIC, ...this.#state.topicIds.keys()])
       : null
@@ -184,7 +184,7 @@ export class TopicRequests {
     const names = [...targets.names, ...targets.ids.flatMap((id) => this.#state.topics.get(id)?.name ?? [])]
     const mayDeleteAll = isAllowedOnCluster(context, 'DELETE')
     const describable = mayDeleteAll ? new Set(names) : context.authorize('DESCRIBE', 'TOPIC', names)
-    const deletable = mayDeleteAll ? new Set(names) : context.authorize('DELETE', 'TOPIC', names)
+    const deletable = authorizeOnClusterOrTopics(context, 'DELETE', names, mayDeleteAll)
     for (const id of targets.ids) {
       const { name } = this.#state.topics.get(id) ?? {}
       if (name === undefined) responses.push(deletionResult(null, id, ErrorCode.UNKNOWN_TOPIC_ID, UNKNOWN_ID))

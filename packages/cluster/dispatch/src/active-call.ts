@@ -96,6 +96,10 @@ export class ActiveCall implements BaseCall {
     return this.#listenerContext.authorizer.authorizeAny(this, operation, kind)
   }
 
+  isControlTopic(name: string): boolean {
+    return this.#listenerContext.authorizer.isControlTopic?.(name) === true
+  }
+
   notServed(what: NotServed): void {
     this.#listenerContext.events.requestNotServed?.({ ...clientOf(this.connection, this.clientId), ...what })
   }

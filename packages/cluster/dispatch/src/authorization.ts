@@ -40,6 +40,8 @@ export interface Authorizer {
   authorize(requester: Requester, operation: Operation, kind: ResourceKind, names: readonly string[]): AllowedNames
   /** True if the client may perform the operation on any resource of this kind, existing or not. */
   authorizeAny(requester: Requester, operation: Operation, kind: ResourceKind): boolean
+  /** True if changing this topic requires a literal ACL. Default: false. */
+  isControlTopic?(name: string): boolean
 }
 
 /** The authorizer of a cluster without ACLs. */
@@ -54,6 +56,7 @@ const ALL_NAMES: AllowedNames = { has: () => true }
 export interface Access {
   authorize(operation: Operation, kind: ResourceKind, names: readonly string[]): AllowedNames
   authorizeAny(operation: Operation, kind: ResourceKind): boolean
+  isControlTopic(name: string): boolean
 }
 
 /** Checks a single name. */
@@ -63,6 +66,26 @@ export function isAllowed(access: Access, operation: Operation, kind: ResourceKi
 
 export function isAllowedOnCluster(access: Access, operation: Operation): boolean {
   return isAllowed(access, operation, 'CLUSTER', CLUSTER_NAME)
+}
+
+/**
+ * Checks an operation that the cluster resource grants for all topics. Like a wildcard, that grant stops at control
+ * topics, except for administrators, nodes, and a service that creates a topic which it may write.
+ */
+export function authorizeOnClusterOrTopics(
+  access: Access,
+  operation: 'CREATE' | 'DELETE',
+  names: readonly string[],
+  hasClusterGrant: boolean = isAllowedOnCluster(access, operation),
+): AllowedNames {
+  if (!hasClusterGrant) return access.authorize(operation, 'TOPIC', names)
+  const isCovered = (name: string): boolean =>
+    !access.isControlTopic(name) ||
+    isAllowed(access, operation, 'TOPIC', name) ||
+    (operation === 'CREATE' && isAllowed(access, 'WRITE', 'TOPIC', name)) ||
+    isAllowedOnCluster(access, 'ALTER') ||
+    isAllowedOnCluster(access, 'CLUSTER_ACTION')
+  return new Set(names.filter(isCovered))
 }
 
 /** The value of the fields for authorized operations if the client did not request them (KIP-430). */

@@ -7,6 +7,7 @@ export {
   type Authorizer,
   allowEverything,
   allowedOperations,
+  authorizeOnClusterOrTopics,
   CLUSTER_NAME,
   isAllowed,
   isAllowedOnCluster,

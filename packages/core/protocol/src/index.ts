@@ -7,7 +7,7 @@ export type { UnknownTag } from './bytes/unknown-tags.ts'
 export { type BytesLike, lengthOf, toSingleBuffer, Writer } from './bytes/writer.ts'
 export * from './compression/index.ts'
 export { decodeConsumerMessage, encodeConsumerMessage } from './consumer-messages.ts'
-export { type ControlResources } from './control-resources.ts'
+export { type ControlResources, requiresLiteralAcl } from './control-resources.ts'
 export { type ErrorInfo, errorInfo } from './errors.ts'
 export {
   defaultLevelsOf,

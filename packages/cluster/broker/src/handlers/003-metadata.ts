@@ -22,7 +22,13 @@
 
 import { type Uuid, ZERO_UUID } from '@ottla/base'
 import { UNMASK_PREFIX } from '@ottla/base/system-topics'
-import { allowedOperations, CLUSTER_NAME, isAllowedOnCluster, OPERATIONS_NOT_REQUESTED } from '@ottla/dispatch'
+import {
+  allowedOperations,
+  authorizeOnClusterOrTopics,
+  CLUSTER_NAME,
+  isAllowedOnCluster,
+  OPERATIONS_NOT_REQUESTED,
+} from '@ottla/dispatch'
 import type { MetadataImage, PartitionRegistration, TopicImage } from '@ottla/metadata'
 import {
   createMetadataResponse,
@@ -188,8 +194,8 @@ function topicsByName(
 
 /** The missing topics that the client has no permission to create. */
 function uncreatableTopics(missing: readonly string[], request: MetadataRequest, call: Call): ReadonlySet<string> {
-  if (missing.length === 0 || !createsTopics(request, call) || isAllowedOnCluster(call, 'CREATE')) return new Set()
-  const allowed = call.authorize('CREATE', 'TOPIC', missing)
+  if (missing.length === 0 || !createsTopics(request, call)) return new Set()
+  const allowed = authorizeOnClusterOrTopics(call, 'CREATE', missing)
   return new Set(missing.filter((name) => !allowed.has(name)))
 }
 

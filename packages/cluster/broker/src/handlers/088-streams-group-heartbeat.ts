@@ -9,7 +9,7 @@
  *   lag.
  */
 import { TopologyStatus } from '@ottla/coordinator'
-import { isAllowed, isAllowedOnCluster } from '@ottla/dispatch'
+import { authorizeOnClusterOrTopics, isAllowed } from '@ottla/dispatch'
 import {
   createCreateTopicsRequestCreatableTopic,
   createCreateTopicsRequestCreatableTopicConfig,
@@ -84,8 +84,8 @@ function validateRequest(
 /** Starts creating the topics. Returns the reason why this is not possible, or null. */
 function createTopics(missing: MissingTopics, call: Call): string | null {
   const names = missing.map(({ name }) => name)
-  const allowed = isAllowedOnCluster(call, 'CREATE') ? null : call.authorize('CREATE', 'TOPIC', names)
-  const denied = names.filter((name) => allowed?.has(name) === false)
+  const allowed = authorizeOnClusterOrTopics(call, 'CREATE', names)
+  const denied = names.filter((name) => !allowed.has(name))
   if (denied.length > 0) return `Unauthorized to CREATE on topics ${denied.join(', ')}.`
   const failed = call.broker.autoTopics.begin(
     missing.map(({ name, partitions, replicationFactor, topicConfigs }) =>

@@ -15,6 +15,7 @@ import {
   PatternType,
   PermissionType,
   ResourceType,
+  requiresLiteralAcl,
   WILDCARD,
 } from '@ottla/protocol'
 
@@ -58,6 +59,13 @@ export class StandardAuthorizer implements Authorizer {
             (patternType === PatternType.LITERAL && deny.resourceName === resourceName),
       )
     return applicable.some((acl) => acl.permissionType === PermissionType.ALLOW && !isDenied(acl))
+  }
+
+  isControlTopic(name: string): boolean {
+    const { controlResources } = this.#options
+    return (
+      controlResources !== null && requiresLiteralAcl(controlResources, AclOperation.WRITE, ResourceType.TOPIC, name)
+    )
   }
 
   #allows(requester: Requester, operation: Operation, kind: ResourceKind, name: string): boolean {

@@ -11,6 +11,7 @@ const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
 const SECURED = {
   ...AUTHORIZER,
   'super.users': 'User:admin; User:broker',
+  'ottla.control.topics': 'team-configs',
   'sasl.enabled.mechanisms': 'PLAIN',
   'sasl.mechanism.inter.broker.protocol': 'PLAIN',
   'plain.sasl.jaas.config': `${PLAIN} username="broker" password="b" user_broker="b" user_admin="a" user_carol="c";`,
@@ -120,4 +121,40 @@ it('the host of an ACL can be a network (KIP-1276)', async () => {
   for (const host of ['', '127.0.0.0/33', 'kafka/8']) {
     await expect(acls.create({ ...write, host })).rejects.toMatchObject({ code: 'INVALID_REQUEST' })
   }
+})
+
+const ON_CLUSTER = { principal: 'User:carol', resource: 'cluster', name: 'kafka-cluster' } as const
+const ON_TOPICS = { principal: 'User:carol', resource: 'topic', name: '*' } as const
+const UNAUTHORIZED = { code: 'TOPIC_AUTHORIZATION_FAILED' }
+
+it.each(['_sql-commands', 'team-configs'])('CREATE for the cluster covers %s only for its writers', async (name) => {
+  const { acls } = login('admin', 'a').admin()
+  const carol = login('carol', 'c')
+  await acls.create([
+    { ...ON_CLUSTER, operation: 'create' },
+    { ...ON_TOPICS, operation: 'write' },
+  ])
+  await carol.admin().topics.create('orders')
+  await expect(carol.admin().topics.create({ name, configs: { 'retention.ms': '1' } })).rejects.toMatchObject(
+    UNAUTHORIZED,
+  )
+  const request = protocol.createMetadataRequest({
+    topics: [protocol.createMetadataRequestTopic({ name })],
+    allowAutoTopicCreation: true,
+  })
+  const { topics } = await carol.engine.attempt(protocol.MetadataRequestType, request, anyBroker)
+  expect(topics).toMatchObject([{ errorCode: protocol.ErrorCode.TOPIC_AUTHORIZATION_FAILED }])
+  await acls.create({ ...ON_TOPICS, name, operation: 'write' })
+  await carol.admin().topics.create(name)
+})
+
+it('DELETE for the cluster covers a control topic only for administrators', async () => {
+  const admin = login('admin', 'a').admin()
+  const { topics } = login('carol', 'c').admin()
+  await admin.topics.create([{ name: 'orders' }, { name: '_dek_registry_keys' }])
+  await admin.acls.create({ ...ON_CLUSTER, operation: 'delete' })
+  await topics.delete('orders')
+  await expect(topics.delete('_dek_registry_keys')).rejects.toMatchObject(UNAUTHORIZED)
+  await admin.acls.create({ ...ON_CLUSTER, operation: 'alter' })
+  await topics.delete('_dek_registry_keys')
 })
