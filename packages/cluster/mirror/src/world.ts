@@ -2,7 +2,7 @@ import type { Logger } from '@ottla/base'
 import type { Broker, MetadataView, ReplicaManager } from '@ottla/broker'
 import type { Kafka } from '@ottla/client'
 import { ConfigResourceType } from '@ottla/metadata'
-import { type MirrorConfigs, type MirrorLink, mirrorConfigsOf } from '@ottla/protocol'
+import { type ControlResources, type MirrorConfigs, type MirrorLink, mirrorConfigsOf } from '@ottla/protocol'
 
 /** The broker services that mirrors use. */
 export interface MirrorBroker extends Pick<Broker, 'runBetweenImages' | 'clock' | 'clusterId' | 'id' | 'metrics'> {
@@ -15,6 +15,8 @@ export interface MirrorBroker extends Pick<Broker, 'runBetweenImages' | 'clock' 
 export interface MirrorWorld {
   readonly broker: MirrorBroker
   readonly logger: Logger
+  /** null if patterns also match control topics and groups in this cluster. */
+  readonly controlResources: ControlResources | null
   /** A client for the local cluster, authenticated as the inter-broker principal. */
   readonly local: Kafka
   /** Creates a client for the source. Rejects if the link's `configFile` is invalid. */

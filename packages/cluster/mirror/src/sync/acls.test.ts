@@ -24,7 +24,12 @@ function target(topics: string[], stored: Acl[] = []) {
     create: vi.fn(async (created: Acl[]) => void stored.push(...created)),
     delete: async (deleted: Acl) => void (stored = stored.filter((other) => !isDeepStrictEqual(other, deleted))),
   }
-  const pass = { local: { acls }, topics: () => topics.map((name) => ({ topic: { name } })) } as unknown as SyncPass
+  const world = { controlResources: { topics: new Set(['team-configs']), groups: new Set(['workers']) } }
+  const pass = {
+    world,
+    local: { acls },
+    topics: () => topics.map((name) => ({ topic: { name } })),
+  } as unknown as SyncPass
   const run = async (sync: AclSync, source: Acl[], groups: string[] = []): Promise<Acl[]> => {
     await sync.run(pass, { acls: { list: async () => source } } as unknown as Admin, groups)
     return stored
@@ -72,4 +77,24 @@ it.each([5, 60])('refuses to expand %i wildcards beyond what it can record', asy
   const source = Array.from({ length: users }, (_, n) => acl('*', { principal: `User:${n}` }))
   await expect(run(new AclSync([]), source)).rejects.toThrow('too many literal ACLs')
   expect(acls.create).not.toHaveBeenCalled()
+})
+
+it('opens no control resource with a custom name', async () => {
+  const { run } = target(['team-configs'])
+  expect(await run(new AclSync([]), [acl('*', { operation: 'all' }), acl('*', GROUP)], ['workers'])).toEqual([])
+})
+
+it('does not let the name of a source topic grant the permission to unmask', async () => {
+  const { run } = target(['_unmask.payroll'])
+  const source = ['*', '_unmask.payroll'].map((name) => acl(name, { operation: 'alter-configs' }))
+  expect(await run(new AclSync([]), source)).toEqual([])
+})
+
+it('still revokes and denies after a user has flooded the source with groups', async () => {
+  const { run, acls } = target(['a', 'b'])
+  const sync = new AclSync([])
+  await run(sync, [acl('a'), acl('b')])
+  const groups = Array.from({ length: 50_001 }, (_, n) => `${n}`)
+  await expect(run(sync, [acl('b'), acl('b', DENY), acl('*', GROUP)], groups)).rejects.toThrow('too many literal ACLs')
+  expect(await acls.list()).toEqual([acl('b'), acl('b', DENY)])
 })

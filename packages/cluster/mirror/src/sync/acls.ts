@@ -2,10 +2,17 @@
  * Copies the source's ACLs as literal ACLs for each mirrored topic and group. A copied pattern would also match
  * resources that only this cluster has. Locally created ACLs are preserved.
  */
-import { isControlGroup, isControlTopic } from '@ottla/base/system-topics'
+import { UNMASK_PREFIX } from '@ottla/base/system-topics'
 import type { Acl, Admin } from '@ottla/client'
 import { bindingOf } from '@ottla/client/internal'
-import { AclIndex, ResourceType, WILDCARD } from '@ottla/protocol'
+import {
+  AclIndex,
+  AclOperation,
+  type ControlResources,
+  ResourceType,
+  requiresLiteralAcl,
+  WILDCARD,
+} from '@ottla/protocol'
 import { chunksOf, type SyncPass } from './sync-pass.ts'
 
 const CREATE_BATCH_SIZE = 1000
@@ -29,16 +36,24 @@ export class AclSync {
     return toReport([...this.#copied.values()])
   }
 
-  /** The order of the steps ensures that no intermediate state allows more than the old or the new ACLs. */
+  /**
+   * The order of the steps ensures that no intermediate state allows more than the old or the new ACLs. Any consumer of
+   * the source can add groups until a limit is exceeded, so new grants are expanded only after the revocations.
+   */
   async run(pass: SyncPass, source: Admin, groups: readonly string[]): Promise<void> {
+    const { controlResources } = pass.world
     const topics = pass.topics().map(({ topic }) => topic.name)
-    const desired = byKey(narrow(await source.acls.list({}, pass.call), topics, groups))
+    const sourceAcls = await source.acls.list({}, pass.call)
     const existing = byKey(await pass.local.acls.list({}, pass.call))
-    const missing = [...desired].flatMap(([key, acl]) => (existing.has(key) ? [] : acl))
-    const obsolete = [...this.#copied].flatMap(([key, acl]) => (desired.has(key) ? [] : acl))
+    const missing = (acls: readonly Acl[]): Acl[] =>
+      [...narrow(acls, topics, groups, controlResources)].flatMap(([key, acl]) => (existing.has(key) ? [] : acl))
+    const copiedNames = new Set(Array.from(this.#copied.values(), ({ name }) => name))
+    const copiedGroups = groups.filter((name) => copiedNames.has(name))
+    const retained = narrow(sourceAcls, topics, copiedGroups, controlResources)
+    const obsolete = [...this.#copied].flatMap(([key, acl]) => (retained.has(key) ? [] : acl))
     await this.#delete(pass, obsolete.filter(isGrant))
-    await this.#create(pass, missing.filter(isDenial))
-    await this.#create(pass, missing.filter(isGrant))
+    await this.#create(pass, missing(sourceAcls.filter(isDenial)))
+    await this.#create(pass, missing(sourceAcls.filter(isGrant)))
     await this.#delete(pass, obsolete.filter(isDenial))
   }
 
@@ -64,10 +79,16 @@ export class AclSync {
 const isGrant = ({ permission }: Acl): boolean => permission === 'allow'
 const isDenial = (acl: Acl): boolean => !isGrant(acl)
 
-function narrow(acls: readonly Acl[], topics: readonly string[], groups: readonly string[]): Acl[] {
+function narrow(
+  acls: readonly Acl[],
+  topics: readonly string[],
+  groups: readonly string[],
+  control: ControlResources | null,
+): Map<string, Acl> {
   const index = new AclIndex(acls.map((acl) => ({ ...bindingOf(acl), acl })))
   const narrowed: Acl[] = []
-  const add = (resourceType: number, name: string, isControl: boolean): void => {
+  const add = (resourceType: number, name: string): void => {
+    const isControl = control !== null && requiresLiteralAcl(control, AclOperation.ALL, resourceType, name)
     for (const { acl } of index.of(resourceType, name)) {
       const isPattern = acl.pattern === 'prefixed' || acl.name === WILDCARD
       // Narrowing must not turn a pattern into the literal grant that opens a control resource.
@@ -75,10 +96,11 @@ function narrow(acls: readonly Acl[], topics: readonly string[], groups: readonl
     }
     if (narrowed.length > MAX_MATCHES) throw new Error(TOO_MANY_ACLS)
   }
-  for (const name of topics) add(ResourceType.TOPIC, name, isControlTopic(name))
+  // An ACL for such a name would allow unmasking another topic, which need not be mirrored.
+  for (const name of topics) if (!name.startsWith(UNMASK_PREFIX)) add(ResourceType.TOPIC, name)
   // `*` is a valid group id, but an ACL with that name matches every group. No ACL can have an empty name.
-  for (const name of groups) if (name !== WILDCARD && name !== '') add(ResourceType.GROUP, name, isControlGroup(name))
-  return narrowed
+  for (const name of groups) if (name !== WILDCARD && name !== '') add(ResourceType.GROUP, name)
+  return byKey(narrowed)
 }
 
 /** Each entry is an ACL as JSON whose `name` lists all resources that have it. */

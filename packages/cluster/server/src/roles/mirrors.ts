@@ -9,6 +9,7 @@ import type { BrokerConfig } from '@ottla/metadata'
 import { BrokerMirrors } from '@ottla/mirror'
 import type { MirrorLink } from '@ottla/protocol'
 import type { NodeContext } from '../lifecycle/context.ts'
+import { authorizerSettings } from '../security/authorizer.ts'
 
 /** The timeout after which a cluster is reported as unreachable. */
 const CALL_TIMEOUT_MS = 10_000
@@ -33,7 +34,8 @@ export function startMirrors({ options, toBrokers }: NodeContext, broker: Broker
     const secure = typeof source.tls === 'object' ? new NodeNetwork({ tls: source.tls }) : network
     return new Kafka({ ...common, ...source, world: { ...world, network: secure } })
   }
-  const mirrors = new BrokerMirrors({ broker, logger, local, connect })
+  const controlResources = options.config.hasAuthorizer ? authorizerSettings(options.config).controlResources : null
+  const mirrors = new BrokerMirrors({ broker, logger, controlResources, local, connect })
   return {
     update: () => mirrors.update(),
     close: () => {
