@@ -148,7 +148,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   'sql-server': {
     level: 6,
     pure: false,
-    imports: below('base', 'http', 'client', 'service-kit', 'sql'),
+    imports: below('base', 'http', 'protocol', 'client', 'service-kit', 'sql'),
     tests: below('testing', 'host', 'schema'),
   },
   // Its tools call the API of the console, so they work with every Kafka cluster.
