@@ -99,11 +99,14 @@ it('three brokers with authentication copy ACLs, and only an administrator contr
   await a.admin().acls.create([read, { ...read, name: 'other' }])
   const principal = 'User:eve'
   const onCluster = { resource: 'cluster', name: 'kafka-cluster', principal, operation: 'alter-configs' } as const
-  await admin.admin().acls.create([onCluster, { resource: 'topic', name: '*', principal, operation: 'write' }])
+  await admin
+    .admin()
+    .acls.create([onCluster, { resource: 'topic', name: '_ottla_mirrors', principal, operation: 'write' }])
   await admin.admin().mirrors.create('dr', { from: source.bootstrapServers, topics: 'orders', acls: true })
   await vi.waitFor(async () => expect(await admin.admin().mirrors.describe('dr')).toMatchObject(hasAll), LONG_TIMEOUT)
   const ofBob = () => admin.admin().acls.list({ principal: 'User:bob' })
-  await vi.waitFor(async () => expect(await ofBob()).toMatchObject([read]), LONG_TIMEOUT)
+  const narrowed = { ...read, name: 'orders', pattern: 'literal' }
+  await vi.waitFor(async () => expect(await ofBob()).toMatchObject([narrowed]), LONG_TIMEOUT)
 
   await expect(eve.admin().mirrors.failover('dr')).rejects.toMatchObject({ code: 'CLUSTER_AUTHORIZATION_FAILED' })
   await expect(eve.producer().send('_ottla_mirrors', { key: 'a', value: '{}' })).rejects.toThrow('Only brokers')
