@@ -13,7 +13,8 @@ import { ADMIN, startBroker } from './users.test-support.ts'
 const WAIT = { timeout: 30_000, interval: 20 }
 
 async function cluster(): Promise<{ admin: KafkaOptions; alice: Kafka }> {
-  const { node } = await startBroker()
+  // As on Apache Kafka, a wildcard admits alice to the groups, so the services must defend themselves.
+  const { node } = await startBroker({ 'ottla.control.require.literal.acls': 'false' })
   const as = (username: string): KafkaOptions => ({
     brokers: [`127.0.0.1:${node.addresses.get('CLIENTS')!.port}`],
     sasl: { mechanism: 'plain', username, password: `${username}-secret` },
