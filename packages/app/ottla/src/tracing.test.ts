@@ -6,7 +6,7 @@ import {
   SimpleSpanProcessor,
 } from '@opentelemetry/sdk-trace-node'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
-import { inTraceOf, Kafka, string, topic } from './client.ts'
+import { inTraceOf, Kafka, type Serde, string, topic } from './client.ts'
 import { Kafka as KafkaJs, logLevel } from './kafkajs.ts'
 import { KafkaStreams, StreamsBuilder } from './streams.ts'
 import { type RunningKafka, startKafka } from './testing.ts'
@@ -146,4 +146,24 @@ it('adds no header with `tracing: false`, or without OpenTelemetry', async () =>
   for await (const record of kafka.admin().deadLetters.read('d')) headers.push(record.headers)
   expect(headers).toEqual([[], []])
   expect(named('send d')).toEqual([])
+})
+
+it('keeps decrypted keys and values out of the spans of a consumer', async () => {
+  const decrypting: Serde<string> = {
+    serialize: (text) => Buffer.from(text),
+    deserialize: (_bytes, location) => {
+      location.encryption?.decrypted(location, { isPayload: true, encrypted: [], plain: [] })
+      return 'plaintext'
+    },
+  }
+  const topics = [topic('sealed', { key: decrypting, value: decrypting })]
+  await kafka.producer().send('sealed', { key: 'k', value: 'v' })
+  const fail = (): Promise<void> => Promise.reject(new RangeError('cannot store plaintext'))
+  for (const handler of [{ eachRecord: fail }, { eachBatch: fail }]) {
+    await using consumer = kafka.consumer({ topics, ...START })
+    await expect(consumer.run(handler)).rejects.toThrow('plaintext')
+  }
+  const spans = named('process sealed').map(({ attributes, events, status }) => ({ attributes, events, status }))
+  expect(spans.map(({ attributes }) => attributes['error.type'])).toEqual(['RangeError', 'RangeError'])
+  expect(JSON.stringify(spans)).not.toContain('plaintext')
 })

@@ -164,7 +164,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     const { version } = partition
     let result =
       redriveError === null
-        ? deserialize(typedTopic!, originals, this.#registry, this.retry?.encryption)
+        ? deserialize(typedTopic!, originals, this.#registry, this.spans.decrypted.observer)
         : { records: [], error: redriveError }
     if (result instanceof Promise) result = await result
     const { records, error } = result as Deserialized & { readonly records: R[] }

@@ -1,4 +1,4 @@
-import { backoffMs, type EncryptionObserver, sleep } from '@ottla/base'
+import { backoffMs, sleep } from '@ottla/base'
 import { partial } from '../admin/partial.ts'
 import { Topics } from '../admin/topics.ts'
 import { checkOptions } from '../check-options.ts'
@@ -7,6 +7,7 @@ import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import { RETRY_OPTIONS } from '../option-names.ts'
 import { Producer } from '../producer/producer.ts'
+import type { DecryptedTopics } from '../tracing/decrypted-topics.ts'
 import type { OpenSpan, Spans } from '../tracing/spans.ts'
 import type { ConsumerOptions, FetchOptions, Subscription } from './options.ts'
 import type { ConsumerRecord } from './record.ts'
@@ -53,12 +54,6 @@ export class RetryPolicy {
   readonly #delayByTopic: ReadonlyMap<string, number>
   /** null if there is no dead letter topic. */
   readonly #redriveTopic: string | null
-  readonly #decryptedTopics = new Set<string>()
-  /** Learns from serdes for which topics a handler's error could quote a decrypted value. */
-  readonly encryption: EncryptionObserver = {
-    encrypted: () => {},
-    decrypted: ({ topic }) => void this.#decryptedTopics.add(topic),
-  }
   #hasWarned = false
 
   constructor(engine: Engine, groupId: string, options: RetryOptions, subscription: readonly Subscription[]) {
@@ -166,7 +161,7 @@ export class RetryPolicy {
       } catch (error) {
         const isRetriable = !isNonRetriable(error)
         if (!isRetriable || failed + 1 >= attempts || isStale())
-          return await this.routeFailure(raw, error, isRetriable, span, attempt)
+          return await this.routeFailure(raw, error, isRetriable, span, attempt, spans.decrypted)
         await sleep(this.#engine.world.clock, backoffMs(failed, RETRY_MS, MAX_RETRY_MS))
       }
     }
@@ -175,7 +170,8 @@ export class RetryPolicy {
   /**
    * Moves a record to the next retry topic, or to the dead letter topic. If `isRetriable` is false, another attempt is
    * useless, so the record goes to the dead letter topic. Throws the error if there is no such topic. The record
-   * stays in the trace of `span`, the failed attempt. `attempt` is absent if the record never reached the handler.
+   * stays in the trace of `span`, the failed attempt. `attempt` and `decrypted` are absent if the record never
+   * reached the handler.
    */
   async routeFailure(
     raw: ConsumerRecord,
@@ -183,13 +179,15 @@ export class RetryPolicy {
     isRetriable: boolean,
     span: OpenSpan | null,
     attempt?: number,
+    decrypted?: DecryptedTopics,
   ): Promise<void> {
     const stages = this.topics
     const next = isRetriable ? stages[stages.indexOf(raw.topic) + 1] : undefined
     const to = next ?? this.#options.deadLetterTopic
     if (to === undefined) throw error
     const { topic, partition, offset, attempt: first } = this.original(raw)
-    const reason = reasonOf(error, attempt !== undefined && this.#decryptedTopics.has(topic))
+    const reported = decrypted?.redact(topic, error) ?? error
+    const reason = reported instanceof Error ? reported.message : String(reported)
     const { [HEADER.redrivenFrom]: _, ...otherHeaders } = raw.headers
     const headers = {
       ...otherHeaders,
@@ -209,12 +207,6 @@ export class RetryPolicy {
   close(): Promise<void> {
     return this.#producer.close()
   }
-}
-
-function reasonOf(error: unknown, mayQuotePlaintext: boolean): string {
-  if (!mayQuotePlaintext) return error instanceof Error ? error.message : String(error)
-  const name = error instanceof Error ? error.name : 'Error'
-  return `${name}: the details are hidden, because the topic has encrypted data`
 }
 
 export function retryPolicyOf(engine: Engine, options: ConsumerOptions<Subscription>): RetryPolicy | null {

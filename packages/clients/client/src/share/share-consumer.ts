@@ -161,7 +161,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
       const { records, error } =
         typedTopic === undefined
           ? { records: [record], error: null }
-          : await deserialize(typedTopic, [record], this.#engine.options.registry)
+          : await deserialize(typedTopic, [record], this.#engine.options.registry, this.#spans.decrypted.observer)
       if (error !== null) throw error
       const delivered = {
         ...records[0],
@@ -175,7 +175,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     } catch (error) {
       span?.fail(error)
       const { topic, partition, offset } = record
-      const reason = error instanceof Error ? error.message : String(error)
+      const reason = this.#spans.decrypted.redact(topic, error).message
       this.#engine.world.logger.log('warn', 'a record could not be processed', {
         topic,
         partition,

@@ -15,6 +15,7 @@ import {
   spanIn,
   withSpan,
 } from './api.ts'
+import { DecryptedTopics } from './decrypted-topics.ts'
 
 type Headers = Readonly<Record<string, unknown>>
 type OutgoingRecord = ProducerRecord<unknown, unknown>
@@ -52,9 +53,11 @@ export class OpenSpan {
   readonly #api: OpenTelemetry
   readonly #span: Span
   readonly #context: Context
+  readonly #redact: (error: Error) => Error
   #hasEnded = false
 
-  constructor(api: OpenTelemetry, span: Span, parent: Context) {
+  constructor(api: OpenTelemetry, span: Span, parent: Context, redact: (error: Error) => Error) {
+    this.#redact = redact
     this.#api = api
     this.#span = span
     this.#context = withSpan(parent, span)
@@ -102,14 +105,16 @@ export class OpenSpan {
   fail(thrown: unknown): void {
     if (this.#hasEnded) return
     const error = thrown instanceof Error ? thrown : new Error(String(thrown))
-    this.#span.recordException(error)
-    this.#span.setStatus({ code: STATUS_ERROR, message: error.message })
+    const reported = this.#redact(error)
+    this.#span.recordException(reported)
+    this.#span.setStatus({ code: STATUS_ERROR, message: reported.message })
     this.end({ 'error.type': error.name === 'KafkaError' ? (error as Error & { code: string }).code : error.name })
   }
 }
 
 /** Creates the spans of one producer or consumer. Without OpenTelemetry, the methods return null. */
 export class Spans {
+  readonly decrypted: DecryptedTopics = new DecryptedTopics()
   readonly #isEnabled: boolean
   readonly #attributes: Attributes
 
@@ -131,7 +136,8 @@ export class Spans {
     const api = this.#isEnabled ? openTelemetry() : null
     if (api === null) return null
     const parent = extract(api, record.headers)
-    const attributes = { ...positionAttributes(record), ...contentAttributes(record) }
+    const content = this.decrypted.hasDecryptedKeys(record.topic) ? { value: record.value } : record
+    const attributes = { ...positionAttributes(record), ...contentAttributes(content) }
     return this.#start(api, 'process', record.topic, attributes, parent, [parent]).adopt(record)
   }
 
@@ -196,7 +202,7 @@ export class Spans {
     const links = linked.flatMap((one) => spanIn(one) ?? []).map((span) => ({ context: span.spanContext() }))
     const kind = operation === 'send' ? SPAN_KIND.producer : SPAN_KIND.consumer
     const span = api.trace.getTracer('ottla').startSpan(`${operation} ${topic}`, { kind, attributes, links }, parent)
-    return new OpenSpan(api, span, parent)
+    return new OpenSpan(api, span, parent, (error) => this.decrypted.redact(topic, error))
   }
 }
 
