@@ -103,6 +103,8 @@ export interface SinkContext<D extends ConfigDef> extends TaskContext<D> {
   readonly reject: (record: SinkRecord, error: Error) => Promise<void>
   /** Signals that a long `write` is making progress. Otherwise it must finish within `max.poll.interval.ms`. */
   readonly touch: () => void
+  /** True once records have had encrypted or tagged data. The sink must then log nothing that could quote a value. */
+  readonly hasSecrets?: () => boolean
 }
 
 export interface TopicOffset {

@@ -105,6 +105,7 @@ class WorkerSinkTask {
       reportRetry: (reason) => this.#reportSinkRetry(reason === null ? null : new RetriableError(reason)),
       reject: (record, error) => this.#reject(record, new StageError('TASK_PUT', error)),
       touch: () => this.#batch?.touch(),
+      hasSecrets: () => this.#hasSecrets(),
     })
     const ended = new AbortController()
     let failure: unknown = null
@@ -223,9 +224,13 @@ class WorkerSinkTask {
     })
   }
 
-  #redact(error: StageError): StageError {
+  #hasSecrets(): boolean {
     const { key, value } = this.#converters
-    return key.hasSecrets === true || value.hasSecrets === true ? withoutSecrets(error) : error
+    return key.hasSecrets === true || value.hasSecrets === true
+  }
+
+  #redact(error: StageError): StageError {
+    return this.#hasSecrets() ? withoutSecrets(error) : error
   }
 
   /** A sink's error becomes the trace in the task's status, and databases quote the rows that they reject. */

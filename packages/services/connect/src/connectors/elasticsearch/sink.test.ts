@@ -24,7 +24,12 @@ const record = (offset: number, value: unknown): SinkRecord => ({
 })
 
 /** Each request to `_bulk` gets the next of these results for its documents. */
-async function openSink(responses: readonly (readonly object[])[]) {
+async function openSink(
+  responses: readonly (readonly object[])[],
+  props: Record<string, string> = {},
+  hasSecrets = false,
+) {
+  const logged: unknown[] = []
   const left = [...responses]
   const bulks: string[] = []
   const rejected: string[] = []
@@ -41,16 +46,17 @@ async function openSink(responses: readonly (readonly object[])[]) {
   onTestFinished(() => void server.close())
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   const task = await sink.open({
-    config: readConfig(sink.config, { 'connection.url': url }),
+    config: readConfig(sink.config, { 'connection.url': url, ...props }),
     name: 'sink',
     signal: new AbortController().signal,
     props: {},
     reportRetry: () => {},
     touch: () => {},
-    logger: { log: () => {} } as never,
+    hasSecrets: () => hasSecrets,
+    logger: { log: (...entry: unknown[]) => logged.push(entry) } as never,
     reject: async (_record, { message }) => void rejected.push(message),
   })
-  return { task, bulks, rejected }
+  return { task, bulks, rejected, logged }
 }
 
 it('writes again if the server is busy, and rejects only documents that it refuses', async () => {
@@ -72,4 +78,12 @@ it('writes again if the server is busy, and rejects only documents that it refus
 it('topic.index.map names the index of a topic', () => {
   const config = readConfig(searchConfig, { 'connection.url': 'http://a', 'topic.index.map': 'Order:x,Orders:sales' })
   expect(operationOf(config, record(1, { a: 1 }))).toContain('"_index":"sales"')
+})
+
+it.each([true, false])('a warning quotes a value only if records have no secrets (secrets: %s)', async (hasSecrets) => {
+  const refused = { status: 400, error: { type: 'mapper_parsing_exception', reason: "Preview of value: 'ada@'" } }
+  const { task, logged } = await openSink([[refused]], { 'behavior.on.malformed.documents': 'warn' }, hasSecrets)
+  await task.write([record(4, { day: 'ada@' })])
+  expect(JSON.stringify(logged)).toContain('mapper_parsing_exception')
+  expect(JSON.stringify(logged).includes('ada@')).toBe(!hasSecrets)
 })

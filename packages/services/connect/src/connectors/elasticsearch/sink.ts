@@ -9,6 +9,7 @@ import { mappingOf } from './mapping.ts'
 /** The server has a newer version of the document already. */
 const CONFLICT = 409
 const NOT_FOUND = 404
+const HIDDEN_REASON = 'the details are hidden, because records have encrypted or tagged data'
 
 interface BulkItemResult {
   readonly status: number
@@ -25,7 +26,7 @@ export const elasticsearchSink: Connector = sinkConnector({
   version: '1.0.0',
   config: searchConfig,
   otherSettings: otherSearchSettings,
-  open: async ({ config, name, signal, logger, reject }): Promise<SinkTask> => {
+  open: async ({ config, name, signal, logger, reject, hasSecrets }): Promise<SinkTask> => {
     const client = new SearchClient(config, signal)
     const preparedTopics = new Set<string>()
 
@@ -46,13 +47,15 @@ export const elasticsearchSink: Connector = sinkConnector({
       preparedTopics.add(topic)
     }
 
-    const warn = ({ topic, partition, offset }: SinkRecord, error: string): void =>
+    const warn = ({ topic, partition, offset }: SinkRecord, type: string, reason: string): void => {
+      const error = `${type}: ${hasSecrets?.() === true ? HIDDEN_REASON : reason}`
       logger.log('warn', 'a document was refused', { connector: name, topic, partition, offset, error })
+    }
 
-    const refuse = async (record: SinkRecord, message: string): Promise<void> => {
+    const refuse = async (record: SinkRecord, type: string, reason: string): Promise<void> => {
       const behavior = config['behavior.on.malformed.documents'].toUpperCase()
-      if (behavior === 'FAIL') await reject(record, new DataError(message))
-      if (behavior === 'WARN') warn(record, message)
+      if (behavior === 'FAIL') await reject(record, new DataError(`${type}: ${reason}`))
+      if (behavior === 'WARN') warn(record, type, reason)
     }
 
     const store = async (records: readonly SinkRecord[], operations: readonly string[]): Promise<void> => {
@@ -63,7 +66,7 @@ export const elasticsearchSink: Connector = sinkConnector({
       const busy = results.find(({ status }) => status === 429 || status >= 500)
       if (busy !== undefined) throw new RetriableError(`the server is busy: ${busy.error?.reason ?? busy.status}`)
       for (const [at, { status, error }] of results.entries()) {
-        if (error !== undefined && status !== CONFLICT) await refuse(records[at]!, `${error.type}: ${error.reason}`)
+        if (error !== undefined && status !== CONFLICT) await refuse(records[at]!, error.type, error.reason)
       }
     }
 
@@ -83,7 +86,7 @@ export const elasticsearchSink: Connector = sinkConnector({
               records.push(record)
             } catch (error) {
               if (!(error instanceof DataError)) throw error
-              if (config['drop.invalid.message']) warn(record, error.message)
+              if (config['drop.invalid.message']) warn(record, error.name, error.message)
               else await reject(record, error)
             }
           }
