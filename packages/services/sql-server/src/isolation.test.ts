@@ -180,6 +180,16 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
     await expect.poll(async () => (await queriesOf(sql))[0]!.state, SOON).toBe('ERROR')
   })
 
+  it('a query that cannot decrypt a RecordNameStrategy topic fails instead of skipping its records', async () => {
+    const { sql, kafka, registry } = await withBob([])
+    const schema = JSON.stringify({ type: 'record', name: 'Payment', fields: [{ name: 'text', type: 'string' }] })
+    const ruleSet = { domainRules: [{ name: 'hide', type: 'ENCRYPT', params: { 'encrypt.kek.name': 'main' } }] }
+    const { id } = await registry.call<{ id: number }>('POST', '/subjects/Payment/versions', { schema, ruleSet })
+    await sql.execute(declare('pay', 'payments').replace('json', 'avro'))
+    await kafka.producer().send('payments', { value: Buffer.of(0, 0, 0, 0, id, 2, 97) })
+    await expect(rowsOf(sql, 'select * from pay', UNMASK)).rejects.toThrow('keys of Payment')
+  })
+
   it('the audit log names the reader of a pull query', async () => {
     const { sql, bob, kafka } = await withBob(['read SALES'], {
       'ottla.audit.topic': 'audit',

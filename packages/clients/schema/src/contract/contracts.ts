@@ -4,8 +4,9 @@ import { machineClock } from '../encryption/environment.ts'
 import { KeyCache } from '../encryption/key-cache.ts'
 import type { Keys } from '../encryption/keys.ts'
 import { SchemaError } from '../format.ts'
-import { decodeValue, type Framed } from '../serde/decode.ts'
+import { decodeValue, type Framed, framed } from '../serde/decode.ts'
 import { encodeValue } from '../serde/encode.ts'
+import type { SchemaPayload } from '../serde/frame.ts'
 import type { KnownSchema, RegistryClient } from '../serde/registry-client.ts'
 import { budgetForData, withBudget } from '../work.ts'
 import { Actions, type Erasure, type RuleContext, subjectOf } from './actions.ts'
@@ -13,8 +14,9 @@ import { checkEncryptedFields } from './check.ts'
 import type { SchemaRoot } from './fields.ts'
 import { lazily, Pending, whenReady } from './pending.ts'
 import { RuleBudget } from './rule-budget.ts'
-import { enabledRules, isEncryption, RULE_WORK, type Rule, RuleError, rulesFor } from './rule-set.ts'
+import { enabledRules, hasSecrets, isEncryption, RULE_WORK, type Rule, RuleError, rulesFor } from './rule-set.ts'
 import { redactError, redactedText } from './secrets.ts'
+import { recordNameSubjects } from './subjects.ts'
 
 /** A rule with its compiled expression. The value of ENCRYPT_PAYLOAD is the encoded data. */
 interface Step {
@@ -38,7 +40,7 @@ export class Contracts {
     READ: new WeakMap<KnownSchema, readonly Step[]>(),
   }
   readonly #checked = new WeakSet<KnownSchema>()
-  readonly #subjects = new WeakMap<KnownSchema, KeyCache<boolean>>()
+  readonly #subjects = new WeakMap<KnownSchema, KeyCache<string | null>>()
   #keys: Keys | undefined
 
   constructor(client: RegistryClient, connection: RegistryConnection) {
@@ -86,10 +88,10 @@ export class Contracts {
   }
 
   /** Loads what `read` needs for this schema, except keys. Never rejects, because `read` reports the same failure. */
-  async prepareRead(known: KnownSchema, context: RuleContext): Promise<void> {
+  async prepareRead(payload: SchemaPayload, known: KnownSchema, context: RuleContext): Promise<void> {
     if (readRulesOf(known).length === 0) return
     const load = async (): Promise<unknown> =>
-      await whenReady(() => this.#isVersionOf(subjectOf(context), known) && this.#stepsOf(known, 'READ'))
+      await whenReady(() => this.#isOwnContract(framed(payload, known), context) && this.#stepsOf(known, 'READ'))
     await load().catch(() => {})
   }
 
@@ -99,9 +101,9 @@ export class Contracts {
     const rules = readRulesOf(known)
     if (rules.length === 0) return data
     const { isInternal = false, skipsRules = false, keepsCiphertext = false } = context
-    const subject = subjectOf(context)
     // Only the application itself writes its internal topics, and state stores cannot wait for the registry.
-    if (!skipsRules && (isInternal || this.#isVersionOf(subject, known))) return this.#execute('READ', stored, context)
+    if (!skipsRules && (isInternal || this.#isOwnContract(stored, context)))
+      return this.#execute('READ', stored, context)
     if (skipsRules || keepsCiphertext) {
       const [encoding] = enabledRules(known.ruleSet, 'encodingRules')
       if (encoding !== undefined) throw encryptedPayload(String(encoding['name']))
@@ -114,26 +116,41 @@ export class Contracts {
 
   /** A cached verdict must not fail a record, because any writer can name a schema just before the subject gets it. */
   async #readIfRegistered(stored: Framed, context: RuleContext, transform: string): Promise<Buffer> {
-    const subject = subjectOf(context)
-    if (await this.#client.isVersionOf(subject, stored.known)) {
+    const subject = await this.#findSubject(stored.known, candidateSubjects(stored, context))
+    if (mayExecute(subject, stored.known, context)) {
       this.#subjects.delete(stored.known)
       return await whenReady(() => this.#execute('READ', stored, context))
     }
-    throw new RuleError(
-      'FOREIGN_SCHEMA',
-      transform,
-      `is not executed, because the record's schema is not a version of ${subject}. Read a copied record with the subject that wrote it`,
-    )
+    const reason =
+      subject === null
+        ? `the record's schema is not a version of ${subjectOf(context)}. Read a copied record with the subject that wrote it`
+        : `the keys of ${subject} do not belong to the topic ${context.topic}. Read without decrypting, or with a serde or converter that names this subject`
+    throw new RuleError('FOREIGN_SCHEMA', transform, `is not executed, because ${reason}`)
   }
 
   /** Throws `Pending` until the registry has responded. */
-  #isVersionOf(subject: string, known: KnownSchema): boolean {
+  #isOwnContract(stored: Framed, context: RuleContext): boolean {
+    const { known } = stored
+    const candidates = candidateSubjects(stored, context)
     if (!this.#subjects.has(known)) this.#subjects.set(known, new KeyCache(this.#connection.clock ?? machineClock))
-    return this.#subjects.get(known)!.get(
-      subject,
-      () => this.#client.isVersionOf(subject, known),
-      (isVersion) => (isVersion ? Infinity : FOREIGN_TTL_MS),
+    const subject = this.#subjects.get(known)!.get(
+      candidates.join('\n'),
+      () => this.#findSubject(known, candidates),
+      (found) => (found === null ? FOREIGN_TTL_MS : Infinity),
     )
+    return mayExecute(subject, known, context)
+  }
+
+  /** The first candidate that has the schema. A record chooses all but the first, so their refusal stops no reader. */
+  async #findSubject(known: KnownSchema, candidates: readonly string[]): Promise<string | null> {
+    for (const subject of candidates) {
+      try {
+        if (await this.#client.isVersionOf(subject, known)) return subject
+      } catch (error) {
+        if (subject === candidates[0] || !(error instanceof SchemaError) || error.status !== 403) throw error
+      }
+    }
+    return null
   }
 
   #stepsOf(known: KnownSchema, mode: Mode): readonly Step[] {
@@ -180,6 +197,17 @@ export class Contracts {
       return actions.fail(redactError(error, known))
     }
   }
+}
+
+/** A reader that names no subject does not know the topic's naming strategy. */
+function candidateSubjects(stored: Framed, context: RuleContext): string[] {
+  return [subjectOf(context), ...(context.subject === undefined ? recordNameSubjects(context.topic, stored) : [])]
+}
+
+/** A subject that is named after a record never decrypts, because anybody can copy that record to their own topic. */
+function mayExecute(subject: string | null, { ruleSet }: KnownSchema, context: RuleContext): boolean {
+  if (subject === null) return false
+  return subject === subjectOf(context) || context.keepsCiphertext === true || !hasSecrets(ruleSet)
 }
 
 function readRulesOf({ ruleSet }: KnownSchema): ReturnType<typeof enabledRules> {

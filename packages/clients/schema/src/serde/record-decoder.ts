@@ -85,7 +85,7 @@ export class RecordDecoder {
     const decode = (): DecodeResult<T> | Promise<DecodeResult<T>> => this.decodeWith(known, payload, options)
     if (known instanceof SchemaError) return await decode()
     // Otherwise all records that wait for the same lookup would pass the throttle together.
-    if (known.ruleSet !== undefined) await this.#registry.contracts.prepareRead(known, options)
+    if (known.ruleSet !== undefined) await this.#registry.contracts.prepareRead(payload, known, options)
     const schema = known
     return await schedule(() => throttleRules(schema, decode))
   }

@@ -14,6 +14,7 @@ import {
   type Masks,
   type RecordDecoder,
   type RegistryClient,
+  type RuleError,
   type SchemaPayload,
 } from '@ottla/schema'
 import type { Format } from '../catalog/source.ts'
@@ -186,9 +187,16 @@ export class RecordReader {
     return new SqlError(`${message}. Name the registry with --registry URL`)
   }
 
-  /** A topic whose payloads stay encrypted is not readable at all, so skipping its records would hide the reason. */
-  async #ruleFailure(source: PayloadContext, payload: SchemaPayload, error: Error, message: string): Promise<SqlError> {
+  /** If the topic's own contract cannot be executed, no record is readable, and skipping would hide the reason. */
+  async #ruleFailure(
+    source: PayloadContext,
+    payload: SchemaPayload,
+    error: RuleError,
+    message: string,
+  ): Promise<SqlError> {
     if (readFailureCause(error) !== 'record') return new SqlError(message)
+    if (error.code === 'FOREIGN_SCHEMA' && (await this.#ownSchema(source, payload)) !== null)
+      return new SqlError(message)
     const own = this.#options.keepsCiphertext === false ? null : await this.#ownSchema(source, payload)
     if (enabledRules(own?.ruleSet, 'encodingRules').length === 0) return new BadRecord(message)
     return new SqlError(`the whole ${source.part} is encrypted, and only a "select" with --unmask decrypts it`)
