@@ -66,7 +66,11 @@ export const schemaRoutes: readonly Route[] = [
     run: (call) =>
       page(
         call,
-        usesOf(call).map(({ subject, version }) => ({ subject, version })),
+        usesOf(call).map(({ subject, version, timestamp }) => ({
+          subject,
+          version,
+          ...(flag(call, 'timestamps') ? { ts: timestamp } : {}),
+        })),
       ),
   },
   {
